@@ -1,6 +1,6 @@
 /**
- * Inputs that have crashed other nodes, or filled their memory: what memberlist and Serf fell over, by what they claim.
- * They are tried first, before anything is made of them.
+ * Inputs that have crashed memberlist or Serf, or filled their memory, because of the lengths that
+ * they claim. They are tried first, unchanged.
  * @see docs/wire/memberlist.md
  * @module
  */
@@ -31,7 +31,7 @@ function raw(text: string): Uint8Array {
   return concat(Uint8Array.of(0xa0 + text.length), TEXT.encode(text));
 }
 
-/** A message whose fields are given as they stand on the wire. */
+/** A message with fields that are already encoded. */
 function message(
   type: number,
   ...fields: readonly (readonly [name: string, value: string])[]
@@ -40,7 +40,7 @@ function message(
   return concat(Uint8Array.of(type, 0x80 + fields.length), ...pairs);
 }
 
-/** An alive with so many bytes of versions: 1 to 5 crash memberlist before 0.3. */
+/** An alive with this many bytes of versions: 1 to 5 crash memberlist before 0.3. */
 function shortVersions(count: number): Uint8Array {
   const value = `a${count} ${"05".repeat(count)}`;
   return message(
@@ -57,12 +57,12 @@ const header = (nodes: string, userState: string): Uint8Array => {
   return message(6, ["Nodes", nodes], ["UserStateLen", userState], ["Join", "c3"]);
 };
 
-/** As many bytes as LZW makes of the least input: some thousandfold. */
+/** A small input from which LZW makes this many bytes, some thousand times its size. */
 function lzwBomb(size: number): Uint8Array {
   return compress(new Uint8Array(size));
 }
 
-/** A state of one node with so many bytes of versions. */
+/** A state of one node with this many bytes of versions. */
 function shortVersionsInState(count: number): Uint8Array {
   const node = message(
     0,
@@ -84,7 +84,7 @@ function times(count: number, part: Uint8Array): Uint8Array[] {
 export const PACKET_BOMBS: readonly Uint8Array[] = [
   NOTHING,
   ...[1, 2, 3, 4, 5].map(shortVersions),
-  // Parts of no bytes, nothing but parts of no bytes, a count without parts.
+  // Compounds with empty parts, with only empty parts, and without parts.
   compoundOf([alive, NOTHING]),
   compoundOf(times(255, NOTHING)),
   bytes("07"),
@@ -100,15 +100,15 @@ export const PACKET_BOMBS: readonly Uint8Array[] = [
   lzwBomb(1 << 20),
   compress(lzwBomb(1 << 20)),
   compoundOf(times(30, lzwBomb(1 << 18))),
-  // Compounds in compounds: the deeper, the more often each is read.
+  // Compounds in compounds: the inner ones are read more often.
   [1, 2, 3, 4, 5, 6].reduce((inner) => compoundOf([inner, inner]), alive),
-  // Maps and arrays that claim more than there is.
+  // Maps and arrays that claim more than they have.
   bytes("00 df ffffffff"),
   bytes("04 dd ffffffff"),
   bytes("01 8f"),
   concat(bytes("00 81"), raw("X"), new Uint8Array(1000).fill(0x91)),
   concat(bytes("00 81"), raw("X"), bytes("dd 00ffffff"), new Uint8Array(900).fill(0xc0)),
-  // Serf's: a filter of no bytes, and keys of none.
+  // Serf: an empty filter, and key requests without a body.
   bytes("08 05 81 a7 46696c74657273 91 a0"),
   message(8, ["Payload", "a0"]),
 ];
@@ -127,7 +127,8 @@ export const STREAM_BOMBS: readonly Uint8Array[] = [
   message(8, ["UserMsgLen", "ce ffffffff"]),
   message(8, ["UserMsgLen", "d3 ffffffffffffffff"]),
   message(8, ["UserMsgLen", "00"]),
-  // Ours: frames of 4 GiB, of none, a hello of nothing, exchanges on channels that nobody has.
+  // Between hearsay nodes: frames of 4 GiB and of 0 bytes, an empty hello, exchanges on unknown
+  // channels.
   bytes("e1 ffffffff"),
   bytes("e1 00000000"),
   bytes("e1 00000001 90"),

@@ -1,11 +1,12 @@
 /**
- * Mutations that know nothing: bits, bytes, pieces. For what has no structure, and for structure that nobody thought of.
+ * Mutations of bits and bytes that know no format. They also find structures that other mutations
+ * do not know.
  * @module
  */
 import type { Rng } from "hearsay/kernel";
 import { concat, splice } from "./msgpack-mutations.ts";
 
-/** Larger inputs are not made: what is large is a seed. */
+/** Mutations make no larger inputs: those are seeds. */
 export const MAX_INPUT_BYTES = 64 * 1024;
 
 const EDGES = [0x00, 0x01, 0x7f, 0x80, 0xff];

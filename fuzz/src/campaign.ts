@@ -2,11 +2,11 @@
  * Tries inputs on one target until the budget is spent.
  *
  *     seeds ─▶ each as it is ─▶ mutator ─▶ a batch ─▶ run ─▶ threw? slow? large?  finding
- *                                  ▲                   └──── new blocks?          learnt
+ *                                  ▲                   └──── new blocks?          kept as a seed
  *                                  └──────────────────────────────────────────────┘
  *
- * The same seed and budget make the same inputs, unless coverage guides: then what was learnt is kept in a folder,
- * and the next campaign begins where this one ended.
+ * The same seed and budget make the same inputs, except with coverage: then useful inputs are kept
+ * in a folder, and the next campaign begins with them.
  * @module
  */
 import { getHeapStatistics } from "node:v8";
@@ -17,29 +17,32 @@ import type { Target } from "./target.ts";
 
 export interface CampaignOptions {
   readonly seed: number;
-  /** Inputs beside the target's own. */
+  /** Inputs besides the target's own. */
   readonly learnt?: readonly Uint8Array[];
-  /** What guides; without it inputs are made of the seeds alone. */
+  /** The coverage that selects inputs. Without it, only seeds are changed. */
   readonly coverage?: Coverage;
-  /** Told of each input that has reached something new. */
+  /** Called for each input that has reached new code. */
   readonly onLearnt?: (input: Uint8Array) => void;
 }
 
 export interface CampaignReport {
   readonly executions: number;
   readonly ms: number;
-  /** Inputs that others were made of in the end. */
+  /** Inputs that were used as seeds at the end. */
   readonly corpus: number;
-  /** One for each place that something went wrong in. */
+  /** One finding for each place in the code that failed. */
   readonly findings: readonly Finding[];
 }
 
 const BATCH = 256;
 const MAX_MS = 250;
 const MAX_BYTES = 16 << 20;
-/** A campaign that finds this many things has found enough. */
+/** The campaign ends after this many findings. */
 const MAX_FINDINGS = 16;
-/** What was slow or large once may have been the machine's doing. */
+/**
+ * An input that was slow or large must be so several times, because the machine may have caused it
+ * once.
+ */
 const CONFIRMATIONS = 3;
 
 export class Campaign {
@@ -62,7 +65,7 @@ export class Campaign {
     this.#mutator = new Mutator(options.seed, target.shape, this.#first);
   }
 
-  /** Goes on until `isOver`, asked after every batch. */
+  /** Goes on until `isOver`, which is asked after every batch. */
   async run(isOver: (report: CampaignReport) => boolean): Promise<CampaignReport> {
     const start = performance.now();
     const spent = this.#ms;
@@ -97,7 +100,7 @@ export class Campaign {
     }
   }
 
-  /** Keeps those of the batch, which has just been run, that have run blocks which none has before. */
+  /** Keeps the inputs of the last batch that have run new blocks. */
   async #learn(batch: readonly Uint8Array[], coverage: Coverage): Promise<void> {
     if (coverage.take().length === 0) return;
     for (const half of halves(batch)) {
@@ -115,7 +118,7 @@ export class Campaign {
   }
 }
 
-/** What is wrong with how the target takes this input; `undefined` if nothing is. */
+/** What is wrong with how the target handles this input; `undefined` if nothing is. */
 export async function attempt(target: Target, input: Uint8Array): Promise<string | undefined> {
   const { maxMs = MAX_MS, maxBytes = MAX_BYTES } = target;
   let cost = { ms: Infinity, bytes: Infinity };
@@ -123,7 +126,7 @@ export async function attempt(target: Target, input: Uint8Array): Promise<string
     const before = memory();
     const start = performance.now();
     try {
-      // An input of its own: who changes it changes nobody's corpus.
+      // A copy, because a target may change its input.
       const running = target.run(input.slice());
       if (running !== undefined) await running;
     } catch (error) {
@@ -147,7 +150,7 @@ function halves<T>(all: readonly T[]): (readonly T[])[] {
   return [all.slice(0, middle), all.slice(middle)].filter(({ length }) => length > 0);
 }
 
-/** Two errors of one place are one finding, whatever numbers are in their words. */
+/** Two errors at one place are one finding, even if their messages have other numbers. */
 function placeOf(what: string): string {
   const frame = what.split("\n").find((line) => line.trimStart().startsWith("at "));
   return frame ?? what.replaceAll(/\d+/gu, "#");

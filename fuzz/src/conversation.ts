@@ -1,5 +1,5 @@
 /**
- * Three houses talk, by hand and in virtual time; all that they say is written down.
+ * Three nodes talk to each other in virtual time, and everything that they send is recorded.
  * @module
  */
 import type { NodeEffect, NodeInput } from "hearsay/composition";
@@ -12,9 +12,9 @@ import { bytesOf } from "./packet-bytes.ts";
 export interface Conversation {
   /** Each datagram once. */
   readonly packets: readonly Uint8Array[];
-  /** What the dialer of each stream wrote, and what was answered. */
+  /** What the dialer of each stream wrote, and the answer. */
   readonly streams: readonly Uint8Array[];
-  /** The first house as it stands at the end. */
+  /** The first node at the end. */
   readonly house: SavedHouse;
   readonly now: Instant;
 }
@@ -30,7 +30,7 @@ const TALK_MS = 6000;
 
 const hello = new TextEncoder().encode("hello");
 
-/** What applications ask for, and when. */
+/** Commands of applications, and when they come. */
 const COMMANDS: readonly (readonly [at: number, house: number, tenant: string, command: object])[] =
   [
     [0, 1, "membership", { type: "join", id: 1, addresses: [NEIGHBOURS[0]?.address] }],
@@ -61,7 +61,7 @@ const COMMANDS: readonly (readonly [at: number, house: number, tenant: string, c
     ...[0, 1, 2].flatMap((house) => storeCommands(house)),
   ];
 
-/** Two stores of a house, and what an application does with them. */
+/** Two stores of a node, and changes by its application. */
 function storeCommands(house: number): (readonly [number, number, string, object])[] {
   const own = NEIGHBOURS[house]?.name;
   const tenant = "antiEntropy";
@@ -101,14 +101,14 @@ interface End {
   readonly stream: StreamId;
 }
 
-/** The same for all who ask. */
+/** The same context for all. */
 export const conversation: () => Conversation = once(() => new Talk().run());
 
 class Talk {
   readonly #houses = NEIGHBOURS.map(({ name, address }) => new House(name, address, 0 as Instant));
   readonly #packets = new Map<string, Uint8Array>();
   readonly #streams = new Map<string, Uint8Array[]>();
-  /** The other end of each. */
+  /** The other end of each stream. */
   readonly #ends = new Map<string, End>();
   readonly #waiting: { readonly house: number; readonly input: NodeInput }[] = [];
   #accepted = 0;

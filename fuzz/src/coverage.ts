@@ -1,17 +1,18 @@
 /**
- * Which blocks of the library have run, as the engine counts them. No native part, nothing instrumented.
+ * Which blocks of the library have run, by the counters of V8. It needs no native part and changes
+ * no code.
  *
  *     a batch of inputs ──▶ run ──▶ take: were there blocks that never ran before?
- *                                     └─ yes: halve the batch until it is known whose they are
+ *                                     └─ yes: halve the batch until the inputs are found
  *
- * Taking the counts costs milliseconds, so it is done once a batch.
+ * Reading the counters takes milliseconds, so it is done once for each batch.
  * @see https://chromedevtools.github.io/devtools-protocol/v8/Profiler/
  * @module
  */
 import { Session } from "node:inspector";
 import type { Profiler } from "node:inspector";
 
-/** Only our own code counts. */
+/** Only the code of the library counts. */
 const OURS = /\/packages\/(?:hearsay\/dist|agent\/build|terminal\/build)\//u;
 
 export class Coverage {
@@ -29,7 +30,7 @@ export class Coverage {
     return this.#known.size;
   }
 
-  /** The blocks that have run since the last call, and never before it was `learn`ed. */
+  /** The blocks that have run since the last call, without those that were `learn`ed. */
   take(): string[] {
     const { result } = this.#post(
       "Profiler.takePreciseCoverage",

@@ -1,5 +1,5 @@
 /**
- * An input that has broken something: a file that says what, and how to see it again.
+ * Writes a file for an input that caused an error, with the error and the command that repeats it.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -9,7 +9,7 @@ import { join } from "node:path";
 export interface Finding {
   readonly target: string;
   readonly input: Uint8Array;
-  /** The error with where it came from, or the limit that was passed. */
+  /** The error with its place, or the limit that was exceeded. */
   readonly what: string;
 }
 

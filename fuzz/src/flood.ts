@@ -1,16 +1,18 @@
 /**
- * A live node under as many hostile packets a second as this machine can send, with honest members beside it.
+ * Sends a running node as many hostile packets per second as this machine can, with an honest
+ * member beside it.
  *
- *     npm run flood                    30 s, as fast as it goes
+ *     npm run flood                    30 s, as fast as possible
  *     npm run flood -- --seconds 5 --rate 20000
- *     npm run flood -- --engine=""           with V8 as a program has it that sets no options
+ *     npm run flood -- --engine=""           with V8's default settings
  *
  *     flooder ── hostile packets ──▶ victim ◀── probes, and a ping every 100 ms ── honest member
  *                                      ▲
  *     slow ──── streams that never end ┘
  *
- * Each is a process of its own; they share what cores there are, so the rate that is told is the one that arrived. Exits
- * with 1 if a member was taken for dead, its memory grew by more than 20 MB, or less than half of the pings were answered.
+ * Each is a process of its own. They share the cores, so the report has the rate that arrived.
+ * Exits with 1 if a member was declared dead, the victim's memory grew by more than 20 MB, or less
+ * than half of the pings were answered.
  * @module
  */
 import { fork } from "node:child_process";
@@ -26,20 +28,20 @@ import type { HearsayNode } from "hearsay";
 import { Mutator } from "./mutator.ts";
 import { packetSeeds } from "./targets/codec-targets.ts";
 
-/** Different packets that the flooder has. */
+/** Number of different packets that the flooder has. */
 const POOL = 4096;
-/** Of how many packets of any it is before it looks at the clock. */
+/** Packets that it sends before it looks at the clock. */
 const BURST = 64;
 const MAX_GROWTH = 20 << 20;
 const SLOW_PEERS = 200;
 const MEMBERS: ReadonlySet<string> = new Set(["honest", "victim"]);
 
-/** What the victim tells of itself. */
+/** What the victim reports about itself. */
 interface Told {
   readonly received: number;
   readonly dropped: number;
   readonly rssBytes: number;
-  /** What the engine knows of: its heap in use and in all, and the bytes of buffers. */
+  /** Memory by V8's count: the heap in use and in total, and the bytes of buffers. */
   readonly heapUsed: number;
   readonly heapTotal: number;
   readonly buffers: number;
@@ -56,7 +58,8 @@ const { values } = parseArgs({
     port: { type: "string", default: "0" },
     seconds: { type: "string", default: "30" },
     rate: { type: "string", default: "1000000" },
-    // What `hearsay agent` runs with. With none of it V8 lets the young generation grow as fast as packets come.
+    // The options of `hearsay agent`. Without them V8 lets the young generation grow as fast as
+    // packets come.
     engine: { type: "string", default: "--optimize-for-size" },
   },
 });
@@ -119,11 +122,11 @@ interface Figures {
   readonly accused: readonly string[];
   readonly sent: number;
   readonly ms: number;
-  /** When the last slow peer was cut off. */
+  /** When the last slow peer lost its connection. */
   readonly slowMs: number;
 }
 
-/** @returns whether the victim has kept its promises */
+/** @returns whether the victim has met all conditions */
 function report({ before, meanwhile, after, pings, accused, sent, ms, slowMs }: Figures): boolean {
   const perSecond = (count: number): string => Math.round(count / (ms / 1000)).toLocaleString("en");
   const answered = pings.filter((rtt) => rtt !== undefined).sort((a, b) => a - b);
@@ -169,7 +172,10 @@ function child(
   return fork(fileURLToPath(import.meta.url), ["--as", as, ...more], { execArgv });
 }
 
-/** Takes in nobody but the other: without a key, anybody could else announce members. */
+/**
+ * Accepts only the other member's address, because without a key any process could announce
+ * members.
+ */
 async function startNode(name: string): Promise<HearsayNode> {
   const admit = (candidate: { readonly name: string }): boolean => MEMBERS.has(candidate.name);
   const node = createNode({ name, bind: "127.0.0.1:0", preset: "lan", admit });
@@ -177,7 +183,7 @@ async function startNode(name: string): Promise<HearsayNode> {
   return node;
 }
 
-/** Whom it has taken for dead or suspected; goes on growing. */
+/** The members that it has suspected or declared dead. The array keeps growing. */
 function accusationsOf(node: HearsayNode): string[] {
   const said: string[] = [];
   for (const type of ["suspect", "fail"] as const) {
@@ -191,7 +197,7 @@ async function beVictim(): Promise<void> {
   const accusations = accusationsOf(node);
   const troubles: string[] = [];
   node.on("trouble", ({ error }) => {
-    // Garbage can look like words with a label or a key.
+    // Random bytes can look like packets with a label or a key.
     if (!(error instanceof HearsayError && error.code === "ERR_STRANGER")) {
       troubles.push(error.message);
     }
@@ -240,7 +246,7 @@ async function flood(port: number, seconds: number, rate: number): Promise<void>
         if (error === null) sent++;
       });
     }
-    // The loop must turn for what was sent to go out.
+    // The event loop must run, or nothing is sent.
     await new Promise((resolve) => setImmediate(resolve));
   }
   process.send?.({ sent, ms: performance.now() - start });
@@ -248,7 +254,7 @@ async function flood(port: number, seconds: number, rate: number): Promise<void>
   process.disconnect?.();
 }
 
-/** Of the fuzzer's making. */
+/** Made by the mutations of the fuzzer. */
 function hostilePackets(): Uint8Array[] {
   const mutator = new Mutator(1, "packet", packetSeeds());
   const pool: Uint8Array[] = [];
@@ -259,7 +265,7 @@ function hostilePackets(): Uint8Array[] {
   return pool;
 }
 
-/** Opens a stream and sends a byte of a state every two seconds, or nothing at all. */
+/** Opens a stream and sends one byte of a state every two seconds, or nothing. */
 function slowPeer(port: number, number: number): { socket: Socket; cutAfterMs(): number } {
   const start = Date.now();
   let cutAt: number | undefined;

@@ -1,6 +1,6 @@
 /**
- * Every decoder takes what strangers send: a fixed number of inputs each, the same in every run. `npm run fuzz` goes on for
- * hours.
+ * Gives every decoder a fixed number of hostile inputs, the same in every run. `npm run fuzz` runs
+ * for hours.
  */
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -20,7 +20,7 @@ import { packetSeeds } from "./targets/codec-targets.ts";
 import { TARGETS } from "./targets/index.ts";
 
 const SEED = 1;
-/** Its seeds and more; together some seconds of CPU. */
+/** The seeds and some more; some seconds of CPU in total. */
 const INPUTS = 768;
 
 describe("hostile input", () => {
@@ -62,7 +62,7 @@ describe("hostile input", () => {
   });
 });
 
-/** Falls over a compound that holds a part of no bytes, inside of a compressed packet. */
+/** A target that fails for a compound with an empty part inside a compressed packet. */
 const planted: Target = {
   name: "planted",
   reads: "packets, with a bug",

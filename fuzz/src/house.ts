@@ -1,8 +1,9 @@
 /**
- * A node with every tenant there is, in virtual time: what hostile input is tried on, and what real input is taken from.
+ * A node with every tenant, in virtual time. Hostile input is tried on it, and real input is
+ * recorded from it.
  *
- *     three houses ── talk for some seconds ──▶ packets, streams and frames of every protocol: seeds
- *     one of them, as it stands then ─────────▶ each hostile input meets a copy of it
+ *     three of them ── talk for some seconds ──▶ packets, streams and frames of every protocol: seeds
+ *     one of them, as it is then ──────────────▶ each hostile input meets a copy of it
  *
  * @module
  */
@@ -41,16 +42,17 @@ import {
   Speakers,
 } from "hearsay/overlay";
 import { mapMaker } from "hearsay/replication";
+import { Requests } from "hearsay/requests";
 import { STATE_CHANNEL, ThreeWayExchange } from "hearsay/state";
 
-/** Seconds since 1970 at boot, as houses have it. */
+/** Seconds since 1970 at the start of each node. */
 const EPOCH = 1_700_000_000;
 /** The same in ms. */
 export const WALL_MS: number = 1000 * EPOCH;
 
-/** What anti-entropy carries beside maps. */
+/** A store of anti-entropy besides maps. */
 export const KEYED_KIND = "keyed";
-/** Small enough that inputs come to what is beyond them. */
+/** Small limits, so that inputs exceed them. */
 export const STORE_LIMITS = { maxEntries: 64, maxOrigins: 16, maxDepth: 8 };
 export const MAP_OPTIONS = {
   replica: "ann.1",
@@ -59,7 +61,7 @@ export const MAP_OPTIONS = {
   forgetAfterMs: 86_400_000,
 };
 
-/** Rounds of what speaks in rounds: some in each conversation. */
+/** Protocols with rounds run some in each conversation. */
 const ROUND_MS = 500;
 
 export interface SavedHouse {
@@ -72,7 +74,7 @@ export class House {
   readonly address: Address;
   readonly membership: Membership;
   readonly machine: NodeMachine;
-  /** What all its tenants read and write in packets and on links. */
+  /** Everything that its tenants can read and write in packets and on links. */
   readonly messages: readonly MessageType[];
   readonly #peers = new PeerTable();
   readonly #rng: Sfc32;
@@ -97,6 +99,7 @@ export class House {
     const tenants: readonly Tenant[] = [
       membership,
       new Messaging({ ...origin, peers }),
+      new Requests({ name, peers }),
       links,
       new HyParView({ self, peers, sampler }),
       new PeerSampling({ self, peers }),
@@ -121,7 +124,7 @@ export class House {
         sampler: speakers(STATE_CHANNEL),
         config: { intervalMs: ROUND_MS },
       }),
-      // As soon as anybody is silent it has something to say of them.
+      // It sends suspicions as soon as a member is silent.
       new HeartbeatDetection({
         ...origin,
         peers,
@@ -138,7 +141,7 @@ export class House {
     this.#rng = new Sfc32(name.length);
   }
 
-  /** What it asks of its host because of an input. */
+  /** The effects of an input. */
   handle(input: NodeInput): NodeEffect[] {
     this.machine.handle(input, this.now, this.#rng, this.#effects);
     return this.#effects.take();

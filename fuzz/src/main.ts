@@ -24,7 +24,7 @@ const here = fileURLToPath(new URL("..", import.meta.url));
 const CORPUS = join(here, "corpus");
 const FINDINGS = relative(process.cwd(), join(here, "findings"));
 
-/** How long one target has its turn, when there is no end. */
+/** The turn of one target, if the run has no end. */
 const TURN_MS = 60_000;
 
 const { values, positionals } = parseArgs({
@@ -37,7 +37,7 @@ if (first === "list")
   for (const { name, reads } of TARGETS) console.log(`${name.padEnd(16)} ${reads}`);
 else if (first === "replay") await replay(rest[0] ?? "");
 else await fuzz(positionals.length === 0 ? TARGETS : positionals.map(targetOf));
-// Nodes that were made stay, with their timers.
+// Nodes from some targets still have timers.
 process.exit();
 
 function targetOf(name: string): Target {
@@ -66,7 +66,7 @@ async function fuzz(targets: readonly Target[]): Promise<void> {
   process.exitCode = found === 0 ? 0 : 1;
 }
 
-/** @returns how many things were found */
+/** @returns the number of findings */
 async function turnOf(
   target: Target,
   turn: number,

@@ -1,8 +1,8 @@
 /**
- * One message of each type that healthy nodes hardly ever say, so that the decoder of every type has something to begin with.
+ * One message of each type that healthy nodes hardly ever send, so that every decoder has a seed.
  *
- *     what three houses say in six calm seconds  ┐
- *     what stands here: deaths, refusals, repair ┴─▶ all types that there are (`fuzz.test.ts` holds that)
+ *     messages of three nodes in six calm seconds   ┐
+ *     these: deaths, refusals, repair, …            ┴─▶ all types that there are (`fuzz.test.ts` checks this)
  *
  * @module
  */
@@ -23,7 +23,7 @@ const source = {
 const target = { target: Uint8Array.of(10, 0, 0, 3), port: 7946, node: "eve" };
 const accusation = { incarnation: 1_700_000_000, node: "eve", from: "bob" };
 
-/** By type; letters where two channels have types of one name. */
+/** By type, or by letter and type if two channels have types of one name. */
 const FIELDS: Readonly<Record<string, object>> = {
   indirectPing: { seq: 7, ...target, nack: true, ...source },
   nack: { seq: 7 },
@@ -34,6 +34,14 @@ const FIELDS: Readonly<Record<string, object>> = {
   shuffle: { origin: entry, hops: 6, entries: [entry] },
   shuffleReply: { entries: [entry, entry] },
   gossip: { ...published, tree: "eve", askAfterMs: 100, ageMs: 5 },
+  batch: {
+    ...publication,
+    topic: "t",
+    hops: 1,
+    tree: "eve",
+    askAfterMs: 100,
+    payloads: [Uint8Array.of(1), Uint8Array.of(2, 3)],
+  },
   announce: {
     announcements: [
       { ...publication, hops: 1, tree: "eve", isLate: false, askAfterMs: 100, more: 3 },
@@ -50,10 +58,20 @@ const FIELDS: Readonly<Record<string, object>> = {
   "a ack": { ids: [publication] },
   nak: { ids: [publication] },
   tail: publication,
+  request: { id: 1, handler: "orders", key: "k", payload: Uint8Array.of(123, 125), isJson: true },
+  answer: { id: 1, payload: Uint8Array.of(1, 2), isJson: false },
+  part: { id: 1, payload: Uint8Array.of(1, 2), isJson: false },
+  refusal: { id: 1, code: "ERR_HANDLER", words: "no", hasRun: true },
+  more: { id: 1, bytes: 4096 },
+  "j end": { id: 1 },
+  "j cancel": { id: 1 },
+  multicast: { to: "bob", until: "eve", packet: Uint8Array.of(7, 1, 0, 3, 8, 3, 0x80) },
+  digest: { since: 7, marks: Uint8Array.of(0, 9), isAnswer: false },
+  bundle: { packet: Uint8Array.of(7, 1, 0, 3, 8, 3, 0x80) },
   elsewhere: { aggregate: "load", epoch: 1, cycle: 3 },
 };
 
-/** Of all types but those that houses say without being asked. */
+/** All types except those that nodes send by themselves. */
 export const messageExamples: () => readonly Uint8Array[] = once(() => {
   const { messages } = new House(HOUSE.name, HOUSE.address, 0 as Instant);
   const isBare = (type: MessageType): boolean => BARE.has(type.type);
@@ -63,7 +81,7 @@ export const messageExamples: () => readonly Uint8Array[] = once(() => {
     try {
       return [encode(type, { type: type.type, ...fields } as Message)];
     } catch {
-      // Another channel's type of the same name.
+      // A type of another channel with the same name.
       return [];
     }
   });

@@ -1,10 +1,10 @@
 /**
- * Mutations that know msgpack: what they change is a whole value, or the length that its header claims.
+ * Mutations that know msgpack. They change whole values, or the lengths in headers.
  *
  *     85 a5 "SeqNo" ce 00 00 00 01 …
- *        └────────┘ └────────────┘      values: replaced, doubled, dropped, swapped, or lied about
+ *        └────────┘ └────────────┘      values: replaced, doubled, removed, swapped, or with a false length
  *
- * A decoder that is given random bytes gives up at the first of them. One that is given these reads on.
+ * A decoder stops at the first random byte, but reads on after such a change.
  * @module
  */
 import type { Rng } from "hearsay/kernel";
@@ -18,7 +18,7 @@ export interface Item {
 const MAX_ITEMS = 512;
 const MAX_DEPTH = 24;
 
-/** Every value that begins at `from` or later, those inside of others too, until one cannot be read. */
+/** Every value that begins at `from` or later, with nested ones, until one cannot be read. */
 export function itemsOf(bytes: Uint8Array, from: number): Item[] {
   const items: Item[] = [];
   for (let at = from; at < bytes.length && items.length < MAX_ITEMS;) {
@@ -29,7 +29,7 @@ export function itemsOf(bytes: Uint8Array, from: number): Item[] {
   return items;
 }
 
-/** Where the value at `at` ends, itself and what is in it put on the list. */
+/** The end of the value at `at`. Adds it and its nested values to the list. */
 function walk(bytes: Uint8Array, at: number, items: Item[], depth: number): number | undefined {
   if (depth > MAX_DEPTH || items.length >= MAX_ITEMS) return undefined;
   const { body, held } = shapeAt(bytes, at) ?? {};
@@ -45,7 +45,7 @@ function walk(bytes: Uint8Array, at: number, items: Item[], depth: number): numb
   return end;
 }
 
-/** Where the bytes of its own end, and how many values it holds behind them. */
+/** The end of its own bytes, and the number of values that follow inside it. */
 function shapeAt(bytes: Uint8Array, at: number): { body: number; held: number } | undefined {
   const head = bytes[at];
   if (head === undefined) return undefined;
@@ -66,7 +66,7 @@ function shapeAt(bytes: Uint8Array, at: number): { body: number; held: number } 
   return fixed === undefined ? undefined : plain(fixed);
 }
 
-/** Of nil, booleans, floats and integers, header included. */
+/** The length of nil, booleans, floats and integers, with their header. */
 const FIXED_SIZES: Readonly<Record<number, number>> = {
   0xc0: 1,
   0xc2: 1,
@@ -89,7 +89,7 @@ function number(bytes: Uint8Array, at: number, size: number): number {
   return value;
 }
 
-/** The short texts and bytes of the inputs that are known: names of fields above all. */
+/** Short texts and bytes of known inputs, mostly names of fields. */
 export function vocabularyOf(inputs: readonly Uint8Array[]): Uint8Array[] {
   const words = new Map<string, Uint8Array>();
   for (const input of inputs) {
@@ -104,7 +104,7 @@ export function vocabularyOf(inputs: readonly Uint8Array[]): Uint8Array[] {
   return [...words.values()];
 }
 
-/** One value or one claim in the message changed; `from` is where its values begin. */
+/** Changes one value or one length in the message; `from` is where its values begin. */
 export function mutateItems(
   bytes: Uint8Array,
   from: number,
@@ -127,7 +127,7 @@ export function mutateItems(
     case 3:
       return replaced(concat(claimOf(rng), bytes.subarray(Math.min(start + 1, end), end)));
     case 4: {
-      // A count or a length that is off by a little.
+      // A count or length that is slightly wrong.
       const changed = bytes.slice();
       changed[start] = ((changed[start] as number) + (rng.below(2) === 0 ? 1 : 255)) & 0xff;
       return changed;
@@ -137,7 +137,7 @@ export function mutateItems(
   }
 }
 
-/** A value of its own, at the borders of what types can hold; or one that is none. */
+/** A new value, at the limits of its type or invalid. */
 function valueOf(words: readonly Uint8Array[], rng: Rng): Uint8Array {
   const word = words[rng.below(Math.max(1, words.length))];
   if (word !== undefined && rng.below(3) === 0) return word;
@@ -146,7 +146,7 @@ function valueOf(words: readonly Uint8Array[], rng: Rng): Uint8Array {
   return Uint8Array.from(VALUES[rng.below(VALUES.length)] as readonly number[]);
 }
 
-/** Text or bytes, in one of the forms that there are, with the length they claim or nearly so. */
+/** Text or bytes in one of the existing forms, with a correct or slightly wrong length. */
 function rawOf(rng: Rng): Uint8Array {
   const size = SIZES[rng.below(SIZES.length)] as number;
   const body = new Uint8Array(size).fill(rng.below(2) === 0 ? 0x61 : rng.below(256));
@@ -154,14 +154,14 @@ function rawOf(rng: Rng): Uint8Array {
   return concat(Uint8Array.of(0xda, size >> 8, size & 0xff), body);
 }
 
-/** A header that claims what does not follow. */
+/** A header that claims more than follows. */
 function claimOf(rng: Rng): Uint8Array {
   return Uint8Array.from(CLAIMS[rng.below(CLAIMS.length)] as readonly number[]);
 }
 
 const NOTHING = new Uint8Array(0);
 
-/** Around the limits of names, metadata, payloads and short forms. */
+/** Near the limits of names, metadata, payloads and short forms. */
 const SIZES = [0, 1, 3, 4, 5, 6, 7, 15, 16, 17, 31, 32, 127, 128, 129, 255, 256, 512, 2048, 2049];
 
 const F = 0xff;
@@ -228,7 +228,7 @@ export function concat(...parts: readonly Uint8Array[]): Uint8Array {
   return whole;
 }
 
-/** `bytes` with `by` in the place of `[start, end)`. */
+/** `bytes` with `by` in place of `[start, end)`. */
 export function splice(bytes: Uint8Array, start: number, end: number, by: Uint8Array): Uint8Array {
   return concat(bytes.subarray(0, start), by, bytes.subarray(end));
 }

@@ -1,5 +1,5 @@
 /**
- * Makes inputs of inputs: the same seed, the same inputs.
+ * Makes new inputs from known ones. The same seed makes the same inputs.
  * @module
  */
 import { Sfc32 } from "hearsay/kernel";
@@ -8,10 +8,10 @@ import { vocabularyOf } from "./msgpack-mutations.ts";
 import { mutatePacket } from "./packet-mutations.ts";
 import { mutateText } from "./text-mutations.ts";
 
-/** What an input is made of. */
+/** The input that is changed. */
 export type Shape = "packet" | "text" | "bytes";
 
-/** Changes in one input, at most. */
+/** The most changes in one input. */
 const MAX_CHANGES = 4;
 
 export class Mutator {
@@ -27,12 +27,12 @@ export class Mutator {
     this.#words = vocabularyOf(seeds);
   }
 
-  /** Inputs that others are made of. */
+  /** Inputs that are changed to make others. */
   get size(): number {
     return this.#inputs.length;
   }
 
-  /** From here on others are made of this one, too. */
+  /** Adds an input that can be changed from now on. */
   learn(input: Uint8Array): void {
     this.#inputs.push(input);
   }
@@ -49,7 +49,7 @@ export class Mutator {
     return input.length > MAX_INPUT_BYTES ? input.slice(0, MAX_INPUT_BYTES) : input;
   }
 
-  /** The latest have found something new, and are worth more tries. */
+  /** The latest inputs have reached new code, so they are chosen more often. */
   #choose(): Uint8Array {
     const { length } = this.#inputs;
     const latest = Math.min(length, 32);

@@ -2,7 +2,7 @@
  * @module
  */
 
-/** The same function, asked the first time that it is called and remembered. */
+/** Runs the function at the first call, and remembers its result. */
 export function once<T>(make: () => T): () => T {
   let made: { readonly value: T } | undefined;
   return () => (made ??= { value: make() }).value;

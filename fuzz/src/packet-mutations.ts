@@ -1,6 +1,6 @@
 /**
- * Mutations that know memberlist's layers: what is changed inside is wrapped again as it was, so that the change
- * gets as far as the decoder that it is for.
+ * Mutations that know memberlist's layers. They change an inner part and wrap it again, so that the
+ * change reaches its decoder.
  *
  *     0C crc ▸ 09 compressed ▸ 07 compound ▸ message        unwrapped, changed at one of them, wrapped
  *
@@ -11,17 +11,17 @@ import type { Rng } from "hearsay/kernel";
 import { mutateBytes } from "./byte-mutations.ts";
 import { concat, mutateItems } from "./msgpack-mutations.ts";
 
-/** What mutations take from. */
+/** Material for mutations. */
 export interface Material {
-  /** Inputs that are known. */
+  /** Known inputs. */
   readonly inputs: readonly Uint8Array[];
-  /** Short texts in msgpack that occur in them. */
+  /** Short msgpack texts in them. */
   readonly words: readonly Uint8Array[];
 }
 
 const CRC_BYTES = 5;
 const MAX_DEPTH = 4;
-/** One change in so many is made around the innermost message, and not in it. */
+/** One change in this many is made around the innermost message instead of in it. */
 const AROUND = 5;
 
 export function mutatePacket(
@@ -59,7 +59,10 @@ export function mutatePacket(
   }
 }
 
-/** A compound with one of its parts changed, gone, doubled, strange, or with counts and lengths that lie. */
+/**
+ * Changes, removes, doubles or replaces a part of a compound, or makes its counts and lengths
+ * wrong.
+ */
 function mutateParts(
   parts: readonly Uint8Array[],
   { inputs }: Material,
@@ -98,7 +101,7 @@ function mutateParts(
   }
 }
 
-/** One more layer around it. */
+/** Adds a layer. */
 function wrapped(bytes: Uint8Array, { inputs }: Material, rng: Rng): Uint8Array {
   const other = inputs[rng.below(inputs.length)] ?? NOTHING;
   switch (rng.below(5)) {
@@ -115,7 +118,7 @@ function wrapped(bytes: Uint8Array, { inputs }: Material, rng: Rng): Uint8Array 
   }
 }
 
-/** The parts of a compound, its type byte first; `undefined` if it is none. */
+/** The parts of a compound, after its type byte; `undefined` if it is none. */
 function partsOf(bytes: Uint8Array): Uint8Array[] | undefined {
   const count = bytes[1] ?? 0;
   let at = 2 + 2 * count;
@@ -129,7 +132,7 @@ function partsOf(bytes: Uint8Array): Uint8Array[] | undefined {
   return parts;
 }
 
-/** The messages in a packet, whatever is around them. */
+/** The messages in a packet, without its layers. */
 function messagesIn(packet: Uint8Array): Uint8Array[] {
   const messages: Uint8Array[] = [];
   readLayers(packet, DEFAULT_LAYER_LIMITS, {
@@ -139,14 +142,14 @@ function messagesIn(packet: Uint8Array): Uint8Array[] {
   return messages.slice(0, 0xff);
 }
 
-/** Unlike the codec's, it writes what no peer may: parts of no bytes. */
+/** Unlike the codec, it also writes empty parts, which no peer may send. */
 export function compoundOf(parts: readonly Uint8Array[]): Uint8Array {
   const some = parts.slice(0, 0xff);
   const lengths = some.flatMap(({ length }) => [(length >> 8) & 0xff, length & 0xff]);
   return concat(Uint8Array.of(TYPE_BYTE.compound, some.length, ...lengths), ...some);
 }
 
-/** `packet` behind its checksum. */
+/** `packet` with a checksum. */
 export function checked(packet: Uint8Array): Uint8Array {
   const crc = crc32(packet);
   const head = [TYPE_BYTE.crc, crc >>> 24, (crc >>> 16) & 0xff, (crc >>> 8) & 0xff, crc & 0xff];

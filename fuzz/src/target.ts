@@ -1,30 +1,30 @@
 /**
- * What can be fuzzed: one entry where bytes from outside come in.
+ * A target is one entry for bytes from outside.
  * @module
  */
 import { DecodeError } from "hearsay/kernel";
 import type { Shape } from "./mutator.ts";
 
 export interface Target {
-  /** Of files and commands. */
+  /** For files and commands. */
   readonly name: string;
   /** What it reads, in a few words. */
   readonly reads: string;
   readonly shape: Shape;
-  /** Real inputs, and those that are known to have hurt somebody. */
+  /** Real inputs, and inputs that once caused an error. */
   seeds(): readonly Uint8Array[] | Promise<readonly Uint8Array[]>;
   /**
-   * Reads the input. Refusing it is well done; what this throws is a finding: an error that is none of the
-   * decoder's, or a promise that was not kept.
+   * Reads the input. It may refuse it. What it throws is a finding: an error that is not the
+   * decoder's own, or a broken promise.
    */
   run(input: Uint8Array): void | Promise<void>;
-  /** Ms that one input may take at most. @default 250 */
+  /** The longest time for one input, in ms. @default 250 */
   readonly maxMs?: number;
-  /** Bytes by which one input may grow the memory at most. @default 16 MiB */
+  /** The most bytes by which one input may grow the memory. @default 16 MiB */
   readonly maxBytes?: number;
 }
 
-/** A promise that the code makes, and an input has broken. */
+/** An input has broken a promise of the code. */
 export class BrokenPromise extends Error {
   override readonly name = "BrokenPromise";
 }
@@ -34,7 +34,8 @@ export function promise(isKept: boolean, what: string): asserts isKept {
 }
 
 /**
- * Why the decoder refuses; `undefined` if it does not. Any other error is passed on: it is a finding.
+ * Why the decoder refuses the input; `undefined` if it accepts it. Any other error is a finding,
+ * and is thrown.
  */
 export function reasonOf(read: () => void): string | undefined {
   try {

@@ -33,7 +33,7 @@ const WORDS = [
   "255.255.255.255:65535",
 ];
 
-/** A token: a word, a number, a run of space, or one other character. */
+/** A token: a word, a number, spaces, or one other character. */
 const TOKEN = /[\p{L}_]+|\d+|\s+|./gsu;
 
 const DEEPEST = 4096;

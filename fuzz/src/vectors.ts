@@ -1,5 +1,5 @@
 /**
- * What was recorded of real memberlists and Serfs, as seeds.
+ * Recorded traffic of real memberlist and Serf nodes, as seeds.
  * @module
  */
 import { readdirSync, readFileSync } from "node:fs";
@@ -24,7 +24,7 @@ export function vectors(transport: Vector["transport"]): Uint8Array[] {
   return [...inputs.values()];
 }
 
-/** Hexadecimal digits, spaces between them as one likes. */
+/** Hexadecimal digits, with or without spaces. */
 export function bytes(hex: string): Uint8Array {
   return new Uint8Array(Buffer.from(hex.replaceAll(" ", ""), "hex"));
 }

@@ -1,5 +1,5 @@
 /**
- * What comes to an agent: requests, flags and variables, key files.
+ * Input of an agent: requests, flags and variables, key files.
  * @module
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -17,7 +17,7 @@ type Modules = {
   agentSettings: typeof import("../../../packages/agent/src/configuration/agent-settings.ts");
   clientSettings: typeof import("../../../packages/agent/src/configuration/client-settings.ts");
   settings: typeof import("../../../packages/agent/src/configuration/settings.ts");
-  options: typeof import("../../../packages/agent/src/configuration/options.ts");
+  options: typeof import("../../../packages/agent/src/configuration/agent-options.ts");
   keyring: typeof import("../../../packages/agent/src/secrets/keyring-file.ts");
   hexLine: typeof import("../../../packages/agent/src/decode/hex-line.ts");
 };
@@ -27,12 +27,12 @@ const FILES: { readonly [Name in keyof Modules]: string } = {
   agentSettings: "configuration/agent-settings.js",
   clientSettings: "configuration/client-settings.js",
   settings: "configuration/settings.js",
-  options: "configuration/options.js",
+  options: "configuration/agent-options.js",
   keyring: "secrets/keyring-file.js",
   hexLine: "decode/hex-line.js",
 };
 
-/** The agent exports nothing: what is fuzzed is what its command runs. */
+/** The agent exports nothing, so this imports what its command runs. */
 function agent<Name extends keyof Modules>(name: Name): Promise<Modules[Name]> {
   const url = new URL(`../../../packages/agent/build/${FILES[name]}`, import.meta.url);
   return import(url.href) as Promise<Modules[Name]>;
@@ -41,7 +41,7 @@ function agent<Name extends keyof Modules>(name: Name): Promise<Modules[Name]> {
 const decode = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-/** One node for all requests: what one of them does to it, the next must live with. */
+/** One node for all requests, which must survive each of them. */
 const api = once(async () => {
   const network = new MemoryNetwork({ defer: queueMicrotask });
   const node = createNode({ name: "ann", transport: network.transport("10.0.0.1:7946") });
@@ -85,7 +85,7 @@ const ROUTES = [
   ["GET", "/metrics"],
 ];
 
-/** What ends the node, or an answer that never ends, is not asked for. */
+/** Without requests that end the node, and answers that never end. */
 const NOT_ASKED = /leave$|\/events|\/messages|\/changes|\/results/u;
 
 const http: Target = {
@@ -117,7 +117,7 @@ const http: Target = {
     promise(troubles.length === 0, `a request failed: ${troubles.pop() ?? ""}`);
     const isJson = response.headers.get("content-type")?.startsWith("application/json");
     if (isJson === true && text !== "") JSON.parse(text);
-    // 502: nobody answered a join; 503: the node has left.
+    // 502: no member answered a join; 503: the node has left.
     promise(response.status !== 500, `a request failed: ${text}`);
   },
 };

@@ -1,5 +1,5 @@
 /**
- * What peers say when stores are compared, and the deltas that they tell of.
+ * Messages of a comparison of stores, and deltas of changes.
  * @module
  */
 import { text } from "hearsay/codec";
@@ -12,7 +12,7 @@ const KEYS = 40;
 const MAX_BYTES = 4096;
 const WALL_MS = 1_700_000_000_000;
 
-/** A store of ours: some keys of it are others' too. */
+/** A store that shares some keys with others. */
 function storeOf(origin: string): KeyedStore<string> {
   const limits = { maxEntries: 2 * KEYS, maxOrigins: 16, maxDepth: 8 };
   const store = new KeyedStore<string>({ origin, value: text(1000), limits });
@@ -34,7 +34,7 @@ function seeds(): Uint8Array[] {
       onWords: (words) => said.push(words),
     });
   }
-  // What differs in the shape of words is enough; conversations repeat themselves.
+  // Messages of other shapes are enough; conversations repeat themselves.
   return said.filter((_, i) => i % Math.ceil(said.length / 64) === 0);
 }
 

@@ -1,5 +1,6 @@
 /**
- * Decoders alone: what is read must be written back as the same, and what comes in pieces read as the whole.
+ * Decoders alone. What is read must be written as the same bytes, and pieces must give the same as
+ * the whole.
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
@@ -94,10 +95,10 @@ const description: Target = {
   },
 };
 
-/** Sizes of pieces, in turn. */
+/** Sizes of the pieces, in turn. */
 const PIECES = [1, 2, 3, 5, 64, 1000];
 
-/** `bytes` cut up; the first byte of it says where to begin in the list of sizes. */
+/** Cuts `bytes` up; its first byte selects the start in the list of sizes. */
 export function* pieces(bytes: Uint8Array): Generator<Uint8Array> {
   let turn = bytes[0] ?? 0;
   for (let at = 0; at < bytes.length;) {
@@ -149,7 +150,7 @@ function kept(replica: string): ORMap<string> {
   return new ORMap({ replica, limits: LIMITS, clock: new HybridClock(), value: text });
 }
 
-/** What two have set without knowing of each other, and a third has deleted in part. */
+/** Values that two replicas have set at the same time, and that a third has partly deleted. */
 function siblings(): Delta<Sibling<string>> {
   const [ann, bob, cee] = ["ann", "bob", "cee"].map(kept) as [
     ORMap<string>,
@@ -164,7 +165,7 @@ function siblings(): Delta<Sibling<string>> {
   return cee.save();
 }
 
-/** Whatever it is told, being told it twice changes nothing, and what is set then is there. */
+/** Merging the same input twice changes nothing, and values that are set afterwards are there. */
 const merging: Target = {
   name: "observed-remove",
   reads: "deltas of maps that keep what is set at once, merged",
@@ -179,7 +180,7 @@ const merging: Target = {
     const { refused } = ann.merge(delta, WALL_MS);
     bob.merge(delta, WALL_MS);
     bob.merge(delta, WALL_MS);
-    // What was refused is believed the second time, where its dot was told twice by one who lies.
+    // A refused row can be accepted the second time, if the input used its dot twice.
     promise(refused > 0 || isDeepStrictEqual(bob.save(), ann.save()), "twice is once");
     const again = kept("cee");
     again.merge(ann.save(), WALL_MS);
@@ -205,7 +206,7 @@ const replicated: Target = {
     counter.increment(3);
     counter.decrement(1);
     const [context, flags, counts] = FIELDS as [Field<unknown>, Field<unknown>, Field<unknown>];
-    // Behind a byte, as if it were the type of a message.
+    // After a byte, like that of a message's type.
     return [
       written(context, set.context()),
       written(flags, set.save()),

@@ -1,8 +1,8 @@
 /**
- * What is around packets and streams: labels, encryption, checksums, compression.
+ * The layers around packets and streams: labels, encryption, checksums, compression.
  *
- * Mutated bytes hardly ever decrypt. So each input is tried as it comes, and sealed by us: as an insider's plaintext, which
- * must come out as it went in, and damaged afterwards, which must not come out at all.
+ * Changed bytes hardly ever decrypt. So each input is also encrypted here: unchanged, it must come
+ * out as it went in; damaged afterwards, it must be refused.
  * @module
  */
 import {
@@ -105,7 +105,7 @@ const stream: Target = {
       if (input.length === 0) continue;
       const dialer = each.begin("dialer");
       const acceptor = each.begin("acceptor");
-      // What is no message is refused by who should say it, or by who hears it.
+      // An invalid message may be refused by the sender or by the receiver.
       reasonOf(() => {
         const said = Buffer.concat([dialer.seal(input.slice()) ?? NO_BYTES, dialer.finish()]);
         const heard = Buffer.concat(

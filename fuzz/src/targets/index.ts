@@ -1,5 +1,5 @@
 /**
- * All that can be fuzzed. A new decoder gets a target here.
+ * All targets. Add one here for each new decoder.
  * @module
  */
 import type { Target } from "../target.ts";

@@ -1,6 +1,6 @@
 /**
- * A whole node with every tenant: a copy of one that stands in a talk with two others takes the input, and some seconds
- * go by. It must still be the member that it was, send no flood, and be as ready as before.
+ * A whole node with every tenant. A copy of a node that talks to two others gets the input, and
+ * some seconds pass. It must still be the same member, send no flood, and work as before.
  * @module
  */
 import type { NodeEffect, NodeInput } from "hearsay/composition";
@@ -16,12 +16,15 @@ import { packetSeeds, pieces } from "./codec-targets.ts";
 const MEMBER = "10.0.0.2:7946" as Address;
 const STRANGER = "192.0.2.7:4711" as Address;
 
-/** Of a stream that nobody has opened yet. */
+/** A stream that is not open yet. */
 const STREAM = -1_000_000 as StreamId;
 
-/** Packets that one input of at most 64 KiB may cause at once: its messages are at most so many. */
+/**
+ * The most packets that one input of up to 64 KiB may cause at once, because of its number of
+ * messages.
+ */
 const MAX_ANSWERS = 1100;
-/** What is due soon comes to pass: acks, gossip, probes, relays. */
+/** Time for acks, gossip, probes and relays. */
 const STEPS = 12;
 
 function visited(from: Address, inputs: (from: Address) => Iterable<NodeInput>): void {
@@ -83,7 +86,7 @@ const streams: Target = {
   },
 };
 
-/** Room for the length in front of a frame. */
+/** Room for the length before a frame. */
 const FRAME_HEADER_BYTES = 4;
 
 function* framed(link: StreamId, input: Uint8Array): Generator<NodeInput> {

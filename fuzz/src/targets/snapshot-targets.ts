@@ -1,7 +1,8 @@
 /**
- * What a node finds on its disk when it starts again: snapshots of maps.
+ * Files that a node finds when it starts: snapshots of maps.
  *
- * Mutated bytes hardly ever have the checksums that they claim. So each input is tried as it comes, and with checksums that fit.
+ * Changed bytes hardly ever have correct checksums. So each input is tried unchanged, and with
+ * correct checksums.
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
@@ -20,7 +21,7 @@ const FORM = { value: mapValue, limits: LIMITS };
 const MAP = "flags";
 const HEAD = { of: MAP, writtenAtMs: WALL_MS };
 
-/** `{ a: "1" }` in the first format, which has no head. */
+/** `{ a: "1" }` in the first format, which has no header. */
 const FORMAT_1 =
   "68736d61700a01" +
   "000000142a0d35fa01939192a3616e6e920000009195a161000101a131" +
@@ -45,7 +46,7 @@ const MAGIC_BYTES = 7;
 const LENGTH_BYTES = 4;
 const RECORD_HEAD_BYTES = 8;
 
-/** Each record gets the checksum of what it says, as far as lengths lead to the next. */
+/** Gives each record a correct checksum, as far as the lengths lead to the next. */
 function withChecksums(input: Uint8Array): Uint8Array {
   const bytes = input.slice();
   const view = new DataView(bytes.buffer);

@@ -1,5 +1,5 @@
 /**
- * Files and options: recordings, scenarios, graphs, addresses, metadata, what a node is made with.
+ * Files and options: recordings, scenarios, graphs, addresses, metadata, options of a node.
  * @module
  */
 import { readdirSync, readFileSync } from "node:fs";
@@ -20,7 +20,7 @@ import type { Target } from "../target.ts";
 const decode = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-/** Whether it was refused in the library's own words. */
+/** Whether it was refused with one of the library's errors. */
 function isRefused(read: () => void): boolean {
   try {
     read();
@@ -31,7 +31,7 @@ function isRefused(read: () => void): boolean {
   }
 }
 
-/** Steps of a recording that are made again. */
+/** Steps of a recording that are run again. */
 const REPLAYED = 16;
 
 const recording: Target = {
@@ -73,7 +73,7 @@ class Tape implements RecordingSink {
   }
 }
 
-/** Each line that is JSON gets the checksum of what it says. */
+/** Gives each JSON line a correct checksum. */
 function withChecksums(text: string): string {
   const lines = text.split("\n").map((line) => {
     try {
@@ -165,7 +165,7 @@ const options: Target = {
     } catch {
       return;
     }
-    // What JSON cannot say in earnest.
+    // Values that JSON cannot contain.
     const { transport: _, ...rest } = (given ?? {}) as { transport?: unknown };
     isRefused(() => void createNode(rest as unknown as NodeOptions));
   },

@@ -9,7 +9,10 @@
 import { NO_PEER } from "../kernel/index.ts";
 import type { PeerId, PeerSampler, Rng } from "../kernel/index.ts";
 
-/** Of one aggregate; of more, who was asked longest ago is forgotten. */
+/**
+ * Remembered peers that do not take part in an aggregate. Beyond it, the peer contacted least
+ * recently is contacted again.
+ */
 export const MAX_ABSENTEES = 4096;
 /** Peers that are drawn at first: where most take part, one of them will do. */
 const DRAWN = 8;
@@ -21,12 +24,12 @@ export function remember(absent: Set<PeerId>, peer: PeerId): void {
   if (absent.size > MAX_ABSENTEES) forget(absent, 1);
 }
 
-/** An epoch has passed: those who were asked longest ago may have come to take part. */
+/** An epoch has passed: the peers asked least recently may take part by now. */
 export function forgetSome(absent: Set<PeerId>): void {
   forget(absent, Math.ceil(absent.size / FORGOTTEN_PART));
 }
 
-/** Anybody else, uniformly; nobody if all are absent. */
+/** A random other peer; none if all are absent. */
 export function partnerBeside(
   absent: ReadonlySet<PeerId>,
   sampler: PeerSampler,

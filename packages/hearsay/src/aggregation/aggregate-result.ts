@@ -1,5 +1,5 @@
 /**
- * What the network has come to, as a node tells it: the result of an epoch, or an estimate of one under way.
+ * The result of an epoch as one node has it, or an estimate of a running one.
  * @module
  */
 import { estimatedSize } from "./peaks.ts";
@@ -11,7 +11,7 @@ import type { Holding } from "./wire.ts";
 export interface AggregateResult {
   readonly aggregate: string;
   readonly epoch: number;
-  /** Exchanges that this node has had in the epoch. A few tell nothing yet. */
+  /** Exchanges of this node in the epoch. After a few, the result means little. */
   readonly exchanges: number;
   /** Whether the epoch has come to its end: before, it is an estimate under way. */
   readonly settled: boolean;
@@ -19,15 +19,15 @@ export interface AggregateResult {
   readonly ageMs: number;
   readonly mean: number;
   /**
-   * By how much nodes' means still differ, as a standard deviation; `Infinity` before the first exchange. That is the error
-   * as long as nothing is lost; what lost answers have added to all nodes alike only the next epoch shows.
+   * Its standard error: how much the means of nodes still differ, and how far lost answers have
+   * moved all of them, as estimated from the counts. `Infinity` before the first exchange.
    */
   readonly meanError: number;
   /** Of the population: the mean square of how far values are from their mean. */
   readonly variance: number;
   readonly min: number;
   readonly max: number;
-  /** Nodes that contribute a value; `undefined` where nobody has led an instance of COUNT. */
+  /** Nodes with a value; `undefined` if no node has led a count. */
   readonly count: number | undefined;
   /** Its standard error, as the instances differ; `undefined` where fewer than four have come. */
   readonly countError: number | undefined;
@@ -44,17 +44,20 @@ export type ResultFrame = Pick<
   "aggregate" | "epoch" | "exchanges" | "settled" | "ageMs" | "meanError"
 >;
 
-/** Where less than this share of nodes has a value, or none has come yet, there is nothing to tell. */
-const LEAST_WEIGHT = 1e-9;
+/** If a smaller share of nodes than this has a value, or none has come yet, there is no result. */
+export const LEAST_WEIGHT = 1e-9;
 
 export function resultOf(holding: Holding, frame: ResultFrame): AggregateResult | undefined {
   const { weight, least, most, peaks, level, buckets } = holding;
   if (!(weight > LEAST_WEIGHT)) return undefined;
   const mean = holding.mean / weight;
   const size = estimatedSize(peaks);
+  const { drift = 0 } = size ?? {};
   const count = size && size.count * weight;
   const sketch = buckets.length > 0 ? { level, buckets } : undefined;
   const { aggregate, epoch, exchanges, settled, ageMs, meanError } = frame;
+  // Two large numbers that are nearly the same may leave less than nothing.
+  const variance = Math.max(0, holding.square / weight - mean * mean);
   // Field by field: so many by a spread would make a hash table of three kilobytes.
   return {
     aggregate,
@@ -63,9 +66,8 @@ export function resultOf(holding: Holding, frame: ResultFrame): AggregateResult 
     settled,
     ageMs,
     mean,
-    meanError,
-    // Two large numbers that are nearly the same may leave less than nothing.
-    variance: Math.max(0, holding.square / weight - mean * mean),
+    meanError: Math.sqrt(meanError * meanError + drift * drift * variance),
+    variance,
     min: least,
     max: most,
     count,

@@ -1,19 +1,20 @@
 /**
- * Push-pull averaging: pairs of nodes come to their mean, and so in the end everybody to everybody's.
+ * Push-pull averaging: pairs of nodes exchange their mean, until all nodes have the mean of all.
  *
  *     a, in its cycle    exchange ──▶    b     takes the half of the difference away from its own
  *                      ◀── change              a adds it: what both hold together stays the same
  *
  *     epoch 6 ▏cycle 0 … 29▕ ── result ──▶ epoch 7 ▏with the values of then …
- *              ▲ who hears of a later epoch goes into it at its beginning, or waits for the next
+ *              ▲ a node that gets a message of a later epoch joins it at its beginning, or the next
  *
- * Promise: as long as no answer is lost, all nodes converge to the mean of the values with which they went into the
- * epoch; the variance between them falls by 1 / (2 √e) = 0.303 a cycle, whatever the size. A lost answer moves
- * the mean a little, a node that dies takes its share with it: both last until the epoch ends.
+ * Promise: as long as no answer is lost, all nodes converge to the mean of the values with which
+ * they went into the epoch; the variance between them falls by 1 / (2 √e) = 0.303 a cycle, whatever
+ * the size. A lost answer moves the mean a little, a node that dies takes its share with it: both
+ * last until the epoch ends.
  *
- * One machine for synchronous rounds and for nodes with clocks of their own. While a node waits for an answer it
- * does not answer others, so that exchanges do not cross; those that do, after a time-out, keep the sums as well,
- * because it is differences that are exchanged.
+ * One machine for synchronous rounds and for nodes with clocks of their own. While a node waits for
+ * an answer it does not answer others, so that exchanges do not cross; those that do, after a
+ * time-out, keep the sums as well, because it is differences that are exchanged.
  * @see Jelasity, Montresor, Babaoglu 2005, Gossip-based aggregation in large dynamic networks
  * @module
  */
@@ -40,12 +41,12 @@ import { isValue } from "./limits.ts";
 import { AVERAGING_CHANNEL, AVERAGING_MESSAGES, MAX_AGGREGATE_NAME, MOST_WANTED } from "./wire.ts";
 import type { AveragingMessage, Elsewhere, Exchange } from "./wire.ts";
 
-/** Aggregates that a node takes part in. */
+/** Aggregates of a node. More are refused (`tooManyAggregates`). */
 export const MAX_AGGREGATES = 64;
 
 /** Options of `Averaging`. */
 export interface AveragingOptions {
-  /** With whom to exchange. */
+  /** The peers for exchanges. */
   readonly sampler: PeerSampler;
   /** Options that differ from the defaults. */
   readonly config?: Partial<AveragingConfig>;
@@ -59,13 +60,13 @@ export interface Aggregated {
   readonly result: AggregateResult;
 }
 
-/** An epoch ends soon: what is contributed now goes into the next. */
+/** An epoch ends soon: a value that is contributed now counts in the next. */
 export interface ValueWanted {
   readonly type: "valueWanted";
   readonly aggregate: string;
 }
 
-/** Cycles before the end of an epoch: others' clocks may be ahead of ours by that much. */
+/** Cycles before the end of an epoch: other clocks may be ahead by that much. */
 const VALUE_CYCLES_AHEAD = 3;
 
 type Effects = TenantEffects<AveragingMessage>;
@@ -82,6 +83,7 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
   /** Under which our aggregates are kept. */
   #node = 0;
   #news: (Aggregated | ValueWanted)[] | undefined = undefined;
+  #reaches: ((peer: PeerId) => boolean) | undefined = undefined;
 
   constructor({ sampler, config, nodes = 1 }: AveragingOptions) {
     this.#config = resolveAveragingConfig(config);
@@ -121,9 +123,19 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     this.#course.fetch(nodes, from, to);
   }
 
+  /** Exchanges with other nodes that it stands for take place without messages where nothing else happens. */
+  exchangeDirectly(reaches: (peer: PeerId) => boolean): void {
+    this.#reaches = reaches;
+  }
+
   /** What the last epoch has come to; before its end, or if `underWay`, what this one has so far. */
   result(aggregate: string, now: Instant, underWay = false): AggregateResult | undefined {
     return this.#find(aggregate)?.result(now, underWay);
+  }
+
+  /** The mean that this node has so far: a part of `result`, for a look at many nodes. */
+  mean(aggregate: string): number | undefined {
+    return this.#find(aggregate)?.mean;
   }
 
   save(): readonly SavedCourse[] {
@@ -163,7 +175,7 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     for (const event of news) effects.notify(event);
   }
 
-  /** Told when all state is settled: whoever hears it may read on. */
+  /** Called after all state is settled, so the handler may read it. */
   #tell(event: Aggregated | ValueWanted): void {
     (this.#news ??= []).push(event);
   }
@@ -237,7 +249,7 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     }
   }
 
-  /** One cycle of ours: an exchange with somebody, after the end of the epoch if this is it. */
+  /** One own cycle: an exchange with a peer, after the end of the epoch if this is it. */
   #cycle(course: Course, now: Instant, rng: Rng, effects: Effects): void {
     const { intervalMs, cycles } = this.#config;
     course.deadline = later(now, intervalMs);
@@ -250,7 +262,9 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     // The difference of an answer that is given up would be lost to all.
     if (course.isOnItsWay(this.#config, now)) return;
     const peer = course.partner(this.#sampler, rng);
-    if (peer !== undefined) effects.send(peer, course.ask(peer, this.#config, now, rng));
+    if (peer === undefined) return;
+    if (this.#reaches !== undefined && course.exchange(peer, this.#reaches, rng)) return;
+    effects.send(peer, course.ask(peer, this.#config, now, rng));
   }
 
   #settle(course: Course, now: Instant): void {
@@ -312,7 +326,7 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     const { aggregate, epoch } = course;
     if (message.epoch > epoch) return;
     if (message.epoch < epoch || course.isAsleep) {
-      // Who is asleep has been to the end of its epoch.
+      // A sleeping node has been at the end of its epoch.
       const cycle = course.isAsleep ? this.#config.cycles : course.cycle;
       return effects.send(from, { type: "elsewhere", aggregate, epoch, cycle });
     }

@@ -5,21 +5,27 @@
 import { checkInteger, optionError, withDefaults } from "../kernel/index.ts";
 
 export interface AveragingConfig {
-  /** One cycle: each node begins one exchange. The same at all nodes. Range 1..600,000 ms. @default 200 */
+  /**
+   * Ms between two exchanges that a node begins (a cycle); the same on all nodes. Range 1..600,000.
+   * @default 200
+   */
   readonly intervalMs: number;
   /**
-   * Cycles of an epoch, after which the result is told and all begin again with their values of then. The variance
-   * falls to 0.30 of itself in each: 30 leave 10^-16. The same at all nodes. Range 3..1000. @default 30
+   * Cycles of an epoch. Then nodes report the result and begin again with new values. Each cycle
+   * reduces the variance to 0.30. The same on all nodes. Range 3..1000. @default 30
    */
   readonly cycles: number;
   /**
-   * How long an answer is waited for before others are answered again: more than a round trip. Range
-   * 1..600,000 ms. @default 50
+   * Ms to wait for an answer before the node answers others again: more than a round trip. Range
+   * 1..600,000. @default 50
    */
   readonly replyMs: number;
-  /** Instances of COUNT in an epoch, about so many; its error falls with their root. Range 1..32. @default 8 */
+  /** Counts in an epoch, on average. More make `count` more exact. Range 1..32. @default 8 */
   readonly leaders: number;
-  /** Whether quantiles are gathered: up to 700 bytes a message. The same at all nodes. @default false */
+  /**
+   * Whether quantiles are collected, with up to 700 bytes in each message; the same on all nodes.
+   * @default false
+   */
   readonly quantiles: boolean;
 }
 
@@ -32,7 +38,7 @@ export const AVERAGING_DEFAULTS: AveragingConfig = {
   quantiles: false,
 };
 
-/** What came from here is not looked at again: the nodes of an experiment share one. */
+/** A resolved configuration is not resolved again: the nodes of an experiment share one. */
 const RESOLVED = new WeakSet<object>([AVERAGING_DEFAULTS]);
 
 /** @throws HearsayError `ERR_OPTION` */
@@ -54,9 +60,9 @@ export function resolveAveragingConfig(
 
 /** Pace and length of push-sum, the same on every node. */
 export interface PushSumConfig {
-  /** One round: each node keeps a half and sends a half. Range 1..600,000 ms. @default 200 */
+  /** Ms of a round, in which each node sends half of its sum. Range 1..600,000. @default 200 */
   readonly intervalMs: number;
-  /** Rounds of an epoch. The variance falls to about one half in each. Range 3..1000. @default 50 */
+  /** Rounds of an epoch. Each round halves the variance. Range 3..1000. @default 50 */
   readonly cycles: number;
 }
 

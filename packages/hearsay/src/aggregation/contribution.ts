@@ -13,11 +13,13 @@ export interface Contribution extends Command {
    * of the others.
    */
   readonly value?: number | undefined;
-  /** Values of peers that are believed. @default all that are finite and not above 10^100 */
+  /** Accepted values of peers. @default all finite ones up to 10^100 */
   readonly bounds?: readonly [least: number, most: number];
   /** Whether to lead an instance of COUNT in every epoch, or never. @default by chance, as `leaders` says */
   readonly leads?: boolean;
-  /** Whether to take part only while somebody wants the result. @default false: this node always does */
+  /**
+   * Whether to take part only while a node needs the result. @default false: this node always does
+   */
   readonly onDemand?: boolean;
 }
 

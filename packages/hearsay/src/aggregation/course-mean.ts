@@ -7,13 +7,17 @@
  * @see Jelasity, Montresor, Babaoglu 2005, section 2
  * @module
  */
+import type { PeerId } from "../kernel/index.ts";
+import { LEAST_WEIGHT } from "./aggregate-result.ts";
 import {
+  COLUMNS,
   CYCLE,
   DIFFERENCE,
   EPOCH,
   EXCHANGES,
   HAS,
   HAS_BOUNDS,
+  HAS_OWN_ROW,
   LEAST,
   MEAN,
   MOST,
@@ -34,12 +38,18 @@ import type { Exchange, Holding } from "./wire.ts";
 const ROUNDING = 1e-9;
 
 export class CourseMean extends CourseRow {
+  /** Of the values; `undefined` before one has come. */
+  get mean(): number | undefined {
+    const weight = this.get(WEIGHT);
+    return weight > LEAST_WEIGHT ? this.get(MEAN) / weight : undefined;
+  }
+
   /** Nothing is to come of the exchange that is under way. */
   giveUp(): void {
     this.set(PENDING, -1);
   }
 
-  /** Whether a holding is one that can be, and that the application believes. */
+  /** Whether a received estimate is possible, and within the application's bounds. */
   accepts({ weight, mean, square, least, most }: Holding): boolean {
     return this.#accepts(weight, mean, square, least, most);
   }
@@ -53,7 +63,10 @@ export class CourseMean extends CourseRow {
     return isWithin && (least > most || (least >= low && most <= high));
   }
 
-  /** Comes to the mean with who has asked; what they are to add, or `undefined` where that makes no sense. */
+  /**
+   * Averages with the sender of a request; returns the change for it, or `undefined` if the result
+   * makes no sense.
+   */
   answer(message: Exchange): Exchange | undefined {
     const lists = this.lists();
     const change = halfDifference(lists, message);
@@ -67,7 +80,7 @@ export class CourseMean extends CourseRow {
     const weight = (numbers[at + WEIGHT] as number) - message.weight;
     const mean = (numbers[at + MEAN] as number) - message.mean;
     const square = (numbers[at + SQUARE] as number) - message.square;
-    this.#note(message.mean, message.weight);
+    this.#note(at, message.mean, message.weight);
     numbers[at + WEIGHT] = (numbers[at + WEIGHT] as number) - weight / 2;
     numbers[at + MEAN] = (numbers[at + MEAN] as number) - mean / 2;
     numbers[at + SQUARE] = (numbers[at + SQUARE] as number) - square / 2;
@@ -88,7 +101,7 @@ export class CourseMean extends CourseRow {
     const most = Math.max(numbers[at + MOST] as number, change.most);
     const lists = addLists(this.lists(), change, 1);
     if (!this.#accepts(weight, mean, square, least, most) || !areShares(lists)) return false;
-    this.#note(mean + change.mean, weight + change.weight);
+    this.#note(this.at, mean + change.mean, weight + change.weight);
     numbers[at + WEIGHT] = weight;
     numbers[at + MEAN] = mean;
     numbers[at + SQUARE] = square;
@@ -98,13 +111,59 @@ export class CourseMean extends CourseRow {
     return true;
   }
 
-  /** Notes by how much somebody's mean differs from ours. */
-  #note(mean: number, weight: number): void {
+  /**
+   * Does at once what `answer` and `take` do to two nodes, to the last bit. It only does so where both
+   * are as nearly always: in the same epoch, idle, with one aggregate and nothing beside its numbers.
+   * @param reaches whether messages to the other node arrive; called if nothing else is in the way
+   */
+  meet(other: PeerId, reaches: (other: PeerId) => boolean): boolean {
     const numbers = this.numbers;
-    const at = this.at;
+    const a = this.at;
+    const b = other * COLUMNS;
+    if (numbers[a + HAS] !== HAS_OWN_ROW || numbers[b + HAS] !== HAS_OWN_ROW) return false;
+    const epoch = numbers[a + EPOCH] as number;
+    if (numbers[b + EPOCH] !== epoch || numbers[b + NAME] !== numbers[a + NAME]) return false;
+    if ((numbers[b + CYCLE] as number) < 0) return false;
+    if ((numbers[a + PENDING] as number) >= 0 || (numbers[b + PENDING] as number) >= 0)
+      return false;
+    const wanted = wantedOf((numbers[a + WANTED_UNTIL] as number) - epoch);
+    if (epoch + wanted > (numbers[b + WANTED_UNTIL] as number)) return false;
+    const weight = numbers[a + WEIGHT] as number;
+    const mean = numbers[a + MEAN] as number;
+    const square = numbers[a + SQUARE] as number;
+    const least = Math.min(numbers[a + LEAST] as number, numbers[b + LEAST] as number);
+    const most = Math.max(numbers[a + MOST] as number, numbers[b + MOST] as number);
+    const weightChange = ((numbers[b + WEIGHT] as number) - weight) / 2;
+    const meanChange = ((numbers[b + MEAN] as number) - mean) / 2;
+    const squareChange = ((numbers[b + SQUARE] as number) - square) / 2;
+    const newWeight = weight + weightChange;
+    const newMean = mean + meanChange;
+    const newSquare = Math.max(0, square + squareChange);
+    const isSound =
+      isHolding(weight, mean, square, numbers[a + LEAST] as number, numbers[a + MOST] as number) &&
+      isHolding(newWeight, newMean, newSquare, least, most);
+    if (!isSound || !reaches(other)) return false;
+    this.#note(b, mean, weight);
+    numbers[b + WEIGHT] = (numbers[b + WEIGHT] as number) - weightChange;
+    numbers[b + MEAN] = (numbers[b + MEAN] as number) - meanChange;
+    numbers[b + SQUARE] = (numbers[b + SQUARE] as number) - squareChange;
+    numbers[b + LEAST] = least;
+    numbers[b + MOST] = most;
+    this.#note(a, newMean + meanChange, newWeight + weightChange);
+    numbers[a + WEIGHT] = newWeight;
+    numbers[a + MEAN] = newMean;
+    numbers[a + SQUARE] = newSquare;
+    numbers[a + LEAST] = least;
+    numbers[a + MOST] = most;
+    return true;
+  }
+
+  /** Records how much another node's mean differs from that of the row which begins there. */
+  #note(at: number, mean: number, weight: number): void {
+    const numbers = this.numbers;
     numbers[at + EXCHANGES] = (numbers[at + EXCHANGES] as number) + 1;
     const ours = numbers[at + WEIGHT] as number;
-    // Who has heard of no value has no mean.
+    // A node without a known value has no mean.
     if (!(weight > 0 && ours > 0)) return;
     const off = mean / weight - (numbers[at + MEAN] as number) / ours;
     const before = numbers[at + DIFFERENCE] as number;

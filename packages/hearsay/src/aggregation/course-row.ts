@@ -3,7 +3,8 @@
  *
  *     node ── first ──▶ row ── next ──▶ row …      numbers[at + COLUMN], the record, the lists
  *
- * Courses are state, and there may be a million; what is done with them is written once, in what extends this.
+ * Courses are state, and there may be a million of them; classes that extend this one contain the
+ * logic once.
  * @module
  */
 import type { Instant } from "../kernel/index.ts";
@@ -28,7 +29,7 @@ export class CourseRow {
   protected at = 0;
   #row = 0;
 
-  /** @param nodes whose courses it shows */
+  /** @param nodes with these courses */
   constructor(nodes: number) {
     this.table = new CourseTable(nodes);
   }

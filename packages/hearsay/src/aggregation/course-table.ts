@@ -32,15 +32,15 @@ export const LEAST = 7;
 export const MOST = 8;
 /** The number of the exchange that is not answered yet, or -1. */
 export const PENDING = 9;
-/** With whom. */
+/** The peer of the exchange. */
 export const PARTNER = 10;
-/** Until when nobody else is answered meanwhile. */
+/** Until when this node answers no others meanwhile. */
 export const BUSY_UNTIL = 11;
 /** Exchanges that this node has had in the epoch. */
 export const EXCHANGES = 12;
 /** Mean square of how much means differed in exchanges, the last half of it; -1 before the first. */
 export const DIFFERENCE = 13;
-/** The last epoch that somebody wants. */
+/** The last epoch that a node needs. */
 export const WANTED_UNTIL = 14;
 /** What there is to look at beside the numbers, in most experiments nothing: `HAS_BOUNDS` and so on. */
 export const HAS = 15;
@@ -50,14 +50,16 @@ export const HAS_LISTS = 2;
 export const HAS_NEXT = 4;
 /** Peers that take no part. */
 export const HAS_ABSENT = 8;
-/** It is the first of the node that has the row's number: nobody needs to look for that. */
+/** The first of the node with the row's number, which is therefore found without a search. */
 export const HAS_OWN_ROW = 16;
+/** A round trip that takes longer than a cycle. */
+export const HAS_ROUND_TRIP = 32;
 
 export const COLUMNS = 16;
 
 /** A later epoch is waited for. */
 export const WAITING = -1;
-/** Nobody wants it: nothing happens until somebody does. */
+/** No node needs it: nothing happens until one does. */
 export const ASLEEP = -2;
 
 /** An exchange whose answer may still come. */
@@ -67,7 +69,7 @@ export interface Unanswered {
   readonly askedAt: Instant;
 }
 
-/** What is looked at once in an epoch. */
+/** Data that is read once in an epoch. */
 export interface CourseRecord {
   contribution: Contribution;
   /** The row of the node's next aggregate, or -1. */
@@ -77,20 +79,20 @@ export interface CourseRecord {
   beganAt: Instant;
   /** The epoch that is waited for. */
   waitsFor: number;
-  /** Whether the epoch wakes nodes up: its result is not told, as some come too late to be in it. */
+  /** Whether the epoch wakes nodes up: it gives no result, because some nodes join it too late. */
   wakes: boolean;
   /** The longest round trip of late; 0 before one is known to take longer than a cycle. */
   roundTripMs: number;
   /** Exchanges that were not answered before the next one began. */
   unanswered: readonly Unanswered[];
-  /** What was last told of an epoch far from ours, and by whom. */
+  /** The latest report of a distant epoch, and its sender. */
   claim: { readonly epoch: number; readonly from: PeerId } | undefined;
   /** Exchanges of the epoch before. */
   exchangesBefore: number;
-  /** What the last epoch that was told has come to, and when it began. */
+  /** The result of the last finished epoch, and its start. */
   settled: AggregateResult | undefined;
   settledFrom: Instant;
-  /** Nodes that took part in it; `undefined` if nobody has counted. */
+  /** Nodes that took part in it; `undefined` without a count. */
   size: number | undefined;
 }
 
@@ -149,7 +151,7 @@ export class CourseTable {
       const at = (nodes[i] as number) * COLUMNS;
       if (at < numbers.length) read += (numbers[at] as number) + (numbers[at + LINE] as number);
     }
-    // What comes of it is nothing, but engines leave out what nobody looks at.
+    // The result has no use, but engines remove code without one.
     this.fetched = read !== 0;
   }
 

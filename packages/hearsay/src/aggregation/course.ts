@@ -1,9 +1,9 @@
 /**
  * The course of an aggregate through its epochs at one node.
  *
- *     asleep ◀── nobody wants the next ──┐
- *        └─ wanted ──▶ waiting ──▶ begin ──▶ exchanging ── cycles over, or a later epoch heard of in time ──▶ settle, begin
- *                         ▲                      └── a later epoch heard of too late
+ *     asleep ◀── no node wants the next ─┐
+ *        └─ wanted ──▶ waiting ──▶ begin ──▶ exchanging ── cycles over, or a message of a later epoch in time ──▶ settle, begin
+ *                         ▲                      └── a message of a later epoch too late
  *                         └──────────────────────────┘
  *
  * Where a course is kept is in `course-row.ts`, what two nodes do to each other in `course-mean.ts`; here is when.
@@ -29,6 +29,7 @@ import {
   HAS_BOUNDS,
   HAS_NEXT,
   HAS_OWN_ROW,
+  HAS_ROUND_TRIP,
   LEAST,
   MEAN,
   MOST,
@@ -50,14 +51,20 @@ import { estimatedSize } from "./peaks.ts";
 import { MOST_WANTED } from "./wire.ts";
 import type { Exchange } from "./wire.ts";
 
-/** A later epoch is believed at once if it is no more ahead than this: a liar could use up their numbers. */
+/**
+ * Epochs that a peer may be ahead, so that a forged message cannot use up the numbers. A greater
+ * distance is `farAhead`, unless a second peer reports it, or no peer answered for an epoch.
+ */
 export const MAX_EPOCHS_AHEAD = 1000;
 const TWO_32 = 4294967296;
-/** Exchanges of one epoch whose answers may come late. */
+/**
+ * Exchanges of an epoch whose answers may be late. Beyond it, the oldest counts as lost
+ * (`notAsked`).
+ */
 const MAX_UNANSWERED = 8;
 /** Round trips after which an answer counts as lost. */
 const PATIENCE = 1.5;
-/** What is left of the longest round trip after each answer. */
+/** The share of the longest round trip that remains after each answer. */
 const FADING = 0.9;
 
 export interface SavedCourse {
@@ -112,7 +119,7 @@ export class Course extends CourseMean {
     this.flag(HAS_BOUNDS, contribution.bounds !== undefined);
   }
 
-  /** Somebody wants the epochs up to this. */
+  /** A node needs the epochs up to this one. */
   want(epoch: number): void {
     if (epoch > this.get(WANTED_UNTIL)) this.set(WANTED_UNTIL, epoch);
   }
@@ -175,12 +182,12 @@ export class Course extends CourseMean {
     this.deadline = NEVER;
   }
 
-  /** The epoch that is begun or waited for wakes others up, who come to it late. */
+  /** The present or next epoch wakes other nodes up, which join it late. */
   wakeOthers(): void {
     this.record.wakes = true;
   }
 
-  /** Begins a cycle, and tells which it is. */
+  /** Begins a cycle, and returns its number. */
   advance(): number {
     const cycle = this.get(CYCLE) + 1;
     this.set(CYCLE, cycle);
@@ -229,7 +236,15 @@ export class Course extends CourseMean {
     return this.message("exchange", number);
   }
 
-  /** Anybody who is not known to be absent; nobody if all are. */
+  /** The whole exchange without messages, if that is possible. */
+  exchange(peer: PeerId, reaches: (peer: PeerId) => boolean, rng: Rng): boolean {
+    if (!this.meet(peer, reaches)) return false;
+    // The number that the request would have: so all later random numbers are the same.
+    rng.below(TWO_32);
+    return true;
+  }
+
+  /** A random peer that is not known to be absent; none if all are. */
   partner(sampler: PeerSampler, rng: Rng): PeerId | undefined {
     if ((this.get(HAS) & HAS_ABSENT) === 0) return sampler.sample(1, NO_PEER, rng)[0];
     return partnerBeside(this.record.absent as Set<PeerId>, sampler, rng);
@@ -247,12 +262,14 @@ export class Course extends CourseMean {
 
   /** Whether the answer to the last exchange is still to come, by the round trips of late. */
   isOnItsWay({ replyMs }: AveragingConfig, now: Instant): boolean {
+    // Asked first: it is beside the other numbers, and the record is not.
+    if (this.get(PENDING) < 0) return false;
     const { roundTripMs } = this.record;
-    if (roundTripMs === 0 || this.get(PENDING) < 0) return false;
+    if (roundTripMs === 0) return false;
     return now < this.get(BUSY_UNTIL) - replyMs + PATIENCE * roundTripMs;
   }
 
-  /** Whether it is the answer to an exchange of ours, perhaps a late one; it is none from then on. */
+  /** Whether it answers an exchange of this node, perhaps late; then the exchange is over. */
   closes(
     { number, epoch }: Exchange,
     from: PeerId,
@@ -273,11 +290,13 @@ export class Course extends CourseMean {
     return true;
   }
 
-  /** Where answers take less than a cycle there is nothing to wait for. */
+  /** Where answers take less than a cycle there is nothing to wait for, and the record need not be read. */
   #measure(ms: number, intervalMs: number): void {
+    if (ms <= intervalMs && (this.get(HAS) & HAS_ROUND_TRIP) === 0) return;
     const record = this.record;
     const longest = Math.max(ms, record.roundTripMs * FADING);
     record.roundTripMs = longest > intervalMs ? longest : 0;
+    this.flag(HAS_ROUND_TRIP, longest > intervalMs);
   }
 
   #keepUnanswered(replyMs: number): void {
@@ -298,16 +317,19 @@ export class Course extends CourseMean {
   }
 
   /**
-   * Whether there is a later epoch of that number. Who has heard nobody for an epoch believes any: it has slept, or has
-   * only come. Else what is far ahead is believed when a second one says so: clusters that meet have counted each for
-   * itself, and who lies is alone.
+   * Whether to accept a later epoch. A node that has received nothing for an epoch accepts any: it
+   * has slept, or has just joined. Otherwise a distant epoch needs a second report: clusters that
+   * meet have counted separately, and a liar is alone.
    */
   believes(epoch: number, from: PeerId): boolean {
     if (this.#isAlone || epoch - this.epoch <= MAX_EPOCHS_AHEAD) return true;
     return this.#isConfirmed(epoch, from);
   }
 
-  /** Goes back to an epoch far behind, if two are there and nobody is with us: we have counted alone. */
+  /**
+   * Returns to an epoch far behind if two nodes are there and none is with this one: it has counted
+   * alone.
+   */
   turnsBack(epoch: number, from: PeerId): boolean {
     if (this.epoch - epoch <= MAX_EPOCHS_AHEAD || !this.#isAlone) return false;
     if (!this.#isConfirmed(epoch, from)) return false;
@@ -321,7 +343,7 @@ export class Course extends CourseMean {
     return this.get(EXCHANGES) === 0 && this.record.exchangesBefore === 0;
   }
 
-  /** Whether somebody else was the last to tell of about that epoch. */
+  /** Whether another node sent the latest report of that epoch. */
   #isConfirmed(epoch: number, from: PeerId): boolean {
     const record = this.record;
     const { claim } = record;
@@ -330,20 +352,20 @@ export class Course extends CourseMean {
     return Math.abs(claim.epoch - epoch) <= MAX_EPOCHS_AHEAD;
   }
 
-  /** The cycles of two who ask each other at the same time would cross for ever. */
+  /** The cycles of two nodes that ask each other at the same time would collide for ever. */
   step(aside: number, now: Instant): void {
     this.deadline = Math.max(now + 1, this.deadline + aside) as Instant;
   }
 
   save(): SavedCourse {
     const numbers = [...this.numbers.subarray(this.at, this.at + COLUMNS)];
-    // Where it is kept is no part of it.
-    numbers[HAS] = (numbers[HAS] as number) & ~HAS_OWN_ROW;
+    // Where it is kept is no part of it, and the record has the round trip.
+    numbers[HAS] = (numbers[HAS] as number) & ~(HAS_OWN_ROW | HAS_ROUND_TRIP);
     const { next: _, absent, ...record } = this.record;
     return { numbers, lists: this.lists(), record, absent: absent && [...absent] };
   }
 
-  /** Gives a node what was saved, and looks at it. */
+  /** Restores and checks the saved state of a node. */
   restore(node: number, { numbers, lists, record, absent }: SavedCourse): void {
     this.add(node, record.contribution);
     const name = this.get(NAME);
@@ -355,5 +377,6 @@ export class Course extends CourseMean {
     Object.assign(this.record, record, { next, absent: absent && new Set(absent) });
     this.flag(HAS_NEXT, next >= 0);
     this.flag(HAS_OWN_ROW, (has & HAS_OWN_ROW) !== 0);
+    this.flag(HAS_ROUND_TRIP, record.roundTripMs > 0);
   }
 }

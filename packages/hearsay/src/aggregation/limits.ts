@@ -16,7 +16,7 @@ export function isHolding(
 ): boolean {
   if (!(weight >= 0 && weight <= 1 && isValue(mean))) return false;
   if (!(square >= 0 && square <= LARGEST_VALUE * LARGEST_VALUE)) return false;
-  // Who has heard of no value holds neither a least nor a most.
+  // Without a known value there is no least and no greatest one.
   return least <= most || (least === LARGEST_VALUE && most === -LARGEST_VALUE);
 }
 

@@ -44,8 +44,8 @@ export function addLists(a: Lists, b: Lists, factor: number): Lists {
 }
 
 /**
- * Whether these can be parts of a whole, as everything that is held or sent is: what a liar or a damaged packet has made more of
- * would be refused by everybody whom we tell of it.
+ * Whether these numbers can be parts of a whole, as everything stored or sent is: every peer would
+ * refuse impossible ones from a liar or a damaged packet.
  */
 export function areShares({ peaks, buckets }: Lists): boolean {
   for (const { weight } of peaks) if (!(weight >= -1 && weight <= 1)) return false;

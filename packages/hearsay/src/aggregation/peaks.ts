@@ -3,14 +3,17 @@
  *
  *     one node holds 1, all others 0      the average is 1 / n, and so n is 1 / average
  *
- * Several nodes lead an instance each, under a number drawn at random. A node that has not heard of an instance
- * holds 0 of it. Beyond a limit those with the lowest numbers stay: as every node keeps the same, none of those
- * that stay loses mass by it.
+ * Several nodes lead a count each, with a random number. A node that does not know a count holds 0
+ * of it. Beyond a limit, those with the lowest numbers stay: as every node keeps the same ones,
+ * none of them loses mass.
  * @see Jelasity, Montresor, Babaoglu 2005, section 5
  * @module
  */
 
-/** Instances of COUNT that are kept, whoever has begun them. */
+/**
+ * Counts in an epoch. All nodes keep those with the lowest numbers. A message with more is invalid
+ * (`tooMany`).
+ */
 export const MAX_PEAKS = 32;
 
 /** What a node holds of an instance. */
@@ -46,8 +49,14 @@ export function addPeaks(a: readonly Peak[], b: readonly Peak[], factor: number)
 
 export interface SizeEstimate {
   readonly count: number;
-  /** Standard error as the instances differ; `undefined` where there are too few to tell. */
+  /** Standard error, from the differences of the instances; `undefined` if there are fewer than four. */
   readonly error: number | undefined;
+  /**
+   * By how much lost answers have moved an average, relative to the standard deviation of the values.
+   * All instances begin with the same values, so only losses make their averages differ. 0 if there
+   * is only one instance.
+   */
+  readonly drift: number;
 }
 
 /** The mean of what the instances say without the highest and the lowest third. */
@@ -59,9 +68,22 @@ export function estimatedSize(peaks: readonly Peak[]): SizeEstimate | undefined 
   const cut = Math.floor(sizes.length / 3);
   const kept = sizes.slice(cut, sizes.length - cut);
   const count = mean(kept);
-  if (sizes.length < 4) return { count, error: undefined };
-  const spread = Math.sqrt(mean(kept.map((size) => (size - count) * (size - count))));
-  return { count, error: spread / Math.sqrt(kept.length) };
+  if (sizes.length < 2) return { count, error: undefined, drift: 0 };
+  const weights = sizes.map((size) => 1 / size);
+  const average = mean(weights);
+  const spread = deviation(weights, average) / average;
+  return {
+    count,
+    error: sizes.length < 4 ? undefined : (count * spread) / Math.sqrt(sizes.length),
+    // An instance of n nodes has a standard deviation of √(n - 1) times its average.
+    drift: spread / Math.sqrt(Math.max(1, 1 / average - 1)),
+  };
+}
+
+/** The standard deviation of what the values are a sample of. */
+function deviation(values: readonly number[], average: number): number {
+  const squares = values.reduce((sum, value) => sum + (value - average) * (value - average), 0);
+  return Math.sqrt(squares / (values.length - 1));
 }
 
 function mean(values: readonly number[]): number {

@@ -5,10 +5,10 @@
  *
  *     mean     weight 1 everywhere        sum     weight 1 at one node       count   the same, values 1
  *
- * Promise: sums and weights over the network stay what they were while nothing is lost, and every estimate
- * converges to total sum / total weight; the variance falls to about a half in each round. What is lost is lost with its
- * weight, so that estimates move a little and do not fade. What comes in a round counts from the next on: a
- * round is one instant, or an interval of the node's own.
+ * Guarantee: without loss, the total of sums and weights stays the same, and every estimate
+ * converges to total sum / total weight; each round halves the variance. A lost message loses its
+ * sum and its weight, so estimates change a little but do not shrink. A message counts from the
+ * next round on: a round is one instant, or an interval of the node's own.
  * @see Kempe, Dobra, Gehrke 2003, Gossip-based computation of aggregate information, section 2
  * @module
  */
@@ -32,7 +32,7 @@ import type { Half } from "./wire.ts";
 
 /** Options of `PushSum`. */
 export interface PushSumOptions {
-  /** What is summed: messages of other aggregates are not ours. */
+  /** The aggregate: messages of others are ignored. */
   readonly aggregate: string;
   /** Our value at first; the command `contribute` gives it for the epochs to come. */
   readonly value: number;

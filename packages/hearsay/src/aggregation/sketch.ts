@@ -1,21 +1,25 @@
 /**
- * Quantiles by counting in buckets whose bounds grow by a constant factor.
+ * Quantiles by counts in buckets whose bounds grow by a constant factor.
  *
  *     key     -2        -1      0      1        2         3
  *         ────┼─────────┼──── |x| ≤ L ─┼────────┼─────────┼────▶ x        L · g^(k-1) < x ≤ L · g^k
  *
  *     too many buckets:  g → g², key k → ⌈k / 2⌉: each takes in its neighbour, the relative error doubles
  *
- * A bucket holds which share of all nodes has its value there. Shares are averaged like any other number, which
- * is what makes this sketch fit for gossip: a collapse depends on nothing but the key, so two nodes that have
- * collapsed differently meet at the coarser level without an error of their own.
+ * A bucket holds which share of all nodes has its value there. Shares are averaged like any other
+ * number, which is what makes this sketch fit for gossip: a collapse depends on nothing but the
+ * key, so two nodes that have collapsed differently meet at the coarser level without an error of
+ * their own.
  * @see Epicoco, Melle, Cafaro, Pulimeno, Morleo 2020, UDDSketch; Masson, Rim, Lee 2019, DDSketch
  * @module
  */
 import { exp, ln } from "../kernel/index.ts";
 import { LARGEST_VALUE } from "./limits.ts";
 
-/** Buckets of one sketch: 12 bytes each on the wire, so that a message stays within a packet. */
+/**
+ * Buckets for quantiles, 12 bytes each in a packet. Beyond it, neighbours are merged, and the
+ * result has a larger error. A message with more is invalid (`tooMany`).
+ */
 export const MAX_BUCKETS = 56;
 /** Collapses after which everything is in two buckets and the zero. */
 export const COARSEST_LEVEL = 15;

@@ -26,7 +26,10 @@ export const AVERAGING_CHANNEL: Channel = registeredChannel("averaging");
 /** The channel of push-sum. */
 export const PUSH_SUM_CHANNEL: Channel = registeredChannel("pushSum");
 
-/** Bytes of an aggregate's name. */
+/**
+ * Bytes of an aggregate's name. Longer ones are refused (`nameTooLong`), or invalid in a message
+ * (`tooLarge`).
+ */
 export const MAX_AGGREGATE_NAME = 64;
 /** As many cycles as an epoch may have. */
 const MOST_CYCLES = 1000;
@@ -34,9 +37,9 @@ const MOST_CYCLES = 1000;
 /** Epochs ahead that are wanted at most: a wish is renewed, or lapses. */
 export const MOST_WANTED = 2;
 
-/** What a node holds of an aggregate in an epoch, or what is to be added to that. */
+/** A node's estimate in an epoch, or a change to it. */
 export interface Holding {
-  /** Share of nodes that contribute a value; of those that take part without one it is what is missing to 1. */
+  /** Share of participating nodes that have a value; the others have none. */
   readonly weight: number;
   /** Mean of the values, those of nodes without one counted as 0; and of their squares. */
   readonly mean: number;
@@ -52,11 +55,11 @@ export interface Holding {
 export interface Exchange extends Message, Holding {
   readonly type: "exchange" | "change";
   readonly aggregate: string;
-  /** Drawn at random: who has not seen the exchange cannot answer it. */
+  /** A random number: only a node that sees the exchange can answer it. */
   readonly number: number;
   readonly epoch: number;
   readonly cycle: number;
-  /** Epochs after this one that somebody wants. */
+  /** Following epochs that a node needs. */
   readonly wanted: number;
 }
 
@@ -93,7 +96,7 @@ function within(low: number, high: number): Field<number> {
     ...field,
     read: (reader) => {
       const value = field.read(reader);
-      // Written so that what is not a number fails as well.
+      // Written so that NaN fails as well.
       if (value >= low && value <= high) return value;
       throw new DecodeError("outOfRange", `${value} where ${low}..${high} belongs`);
     },
@@ -102,7 +105,7 @@ function within(low: number, high: number): Field<number> {
 
 const VALUE = within(-LARGEST_VALUE, LARGEST_VALUE);
 const SQUARE = within(-LARGEST_VALUE * LARGEST_VALUE, LARGEST_VALUE * LARGEST_VALUE);
-// What is to be added may be less than nothing, and where exchanges have crossed, what is held as well.
+// A change may be negative, and, if exchanges have crossed, an estimate, too.
 const SHARE = within(-1, 1);
 const NAME = text(MAX_AGGREGATE_NAME);
 const CYCLE = int(0, MOST_CYCLES);
@@ -145,7 +148,7 @@ export const PUSH_SUM_MESSAGES: readonly MessageType<Half>[] = [
     epoch: uint32(),
     cycle: CYCLE,
     sum: VALUE,
-    // Nobody owes weight: a negative one could make anybody's estimate anything.
+    // A negative weight could turn any estimate into anything.
     weight: within(0, LARGEST_VALUE),
   }),
 ];

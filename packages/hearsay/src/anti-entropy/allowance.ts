@@ -1,5 +1,5 @@
 /**
- * What may be said in one round: answers and bytes. Whoever asks for more waits for the next.
+ * The limits of one round: answers and bytes. Further requests wait for the next round.
  * @module
  */
 

@@ -219,7 +219,7 @@ describe("keyed stores", () => {
         JSON.stringify([...keyed(name).entries()].toSorted(([a], [b]) => (a < b ? -1 : 1))),
       );
       expect(new Set(contents).size).toBe(1);
-      // Of 30 deletions 5 were of keys that nobody had, and 5 were written over.
+      // Of 30 deletions, 5 were of keys that did not exist, and 5 keys were written again.
       expect([keyed("a").size, keyed("a").certificates.active]).toEqual([230, 25]);
     },
   );
@@ -253,7 +253,7 @@ describe("what the application is told", () => {
 });
 
 describe("hostile peers", () => {
-  /** A machine alone, with somebody who says anything. */
+  /** One machine, and a peer that can send it anything. */
   function alone(config: Partial<AntiEntropyConfig> = {}) {
     const effects = new RecordedEffects();
     const peer = 1 as PeerId;

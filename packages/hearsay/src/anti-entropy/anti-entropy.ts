@@ -1,23 +1,35 @@
 /**
  * Anti-entropy: stores of one name at different nodes come to the same.
  *
- *     mutate ──▶ store ── delta ──▶ news ──▶ some peers, and on from them     at once; nearly everybody
- *     every intervalMs     words ──▶ one peer                                 what news has left out
+ *     mutate ──▶ store ── delta ──▶ news ──▶ some peers, and on from them     at once; nearly all nodes
+ *     every intervalMs     words ──▶ one peer                                 what news has missed
  *                          ◀── words
  *                          words ──▶ …                                        until nothing differs
  *
- * Promise: a change that is in the store of one node that lives is in those of all it can reach, eventually, whatever is
- * lost; its price is one comparison a node and round. One machine hosts any number of stores, of any kind that `make` can
- * make; they share rounds, packets and limits. A node without stores sleeps.
+ * Promise: a change that is in the store of one node that lives is in those of all it can reach,
+ * eventually, whatever is lost; its price is one comparison a node and round. One machine hosts any
+ * number of stores, of any kind that `make` can make; they share rounds, packets and limits. A node
+ * without stores sleeps.
  *
- * What fits a packet goes in datagrams. What does not goes over a stream, and the conversation stays on it. What is said in a
- * round has an upper limit; what is beyond it waits for the next, which begins where differences still are.
- * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance, sections 1.2 and 1.3
+ * Messages that fit a packet use datagrams. Larger ones use a stream, where the comparison then
+ * stays. Each round has an upper limit; the rest waits for the next round, which continues where
+ * differences remain.
+ * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance, sections 1.2
+ * and 1.3
  * @module
  */
-import { assertNever, DecodeError, HearsayError, later, NEVER, NO_PEER } from "../kernel/index.ts";
+import {
+  assertNever,
+  DecodeError,
+  HearsayError,
+  later,
+  NEVER,
+  NO_PEER,
+  Sfc32,
+} from "../kernel/index.ts";
 import type {
   Channel,
+  ExchangeInput,
   Instant,
   PeerId,
   Peers,
@@ -33,13 +45,13 @@ import { resolveAntiEntropyConfig } from "./config.ts";
 import type { AntiEntropyConfig } from "./config.ts";
 import { HostedStores } from "./hosted-stores.ts";
 import type { SavedHostedStores, StoreRow } from "./hosted-stores.ts";
+import { ChangeSender } from "./change-sender.ts";
 import { Speaker } from "./speaker.ts";
 import type { SavedSpeaker } from "./speaker.ts";
 import type {
   AntiEntropyCommand,
   AntiEntropyEvent,
   Store,
-  StoreCopies,
   StoreMaker,
   StoreSpec,
   StoreTurn,
@@ -50,7 +62,6 @@ import {
   bytesOf,
   ENVELOPE_BYTES,
   MAX_STORE_NAME,
-  ROW_RANGES,
 } from "./wire.ts";
 import type { AntiEntropyMessage, Confirmed, News, Offer, Talk, TalkPart } from "./wire.ts";
 
@@ -58,11 +69,11 @@ import type { AntiEntropyMessage, Confirmed, News, Offer, Talk, TalkPart } from 
 export interface AntiEntropyOptions {
   /** The table of peers, which all protocols of a node share. */
   readonly peers: Peers;
-  /** Whom to tell and to compare with: peers that speak this channel. */
+  /** Peers for news and comparisons: those that read this channel. */
   readonly sampler: PeerSampler;
   /** Makes a store of a kind, at a command, or when a saved state is read. */
   readonly make: StoreMaker;
-  /** Seconds since 1970 at boot: the wall clock until a command tells it. */
+  /** Seconds since 1970 at boot: used as the wall clock until a command sets it. */
   readonly epoch: number;
   /** Options that differ from the defaults. */
   readonly config?: Partial<AntiEntropyConfig>;
@@ -71,6 +82,7 @@ export interface AntiEntropyOptions {
 }
 
 type Effects = TenantEffects<AntiEntropyMessage>;
+type MessageInput = Extract<TenantInput<AntiEntropyMessage>, { readonly type: "message" }>;
 
 interface SavedAntiEntropy {
   readonly stores: SavedHostedStores;
@@ -89,6 +101,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   readonly #epoch: number;
   readonly #stores: HostedStores;
   readonly #speaker: Speaker;
+  readonly #news: ChangeSender;
   /** The wall clock when the host's clock was 0. */
   #wallOrigin: number | undefined;
 
@@ -102,11 +115,17 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.#epoch = epoch;
     this.#stores = new HostedStores(make, this.#config.maxStores);
     this.#speaker = new Speaker(this.#config, peers);
+    this.#news = new ChangeSender(this.#config, peers, sampler, this.#speaker);
   }
 
   /** Names of the stores of this node. */
   get stores(): readonly string[] {
     return this.#stores.names;
+  }
+
+  /** How many members this node can compare its stores with. */
+  get partners(): number {
+    return this.#sampler.sample(this.#sampler.size, NO_PEER, new Sfc32(0)).length;
   }
 
   /** The store of this name, to read. */
@@ -141,7 +160,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     switch (input.type) {
       case "message":
         if (input.peer === NO_PEER) return effects.drop("stranger");
-        return this.#onMessage(input.message, input.peer, now, rng, effects);
+        return this.#onMessage(input, now, rng, effects);
       case "timeout":
         if (now >= this.deadline) this.#round(now, rng, effects);
         return;
@@ -152,12 +171,24 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       case "chunk":
       case "ended":
       case "failed":
-        return this.#speaker.handle(input, effects, (message) =>
-          this.#onStreamed(message, now, rng, effects),
-        );
+        return this.#onStream(input, now, rng, effects);
+      case "linkUp":
+      case "linkDown":
+        return this.#speaker.links.changed(input.peer, input.type === "linkUp");
       default:
         return;
     }
+  }
+
+  /** On a busy node, a large message takes long to arrive: its store learns that the sender lives. */
+  #onStream(input: ExchangeInput, now: Instant, rng: Rng, effects: Effects): void {
+    const before = this.#speaker.talk(input.exchange);
+    this.#speaker.handle(input, effects, (message) => this.#onStreamed(message, now, rng, effects));
+    const talk = this.#speaker.talk(input.exchange);
+    const name = (talk ?? before)?.store;
+    if (name === undefined) return;
+    const hasCome = input.type === "chunk" && talk?.continues === true;
+    this.#stores.get(name)?.store.streamed?.(this.#speaker.hasTalk(name), hasCome, now);
   }
 
   #onCommand(command: AntiEntropyCommand, now: Instant, rng: Rng, effects: Effects): void {
@@ -172,7 +203,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       case "close":
         return this.#close(command.id, command.store, effects);
       case "reconcile":
-        return this.#reconcile(command.id, command.store, now, rng, effects);
+        return this.#reconcile(command, now, rng, effects);
       default:
         assertNever(command);
     }
@@ -211,21 +242,26 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       const row = this.#stores.find(store);
       const delta = row.store.mutate(mutation, this.#turn(store, now, rng, effects));
       const wanted = row.store.copies?.wanted;
-      const told = delta === undefined ? 0 : this.#spread(store, delta, rng, effects, wanted);
+      const told = delta === undefined ? 0 : this.#news.start(store, delta, rng, effects, wanted);
       tell(effects, { type: "mutated", id, store, told });
     });
   }
 
-  #reconcile(id: number, store: string, now: Instant, rng: Rng, effects: Effects): void {
+  #reconcile(
+    { id, store, peers = 1 }: Extract<AntiEntropyCommand, { readonly type: "reconcile" }>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
     this.#attempt(id, store, effects, () => {
       const row = this.#stores.find(store);
-      const chosen = this.#sampler.sample(1, NO_PEER, rng);
+      const chosen = this.#sampler.sample(peers, NO_PEER, rng);
       for (const peer of chosen) this.#begin([row], peer, now, rng, effects);
       tell(effects, { type: "reconciling", id, store, peers: chosen.length });
     });
   }
 
-  /** What a caller did wrong, the caller is told; nothing has changed then. */
+  /** An error of the caller is reported to the caller; nothing has changed then. */
   #attempt(id: number, store: string, effects: Effects, act: () => void): void {
     try {
       act();
@@ -252,6 +288,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     const { packetBytes } = this.#config;
     const parts: TalkPart[] = [];
     for (const { spec, comparison } of rows) {
+      if (this.#speaker.isTalking(spec.store, peer)) continue;
       const room = packetBytes - ENVELOPE_BYTES - 3 * spec.store.length;
       const turn = this.#turn(spec.store, now, rng, effects, room);
       const words =
@@ -264,8 +301,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   }
 
   #onMessage(
-    message: AntiEntropyMessage,
-    from: PeerId,
+    { message, peer: from, carrier }: MessageInput,
     now: Instant,
     rng: Rng,
     effects: Effects,
@@ -277,7 +313,9 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         return this.#onNews(message, from, now, rng, effects);
       case "offer": {
         const confirmed = this.#onOffer(message, from, now, rng, effects);
-        if (confirmed !== undefined) this.#speaker.send(confirmed, from, effects);
+        if (confirmed === undefined) return;
+        if (carrier === "link") effects.sendLinked(from, confirmed);
+        else this.#speaker.send(confirmed, from, effects);
         return;
       }
       case "confirmed":
@@ -287,7 +325,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     }
   }
 
-  /** What came over a stream is answered there. */
+  /** A message from a stream is answered there. */
   #onStreamed(
     message: AntiEntropyMessage,
     now: Instant,
@@ -336,12 +374,10 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   #onNews(news: News, from: PeerId, now: Instant, rng: Rng, effects: Effects): void {
     const row = this.#stores.get(news.store);
     if (row === undefined) return this.#unknown(news.store, effects);
-    const { newsHops } = this.#config;
     const delta = bytesOf(news.delta);
     const turn = this.#turn(news.store, now, rng, effects);
     const gained = guarded(effects, () => row.store.merge(delta, turn)) ?? false;
-    const hops = Math.min(news.hops, newsHops) - 1;
-    if (gained && hops >= 0) this.#tellNews({ ...news, hops }, from, rng, effects);
+    if (gained) this.#news.passOn(news, from, rng, effects);
   }
 
   /** Takes up a change as news, and confirms it if it is here then. */
@@ -370,48 +406,6 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     copies?.confirmed(ticket, holder, this.#turn(store, now, rng, effects));
   }
 
-  /** Sends a change to some peers at once; if it waits for copies, to as many as it waits for at least. */
-  #spread(
-    store: string,
-    delta: Uint8Array,
-    rng: Rng,
-    effects: Effects,
-    wanted?: StoreCopies["wanted"],
-  ): number {
-    const news: News = { type: "news", store, hops: this.#config.newsHops, delta };
-    return this.#tellNews(news, NO_PEER, rng, effects, wanted);
-  }
-
-  #tellNews(
-    news: News,
-    except: PeerId,
-    rng: Rng,
-    effects: Effects,
-    wanted?: StoreCopies["wanted"],
-  ): number {
-    const { newsFanout } = this.#config;
-    const fanout = newsFanout === Infinity ? this.#sampler.size : newsFanout;
-    const count = Math.max(fanout, wanted?.copies ?? 0);
-    if (count === 0) return 0;
-    if (wanted?.toOne === true) return this.#tellOne(news, wanted.ticket, rng, effects);
-    const offer = wanted && ({ ...news, type: "offer", ticket: wanted.ticket } as const);
-    const peers = this.#sampler.sample(count, except, rng);
-    let told = 0;
-    for (const peer of peers) {
-      const message = offer && this.#peers.understands(peer, ROW_RANGES) ? offer : news;
-      if (this.#speaker.send(message, peer, effects)) told++;
-    }
-    return told;
-  }
-
-  /** Offers a change to exactly one peer that reads offers. */
-  #tellOne(news: News, ticket: number, rng: Rng, effects: Effects): number {
-    const peers = this.#sampler.sample(this.#sampler.size, NO_PEER, rng);
-    const peer = peers.find((one) => this.#peers.understands(one, ROW_RANGES));
-    if (peer === undefined) return 0;
-    return this.#speaker.send({ ...news, type: "offer", ticket }, peer, effects) ? 1 : 0;
-  }
-
   #turn(
     store: string,
     now: Instant,
@@ -427,7 +421,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       packetBytes,
       notify: (event) => effects.notify(event),
       drop: (reason) => effects.drop(reason),
-      spread: (delta) => void this.#spread(store, delta, rng, effects),
+      spread: (delta, wanted, isOneOfMany) =>
+        this.#news.startBurst(store, delta, rng, effects, wanted, isOneOfMany),
     };
   }
 }

@@ -1,16 +1,17 @@
 /**
- * Comparison by digest and delta: per-origin version vectors, contexts of CRDTs, and whatever a user has that knows
- * what it has seen.
+ * Comparison by digest and delta: per-origin version vectors, contexts of CRDTs, and
+ * stores of your own.
  *
  *     digest ──▶                 what I have seen
  *     ◀── delta, digest          what you lack; what I have seen, if you have more
- *     delta ──▶                  in parts: who has merged one that is not the last sends a new digest
+ *     delta ──▶                  in parts: after each but the last, the receiver sends a new digest
  *
- * A digest that does not fit a packet is not sent at first, but a checksum of it: as long as two agree, that is all.
+ * A digest that does not fit a packet is not sent at first, but a checksum of it: as long as two
+ * agree, that is all.
  *
  *     words   [gives, wants, sum high, sum low, digest or nil, delta or nil, more]
  *
- * `gives` and `wants` are the direction, from the side of whoever speaks.
+ * `gives` and `wants` are directions as the sender sees them.
  * @module
  */
 import { bool, bytes, Reader, record, uint32, Writer } from "../codec/index.ts";
@@ -40,7 +41,7 @@ const WORDS = record<Words>({
   more: bool(),
 });
 
-/** Bytes of words without what is in them. */
+/** Bytes of a message without its contents. */
 const OVERHEAD_BYTES = 32;
 
 export class ByDigest implements Comparison {
@@ -68,13 +69,13 @@ export class ByDigest implements Comparison {
     const gained = heard.delta !== undefined && this.#store.merge(heard.delta, turn);
     const reply = this.#words(heard.wants, heard.gives);
     if (heard.digest === undefined && heard.delta === undefined) {
-      // Nothing but a checksum: if it is not ours, they are told all that we have seen.
+      // Only a checksum: if it differs from the own one, the answer contains the whole digest.
       const digest = this.#store.digest(turn);
       return sameFingerprint(heard, fingerprintOf(digest))
         ? undefined
         : encodeWords({ ...reply, digest });
     }
-    // Who is given nothing new asks no further: lies about "more" lead nowhere.
+    // A node that gets nothing new stops asking, so false claims of "more" have no effect.
     const asksOn = heard.more && gained;
     const isBehind = heard.digest !== undefined && this.#store.isBehind(heard.digest, turn);
     const digest = heard.gives && (asksOn || isBehind) ? this.#store.digest(turn) : undefined;

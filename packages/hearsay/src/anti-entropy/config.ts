@@ -5,33 +5,53 @@
 import { checkInteger, optionError, withDefaults } from "../kernel/index.ts";
 
 export interface AntiEntropyConfig {
-  /** Ms between two rounds that a node begins; in each it compares with one peer. Range 1..86,400,000. @default 1000 */
+  /**
+   * Ms between two rounds. In each, a node compares its stores with one peer. Range 1..86,400,000.
+   * @default 1000
+   */
   readonly intervalMs: number;
   /**
-   * Peers that are told of a change at once; `Infinity` is direct mail to all. With none, changes wait for comparisons.
+   * Peers that get a change at once; `Infinity` for all, 0 to leave changes to comparisons.
    * @default 3
    */
   readonly newsFanout: number;
   /**
-   * How often what was told at once is passed on: whoever learns something from it tells as many again. 0: only the
-   * origin tells. Range 0..64. @default 8
+   * How often peers pass on a change that is new to them. With 0, only the origin sends it. Range
+   * 0..64. @default 8
    */
   readonly newsHops: number;
-  /** Stores of a node. Range 1..1,048,576. @default 1024 */
+  /** Stores of a node. More are refused with `ERR_QUEUE_FULL`. Range 1..1,048,576. @default 1024 */
   readonly maxStores: number;
-  /** Stores that are compared in one round; if there are more they take turns. Range 1..65,536. @default 64 */
+  /**
+   * Stores compared in one round. If there are more, they take turns. Range 1..65,536. @default 64
+   */
   readonly storesPerRound: number;
-  /** Bytes of one message; the other side must not be told more in one. Range 1024..16,777,216. @default 262144 */
+  /**
+   * Bytes of one message, also on streams. More are not sent, or end the stream (`tooLarge`). Range
+   * 1024..16,777,216. @default 262144
+   */
   readonly maxWordsBytes: number;
-  /** Bytes of one packet; what is larger goes over a stream. Range 128..65,000. @default 1200 */
+  /** Bytes of one packet. Larger messages use a stream. Range 128..65,000. @default 1200 */
   readonly packetBytes: number;
-  /** Bytes that are said in one round, comparisons and news together: then silence. Range 1024.. @default 8 MiB */
+  /**
+   * Bytes sent in one round. The rest follows in the next round (`overBudget`). Range 1024 or more.
+   * @default 32 MiB
+   */
   readonly maxRoundBytes: number;
-  /** Words that are answered in one round. Range 1..1,048,576. @default 1024 */
+  /**
+   * Messages answered in one round. More are not answered (`tooManyAnswers`). Range 1..1,048,576.
+   * @default 1024
+   */
   readonly maxAnswers: number;
-  /** Words of one conversation, both sides together. Range 2..65,535. @default 1024 */
+  /**
+   * Messages of one comparison, both sides together. More are not answered (`talkTooLong`). Range
+   * 2..65,535. @default 1024
+   */
   readonly maxSteps: number;
-  /** Streams at a time, begun and accepted each. Range 1..4096. @default 16 */
+  /**
+   * Streams at the same time: own ones, and as many of others. More are not opened
+   * (`tooManyTalks`). Range 1..4096. @default 16
+   */
   readonly maxStreams: number;
 }
 
@@ -44,7 +64,7 @@ export const ANTI_ENTROPY_DEFAULTS: AntiEntropyConfig = {
   storesPerRound: 64,
   maxWordsBytes: 256 << 10,
   packetBytes: 1200,
-  maxRoundBytes: 8 << 20,
+  maxRoundBytes: 32 << 20,
   maxAnswers: 1024,
   maxSteps: 1024,
   maxStreams: 16,

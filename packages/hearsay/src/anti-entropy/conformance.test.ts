@@ -26,7 +26,7 @@ function random(options: ConstructorParameters<typeof TwoStores>[0], seed: numbe
     else two.set(side, key, "x".repeat(rng.below(60)));
     const other = side === a ? b : a;
     const entry = side.store.table.get(key) as Entry<string>;
-    // What is told of at once now and then, in no order.
+    // Some changes are also sent directly, in any order.
     if (rng.below(3) > 0) other.store.take(entry, other.turn(two.wallMs, two.rng));
   }
   return two;

@@ -19,9 +19,9 @@ export interface ConversationOptions {
   readonly packetBytes?: number;
   /** Words after which it is broken off. @default 100000 */
   readonly maxSteps?: number;
-  /** Told of all that is said. */
+  /** Called with every message. */
   readonly onWords?: (words: Uint8Array) => void;
-  /** Counts what was not done. */
+  /** Counts omitted work. */
   readonly drop?: (reason: string) => void;
 }
 
@@ -44,7 +44,7 @@ export function converse(from: Comparison, to: Comparison, options: Conversation
   return steps;
 }
 
-/** A turn outside of any machine: what a store tells the application is not heard. */
+/** A turn outside of any machine: events of the store for the application are dropped. */
 export function turnOf(options: ConversationOptions): StoreTurn {
   const { rng, wallMs, maxBytes = 262_144, packetBytes = 1200, drop = () => {} } = options;
   return {

@@ -81,7 +81,7 @@ export class EntryTable<V> {
     return this.#stamps[slot] as number;
   }
 
-  /** Who made the entry of a slot news. */
+  /** The node that made the entry of a slot news. */
   newsOriginOf(slot: number): string {
     return (
       this.#certificates.get(slot)?.by ?? (this.#origins[this.#originOf[slot] as number] as string)
@@ -96,7 +96,7 @@ export class EntryTable<V> {
     for (const slot of this.#slots.values()) yield this.at(slot);
   }
 
-  /** Puts an entry in the place of what was known of its key. */
+  /** Replaces the known entry of its key. */
   put(entry: Entry<V>): void {
     const { key, stamp, origin, value, certificate } = entry;
     const known = this.#slots.get(key);

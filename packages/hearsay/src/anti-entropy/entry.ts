@@ -18,7 +18,7 @@ export interface Entry<V> {
   readonly key: string;
   /** When it was written, in ticks of a hybrid clock: never twice by one origin. */
   readonly stamp: number;
-  /** Whose stamp that is. */
+  /** The node of this stamp. */
   readonly origin: string;
   readonly value: V | undefined;
   /** In place of a value. */
@@ -29,7 +29,7 @@ export interface Entry<V> {
 export interface Certificate {
   /** Since when it counts as young; its stamp, until it is awakened. */
   readonly activation: number;
-  /** Who has awakened it, or else its origin. */
+  /** The node that reactivated it, or its origin. */
   readonly by: string;
   /** Names of nodes that keep it when others have forgotten it. */
   readonly sites: readonly string[];
@@ -37,13 +37,22 @@ export interface Certificate {
 
 /** Ticks of a stamp in a millisecond. Safe integers until the year 2109. */
 export const TICKS_PER_MS = 2048;
-/** Bytes of a key. */
+/**
+ * Bytes of a key in a `KeyedStore`. Longer ones are refused with `ERR_OPTION`, or invalid in a
+ * message (`tooLarge`).
+ */
 export const MAX_KEY_BYTES = 1024;
-/** Bytes of the name of an origin or a retention site. */
+/**
+ * Bytes of the name of an origin or a retention site. Longer ones are refused with `ERR_OPTION`, or
+ * invalid in a message (`tooLarge`).
+ */
 export const MAX_ORIGIN_BYTES = 255;
-/** Retention sites of one certificate. */
+/**
+ * Retention sites of a death certificate. More are refused with `ERR_OPTION`, or invalid in a
+ * message (`tooMany`).
+ */
 export const MAX_SITES = 16;
-/** Entries of one message. */
+/** Entries of one message. A message with more is invalid (`tooMany`). */
 const MAX_TOLD_ENTRIES = 1 << 20;
 
 /** When an entry was last made news: its stamp, or the activation of a certificate. */
@@ -51,7 +60,7 @@ export function newsTimeOf({ stamp, certificate }: Entry<unknown>): number {
   return certificate?.activation ?? stamp;
 }
 
-/** Who made it news then. */
+/** The node that made it news then. */
 export function newsOriginOf({ origin, certificate }: Entry<unknown>): string {
   return certificate?.by ?? origin;
 }
@@ -103,7 +112,7 @@ export function write<T>(field: Field<T>, value: T): Uint8Array {
   return writer.bytes;
 }
 
-/** The same behind a byte that tells what it is. */
+/** The same after a byte with its type. */
 export function writeTagged<T>(tag: number, field: Field<T>, value: T): Uint8Array {
   const writer = new Writer(new Uint8Array(1 + field.sizeOf(value)));
   writer.uint8(tag);

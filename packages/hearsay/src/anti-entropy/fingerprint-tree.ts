@@ -25,7 +25,8 @@ export const POSITIONS = 0x1_0000_0000;
 
 const LEAST_DEPTH = 4;
 const SLOTS_PER_LEAF = 4;
-const NONE = -1;
+/** In the place of a slot, where there is none. */
+export const NO_SLOT = -1;
 const FIRST_CAPACITY = 64;
 
 export class FingerprintTree {
@@ -36,7 +37,7 @@ export class FingerprintTree {
   #highs = new Uint32Array(2 << LEAST_DEPTH);
   #lows = new Uint32Array(2 << LEAST_DEPTH);
   /** First slot of each leaf. */
-  #heads = new Int32Array(1 << LEAST_DEPTH).fill(NONE);
+  #heads = new Int32Array(1 << LEAST_DEPTH).fill(NO_SLOT);
   // By slot.
   #positions = new Uint32Array(FIRST_CAPACITY);
   #slotHighs = new Uint32Array(FIRST_CAPACITY);
@@ -108,6 +109,24 @@ export class FingerprintTree {
     this.#climb(leaf, -1, -this.highOf(slot), -this.lowOf(slot));
   }
 
+  /** An item has another fingerprint now, at the same position. */
+  change(slot: number, high: number, low: number): void {
+    const [highBefore, lowBefore] = [this.highOf(slot), this.lowOf(slot)];
+    this.#slotHighs[slot] = high;
+    this.#slotLows[slot] = low;
+    this.#climb(this.#leafOf(this.positionOf(slot)), 0, high - highBefore, low - lowBefore);
+  }
+
+  /** The first slot of the leaf that holds a position, or `NO_SLOT`. */
+  firstNear(position: number): number {
+    return this.#heads[this.#leafOf(position)] as number;
+  }
+
+  /** The next slot of the same leaf, or `NO_SLOT`. */
+  nextNear(slot: number): number {
+    return this.#next[slot] as number;
+  }
+
   /** Of the positions in `[from, to)`. */
   sum(from: number, to: number): Sum {
     if (from <= 0 && to >= POSITIONS) return this.total;
@@ -117,14 +136,21 @@ export class FingerprintTree {
   }
 
   /** The slots at positions in `[from, to)`, leaf by leaf. */
-  *slots(from: number, to: number): IterableIterator<number> {
+  slots(from: number, to: number): number[] {
+    const slots: number[] = [];
+    this.each(from, to, (slot) => slots.push(slot));
+    return slots;
+  }
+
+  /** Visits the same slots. */
+  each(from: number, to: number, visit: (slot: number) => void): void {
     if (from >= to) return;
     const last = this.#leafOf(to - 1);
     for (let leaf = this.#leafOf(from); leaf <= last; leaf++) {
       let slot = this.#heads[leaf] as number;
-      while (slot !== NONE) {
+      while (slot !== NO_SLOT) {
         const position = this.#positions[slot] as number;
-        if (position >= from && position < to) yield slot;
+        if (position >= from && position < to) visit(slot);
         slot = this.#next[slot] as number;
       }
     }
@@ -149,7 +175,7 @@ export class FingerprintTree {
     }
     const positions: number[] = [];
     let slot = this.#heads[node - (1 << this.#depth)] as number;
-    while (slot !== NONE) {
+    while (slot !== NO_SLOT) {
       positions.push(this.#positions[slot] as number);
       slot = this.#next[slot] as number;
     }
@@ -217,10 +243,10 @@ export class FingerprintTree {
     this.#counts = new Uint32Array(nodes);
     this.#highs = new Uint32Array(nodes);
     this.#lows = new Uint32Array(nodes);
-    this.#heads = new Int32Array(nodes / 2).fill(NONE);
+    this.#heads = new Int32Array(nodes / 2).fill(NO_SLOT);
     const first = nodes / 2;
     for (let head of heads) {
-      while (head !== NONE) {
+      while (head !== NO_SLOT) {
         const slot = head;
         head = this.#next[slot] as number;
         const leaf = this.#leafOf(this.positionOf(slot));
@@ -248,7 +274,7 @@ export class FingerprintTree {
   }
 }
 
-/** The larger array with what was in the smaller one. */
+/** A larger array with the contents of the smaller one. */
 export function grown<T extends Uint32Array | Int32Array | Float64Array>(from: T, to: T): T {
   to.set(from);
   return to;

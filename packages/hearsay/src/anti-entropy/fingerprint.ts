@@ -1,11 +1,11 @@
 /**
  * Fingerprints: 64 bits that stand for text, bytes or whole sets, in two 32-bit lanes.
  *
- *     "key" ─▶ high: where it lies among all keys      low: what tells it from others there
+ *     "key" ─▶ high: where it lies among all keys      low: distinguishes it from others there
  *     set   ─▶ sum of its members' lanes, each modulo 2³²: a member comes and goes by one addition
  *
- * They differ by accident once in 2⁶⁴. They are no signatures: who may write into a store can make entries whose sum is what
- * they like, and so hide them from a comparison, until the next change.
+ * Two different inputs have the same sum once in 2⁶⁴. The sums are no signatures: a writer can make
+ * entries with any sum, and hide them from a comparison until the next change.
  * @module
  */
 
@@ -31,7 +31,7 @@ export class Hasher {
   word(word: number): this {
     this.#high = Math.imul(this.#high ^ word, PRIME_1);
     this.#low = Math.imul(this.#low ^ word, PRIME_2);
-    // What is high must come down, or the lowest bit of many inputs decides nothing.
+    // High bits must influence low ones, or the lowest bit of many inputs decides nothing.
     this.#high ^= this.#high >>> 15;
     this.#low ^= this.#low >>> 13;
     return this;
@@ -66,7 +66,7 @@ export class Hasher {
   }
 }
 
-/** One serves all who hash at once: nobody is interrupted. */
+/** One object serves all callers, because hashing is never interrupted. */
 export const HASHER: Hasher = /* @__PURE__ */ new Hasher();
 
 /** The fingerprint of bytes. */

@@ -1,5 +1,5 @@
 /**
- * The stores of a node by name, and whose turn it is to be compared.
+ * The stores of a node by name, and the order of their comparisons.
  * @module
  */
 import { utf8Size } from "../codec/index.ts";
@@ -69,7 +69,7 @@ export class HostedStores {
     this.#rows.delete(store);
   }
 
-  /** Those whose turn it is, `count` at most. */
+  /** The next stores to compare, at most `count`. */
   takeTurns(count: number): StoreRow[] {
     const rows = [...this.#rows.values()];
     const turns = Math.min(count, rows.length);

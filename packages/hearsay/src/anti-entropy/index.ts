@@ -38,6 +38,6 @@ export type { AntiEntropyMessage, Confirmed, News, Offer, Talk, TalkPart } from 
 export { RangeComparison } from "./range-comparison.ts";
 export type { RangeOptions, RangeReply } from "./range-comparison.ts";
 export type { RangeStore } from "./range-store.ts";
-export { FingerprintTree } from "./fingerprint-tree.ts";
+export { FingerprintTree, NO_SLOT } from "./fingerprint-tree.ts";
 export type { Fingerprint } from "./fingerprint.ts";
 export { HASHER } from "./fingerprint.ts";

@@ -39,7 +39,7 @@ describe("the tree", () => {
       ];
       expect(tree.sum(from, to)).toEqual(all(from, to));
       expect(tree.total).toEqual(all(0, POSITIONS));
-      const inside = [...tree.slots(from, to)].map((one) => tree.positionOf(one));
+      const inside = tree.slots(from, to).map((one) => tree.positionOf(one));
       expect(inside).toHaveLength(all(from, to).count);
       const positions = [...slots.values()]
         .map(({ position }) => position)

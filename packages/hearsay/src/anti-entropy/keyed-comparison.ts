@@ -36,7 +36,7 @@ export const STRATEGIES: readonly Strategy[] = [
 export interface KeyedComparisonOptions {
   /** How differences are found. @default "ranges" */
   readonly strategy?: Strategy;
-  /** Who sends entries to whom. @default "pushPull" */
+  /** The direction of entries. @default "pushPull" */
   readonly direction?: Direction;
   /** Of `merkle`: children of a node, 2, 4, 8 … 256. @default 16 */
   readonly fanOut?: number;

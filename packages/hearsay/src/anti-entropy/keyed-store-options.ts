@@ -10,15 +10,23 @@ import { MAX_ORIGIN_BYTES, MAX_SITES } from "./entry.ts";
 
 /** Limits of a `KeyedStore`. */
 export interface KeyedStoreLimits {
-  /** Keys, those of certificates included. @default 4194304 */
+  /**
+   * Keys, with those of death certificates. More are refused with `ERR_QUEUE_FULL`; those of others
+   * are `tooManyEntries`. @default 4194304
+   */
   readonly maxEntries: number;
-  /** Bytes of a value as it is written. @default 65536 */
+  /**
+   * Bytes of an encoded value. More are refused with `ERR_MESSAGE_TOO_LARGE`, or invalid if
+   * received (`tooLarge`). @default 65536
+   */
   readonly maxValueBytes: number;
-  /** Nodes that have ever written. @default 65536 */
+  /**
+   * Nodes that have ever written. Writes of others are refused (`tooManyOrigins`). @default 65536
+   */
   readonly maxOrigins: number;
-  /** Certificates that are kept asleep. @default 65536 */
+  /** Dormant death certificates. Beyond it, the oldest is removed. @default 65536 */
   readonly maxDormant: number;
-  /** Levels of the Merkle tree, 4..24. @default 20 */
+  /** Levels of the Merkle tree, 4..24. Beyond it, leaves hold more keys. @default 20 */
   readonly maxDepth: number;
 }
 
@@ -32,7 +40,7 @@ export const KEYED_STORE_LIMITS: KeyedStoreLimits = {
 };
 
 export interface KeyedStoreOptions<V> {
-  /** Our name: whose writes are ours. */
+  /** This node's name, which its writes carry. */
   readonly origin: string;
   /** How values are written; of no more than `maxValueBytes`. @default bytes */
   readonly value?: Field<V>;
@@ -46,7 +54,7 @@ export interface KeyedStoreOptions<V> {
   readonly retentionSites?: number;
   /** Names of some other nodes, drawn by lot, to be retention sites. @default none: nothing is kept asleep */
   readonly drawSites?: (count: number, rng: Rng) => readonly string[];
-  /** How far clocks may be apart: what is further ahead is refused. @default 60,000 */
+  /** Ms by which clocks may differ: writes from further ahead are refused. @default 60,000 */
   readonly maxAheadMs?: number;
 }
 

@@ -104,7 +104,7 @@ describe("deletions", () => {
     two.talk();
     two.wallMs += 3 * DAY;
     for (const side of [two.a, two.b]) tend(side, two.wallMs);
-    // c was away for three days and tells a and b what it has.
+    // c was away for three days, and sends a and b what it has.
     give(c, old, two.wallMs - 3 * DAY);
     expect(give(two.a, old, two.wallMs)).toBe(true);
     expect(give(two.b, old, two.wallMs)).toBe(false);

@@ -1,5 +1,5 @@
 /**
- * A keyed store whose last writer wins, and in which what was deleted stays deleted: Demers' database.
+ * A keyed store with last-writer-wins, in which deleted keys stay deleted: Demers' database.
  *
  *     set, delete ──▶ ┌─────────────────────┐ ◀── entries of others
  *                     │ values certificates │ ── what is young enough to be compared
@@ -9,9 +9,9 @@
  *                           forgotten    or ────▶ │ dormant │ after dormantMs: forgotten
  *                                                 └─────────┘
  *
- * Promise: of each key the entry with the greatest stamp. A deletion cancels older values wherever they turn up, for
- * `activeMs` at every node and for `dormantMs` more as long as one retention site lives; then it is forgotten, and a copy that
- * was hidden for so long comes back.
+ * Promise: of each key the entry with the greatest stamp. A deletion cancels older values wherever
+ * they turn up, for `activeMs` at every node and for `dormantMs` more as long as one retention site
+ * lives; then it is forgotten, and a copy that was hidden for so long comes back.
  * @see Demers et al. 1987, sections 1.1 and 2
  * @module
  */
@@ -72,7 +72,10 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   readonly #dormant = new Map<string, Entry<V>>();
   /** When each certificate, young or dormant, is to be looked at: on the wall clock. */
   readonly #expiries = new Deadlines<string>();
-  /** Up to which time everything is here that an origin made news: what all of its younger entries are told by. */
+  /**
+   * The time up to which this node has everything that an origin made news. It decides which of the
+   * origin's younger entries are missing.
+   */
   readonly #vector = new Map<string, number>();
   #last = 0;
 
@@ -150,7 +153,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     return this.takeAll(read(this.field, delta), turn);
   }
 
-  /** Takes up what is newer; whether anything was. */
+  /** Merges newer entries; returns whether there were any. */
   takeAll(entries: readonly Entry<V>[], turn: StoreTurn): boolean {
     let gained = false;
     for (const entry of entries) if (this.take(entry, turn)) gained = true;
@@ -175,7 +178,8 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     this.#last = Math.max(this.#last, newsTimeOf(entry));
     this.#dormant.delete(key);
     if (certificate !== undefined && turn.wallMs >= this.#expiryOf(entry)) {
-      // Everybody forgets it by now; what it cancels goes all the same, and nobody is told.
+      // All nodes forget the certificate by now; the old entry is removed all the same, without
+      // news.
       if (known === undefined) return false;
       this.#put(entry);
       this.#expire(key, turn.wallMs);
@@ -283,7 +287,10 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     this.#expiries.set(entry.key, (this.#expiryOf(entry) + this.#dormantMs) as Instant);
   }
 
-  /** It has met what it cancels: it is news once more. Its stamp stays, or it would cancel what came after it. */
+  /**
+   * The certificate has met an old copy, so it is news again. Its stamp stays, or it would delete
+   * later writes.
+   */
   #awaken(dormant: Entry<V>, turn: StoreTurn): void {
     const { sites } = dormant.certificate as { readonly sites: readonly string[] };
     const certificate = { activation: this.#tick(turn.wallMs), by: this.origin, sites };

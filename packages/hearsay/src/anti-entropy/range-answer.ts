@@ -5,6 +5,7 @@
  * that. The other side compares this range again, so that no difference is passed over, whatever its size.
  * @module
  */
+import { NO_SLOT } from "./fingerprint-tree.ts";
 import type { Sum } from "./fingerprint-tree.ts";
 import type { Fingerprint } from "./fingerprint.ts";
 import {
@@ -17,7 +18,7 @@ import {
 import type { Range, RangeSum, RangeVersions, RangeWords } from "./range-words.ts";
 import type { RangeStore } from "./range-store.ts";
 
-/** Bytes of words without what is in them. */
+/** Bytes of a message without its contents. */
 const OVERHEAD_BYTES = 64;
 /** How often one answer looks at all items, on average: ranges of an honest peer hardly overlap. */
 const LOOKS = 4;
@@ -106,22 +107,24 @@ export class RangeAnswer<E> {
     this.#looked += this.sumOf(range).count;
     if (this.#looked > LOOKS * tree.size) return undefined;
     const missing = new Map(versions);
-    for (const slot of tree.slots(range.from, range.last + 1)) {
+    tree.each(range.from, range.last + 1, (slot) => {
       missing.delete(versionKey(tree.highOf(slot), tree.lowOf(slot)));
-    }
+    });
     return [...missing.values()];
   }
 
   /**
-   * Gives the items of a range whose versions are wanted, leaf by leaf. Returns the position at which the room has ended, or
-   * the one behind the range.
+   * Adds the items of a range whose versions are requested, leaf by leaf. Returns the position at
+   * which the space has ended, or the one after the range.
    */
   giveWhere({ from, last }: Range, isWanted: (version: number) => boolean): number {
     const { tree } = this.#store;
     let at = from;
     while (at <= last) {
       const end = Math.min(last + 1, tree.leafEnd(at));
-      for (const slot of tree.slots(at, end)) {
+      for (let slot = tree.firstNear(at); slot !== NO_SLOT; slot = tree.nextNear(slot)) {
+        const position = tree.positionOf(slot);
+        if (position < at || position >= end) continue;
         if (!isWanted(versionKey(tree.highOf(slot), tree.lowOf(slot)))) continue;
         const item = this.#store.at(slot);
         if (this.#add(item) || this.#store.field.sizeOf([item]) > this.#room) continue;
@@ -187,7 +190,7 @@ export class RangeAnswer<E> {
   /** All of a leaf, or else nothing; but a message without anything in it would say the same again, for ever. */
   #shipLeaf(from: number, end: number): number {
     const { tree, field } = this.#store;
-    const slots = [...tree.slots(from, end)];
+    const slots = tree.slots(from, end);
     if (slots.length === 0) return end;
     const leaf = slots.map((slot) => this.#store.at(slot));
     if (this.#take(field.sizeOf(leaf) + RANGE_BYTES)) {

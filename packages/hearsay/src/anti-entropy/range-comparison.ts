@@ -8,9 +8,10 @@
  *
  *     sum ──▶  ◀── sums of parts  …  ◀── versions   entries, ask ──▶   ◀── entries
  *
- * Any node answers any of them: what was said tells which it is. What does not fit the answer is put off: its sum is said once
- * more, and the other side goes on from there.
- * @see Demers et al. 1987, section 1.3; DeCandia et al. 2007 (Dynamo), section 4.7; Meyer 2022, Range-based set reconciliation
+ * Any node answers any of them: the message shows which it is. Parts that do not fit the answer
+ * follow later: their sum is repeated, and the other side continues from there.
+ * @see Demers et al. 1987, section 1.3; DeCandia et al. 2007 (Dynamo), section 4.7; Meyer 2022,
+ * Range-based set reconciliation
  * @module
  */
 import type { Field } from "../codec/index.ts";
@@ -38,7 +39,7 @@ export interface RangeOptions {
   readonly fanOutBits: number;
   /** Parts into which a range is split: 2..256. */
   readonly branching: number;
-  /** Entries of a range whose versions are listed rather than summed: 1..4096. */
+  /** Entries of a range whose versions are listed instead of summed: 1..4096. */
   readonly listed: number;
 }
 
@@ -46,14 +47,14 @@ export interface RangeOptions {
 export interface WordCounts {
   /** Sums, and stamps of version vectors. */
   readonly sums: number;
-  /** Versions that are told. */
+  /** Versions that are sent. */
   readonly listed: number;
-  /** Versions whose entries are asked for. */
+  /** Versions whose entries are requested. */
   readonly asked: number;
   readonly entries: number;
 }
 
-/** Entries of a range that is listed by others: of more than this our sum is said in its place. */
+/** Entries of a range that another node may list. For larger ranges, sums are sent. */
 const MAX_LISTED = 16_384;
 
 /** What follows from words. */
@@ -139,7 +140,7 @@ export class RangeComparison<E> {
     return new RangeAnswer(this.#store, place, gives, wants, maxBytes);
   }
 
-  /** Of ranges that were told as a whole: what we have newer, or they have not. */
+  /** Of ranges that were sent completely: entries that are newer here, or missing there. */
   #returnWhatTheyLack({ whole, entries }: RangeWords<E>, answer: RangeAnswer<E>): void {
     if (whole.length === 0) return;
     const theirs = new Set<number>();
@@ -167,7 +168,8 @@ export class RangeComparison<E> {
     if (heard.gives && theirs.size > 0) {
       const missing = answer.missing(listed, theirs);
       if (missing === undefined) return answer.sum(listed);
-      // Asked for first: what is given may be older than what the other side has, and must not come again.
+      // Requests come first: a sent entry may be older than that of the other side, and must not
+      // return.
       answer.ask(listed, missing);
     }
     if (!heard.wants) return;
@@ -175,7 +177,7 @@ export class RangeComparison<E> {
     answer.putOff({ from: end, last: listed.last });
   }
 
-  /** Two sums differ: where, the parts will tell. */
+  /** Two sums differ; the parts will show where. */
   #split(range: Range, strategy: RangeStrategy, answer: RangeAnswer<E>): void {
     const parts = strategy === "merkle" ? this.#children(range) : this.#equalParts(range);
     if (parts.length === 0) answer.list(range);
@@ -213,11 +215,14 @@ export class RangeComparison<E> {
       parts.push({ from, last: end - 1 });
       from = end;
     }
-    // Keys that share one position cannot be told apart by it.
+    // Keys with the same position cannot be distinguished by it.
     return parts.length > 1 ? parts : [];
   }
 
-  /** Contents go one way first: who begins the giving ships, and the other says when to go on. */
+  /**
+   * Contents go in one direction first: the side that begins sends, and the other says when to
+   * continue.
+   */
   #shipOrWait(ranges: readonly Range[], heard: RangeWords<E>, answer: RangeAnswer<E>): void {
     if (ranges.length === 0) return;
     if (heard.wants && heard.whole.length === 0) answer.ship(ranges);

@@ -19,6 +19,6 @@ export interface RangeStore<E> {
   at(slot: number): E;
   /** The fingerprint of an item, the same at every node. */
   versionOf(item: E): Fingerprint;
-  /** Takes up what is newer. Returns whether anything was. */
+  /** Merges newer entries. Returns whether there were any. */
   takeAll(items: readonly E[], turn: StoreTurn): boolean;
 }

@@ -1,5 +1,5 @@
 /**
- * What is said of ranges of positions: sums, lists of versions, whole contents.
+ * Messages about ranges of positions: sums, lists of versions, complete contents.
  *
  *     01 · [strategy, gives, wants, sums, [[from, last, versions] …] have, … ask, [[from, last] …] whole, … rest, entries]
  *
@@ -52,7 +52,7 @@ export const SUM_BYTES = 16;
 export const LISTED_VERSION_BYTES = 8;
 /** Of a range, and of a list's header and bounds. */
 export const RANGE_BYTES = 16;
-/** Ranges of one kind in one message. */
+/** Ranges of one kind in a message. A message with more is invalid (`tooMany`). */
 const MAX_RANGES = 65_535;
 
 const BOUNDS = { from: uint32(), last: uint32() };

@@ -2,15 +2,18 @@
  * How messages get out: what fits a packet in a datagram, the rest over a stream, no more in a round than is allowed.
  *
  *     words of several stores ──▶ │ a b c │ d e │ ──▶ packets          f, which is larger ──▶ a stream of its own
+ *     changes ──▶ packets, or links where they are large or many
  *
  * @module
  */
-import type { ExchangeInput, PeerId, Peers, TenantEffects } from "../kernel/index.ts";
+import type { ExchangeId, ExchangeInput, PeerId, Peers, TenantEffects } from "../kernel/index.ts";
 import { Allowance } from "./allowance.ts";
 import type { SavedAllowance } from "./allowance.ts";
+import { ChangeLinks } from "./change-links.ts";
+import type { SavedChangeLinks } from "./change-links.ts";
 import type { AntiEntropyConfig } from "./config.ts";
 import { TalkStreams } from "./talk-streams.ts";
-import type { Answer, SavedTalkStreams } from "./talk-streams.ts";
+import type { Answer, SavedTalkStreams, StoreTalk } from "./talk-streams.ts";
 import { ENVELOPE_BYTES, MAX_TALKS, sizeOfMessage, talkPartSize } from "./wire.ts";
 import type { AntiEntropyMessage, TalkPart } from "./wire.ts";
 
@@ -19,6 +22,7 @@ type Effects = TenantEffects<AntiEntropyMessage>;
 export interface SavedSpeaker {
   readonly allowance: SavedAllowance;
   readonly streams: SavedTalkStreams;
+  readonly links: SavedChangeLinks;
 }
 
 export class Speaker {
@@ -26,6 +30,7 @@ export class Speaker {
   readonly #peers: Peers;
   readonly #allowance: Allowance;
   readonly #streams: TalkStreams;
+  readonly links: ChangeLinks = new ChangeLinks();
 
   constructor(config: AntiEntropyConfig, peers: Peers) {
     this.#config = config;
@@ -37,6 +42,7 @@ export class Speaker {
   /** A new round: what may be said is counted from nothing. Streams that have waited for it go on. */
   renew(effects: Effects, answer: Answer): void {
     this.#allowance.renew();
+    this.links.renew(effects);
     this.#streams.resume(effects, this.#allowed(answer, effects), this.#hasRoom);
   }
 
@@ -71,48 +77,83 @@ export class Speaker {
 
   /** By datagram or stream, as large as it is; false if it is not sent at all. */
   send(message: AntiEntropyMessage, peer: PeerId, effects: Effects): boolean {
-    if (!this.#allows(message, effects)) return false;
-    if (sizeOfMessage(message) > this.#config.packetBytes) {
-      return this.#streams.dial(this.#peers.addressOf(peer), message, effects);
-    }
-    effects.send(peer, message);
-    return true;
+    const size = this.#allowedSize(message, effects);
+    return size !== undefined && this.#send(message, size, peer, effects);
+  }
+
+  /** The same for a change, which takes a link if it is large, or one of many. */
+  sendChange(
+    message: AntiEntropyMessage,
+    isOneOfMany: boolean,
+    peer: PeerId,
+    effects: Effects,
+  ): boolean {
+    const size = this.#allowedSize(message, effects);
+    if (size === undefined) return false;
+    const isForLink = isOneOfMany || size > this.#config.packetBytes;
+    if (isForLink && this.links.send(peer, message, effects)) return true;
+    return this.#send(message, size, peer, effects);
   }
 
   /**
-   * What happens on streams. `answer` takes up what came over one and says what follows from it, if anything. Where the round
-   * has no room for an answer, the stream waits for the next round: a long transfer goes on.
+   * Handles streams. `answer` takes a message from a stream and returns the answer, if there is
+   * one. If the round has no room for an answer, the stream waits for the next round, so that a
+   * long transfer continues.
    */
   handle(input: ExchangeInput, effects: Effects, answer: Answer): void {
     this.#streams.handle(input, effects, this.#allowed(answer, effects), this.#hasRoom);
   }
 
-  save(): SavedSpeaker {
-    return { allowance: this.#allowance.save(), streams: this.#streams.save() };
+  /** Whether a comparison of the store with the peer, which this node sends over a stream, is under way. */
+  isTalking(store: string, peer: PeerId): boolean {
+    return this.#streams.isTalking(store, this.#peers.addressOf(peer));
   }
 
-  restore({ allowance, streams }: SavedSpeaker): void {
+  /** The conversation on this stream, once it is known what it is about. */
+  talk(exchange: ExchangeId): StoreTalk | undefined {
+    return this.#streams.talk(exchange);
+  }
+
+  /** Whether there is a stream about the store on which this node can still answer. */
+  hasTalk(store: string): boolean {
+    return this.#streams.hasTalk(store);
+  }
+
+  save(): SavedSpeaker {
+    const [allowance, streams] = [this.#allowance.save(), this.#streams.save()];
+    return { allowance, streams, links: this.links.save() };
+  }
+
+  restore({ allowance, streams, links }: SavedSpeaker): void {
+    this.links.restore(links);
     this.#allowance.restore(allowance);
     this.#streams.restore(streams);
   }
 
   readonly #hasRoom = (): boolean => this.#allowance.hasRoom(this.#config.maxWordsBytes);
 
+  #send(message: AntiEntropyMessage, size: number, peer: PeerId, effects: Effects): boolean {
+    if (size > this.#config.packetBytes) {
+      return this.#streams.dial(this.#peers.addressOf(peer), message, effects);
+    }
+    effects.send(peer, message);
+    return true;
+  }
+
   #allowed(answer: Answer, effects: Effects): Answer {
     return (message) => {
       const reply = answer(message);
-      return reply !== undefined && this.#allows(reply, effects) ? reply : undefined;
+      if (reply === undefined) return undefined;
+      return this.#allowedSize(reply, effects) === undefined ? undefined : reply;
     };
   }
 
-  #allows(message: AntiEntropyMessage, effects: Effects): boolean {
+  /** The bytes of a message; `undefined` if it may not be sent now. */
+  #allowedSize(message: AntiEntropyMessage, effects: Effects): number | undefined {
     const size = sizeOfMessage(message);
-    if (size > this.#config.maxWordsBytes) {
-      effects.drop("tooLarge");
-      return false;
-    }
-    if (this.#allowance.takeBytes(size)) return true;
-    effects.drop("overBudget");
-    return false;
+    const isTooLarge = size > this.#config.maxWordsBytes;
+    if (!isTooLarge && this.#allowance.takeBytes(size)) return size;
+    effects.drop(isTooLarge ? "tooLarge" : "overBudget");
+    return undefined;
   }
 }

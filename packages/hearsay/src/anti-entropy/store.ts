@@ -7,11 +7,12 @@
  *
  *     begin ──▶ words ──▶ answer ──▶ words ──▶ answer ──▶ … ──▶ nothing more to say
  *
- * A store is data that merges. A comparison is how two of them find out what differs: words go to and fro, and each answer
- * is a function of the words and the store alone, so that nobody has to remember a conversation, and one that breaks
- * off costs nothing. Both speak bytes, and nobody between them reads these.
+ * A store is data that merges. A comparison finds the differences of two stores by messages in
+ * turn. Each answer depends only on the message and the store, so nodes keep no state about a
+ * comparison, and one that breaks off costs nothing. Both use bytes, which only they read.
  *
- * Who has a store of their own implements `DigestStore`, digest, delta and merge, and compares with `ByDigest`.
+ * For a store of your own, implement `DigestStore` with digest, delta and merge, and compare with
+ * `ByDigest`.
  * @see docs/protocols/anti-entropy.md
  * @module
  */
@@ -20,27 +21,34 @@ import type { ChannelSet, Instant, NodeEvent, Rng, Saved } from "../kernel/index
 /** What a store and a comparison are given with each call. Valid during the call. */
 export interface StoreTurn {
   readonly now: Instant;
-  /** The wall clock, in ms since 1970, as the application has told it; near enough to compare with other clocks. */
+  /**
+   * The wall clock, in ms since 1970, as the application has set it; accurate enough to compare
+   * with other clocks.
+   */
   readonly wallMs: number;
   readonly rng: Rng;
   /** Bytes of the words or the delta that are asked for, at most. */
   readonly maxBytes: number;
-  /** Bytes of words that travel in a packet; what is larger takes a stream. */
+  /** Bytes of a message that fits a packet; larger ones use a stream. */
   readonly packetBytes: number;
-  /** Tells the application: what has changed, say. */
+  /** Sends an event to the application, for example about changes. */
   notify<E extends NodeEvent>(event: E): void;
   /** Counts something that was not done, under a stable name. */
   drop(reason: string): void;
-  /** Tells some peers of a delta at once, as of a mutation: of a death certificate that was awakened. */
-  spread(delta: Uint8Array): void;
+  /**
+   * Sends a delta to some peers at once, like a mutation. For example that of a death certificate
+   * that became active again, or of several mutations together. `wanted` is the number of copies
+   * that these wait for. `isOneOfMany` says that many deltas go out now.
+   */
+  spread(delta: Uint8Array, wanted?: StoreCopies["wanted"], isOneOfMany?: boolean): void;
 }
 
 /** Data that merges. */
 export interface Store {
   /**
-   * Does what the application asks for: plain data, so that a recording can ask for it again. Returns the delta that
-   * tells others, or `undefined` where there is nothing to tell.
-   * @throws HearsayError which the application is told; nothing has changed then
+   * Performs a mutation of the application: plain data, so that a recording can repeat it. Returns
+   * the delta for others, or `undefined` if nothing changed.
+   * @throws HearsayError which the application gets; nothing has changed then
    */
   mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined;
   /**
@@ -53,8 +61,13 @@ export interface Store {
   save(): Saved;
   /** Of an empty one. */
   restore(saved: Saved): void;
-  /** What is to be done now and then, before comparisons: forgetting what is too old. Bounded work. */
+  /** Regular work before comparisons, such as forgetting old data. Its amount is limited. */
   tend?(turn: StoreTurn): void;
+  /**
+   * Something has happened to a stream that carries a comparison. `isOpen`: there is one that goes on. `hasCome`: a piece of a
+   * message has come on it.
+   */
+  streamed?(isOpen: boolean, hasCome: boolean, now: Instant): void;
   /** For mutations that wait until other nodes have them. @default none waits */
   readonly copies?: StoreCopies;
 }
@@ -75,7 +88,7 @@ export interface StoreCopies {
       }
     | undefined;
   /**
-   * The name of this node, if it has all that a delta tells, or what takes the place of that.
+   * The name of this node, if it has everything in a delta, or later writes.
    * @throws DecodeError when the bytes are no delta
    */
   confirm(delta: Uint8Array, turn: StoreTurn): string | undefined;
@@ -100,8 +113,8 @@ export interface Comparison {
 }
 
 /**
- * A store that can say in few bytes what it has, and pick out what somebody else lacks: version vectors, contexts of
- * CRDTs, logs.
+ * A store that can describe its contents in few bytes, and find what the owner of another
+ * description lacks: version vectors, contexts of CRDTs, logs.
  */
 export interface DigestStore extends Store {
   /**
@@ -110,13 +123,13 @@ export interface DigestStore extends Store {
    */
   digest(turn: StoreTurn): Uint8Array;
   /**
-   * What somebody with this digest lacks, in `turn.maxBytes` at most, and whether there is more than that;
-   * `undefined` if they lack nothing.
+   * What a node with this digest lacks, in at most `turn.maxBytes`, and whether there is more;
+   * `undefined` if it lacks nothing.
    * @throws DecodeError when the bytes are no digest
    */
   delta(theirs: Uint8Array, turn: StoreTurn): DeltaPart | undefined;
   /**
-   * Whether somebody with this digest has something that we lack.
+   * Whether a node with this digest has something that this one lacks.
    * @throws DecodeError when the bytes are no digest
    */
   isBehind(theirs: Uint8Array, turn: StoreTurn): boolean;
@@ -129,7 +142,7 @@ export interface DeltaPart {
   readonly more: boolean;
 }
 
-/** Which way differences travel, seen from the one who begins. */
+/** The direction of differences, seen from the node that begins. */
 export type Direction =
   /** What we have newer goes to them. */
   | "push"
@@ -147,22 +160,25 @@ export interface HostedStore {
 export interface StoreSpec {
   /** Name in the cluster: the stores of this name at all nodes are replicas of one. At most 64 bytes. */
   readonly store: string;
-  /** Which kind; what kinds there are is up to whoever has made the machine. */
+  /** The kind of store, which the creator of the machine defines. */
   readonly kind: string;
   /** What this kind wants to know besides. */
   readonly options?: Saved;
 }
 
-/** Makes a store. @throws HearsayError which the application is told */
+/** Makes a store. @throws HearsayError which the application gets */
 export type StoreMaker = (spec: StoreSpec) => HostedStore;
 
 /** What an application asks of the machine. Each is answered by an event with the same `id`, where it has one. */
 export type AntiEntropyCommand =
   /** Makes a store, or says that it is there: `storeOpened`, or `storeRefused`. */
   | ({ readonly type: "open"; readonly id: number } & StoreSpec)
-  /** Forgets a store of ours; others keep theirs. `storeClosed`. */
+  /** Removes a store at this node; others keep theirs. `storeClosed`. */
   | { readonly type: "close"; readonly id: number; readonly store: string }
-  /** Changes a store and tells some peers at once: `mutated`, or `storeRefused`. `wallMs` is the wall clock. */
+  /**
+   * Changes a store and informs some peers at once: `mutated`, or `storeRefused`. `wallMs` is the
+   * wall clock.
+   */
   | {
       readonly type: "mutate";
       readonly id: number;
@@ -170,16 +186,25 @@ export type AntiEntropyCommand =
       readonly mutation: Saved;
       readonly wallMs: number;
     }
-  /** Begins a comparison at once, with a peer drawn by lot, beside those of every interval. `reconciling`. */
-  | { readonly type: "reconcile"; readonly id: number; readonly store: string }
-  /** What the wall clock says now; mutations tell it as well. Tell it now and then, and whenever it was set. */
+  /** Begins comparisons at once, with peers drawn by lot, beside those of every interval. `reconciling`. */
+  | {
+      readonly type: "reconcile";
+      readonly id: number;
+      readonly store: string;
+      /** @default 1 */
+      readonly peers?: number;
+    }
+  /**
+   * Sets the wall clock; mutations do so, too. Send it from time to time, and whenever the clock
+   * was changed.
+   */
   | { readonly type: "clock"; readonly wallMs: number };
 
-/** What the machine tells the application. What has changed in a store, the store tells by events of its own. */
+/** Events of the machine for the application. Stores have events of their own for changes. */
 export type AntiEntropyEvent =
   | { readonly type: "storeOpened"; readonly id: number; readonly store: string }
   | { readonly type: "storeClosed"; readonly id: number; readonly store: string }
-  /** Done here; `told` peers were told at once. */
+  /** Done here; `told` peers got it at once. */
   | {
       readonly type: "mutated";
       readonly id: number;
@@ -190,10 +215,10 @@ export type AntiEntropyEvent =
       readonly type: "reconciling";
       readonly id: number;
       readonly store: string;
-      /** Peers that a comparison was begun with: one, or none if nobody is there. */
+      /** Peers with which a comparison was started. */
       readonly peers: number;
     }
-  /** Somebody speaks of a store that is not here. */
+  /** A peer mentions a store that is not open here. */
   | { readonly type: "storeUnknown"; readonly store: string }
   /** The caller's doing: code and message of the error that the store has thrown. Nothing has changed. */
   | {

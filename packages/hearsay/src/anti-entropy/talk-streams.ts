@@ -1,17 +1,19 @@
 /**
- * Conversations that do not fit packets: one stream each, words in turn until one side has nothing more to say.
+ * Conversations that do not fit packets: one stream each, words in turn until one side has nothing
+ * more to say.
  *
  *     dialed     ── dial, words ──▶   ◀── words ──   ── words ──▶   ◀── end     end ──▶
  *     accepted                                                      has no answer
  *
- * Whoever has no answer ends its side, and so does then the other.
+ * A side without an answer ends the stream, and then so does the other. A node opens no second stream about a store to a
+ * node with which it still talks about it: both would carry the same, and hold each other up.
  * @module
  */
 import { NO_BYTES, StreamReader } from "../codec/index.ts";
 import type { Reader } from "../codec/index.ts";
 import { DecodeError } from "../kernel/index.ts";
 import type { Address, ExchangeId, ExchangeInput, TenantEffects } from "../kernel/index.ts";
-import { streamFrame, readFrame } from "./wire.ts";
+import { readFrame, storeOfFrame, streamFrame } from "./wire.ts";
 import type { AntiEntropyMessage } from "./wire.ts";
 
 /** Takes a message up and says what follows from it, if anything. */
@@ -28,12 +30,28 @@ export interface SavedTalkStreams {
     readonly id: ExchangeId;
     readonly bytes: Uint8Array;
     readonly finished: boolean;
+    readonly store: string | undefined;
+    readonly to: Address | undefined;
+    readonly messages: number;
   }[];
+}
+
+/** A stream that a store is compared over. */
+export interface StoreTalk {
+  readonly store: string;
+  /** Whether this node has answered in it, and can answer again. */
+  readonly continues: boolean;
 }
 
 interface Row {
   readonly reader: StreamReader;
   finished: boolean;
+  /** What the conversation is about, once that is known. */
+  store: string | undefined;
+  /** Where it was dialed. */
+  to: Address | undefined;
+  /** Messages that were read. */
+  messages: number;
 }
 
 type Effects = TenantEffects<AntiEntropyMessage>;
@@ -55,17 +73,43 @@ export class TalkStreams {
 
   /** Opens a stream and says the first words; false if there are too many already. */
   dial(to: Address, message: AntiEntropyMessage, effects: Effects): boolean {
+    const store = message.type === "talk" ? message.parts[0]?.store : undefined;
+    if (store !== undefined && this.isTalking(store, to)) {
+      effects.drop("talkUnderWay");
+      return false;
+    }
     if (this.#open.dialed >= this.#limits.maxStreams) {
       effects.drop("tooManyTalks");
       return false;
     }
     const id = ++this.#dialed as ExchangeId;
-    this.#remember(id);
+    Object.assign(this.#remember(id), { store, to });
     effects.dial(id, to);
     effects.write(id, streamFrame(message));
     // News needs no answer.
     if (message.type === "news") this.#finish(id, effects);
     return true;
+  }
+
+  /** Whether a stream about the store, which this node has opened to that address, is still in use. */
+  isTalking(store: string, to: Address): boolean {
+    for (const row of this.#rows.values()) {
+      if (row.store === store && row.to === to && !row.finished) return true;
+    }
+    return false;
+  }
+
+  /** The conversation on this stream, once it is known what it is about. */
+  talk(id: ExchangeId): StoreTalk | undefined {
+    const row = this.#rows.get(id);
+    if (row?.store === undefined) return undefined;
+    return { store: row.store, continues: row.messages > 0 && !row.finished };
+  }
+
+  /** Whether there is a stream about the store on which this node can still answer. */
+  hasTalk(store: string): boolean {
+    for (const row of this.#rows.values()) if (row.store === store && !row.finished) return true;
+    return false;
   }
 
   /** A message is read as soon as `hasRoom` says that it can be answered. */
@@ -96,18 +140,19 @@ export class TalkStreams {
   }
 
   save(): SavedTalkStreams {
-    const rows = [...this.#rows].map(([id, { reader, finished }]) => {
-      return { id, bytes: reader.save(), finished };
+    const rows = [...this.#rows].map(([id, row]) => {
+      const { reader, finished, store, to, messages } = row;
+      return { id, bytes: reader.save(), finished, store, to, messages };
     });
     return { dialed: this.#dialed, rows };
   }
 
   restore({ dialed, rows }: SavedTalkStreams): void {
     this.#dialed = dialed;
-    for (const { id, bytes, finished } of rows) {
+    for (const { id, bytes, ...saved } of rows) {
       const row = this.#remember(id);
       row.reader.push(bytes);
-      row.finished = finished;
+      Object.assign(row, saved);
     }
   }
 
@@ -130,9 +175,11 @@ export class TalkStreams {
     if (row === undefined) return;
     try {
       row.reader.push(bytes);
+      row.store ??= row.reader.peek(storeOfFrame);
       while (hasRoom()) {
         const message = row.reader.tryRead(this.#readFrame, this.#maxFrame);
         if (message === undefined) return;
+        row.messages++;
         const reply = answer(message);
         if (reply !== undefined && !row.finished) effects.write(id, streamFrame(reply));
         else this.#finish(id, effects);
@@ -150,8 +197,9 @@ export class TalkStreams {
   }
 
   #remember(id: ExchangeId): Row {
-    // What waits to be read is never more than one message and what came behind it in the same chunk.
-    const row = { reader: new StreamReader(2 * this.#maxFrame + MAX_CHUNK_BYTES), finished: false };
+    // Waiting data is never more than one message and the rest of the same chunk.
+    const reader = new StreamReader(2 * this.#maxFrame + MAX_CHUNK_BYTES);
+    const row: Row = { reader, finished: false, store: undefined, to: undefined, messages: 0 };
     this.#rows.set(id, row);
     this.#open[id > 0 ? "dialed" : "accepted"]++;
     return row;
@@ -169,5 +217,7 @@ export class TalkStreams {
   }
 }
 
-/** As much as a transport hands over at once, at most. */
+/**
+ * Bytes of a stream received at once, beside two messages. With more, the stream ends (`tooLarge`).
+ */
 const MAX_CHUNK_BYTES = 1 << 20;

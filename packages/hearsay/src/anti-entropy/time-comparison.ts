@@ -4,8 +4,9 @@
  *     recent     entries younger than recentMs, sum ──▶        ◀── ours of that age, sum        and if they differ still: full
  *     peelBack   the newest 16, sum ──▶   ◀── ours of that age, sum     the next 32, sum ──▶ …  until the sums agree
  *
- * Where little has changed since two agreed, both find it at once. `recentMs` must exceed the time in which news reaches
- * everybody, or everything is compared too often; peeling back needs no such number.
+ * If little has changed since two nodes agreed, both find it at once. `recentMs` must exceed the
+ * time in which news reaches all nodes, or everything is compared too often; peeling back needs no
+ * such number.
  * @see Demers et al. 1987, section 1.3
  * @module
  */
@@ -149,7 +150,7 @@ export class TimeComparison<V> {
       const entry = table.at(slot);
       room -= field.sizeOf([entry]);
       if (room < 0 && entries.length > 0) {
-        // Of an instant that is not complete here, all come with what is older.
+        // If an instant is not complete here, all its entries come with the older ones.
         const isTorn = time === reached && reached + 1 < below;
         return { entries, reached: isTorn ? reached + 1 : reached };
       }
@@ -159,7 +160,7 @@ export class TimeComparison<V> {
     return { entries, reached: floor };
   }
 
-  /** What is ours of the stretch that was told, and was not in it. */
+  /** The own entries of the received period that were not in it. */
   #lacked({ below, floor, entries }: TimeWords<V>, maxBytes: number): Entry<V>[] {
     const { table, field } = this.#store;
     const theirs = new Set<number>();

@@ -1,14 +1,15 @@
 /**
- * Comparison by per-origin version vectors: of each origin, up to which time everything it made news is here.
+ * Comparison by per-origin version vectors: of each origin, up to which time everything it made
+ * news is here.
  *
  *     sum, vector ──▶                 if the sums agree, both have all that either vector says
  *     ◀── entries, up to, vector      what is younger than your vector, oldest first; ours, if yours says more
- *     entries, up to ──▶              in parts: who has taken one that is not the last tells its vector again
+ *     entries, up to ──▶              in parts: after each but the last, the receiver sends its vector again
  *
- * A vector that would fill a quarter of a message is not told; the ranges are compared instead.
+ * A vector that would fill a quarter of a message is not sent; ranges are compared instead.
  *
- * A vector may be wrong: its owner has lost its state and begun anew, or somebody lies. If vectors agree and sums do not, that
- * is counted, and the ranges are compared instead.
+ * A vector may be wrong: its owner has lost its state and started again, or a node lies. If vectors
+ * agree and sums do not, that is counted, and ranges are compared instead.
  * @see Demers et al. 1987, section 1.3; Golding 1992, timestamped anti-entropy
  * @module
  */
@@ -32,10 +33,10 @@ interface VectorWords<V> {
   /** Sum of all that is here. */
   readonly high: number;
   readonly low: number;
-  /** Whether a vector is told. */
+  /** Whether a vector is sent. */
   readonly tells: boolean;
   readonly vector: readonly OriginTime[];
-  /** Up to where the entries complete what the receiver had told. */
+  /** Up to where the entries complete the receiver's vector. */
   readonly upTo: readonly OriginTime[];
   readonly more: boolean;
   readonly entries: readonly Entry<V>[];
@@ -45,7 +46,7 @@ type Flags = Pick<VectorWords<unknown>, "gives" | "wants">;
 type Part<V> = Pick<VectorWords<V>, "upTo" | "more" | "entries">;
 
 export const VECTOR_WORDS = 3;
-/** Origins in a vector. */
+/** Origins in a version vector. A message with more is invalid (`tooMany`). */
 const MAX_VECTOR = 65_536;
 const OVERHEAD_BYTES = 64;
 /** Of a row of a vector, beside its name. */
@@ -120,7 +121,7 @@ export class VectorComparison<V> {
     return { sums: 1 + vector.length + upTo.length, listed: 0, asked: 0, entries: entries.length };
   }
 
-  /** What is younger than their vector, the oldest first. */
+  /** The entries newer than the other side's vector, the oldest first. */
   #part(theirs: ReadonlyMap<string, number>, maxBytes: number): Part<V> {
     const { table, field, vector } = this.#store;
     const ahead = [...vector].filter(([origin, time]) => time > (theirs.get(origin) ?? 0));

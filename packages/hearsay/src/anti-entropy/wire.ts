@@ -8,10 +8,20 @@
  *
  *     stream:  E0 65   length u32 be  message   length u32 be  message …       one conversation, both sides in turn
  *
- * `words` and `delta` are bytes of the store's own: see `comparison` of each kind in docs/protocols/anti-entropy.md.
+ * `words` and `delta` are bytes of the store's own: see by-digest.ts, range-words.ts, time-comparison.ts,
+ * vector-comparison.ts, and map-words.ts of `replication`.
  * @module
  */
-import { bytes, channelMessage, int, list, NO_BYTES, record, text } from "../codec/index.ts";
+import {
+  bytes,
+  channelMessage,
+  int,
+  list,
+  NO_BYTES,
+  readArrayHeader,
+  record,
+  text,
+} from "../codec/index.ts";
 import type { Reader, WireMessage } from "../codec/index.ts";
 import { DecodeError, encode, registeredChannel } from "../kernel/index.ts";
 import type { Channel, Message, MessageType } from "../kernel/index.ts";
@@ -21,13 +31,22 @@ export const ANTI_ENTROPY_CHANNEL: Channel = registeredChannel("antiEntropy");
 /** The capability of nodes that read offers and compare maps row by row. */
 export const ROW_RANGES: Channel = registeredChannel("rowRanges");
 
-/** Bytes of a store's name. */
+/**
+ * Bytes of a store's name. Longer ones are refused with `ERR_OPTION`, or invalid in a message
+ * (`tooLarge`).
+ */
 export const MAX_STORE_NAME = 64;
-/** Bytes of the name of a node that confirms. */
+/** Bytes of the name of a node that confirms a write. Longer ones are invalid (`tooLarge`). */
 const MAX_HOLDER_BYTES = 1024;
-/** Conversations in one message. */
+/**
+ * Comparisons in one packet. Others go in another packet. A packet with more is invalid
+ * (`tooMany`).
+ */
 export const MAX_TALKS = 256;
-/** What a message can hold at all; how much a node reads is its option `maxWordsBytes`. */
+/**
+ * Bytes of one store in a message. More are invalid (`tooLarge`). The option `maxWordsBytes` sets how
+ * much a node reads.
+ */
 export const MAX_BYTES: number = 16 << 20;
 /** Bytes of a message around its stores' own. */
 export const ENVELOPE_BYTES = 16;
@@ -139,6 +158,16 @@ export function readFrame(reader: Reader, maxBytes: number): AntiEntropyMessage 
   const type = TYPES[(kind ?? 0) - 1];
   if (type !== undefined) return type.decode(body, PREFIX_BYTES, length);
   throw new DecodeError("unknownType", `a message of kind ${kind ?? "none"} on a stream`);
+}
+
+/** The store that a frame with a `talk` is about, as soon as its first bytes are there. @throws DecodeError */
+export function storeOfFrame(reader: Reader): string | undefined {
+  reader.skip(LENGTH_BYTES);
+  if (reader.view(PREFIX_BYTES)[PREFIX_BYTES - 1] !== TALK.prefix[PREFIX_BYTES - 1])
+    return undefined;
+  // The message, its parts, and the first part.
+  for (let depth = 0; depth < 3; depth++) readArrayHeader(reader, MAX_TALKS);
+  return NAME.read(reader);
 }
 
 function typeOf(message: AntiEntropyMessage): WireMessage<AntiEntropyMessage> {

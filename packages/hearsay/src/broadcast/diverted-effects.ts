@@ -1,5 +1,5 @@
 /**
- * Effects of which one is looked at on its way: what a machine tells the application.
+ * Effects that are inspected on their way: the events of a machine.
  *
  *     inner machine ── notify ──▶ stage: `onEvent` ──▶ application, now, later or never
  *                   ── all else ─────────────────────▶ node
@@ -74,6 +74,10 @@ export class DivertedEffects<M extends Message> implements TenantEffects<M> {
 
   sendLinked(peer: PeerId, message: M): void {
     this.#effects?.sendLinked(peer, message);
+  }
+
+  awaitLink(peer: PeerId): void {
+    this.#effects?.awaitLink(peer);
   }
 
   unlink(peer: PeerId): void {

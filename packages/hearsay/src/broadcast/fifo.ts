@@ -1,8 +1,9 @@
 /**
- * A queue: what came first leaves first.
+ * A queue: first in, first out.
  *
- * A `Map` keeps the places of its deleted entries for a while, and finding its first entry passes over all of them. With thousands of
- * entries that costs more than all else that is done for a message.
+ * A `Map` keeps the places of its deleted entries for a while, and finding its first entry passes
+ * over all of them. With thousands of entries that costs more than all else that is done for a
+ * message.
  * @module
  */
 export class Fifo<T> implements Iterable<T> {

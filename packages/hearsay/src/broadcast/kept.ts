@@ -1,6 +1,6 @@
 /**
- * Publications that are kept for a while, for those who may ask for them: bounded by count and bytes, the oldest
- * given up first.
+ * Publications that are kept for requests, up to a number and bytes. Beyond it, the oldest is
+ * removed.
  * @module
  */
 import { Fifo } from "./fifo.ts";

@@ -1,8 +1,8 @@
 /**
- * What is known of an origin's publications, by number.
+ * Data about an origin's publications, by number.
  *
- * Numbers follow each other, so that a number tells the place in an array. That is sooner found than an entry of a `Map`, for
- * thousands of messages a second. If numbers are far apart, as after a lie, a `Map` takes over.
+ * Numbers follow each other, so a number gives the index in an array, which is faster than a `Map`
+ * for thousands of messages a second. If numbers are far apart, as after a lie, a `Map` takes over.
  * @module
  */
 interface Numbered {

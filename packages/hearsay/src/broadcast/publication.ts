@@ -1,16 +1,16 @@
 /**
- * What is broadcast, whatever spreads it: the vocabulary that all delivery machines share.
+ * Terms that all broadcast protocols share.
  *
  *     command  publish { topic, payload }      ──▶  machine of one node
  *     event    delivered { topic, … payload }  ◀──  machine of every node that it reaches, its own too
  *
- * A publication is named by its origin, the origin's boot and a number that counts from 1: what arrives twice is
- * told by its name, and a gap in the numbers tells what is missing.
+ * A publication is named by its origin, the origin's boot time and a number that counts from 1. So
+ * duplicates are recognised by name, and gaps in the numbers show what is missing.
  * @module
  */
 import { bytes, text, uint16, uint32 } from "../codec/index.ts";
 import type { RecordTable } from "../codec/index.ts";
-import { MAX_NAME_BYTES } from "../kernel/index.ts";
+import { MAX_NAME_BYTES, Slab } from "../kernel/index.ts";
 import type { Command, NodeEvent } from "../kernel/index.ts";
 
 /** Names one publication, the same at every node. */
@@ -34,7 +34,7 @@ export interface FetchedPublication extends Publication {
   readonly ageMs?: number | undefined;
 }
 
-/** Hands bytes to everybody; `delivered` at each node tells that they have come. */
+/** Sends bytes to all nodes; `delivered` reports their arrival at each. */
 export interface PublishCommand extends Command {
   readonly type: "publish";
   readonly topic: string;
@@ -50,6 +50,7 @@ export interface Delivered extends NodeEvent {
   readonly origin: string;
   readonly epoch: number;
   readonly number: number;
+  /** May be part of a larger buffer. */
   readonly payload: Uint8Array;
   /** Links that it has crossed; 0 at its origin. */
   readonly hops: number;
@@ -57,11 +58,14 @@ export interface Delivered extends NodeEvent {
   readonly ageMs?: number;
 }
 
-/** Largest name of a topic, in bytes of UTF-8. */
+/** Bytes of a topic's name. Longer ones are refused, or invalid in a message (`tooLarge`). */
 export const MAX_TOPIC_BYTES = 128;
-/** What one publication may hold; links take as much in one frame. */
+/**
+ * Bytes of a message on a topic, as much as a frame of a link holds. Larger ones are refused, or
+ * invalid if received (`tooLarge`).
+ */
 export const MAX_PAYLOAD_BYTES: number = 1 << 20;
-/** More hops than any overlay that works has. */
+/** Counted hops. No useful overlay has more. */
 export const MAX_HOPS = 65_535;
 
 export const PUBLICATION_ID_FIELDS: RecordTable<PublicationId> = {
@@ -70,11 +74,14 @@ export const PUBLICATION_ID_FIELDS: RecordTable<PublicationId> = {
   number: uint32(),
 };
 
+/** Payloads that nodes keep for each other come and go together. */
+export const PAYLOADS: Slab = /* @__PURE__ */ new Slab();
+
 export const PUBLICATION_FIELDS: RecordTable<Publication & { readonly hops: number }> = {
   ...PUBLICATION_ID_FIELDS,
   topic: text(MAX_TOPIC_BYTES),
   hops: uint16(),
-  payload: bytes(MAX_PAYLOAD_BYTES),
+  payload: bytes(MAX_PAYLOAD_BYTES, PAYLOADS),
 };
 
 /** One text for one publication: the number first, because that is where they differ. */

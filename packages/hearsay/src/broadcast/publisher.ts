@@ -3,26 +3,30 @@
  * @module
  */
 import { SeenOrigins } from "../kernel/index.ts";
-import type { Instant, SavedSeenOrigins, Sighting } from "../kernel/index.ts";
+import type { Instant, NodeSignal, SavedSeenOrigins, Sighting } from "../kernel/index.ts";
 import type { Publication, PublicationId, PublishCommand } from "./publication.ts";
 
 export interface PublisherOptions {
   /** Our own name. */
   readonly name: string;
-  /** Seconds since 1970 at boot: tells our publications from those of an earlier run. */
+  /**
+   * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
+   * one.
+   */
   readonly epoch: number;
-  /** Origins whose publications are remembered. */
+  /** Senders that are remembered. */
   readonly maxOrigins: number;
 }
 
 export interface SavedPublisher {
+  readonly epoch: number;
   readonly seen: SavedSeenOrigins | undefined;
   readonly published: number;
 }
 
 export class Publisher {
   readonly #name: string;
-  readonly #epoch: number;
+  #epoch: number;
   readonly #maxOrigins: number;
   /** Made when the first publication comes: most nodes of a large experiment never see one. */
   #seen: SeenOrigins | undefined;
@@ -34,12 +38,12 @@ export class Publisher {
     this.#maxOrigins = maxOrigins;
   }
 
-  /** The name of what is published next. */
+  /** The name of the next publication. */
   get next(): PublicationId {
     return { origin: this.#name, epoch: this.#epoch, number: this.#published + 1 };
   }
 
-  /** Gives what is published its name, and remembers it. */
+  /** Names a publication, and remembers it. */
   publish({ topic, payload }: PublishCommand, now: Instant): Publication {
     const number = ++this.#published;
     const publication = { origin: this.#name, epoch: this.#epoch, number, topic, payload };
@@ -56,11 +60,19 @@ export class Publisher {
     if (isOurs && this.#published === 0) this.#published = number;
   }
 
-  save(): SavedPublisher {
-    return { seen: this.#seen?.save(), published: this.#published };
+  /** An earlier run of this node would have the same epoch, or a later one: numbers begin anew under this. */
+  onSignal(signal: NodeSignal): void {
+    if (signal.type !== "outdated" || signal.epoch <= this.#epoch) return;
+    this.#epoch = signal.epoch;
+    this.#published = 0;
   }
 
-  restore({ seen, published }: SavedPublisher): void {
+  save(): SavedPublisher {
+    return { epoch: this.#epoch, seen: this.#seen?.save(), published: this.#published };
+  }
+
+  restore({ epoch, seen, published }: SavedPublisher): void {
+    this.#epoch = epoch;
     this.#published = published;
     if (seen === undefined) return;
     this.#seen = new SeenOrigins(this.#maxOrigins);

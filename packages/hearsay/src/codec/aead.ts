@@ -23,7 +23,7 @@ export interface Aead {
 
 /** Calls return when they are done: an envelope cannot wait. */
 export interface AeadKey {
-  /** Tells keys apart and tells nothing of the key: the first 16 hex digits of its SHA-256. */
+  /** Identifies a key without revealing it: the first 16 hex digits of its SHA-256. */
   readonly fingerprint: string;
   /**
    * Encrypts `buffer[start, end)` where it is, with the nonce in the 12 bytes before, and writes the tag

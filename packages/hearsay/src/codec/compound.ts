@@ -14,6 +14,7 @@ import { TYPE_BYTE } from "./type-byte.ts";
  */
 export const MAX_COMPOUND_PARTS = 127;
 
+/** Bytes of one message in a compound, which has two bytes for each length. */
 const MAX_PART_BYTES = 0xffff;
 
 /** Bytes before the first message of a compound. */

@@ -24,7 +24,7 @@ interface Compressed {
   readonly body: Uint8Array;
 }
 
-/** Bytes that stay where they are: what is inside is decompressed at once. */
+/** Bytes that are not copied: the contents are decompressed at once. */
 const BODY: Field<Uint8Array> = {
   zero: NO_BYTES,
   mandatory: false,
@@ -43,7 +43,7 @@ const COMPRESSED: Field<Compressed> = struct<Compressed>({
 });
 
 /**
- * The plaintext in a wrapper whose type byte has been passed.
+ * The plaintext in a wrapper after its type byte.
  * @throws DecodeError `unsupported`, `badCompression`, `tooLarge`, `empty` and those of any struct
  */
 export function decompress(
@@ -55,7 +55,7 @@ export function decompress(
   const { algorithm, body } = COMPRESSED.read(new Reader(bytes, start, end));
   checkAlgorithm(algorithm);
   const plain = decodeLzw(body, 0, body.length, maxBytes);
-  // Old peers crash on it, so nobody sends it in good faith.
+  // Old peers crash on it, so honest nodes never send it.
   if (plain.length === 0) throw new DecodeError("empty", "compression of nothing");
   return plain;
 }

@@ -9,13 +9,15 @@ export type Crc32 = (bytes: Uint8Array) => number;
 /** The reflected form of the polynomial 0x04c11db7. */
 const POLYNOMIAL = 0xedb88320;
 
-const TABLE: Uint32Array = /* @__PURE__ */ makeTable();
+/** Made at the first use: most hosts hand in a checksum of their own. */
+let table: Uint32Array | undefined;
 
 /** Unsigned 32 bits. `crc32` of the ASCII digits 1 to 9 is 0xcbf43926. */
 export const crc32: Crc32 = (bytes) => {
+  table ??= makeTable();
   let crc = 0xffffffff;
   for (let i = 0; i < bytes.length; i++) {
-    crc = (TABLE[(crc ^ (bytes[i] as number)) & 0xff] as number) ^ (crc >>> 8);
+    crc = (table[(crc ^ (bytes[i] as number)) & 0xff] as number) ^ (crc >>> 8);
   }
   return ~crc >>> 0;
 };

@@ -18,7 +18,7 @@ import { TYPE_BYTE } from "./type-byte.ts";
 /** The tags in a member's metadata. */
 export type TagsOf = (meta: Uint8Array) => ReadonlyMap<string, string>;
 
-/** Members that one push/pull may announce; memberlist's own limit. */
+/** Members in one push/pull; memberlist's own limit. */
 const MAX_NODES = 1_048_576;
 
 /** Messages that are one struct. */
@@ -30,7 +30,7 @@ const STRUCTS: ReadonlyMap<number, DescribedName> = new Map<number, DescribedNam
   [TYPE_BYTE.alive, "alive"],
   [TYPE_BYTE.dead, "dead"],
   [TYPE_BYTE.nack, "nack"],
-  // Answered on streams alone, but it can be told in a packet, too.
+  // Only answered on streams, but it can be in a packet, too.
   [TYPE_BYTE.err, "err"],
 ]);
 
@@ -43,7 +43,7 @@ const STREAM_STRUCTS: ReadonlySet<number> = new Set<number>([
 const MISPLACED: ReadonlySet<number | undefined> = new Set<number>(Object.values(TYPE_BYTE));
 
 /**
- * A packet whose checksum is off.
+ * A packet with a wrong checksum.
  * @throws DecodeError
  */
 export function describeMessage(packet: Uint8Array, tagsOf: TagsOf | undefined): Description {

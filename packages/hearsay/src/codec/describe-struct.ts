@@ -3,8 +3,8 @@
  *
  *     82 a4 "Node" a2 "n1" a5 "SeqNo" 01   ──▶   keyOrder ["Node", "SeqNo"], fields { Node: "n1", SeqNo: 1 }
  *
- * Unlike the tables that nodes read messages with, this shows what is there and nothing else: no zero
- * values, no limits but that of the input, fields that nobody knows, too.
+ * Unlike the tables with which nodes read messages, this shows exactly what the input contains: no
+ * zero values, no limits but that of the input, and unknown fields, too.
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
@@ -124,7 +124,7 @@ export function describeStruct(reader: Reader, table: DescribedTable): Described
   return { keyOrder: entries.map(([name]) => name), fields: Object.fromEntries(entries), raw };
 }
 
-/** More fields than any struct of any version will have. */
+/** Fields of a struct that is described. No version has as many. */
 const MAX_ENTRIES = 1024;
 
 const BYTES = /* @__PURE__ */ bytes(Infinity);

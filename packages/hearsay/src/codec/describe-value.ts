@@ -1,9 +1,9 @@
 /**
- * Wire values in JSON, for people who look at packets.
+ * Wire values as JSON, for people who inspect packets.
  *
  *     7f 00 00 01   in a field for addresses   { "$hex": "7f000001", "ip": "127.0.0.1" }
  *     68 69         in a field for bytes       { "$hex": "6869", "utf8": "hi" }
- *     a2 68 69      in a field nobody knows    "hi"
+ *     a2 68 69      in an unknown field        "hi"
  *
  * @module
  */
@@ -75,14 +75,14 @@ export function describeText(bytes: Uint8Array): string | Description {
   }
 }
 
-/** Text as the name of a field: what is not UTF-8 becomes `$hex:…`. */
+/** Text as the name of a field: invalid UTF-8 becomes `$hex:…`. */
 export function describeName(bytes: Uint8Array): string {
   const text = describeText(bytes);
   return typeof text === "string" ? text : `$hex:${String(text["$hex"])}`;
 }
 
 /**
- * A value of any kind, for fields whose kind is not known.
+ * A value of any type, for unknown fields.
  * @throws DecodeError
  */
 export function describeUnknown(reader: Reader, depth = 0): DescribedValue {

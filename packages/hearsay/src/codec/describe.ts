@@ -1,12 +1,13 @@
 /**
- * What is in a packet or a stream, layer by layer, as plain JSON: for people who debug a cluster.
+ * The contents of a packet or a stream, layer by layer, as plain JSON, for debugging.
  *
  *     F4 label ▸ 00|01 encrypted ▸ 0C checksum ▸ compress ▸ compound ▸ messages      a packet
  *     F4 label ▸ 0A encrypted ▸ compress ▸ one message                               a stream
  *
- * Shows everything under its name on the wire, and reads what users and their protocols send as bytes. A node
- * drops a message that it cannot read and goes on; this is all or nothing, so that nothing is overlooked.
- * Bounded like a node's reading: `DEFAULT_LAYER_LIMITS` for packets, memberlist's own limits for streams.
+ * Shows everything under its name on the wire, and reads what users and their protocols send as
+ * bytes. A node drops a message that it cannot read and goes on; this is all or nothing, so that
+ * nothing is overlooked. Bounded like a node's reading: `DEFAULT_LAYER_LIMITS` for packets,
+ * memberlist's own limits for streams.
  * @see docs/wire/memberlist.md
  * @module
  */
@@ -33,7 +34,7 @@ export interface DescribeKey {
 
 /** Options of `describePacket` and `describeStream`. */
 export interface DescribeOptions {
-  /** Keys to try on what is encrypted. @default none, then what is encrypted is an error */
+  /** Keys for encrypted packets. @default none: encrypted packets are an error */
   readonly keys?: readonly DescribeKey[];
   /**
    * The label of the cluster: another one is an error. Where the bytes have none, as the answer on a stream,

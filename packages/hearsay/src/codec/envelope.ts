@@ -2,7 +2,7 @@
  * What goes around a packet before it is a datagram.
  *
  *     0C  crc32 be  packet        to peers whose PMax is 5 or more
- *     packet                      to everybody else; receivers take both from anybody
+ *     packet                      to all others; receivers accept both
  *
  * Others go around this one: `LabelledEnvelope` ▸ `SealedEnvelope` ▸ `CompressingEnvelope` ▸ `PlainEnvelope`.
  * Nothing else has to know.
@@ -86,8 +86,9 @@ export class PlainEnvelope implements Envelope {
 }
 
 /**
- * Encrypted packets start with a version, 0 or 1, then random bytes; a ping or an indirect ping with the same
- * byte, then a struct. Six times in seven this tells an operator "encrypted" rather than "malformed".
+ * Encrypted packets start with a version, 0 or 1, then random bytes; a ping or an indirect ping
+ * with the same byte, then a struct. In six cases of seven, an operator gets "encrypted" instead of
+ * "malformed".
  */
 function looksEncrypted(datagram: Uint8Array): boolean {
   if (datagram.length < MIN_ENCRYPTED_BYTES || (datagram[0] as number) > 1) return false;

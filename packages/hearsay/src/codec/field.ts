@@ -13,7 +13,7 @@ import {
   DecodeError,
   formatAddress,
 } from "../kernel/index.ts";
-import type { Address, DecodeReason } from "../kernel/index.ts";
+import type { Address, DecodeReason, Slab } from "../kernel/index.ts";
 import * as read from "./msgpack-read.ts";
 import * as write from "./msgpack-write.ts";
 import type { Reader } from "./reader.ts";
@@ -91,7 +91,10 @@ export function float64(): Field<number> {
   };
 }
 
-/** Text of at most `maxBytes` bytes of UTF-8. The limit binds what is read; senders keep to it earlier. */
+/**
+ * Text of at most `maxBytes` bytes of UTF-8. The limit is for received text; senders have earlier
+ * checks.
+ */
 export function text<T extends string = string>(maxBytes: number): Field<T> {
   return {
     zero: "" as T,
@@ -104,15 +107,16 @@ export function text<T extends string = string>(maxBytes: number): Field<T> {
 }
 
 /**
- * Bytes, at most `maxBytes`. `undefined` is msgpack's nil, which peers tell from no bytes: the difference
- * survives reading and writing. The value is a copy of its own, so that a message may outlive the
- * datagram that it came in.
+ * Bytes, at most `maxBytes`. `undefined` is msgpack's nil, which differs from no bytes: both
+ * survive reading and writing. The value is a copy, so that a message may outlive its datagram.
+ * @param slab gives room for the copy: for many short values that are given up at about the same
+ * time
  */
-export function bytes(maxBytes: number): Field<Uint8Array | undefined> {
+export function bytes(maxBytes: number, slab?: Slab): Field<Uint8Array | undefined> {
   return {
     zero: undefined,
     mandatory: false,
-    read: (reader) => readBytes(reader, maxBytes),
+    read: (reader) => readBytes(reader, maxBytes, slab),
     write: (writer, value) =>
       value === undefined ? write.writeNil(writer) : writeBytes(writer, value),
     sizeOf: (value) => (value === undefined ? 1 : bytesSize(value)),
@@ -196,8 +200,8 @@ export function textMap(maxEntries: number, maxBytes: number): Field<ReadonlyMap
 }
 
 /**
- * Values by text, whose limit is `maxBytes`. Written in the order of the keys' bytes; what comes twice is read as the last of
- * it.
+ * Values by text, whose limit is `maxBytes`. Written in the order of the keys' bytes; of repeated
+ * keys, the last one counts.
  */
 export function mapOf<T>(
   entry: Field<T>,
@@ -293,6 +297,10 @@ function readText(reader: Reader, maxBytes: number): string {
  * text has one place here, by its length and last bytes.
  */
 const RECENT: string[] = /* @__PURE__ */ Array.from({ length: 256 }, () => "");
+/**
+ * Bytes of a name or topic that is kept as a string, as the latest 256 are. Longer ones are decoded
+ * each time.
+ */
 const MAX_RECENT_LENGTH = 64;
 
 function slotOf(source: Uint8Array, end: number, length: number): number {
@@ -331,13 +339,13 @@ function textSize(value: string): number {
 }
 
 /** A copy by hand, because `slice` of Node's `Buffer` is a view. */
-function readBytes(reader: Reader, maxBytes: number): Uint8Array | undefined {
+function readBytes(reader: Reader, maxBytes: number, slab?: Slab): Uint8Array | undefined {
   const head = reader.at < reader.end ? (reader.bytes[reader.at] as number) : 0;
   if (read.isArray(head)) return readByteArray(reader, maxBytes);
   const length = read.readRawHeader(reader, maxBytes);
   if (length < 0) return undefined;
   if (length === 0) return NO_BYTES;
-  const copy = new Uint8Array(length);
+  const copy = slab === undefined ? new Uint8Array(length) : slab.room(length);
   if (length <= 40) {
     const { bytes: source, at } = reader;
     for (let i = 0; i < length; i++) copy[i] = source[at + i] as number;

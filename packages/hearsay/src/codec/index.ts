@@ -17,6 +17,7 @@ export * from "./keyring.ts";
 export * from "./label.ts";
 export * from "./layers.ts";
 export * from "./message.ts";
+export { readArrayHeader, skipValue } from "./msgpack-read.ts";
 export * from "./reader.ts";
 export * from "./sealed-envelope.ts";
 export { openPayload, PAYLOAD_HEAD_BYTES, payloadSize, sealPayload } from "./sealed-payload.ts";

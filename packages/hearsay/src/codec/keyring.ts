@@ -11,7 +11,7 @@ import { HearsayError } from "../kernel/index.ts";
 import type { Aead, AeadKey } from "./aead.ts";
 import { decodeBase64 } from "./base64.ts";
 
-/** A packet that no key opens costs a try with each. */
+/** Keys of a keyring. A packet that no key decrypts costs one attempt with each. */
 export const MAX_KEYS = 16;
 
 /** A key as raw bytes, or as base64 text such as `serf keygen` prints. */
@@ -124,7 +124,7 @@ export class Keyring {
 }
 
 /**
- * The bytes of a key, a copy. What is wrong with it is told without telling the key.
+ * The bytes of a key, a copy. Errors do not contain the key.
  * @throws HearsayError `ERR_KEY`
  */
 export function parseKey(key: KeyInput, option = "key"): Uint8Array {

@@ -12,7 +12,7 @@ import { NO_BYTES } from "./field.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 import { utf8Size, writeUtf8 } from "./utf8.ts";
 
-/** Largest label, in bytes. */
+/** Bytes of a label. */
 export const MAX_LABEL_BYTES = 255;
 
 const HEADER_BYTES = 2;
@@ -22,8 +22,8 @@ export interface LabelRule {
   /** Our label; empty for none. */
   readonly label: Uint8Array;
   /**
-   * Whether a front end of ours has checked the label and taken it off: then one that is there is one too
-   * many, and ours is what encryption authenticates.
+   * Whether a proxy has checked and removed the label. A label that is still there is then
+   * unexpected, and encryption authenticates the own one.
    */
   readonly skipInboundCheck: boolean;
 }

@@ -1,12 +1,12 @@
 /**
- * Takes a packet apart: what is left of a datagram when the envelope is off.
+ * Unpacks the layers of a packet after its envelope was removed.
  *
  *     compress ▸ compound ▸ message          each optional, nested up to a limit
  *                         ▸ message
  *
- * What cannot be read is dropped where it is, with its reason, and its neighbours are read all the same.
- * Whoever sends a packet decides how much work it is, so three limits hold for the packet as a whole:
- * how deep layers nest, how many messages come out, how many bytes decompression makes.
+ * An unreadable message is dropped with its reason, and the others are still read. The sender of a
+ * packet decides how much work it causes, so three limits hold for the whole packet: the depth of
+ * layers, the number of messages, and the bytes after decompression.
  * @see docs/wire/memberlist.md
  * @module
  */

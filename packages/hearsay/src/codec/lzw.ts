@@ -15,6 +15,7 @@ import { NO_BYTES } from "./field.ts";
 const CLEAR = 256;
 const END = 257;
 const FIRST_WIDTH = 9;
+/** Bits of the longest LZW code. */
 const MAX_WIDTH = 12;
 const TABLE_SIZE = 1 << MAX_WIDTH;
 const NONE = -1;
@@ -40,7 +41,7 @@ export class LzwDecoder {
   }
   readonly #prefix = new Uint16Array(TABLE_SIZE);
   readonly #suffix = new Uint8Array(TABLE_SIZE);
-  /** What the last code stands for, filled from the end; what is left of it has not been handed out. */
+  /** The text of the last code, filled from the end; the rest of it still has to be delivered. */
   readonly #expansion = new Uint8Array(TABLE_SIZE);
   #expansionAt = TABLE_SIZE;
   #input = NO_BYTES;

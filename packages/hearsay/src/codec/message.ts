@@ -11,6 +11,7 @@ import { invariant } from "../kernel/index.ts";
 import type { Channel, Message, MessageType } from "../kernel/index.ts";
 import { NO_BYTES } from "./field.ts";
 import type { Field } from "./field.ts";
+import { lazily } from "./lazy-field.ts";
 import { Reader } from "./reader.ts";
 import { namedSlots, RecordField, slots, StructField } from "./struct.ts";
 import type { RecordTable, StructTable } from "./struct.ts";
@@ -41,7 +42,7 @@ export function memberlistMessage<M extends Message>(
   fields: StructTable<M>,
   sizeOf?: (message: M) => number,
 ): WireMessage<M> {
-  const body = new StructField<M>(type, namedSlots(fields));
+  const body = lazily(() => new StructField<M>(type, namedSlots(fields)));
   return new TableMessage<M>(type, [typeByte], body, sizeOf);
 }
 
@@ -53,23 +54,29 @@ export function applicationMessage<M extends Message>(
   type: M["type"],
   fields: StructTable<M>,
 ): WireMessage<M> {
-  const body = new StructField<M>(type, namedSlots(fields));
+  const body = lazily(() => new StructField<M>(type, namedSlots(fields)));
   return new TableMessage<M>(type, [TYPE_BYTE.user, kind], body);
 }
 
+/** The body of a message that is sent all the time, written out by hand: the same bytes as by its table, and sooner. */
+export type FastBody<M> = Pick<Field<M>, "read" | "write" | "sizeOf">;
+
 /**
- * A message of a tenant's, inside memberlist's user message. Add fields at the end of `fields` alone: who
- * does not know them skips them, who misses them reads zero values.
+ * A message of a tenant, inside memberlist's user message. Add new fields at the end of `fields`:
+ * nodes that do not know them skip them, and missing ones read as zero values.
+ * @param fast makes what takes the place of the table
  */
 export function channelMessage<M extends Message>(
   channel: Channel,
   kind: number,
   type: M["type"],
   fields: RecordTable<M>,
+  fast?: (table: Field<M>) => FastBody<M>,
 ): WireMessage<M> {
   invariant(kind >= 0 && kind <= 0xff, `kind of ${type} must be one byte, got ${kind}`);
   const prefix = [TYPE_BYTE.user, channel.charCodeAt(0), kind];
-  return new TableMessage<M>(type, prefix, new RecordField<M>(type, slots(fields)));
+  const table = lazily(() => new RecordField<M>(type, slots(fields)));
+  return new TableMessage<M>(type, prefix, fast === undefined ? table : fast(table));
 }
 
 // One of each serves all messages: while one is read or written, no other is.
@@ -80,12 +87,12 @@ class TableMessage<M extends Message> implements WireMessage<M> {
   readonly type: M["type"];
   readonly prefix: readonly number[];
   readonly sizeOf: (message: M) => number;
-  readonly #body: Field<M>;
+  readonly #body: FastBody<M>;
 
   constructor(
     type: M["type"],
     prefix: readonly number[],
-    body: Field<M>,
+    body: FastBody<M>,
     sizeOf = (message: M): number => prefix.length + body.sizeOf(message),
   ) {
     this.type = type;
@@ -98,7 +105,7 @@ class TableMessage<M extends Message> implements WireMessage<M> {
     WRITER.moveTo(target, offset);
     for (const byte of this.prefix) WRITER.uint8(byte);
     this.#body.write(WRITER, message);
-    if (WRITER.at > target.length) invariant(false, `no room for ${this.type}: ask sizeOf first`);
+    if (WRITER.at > target.length) invariant(false, `no room for ${this.type}: call sizeOf first`);
     return WRITER.at;
   }
 

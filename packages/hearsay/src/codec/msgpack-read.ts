@@ -7,7 +7,7 @@
  *     80-8f de df                 maps
  *     c0                          nil: the zero value of whatever was expected
  *
- * Each claim of a length is compared with a limit and with what is left before anything is made.
+ * Each length is compared with a limit and with the remaining bytes before memory is allocated.
  * @see docs/wire/memberlist.md
  * @module
  */
@@ -18,7 +18,7 @@ import type { Reader } from "./reader.ts";
 /** First byte of msgpack's nil. */
 export const NIL = 0xc0;
 
-/** Levels of arrays and maps that a value of no interest to us may have. */
+/** Levels of arrays and maps in an unknown field. */
 export const MAX_SKIPPED_DEPTH = 16;
 
 /** Whether the next value is nil; if so, it is passed. */

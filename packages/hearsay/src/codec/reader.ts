@@ -6,8 +6,8 @@
  *     └──────────┴──────────────────┴─────────┘
  *     start      at                 end
  *
- * It hands out numbers and views, never copies. Running off the end is a `DecodeError` `truncated`,
- * thrown before anything was allocated for what was claimed.
+ * It returns numbers and views, never copies. Reading past the end throws a `DecodeError`
+ * `truncated` before memory is allocated.
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
@@ -25,7 +25,7 @@ export class Reader {
     this.end = end;
   }
 
-  /** Goes on in other bytes: who reads often keeps one reader. */
+  /** Continues with other bytes, so that one reader can be used again. */
   moveTo(bytes: Uint8Array, start: number, end: number): void {
     this.bytes = bytes;
     this.at = start;

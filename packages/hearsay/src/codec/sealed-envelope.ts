@@ -27,7 +27,7 @@ export interface Sealing {
   readonly nonces: NonceSource;
   /** What we send; both are read. 0 is for clusters of memberlist's protocol 1. */
   readonly version: PayloadVersion;
-  /** Whether what is not encrypted is refused; memberlist calls it GossipVerifyIncoming. */
+  /** Whether packets without encryption are refused; memberlist calls it GossipVerifyIncoming. */
   readonly verifyIncoming: boolean;
   /** Whether we encrypt what we send; memberlist calls it GossipVerifyOutgoing. */
   readonly verifyOutgoing: boolean;

@@ -4,7 +4,7 @@
  *     version 1     01  nonce (12)  ciphertext            tag (16)
  *     version 0     00  nonce (12)  ciphertext, padded    tag (16)      PKCS #7 to 16, one byte at least
  *
- * Version 0 is what a memberlist that speaks protocol 1 sends. Everybody reads both.
+ * A memberlist with protocol 1 sends version 0. All nodes read both.
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
@@ -82,7 +82,9 @@ export function openPayload(
   throw new DecodeError("undecryptable", "No installed keys could decrypt the message");
 }
 
-/** Who sealed it has a key, so this is a peer's mistake and no attack; it is refused all the same. */
+/**
+ * Its sender has a key, so this is an error of a peer and no attack; it is refused all the same.
+ */
 function unpadded(plain: Uint8Array): Uint8Array {
   const { length } = plain;
   const padding = plain[length - 1] ?? 0;

@@ -7,9 +7,9 @@
  *     authenticated with each frame:
  *     more|last  length  side  number u64 be  id  the dialer's id  label
  *
- * The number makes a frame that is lost, doubled or moved unreadable; the ids, random for every stream, do
- * the same for frames of another stream or of the other side; the last frame tells an end from a cut.
- * No side of memberlist opens with E2, and what is authenticated has another length than it has there.
+ * The number makes lost, repeated and moved frames unreadable. The ids, random for every stream, do
+ * the same for frames of another stream or of the other side. The last frame distinguishes an end
+ * from a cut. memberlist opens no stream with E2, and its authenticated data has another length.
  * @see docs/encryption.md
  * @module
  */
@@ -21,7 +21,7 @@ import { PAYLOAD_HEAD_BYTES, payloadSize, sealPayload } from "./sealed-payload.t
 import type { StreamRole } from "./stream-speech.ts";
 import { STREAM_OPENER } from "./type-byte.ts";
 
-/** Plaintext of one frame, at most. */
+/** Bytes of plaintext in an encrypted frame between hearsay nodes. */
 export const MAX_SEALED_PART_BYTES: number = 64 * 1024;
 
 /** Kind and length. */
@@ -34,10 +34,10 @@ export const LAST_FRAME = 1;
 
 const VERSION = 1;
 
-/** Payload of one frame, at most. */
+/** Bytes of payload in an encrypted frame between hearsay nodes. */
 export const MAX_SEQUENCE_PAYLOAD_BYTES: number = payloadSize(VERSION, MAX_SEALED_PART_BYTES);
 
-/** Counts the frames of one side, and makes what is authenticated with each. */
+/** Counts the frames of one side, and makes the data that is authenticated with each. */
 export class SequenceNumbers {
   readonly #aad: Uint8Array;
   readonly #view: DataView;
@@ -54,7 +54,7 @@ export class SequenceNumbers {
     this.#view = new DataView(aad.buffer);
   }
 
-  /** For the next frame, whose header is given; valid until the next call. */
+  /** For the next frame with this header; valid until the next call. */
   next(header: Uint8Array): Uint8Array {
     const number = this.#next++;
     this.#aad.set(header);
@@ -134,7 +134,7 @@ export function writeLength(header: Uint8Array, length: number): void {
   header[4] = length;
 }
 
-/** The length that a frame's header tells. */
+/** The length in a frame's header. */
 export function readLength(header: Uint8Array): number {
   const [, a, b, c, d] = header as unknown as [number, number, number, number, number];
   return ((a << 24) | (b << 16) | (c << 8) | d) >>> 0;

@@ -173,7 +173,7 @@ describe("a message of memberlist's", () => {
       const error = errorOf(() => acceptor.open(bytes));
       expect(error.reason).toBe(reason);
       const reply = acceptor.refuse(error);
-      // Whoever has the key can read what is wrong.
+      // A peer with the key can read what is wrong.
       const dialer = envelope().begin("dialer");
       dialer.seal(PING);
       expect(errText(dialer.open(reply))).toContain(words);
@@ -293,7 +293,7 @@ describe("a stream of ours", () => {
   });
 
   test("is not accepted in a frame of memberlist's, nor in plain where we seal", () => {
-    // A frame can hold it only if somebody seals it on purpose.
+    // Such a frame only exists if a peer encrypts it on purpose.
     const raw = envelope().begin("acceptor");
     raw.open(said(envelope().begin("dialer"), PING));
     const lax = envelope({ verifyIncoming: false }, "");

@@ -91,7 +91,7 @@ export class WrappedStream {
     return this.#sealer.finish();
   }
 
-  /** What to tell the other side, if anything, before the stream is closed for `error`. */
+  /** The message for the other side, if there is one, before the stream is closed for `error`. */
   refuse(error: DecodeError): Uint8Array {
     if (!this.#opener.isAnswerable || this.#sealer.said !== undefined) return NO_BYTES;
     const value = { error: error.message };

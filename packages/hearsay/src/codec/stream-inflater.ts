@@ -25,14 +25,15 @@ import { StreamReader } from "./stream-reader.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 import { decodeUtf8 } from "./utf8.ts";
 
-/** Largest compressed body: what memberlist takes as one frame. */
+/** Bytes of a compressed body on a stream; what memberlist accepts as one frame. */
 export const MAX_COMPRESSED_STREAM_BYTES: number = 20 * 1024 * 1024;
 
-/** Most plaintext from one stream; memberlist's own limit. */
+/** Bytes of plaintext from one compressed stream; memberlist's own limit. */
 export const MAX_INFLATED_STREAM_BYTES: number = 40 * 1024 * 1024;
 
-/** Most fields of a wrapper, and bytes of any but the body: far more than there ever were. */
+/** Fields of a compression wrapper. No version has as many. */
 const MAX_WRAPPER_FIELDS = 16;
+/** Bytes of a field of a compression wrapper, except for the body. */
 const MAX_WRAPPER_FIELD_BYTES = 256;
 
 /** Most plaintext handed out at a time. */
@@ -81,8 +82,8 @@ export class StreamInflater {
   }
 
   /**
-   * Takes what came, the type byte of the wrapper first, and hands its plaintext to `sink` in slices, which
-   * are the sink's to keep.
+   * Takes received data, starting with the type byte of the wrapper, and passes its plaintext to
+   * `sink` in slices that `sink` may keep.
    * @throws DecodeError
    */
   push(chunk: Uint8Array, sink: (plain: Uint8Array) => void): void {
@@ -159,11 +160,11 @@ export class StreamInflater {
     return readWrapperField(reader, this.#positional ? this.#position : undefined);
   };
 
-  /** Decompresses what is there; `false` when more has to come. */
+  /** Decompresses the available data; `false` if more has to come. */
   #readBody(sink: (plain: Uint8Array) => void): boolean {
     const part = this.#waiting.takeUpTo(this.#bodyLeft);
     this.#bodyLeft -= part.length;
-    // What follows the end code within the body is of no use to anybody.
+    // Data after the end code within the body has no use.
     if (!this.#decoder.finished) this.#inflate(part, sink);
     if (this.#bodyLeft > 0) return false;
     if (!this.#decoder.finished)
@@ -189,7 +190,7 @@ export class StreamInflater {
 
   #nextField(): void {
     this.#phase = this.#fieldsLeft > 0 ? "field" : "done";
-    // Old peers crash on it, so nobody sends it in good faith.
+    // Old peers crash on it, so honest nodes never send it.
     if (this.done && this.#inflated === 0) throw new DecodeError("empty", "compression of nothing");
   }
 }

@@ -5,8 +5,8 @@
  *     06            header, `Nodes` values, `UserStateLen` bytes
  *     08            header, `UserMsgLen` bytes
  *
- * memberlist reads one encrypted frame each way, so a message must be whole before it is sealed; who writes
- * it piece by piece says nowhere that it is.
+ * memberlist reads one encrypted frame each way, so a message must be complete before it is
+ * encrypted. Its writer may write it in pieces without marking the end.
  * @see docs/decisions/0009-whole-before-sealed.md
  * @module
  */
@@ -38,7 +38,7 @@ export class StreamMessageEnd {
   #valuesLeft = 0;
   #bytesLeft = 0;
 
-  /** Takes what is written next; true once the message is whole. */
+  /** Takes the next written data; true when the message is complete. */
   push(bytes: Uint8Array): boolean {
     this.#waiting.push(bytes);
     this.#type ??= this.#waiting.takeUpTo(1)[0];

@@ -1,5 +1,5 @@
 /**
- * What comes on a stream, taken out of what is around it.
+ * Received data of a stream, without its envelope.
  *
  *     label ─▶ kind ─┬─ other ─▶ plain       as it is
  *                    ├─ 0A ────▶ frame       memberlist's: one payload, then nothing that is read
@@ -28,10 +28,13 @@ import { StreamReader } from "./stream-reader.ts";
 import type { Said, Speech, StreamRole } from "./stream-speech.ts";
 import { STREAM_OPENER, TYPE_BYTE } from "./type-byte.ts";
 
-/** Payload of a frame of memberlist's, at most; its own limit. */
+/** Bytes of payload in an encrypted frame of memberlist; its own limit. */
 export const MAX_SEALED_STREAM_BYTES: number = 20 * 1024 * 1024;
 
-/** Bytes of all streams of a node that wait until a payload is whole. Strangers can make them wait. */
+/**
+ * Bytes of all streams of a node that wait to be decrypted. Strangers can cause them. Beyond it,
+ * the stream ends (`tooLarge` in `stats().envelopeDrops`).
+ */
 export const MAX_UNOPENED_BYTES: number = 64 * 1024 * 1024;
 
 /** What the streams of a node hold in common. */
@@ -54,7 +57,7 @@ export class StreamOpener {
   #numbers: SequenceNumbers | undefined;
   #counted = 0;
 
-  /** `said` tells what a dialer has written. */
+  /** `said` has what a dialer has written. */
   constructor(
     role: StreamRole,
     rule: LabelRule,
@@ -75,7 +78,7 @@ export class StreamOpener {
     return this.#speech === undefined ? undefined : { speech: this.#speech, id: this.#id };
   }
 
-  /** Whether the other side, be it a memberlist, waits to be told what was wrong. */
+  /** Whether the other side, memberlist included, waits for the reason of an error. */
   get isAnswerable(): boolean {
     const isOurs = this.#speech === "own" || this.#speech === "ownSealed";
     return this.#role === "acceptor" && this.#phase !== "label" && !isOurs;
@@ -199,7 +202,7 @@ export class StreamOpener {
     const aad = this.#header && withLabel(this.#header, this.#rule.label);
     const plain = aad && this.#openWhole(aad);
     if (plain === undefined) return undefined;
-    // Old peers crash on it, so nobody sends it in good faith.
+    // Old peers crash on it, so honest nodes never send it.
     if (plain.length === 0) throw new DecodeError("empty", "an encrypted frame around nothing");
     if (plain[0] === STREAM_OPENER.exchange || plain[0] === STREAM_OPENER.link) {
       throw new DecodeError("misplacedType", "a stream of ours in a frame of memberlist's");

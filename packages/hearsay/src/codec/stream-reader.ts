@@ -16,7 +16,9 @@ import { Reader } from "./reader.ts";
 /** A buffer that has grown beyond this is given back when it is empty. */
 const KEPT_BUFFER_BYTES = 64 * 1024;
 
-/** As much as engines keep on their heap: most streams begin with a few bytes that tell what they are. */
+/**
+ * As much as engines keep on their heap: the first bytes of most streams, which show their type.
+ */
 const FIRST_BUFFER_BYTES = 64;
 
 type ReadItem = (reader: Reader) => unknown;
@@ -90,12 +92,22 @@ export class StreamReader {
     return item;
   }
 
+  /** What `read` finds at the start, not taken; `undefined` while it is not whole, or if it cannot be read. */
+  peek<T>(read: (reader: Reader) => T): T | undefined {
+    try {
+      return read(new Reader(this.#buffer, this.#start, this.#end));
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      return undefined;
+    }
+  }
+
   /** Exactly `count` bytes, the caller's to keep; `undefined` while fewer are there. */
   take(count: number): Uint8Array | undefined {
     return this.available < count ? undefined : this.takeUpTo(count);
   }
 
-  /** What is there, up to `count` bytes, the caller's to keep. */
+  /** The available bytes, up to `count`, which the caller may keep. */
   takeUpTo(count: number): Uint8Array {
     if (count === 0 || this.available === 0) return NO_BYTES;
     const taken = this.#buffer.slice(this.#start, this.#start + Math.min(count, this.available));

@@ -1,8 +1,8 @@
 /**
- * What we say on a stream, with what belongs around it.
+ * Encodes what this node sends on a stream, with its label and encryption.
  *
  *     dialer      [label] ┬─ 0A length payload        memberlist's message, whole
- *                         ├─ E2 id frame frame …      an exchange or a link of ours
+ *                         ├─ E2 id frame frame …      an exchange or a link between hearsay nodes
  *     acceptor            └─ as it is                 without encryption
  *
  * An acceptor answers in the way in which it was asked.
@@ -33,7 +33,7 @@ export class StreamSealer {
   #collected: Uint8Array[] = [];
   #collectedBytes = 0;
 
-  /** `heard` tells an acceptor what it was asked. */
+  /** `heard` has the request that an acceptor has received. */
   constructor(
     role: StreamRole,
     label: Uint8Array,

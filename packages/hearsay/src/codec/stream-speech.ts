@@ -1,15 +1,18 @@
 /**
- * Who speaks on a stream, and how.
+ * The two sides of a stream, and their formats.
  * @module
  */
 
 /** Which side of a stream we are: only the dialer writes a label. */
 export type StreamRole = "dialer" | "acceptor";
 
-/** Memberlist's one message, sealed or not; or what is ours, plain or sealed. */
+/**
+ * A single message of memberlist, encrypted or not; or a stream between hearsay nodes, plain or
+ * encrypted.
+ */
 export type Speech = "raw" | "own" | "ownSealed";
 
-/** How a side speaks: an answer must be alike. */
+/** The format of one side: an answer must have the same. */
 export interface Said {
   readonly speech: Speech;
   /** Of its sequence. */

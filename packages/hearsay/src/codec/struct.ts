@@ -12,6 +12,7 @@
 import { DecodeError, invariant } from "../kernel/index.ts";
 import { NO_BYTES } from "./field.ts";
 import type { Field } from "./field.ts";
+import { lazily } from "./lazy-field.ts";
 import * as read from "./msgpack-read.ts";
 import * as write from "./msgpack-write.ts";
 import type { Reader } from "./reader.ts";
@@ -44,7 +45,7 @@ export function omittable<T>(name: string, field: Field<T>): NamedField<T> {
 
 /** A map of named fields: memberlist's layout. */
 export function struct<T extends object>(table: StructTable<T>): Field<T> {
-  return new StructField<T>(undefined, namedSlots(table));
+  return lazily(() => new StructField<T>(undefined, namedSlots(table)));
 }
 
 /**
@@ -52,7 +53,7 @@ export function struct<T extends object>(table: StructTable<T>): Field<T> {
  * @param added fields at the end that later versions have added: those that are empty are left out
  */
 export function record<T extends object>(table: RecordTable<T>, added = 0): Field<T> {
-  return new RecordField<T>(undefined, slots(table), added);
+  return lazily(() => new RecordField<T>(undefined, slots(table), added));
 }
 
 /** What both layouts know of a field: where it lives in memory and how it is written. */
@@ -66,10 +67,10 @@ export interface Slot {
 
 type Values = Record<string, unknown>;
 
-/** Fields that a bit set of an integer can hold. */
+/** Fields of a struct: the bits of an integer. */
 const MAX_FIELDS = 31;
 
-/** More entries than any version of memberlist will give a struct. */
+/** Entries of a received struct. No version of memberlist has as many. */
 const MAX_STRUCT_ENTRIES = 1024;
 
 export function slots<T>(table: RecordTable<T>): Slot[] {

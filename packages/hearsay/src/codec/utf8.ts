@@ -1,8 +1,8 @@
 /**
- * UTF-8, strictly: what is not valid is refused, never replaced.
+ * Strict UTF-8: invalid text is refused, never replaced.
  *
- * A decoder that writes U+FFFD for what it cannot read makes one name out of two, and two nodes of that
- * name would fight for it until an operator notices.
+ * A decoder that writes U+FFFD for what it cannot read makes one name out of two, and two nodes of
+ * that name would fight for it until an operator notices.
  * @module
  */
 import { DecodeError, optionError } from "../kernel/index.ts";

@@ -1,6 +1,6 @@
 /**
- * A cursor over bytes to send. It trusts that `sizeOf` was asked for room: a typed array drops what is
- * written beyond its end, and whoever made the writer checks the final position once.
+ * A cursor over bytes to send. It relies on `sizeOf` for room: a typed array ignores writes beyond
+ * its end, and the caller checks the final position once.
  * @module
  */
 
@@ -13,7 +13,7 @@ export class Writer {
     this.at = at;
   }
 
-  /** Goes on in other bytes: who writes often keeps one writer. */
+  /** Continues with other bytes, so that one writer can be used again. */
   moveTo(bytes: Uint8Array, at: number): void {
     this.bytes = bytes;
     this.at = at;

@@ -9,16 +9,19 @@ import type { TransmitQueueLimits } from "./transmit-queue.ts";
 
 export interface CompositionConfig extends StreamsConfig, LinksConfig {
   /**
-   * Largest datagram we make, envelope and all. 1400 passes every Ethernet path; memberlist calls it
-   * UDPBufferSize. Range 256..65507. @default 1400
+   * Bytes of the largest datagram, with label and encryption. 1400 passes every Ethernet path;
+   * memberlist calls it UDPBufferSize. Larger broadcasts and datagrams are refused with
+   * `ERR_MESSAGE_TOO_LARGE`. Range 256..65507. @default 1400
    */
   readonly packetBytes: number;
   /**
-   * Whether packets travel on links alone, because the network lets no datagrams through: others learn it by the
-   * letter `z` among our channels. More links and streams are then the default. @default false
+   * Whether packets use links only, because the network lets no datagrams through. Nodes announce
+   * this with the letter `z`. The defaults for links and streams are higher then. @default false
    */
   readonly streamsOnly: boolean;
-  /** Limits of each tenant's queue of news, unless the tenant has its own. @default 4096 messages, 1 MiB */
+  /**
+   * Limits of each protocol's queue of news, unless it has its own. @default 4096 messages, 1 MiB
+   */
   readonly queue: TransmitQueueLimits;
 }
 
@@ -35,7 +38,7 @@ const DEFAULTS: CompositionConfig = {
   maxLinkBacklogBytes: 4 << 20,
 };
 
-/** Everybody whom a node talks to has a link to it then. */
+/** A node then has a link to every peer that it contacts. */
 const STREAMS_ONLY_DEFAULTS: CompositionConfig = {
   ...DEFAULTS,
   maxAcceptedStreams: 1024,

@@ -14,7 +14,10 @@ import { Drops } from "./stats.ts";
 import type { TenantDesk } from "./tenant-desk.ts";
 import type { Turn } from "./turn.ts";
 
-/** Inputs that one turn may queue: more means that tenants signal each other in a circle. */
+/**
+ * Inputs that the protocols of a node cause each other in one step. More means that they signal
+ * each other in a circle: the input is lost, and `trouble` reports a bug.
+ */
 const MAX_PENDING_INPUTS = 1 << 22;
 
 interface Pending {
@@ -31,6 +34,8 @@ export class CurrentTurn implements Turn {
   /** Index: tenant. */
   readonly desks: TenantDesk[] = [];
   readonly #tenants: readonly Tenant[];
+  /** When each tenant wants its timeout: read after it has handled something, since nothing else changes it. */
+  readonly #deadlines: Float64Array;
   readonly #pending: Pending[] = [];
   /** Whether there are any: asked for at each input, and hardly ever so. */
   #hasPending = false;
@@ -38,6 +43,23 @@ export class CurrentTurn implements Turn {
 
   constructor(tenants: readonly Tenant[]) {
     this.#tenants = tenants;
+    this.#deadlines = Float64Array.from(tenants, ({ deadline }) => deadline);
+  }
+
+  /** The earliest deadline of all tenants. */
+  get deadline(): Instant {
+    let earliest: number = NEVER;
+    for (const at of this.#deadlines) if (at < earliest) earliest = at;
+    return earliest as Instant;
+  }
+
+  deadlineOf(tenant: number): Instant {
+    return this.#deadlines[tenant] as Instant;
+  }
+
+  /** The tenants have been read back. */
+  restored(): void {
+    for (const [i, { deadline }] of this.#tenants.entries()) this.#deadlines[i] = deadline;
   }
 
   begin(now: Instant, rng: Rng, host: NodeEffects): void {
@@ -80,6 +102,11 @@ export class CurrentTurn implements Turn {
 
   #handle(tenant: number, input: TenantInput): void {
     const desk = this.desks[tenant] as TenantDesk;
-    (this.#tenants[tenant] as Tenant).handle(input, this.now, this.rng, desk);
+    const machine = this.#tenants[tenant] as Tenant;
+    try {
+      machine.handle(input, this.now, this.rng, desk);
+    } finally {
+      this.#deadlines[tenant] = machine.deadline;
+    }
   }
 }

@@ -1,5 +1,5 @@
 /**
- * The ferry: packets that travel on links, to peers whom datagrams do not reach.
+ * The ferry: packets on links, for peers that datagrams do not reach.
  *
  *     packet ─▶ which way? ─┬─ as a datagram ────────────▶ host
  *                           ├─ link is up ───────────────▶ frame [E3][packet]
@@ -11,12 +11,14 @@
  *     a tenant says `packetsLost`   on a link, until it says `packetsPass`
  *     else                          as a datagram
  *
- * No tenant need know: what it sends as a datagram may be lost either way. Links are dialed when there is something to
- * send, shared with the tenants that hold them, and let go of when they have carried nothing for a minute. Where no more
- * links may be, the one that has carried nothing for longest makes room.
+ * No tenant need know: what it sends as a datagram may be lost either way. Links are dialed when
+ * there is something to send, shared with the tenants that hold them, and let go of when they have
+ * carried nothing for a minute. Where no more links may be, the one that has carried nothing for
+ * longest makes room.
  *
- * A link over a dead connection takes packets and brings none. When that is found out (`packetsLost` of a peer that
- * is ferried to already, `peerDown`), it is dropped, and the next packet dials anew.
+ * A link over a dead connection takes packets and brings none. When that is found out
+ * (`packetsLost` of a peer that is ferried to already, `peerDown`), it is dropped, and the next
+ * packet dials anew.
  * @see docs/decisions/0013-packets-on-links.md, docs/tcp-only.md
  * @module
  */
@@ -32,9 +34,9 @@ export const PACKET_FRAME = 0xe3;
 /** In the place of a tenant's index, where the ferry holds a link. */
 export const FERRY = -1;
 
-/** A link that has carried no packet of ours for so long is let go of. */
+/** A link that has carried no packet for this time is released. */
 const IDLE_MS = 60_000;
-/** Packets that wait for one link to be up; of more, the latest are lost. */
+/** Packets that wait for one link to open. Later ones are lost (`ferryFull`). */
 const MAX_WAITING = 32;
 
 interface Crossing {
@@ -58,11 +60,11 @@ export class Ferry {
   readonly #streamsOnly: boolean;
   readonly #peers: Peers;
   readonly #links: Links;
-  /** Peers to whom datagrams get lost: nearly no node ever has any, and it is asked for each packet. */
+  /** Peers that datagrams do not reach: few nodes have any, and the set is read for each packet. */
   #lost: Set<PeerId> | undefined;
   /** The one used least lately first. */
   readonly #crossings = new Map<PeerId, Crossing>();
-  /** Whose message is being handled, and whether it came on a link. */
+  /** The sender of the present message, and whether it came on a link. */
   #asker: PeerId = NO_PEER;
   #askedOnLink = false;
   /** When `timeout` must next be called. A field: it is looked up at every input. */
@@ -74,7 +76,7 @@ export class Ferry {
     this.#links = links;
   }
 
-  /** From here on, what is sent to `peer` is an answer; `NO_PEER` if nobody has asked. */
+  /** From here on, messages to `peer` are answers; `NO_PEER` without a request. */
   hear(peer: PeerId, onLink: boolean): void {
     this.#asker = peer;
     this.#askedOnLink = onLink;
@@ -143,9 +145,9 @@ export class Ferry {
     this.#reschedule();
   }
 
-  /** Who is to be reached on a link, or `NO_PEER`. */
+  /** The peer to reach on a link, or `NO_PEER`. */
   #passenger(to: Address, peer: PeerId): PeerId {
-    // Nobody's name is known where a message goes to an address; who lives there may be.
+    // A message to an address has no name, but a peer with that address may be known.
     const known = peer === NO_PEER ? this.#peers.at(to) : peer;
     if (known === NO_PEER) return NO_PEER;
     if (this.#goesByNature(known)) {

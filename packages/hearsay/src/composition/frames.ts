@@ -2,39 +2,20 @@
  * Frames on a link: `[length u32 be][message]`, the length checked before a byte is kept.
  * @module
  */
-import { DecodeError } from "../kernel/index.ts";
+import { DecodeError, Slab } from "../kernel/index.ts";
 
 const HEADER_BYTES = 4;
+const FRAMES = /* @__PURE__ */ new Slab();
 
-/** A frame around `size` bytes that `write` puts where it is told. */
+/** A frame around `size` bytes that `write` puts in place. */
 export function frameOf(
   size: number,
   write: (target: Uint8Array, offset: number) => void,
 ): Uint8Array {
-  const framed = roomFor(HEADER_BYTES + size);
+  const framed = FRAMES.room(HEADER_BYTES + size);
   for (let i = 0; i < HEADER_BYTES; i++) framed[i] = size >>> (24 - 8 * i);
   write(framed, HEADER_BYTES);
   return framed;
-}
-
-/**
- * Small frames are parts of one buffer: an array with a buffer of its own costs more than all else that is done for a frame. A part
- * is given out once, so that a frame never changes.
- */
-const SLAB_BYTES = 16_384;
-const SMALL_BYTES = 1024;
-let slab: ArrayBuffer = /* @__PURE__ */ new ArrayBuffer(0);
-let slabUsed = 0;
-
-function roomFor(size: number): Uint8Array {
-  if (size > SMALL_BYTES) return new Uint8Array(size);
-  if (slabUsed + size > slab.byteLength) {
-    slab = new ArrayBuffer(SLAB_BYTES);
-    slabUsed = 0;
-  }
-  const room = new Uint8Array(slab, slabUsed, size);
-  slabUsed += size;
-  return room;
 }
 
 /** A frame around `bytes`. */

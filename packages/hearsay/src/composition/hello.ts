@@ -1,5 +1,6 @@
 /**
- * The first frame on a link, each way: who speaks, where it is reached, what it understands.
+ * The first frame on a link, each way: the sender's name and address, and the channels that it
+ * reads.
  * @module
  */
 import { fixedBytes, Reader, record, text, uint16, Writer } from "../codec/index.ts";
@@ -28,9 +29,10 @@ interface HelloRecord {
   readonly channels: string;
 }
 
+/** Channels in a hello: the letters from a to z. */
 const MAX_CHANNELS = 26;
 
-/** Fields are added at the end; who does not know them skips them. */
+/** New fields are added at the end; old nodes skip them. */
 const HELLO: Field<HelloRecord> = record<HelloRecord>({
   name: text(MAX_NAME_BYTES),
   ip: fixedBytes(4, 16),

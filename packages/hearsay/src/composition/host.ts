@@ -1,8 +1,8 @@
 /**
  * The contract between a node and the world that hosts it: real sockets, the simulator, a test.
  *
- * The host queues what it is told during `handle` or does it at once; it never calls the node back
- * from inside an effect. It keeps one timer, for the node's `deadline`.
+ * The host queues effects during `handle` or performs them at once; it never calls the node from
+ * inside an effect. It keeps one timer, for the node's `deadline`.
  * @module
  */
 import type {
@@ -30,7 +30,7 @@ export type NodeInput =
 
 /** What happened on a stream. */
 export type StreamInput =
-  /** Somebody dialed us. The host numbers such streams -1, -2, … */
+  /** A peer has opened this stream. The host numbers such streams -1, -2, … */
   | { readonly type: "accepted"; readonly stream: StreamId; readonly from: Address }
   | { readonly type: "opened"; readonly stream: StreamId }
   /** Valid only during `handle`. */

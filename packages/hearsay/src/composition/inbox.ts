@@ -43,9 +43,9 @@ export class Inbox {
   };
   /** Where the datagram at hand is from. */
   #from = "" as Address;
-  /** Whether the packet at hand was meant for somebody who had our address before. */
+  /** Whether the present packet was meant for another node that had this address before. */
   #isForAnother = false;
-  /** Who has sent it on a link, if it was not sent as a datagram. */
+  /** The peer that sent it on a link, if it was no datagram. */
   #ferriedBy: PeerId = NO_PEER;
 
   constructor({ tenants, peers, registry, ferry, turn }: InboxParts) {

@@ -1,5 +1,5 @@
 /**
- * One link: the stream that carries it, and who holds it. `links.ts` has the rules.
+ * One link: its stream, and its holders. `links.ts` has the rules.
  * @module
  */
 import { NEVER, NO_CHANNELS } from "../kernel/index.ts";
@@ -13,6 +13,7 @@ export interface SavedLink {
   readonly frames: SavedFrame;
   /** Tenants and the ferry. */
   readonly holders: readonly number[];
+  readonly awaiting: readonly number[];
   readonly peer: PeerId | undefined;
   readonly channels: ChannelSet;
   readonly up: boolean;
@@ -26,6 +27,8 @@ export class Link {
   readonly dialed: boolean;
   readonly frames: FrameReader;
   readonly holders: Set<number> = new Set();
+  /** Tenants that want to know when all that was sent has been handed on. */
+  readonly awaiting: Set<number> = new Set();
   /** Known from the start when we dialed, else from the hello on. Retained once while it is set. */
   peer: PeerId | undefined;
   channels: ChannelSet = NO_CHANNELS;
@@ -43,13 +46,15 @@ export class Link {
 
   save(): SavedLink {
     const { stream, dialed, peer, channels, up, upAt, backlogBytes, congested } = this;
-    const [frames, holders] = [this.frames.save(), [...this.holders]];
-    return { stream, dialed, peer, channels, up, upAt, backlogBytes, congested, frames, holders };
+    const [holders, awaiting] = [[...this.holders], [...this.awaiting]];
+    const row = { stream, dialed, peer, channels, up, upAt, backlogBytes, congested };
+    return { ...row, frames: this.frames.save(), holders, awaiting };
   }
 
   static restored(saved: SavedLink, maxFrameBytes: number): Link {
     const link = new Link(saved.stream, saved.dialed, maxFrameBytes);
     for (const holder of saved.holders) link.holders.add(holder);
+    for (const tenant of saved.awaiting) link.awaiting.add(tenant);
     link.frames.restore(saved.frames);
     link.peer = saved.peer;
     link.channels = saved.channels;

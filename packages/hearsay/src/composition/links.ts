@@ -5,11 +5,12 @@
  *                          ◀────────── [hello]    acceptor
  *               ◀──── [message] [message] … ────▶
  *
- * One link for each peer. When both dial at once, the dial of the node with the lesser name is kept: the
- * other node takes it instead of its own, and the lesser one lets the other's wait as a spare until its
- * own is up or has failed. A hello from a peer whose link is up already means that the peer has lost
- * its end: the old stream goes, the new one stays. Unless it crossed the answer to our own dial a moment ago: streams
- * do not wait for each other. Then it, too, is a spare, and its end is on the way.
+ * One link for each peer. If both dial at once, the dial of the node with the lesser name is kept:
+ * the other node uses it instead of its own, and the lesser one keeps the other's as a spare until
+ * its own is up or has failed. A hello from a peer whose link is already up means that the peer has
+ * lost its end: the new stream replaces the old one. But streams do not wait for each other, so
+ * such a hello may have crossed the answer to the own dial a moment ago. Then it is a spare, too,
+ * and its end is on the way.
  *
  * A link lives while a tenant on either side holds it; it is closed by the side that dialed.
  * @module
@@ -38,34 +39,37 @@ import type { Streams } from "./streams.ts";
 import type { Turn } from "./turn.ts";
 
 export interface LinksConfig {
-  /** Links and unfinished hellos that may exist at a time. */
+  /** Links, also those being opened. More are closed (`tooManyLinks`). */
   readonly maxLinks: number;
-  /** Largest message on a link. */
+  /** Bytes of the largest message on a link. Larger ones are dropped (`frameTooLarge`). */
   readonly maxFrameBytes: number;
-  /** Bytes written and not yet handed on; messages beyond it are dropped. */
+  /** Bytes of a link that are not sent yet. Further messages are dropped (`linkBacklogFull`). */
   readonly maxLinkBacklogBytes: number;
 }
 
-/** Who we are, as hellos say it. */
+/** This node's name, address and channels for hellos. */
 export interface LinksSelf {
   readonly name: string;
   readonly address: Address;
   readonly channels: ChannelSet;
 }
 
-/** What is told of a link. */
-export type LinkInput = Extract<TenantInput, { readonly type: "linkUp" | "linkDown" }>;
+/** Events of a link. */
+export type LinkInput = Extract<TenantInput, { readonly type: "linkUp" | "linkDown" | "linkFree" }>;
 
-/** What links tell the node machine. */
+/** Reports of links to the node machine. */
 export interface LinkEvents {
   up(peer: PeerId, turn: Turn): void;
   down(peer: PeerId, reason: StreamFailure | "closed", turn: Turn): void;
-  /** To one who holds a link or wants to, a tenant or the ferry. */
+  /** For a tenant or the ferry that holds a link or wants one. */
   tell(holder: number, input: LinkInput, turn: Turn): void;
   message(peer: PeerId, bytes: Uint8Array, turn: Turn): void;
 }
 
-/** How long after ours is up a dial of the peer may still be one that it made before it heard of ours. */
+/**
+ * How long after the own dial is up a dial of the peer may still be one that it made before it knew
+ * of that.
+ */
 const CROSSING_MS = 2000;
 
 export interface SavedLinks {
@@ -109,7 +113,7 @@ export class Links implements StreamOwner {
     return this.#byStream.size;
   }
 
-  /** Whether a link has taken so much that whoever has more to say should wait for `linksDrained`. */
+  /** Whether a link has so much unsent data that senders should wait for `linksDrained`. */
   get isCongested(): boolean {
     return this.#congestion.isCongested;
   }
@@ -170,7 +174,7 @@ export class Links implements StreamOwner {
     this.#end(link, "closed", turn);
   }
 
-  /** Drops the link, whoever holds it: nothing comes through any more. */
+  /** Drops the link with all its holders: it no longer works. */
   drop(peer: PeerId, turn: Turn): void {
     const link = this.#byPeer.get(peer);
     if (link === undefined) return;
@@ -178,10 +182,10 @@ export class Links implements StreamOwner {
     this.#end(link, "timedOut", turn);
   }
 
-  /** Sends on the link if it is up and its backlog has room. */
-  send(peer: PeerId, outgoing: Outgoing, turn: Turn): void {
+  /** Sends on the link if it is up and its backlog has room; a paced tenant keeps its own share of that small. */
+  send(peer: PeerId, outgoing: Outgoing, isPaced: boolean, turn: Turn): void {
     const { size } = outgoing;
-    const link = this.#roomFor(peer, size, turn);
+    const link = this.#roomFor(peer, size, isPaced, turn);
     if (link === undefined) return;
     if (this.#framed?.outgoing !== outgoing) {
       const bytes = frameOf(size, (target, at) => void outgoing.encodeInto(target, at));
@@ -192,15 +196,22 @@ export class Links implements StreamOwner {
 
   /** The same of bytes that are no tenant's message. */
   sendFrame(peer: PeerId, bytes: Uint8Array, turn: Turn): void {
-    const link = this.#roomFor(peer, bytes.length, turn);
+    const link = this.#roomFor(peer, bytes.length, false, turn);
     if (link !== undefined) this.#streams().write(link.stream, frame(bytes), turn);
   }
 
+  /** `tenant` wants to know when all that was sent has been handed on. */
+  awaitFree(tenant: number, peer: PeerId): void {
+    const link = this.#byPeer.get(peer);
+    if (link?.up === true) link.awaiting.add(tenant);
+  }
+
   /** The link to a peer, with so many bytes more in its backlog; `undefined` if it does not take them. */
-  #roomFor(peer: PeerId, size: number, turn: Turn): Link | undefined {
+  #roomFor(peer: PeerId, size: number, isPaced: boolean, turn: Turn): Link | undefined {
     const link = this.#byPeer.get(peer);
     const isUp = link?.up === true;
-    if (isUp && size <= this.#config.maxFrameBytes && this.#congestion.hasRoom(link, size)) {
+    const fits = isPaced || (isUp && this.#congestion.hasRoom(link, size));
+    if (isUp && size <= this.#config.maxFrameBytes && fits) {
       this.#congestion.update(link, link.backlogBytes + size, turn);
       return link;
     }
@@ -234,7 +245,13 @@ export class Links implements StreamOwner {
 
   writable(stream: StreamId, turn: Turn): void {
     const link = this.#byStream.get(stream);
-    if (link !== undefined) this.#congestion.update(link, 0, turn);
+    if (link === undefined) return;
+    this.#congestion.update(link, 0, turn);
+    if (link.awaiting.size === 0 || link.peer === undefined) return;
+    const tenants = [...link.awaiting];
+    link.awaiting.clear();
+    const free: LinkInput = { type: "linkFree", peer: link.peer };
+    for (const tenant of tenants) this.#events.tell(tenant, free, turn);
   }
 
   ended(stream: StreamId, turn: Turn): void {
@@ -284,7 +301,7 @@ export class Links implements StreamOwner {
   #onAnswer(link: Link, hello: Hello, turn: Turn): void {
     const peer = link.peer as PeerId;
     if (hello.name !== this.#peers.nameOf(peer)) {
-      // Somebody else lives at this address now; nobody's channels may be learnt from it.
+      // Another node has this address now; its channels must not be taken for the peer's.
       throw new DecodeError("malformed", `expected a hello of ${this.#peers.nameOf(peer)}`);
     }
     const spare = this.#spares.get(peer);
@@ -292,7 +309,7 @@ export class Links implements StreamOwner {
     this.#raise(link, peer, turn);
   }
 
-  /** Somebody who dialed us says who it is. */
+  /** A hello of a peer that has dialed this node. */
   #onGreeting(link: Link, hello: Hello, turn: Turn): void {
     if (hello.name === this.#self.name)
       throw new DecodeError("malformed", "a hello with our own name");

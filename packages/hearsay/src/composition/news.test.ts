@@ -25,7 +25,7 @@ const RUMOUR = channelMessage<Rumour>("r" as Channel, 1, "rumour", {});
 
 const STRANGER = parseAddress("192.0.2.9:4711");
 
-/** Does what each command says, and notes what it hears of news. */
+/** Does what each command says, and notes the news that it receives. */
 class Teller implements Tenant<Rumour> {
   readonly name = "teller";
   readonly wire: TenantWire<Rumour>;

@@ -82,7 +82,7 @@ export class NodeMachine {
   readonly #links: Links;
   readonly #ferry: Ferry;
   readonly #turn: CurrentTurn;
-  /** What tenants have been told last, or take for granted: see `news`. */
+  /** The latest news for tenants, or their default: see `news`. */
   #newsTold = true;
 
   constructor(options: NodeMachineOptions) {
@@ -105,7 +105,8 @@ export class NodeMachine {
     const queueing = { packetBytes, queue: config.queue };
     const outbox = new Outbox(queueing, tenants, registry, peers, ferry);
     const turn = new CurrentTurn(tenants);
-    const shared = { peers, registry, outbox, exchanges, links, ferry, turn };
+    const paced = new Set([...tenants.keys()].filter((i) => tenants[i]?.wire.isPaced));
+    const shared = { peers, registry, outbox, exchanges, links, ferry, turn, paced };
     const parts = { tenants: tenants.length, ...shared };
     for (const i of tenants.keys()) turn.desks.push(new TenantDesk(i, parts));
     this.name = name;
@@ -124,9 +125,7 @@ export class NodeMachine {
 
   /** When the host must next deliver `timeout`; read again after every `handle`. */
   get deadline(): Instant {
-    let deadline = earlier(this.#streams.deadline, this.#ferry.deadline);
-    for (const tenant of this.#tenants) deadline = earlier(deadline, tenant.deadline);
-    return deadline;
+    return earlier(earlier(this.#streams.deadline, this.#ferry.deadline), this.#turn.deadline);
   }
 
   /** Counters since the start. */
@@ -144,7 +143,7 @@ export class NodeMachine {
     };
   }
 
-  /** Shows how deep each tenant's queue is: `stats` for whoever asks after every step. */
+  /** Reports the length of each tenant's queue, for callers that read `stats` after every step. */
   eachQueue(visit: (tenant: string, messages: number, bytes: number) => void): void {
     this.#outbox.eachQueue(visit);
   }
@@ -159,7 +158,9 @@ export class NodeMachine {
     return this.#links.size;
   }
 
-  /** Whether links have taken so much that whoever has more to say should wait for the event `linksDrained`. */
+  /**
+   * Whether links have so much unsent data that senders should wait for the event `linksDrained`.
+   */
   get isCongested(): boolean {
     return this.#links.isCongested;
   }
@@ -251,6 +252,7 @@ export class NodeMachine {
   restore(saved: SavedNode): void {
     checkTenants(this.#tenants, [...saved.tenants.keys()]);
     for (const tenant of this.#tenants) tenant.restore?.(saved.tenants.get(tenant.name));
+    this.#turn.restored();
     this.#newsTold = saved.newsTold;
     this.#inbox.packetsReceived = saved.packetsReceived;
     this.#inbox.bytesReceived = saved.bytesReceived;
@@ -263,7 +265,7 @@ export class NodeMachine {
     this.#ferry.restore(saved.ferry);
   }
 
-  /** A tenant that hears of news may offer some, or send the last of it. */
+  /** A tenant that learns of news may offer some, or send the last of it. */
   #tellOfNews(turn: Turn): void {
     for (let told = this.#newsTold; told !== this.#outbox.hasNews; told = this.#newsTold) {
       this.#newsTold = !told;
@@ -279,11 +281,11 @@ export class NodeMachine {
     if (this.#streams.deadline <= turn.now) this.#streams.timeout(turn);
     if (this.#ferry.deadline <= turn.now) this.#ferry.timeout(turn);
     for (let i = 0; i < this.#tenants.length; i++) {
-      if ((this.#tenants[i] as Tenant).deadline <= turn.now) turn.deliver(i, TIMEOUT);
+      if (this.#turn.deadlineOf(i) <= turn.now) turn.deliver(i, TIMEOUT);
     }
   }
 
-  /** All who speak on links hear of all of them. */
+  /** All tenants that use links get their events. */
   #onLink(input: LinkInput, turn: Turn): void {
     this.#tellHolder(FERRY, input, turn);
     for (const [i, { wire }] of this.#tenants.entries()) {
@@ -294,7 +296,7 @@ export class NodeMachine {
   #tellHolder(holder: number, input: LinkInput, turn: Turn): void {
     if (holder !== FERRY) turn.deliver(holder, input);
     else if (input.type === "linkUp") this.#ferry.linkUp(input.peer, turn);
-    else this.#ferry.linkDown(input.peer, turn);
+    else if (input.type === "linkDown") this.#ferry.linkDown(input.peer, turn);
   }
 }
 

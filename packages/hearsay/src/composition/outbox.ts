@@ -48,11 +48,11 @@ export class Outbox {
   readonly #queues: readonly TransmitQueue[];
   /** What a receiver must understand to be given the tenant's news. */
   readonly #channels: readonly ChannelSet[];
-  /** Who is there, if a tenant knows. */
+  /** The known members, if a tenant has them. */
   readonly #audience: Audience | undefined;
   /** The tenant that knows. */
   readonly #herald: number;
-  /** Tenants whose news is for those who are there. */
+  /** Tenants whose news is only for present members. */
   readonly #forPresent: readonly number[];
   /** Keys of messages that the last packet sent for the last time. */
   readonly #spent: readonly string[][];
@@ -89,7 +89,9 @@ export class Outbox {
     this.#packer = new Packer(lanes, config.packetBytes);
   }
 
-  /** Puts news into the queue of `tenant`, unless it is for those who are there, and nobody is. */
+  /**
+   * Puts news into the queue of `tenant`, unless it is only for present members and there are none.
+   */
   offer(tenant: number, message: Message, transmits: number, key: string, turn: Turn): void {
     if (this.#forPresent.includes(tenant) && !this.#hasReaders(tenant)) {
       if (key !== "") turn.deliver(tenant, { type: "spent", key });
@@ -100,7 +102,7 @@ export class Outbox {
     this.#lookForNews();
   }
 
-  /** Somebody has come or gone: news that waits for nobody is given up. */
+  /** A peer came or went: news without possible receivers is given up. */
   handleSignal(signal: NodeSignal, turn: Turn): void {
     const { type, peer } = signal;
     if (type !== "peerUp" && type !== "peerDown" && type !== "channelsLearnt") return;
@@ -134,8 +136,8 @@ export class Outbox {
   }
 
   /**
-   * This message and no news, to whoever says that he is there. Else a forged address would make a large packet of a small
-   * one, and what strangers are told would count as told to members.
+   * This message without news, for an unverified sender. Otherwise a small packet with a forged
+   * address could cause a large one, and news for strangers would count as sent to members.
    */
   sendAlone(tenant: number, to: Address, message: Message, turn: Turn): void {
     const packet = new Packet(new Outgoing(this.#registry.typeOf(tenant, message), message));
@@ -196,7 +198,7 @@ export class Outbox {
     turn: Turn,
     second?: Outgoing,
   ): void {
-    // Most packets of most nodes are a probe or its answer, while nobody has any news.
+    // Most packets of most nodes are a probe or its answer, without news.
     const isLone = second === undefined && !this.hasNews;
     const packet = isLone ? lonePacket(first) : this.#fill(first, peer, second);
     if (packet === undefined) return;
@@ -214,7 +216,7 @@ export class Outbox {
   ): Packet | undefined {
     const channels = peer === NO_PEER ? NO_CHANNELS : this.#peers.channelsOf(peer);
     const hears = this.#audience?.hears(peer) ?? true;
-    // A ping has a name in it, and who has just asked is there.
+    // A ping contains the name, and the sender of a request is present.
     const isAddressed = !hears || second !== undefined || isProbe(first?.wire.prefix[0]);
     const addressee = isAddressed ? undefined : this.#addresseeOf(peer);
     const packet = this.#packer.fill(
@@ -254,14 +256,14 @@ function lonePacket(first: Outgoing | undefined): Packet | undefined {
 }
 
 /**
- * Whether a packet tells nothing of anybody. memberlist sends those without a checksum, too: garbled by a
- * network whose own checksums let it pass, they harm nobody.
+ * Whether a packet has no claims about members. memberlist sends those without a checksum, too: if
+ * the network garbles them, they do no harm.
  */
 function isLoneProbe({ first, more }: Packet): boolean {
   return more.length === 0 && isProbe(first.wire.prefix[0]);
 }
 
-/** Whether it asks or answers whether somebody is there. */
+/** Whether it asks or reports whether a node is alive. */
 function isProbe(type: number | undefined): boolean {
   switch (type) {
     case TYPE_BYTE.ping:

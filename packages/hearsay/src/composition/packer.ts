@@ -1,11 +1,11 @@
 /**
- * Fills packets: whoever sends a datagram, the packer puts news of all tenants into the rest of it.
+ * Fills packets: the packer adds news of all tenants to every datagram that is sent.
  *
  *     ├─ the message sent ─┤├─ half for the guaranteed ─┤├─ a share each for the others ─┤
  *
- * Queues that compete share by deficit round robin (Shreedhar and Varghese 1995): what a queue could
- * not use because its next message was too large is added to its next share, so that no size of message
- * starves. Room that nobody's share can use goes to whoever has something that fits.
+ * Competing queues share by deficit round robin (Shreedhar and Varghese 1995): space that a queue
+ * could not use, because its next message was too large, is added to its next share, so that no
+ * size of message starves. Space that no share can use goes to any queue with a message that fits.
  * @module
  */
 import { MAX_COMPOUND_PARTS } from "../codec/index.ts";

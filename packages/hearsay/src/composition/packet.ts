@@ -1,5 +1,5 @@
 /**
- * A packet on its way out: messages, their exact sizes, and their bytes only when somebody asks.
+ * An outgoing packet: messages, their exact sizes, and their bytes only when they are needed.
  *
  *     one message     [message]
  *     more            [07 count][length u16 be × count][message]…[message]      memberlist's compound
@@ -29,8 +29,7 @@ export class Outgoing {
   }
 
   /**
-   * Writes the message at `offset`; returns where it ends. To encode it again for each packet costs less than
-   * to keep its bytes: most messages ride in one packet, and the others are short.
+   * Writes the message at `offset`; returns where it ends. Its bytes are not kept: most messages ride in one packet.
    */
   encodeInto(target: Uint8Array, offset: number): number {
     return this.wire.encodeInto(this.message, target, offset);

@@ -5,9 +5,9 @@
  *              │ generation │      slot       │
  *              └────────────┴─────────────────┘
  *
- * A freed slot is used again under the next generation, so that a late answer that still carries the old
- * `PeerId` finds nobody instead of somebody else. The table may be shared: in the simulator one table
- * serves all nodes of a world.
+ * A freed slot is used again with the next generation, so that a late answer with the old `PeerId`
+ * finds no peer instead of a wrong one. The table may be shared: in the simulator one table serves
+ * all nodes of a world.
  * @module
  */
 import { addressParts, channelBit, invariant, NO_CHANNELS, NO_PEER } from "../kernel/index.ts";
@@ -19,7 +19,7 @@ const GENERATIONS = 1 << 11;
 /** Some 250 addresses. */
 const IPS_BYTES = 1 << 10;
 
-/** Peers that one table can hold at a time. */
+/** Peers in a table at the same time. */
 export const MAX_PEERS: number = 1 << SLOT_BITS;
 
 class Row {
@@ -29,7 +29,7 @@ class Row {
   used = false;
   /** Another with the same name. */
   namesake: Row | undefined;
-  /** Who was the latest at the same address before. */
+  /** The peer that had the same address before. */
   housemate: Row | undefined;
   name = "";
   address = "" as Address;
@@ -118,8 +118,8 @@ export class PeerTable implements Peers {
   }
 
   /**
-   * Frees the rows that nobody holds. The node does it when a turn is over: until then whoever still has
-   * to hear of a peer can ask its name.
+   * Frees unused rows. The node does it at the end of a turn: until then, tenants can still read
+   * the name of a peer.
    */
   sweep(): void {
     while (this.#released.length > 0) {
@@ -235,7 +235,9 @@ export class PeerTable implements Peers {
     this.#free.push(row);
   }
 
-  /** Whoever was there before is the latest again: one that was only heard of takes nobody's address away. */
+  /**
+   * The peer before it is the latest again: a peer that was only mentioned takes no address away.
+   */
   #dropAddress(row: Row): void {
     const latest = this.#byAddress.get(row.address);
     if (latest !== row) {

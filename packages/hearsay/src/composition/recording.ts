@@ -1,7 +1,7 @@
 /**
  * The recording adapter: what a node asks of its host, as an array.
  *
- * For tests, tutorials, and whoever wants "a tick returns effects".
+ * For tests, tutorials, and programs that need effects as a list.
  * @module
  */
 import type { Address, NodeEvent, PeerId, StreamId } from "../kernel/index.ts";
@@ -27,7 +27,7 @@ export type NodeEffect =
 export class RecordedNodeEffects implements NodeEffects {
   #effects: NodeEffect[] = [];
 
-  /** What was asked since the last call, in order. */
+  /** The calls since the last one, in order. */
   take(): NodeEffect[] {
     const effects = this.#effects;
     this.#effects = [];

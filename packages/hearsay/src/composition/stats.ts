@@ -18,7 +18,7 @@ export interface NodeStats {
   readonly bytesSent: number;
   readonly bytesReceived: number;
   readonly messagesReceived: number;
-  /** What was not done, by reason. */
+  /** Omitted operations, by reason. */
   readonly drops: Readonly<Record<string, number>>;
   /** Queue of each tenant, by its name. */
   readonly queues: Readonly<Record<string, QueueStats>>;

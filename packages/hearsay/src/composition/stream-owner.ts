@@ -1,11 +1,11 @@
 /**
- * Who owns streams: what owners are told, and who takes over accepted ones.
+ * The owners of streams, and the acceptors of new ones.
  * @module
  */
 import type { Address, StreamFailure, StreamId, StreamPart } from "../kernel/index.ts";
 import type { Turn } from "./turn.ts";
 
-/** Who is told what happens on a stream. */
+/** The owner of a stream, which gets its events. */
 export interface StreamOwner {
   opened(stream: StreamId, turn: Turn): void;
   chunk(stream: StreamId, bytes: Uint8Array, turn: Turn): void;
@@ -19,7 +19,7 @@ export interface StreamOwner {
   failed(stream: StreamId, reason: StreamFailure, turn: Turn): void;
 }
 
-/** Who takes over accepted streams. */
+/** The owner of accepted streams. */
 export interface StreamAcceptors {
   readonly exchanges: StreamOwner & {
     accept(stream: StreamId, tenant: number, from: Address, turn: Turn): void;

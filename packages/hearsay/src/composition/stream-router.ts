@@ -1,12 +1,13 @@
 /**
- * Routes what arrives on streams to their owners. The first bytes of an accepted stream name its owner:
+ * Routes what arrives on streams to their owners. The first bytes of an accepted stream name its
+ * owner:
  *
  *     00, 06, …      memberlist's own  → the tenant that answers them, bytes untouched
  *     09 …           memberlist's compression around one of those
- *     E0 letter …    an exchange of a tenant of ours, opener taken off
+ *     E0 letter …    an exchange of a hearsay tenant, without its opener
  *     E1 …           a link
  *
- * What comes later goes to the owner, decompressed.
+ * Later data goes to the owner, decompressed.
  * @module
  */
 import { STREAM_OPENER, StreamInflater, TYPE_BYTE } from "../codec/index.ts";
@@ -17,7 +18,7 @@ import type { StreamAcceptors } from "./stream-owner.ts";
 import type { Turn } from "./turn.ts";
 import type { WireRegistry } from "./wire-registry.ts";
 
-/** First byte of a stream that a tenant of ours opens; its channel letter follows. */
+/** First byte of a stream between hearsay tenants; the channel letter follows. */
 export const EXCHANGE_OPENER: number = STREAM_OPENER.exchange;
 /** First byte of a link. */
 export const LINK_OPENER: number = STREAM_OPENER.link;

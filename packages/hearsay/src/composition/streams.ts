@@ -4,9 +4,9 @@
  *     dialed      by an exchange or a link, which owns it from the first moment
  *     accepted    owned once its first bytes are read: see `stream-router.ts`
  *
- * A stream that stays silent for `streamTimeoutMs` is dropped, at either end, and so is one that is not done after
- * `streamLifeMs`, however busy: who sends a byte now and then would else hold it for ever. What its owner keeps, a link,
- * may live.
+ * A stream that stays silent for `streamTimeoutMs` is dropped, at either end, and so is one that is
+ * not finished after `streamLifeMs`, even if it is busy: otherwise a peer could hold it for ever
+ * with a byte now and then. A stream that its owner keeps, a link, may live longer.
  * @module
  */
 import {
@@ -27,13 +27,13 @@ import type { Turn } from "./turn.ts";
 import type { WireRegistry } from "./wire-registry.ts";
 
 export interface StreamsConfig {
-  /** Ms of silence after which a stream is dropped. */
+  /** Ms of silence after which a stream ends. */
   readonly streamTimeoutMs: number;
-  /** Ms after which a stream is dropped that is not done and not kept. */
+  /** Ms after which a stream ends that is not a link, also if it is busy. */
   readonly streamLifeMs: number;
-  /** Accepted streams that may be open at a time; further ones are dropped at once. */
+  /** Streams opened by others. More are closed (`tooManyStreams`). */
   readonly maxAcceptedStreams: number;
-  /** Of those, how many may come from one IP address. */
+  /** Streams opened from one IP address. More are closed (`tooManyOfOneSource`). */
   readonly maxAcceptedPerSource: number;
 }
 
@@ -68,7 +68,7 @@ export class Streams {
     return this.#rows.size;
   }
 
-  /** Opens a stream. `raw` streams speak memberlist's own protocol, which may be compressed. */
+  /** Opens a stream. `raw` streams use memberlist's own protocol, which may be compressed. */
   dial(owner: StreamOwner, to: Address, raw: boolean, turn: Turn): StreamId {
     const id = ++this.#dialed as StreamId;
     this.#add(new Stream({ id, from: to, endsAt: this.#endsAt(turn) }, owner, raw), turn);
@@ -93,7 +93,7 @@ export class Streams {
     if (stream.ended) this.#close(stream);
   }
 
-  /** Drops the stream without a word to its owner, who asked for it. */
+  /** Drops the stream without an event for its owner, which asked for it. */
   abort(id: StreamId, turn: Turn): void {
     const stream = this.#rows.get(id);
     if (stream === undefined) return;

@@ -32,6 +32,8 @@ export interface DeskParts {
   readonly links: Links;
   readonly ferry: Ferry;
   readonly turn: Turn;
+  /** Indexes of tenants whose messages on links are never dropped for lack of room. */
+  readonly paced: ReadonlySet<number>;
 }
 
 export class TenantDesk implements TenantEffects {
@@ -44,6 +46,7 @@ export class TenantDesk implements TenantEffects {
   readonly #links: Links;
   readonly #ferry: Ferry;
   readonly #turn: Turn;
+  readonly #isPaced: boolean;
   /** The last message that was sent on a link: most go to several peers. */
   #linked: Outgoing | undefined;
 
@@ -57,6 +60,7 @@ export class TenantDesk implements TenantEffects {
     this.#links = parts.links;
     this.#ferry = parts.ferry;
     this.#turn = parts.turn;
+    this.#isPaced = parts.paced.has(tenant);
   }
 
   send(peer: PeerId, message: Message, second?: Message): void {
@@ -105,7 +109,11 @@ export class TenantDesk implements TenantEffects {
     if (this.#linked?.message !== message) {
       this.#linked = new Outgoing(this.#registry.typeOf(this.#tenant, message), message);
     }
-    this.#links.send(peer, this.#linked, this.#turn);
+    this.#links.send(peer, this.#linked, this.#isPaced, this.#turn);
+  }
+
+  awaitLink(peer: PeerId): void {
+    this.#links.awaitFree(this.#tenant, peer);
   }
 
   unlink(peer: PeerId): void {

@@ -7,7 +7,7 @@
  *
  * A packet takes the least-sent first; within a count the largest that still fits; among equals the
  * newest. A later message with the same key replaces an earlier one: the older news is wrong by now.
- * @see SWIM §4.1; docs/wire/memberlist.md, dissemination
+ * @see SWIM §4.1; docs/protocols/swim.md, gossip
  * @module
  */
 import type { Message, MessageType, PeerId, QueueLimits } from "../kernel/index.ts";
@@ -18,7 +18,7 @@ export type TransmitQueueLimits = QueueLimits;
 /** A packet while it is being filled. */
 export interface PacketDraft {
   readonly number: number;
-  /** Who gets it. */
+  /** The receiver. */
   readonly to: PeerId;
   readonly parts: Outgoing[];
   readonly maxParts: number;
@@ -33,12 +33,26 @@ class Entry extends Outgoing {
   sent = 0;
   /** The last packet that it was put into. */
   packet = -1;
+  /** Kept from the second packet on: news that is sent often is encoded twice at most. */
+  #encoded: Uint8Array | undefined;
+  #isWritten = false;
 
   constructor(wire: MessageType, message: Message, key: string, transmits: number, order: number) {
     super(wire, message);
     this.key = key;
     this.transmits = transmits;
     this.order = order;
+  }
+
+  override encodeInto(target: Uint8Array, offset: number): number {
+    if (this.#encoded !== undefined) {
+      target.set(this.#encoded, offset);
+      return offset + this.#encoded.length;
+    }
+    const end = super.encodeInto(target, offset);
+    if (this.#isWritten) this.#encoded = target.slice(offset, end);
+    this.#isWritten = true;
+    return end;
   }
 }
 
@@ -68,7 +82,10 @@ export class TransmitQueue {
   #bytes = 0;
   #order = 0;
   #dropped = 0;
-  /** Peers that came up while something waited, and the place in the order from which on they hear what happens. */
+  /**
+   * Peers that came while messages waited, and the position in the order after which messages are
+   * for them.
+   */
   readonly #newcomers = new Map<PeerId, number>();
 
   constructor(limits: TransmitQueueLimits) {
@@ -108,7 +125,7 @@ export class TransmitQueue {
     }
   }
 
-  /** From here on the peer is there: it is not told what happened before. */
+  /** From here on the peer is present: it does not get earlier events. */
   welcome(peer: PeerId): void {
     if (this.#length > 0) this.#newcomers.set(peer, this.#order);
   }
@@ -139,7 +156,7 @@ export class TransmitQueue {
     let left = budget;
     for (const bucket of this.#buckets) {
       let at = 0;
-      // Most of what is taken stands side by side, and leaves its bucket in one go.
+      // Most sent messages are adjacent, and leave their bucket together.
       let run = 0;
       while (packet.parts.length < packet.maxParts) {
         const next = firstFitting(bucket, at, left - packet.perPart);

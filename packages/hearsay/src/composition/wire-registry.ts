@@ -1,5 +1,5 @@
 /**
- * Who reads what: from the first bytes of a message to the tenant that owns it.
+ * Maps the first bytes of a message to the tenant that reads it.
  *
  *     00 …             memberlist's own types, one byte
  *     08 letter kind   a tenant's messages, inside memberlist's user message
@@ -73,7 +73,7 @@ export class WireRegistry {
 
   /**
    * Finds the reader of the message in `bytes[start, end)`.
-   * @throws DecodeError `unknownType` or `unclaimed` if nobody here speaks it, `truncated`, `empty`
+   * @throws DecodeError `unknownType` or `unclaimed` if no tenant reads it, `truncated`, `empty`
    */
   claim(bytes: Uint8Array, start: number, end: number): Claim {
     if (start >= end) throw new DecodeError("empty", "a message of no bytes");
@@ -85,8 +85,12 @@ export class WireRegistry {
     const claim = this.#find(key);
     if (claim !== undefined) return claim;
     // Messages of other programs on memberlist come this way: ordinary, not an attack.
-    if (isUser) throw new DecodeError("unclaimed", "a user message for nobody here");
-    throw new DecodeError("unknownType", `nobody here reads messages of type ${first}`);
+    if (isUser)
+      throw new DecodeError("unclaimed", "a user message that no protocol of this node reads");
+    throw new DecodeError(
+      "unknownType",
+      `no protocol of this node reads messages of type ${first}`,
+    );
   }
 
   /** The reader of messages with this prefix. */

@@ -34,7 +34,7 @@ export function judge(
   );
 }
 
-/** Share of each pair when two are drawn one after the other, the second from what is left. */
+/** Share of each pair when two are drawn in sequence, the second from the rest. */
 export function pairShares(
   weights: readonly number[],
 ): readonly { readonly a: number; readonly b: number; readonly share: number }[] {

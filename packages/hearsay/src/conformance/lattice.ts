@@ -3,12 +3,12 @@
  *
  *     story of three replicas ──▶ their states, all deltas ──▶ merged one way, and another ──▶ the same?
  *
- * The suite knows no test runner: each case is a name and a function that throws when the type breaks the law. All
- * is drawn from a seed, so that a verdict never changes; what is thrown names the story's seed.
+ * The suite needs no test runner: each case is a name and a function that throws if the type breaks
+ * the law. Everything is drawn from a seed, so that results never change; errors name the seed of
+ * the story.
  *
- * @example
- * const subject = { make: (replica) => replicaOfMyType(replica) };
- * for (const { name, run } of latticeConformance(subject)) test(name, run);
+ * @example const subject = { make: (replica) => replicaOfMyType(replica) }; for (const { name, run
+ * } of latticeConformance(subject)) test(name, run);
  * @module
  */
 import { Sfc32 } from "../kernel/index.ts";
@@ -99,7 +99,7 @@ export function latticeConformance<V>(subject: LatticeSubject<V>): readonly Latt
         for (const replica of replicas) same(replica, merged(...states));
       },
     ),
-    law("who has seen the same is told nothing", ({ states, merged }) => {
+    law("a replica that has seen the same gets nothing", ({ states, merged }) => {
       const all = merged(...states);
       const { rows, context } = all.crdt.delta(all.crdt.context());
       if (rows.length + context.length > 0) throw new Error(`told ${text({ rows, context })}`);
@@ -116,7 +116,10 @@ export function latticeConformance<V>(subject: LatticeSubject<V>): readonly Latt
   ];
 }
 
-/** Three replicas change things, and hear some of what others did: late, in any order, twice or never. */
+/**
+ * Three replicas make changes, and receive some changes of the others: late, in any order, twice or
+ * never.
+ */
 function tell<V>({ make }: LatticeSubject<V>, rng: Rng): Story<V> {
   const replicas = NAMES.map(make);
   const deltas: Delta<V>[] = [];

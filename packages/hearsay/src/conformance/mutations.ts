@@ -26,7 +26,7 @@ export function damaged(bytes: Uint8Array, prefix: number, rng: Rng): Uint8Array
   }
 }
 
-/** A copy with other letters: mostly a sound message, which names somebody or something else. */
+/** A copy with other letters: mostly a valid message with another name. */
 export function renamed(bytes: Uint8Array, prefix: number, rng: Rng): Uint8Array {
   return bytes.map((byte, i) => {
     const isLetter = byte >= LETTERS.first && byte < LETTERS.first + LETTERS.count;

@@ -19,6 +19,7 @@ import type { Channel, Instant, NodeEvent, PeerSampler } from "../kernel/index.t
 import { Messaging } from "../messaging/index.ts";
 import { HyParView, PeerSampling, RandomLinks, Speakers } from "../overlay/index.ts";
 import { mapMachine } from "../replication/index.ts";
+import { Requests } from "../requests/index.ts";
 import type { TenantContext } from "../runtime/index.ts";
 import { STATE_CHANNEL, ThreeWayExchange } from "../state/index.ts";
 import { tenantConformance } from "./tenant.ts";
@@ -53,6 +54,17 @@ const SUBJECTS: Readonly<Record<string, TenantSubject>> = {
       const to = "abcde"[choice % 5];
       if (choice % 2 === 0) return { type: "broadcast", payload };
       return { type: "send", id: choice, to, payload, reliable: choice % 3 === 0 };
+    },
+  },
+  requests: {
+    make: ({ name, peers }) => new Requests({ name, peers }),
+    command: (choice) => {
+      const value = { payload: new Uint8Array(choice % 900), isJson: false };
+      if (choice % 3 === 0) return { type: "answer", handling: choice % 50, ...value };
+      if (choice % 7 === 0) return { type: "part", handling: choice % 50, ...value };
+      const to = "abcde"[choice % 5];
+      const flags = { isStream: choice % 2 === 0, isRetry: false, timeoutMs: 1 + (choice % 3000) };
+      return { type: "request", id: choice, to, handler: "h", key: undefined, ...value, ...flags };
     },
   },
   state: {
@@ -130,6 +142,8 @@ const SUBJECTS: Readonly<Record<string, TenantSubject>> = {
       return new RumorMongering({ name, epoch, sampler, config: { packetBytes } });
     },
     command: publish,
+    // It levels off at 350 KB, however many messages come.
+    maxStateBytes: 1 << 19,
   },
   "direct mail": {
     make: (context) => {

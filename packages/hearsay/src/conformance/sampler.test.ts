@@ -37,7 +37,7 @@ function addressOf(i: number): Address {
 const NOW = 0 as Instant;
 const SELF = { name: "self", address: parseAddress("10.0.1.1:7946") };
 
-/** A table with `size` peers that nobody holds but the caller, who passes its holds on. */
+/** A table with `size` peers, which only the caller holds. */
 function interned(size: number): { peers: PeerTable; candidates: PeerId[] } {
   const peers = new PeerTable();
   const candidates = Array.from({ length: size }, (_, i) => peers.intern(`p${i}`, addressOf(i)));
@@ -102,7 +102,10 @@ function peerSampling(preset: SamplingPreset): SamplerSubject["make"] {
 function memberTable(size: number): SamplerStage {
   const rng = new Sfc32(1);
   const peers = new PeerTable();
-  const sampler = new MemberTable({ maxMembers: 100, gossipToTheDeadMs: 1000 }, peers);
+  const sampler = new MemberTable(
+    { maxMembers: 100, gossipToTheDeadMs: 1000, gossipNodes: 3 },
+    peers,
+  );
   const reason = { type: "started" } as const;
   const wordsOf = (name: string, address: Address) => saidAt(name, address, 1 as Incarnation);
   sampler.addSelf(wordsOf(SELF.name, SELF.address), SELF.address, reason, NOW);
@@ -113,7 +116,7 @@ function memberTable(size: number): SamplerStage {
   const remove = removing(peers, (peer) => {
     const member = sampler.byPeer(peer);
     if (member !== undefined) sampler.setState(member, "dead", reason, NOW);
-    // Whoever asks for a target once all have had a turn forgets the long gone.
+    // After all have had a turn, the sampler may forget peers that are long gone.
     for (let i = 0; i < 3 * size; i++) sampler.nextTarget(2000 as Instant, rng);
     for (const { peer: gone } of sampler.takeForgotten()) peers.release(gone);
   });
@@ -137,7 +140,7 @@ function oracle(size: number): SamplerStage {
   };
 }
 
-/** Some world, of which all that is known is who lives. */
+/** A set of peers of which some are alive. */
 function world(size: number): { candidates: PeerId[]; alive: Set<PeerId> } {
   const candidates = Array.from({ length: size }, (_, i) => (3 * i) as PeerId);
   return { candidates, alive: new Set(candidates) };
@@ -184,13 +187,13 @@ type Breakage = (sound: PeerSampler, peers: readonly PeerId[]) => PeerSampler["s
 
 const shared: PeerId[] = [];
 const BROKEN: Readonly<Record<string, Breakage>> = {
-  "peers of a sample are distinct, and as many as were asked for": (sound, peers) => {
+  "peers of a sample are distinct, and as many as requested": (sound, peers) => {
     return (count, except, rng) => {
       const drawn = sound.sample(1, except, rng);
       return peers.length < 2 ? drawn : Array.from({ length: count }, () => drawn[0] as PeerId);
     };
   },
-  "who asks for more than there are gets all there are": (sound, peers) => {
+  "a sample larger than the number of peers has all peers": (sound, peers) => {
     return (count, except, rng) => {
       return count > peers.length ? [] : sound.sample(count, except, rng);
     };
@@ -198,7 +201,7 @@ const BROKEN: Readonly<Record<string, Breakage>> = {
   "the exception is not drawn, and a stranger as the exception changes nothing": (sound) => {
     return (count, _, rng) => sound.sample(count, NO_PEER, rng);
   },
-  "of nobody, and of the exception alone, nobody is drawn": (sound) => {
+  "without peers, or with the exception alone, the sample is empty": (sound) => {
     return (count, except, rng) => sound.sample(Math.max(count, 1), except, rng);
   },
   "the array is the caller's to keep and to change": (sound) => {
@@ -226,7 +229,7 @@ const BROKEN: Readonly<Record<string, Breakage>> = {
   "single draws beside an exception, too": (sound, peers) => {
     return (count, except, rng) => {
       const drawn = sound.sample(count, NO_PEER, rng);
-      // Whoever stands behind the exception takes its draws.
+      // The peer after the excepted one is drawn in its place.
       const next = peers[(peers.indexOf(except) + 1) % peers.length] as PeerId;
       if (count > 1) return sound.sample(count, except, rng);
       return drawn.map((peer) => (peer === except ? next : peer));
@@ -239,7 +242,7 @@ const BROKEN: Readonly<Record<string, Breakage>> = {
       return count === 2 && next !== except ? [first, next] : sound.sample(count, except, rng);
     };
   },
-  "samples of several hold everybody as often": (sound, peers) => {
+  "larger samples contain all peers equally often": (sound, peers) => {
     return (count, except, rng) => {
       const pool = peers.slice(0, peers.length - 1).filter((peer) => peer !== except);
       return count === 3 ? pool.slice(0, 3) : sound.sample(count, except, rng);
@@ -260,7 +263,7 @@ test("the suite finds each rule that is broken, and a bag that is emptied in tur
     const { candidates } = world(size);
     return { candidates, sampler: new NeighbourSampler(candidates), remove: () => {} };
   };
-  expect(failures(forgetsNobody)).toEqual(["who has been taken away is drawn no more"]);
+  expect(failures(forgetsNobody)).toEqual(["a removed peer is not drawn again"]);
   const inTurn = (size: number): SamplerStage => {
     const { candidates } = world(size);
     let turn = 0;

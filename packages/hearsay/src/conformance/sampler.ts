@@ -1,13 +1,12 @@
 /**
  * What a sampler must do, as cases to run: for ours, and for yours.
  *
- * The suite knows no test runner: each case is a name and a function that throws when the sampler breaks the
- * rule. Chance is judged by chi-square at one in ten thousand to either side: what is more even than chance is
- * no chance either. All is drawn from a seed, so that a verdict never changes.
+ * The suite needs no test runner: each case is a name and a function that throws if the sampler
+ * breaks the rule. Randomness is tested by chi-square, at one in ten thousand on either side: too
+ * even is not random either. Everything is drawn from a seed, so that results never change.
  *
- * @example
- * const subject = { make: (size) => stageOfMySampler(size) };
- * for (const { name, run } of samplerConformance(subject)) test(name, run);
+ * @example const subject = { make: (size) => stageOfMySampler(size) }; for (const { name, run } of
+ * samplerConformance(subject)) test(name, run);
  * @module
  */
 import { NO_PEER, Sfc32 } from "../kernel/index.ts";
@@ -17,7 +16,7 @@ import { judge, pairShares } from "./fairness.ts";
 /** A sampler under test, and the world that it draws from. */
 export interface SamplerStage {
   readonly sampler: PeerSampler;
-  /** All whom it can draw, each once. */
+  /** All peers that it can draw, each once. */
   readonly candidates: readonly PeerId[];
   /**
    * How often each candidate comes first, in proportion; those after it are drawn in the same proportion from
@@ -52,14 +51,14 @@ export function samplerConformance(subject: SamplerSubject): readonly SamplerCas
   };
   return [
     named("its size is that of what it draws from", checkSize),
-    named("peers of a sample are distinct, and as many as were asked for", checkDistinct),
-    named("who asks for more than there are gets all there are", checkAll),
+    named("peers of a sample are distinct, and as many as requested", checkDistinct),
+    named("a sample larger than the number of peers has all peers", checkAll),
     named(
       "the exception is not drawn, and a stranger as the exception changes nothing",
       checkExcept,
     ),
     {
-      name: "of nobody, and of the exception alone, nobody is drawn",
+      name: "without peers, or with the exception alone, the sample is empty",
       run: () => checkFew(subject),
     },
     named("the array is the caller's to keep and to change", checkArray),
@@ -73,8 +72,8 @@ export function samplerConformance(subject: SamplerSubject): readonly SamplerCas
     ),
     named("single draws beside an exception, too", checkSingleBesideExcept),
     named("each pair comes as often as it should", checkPairs),
-    named("samples of several hold everybody as often", checkSeveral),
-    { name: "who has been taken away is drawn no more", run: () => checkRemoved(subject) },
+    named("larger samples contain all peers equally often", checkSeveral),
+    { name: "a removed peer is not drawn again", run: () => checkRemoved(subject) },
   ];
 }
 
@@ -87,7 +86,7 @@ function checkDistinct({ sampler, candidates }: SamplerStage, rng: Rng): void {
     const count = i % (candidates.length + 1);
     const sample = sampler.sample(count, NO_PEER, rng);
     expectDistinct(sample, candidates);
-    expect(sample.length === count, `${sample.length} peers where ${count} were asked for`);
+    expect(sample.length === count, `${sample.length} peers, expected ${count}`);
   }
 }
 
@@ -120,10 +119,13 @@ function checkFew(subject: SamplerSubject): void {
   const [only = NO_PEER] = candidates;
   expect(sampler.sample(1, NO_PEER, rng)[0] === only, "the only one there is was not drawn");
   expect(sampler.sample(3, only, rng).length === 0, "the exception alone was drawn");
-  expect(sampler.sample(0, NO_PEER, rng).length === 0, "somebody was drawn for nobody");
+  expect(sampler.sample(0, NO_PEER, rng).length === 0, "a peer was drawn for an empty sample");
   const none = subject.make(0);
-  expect(none.sampler.size === 0, "a sampler of nobody has a size");
-  expect(none.sampler.sample(3, NO_PEER, rng).length === 0, "somebody was drawn from nobody");
+  expect(none.sampler.size === 0, "a sampler without peers has a size");
+  expect(
+    none.sampler.sample(3, NO_PEER, rng).length === 0,
+    "a peer was drawn from an empty sampler",
+  );
 }
 
 function checkArray({ sampler, candidates }: SamplerStage, rng: Rng): void {
@@ -227,8 +229,9 @@ function tally(counts: Map<PeerId, number>, sample: readonly PeerId[]): void {
 }
 
 function expectDistinct(sample: readonly PeerId[], candidates: readonly PeerId[]): void {
-  expect(new Set(sample).size === sample.length, `[${sample.join()}] has somebody twice`);
-  for (const peer of sample) expect(candidates.includes(peer), `${peer} is nobody to draw`);
+  expect(new Set(sample).size === sample.length, `[${sample.join()}] has a peer twice`);
+  for (const peer of sample)
+    expect(candidates.includes(peer), `${peer} is not a peer of this sampler`);
 }
 
 function expect(condition: boolean, failure: string): asserts condition {

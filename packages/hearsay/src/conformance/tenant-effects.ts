@@ -51,6 +51,9 @@ export class EffectsCheck {
         this.#checkPeer(effect.peer, "link");
         this.#checkAudience(effect.peer);
         break;
+      case "awaitLink":
+        this.#checkPeer(effect.peer, "awaitLink");
+        break;
       case "gossip":
         this.#checkPeer(effect.peer, "gossip");
         break;
@@ -151,6 +154,8 @@ export function perform(effect: TenantEffect, effects: TenantEffects): void {
       return effects.link(effect.peer);
     case "sendLinked":
       return effects.sendLinked(effect.peer, effect.message);
+    case "awaitLink":
+      return effects.awaitLink(effect.peer);
     case "unlink":
       return effects.unlink(effect.peer);
     case "signal":

@@ -1,5 +1,6 @@
 /**
- * The story that every tenant under test lives through: a small cluster in virtual time, with all that can go wrong.
+ * The story that every tenant under test lives through: a small cluster in virtual time, with all
+ * that can go wrong.
  *
  *     0 s   a, b, c, d, e run the protocol; f is a member that does not
  *     3 s   e crashes, and is back at 6 s, at another address
@@ -7,7 +8,7 @@
  *     11 s  c stands still, cut off from all, until 15 s
  *     18 s  the end
  *
- * All of it comes from a seed, so that each story can be told twice.
+ * Everything comes from a seed, so that each story can be repeated.
  * @module
  */
 import { Sfc32 } from "../kernel/index.ts";
@@ -95,7 +96,7 @@ export class TenantStory {
     });
   }
 
-  /** Tells it to its end. Throws what a tenant throws. */
+  /** Runs it to its end. Throws what a tenant throws. */
   tell(): this {
     const { cluster } = this;
     const { world } = cluster;
@@ -151,7 +152,7 @@ export class TenantStory {
     return this.#witnesses.get(node)?.state ?? "";
   }
 
-  /** One command of the application, to one node that can hear it. */
+  /** One command of the application, to one running node. */
   #tick(): void {
     const { world } = this.cluster;
     const node = RUNNERS[this.#rng.below(RUNNERS.length)] as string;

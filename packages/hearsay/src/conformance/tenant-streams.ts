@@ -1,8 +1,8 @@
 /**
- * Whose turn it is on each stream of a tenant.
+ * Which side may write next on each stream of a tenant.
  *
- * A stream on which nothing moves is given up after a while. That is the network's fault, unless the tenant had to write,
- * finish or abort, and did not.
+ * A stream on which nothing moves is given up after a while. That is the network's fault, unless
+ * the tenant had to write, finish or abort, and did not.
  * @module
  */
 import type { ExchangeId, ExchangeInput, TenantEffect } from "../kernel/index.ts";
@@ -15,7 +15,7 @@ export interface SavedStreamTurns {
 export class StreamTurns {
   /** Streams that wait for the tenant. */
   readonly #due = new Set<ExchangeId>();
-  /** Streams whose own side has ended, and whose other side has not. */
+  /** Streams whose own side has ended, but not the other one. */
   readonly #finished = new Set<ExchangeId>();
 
   /** Whether the stream waits for the tenant. */

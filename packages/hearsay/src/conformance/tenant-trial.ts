@@ -17,7 +17,7 @@ export type Rule =
   | "exchanges";
 
 export interface TenantTrialOptions {
-  /** Draws for what is done to the tenants. */
+  /** Draws the events of a trial. */
   readonly rng: Rng;
   /** The largest message that fits into a datagram. */
   readonly datagramBytes: number;

@@ -35,43 +35,109 @@ export function tenantConformance<C extends Command>(
   subject: TenantSubject<C>,
 ): readonly TenantCase[] {
   const stage = new Stage(subject);
-  const rules: readonly [name: string, run: () => void][] = [
-    ["its channel letter is free, and all its messages have it", () => stage.checkLetter()],
-    ["a message is read as it was sent", () => stage.expectNone("messages")],
-    ["a message for a datagram fits into one", () => stage.expectNone("datagramSize")],
-    ["only members that run the protocol are contacted", () => stage.expectNone("audience")],
-    ["a peer that no longer exists is not used", () => stage.expectNone("peers")],
-    ["the same inputs cause the same effects", () => stage.expectSame({})],
+  const rules: readonly [name: string, mistake: string, run: () => void][] = [
+    [
+      "its channel letter is free, and all its messages have it",
+      "the letter belongs to a protocol of hearsay",
+      () => stage.checkLetter(),
+    ],
+    [
+      "a message is read as it was sent",
+      "a field is missing in the list of fields",
+      () => stage.expectNone("messages"),
+    ],
+    [
+      "a message for a datagram fits into one",
+      "a list grows with the cluster; send it in parts, or on a stream",
+      () => stage.expectNone("datagramSize"),
+    ],
+    [
+      "only members that run the protocol are contacted",
+      "`sampler` is used without `Speakers`",
+      () => stage.expectNone("audience"),
+    ],
+    [
+      "a peer that no longer exists is not used",
+      "a peer is still in a list after `peerDown`",
+      () => stage.expectNone("peers"),
+    ],
+    [
+      "the same inputs cause the same effects",
+      "`Date.now()`, `Math.random()`, or a variable that all nodes share",
+      () => stage.expectSame({}),
+    ],
     [
       "a timeout before the deadline changes nothing",
+      "`handle` does not compare `now` with `deadline`",
       () => stage.tell({ earlyTimeouts: 10 }).trial.expectNone("earlyTimeout"),
     ],
-    ["a timeout moves the deadline on", () => stage.expectNone("deadline")],
+    [
+      "a timeout moves the deadline on",
+      "`deadline` stays in the past, so the node never rests",
+      () => stage.expectNone("deadline"),
+    ],
     [
       "answers to answers come to an end",
+      "an answer is answered again; let only a timeout or a command start something new",
       () => stage.tell({ wire: "objects" }).trial.expectNone("answers"),
     ],
-    ["a late timeout blames no peer", () => stage.expectNone("lateTimeout")],
+    [
+      "a late timeout blames no peer",
+      "a peer is called failed although this node itself was paused",
+      () => stage.expectNone("lateTimeout"),
+    ],
     [
       "messages are not changed, and received bytes are not kept",
+      "a `chunk` is kept without a copy",
       () => stage.expectSame({ wire: "objects", freezes: true, poisons: true }),
     ],
-    ["each stream has a number of its own, and ends", () => stage.expectNone("exchanges")],
+    [
+      "each stream has a number of its own, and ends",
+      "`finish` or `abort` is missing",
+      () => stage.expectNone("exchanges"),
+    ],
     [
       "a stream may fail at any point",
+      "`failed` leaves a half-read request behind",
       () => {
         for (const failures of [2, 5, 20]) stage.tell({ failures });
       },
     ],
-    ["messages from strangers do no harm", () => stage.checkStrangers()],
-    ["damaged messages are refused, or do no harm", () => stage.checkDamage()],
+    [
+      "messages from strangers do no harm",
+      "`peer` is `NO_PEER` and is used",
+      () => stage.checkStrangers(),
+    ],
+    [
+      "damaged messages are refused, or do no harm",
+      "a value from the network is trusted",
+      () => stage.checkDamage(),
+    ],
   ];
   const ofState: typeof rules = [
-    ["what was saved and restored goes on as before", () => stage.expectSame({ renewals: 300 })],
-    ["its state has a limit", () => stage.checkFlood(subject.maxStateBytes ?? MAX_STATE_BYTES)],
+    [
+      "what was saved and restored goes on as before",
+      "`save` leaves a field out",
+      () => stage.expectSame({ renewals: 300 }),
+    ],
+    [
+      "its state has a limit",
+      "each name from the network gets an entry",
+      () => stage.checkFlood(subject.maxStateBytes ?? MAX_STATE_BYTES),
+    ],
   ];
   const all = subject.isSavable === false ? rules : [...rules, ...ofState];
-  return all.map(([name, run]) => ({ name, run }));
+  return all.map(([name, mistake, run]) => ({ name, run: () => explain(mistake, run) }));
+}
+
+/** Runs a case. If it fails, the error also says what is usually wrong. */
+function explain(mistake: string, run: () => void): void {
+  try {
+    run();
+  } catch (error) {
+    const message = error instanceof Error ? error.message : String(error);
+    throw new Error(`${message}\nUsual mistake: ${mistake}.`, { cause: error });
+  }
 }
 
 /** Datagrams that come to one node every 100 ms. */
@@ -142,7 +208,10 @@ class Stage {
     });
   }
 
-  /** Tells a story in which one node gets messages made of those that were sent, from members and from strangers. */
+  /**
+   * Runs a story in which one node gets changed copies of real messages, from members and from
+   * strangers.
+   */
   #inject(
     count: number,
     change: (bytes: Uint8Array, prefix: number, rng: Rng) => Uint8Array,

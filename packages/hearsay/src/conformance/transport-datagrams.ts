@@ -92,7 +92,7 @@ async function neitherCutNorJoined(scene: DatagramScene): Promise<void> {
   sendAll();
   await scene.until("all sizes", () => sizes.every(arrived), sendAll);
   for (const { bytes } of b.ear.datagrams) {
-    expectThat(sizes.includes(bytes.length), `${bytes.length} bytes arrived, which nobody sent`);
+    expectThat(sizes.includes(bytes.length), `${bytes.length} bytes arrived, which were not sent`);
     expectBytes(`${bytes.length} bytes`, bytes, pattern(bytes.length, bytes.length));
   }
 }
@@ -103,7 +103,7 @@ async function emptyIsHarmless(scene: DatagramScene): Promise<void> {
   a.transport.send(b.address, new Uint8Array(0));
   await deliver(scene, a, b, pattern(50));
   const others = b.ear.datagrams.filter(({ bytes }) => bytes.length !== 0 && bytes.length !== 50);
-  expectThat(others.length === 0, "something arrived that nobody sent");
+  expectThat(others.length === 0, "something arrived that was not sent");
 }
 
 async function senderMayReuse(scene: DatagramScene): Promise<void> {
@@ -163,7 +163,7 @@ async function nothingInsideSend(scene: DatagramScene): Promise<void> {
   const arrived = (): boolean => a.ear.datagrams.length > 0 && b.ear.datagrams.length > 0;
   await scene.until("a datagram to another and to oneself", arrived, send);
   const early = [...a.ear.tooEarly, ...b.ear.tooEarly];
-  expectThat(early.length === 0, `heard too early: ${early.join(", ")}`);
+  expectThat(early.length === 0, `received too early: ${early.join(", ")}`);
 }
 
 async function toNobody(scene: DatagramScene): Promise<void> {
@@ -172,7 +172,10 @@ async function toNobody(scene: DatagramScene): Promise<void> {
   const b = await scene.station();
   for (let i = 0; i < 5; i++) a.transport.send(nobody, pattern(40));
   await scene.watch();
-  expectThat(a.ear.datagrams.length + b.ear.datagrams.length === 0, "somebody else got it");
+  expectThat(
+    a.ear.datagrams.length + b.ear.datagrams.length === 0,
+    "another transport received it",
+  );
   await deliver(scene, a, b, pattern(41));
 }
 

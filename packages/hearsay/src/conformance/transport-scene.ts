@@ -1,6 +1,6 @@
 /**
- * The stage of one conformance case: transports that are closed afterwards, and listeners that write down
- * what they hear.
+ * The setting of one conformance case: transports that are closed afterwards, and listeners that
+ * record their calls.
  * @module
  */
 import { HearsayError } from "../kernel/index.ts";
@@ -37,7 +37,7 @@ export interface Closable {
   close(): Promise<void>;
 }
 
-/** A bound transport and what it has heard. */
+/** A bound transport and its received data. */
 export interface Station<T> {
   readonly transport: T;
   readonly address: Address;
@@ -71,7 +71,7 @@ export class Scene<T extends Closable> {
     return { transport, address: await bound, ear };
   }
 
-  /** An address where nobody is, on a machine that is there. */
+  /** A closed port on a running machine. */
   async nowhere(): Promise<Address> {
     const { transport, address } = await this.station();
     await transport.close();
@@ -126,14 +126,14 @@ export function sceneCase<T extends Closable>(
   };
 }
 
-/** Hears one transport. */
+/** Listens to one transport. */
 export class Ear implements TransportListener {
   readonly datagrams: { readonly from: Address; readonly bytes: Uint8Array }[] = [];
   readonly accepted: StreamEar[] = [];
   readonly troubles: Error[] = [];
   /** Set by the scene when `bind` has resolved. */
   bound = false;
-  /** What was heard when nothing may be: named by when. */
+  /** Calls at a time when none may come, with that time. */
   readonly tooEarly: string[] = [];
   /** Set while a method of the transport is on the stack. */
   insideCall: string | undefined;
@@ -168,7 +168,7 @@ export class Ear implements TransportListener {
   }
 }
 
-/** Hears one stream. */
+/** Listens to one stream. */
 export class StreamEar implements StreamListener {
   /** Where an accepted stream came from. */
   readonly from: Address | undefined;
@@ -245,7 +245,7 @@ export class StreamEar implements StreamListener {
   }
 }
 
-/** Bytes that tell where they were taken from: no two offsets look alike for long. */
+/** Bytes that show their offset: no two positions look alike for long. */
 export function pattern(length: number, seed = 0): Uint8Array {
   const bytes = new Uint8Array(length);
   for (let i = 0; i < length; i++) bytes[i] = (i * 31 + (i >>> 8) * 7 + seed * 101) & 0xff;

@@ -4,21 +4,25 @@
  */
 import { addressPort, parseAddress } from "../kernel/index.ts";
 import type { Address } from "../kernel/index.ts";
+import { expectBytes, expectThat, pattern, sceneCase, StreamEar } from "./transport-scene.ts";
+import type { TransportCase, TransportSubject } from "./transport-scene.ts";
 import {
-  expectBytes,
-  expectRejection,
-  expectThat,
-  pattern,
-  sceneCase,
-  StreamEar,
-} from "./transport-scene.ts";
-import type { TransportCase, TransportSubject, Scene, Station } from "./transport-scene.ts";
-import type { StreamTransport, TransportStream } from "../runtime/index.ts";
+  abortBeforeOpened,
+  abortIsNoEnd,
+  abortResets,
+  acceptorAborts,
+  bindOnce,
+  closeBeforeBind,
+  closeStops,
+  inUse,
+  lateCallsDoNothing,
+  openWhenNotBound,
+  refused,
+} from "./transport-stream-ends.ts";
+import { connected, dial, LARGE_BYTES } from "./transport-stream-scene.ts";
+import type { StreamScene } from "./transport-stream-scene.ts";
+import type { StreamTransport } from "../runtime/index.ts";
 
-type StreamScene = Scene<StreamTransport>;
-type StreamStation = Station<StreamTransport>;
-
-const MIB = 1 << 20;
 const MANY = 50;
 
 export function streamCases(subject: TransportSubject<StreamTransport>): readonly TransportCase[] {
@@ -64,7 +68,7 @@ async function dialIsAccepted(scene: StreamScene): Promise<void> {
   expectThat(parseAddress(from) === from, `from ${from} is not in canonical form`);
   await scene.watch();
   expectThat(near.text === "opened", `the dialer heard ${near.text}, expected opened`);
-  expectThat(far.text === "", `the acceptor heard ${far.text} of a stream that says nothing`);
+  expectThat(far.text === "", `the acceptor heard ${far.text} of a stream that sends nothing`);
   expectThat(b.ear.accepted.length === 1, `accepted ${b.ear.accepted.length} times`);
   expectThat(b.ear.tooEarly.length === 0, b.ear.tooEarly.join(", "));
 }
@@ -93,13 +97,13 @@ async function halfCloseAndReply(scene: StreamScene): Promise<void> {
   expectBytes("request", far.bytes, pattern(2_000, 1));
   // Our side has ended, theirs has not: it may take its time.
   await scene.watch();
-  expectThat(near.ends === 0, "the dialer heard an end that nobody has sent");
+  expectThat(near.ends === 0, "the dialer received an end that was not sent");
   far.stream?.write(pattern(3_000, 2));
   far.stream?.finish();
   await scene.until("the reply's end", () => near.ends > 0);
   expectBytes("reply", near.bytes, pattern(3_000, 2));
   await scene.watch();
-  expectThat(near.ends === 1 && far.ends === 1, "an end was heard twice");
+  expectThat(near.ends === 1 && far.ends === 1, "an end arrived twice");
   expectThat(
     near.failures + far.failures === 0,
     `failed after a clean end: ${near.text} | ${far.text}`,
@@ -144,7 +148,7 @@ async function writableFollows(scene: StreamScene): Promise<void> {
 
 async function largeInPieces(scene: StreamScene): Promise<void> {
   const { near, far } = await connected(scene);
-  const sent = pattern(8 * MIB);
+  const sent = pattern(LARGE_BYTES);
   const piece = 256 << 10;
   let at = 0;
   const writeNext = (): void => {
@@ -162,7 +166,7 @@ async function largeInPieces(scene: StreamScene): Promise<void> {
 
 async function largeInOneWrite(scene: StreamScene): Promise<void> {
   const { near, far } = await connected(scene);
-  const sent = pattern(8 * MIB, 3);
+  const sent = pattern(LARGE_BYTES, 3);
   far.stream?.write(sent);
   far.stream?.finish();
   await scene.until("8 MiB in one write", () => near.ends > 0);
@@ -198,7 +202,7 @@ async function nothingInsideCalls(scene: StreamScene): Promise<void> {
   });
   const ears = [a.ear, b.ear, ...dialed, ...a.ear.accepted, ...b.ear.accepted];
   const early = ears.flatMap((ear) => ear.tooEarly);
-  expectThat(early.length === 0, `heard too early: ${early.join(", ")}`);
+  expectThat(early.length === 0, `received too early: ${early.join(", ")}`);
 }
 
 async function receiverMayScribble(scene: StreamScene): Promise<void> {
@@ -217,102 +221,6 @@ async function receiverMayScribble(scene: StreamScene): Promise<void> {
   await scene.until("both ends", all);
   expectBytes("the sender's own bytes", sent, pattern(900, 4));
   for (const far of b.ear.accepted) expectBytes("each receiver", far.bytes, pattern(900, 4));
-}
-
-async function refused(scene: StreamScene): Promise<void> {
-  const nobody = await scene.nowhere();
-  const a = await scene.station();
-  const near = dial(a, nobody);
-  near.stream?.write(pattern(10));
-  near.stream?.finish();
-  await scene.until("a failure", () => near.failures > 0);
-  await scene.watch();
-  expectThat(near.text === "failed:refused", `the dialer heard ${near.text}`);
-}
-
-async function abortResets(scene: StreamScene): Promise<void> {
-  for (const side of ["dialer", "acceptor"] as const) {
-    const { near, far } = await connected(scene);
-    near.stream?.write(pattern(100));
-    await scene.until("the first bytes", () => far.received === 100);
-    await scene.until("writable", () => near.writables > 0);
-    const [one, other] = side === "dialer" ? [near, far] : [far, near];
-    one.stream?.abort();
-    const calls = one.calls;
-    await scene.until(`a failure opposite the ${side}`, () => other.failures > 0);
-    await scene.watch();
-    expectThat(one.calls === calls, `the ${side} aborted and still heard ${one.text}`);
-    expectThat(
-      other.heard.at(-1) === "failed:reset" && other.failures === 1 && other.ends === 0,
-      `opposite the ${side} that aborted: ${other.text}`,
-    );
-  }
-}
-
-async function abortIsNoEnd(scene: StreamScene): Promise<void> {
-  const { near, far } = await connected(scene);
-  near.stream?.write(pattern(8 * MIB));
-  near.stream?.finish();
-  near.stream?.abort();
-  await scene.until("an outcome", () => far.failures + far.ends > 0);
-  await scene.watch();
-  expectThat(far.ends === 0, `${far.received} of ${8 * MIB} bytes, and then a clean end`);
-  expectThat(far.failures === 1, `the other side heard ${far.text}`);
-}
-
-async function acceptorAborts(scene: StreamScene): Promise<void> {
-  const { near, far } = await connected(scene, (ear) => ear.stream?.abort());
-  await scene.until("a failure", () => near.failures > 0);
-  near.stream?.write(pattern(10));
-  await scene.watch();
-  expectThat(near.failures === 1 && near.ends === 0, `the dialer heard ${near.text}`);
-  expectThat(far.calls === 0, `the acceptor aborted and heard ${far.text}`);
-}
-
-async function abortBeforeOpened(scene: StreamScene): Promise<void> {
-  const a = await scene.station();
-  const b = await scene.station();
-  const nobody = await scene.nowhere();
-  const ears = [dial(a, b.address), dial(a, nobody)];
-  for (const { stream } of ears) {
-    stream?.write(pattern(10));
-    stream?.abort();
-  }
-  await scene.watch();
-  const heard = ears.map((ear) => ear.text).join("");
-  expectThat(heard === "", `heard after abort: ${heard}`);
-}
-
-async function lateCallsDoNothing(scene: StreamScene): Promise<void> {
-  const { near, far } = await connected(scene);
-  near.stream?.write(pattern(50));
-  near.stream?.finish();
-  writeLate(near.stream);
-  await scene.until("the end", () => far.ends > 0);
-  far.stream?.finish();
-  await scene.until("the end of the reply", () => near.ends > 0);
-  for (const { stream } of [near, far]) {
-    writeLate(stream);
-    stream?.abort();
-    writeLate(stream);
-    stream?.abort();
-  }
-  await scene.watch();
-  expectBytes("what was written before finish", far.bytes, pattern(50));
-  expectThat(near.failures + far.failures === 0, `heard ${near.text} | ${far.text}`);
-
-  const second = await connected(scene);
-  second.far.stream?.abort();
-  await scene.until("a failure", () => second.near.failures > 0);
-  writeLate(second.near.stream);
-  second.near.stream?.abort();
-  await scene.watch();
-  expectThat(second.near.heard.at(-1) === "failed:reset", `heard ${second.near.text}`);
-}
-
-function writeLate(stream: TransportStream | undefined): void {
-  stream?.write(pattern(10));
-  stream?.finish();
 }
 
 async function manyAtOnce(scene: StreamScene): Promise<void> {
@@ -350,92 +258,3 @@ async function crossedDials(scene: StreamScene): Promise<void> {
   expectBytes("from a", (b.ear.accepted[0] as StreamEar).bytes, pattern(100, 0));
   expectBytes("from b", (a.ear.accepted[0] as StreamEar).bytes, pattern(100, 1));
 }
-
-async function openWhenNotBound(scene: StreamScene): Promise<void> {
-  const b = await scene.station();
-  const closed = await scene.station();
-  await closed.transport.close();
-  for (const transport of [scene.make(), closed.transport]) {
-    const near = new StreamEar();
-    const stream = transport.open(b.address, near);
-    stream.write(pattern(10));
-    stream.finish();
-    stream.abort();
-    await scene.watch();
-    expectThat(near.calls === 0, `heard ${near.text}`);
-  }
-  expectThat(b.ear.accepted.length === 0, "a stream came from a transport that is not bound");
-}
-
-async function closeStops(scene: StreamScene): Promise<void> {
-  const { near, far, a, b } = await connected(scene);
-  const other = dial(b, a.address);
-  await scene.until("a second stream", () => a.ear.accepted.length === 1 && other.calls > 0);
-  const closing = a.transport.close();
-  const calls = near.calls;
-  near.stream?.write(pattern(10));
-  await closing;
-  await a.transport.close();
-  await scene.until("the failures", () => far.failures > 0 && other.failures > 0);
-  const late = dial(b, a.address);
-  await scene.until("a refusal", () => late.failures > 0);
-  await scene.watch();
-  expectThat(near.calls === calls, `closed, and still heard ${near.text}`);
-  for (const ear of [far, other]) {
-    expectThat(ear.failures === 1 && ear.ends === 0, `opposite the closed one: ${ear.text}`);
-  }
-  expectThat(a.ear.accepted.length === 1, "a closed transport accepted a stream");
-  expectThat(late.text === "failed:refused", `a dial to a closed transport heard ${late.text}`);
-}
-
-async function closeBeforeBind(scene: StreamScene): Promise<void> {
-  const transport = scene.make();
-  await transport.close();
-  await expectRejection("bind after close", bindDeaf(transport), "ERR_STATE");
-}
-
-async function bindOnce(scene: StreamScene): Promise<void> {
-  const { b, near, far } = await connected(scene);
-  await expectRejection("a second bind", bindDeaf(b.transport), "ERR_STATE");
-  near.stream?.write(pattern(10));
-  await scene.until("bytes on the stream that was there", () => far.received === 10);
-}
-
-async function inUse(scene: StreamScene): Promise<void> {
-  const a = await scene.station();
-  const b = await scene.station();
-  await expectRejection("bind", bindDeaf(scene.make(a.address)), "ERR_ADDRESS_IN_USE");
-  const first = dial(b, a.address);
-  await scene.until("a stream to the first", () => first.heard[0] === "opened");
-  await a.transport.close();
-  const heir = await scene.station(a.address);
-  expectThat(heir.address === a.address, `asked for ${a.address}, got ${heir.address}`);
-  const second = dial(b, heir.address);
-  await scene.until("a stream to the heir", () => second.heard[0] === "opened");
-}
-
-/** Two stations with a stream from `a` to `b`, opened and accepted. */
-async function connected(
-  scene: StreamScene,
-  onAccept: (far: StreamEar) => void = () => {},
-): Promise<{ a: StreamStation; b: StreamStation; near: StreamEar; far: StreamEar }> {
-  const a = await scene.station();
-  const b = await scene.station();
-  b.ear.onAccept = onAccept;
-  const near = dial(a, b.address);
-  await scene.until("opened and accepted", () => near.calls > 0 && b.ear.accepted.length > 0);
-  return { a, b, near, far: b.ear.accepted[0] as StreamEar };
-}
-
-function dial(from: StreamStation, to: Address): StreamEar {
-  const ear = new StreamEar();
-  ear.stream = from.transport.open(to, ear);
-  return ear;
-}
-
-function bindDeaf(transport: StreamTransport): Promise<Address> {
-  return transport.bind({ accept: () => new StreamEar(), trouble() {}, ...DEAF });
-}
-
-/** What a transport of both kinds expects beside. */
-const DEAF = { datagram() {} };

@@ -118,7 +118,7 @@ const broken: readonly [
   ],
   [
     "many sizes arrive neither cut nor joined",
-    /which nobody sent/,
+    /which were not sent/,
     class extends Sound {
       override send(to: Address, bytes: Uint8Array): void {
         super.send(to, bytes);
@@ -241,7 +241,7 @@ const broken: readonly [
   ],
   [
     "a request, its end, a reply",
-    /an end that nobody has sent/,
+    /an end that was not sent/,
     class extends Sound {
       // What `allowHalfOpen: false` does.
       protected override near(

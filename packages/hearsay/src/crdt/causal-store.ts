@@ -1,17 +1,18 @@
 /**
- * As many rows for each key as were written without knowing of each other: what observed-remove sets and multi-value
- * registers are made of.
+ * As many rows for each key as were written without knowing of each other: what observed-remove
+ * sets and multi-value registers are made of.
  *
  *     mine  {a1, a2, b1}  seen a1-2 b1       theirs  {a1, b2}  seen a1-2 b1-2
  *     joined  a1  in both                    a2, b1  seen by them, and gone: removed
  *             b2  not seen by me: added
  *
- * A removal leaves nothing behind: a dot that was seen and has no row is gone. So there are no tombstones, and nothing
- * that was removed comes back.
+ * A removal leaves nothing behind: a dot that was seen and has no row is gone. So there are no
+ * tombstones, and nothing that was removed comes back.
  *
- * A context never tells of a dot without all that the dot has removed; otherwise two could have seen the same and
- * differ, and never find out. A delta that supersedes a row which has itself superseded others therefore tells of all
- * dots that are gone, for nobody remembers which they were. Gone dots lie side by side: they are few runs.
+ * A context that reports a dot also reports every dot that it removed; otherwise two replicas could
+ * have seen the same and differ without noticing. So a delta that replaces a row which had itself
+ * replaced others reports all removed dots, because none of the replicas remembers which they were.
+ * Removed dots are adjacent, so they are few ranges.
  * @see docs/protocols/crdts.md
  * @module
  */
@@ -19,7 +20,7 @@ import type { Delta, RefusalReason, Row } from "./delta-crdt.ts";
 import { DeltaStore } from "./delta-store.ts";
 import { DotSet } from "./dots.ts";
 
-/** Rows of one key that were written without knowing of each other; more than writers that meet at one key. */
+/** Concurrent values of one key. More are refused (`tooManyEntries`). */
 const MAX_SIBLINGS = 1024;
 
 /** What `keys()` of a `Map` returns; compilers before TypeScript 5.6 do not know `MapIterator`. */
@@ -109,7 +110,7 @@ export abstract class CausalStore<V> extends DeltaStore<V> {
     this.#gone.addAll(told.minus(DotSet.of([...fresh, ...kept])));
     for (const row of fresh) {
       const numbers = this.#live.get(row.replica) ?? new Map<number, Row<V>>();
-      // A dot comes twice only from somebody who lies.
+      // Only a liar uses a dot twice.
       if (numbers.has(row.number)) continue;
       this.#live.set(row.replica, numbers.set(row.number, row));
       this.#rows.set(row.key, [...this.siblings(row.key), row].sort(byDot));
@@ -120,7 +121,7 @@ export abstract class CausalStore<V> extends DeltaStore<V> {
     return [...changed];
   }
 
-  /** Our rows whose dots are in a set, by the way that is shorter. */
+  /** The rows whose dots are in a set, found by the shorter way. */
   #among(told: DotSet): Row<V>[] {
     if (told.size > this.#liveCount) {
       return [...this.rows()].filter((row) => told.has(row.replica, row.number));

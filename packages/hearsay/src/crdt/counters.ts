@@ -13,19 +13,25 @@ import type { Delta, RefusalReason, Row } from "./delta-crdt.ts";
 import { DotSet } from "./dots.ts";
 import { OrderedStore } from "./ordered-store.ts";
 
+/** Greatest sum of a counter: the greatest safe integer. */
 const MAX_SUM = Number.MAX_SAFE_INTEGER;
 
 abstract class Counter extends OrderedStore<number> {
-  /** The sum of what all replicas have added, as far as we have heard. */
+  /** Exact also while it is greater than any safe integer. */
+  #sum = 0n;
+
+  /** The sum of all known additions of all replicas. */
   value(): number {
-    let sum = 0;
-    for (const { value } of this.rows()) sum += value ?? 0;
-    return sum;
+    return Number(this.#sum);
   }
 
   /** What one replica has added. */
   of(replica: string): number {
     return this.row(replica)?.value ?? 0;
+  }
+
+  protected override replaced(known: Row<number> | undefined, row: Row<number> | undefined): void {
+    this.#sum += BigInt(row?.value ?? 0) - BigInt(known?.value ?? 0);
   }
 
   /** Each replica writes its own sum alone. */
@@ -82,7 +88,7 @@ export class PNCounter extends Counter {
     return { ...own, context: context.toRuns(), rows: [...own.rows, ...emptied.rows] };
   }
 
-  /** Forgets the replicas whose sums others have taken over; returns how many. */
+  /** Forgets replicas whose sums others have taken over; returns how many. */
   forget(beforeMs: number): number {
     const keys = Array.from(this.rows(), ({ key }) => key);
     return this.forgetWhere(keys, (row) => this.isForgotten(row, beforeMs));
@@ -98,7 +104,7 @@ export class PNCounter extends Counter {
     return !this.holds(key) && this.seen.has(replica, number);
   }
 
-  /** Takes away a sum that was taken over, from those who still have it. */
+  /** Deletes a sum that was taken over, at replicas that still have it. */
   deleteAgain({ replica }: Row<number>, nowMs: number): void {
     this.#writeRow(replica, 0, nowMs);
   }
@@ -125,7 +131,7 @@ export class PNCounter extends Counter {
     throw new HearsayError("ERR_STATE", "this node leaves: others go on with what it has added");
   }
 
-  /** Whether this replica has handed its sum over, and nobody has taken it yet. */
+  /** Whether this replica has handed its sum over, and no other has taken it yet. */
   #isFinal(): boolean {
     const own = this.row(this.replica);
     return own?.arrived !== undefined && own.value !== 0;

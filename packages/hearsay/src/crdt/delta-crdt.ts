@@ -1,13 +1,13 @@
 /**
- * The one contract of all replicated types here: a state that only grows, told in pieces.
+ * The contract of all replicated types here: a state that only grows, sent in pieces.
  *
  *     ann.add("x") ──▶ delta ──┬──▶ bob.merge(delta)          at once, by any road, any number of times
  *                              └──▶ lost
  *     bob.context() ──────────────▶ ann.delta(context) ──▶ bob.merge(…)     what is missing, later
  *
- * The laws, which `latticeConformance` tries on any type: merging is commutative, associative and idempotent; a
- * delta merged is the mutation merged; deltas in any order, several times, come to the same as whole states. Two
- * replicas that have seen the same dots have the same value.
+ * The laws, which `latticeConformance` tries on any type: merging is commutative, associative and
+ * idempotent; a delta merged is the mutation merged; deltas in any order, several times, come to
+ * the same as whole states. Two replicas that have seen the same dots have the same value.
  * @see docs/protocols/crdts.md
  * @module
  */
@@ -19,7 +19,7 @@ export interface Row<V> extends Dot {
   readonly key: string;
   /** Where only one row can be, the greater wins. Elsewhere 1 if it has taken the place of others, and 0 if not. */
   readonly order: number;
-  /** `undefined` says that what was here is deleted. */
+  /** `undefined` means deleted. */
   readonly value: V | undefined;
   /**
    * Ms since 1970 at which it came to this replica, where that was not when it was written; a replica that takes over all of
@@ -36,11 +36,13 @@ export interface RowObserver {
   added(row: Row<unknown>): void;
   /** A row was removed. */
   removed(row: Row<unknown>): void;
+  /** A row has taken the place of another one with the same key. @default `removed`, then `added` */
+  replaced?(old: Row<unknown>, row: Row<unknown>): void;
 }
 
 /** A part of a state, or a whole one. */
 export interface Delta<V> {
-  /** The dots that it tells about; of those without a row, it tells that they have been superseded. */
+  /** The dots that it reports; those without a row were replaced. */
   readonly context: DotRuns;
   readonly rows: readonly Row<V>[];
   /** The greatest `order` that its sender has ever forgotten; new rows are to be greater. */
@@ -55,9 +57,9 @@ export type RefusalReason =
   | "tooManyReplicas"
   /** What has been seen has more gaps than can be remembered. */
   | "tooManyRuns"
-  /** A stamp further ahead of our clock than clocks may differ. */
+  /** A stamp further ahead of our clock than clocks may differ. Rows that are merged one by one are not refused for it. */
   | "clockAhead"
-  /** A number so far beyond what was known that nobody can have counted to it. */
+  /** A number so far beyond the known ones that no replica can have counted to it. */
   | "leap"
   /** A row that this type never makes. */
   | "illFormed";
@@ -67,9 +69,9 @@ export type Refusals = Readonly<Record<RefusalReason, number>>;
 
 /** What a merge has changed and refused. */
 export interface MergeOutcome {
-  /** Keys whose rows are others now, each once. */
+  /** Keys whose rows have changed, each once. */
   readonly changed: readonly string[];
-  /** Rows that were refused; they count as not seen, so that they are told again. */
+  /** Refused rows; they count as not seen, so that other replicas send them again. */
   readonly refused: number;
 }
 
@@ -82,21 +84,27 @@ export interface Lattice<D> {
   merge(delta: D, wallMs?: number): MergeOutcome;
 }
 
-/** Tells nothing: what a mutation gives that has changed nothing. */
+/** The empty delta of a mutation without effect. */
 export const NO_DELTA: Delta<never> = { context: [], rows: [], floor: 0 };
 
 /** A replicated type. */
 export interface DeltaCrdt<V> extends Lattice<Delta<V>> {
-  /** Names whose mutations these are: unique in the cluster, and never used again after its state was lost. */
+  /**
+   * The name of this replica's mutations: unique in the cluster, and never used again after its
+   * state was lost.
+   */
   readonly replica: string;
   /** What has been seen: the digest of anti-entropy. Equal contexts are equal values. */
   context(): DotRuns;
   /**
-   * What somebody who has seen `since` lacks, in at most `maxRows` rows: ask again until the contexts are equal.
-   * `hasRoom` is asked of each row but the first whether it may go with it, for who counts in bytes.
+   * The rows that a replica with the context `since` lacks, at most `maxRows`: call again until the
+   * contexts are equal. For a limit in bytes, `hasRoom` decides about each row but the first.
    */
   delta(since?: DotRuns, maxRows?: number, hasRoom?: (row: Row<V>) => boolean): Delta<V>;
-  /** Forgets what is kept only for those who had not seen it; returns how much. `stable` is what all have seen. */
+  /**
+   * Removes data that is kept only for replicas that had not seen it; returns how much. `stable` is
+   * what all have seen.
+   */
   prune(stable: DotRuns): number;
   /** All of its state, as plain data. */
   save(): Delta<V>;

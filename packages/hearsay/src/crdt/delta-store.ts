@@ -21,24 +21,30 @@ import type {
 } from "./delta-crdt.ts";
 import { DotSet } from "./dots.ts";
 import type { DotRuns } from "./dots.ts";
+import type { RowTimes } from "./hlc.ts";
 import { MAX_LEAP, resolveCrdtLimits } from "./limits.ts";
 import type { CrdtLimits } from "./limits.ts";
 
 /** Options of every replicated type. */
 export interface CrdtOptions {
-  /** Names whose mutations these are: unique in the cluster. A node that has lost its state takes a new one. */
+  /**
+   * The name of this replica's mutations: unique in the cluster. A node that has lost its state
+   * takes a new one.
+   */
   readonly replica: string;
   /** Limits that differ from the defaults. */
   readonly limits?: Partial<CrdtLimits>;
-  /** @default nobody learns of rows */
+  /** @default rows are not reported */
   readonly observer?: RowObserver | undefined;
 }
 
 /** What became of rows that were merged without a context. */
 export interface RowsOutcome<V> {
-  /** Keys whose rows are others now, each once. */
+  /** Keys whose rows have changed, each once. */
   readonly changed: readonly string[];
   readonly refused: readonly Row<V>[];
+  /** How many rows were merged although the clock of their writer was too far ahead. */
+  readonly ahead: number;
 }
 
 /**
@@ -65,7 +71,8 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
   protected seen: DotSet = new DotSet();
   protected readonly observer: RowObserver | undefined;
   protected floor = 0;
-  readonly #refusals: Record<RefusalReason, number> = {
+  /** Replaced when something is refused. */
+  #refusals: Refusals = {
     tooManyEntries: 0,
     tooManyReplicas: 0,
     tooManyRuns: 0,
@@ -83,9 +90,9 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     if (replica === "") throw optionError("replica", "a name", replica);
   }
 
-  /** What was not merged, and why. */
+  /** Refused rows, with reasons. */
   get refusals(): Refusals {
-    return { ...this.#refusals };
+    return this.#refusals;
   }
 
   context(): DotRuns {
@@ -96,13 +103,18 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     const claimed = DotSet.from(delta.context);
     const reason = this.#refusal(claimed) ?? this.floorRefusal(delta.floor, wallMs);
     if (reason !== undefined) {
-      this.#refusals[reason]++;
+      this.#refuse(reason);
       return NOT_MERGED;
     }
     const fresh: Row<V>[] = [];
     const refused: Row<V>[] = [];
     const unseen = delta.rows.filter(({ replica, number }) => !this.seen.has(replica, number));
-    this.#sift(unseen, wallMs, fresh, refused);
+    const present = unseen.filter((row) => !this.isAhead(row, wallMs));
+    if (present.length < unseen.length) {
+      this.#refuse("clockAhead", unseen.length - present.length);
+      refused.push(...unseen.filter((row) => !present.includes(row)));
+    }
+    this.#sift(present, fresh, refused);
     const told = refused.length === 0 ? claimed : this.toldWithout(refused, claimed, fresh);
     const changed = this.join(fresh, told, delta.rows);
     this.seen.addAll(told);
@@ -139,7 +151,7 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
   /** Takes all as it is: it was ours. */
   restore(saved: Delta<V>): void {
     if (this.seen.replicas > 0) {
-      throw new HearsayError("ERR_STATE", "restore: expected a value that nobody has changed yet");
+      throw new HearsayError("ERR_STATE", "restore: expected a value that was not changed yet");
     }
     const seen = DotSet.from(saved.context);
     this.join(saved.rows, seen, saved.rows);
@@ -156,12 +168,15 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     this.#boundSeen();
   }
 
-  /** Keeps the memory of what was seen within its limits. Nothing may be on its way here that others have long had. */
+  /**
+   * Keeps the memory of seen writes within its limits. Deltas that others have had for long must
+   * not be on their way here.
+   */
   tidySeen(): void {
     this.seen.closeGaps(this.limits.maxRuns);
   }
 
-  /** What has been seen, in at most so many bytes: of those who wrote last. */
+  /** The seen writes, in at most so many bytes: those of the latest writers. */
   seenWithin(maxBytes: number): DotRuns {
     const kept: (readonly [string, readonly number[]])[] = [];
     let left = maxBytes;
@@ -177,36 +192,49 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     return kept.toReversed();
   }
 
-  /** Merges single rows, for types whose rows say all that a merge needs. */
+  /**
+   * Merges single rows, for types whose rows contain all that a merge needs. Rows from the future
+   * are merged, too: if each replica refused them by its own clock, two replicas would differ for
+   * as long as their clocks do.
+   */
   protected takeRows(rows: readonly Row<V>[], wallMs: number, context: DotRuns): RowsOutcome<V> {
     const fresh: Row<V>[] = [];
     const refused: Row<V>[] = [];
-    this.#sift(rows, wallMs, fresh, refused);
+    let ahead = 0;
+    const dated = rows.map((row) => {
+      if (!this.isAhead(row, wallMs)) return row;
+      ahead++;
+      return { ...row, arrived: row.arrived ?? wallMs };
+    });
+    this.#sift(dated, fresh, refused);
     const changed = this.join(fresh, NO_DOTS, rows);
-    const written = DotSet.of(fresh);
-    this.seen.addAll(written);
-    for (const [replica] of written.inOrder()) this.seen.renew(replica);
-    if (refused.length === 0) this.seen.addAll(DotSet.from(context));
+    this.seen.addDots(fresh);
+    for (const { replica } of fresh) this.seen.renew(replica);
+    if (refused.length === 0) this.seen.addRuns(context);
     this.#boundSeen();
-    return { changed, refused };
+    return { changed, refused, ahead };
+  }
+
+  #refuse(reason: RefusalReason, rows = 1): void {
+    this.#refusals = { ...this.#refusals, [reason]: this.#refusals[reason] + rows };
   }
 
   #boundSeen(): void {
     this.seen.dropOldest(this.limits.maxReplicas, this.replica);
   }
 
-  #sift(rows: readonly Row<V>[], wallMs: number, fresh: Row<V>[], refused: Row<V>[]): void {
+  #sift(rows: readonly Row<V>[], fresh: Row<V>[], refused: Row<V>[]): void {
     const most = MERGE_ROOM * this.limits.maxEntries;
     const room = { values: most - this.valueCount, deletions: most - this.deletionCount };
     for (const row of rows) {
       const kind = this.isDeletion(row) ? "deletions" : "values";
       const isNew = kind === "values" ? !this.hasValue(row.key) : !this.holds(row.key);
-      const refusal = isNew && room[kind] <= 0 ? "tooManyEntries" : this.refusal(row, wallMs);
+      const refusal = isNew && room[kind] <= 0 ? "tooManyEntries" : this.refusal(row);
       if (refusal === undefined) {
         fresh.push(row);
         if (isNew) room[kind]--;
       } else {
-        this.#refusals[refusal]++;
+        this.#refuse(refusal);
         refused.push(row);
       }
     }
@@ -247,19 +275,19 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     listed: readonly Row<V>[],
   ): string[];
 
-  /** What a whole delta tells about to one who has seen `theirs`. */
+  /** The context of a complete delta for a replica that has seen `theirs`. */
   protected told(theirs: DotSet): DotSet {
     return this.seen.minus(theirs);
   }
 
-  /** What a delta tells about that has only some of the rows. */
+  /** The context of a delta with only some of the rows. */
   protected toldOfSome(rows: readonly Row<V>[]): DotSet {
     return DotSet.of(rows);
   }
 
   /**
-   * What of a delta's claims is believed when some of its rows are refused. What a refused row has taken the place of is
-   * not to be forgotten for it: it comes again.
+   * The part of a delta's context that counts if some of its rows are refused. Rows that a refused
+   * one has replaced must stay, because it comes again.
    */
   protected toldWithout(
     _refused: readonly Row<V>[],
@@ -270,40 +298,60 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
   }
 
   /** Why a row is not taken, beyond the limits that all types have. */
-  protected refusal(_row: Row<V>, _wallMs: number): RefusalReason | undefined {
+  protected refusal(_row: Row<V>): RefusalReason | undefined {
     return undefined;
+  }
+
+  /** Whether the clock of a row's writer is further ahead than clocks may differ. */
+  protected isAhead(_row: Row<V>, _wallMs: number): boolean {
+    return false;
   }
 
   protected floorRefusal(_floor: number, _wallMs: number): RefusalReason | undefined {
     return undefined;
   }
 
-  /** A mutation of ours, made and merged. `superseded` are the dots that it takes the place of; it is used up. */
+  /**
+   * A mutation of this replica, made and merged. `superseded` are the dots that it replaces; the
+   * set is consumed.
+   */
   protected mutate(
     key: string,
     order: number,
     value: V | undefined,
     superseded: DotSet,
     leavesRow = true,
-    times?: Pick<Row<V>, "arrived" | "expires">,
+    times?: RowTimes,
   ): Delta<V> {
     const { replica, floor } = this;
-    const written: Row<V> = { key, replica, number: this.seen.highest(replica) + 1, order, value };
-    const addsKey = leavesRow && !this.isDeletion(written) && !this.hasValue(key);
-    if (addsKey && this.valueCount >= this.limits.maxEntries) {
-      throw new HearsayError(
-        "ERR_QUEUE_FULL",
-        `limits.maxEntries: there are ${this.limits.maxEntries} entries, and ${JSON.stringify(key)} is one more`,
-        { option: "limits.maxEntries" },
-      );
-    }
-    const row = times === undefined ? written : { ...written, ...times };
+    const row = this.rowToWrite(key, order, value, leavesRow, times);
     const rows = leavesRow ? [row] : [];
     const told = superseded;
     told.add(replica, row.number);
     this.join(rows, told, rows);
     this.seen.add(replica, row.number);
     return { context: told.toRuns(), rows, floor };
+  }
+
+  /** The row of a mutation. @throws HearsayError `ERR_QUEUE_FULL` if there is no room for its key */
+  protected rowToWrite(
+    key: string,
+    order: number,
+    value: V | undefined,
+    leavesRow: boolean,
+    times: RowTimes | undefined,
+  ): Row<V> {
+    const { replica } = this;
+    const written: Row<V> = { key, replica, number: this.seen.highest(replica) + 1, order, value };
+    const addsKey = leavesRow && !this.isDeletion(written) && !this.hasValue(key);
+    if (addsKey && this.valueCount >= this.limits.maxEntries) {
+      throw new HearsayError(
+        "ERR_QUEUE_FULL",
+        `limits.maxEntries: it is ${this.limits.maxEntries}, and there are ${this.valueCount} entries: no room for ${JSON.stringify(key)}`,
+        { option: "limits.maxEntries" },
+      );
+    }
+    return times === undefined ? written : { ...written, ...times };
   }
 
   /** @throws HearsayError `ERR_OPTION` */

@@ -22,15 +22,32 @@ export interface Dot {
 /** A set of dots as plain data, replicas in the order of their code units. */
 export type DotRuns = readonly (readonly [replica: string, runs: readonly number[]])[];
 
+/** One or two dots as plain data: what a write of one key reports. */
+export function runsOf(dot: Dot, other?: Dot): DotRuns {
+  const runs = [dot.replica, [dot.number, dot.number]] as const;
+  if (other === undefined) return [runs];
+  if (other.replica !== dot.replica) {
+    const others = [other.replica, [other.number, other.number]] as const;
+    return other.replica < dot.replica ? [others, runs] : [runs, others];
+  }
+  const [first, last] = [Math.min(dot.number, other.number), Math.max(dot.number, other.number)];
+  return [[dot.replica, last - first < 2 ? [first, last] : [first, first, last, last]]];
+}
+
+/** As many as there are in a packet. */
+const FEW_DOTS = 16;
+
 /** A set of writes, each known by its replica and number, stored as ranges. */
 export class DotSet {
   readonly #runs = new Map<string, number[]>();
   #runCount = 0;
+  /** The replica behind all others, if that is known. */
+  #last: string | undefined;
 
   /** Makes a set of ranges. */
   static from(runs: DotRuns): DotSet {
     const set = new DotSet();
-    for (const [replica, numbers] of runs) if (numbers.length > 0) set.#union(replica, numbers);
+    set.addRuns(runs);
     return set;
   }
 
@@ -105,9 +122,20 @@ export class DotSet {
     else this.#union(replica, [number, number]);
   }
 
+  /** Adds dots. Many of them are sorted first: where each has to find its place among others, that costs more. */
+  addDots(dots: readonly Dot[]): void {
+    if (dots.length > FEW_DOTS) return this.addAll(DotSet.of(dots));
+    for (const { replica, number } of dots) this.add(replica, number);
+  }
+
   /** Adds all dots of another set. */
   addAll(other: DotSet): void {
     for (const [replica, runs] of other.#runs) this.#union(replica, runs);
+  }
+
+  /** Adds all dots of plain data. */
+  addRuns(runs: DotRuns): void {
+    for (const [replica, numbers] of runs) if (numbers.length > 0) this.#union(replica, numbers);
   }
 
   /** The dots of this set that the other one does not have. */
@@ -149,13 +177,15 @@ export class DotSet {
   /** A replica has written: it moves behind all others. */
   renew(replica: string): void {
     const runs = this.#runs.get(replica);
-    if (runs === undefined) return;
+    if (runs === undefined || replica === this.#last) return;
     this.#runs.delete(replica);
     this.#runs.set(replica, runs);
+    this.#last = replica;
   }
 
   /** Drops the replicas that were renewed longest ago, down to `most`; never `kept`. */
   dropOldest(most: number, kept: string): void {
+    if (this.#runs.size <= most) return;
     for (const [replica, runs] of this.#runs) {
       if (this.#runs.size <= most) return;
       if (replica === kept) continue;
@@ -184,7 +214,9 @@ export class DotSet {
   }
 
   #put(replica: string, runs: number[]): void {
-    this.#runCount += (runs.length - (this.#runs.get(replica)?.length ?? 0)) / 2;
+    const known = this.#runs.get(replica);
+    if (known === undefined) this.#last = replica;
+    this.#runCount += (runs.length - (known?.length ?? 0)) / 2;
     this.#runs.set(replica, runs);
   }
 }
@@ -231,7 +263,7 @@ function unite(a: readonly number[], b: readonly number[]): number[] {
   return united;
 }
 
-/** What is in the runs `a` and not in `b`. */
+/** The dots in the ranges `a` and not in `b`. */
 function subtract(a: readonly number[], b: readonly number[]): number[] {
   const left: number[] = [];
   let j = 0;

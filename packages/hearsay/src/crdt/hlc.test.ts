@@ -52,6 +52,25 @@ describe("the hybrid logical clock", () => {
     expect(clock.observe(stampOf(NOW + 1001), NOW + 1)).toBe(true);
   });
 
+  test("a write is later than the one that it replaces, also if that comes from the future", () => {
+    const clock = new HybridClock({ maxDriftMs: 1000 });
+    expect(clock.tickAfter(stampOf(NOW - 1), NOW)).toEqual({ order: stampOf(NOW) });
+    const future = stampOf(NOW + 5000);
+    expect(clock.tickAfter(future, NOW)).toEqual({ order: future + 1, arrived: NOW });
+    expect(clock.last).toBe(stampOf(NOW) + 1);
+  });
+
+  test("a row counts from its stamp on, or from its arrival while the stamp lies in the future", () => {
+    const clock = new HybridClock({ maxDriftMs: 1000 });
+    const order = stampOf(NOW);
+    expect(clock.ageOf({ order }, NOW)).toBe(NOW);
+    expect(clock.ageOf({ order, expires: NOW + 5 }, NOW)).toBe(NOW + 5);
+    // A year ago, says a writer whose clock is behind.
+    expect(clock.ageOf({ order, arrived: NOW - 3e10 }, NOW - 1000)).toBe(NOW);
+    expect(clock.ageOf({ order, arrived: NOW + 9 }, NOW)).toBe(NOW + 9);
+    expect(clock.ageOf({ order, arrived: NOW - 5000 }, NOW - 1001)).toBe(NOW - 5000);
+  });
+
   test("the 2049th stamp of a millisecond is the first of the next", () => {
     const clock = new HybridClock();
     for (let i = 0; i < 2048; i++) expect(stampMs(clock.tick(NOW))).toBe(NOW);

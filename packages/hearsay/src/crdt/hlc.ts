@@ -19,12 +19,21 @@ const STAMPS_PER_MS = 2048;
 /** The year 2109, where the bits end. */
 const LAST_MS = 4_398_046_511_103;
 
+/** Clocks show less than that, until the year 2100. Beyond it, there would soon be no greater stamp. */
+export const LAST_STAMP: number = stampOf(4_102_444_800_000);
+
+/** Times of a row besides its stamp, in ms since 1970. */
+export interface RowTimes {
+  /** When it came to this replica, where the stamp does not say when it was written. */
+  readonly arrived?: number | undefined;
+  /** From when on its value is gone. */
+  readonly expires?: number | undefined;
+}
+
 /** What a row says of its time. */
-export interface AgedRow {
+export interface AgedRow extends RowTimes {
   /** A stamp. */
   readonly order: number;
-  readonly arrived?: number | undefined;
-  readonly expires?: number | undefined;
 }
 
 /** Options of `HybridClock`. */
@@ -46,24 +55,32 @@ export function stampMs(stamp: number): number {
   return Math.floor(stamp / STAMPS_PER_MS);
 }
 
-/** Ms since 1970 from which on a row counts: the latest of when it was written, when it arrived, and when its value expires. */
-export function ageOf({ order, arrived = 0, expires = 0 }: AgedRow): number {
-  return Math.max(stampMs(order), arrived, expires);
+/** The greatest stamp of some rows, those from the future left out: they do not draw the clock. */
+export function latestStamp(rows: readonly AgedRow[]): number {
+  return rows.reduce((last, { order, arrived }) => {
+    return arrived === undefined ? Math.max(last, order) : last;
+  }, 0);
+}
+
+/** The times of a row that has them. */
+export function timesOf(arrived?: number, expires?: number): RowTimes | undefined {
+  if (arrived === undefined) return expires === undefined ? undefined : { expires };
+  return expires === undefined ? { arrived } : { arrived, expires };
 }
 
 /** Keys that are looked at to find a middle age. */
 const SAMPLES = 1000;
 
-/** The age that half of the rows of some keys exceed, from a sample of them; 0 if there are none. */
+/** The age that half of some keys exceed, from a sample of them; 0 if there are none. */
 export function middleAge(
   keys: readonly string[],
-  rowOf: (key: string) => AgedRow | undefined,
+  ageOf: (key: string) => number | undefined,
 ): number {
   const ages: number[] = [];
   const step = Math.max(1, Math.floor(keys.length / SAMPLES));
   for (let i = 0; i < keys.length; i += step) {
-    const row = rowOf(keys[i] as string);
-    if (row !== undefined) ages.push(ageOf(row));
+    const age = ageOf(keys[i] as string);
+    if (age !== undefined) ages.push(age);
   }
   return ages.sort((a, b) => a - b)[ages.length >> 1] ?? 0;
 }
@@ -101,7 +118,7 @@ export class HybridClock {
   }
 
   /**
-   * A stamp of ours, greater than any before.
+   * A new stamp, greater than any before.
    * @throws HearsayError `ERR_OPTION` `wallMs` is no time in this century.
    */
   tick(wallMs: number): number {
@@ -111,7 +128,17 @@ export class HybridClock {
     return this.#last;
   }
 
-  /** Takes notice of a stamp; false if it is too far ahead to be believed. */
+  /**
+   * A new stamp for a write that replaces another one, greater than that one's. If it then lies in
+   * the future, `arrived` is the present time.
+   */
+  tickAfter(replaced: number, wallMs: number): Pick<AgedRow, "order" | "arrived"> {
+    const order = Math.max(this.tick(wallMs), replaced + 1);
+    const isAhead = stampMs(order) > wallMs + this.maxDriftMs;
+    return isAhead ? { order, arrived: Math.floor(wallMs) } : { order };
+  }
+
+  /** Takes a received stamp into account; false if it is too far ahead. */
   observe(stamp: number, wallMs: number): boolean {
     if (stampMs(stamp) > Math.max(wallMs, stampMs(this.#last)) + this.maxDriftMs) {
       this.#refused++;
@@ -119,6 +146,17 @@ export class HybridClock {
     }
     if (stamp > this.#last) this.#last = stamp;
     return true;
+  }
+
+  /**
+   * Ms since 1970 from which on a row counts: when it was written, or when its value expires if that is later. Only where the
+   * stamp is still too far ahead of the wall clock, the time at which it arrived counts in its place.
+   */
+  ageOf({ order, arrived = 0, expires = 0 }: AgedRow, wallMs: number): number {
+    const written = stampMs(order);
+    // A writer whose clock is behind takes its own stamp for one from the future, and notes too early a time.
+    const isAhead = arrived > 0 && written > wallMs + this.maxDriftMs;
+    return Math.max(isAhead ? arrived : Math.max(written, arrived), expires);
   }
 
   /** The stamp to go on from. */

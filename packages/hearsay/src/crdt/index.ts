@@ -1,5 +1,6 @@
 /**
- * Replicated values that merge: counters, sets, registers and maps. Pure state; who carries deltas is up to you.
+ * Replicated values that merge: counters, sets, registers and maps. Pure state; your protocol
+ * carries the deltas.
  * @see docs/protocols/crdts.md
  * @module
  */
@@ -20,7 +21,7 @@ export type { CrdtOptions, RowsOutcome } from "./delta-store.ts";
 export { DotSet } from "./dots.ts";
 export type { Dot, DotRuns } from "./dots.ts";
 export { GSet } from "./g-set.ts";
-export { ageOf, HybridClock, stampCount, stampMs, stampOf } from "./hlc.ts";
+export { HybridClock, stampCount, stampMs, stampOf } from "./hlc.ts";
 export type { AgedRow, HybridClockOptions } from "./hlc.ts";
 export { CRDT_DEFAULTS, resolveCrdtLimits } from "./limits.ts";
 export type { CrdtLimits } from "./limits.ts";

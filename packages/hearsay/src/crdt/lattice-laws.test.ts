@@ -14,7 +14,7 @@ const START_MS = 1_700_000_000_000;
 
 type Step =
   | { readonly type: "act"; readonly who: number; readonly choice: number; readonly skew: number }
-  /** One delta of those made, to anybody, at any time, again and again. */
+  /** Delivers any earlier delta to any replica, possibly again. */
   | { readonly type: "deliver"; readonly who: number; readonly which: number }
   | { readonly type: "sync"; readonly who: number; readonly whom: number; readonly rows: number };
 
@@ -193,7 +193,10 @@ describe.each(subjects)("$name", (subject) => {
   });
 });
 
-/** What all see in the end, when one forgets in the middle what is stable by what it has heard, and another joins it then. */
+/**
+ * The final states, if one replica forgets in the middle what is stable as far as it knows, and
+ * another one then joins through it.
+ */
 function playPruned(
   subject: Subject,
   story: readonly Step[],

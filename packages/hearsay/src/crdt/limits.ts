@@ -5,17 +5,35 @@
 import { checkInteger, withDefaults } from "../kernel/index.ts";
 
 export interface CrdtLimits {
-  /** Keys, elements or, of a counter, replicas; deleted ones that are still remembered included. @default 1048576 */
+  /**
+   * Keys, elements, or replicas of a counter, with deleted ones that are remembered. More are
+   * refused with `ERR_QUEUE_FULL`; those of others are `tooManyEntries`. @default 1048576
+   */
   readonly maxEntries: number;
-  /** Bytes of UTF-8 of a key, an element or a replica's name, 1..65535. @default 1024 */
+  /**
+   * Bytes of a key, an element or a replica's name in UTF-8, 1..65535. Longer ones are refused with
+   * `ERR_OPTION`, or invalid if received (`tooLarge`). @default 1024
+   */
   readonly maxKeyBytes: number;
-  /** Bytes of one value as it is written, its header included. @default 65536 */
+  /**
+   * Bytes of an encoded value. Larger ones are refused with `ERR_MESSAGE_TOO_LARGE`, or invalid if
+   * received (`tooLarge`). @default 65536
+   */
   readonly maxValueBytes: number;
-  /** Replicas that have ever written. @default 16384 */
+  /**
+   * Replicas that have ever written. A delta with more is refused (`tooManyReplicas`). A node's
+   * maps accept any number, and remember those that wrote last. @default 16384
+   */
   readonly maxReplicas: number;
-  /** Runs of dots seen, over all replicas; each loss that is not yet repaired makes one more. @default 131072 */
+  /**
+   * Ranges of seen writes, over all replicas. Each gap adds one. A delta with more is refused
+   * (`tooManyRuns`). @default 131072
+   */
   readonly maxRuns: number;
-  /** Rows of one delta: what is more comes in the next. @default 16384 */
+  /**
+   * Rows of one delta. Others follow in the next. A received delta with more is invalid
+   * (`tooMany`). @default 16384
+   */
   readonly maxDeltaRows: number;
 }
 
@@ -30,8 +48,9 @@ export const CRDT_DEFAULTS: CrdtLimits = {
 };
 
 /**
- * How far beyond what was known a number may be. Who counts never leaps; a replica that was away for long has missed
- * less than this. A liar cannot use the numbers up: it would have to leap two million times.
+ * How far a replica's number or a version may be ahead of the known one. Greater ones are refused
+ * (`leap`), so that a liar cannot use up the numbers. A replica that was away for long has missed
+ * fewer.
  */
 export const MAX_LEAP = 4_294_967_296;
 

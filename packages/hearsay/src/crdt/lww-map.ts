@@ -1,13 +1,15 @@
 /**
- * Keys whose last writer wins, by a hybrid logical clock: a map, and a register, which is a map of one key.
+ * Keys with last-writer-wins, by a hybrid logical clock: a map, and a register, which is a map of
+ * one key.
  *
- * Of two writes the one with the greater stamp stays, of equal stamps the one of the greater replica name. A write that has
- * seen another always has the greater stamp, whatever the wall clocks say.
+ * Of two writes the one with the greater stamp stays, of equal stamps the one of the greater
+ * replica name. A write that has seen another always has the greater stamp, whatever the wall
+ * clocks say.
  * @module
  */
 import type { Delta, MergeOutcome, RefusalReason, Row } from "./delta-crdt.ts";
 import { DotSet } from "./dots.ts";
-import { ageOf, middleAge } from "./hlc.ts";
+import { LAST_STAMP, latestStamp, middleAge, timesOf } from "./hlc.ts";
 import type { HybridClock } from "./hlc.ts";
 import { OrderedStore } from "./ordered-store.ts";
 import { ValueGuard } from "./values.ts";
@@ -29,18 +31,22 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
     this.#guard = new ValueGuard(options.value, this.limits.maxValueBytes);
   }
 
-  /** `wallMs` is our wall clock: a row further ahead than clocks may differ is refused until the time has come. */
+  /** `wallMs` is our wall clock. Rows that are further ahead of it than clocks may differ are merged, and counted as `ahead`. */
   override merge(delta: Delta<V>, wallMs: number): MergeOutcome {
     return super.merge(delta, wallMs);
   }
 
   override restore(saved: Delta<V>): void {
     super.restore(saved);
-    this.clock.restore(saved.rows.reduce((last, { order }) => Math.max(last, order), saved.floor));
+    this.clock.restore(Math.max(saved.floor, latestStamp(saved.rows)));
   }
 
-  protected override refusal({ order }: Row<V>, wallMs: number): RefusalReason | undefined {
-    return this.clock.observe(order, wallMs) ? undefined : "clockAhead";
+  protected override isAhead({ order }: Row<V>, wallMs: number): boolean {
+    return !this.clock.observe(order, wallMs);
+  }
+
+  protected override refusal({ order }: Row<V>): RefusalReason | undefined {
+    return order > LAST_STAMP ? "leap" : undefined;
   }
 
   protected override floorRefusal(floor: number, wallMs: number): RefusalReason | undefined {
@@ -50,34 +56,47 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
   protected put(key: string, value: V, wallMs: number, expires?: number): Delta<V> {
     this.checkKey("key", key);
     this.#guard.check(value);
-    return this.write(key, this.clock.tick(wallMs), value, expires);
+    return this.#write(key, value, wallMs, expires);
+  }
+
+  #write(key: string, value: V | undefined, wallMs: number, expires?: number): Delta<V> {
+    const { order, arrived } = this.clock.tickAfter(this.row(key)?.order ?? 0, wallMs);
+    return this.write(key, order, value, timesOf(arrived, expires));
   }
 
   /** Forgets deletions from before this time; returns how many. */
-  forget(beforeMs: number): number {
-    return this.forgetWhere(this.deletedKeys(), (row) => this.isForgotten(row, beforeMs));
+  forget(beforeMs: number, nowMs: number): number {
+    const forgotten = this.forgetWhere(this.deletedKeys(), (row) => {
+      return this.isForgotten(row, beforeMs, nowMs);
+    });
+    // Nodes of an earlier version would refuse a floor from the future, and all that comes with it.
+    this.floor = Math.min(this.floor, this.clock.last);
+    return forgotten;
   }
 
   /** The time before which half of the remembered deletions were made, more or less. */
-  middleDeletionMs(): number {
-    return middleAge(Array.from(this.deletedKeys()), (key) => this.row(key));
+  middleDeletionMs(nowMs: number): number {
+    return middleAge(Array.from(this.deletedKeys()), (key) => {
+      const row = this.row(key);
+      return row && this.clock.ageOf(row, nowMs);
+    });
   }
 
-  /** Whether a row is a deletion from before this time, which nobody remembers. */
-  isForgotten(row: Row<V>, beforeMs: number): boolean {
-    return row.value === undefined && ageOf(row) < beforeMs;
+  /** Whether a row is a deletion from before this time, which all replicas have forgotten. */
+  isForgotten(row: Row<V>, beforeMs: number, nowMs: number): boolean {
+    return row.value === undefined && this.clock.ageOf(row, nowMs) < beforeMs;
   }
 
   /**
-   * Whether a row was deleted here, and the deletion is forgotten: it is older than `beforeMs`, it was seen, and its key has
-   * no row.
+   * Whether a row was deleted here, and the deletion is forgotten: it is older than `beforeMs`, it was seen, and neither it
+   * nor a later one is here. An earlier one can be: another node had kept it for longer, and it was deleted again.
    */
-  wasDeleted(row: Row<V>, beforeMs: number): boolean {
-    const { key, replica, number } = row;
-    return ageOf(row) < beforeMs && !this.holds(key) && this.seen.has(replica, number);
+  wasDeleted(row: Row<V>, beforeMs: number, nowMs: number): boolean {
+    const isOld = this.clock.ageOf(row, nowMs) < beforeMs;
+    return isOld && !this.covers(row) && this.seen.has(row.replica, row.number);
   }
 
-  /** Rows belong to nobody: there is nothing to hand over. */
+  /** Rows have no owner, so there is nothing to hand over. */
   handOver(): undefined {
     return undefined;
   }
@@ -94,7 +113,7 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
   /** Leaves a tombstone, also where nothing is known: what others have set until now is to go as well. */
   protected erase(key: string, wallMs: number): Delta<V> {
     this.checkKey("key", key);
-    return this.write(key, this.clock.tick(wallMs), undefined);
+    return this.#write(key, undefined, wallMs);
   }
 }
 

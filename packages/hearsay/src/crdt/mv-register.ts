@@ -1,6 +1,6 @@
 /**
- * A register that loses nothing: values that were set without knowing of each other are all there, until somebody
- * who has seen them sets the next. The caller decides, not a clock.
+ * A register that loses nothing: concurrent values all stay, until a replica that has seen them
+ * sets the next. The application decides, not a clock.
  * @module
  */
 import { CausalStore } from "./causal-store.ts";

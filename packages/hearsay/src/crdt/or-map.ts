@@ -1,18 +1,20 @@
 /**
- * A map whose keys come and go, and in which nothing is lost that was set without knowing of something else: the
- * observed-remove map, with several values of a key where that is the truth.
+ * The observed-remove map: concurrent writes of a key all stay, and a write replaces only values
+ * that its writer had seen.
  *
  *     ann  sets x = 1                     a1        after ―
  *     bob  has seen it, deletes x         b1  gone  after a1            takes away a1
  *     cee  has seen a1, sets x = 2        c1        after a1            takes away a1, knows nothing of b1: stays
  *     dot  has seen both, sets x = 3      d1        after a1 b1 c1      takes away both
  *
- * Each write tells what its writer had seen of that key, as the greatest number of each replica: a dotted version vector
- * (Preguiça, Baquero, Almeida, Fonte and Gonçalves 2012). It takes away that and no more. So a delta need tell nothing of
- * other keys, is as large as its rows, and may come in any order. A deletion is a row without a value, until all have seen it.
+ * Each write lists what its writer had seen of that key, as the greatest number of each replica: a
+ * dotted version vector (Preguiça, Baquero, Almeida, Fonte and Gonçalves 2012). It replaces exactly
+ * that. So a delta needs no information about other keys, is as large as its rows, and may come in
+ * any order. A deletion is a row without a value, until all replicas have seen it.
  *
- * The clock decides nothing here but which of several values comes first. It helps against liars, too: who had seen a write has a
- * later stamp, so that nothing takes away what is stamped later, whatever it claims to have seen.
+ * Here the clock only orders several values of a key. It also protects against liars: a writer that
+ * had seen a write has a later stamp, so a row never replaces rows with later stamps, whatever it
+ * claims to have seen.
  * @see docs/protocols/crdts.md
  * @module
  */
@@ -24,7 +26,7 @@ import { DeltaStore } from "./delta-store.ts";
 import type { RowsOutcome } from "./delta-store.ts";
 import { DotSet } from "./dots.ts";
 import type { Dot, DotRuns } from "./dots.ts";
-import { ageOf, middleAge, stampMs, stampOf } from "./hlc.ts";
+import { LAST_STAMP, latestStamp, middleAge, stampMs, stampOf, timesOf } from "./hlc.ts";
 import type { HybridClock } from "./hlc.ts";
 import { MAX_LEAP } from "./limits.ts";
 import type { LWWOptions } from "./lww-map.ts";
@@ -41,12 +43,20 @@ export interface Sibling<V> {
 
 type SiblingRow<V> = Row<Sibling<V>>;
 
-/** Writes of one key that do not know of each other; more than writers that meet at one key. */
+/**
+ * Concurrent values of one key of an `ORMap`. More are refused (`tooManyEntries`) until a node that
+ * has seen them sets the key.
+ */
 const MAX_SIBLINGS = 256;
-/** Replicas that a write tells of. */
+/**
+ * Replicas named in a write of an `ORMap`. A write that needs more is refused with
+ * `ERR_QUEUE_FULL`, or invalid if received (`tooMany`). Most replicas are forgotten when all nodes
+ * have seen their writes.
+ */
 const MAX_AFTER = 4096;
-/** More than this are forgotten when all have seen the write that tells of them. */
+/** More than this are forgotten when all replicas have seen the write that lists them. */
 const KEPT_AFTER = 16;
+/** Bytes of a replica's name in a row of an `ORMap`. Longer ones are invalid (`tooLarge`). */
 const MAX_REPLICA_BYTES = 65_535;
 
 /** The field that siblings with such values travel in: `[[[replica, number], …], value or nil]`. */
@@ -133,7 +143,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
   }
 
   /**
-   * Takes away what is known of a key here; what others set at the same time stays.
+   * Removes the known values of a key; concurrent ones stay.
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
    */
   delete(key: string, wallMs: number): Delta<Sibling<V>> {
@@ -166,21 +176,28 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return this.siblings(row.key).some((other) => isSameDot(other, row) || takesAway(other, row));
   }
 
+  /** Whether a row would take away a value that is here. */
+  replaces(row: SiblingRow<V>): boolean {
+    return this.siblings(row.key).some((other) => !this.isDeletion(other) && takesAway(row, other));
+  }
+
   /** Forgets deletions, and what writers had seen, from before this time; returns how many deletions. */
-  forget(beforeMs: number): number {
+  forget(beforeMs: number, nowMs: number): number {
     if (this.#prunable.size === 0 || beforeMs <= this.#oldestMs) return 0;
-    return this.#forgetWhere((row) => ageOf(row) < beforeMs);
+    return this.#forgetWhere((row) => this.clock.ageOf(row, nowMs) < beforeMs);
   }
 
   /** The time before which half of the remembered deletions were made, more or less. */
-  middleDeletionMs(): number {
-    const keys = Array.from(this.#prunable);
-    return middleAge(keys, (key) => this.siblings(key).find((row) => this.isDeletion(row)));
+  middleDeletionMs(nowMs: number): number {
+    return middleAge(Array.from(this.#prunable), (key) => {
+      const row = this.siblings(key).find((one) => this.isDeletion(one));
+      return row && this.clock.ageOf(row, nowMs);
+    });
   }
 
-  /** Whether a row is a deletion from before this time, which nobody remembers. */
-  isForgotten(row: SiblingRow<V>, beforeMs: number): boolean {
-    return row.value?.value === undefined && ageOf(row) < beforeMs;
+  /** Whether a row is a deletion from before this time, which all replicas have forgotten. */
+  isForgotten(row: SiblingRow<V>, beforeMs: number, nowMs: number): boolean {
+    return row.value?.value === undefined && this.clock.ageOf(row, nowMs) < beforeMs;
   }
 
   /** The value of a row is gone: it becomes a deletion. Returns whether it had one. */
@@ -200,11 +217,12 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
   }
 
   /** Whether a row was deleted here, and the deletion is forgotten: it is older than `beforeMs`, it was seen, and is gone. */
-  wasDeleted(row: SiblingRow<V>, beforeMs: number): boolean {
-    return ageOf(row) < beforeMs && !this.covers(row) && this.seen.has(row.replica, row.number);
+  wasDeleted(row: SiblingRow<V>, beforeMs: number, nowMs: number): boolean {
+    const isOld = this.clock.ageOf(row, nowMs) < beforeMs;
+    return isOld && !this.covers(row) && this.seen.has(row.replica, row.number);
   }
 
-  /** Rows belong to nobody: there is nothing to hand over. */
+  /** Rows have no owner, so there is nothing to hand over. */
   handOver(): undefined {
     return undefined;
   }
@@ -222,10 +240,10 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
 
   override restore(saved: Delta<Sibling<V>>): void {
     super.restore(saved);
-    this.clock.restore(saved.rows.reduce((last, { order }) => Math.max(last, order), 0));
+    this.clock.restore(latestStamp(saved.rows));
   }
 
-  /** `before`, a stamp, spares what is as late as this, or later. */
+  /** Rows with the stamp `before` or a later one stay. */
   override prune(stable: DotRuns, before: number = Infinity): number {
     if (this.#prunable.size === 0 || before <= stampOf(this.#oldestMs)) return 0;
     const dots = DotSet.from(stable);
@@ -276,13 +294,17 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return this.#rows.has(key);
   }
 
-  protected override refusal(row: SiblingRow<V>, wallMs: number): RefusalReason | undefined {
+  protected override isAhead({ order }: SiblingRow<V>, wallMs: number): boolean {
+    return !this.clock.observe(order, wallMs);
+  }
+
+  protected override refusal(row: SiblingRow<V>): RefusalReason | undefined {
     const { key, order, value } = row;
     if (value === undefined || !isAscending(value.after)) return "illFormed";
+    if (order > LAST_STAMP) return "leap";
     if (value.after.some((dot) => dot.number > this.seen.highest(dot.replica) + MAX_LEAP)) {
       return "leap";
     }
-    if (!this.clock.observe(order, wallMs)) return "clockAhead";
     const beside = this.siblings(key).filter((other) => !takesAway(row, other)).length;
     const arriving = this.#arriving.get(key) ?? 0;
     if (beside + arriving >= MAX_SIBLINGS) return "tooManyEntries";
@@ -316,8 +338,9 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
         `${MAX_AFTER} replicas have written key ${JSON.stringify(key)}, and not all have seen that`,
       );
     }
-    const times = expires === undefined ? undefined : { expires };
-    const order = this.clock.tick(wallMs);
+    // Siblings begin with the latest.
+    const { order, arrived } = this.clock.tickAfter(siblings[0]?.order ?? 0, wallMs);
+    const times = timesOf(arrived, expires);
     return this.mutate(key, order, { after, value }, DotSet.of(siblings), true, times);
   }
 
@@ -338,10 +361,11 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     if (values > 1) this.#contested.add(key);
     else this.#contested.delete(key);
     this.#prunable.delete(key);
-    for (const { order, value } of siblings) {
+    for (const row of siblings) {
+      const { order, value, arrived = Infinity } = row;
       if (value?.value !== undefined && value.after.length <= KEPT_AFTER) continue;
       this.#prunable.add(key);
-      this.#oldestMs = Math.min(this.#oldestMs, stampMs(order));
+      this.#oldestMs = Math.min(this.#oldestMs, stampMs(order), arrived);
     }
   }
 }
@@ -379,7 +403,7 @@ function numberOf(after: readonly Dot[], replica: string): number {
   return found?.replica === replica ? found.number : 0;
 }
 
-/** All that was ever at a key, as far as its rows tell. */
+/** All writes of a key, as far as its rows list them. */
 function seenAt(siblings: readonly SiblingRow<unknown>[]): Dot[] {
   const numbers = new Map<string, number>();
   for (const row of siblings) {

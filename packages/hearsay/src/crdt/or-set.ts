@@ -1,8 +1,9 @@
 /**
- * A set whose elements come and go: the observed-remove set without tombstones of Bieniusa et al. (2012).
+ * A set whose elements can be removed: the observed-remove set without tombstones of Bieniusa et
+ * al. (2012).
  *
- * Who removes an element removes the additions that it has seen. One that it has not seen stays: of an addition and a
- * removal at once, the addition wins.
+ * A removal removes the additions that its replica has seen. Others stay: a concurrent addition
+ * wins over a removal.
  * @module
  */
 import { CausalStore } from "./causal-store.ts";
@@ -27,7 +28,8 @@ export class ORSet extends CausalStore<true> {
   }
 
   /**
-   * Adds an element, again if it is there: it then outlives removals by those who have not seen it.
+   * Adds an element, also if it is present: it then survives removals by replicas that have not
+   * seen this addition.
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
    */
   add(element: string): Delta<true> {
@@ -35,7 +37,7 @@ export class ORSet extends CausalStore<true> {
     return this.replace(element, true);
   }
 
-  /** Removes what is known here of an element. */
+  /** Removes the known additions of an element. */
   delete(element: string): Delta<true> {
     return this.holds(element) ? this.remove(element) : NO_DELTA;
   }

@@ -1,19 +1,22 @@
 /**
- * One row for each key, the greatest: what counters, grow-only sets and last-writer-wins types are made of.
+ * One row for each key, the greatest: what counters, grow-only sets and last-writer-wins types are
+ * made of.
  *
- *     order, then replica, then number       a total order, the same everywhere
+ *     order, then replica, then number       a total order, the same everywhere; the order of a
+ *                                            last-writer-wins row is its time (`hlc.ts`)
  *
- * A row supersedes what is less, whoever has seen what; a delta need tell only of dots that the other lacks. What is
- * deleted stays as a row without a value, until all have seen it: then none of those who write can write
- * something less, and it is forgotten. `floor` carries the greatest order that was forgotten to those who join
- * later.
+ * A row replaces smaller ones, whatever their writers had seen; so a delta only needs the dots that
+ * the other replica lacks. A deleted key stays as a row without a value until all replicas have
+ * seen it: then no replica can write a smaller row, and it is forgotten. `floor` gives later
+ * joiners the greatest order that was forgotten.
  * @module
  */
 import type { Delta, Row } from "./delta-crdt.ts";
 import { DeltaStore } from "./delta-store.ts";
 import type { RowsOutcome } from "./delta-store.ts";
-import { DotSet } from "./dots.ts";
+import { DotSet, runsOf } from "./dots.ts";
 import type { DotRuns } from "./dots.ts";
+import type { RowTimes } from "./hlc.ts";
 
 export abstract class OrderedStore<V> extends DeltaStore<V> {
   readonly #rows = new Map<string, Row<V>>();
@@ -25,7 +28,7 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     return this.#deleted.size;
   }
 
-  /** `before` spares what is as late as this, or later. */
+  /** Rows with the stamp `before` or a later one stay. */
   override prune(stable: DotRuns, before: number = Infinity): number {
     if (this.#deleted.size === 0) return 0;
     const dots = DotSet.from(stable);
@@ -35,8 +38,8 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
   }
 
   /**
-   * Merges single rows: of two rows of one key the greater stays. `context` has the writes that the sender has seen, if it
-   * tells them.
+   * Merges single rows: of two rows of one key, the greater one stays. `context` has the writes
+   * that the sender has seen, if it sends them.
    */
   mergeRows(rows: readonly Row<V>[], wallMs: number, context: DotRuns = []): RowsOutcome<V> {
     return this.takeRows(rows, wallMs, context);
@@ -51,6 +54,11 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
   covers(row: Row<V>): boolean {
     const known = this.#rows.get(row.key);
     return known !== undefined && !isGreater(row, known);
+  }
+
+  /** Whether a row would take the place of a value that is here. */
+  replaces(row: Row<V>): boolean {
+    return this.hasValue(row.key) && !this.covers(row);
   }
 
   /** The value of a row is gone: it becomes a deletion. Returns whether it had one. */
@@ -77,6 +85,7 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
       if (row === undefined || !isDue(row)) continue;
       this.#rows.delete(key);
       this.#deleted.delete(key);
+      this.replaced(row, undefined);
       this.observer?.removed(row);
       this.floor = Math.max(this.floor, row.order);
       forgotten++;
@@ -112,26 +121,43 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     return this.#rows.has(key);
   }
 
-  protected write(key: string, order: number, value: V | undefined, expires?: number): Delta<V> {
+  /** A row has taken the place of another one, or of none; or is gone. */
+  protected replaced(_known: Row<V> | undefined, _row: Row<V> | undefined): void {}
+
+  protected write(key: string, order: number, value: V | undefined, times?: RowTimes): Delta<V> {
+    const { floor } = this;
     const known = this.#rows.get(key);
-    const superseded = DotSet.of(known === undefined ? [] : [known]);
-    const times = expires === undefined ? undefined : { expires };
-    return this.mutate(key, order, value, superseded, true, times);
+    const row = this.rowToWrite(key, order, value, true, times);
+    this.#take(row);
+    this.seen.add(row.replica, row.number);
+    return { context: runsOf(row, known), rows: [row], floor };
   }
 
   protected join(fresh: readonly Row<V>[]): string[] {
     const changed = new Set<string>();
-    for (const row of fresh) {
-      const known = this.#rows.get(row.key);
-      if (known !== undefined && !isGreater(row, known)) continue;
-      this.#rows.set(row.key, row);
-      if (row.value === undefined) this.#deleted.add(row.key);
-      else this.#deleted.delete(row.key);
-      if (known !== undefined) this.observer?.removed(known);
-      this.observer?.added(row);
-      changed.add(row.key);
-    }
+    for (const row of fresh) if (this.#take(row)) changed.add(row.key);
     return [...changed];
+  }
+
+  /** Puts a row in the place of a smaller one, or of none. Returns whether that has changed anything. */
+  #take(row: Row<V>): boolean {
+    const { key } = row;
+    const known = this.#rows.get(key);
+    if (known !== undefined && !isGreater(row, known)) return false;
+    this.#rows.set(key, row);
+    this.replaced(known, row);
+    if (row.value === undefined) this.#deleted.add(key);
+    else if (this.#deleted.size > 0) this.#deleted.delete(key);
+    if (known === undefined) this.observer?.added(row);
+    else this.#tellReplaced(known, row);
+    return true;
+  }
+
+  #tellReplaced(known: Row<V>, row: Row<V>): void {
+    const { observer } = this;
+    if (observer?.replaced !== undefined) return observer.replaced(known, row);
+    observer?.removed(known);
+    observer?.added(row);
   }
 }
 

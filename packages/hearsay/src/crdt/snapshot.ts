@@ -7,11 +7,11 @@
  *       6 bytes    1        │
  *                           └─ length (4 bytes)  CRC-32 (4)  kind (1)  what it says
  *
- * Each record of rows is a delta of its own, and its context is the dots of its rows. So a damaged record costs its own
- * rows and no others. The context of the whole comes last and counts only if every record before it is whole: otherwise a
- * lost row would pass for one that was deleted.
+ * Each record of rows is a delta of its own, and its context is the dots of its rows. So a damaged
+ * record costs its own rows and no others. The context of the whole comes last and counts only if
+ * every record before it is whole: otherwise a lost row would pass for one that was deleted.
  *
- * Format 1 has no head. A format that is newer than this program is refused, and nothing of it believed.
+ * Format 1 has no head. A format newer than this program is refused completely.
  * @module
  */
 import {
@@ -35,11 +35,11 @@ import { deltaField } from "./wire.ts";
 /** The version of the snapshots that this version writes. */
 export const SNAPSHOT_FORMAT = 2;
 
-/** What is said of the whole. */
+/** Data about the whole snapshot. */
 export interface SnapshotHead {
   /** What it is a snapshot of: a file under another's name is not taken for it. */
   readonly of: string;
-  /** Ms since 1970, by the clock of who wrote it. */
+  /** Ms since 1970, by the clock of its writer. */
   readonly writtenAtMs: number;
 }
 
@@ -49,11 +49,11 @@ export interface Snapshot<V> {
   readonly head: SnapshotHead | undefined;
   /** What could be read. */
   readonly saved: Delta<V>;
-  /** What is wrong, in words; nothing if it is whole. */
+  /** The damage in words; nothing for an intact snapshot. */
   readonly damage: string | undefined;
 }
 
-/** What is needed to write and read a snapshot. */
+/** Everything needed to write and read a snapshot. */
 export interface SnapshotForm<V> {
   readonly value: ValueField<V>;
   readonly limits: CrdtLimits;
@@ -65,8 +65,9 @@ const MAGIC = encodeUtf8("hsmap\n");
 const RECORD_HEAD_BYTES = 9;
 /** Rows of one record: few enough that to make one is no pause. */
 const RECORD_ROWS = 256;
-/** A length beyond this is damage. */
+/** Bytes of one record of a snapshot. A longer one counts as damaged. */
 const MAX_RECORD_BYTES = 268_435_456;
+/** Bytes of the name in a snapshot. A longer one counts as damaged. */
 const MAX_HEAD_TEXT = 4096;
 
 type RecordKind = "head" | "rows" | "end";
@@ -77,7 +78,7 @@ const HEAD = record<SnapshotHead>({
   writtenAtMs: int(0, Number.MAX_SAFE_INTEGER),
 });
 
-/** The bytes of a snapshot, piece by piece: whoever writes them can let others work in between. */
+/** The bytes of a snapshot, piece by piece, so that other work can run in between. */
 export function* snapshotPieces<V>(
   saved: Delta<V>,
   head: SnapshotHead,
@@ -96,7 +97,7 @@ export function* snapshotPieces<V>(
 }
 
 /**
- * Reads as much of a snapshot as is whole. Bytes that nobody has written as a snapshot are a damage like any other.
+ * Reads the intact part of a snapshot. Bytes that are no snapshot count as damage.
  * @throws DecodeError `unsupported` for a format that is newer than this program
  */
 export function readSnapshot<V>(bytes: Uint8Array, form: SnapshotForm<V>): Snapshot<V> {
@@ -121,7 +122,10 @@ interface Found {
   readonly end: number;
 }
 
-/** Bytes of which a search for the next whole record makes a checksum, at most. */
+/**
+ * Bytes of a damaged snapshot that are searched for the next intact record. After them, the rest of
+ * the file counts as damaged.
+ */
 const MAX_SEARCHED_BYTES = 1 << 26;
 
 class Reading<V> {

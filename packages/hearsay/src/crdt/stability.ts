@@ -1,18 +1,18 @@
 /**
- * Causal stability (Baquero, Almeida, Shoker 2014): which mutations everybody has seen, so that nothing can come any more
- * that does not know of them.
+ * Causal stability (Baquero, Almeida, Shoker 2014): which mutations all replicas have seen, so that
+ * no concurrent ones can come any more.
  *
  *     ann has seen   ann 1-7   bob 1-4
  *     bob has seen   ann 1-5   bob 1-6        stable, once we too have seen ann 1-7 and bob 1-6:   ann 1-5   bob 1-4
  *
- * A report counts when we have seen all that it has: what its replica wrote before it saw the stable mutations is then
- * here, and what it writes later comes after them.
+ * A report counts when we have seen all that it has: what its replica wrote before it saw the
+ * stable mutations is then here, and what it writes later comes after them.
  * @module
  */
 import { DotSet } from "./dots.ts";
 import type { DotRuns } from "./dots.ts";
 
-/** What a `CausalStability` has been told: each report that counts, and each that waits. */
+/** The state of a `CausalStability`: each report that counts, and each that waits. */
 export interface SavedStability {
   readonly counted: readonly (readonly [replica: string, context: DotRuns | undefined])[];
   readonly waiting: readonly (readonly [replica: string, context: DotRuns])[];
@@ -25,7 +25,10 @@ export class CausalStability {
   /** Newer ones, of which we lack something. */
   readonly #waiting = new Map<string, DotSet>();
 
-  /** Who must have seen what is stable: all who may write, oneself left out. Who is new counts from now on. */
+  /**
+   * The replicas that must have seen a stable mutation: all that may write, without this one. New
+   * ones count from now on.
+   */
   setReplicas(replicas: Iterable<string>): void {
     const all = new Set(replicas);
     for (const replica of this.#counted.keys()) {
@@ -38,12 +41,15 @@ export class CausalStability {
     }
   }
 
-  /** A replica has told what it has seen. Of strangers it is not kept. */
+  /** A replica has reported what it has seen. Reports of strangers are not kept. */
   report(replica: string, context: DotRuns): void {
     if (this.#counted.has(replica)) this.#waiting.set(replica, DotSet.from(context));
   }
 
-  /** What all have seen, given what we have seen; nothing before each of them has told. */
+  /**
+   * The mutations that all replicas have seen, given what this one has seen; nothing before each of
+   * them has reported.
+   */
   stable(own: DotRuns): DotRuns {
     const seen = DotSet.from(own);
     let stable = seen;

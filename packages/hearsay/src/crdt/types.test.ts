@@ -17,6 +17,23 @@ function map(replica: string, maxDriftMs = 60_000): LWWMap<string> {
 }
 
 describe("counters", () => {
+  test("a sum that was too large is exact again when it has become smaller", () => {
+    const [ann, bob, cee] = [
+      new PNCounter({ replica: "ann" }),
+      new PNCounter({ replica: "bob" }),
+      new PNCounter({ replica: "cee" }),
+    ];
+    for (const one of [ann, bob, cee]) one.increment(Number.MAX_SAFE_INTEGER);
+    cee.merge(ann.delta());
+    cee.merge(bob.delta());
+    for (const one of [ann, bob]) {
+      one.decrement(Number.MAX_SAFE_INTEGER - 1);
+      cee.merge(one.delta());
+    }
+    cee.decrement(Number.MAX_SAFE_INTEGER);
+    expect(cee.value()).toBe(2);
+  });
+
   test("increments at once all count, and each once", () => {
     const [ann, bob] = [new GCounter({ replica: "ann" }), new GCounter({ replica: "bob" })];
     const delta = ann.increment(2);

@@ -1,10 +1,11 @@
 /**
- * Keys with versions: no clock, and writes that hold only if nobody was faster.
+ * Keys with versions: no clock, and writes that can fail if another replica was faster.
  *
  *     get("a") ──▶ { value, version: 4, by: "ann" }        set("a", value, 4) ──▶ version 5, or `ERR_STATE`
  *
- * The greater version wins, of equal versions the one of the greater replica name. The check is made here, by what this
- * replica knows: of two that pass it at once, at different replicas, one loses when they meet.
+ * The greater version wins, of equal versions the one of the greater replica name. The check is
+ * made here, by what this replica knows: of two that pass it at once, at different replicas, one
+ * loses when they meet.
  * @module
  */
 import { HearsayError } from "../kernel/index.ts";
@@ -70,7 +71,7 @@ export class VersionedMap<V> extends OrderedStore<V> {
     return this.write(key, this.#next(key, expected), undefined);
   }
 
-  /** Who counts never leaps; a version that nobody could outbid would be the last. */
+  /** An honest replica never leaps; a version that no replica could exceed would be the last. */
   protected override refusal({ key, order }: Row<V>): RefusalReason | undefined {
     return order > Math.max(this.version(key), this.floor) + MAX_LEAP ? "leap" : undefined;
   }

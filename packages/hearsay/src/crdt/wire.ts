@@ -17,9 +17,11 @@ import type { Delta, Row } from "./delta-crdt.ts";
 import { DotSet } from "./dots.ts";
 import type { DotRuns } from "./dots.ts";
 import type { CrdtLimits } from "./limits.ts";
+import { RowField } from "./row-field.ts";
+import type { WireRow } from "./row-field.ts";
 import type { ValueField } from "./values.ts";
 
-/** Rows of one message that has no context. */
+/** Rows of one message of a comparison. A message with more is invalid (`tooMany`). */
 const MAX_ROWS = 1 << 20;
 
 interface WireRuns {
@@ -27,24 +29,14 @@ interface WireRuns {
   readonly numbers: readonly number[];
 }
 
-interface WireRow<V> {
-  readonly key: string;
-  readonly index: number;
-  readonly number: number;
-  readonly order: number;
-  readonly value: V | undefined;
-  /** Earlier versions neither write nor read it. */
-  readonly arrived: number | undefined;
-  readonly expires: number | undefined;
-}
-
 interface WireDelta<V> {
   readonly context: DotRuns;
   readonly floor: number;
-  readonly rows: readonly WireRow<V>[];
+  /** Each with the place of its replica in the context. */
+  readonly rows: readonly WireRow<V, number>[];
 }
 
-/** What somebody has seen. */
+/** The context of a replica. */
 export function contextField(limits: CrdtLimits): Field<DotRuns> {
   const { maxEntries, maxKeyBytes, maxReplicas, maxRuns } = limits;
   const runs = record<WireRuns>({
@@ -61,18 +53,7 @@ export function contextField(limits: CrdtLimits): Field<DotRuns> {
 
 /** A delta of a type with such values: `bool` for sets, `() => int()` for counters. */
 export function deltaField<V>(value: ValueField<V>, limits: CrdtLimits): Field<Delta<V>> {
-  const row = record<WireRow<V>>(
-    {
-      key: text(limits.maxKeyBytes),
-      index: int(0, limits.maxReplicas - 1),
-      number: int(1, Number.MAX_SAFE_INTEGER),
-      order: count(),
-      value: optional(value(limits.maxValueBytes)),
-      arrived: optional(count()),
-      expires: optional(count()),
-    },
-    2,
-  );
+  const row = rowField(value, limits, int(0, limits.maxReplicas - 1));
   const delta = record<WireDelta<V>>({
     context: contextField(limits),
     floor: count(),
@@ -84,15 +65,15 @@ export function deltaField<V>(value: ValueField<V>, limits: CrdtLimits): Field<D
 function toWire<V>({ context, floor, rows }: Delta<V>): WireDelta<V> {
   const places = new Map(context.map(([replica], place) => [replica, place]));
   const wireRows = rows.map(({ key, replica, number, order, value, arrived, expires }) => {
-    return { key, index: places.get(replica) ?? 0, number, order, value, arrived, expires };
+    return { key, writer: places.get(replica) ?? 0, number, order, value, arrived, expires };
   });
   return { context, floor, rows: wireRows };
 }
 
 function fromWire<V>({ context, floor, rows }: WireDelta<V>): Delta<V> {
   const dots = DotSet.from(context);
-  const dotted = rows.map(({ key, index, number, order, value, arrived, expires }): Row<V> => {
-    const replica = context[index]?.[0] ?? "";
+  const dotted = rows.map(({ key, writer, number, order, value, arrived, expires }): Row<V> => {
+    const replica = context[writer]?.[0] ?? "";
     if (!dots.has(replica, number)) {
       throw new DecodeError("malformed", `row ${number} of ${replica} is not in its context`);
     }
@@ -103,25 +84,25 @@ function fromWire<V>({ context, floor, rows }: WireDelta<V>): Delta<V> {
 
 /** Rows that stand for themselves, each with the name of its replica. */
 export function rowsField<V>(value: ValueField<V>, limits: CrdtLimits): Field<readonly Row<V>[]> {
-  const row = record<Required<Row<V>>>(
-    {
-      key: text(limits.maxKeyBytes),
-      replica: text(limits.maxKeyBytes),
-      number: int(1, Number.MAX_SAFE_INTEGER),
-      order: count(),
-      value: optional(value(limits.maxValueBytes)),
-      arrived: optional(count()),
-      expires: optional(count()),
-    },
-    2,
-  );
+  const row = rowField(value, limits, text(limits.maxKeyBytes));
   return converted(list(row, MAX_ROWS), {
-    write: (rows: readonly Row<V>[]) => rows as readonly Required<Row<V>>[],
-    read: (rows: readonly Required<Row<V>>[]) =>
+    write: (rows: readonly Row<V>[]) =>
       rows.map(({ key, replica, number, order, value: one, arrived, expires }) => {
-        return rowOf(key, replica, number, order, one, arrived, expires);
+        return { key, writer: replica, number, order, value: one, arrived, expires };
+      }),
+    read: (rows: readonly WireRow<V, string>[]) =>
+      rows.map(({ key, writer, number, order, value: one, arrived, expires }) => {
+        return rowOf(key, writer, number, order, one, arrived, expires);
       }),
   });
+}
+
+function rowField<V, W>(
+  value: ValueField<V>,
+  { maxKeyBytes, maxValueBytes }: CrdtLimits,
+  writer: Field<W>,
+): RowField<V, W> {
+  return new RowField(maxKeyBytes, writer, optional(value(maxValueBytes)), optional(count()));
 }
 
 /** Nearly all rows arrive when they are written, and have no more than five properties. */
@@ -174,14 +155,23 @@ interface Conversion<A, B> {
   read(value: B): A;
 }
 
-/** A field for another form of what `field` carries. */
+/** A field for another form of what `field` carries. What was measured is written next, and so it is converted once. */
 function converted<A, B>(field: Field<B>, { read, write }: Conversion<A, B>): Field<A> {
+  let measured: { readonly value: A; readonly form: B } | undefined;
   return {
     zero: read(field.zero),
     mandatory: field.mandatory,
     read: (reader: Reader) => read(field.read(reader)),
-    write: (writer: Writer, value: A) => field.write(writer, write(value)),
-    sizeOf: (value: A) => field.sizeOf(write(value)),
+    write: (writer: Writer, value: A) => {
+      const form = measured?.value === value ? measured.form : write(value);
+      measured = undefined;
+      field.write(writer, form);
+    },
+    sizeOf: (value: A) => {
+      const form = write(value);
+      measured = { value, form };
+      return field.sizeOf(form);
+    },
     isEmpty: (value: A) => field.isEmpty(write(value)),
   };
 }

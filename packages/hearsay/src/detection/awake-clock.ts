@@ -1,11 +1,12 @@
 /**
- * Time without that in which we were late ourselves: the guard of detectors against their own pauses.
+ * Time without that in which we were late ourselves: the guard of detectors against their own
+ * pauses.
  *
  *     host's clock    ├──tick──┤├──tick──┤├──tick──┄┄┄ stopped ┄┄┄┄┤├──tick──┤
  *     awake           ├──tick──┤├──tick──┤├──tick──┤                ├──tick──┤
  *
- * A machine that ticks knows that it was late when anything comes behind its deadline. By as much as it was late, its
- * own time stands still: nobody has been silent for it in the meantime.
+ * A machine knows that it was late when an input comes after its deadline. Its own time stops for
+ * as long as it was late, so that no member counts as silent in that time.
  * @module
  */
 import { later } from "../kernel/index.ts";
@@ -34,7 +35,7 @@ export class AwakeClock {
     return this.read(now);
   }
 
-  /** Our own time, for whoever asks between two inputs. */
+  /** The own time, for callers between two inputs. */
   read(now: Instant): Instant {
     return later(now, -this.#excusedMs);
   }

@@ -10,40 +10,41 @@ import type { PhiConfig } from "./phi-accrual.ts";
  * What says that a member is dead:
  *
  * - `heartbeat`: no newer heartbeat of it for `failMs` (van Renesse et al. 1998).
- * - `phi`: a silence that is too unlikely after what was heard of it so far (phi accrual).
- * - `gems`: all whom we do not suspect ourselves find it silent for `failMs`, as we do.
+ * - `phi`: a silence that is too unlikely after the known intervals (phi accrual).
+ * - `gems`: all members that this node does not suspect find it silent for `failMs`, and so does
+ *   this node.
  */
 export type DetectorName = "heartbeat" | "phi" | "gems";
 
 /** Options of failure detection by heartbeats, the same on every node. */
 export interface DetectionConfig {
-  /** Which detector judges. @default "phi" */
+  /** Which detector decides. @default "phi" */
   readonly detector: DetectorName;
   /**
-   * One round: our heartbeat is raised, the table is sent, silences are looked at. The same at all nodes. Range
-   * 10..3,600,000 ms. @default 1000
+   * Ms of a round: a node raises its heartbeat, sends its table, and checks for silent members. The
+   * same on all nodes. Range 10..3,600,000. @default 1000
    */
   readonly intervalMs: number;
-  /** Peers that the table is sent to in a round. Range 1..16. @default 1 */
+  /** Peers that get the table in a round. Range 1..16. @default 1 */
   readonly fanout: number;
   /**
-   * `heartbeat`, `gems`: T_fail, the silence beyond which a member has failed, or is suspected. With one peer a round, 15
-   * rounds are exceeded by chance about once in three million (member, round) among hundreds; its double is
-   * T_cleanup. Range 10..86,400,000 ms. @default 15,000; of `gems`, where all must agree, 10,000
+   * `heartbeat`, `gems`: ms of silence after which a member has failed, or is suspected (T_fail).
+   * With one peer a round, a living member exceeds 15 rounds about once in three million. Range
+   * 10..86,400,000. @default 15,000; of `gems`, where all must agree, 10,000
    */
   readonly failMs: number;
   /**
-   * `gems`: whether those who agree must be more than half of all who have not failed. Without it, who is cut off
-   * calls all others dead; with it, a minority calls nobody dead. @default true
+   * `gems`: whether more than half of all members that have not failed must agree. Without it, a
+   * node that is cut off considers all others dead. @default true
    */
   readonly majority: boolean;
-  /** `phi`: what is expected of silences. */
+  /** `phi`: how silences are judged. */
   readonly phi: PhiConfig;
-  /** Bytes of a message: what a datagram has room for. Range 256..65,000. @default 1200 */
+  /** Bytes of a message, which must fit into a datagram. Range 256..65,000. @default 1200 */
   readonly packetBytes: number;
   /**
-   * Packets of heartbeats, and as many of suspicions, to a peer in a round: of more, other parts are sent in turn.
-   * Range 1..64. @default 8
+   * Packets of heartbeats, and as many of suspicions, to a peer in a round. Other parts follow in
+   * later rounds. Range 1..64. @default 8
    */
   readonly maxPackets: number;
 }
@@ -78,7 +79,7 @@ export function resolveDetectionConfig(options: DetectionOptions = {}): Detectio
     fanout: options.fanout ?? 1,
     failMs: options.failMs ?? (detector === "gems" ? GEMS_FAIL_MS : FAIL_MS),
     majority: options.majority ?? true,
-    // Somebody is heard of about once a round.
+    // News of a member comes about once a round.
     phi: resolvePhiConfig({ initialIntervalMs: intervalMs, ...options.phi }),
     packetBytes: options.packetBytes ?? 1200,
     maxPackets: options.maxPackets ?? 8,

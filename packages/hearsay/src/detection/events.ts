@@ -21,13 +21,13 @@ export interface Silent {
   readonly limit: number;
 }
 
-/** All whom we do not suspect find it silent, ourselves among them. */
+/** All members that this node does not suspect find it silent, and so does this node. */
 export interface Consensus {
   readonly type: "consensus";
   readonly voters: number;
 }
 
-/** We find it silent, and somebody knows that all do. */
+/** This node finds it silent, and another one knows that all do. */
 export interface Told {
   readonly type: "told";
   readonly by: string;
@@ -38,6 +38,7 @@ export interface Heard {
   readonly type: "heard";
 }
 
+/** The second failure detector has changed its verdict about a member. */
 interface JudgementOf<State extends string, Reason> extends Facts<Reason> {
   readonly type: "judgement";
   /** As in the member's `Judgement` from now on. */

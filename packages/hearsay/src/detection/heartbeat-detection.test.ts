@@ -167,6 +167,21 @@ test("who begins anew behind its earlier life is told how far it was, and nobody
   expect(bench.beats(["b", EPOCH + 10])).toEqual([]);
 });
 
+test.each([0, EPOCH])(
+  "clocks that are wrong by decades make nobody silent: ours shows %i",
+  (epoch) => {
+    const bench = new Bench(["a"], { intervalMs: 10 }, epoch);
+    const [low, high] = [5, 100 * EPOCH];
+    expect(bench.drops(bench.beats(["a", low]))).toEqual([]);
+    // It was started again, with the right time; and an earlier run of this node had the high one,
+    // too.
+    expect(bench.drops(bench.beats(["a", high], ["self", high]))).toEqual([]);
+    expect(bench.machine.judgement("a", bench.now)).toMatchObject({ heartbeat: high });
+    const sent = bench.runTo(10).find((effect) => effect.type === "send");
+    expect(sent).toMatchObject({ message: { entries: [{ heartbeat: high + 1 }, {}] } });
+  },
+);
+
 test("a table larger than a packet goes in several, and of too many others go in each round", () => {
   const names = Array.from({ length: 100 }, (_, i) => `member-${i}`);
   const bench = new Bench(names, { packetBytes: 512, maxPackets: 2 });
@@ -217,7 +232,7 @@ test("members that do not speak heartbeats are not watched", () => {
 test("gems: suspicions need every voter, and the word of one is not enough", () => {
   const bench = new Bench(["a", "b", "c"], { detector: "gems", failMs: 3000 });
   bench.beats(["a", EPOCH], ["b", EPOCH], ["c", EPOCH]);
-  // Nobody takes a decision on somebody whom he hears himself.
+  // A node does not accept a decision about a member from which it still receives heartbeats.
   const decision: HeartbeatMessage = {
     type: "suspicions",
     suspects: [],

@@ -1,18 +1,20 @@
 /**
- * Failure detection by gossiped heartbeats: in each round a node raises its own and sends all that it knows to somebody.
+ * Failure detection by gossiped heartbeats: in each round a node raises its own and sends its table
+ * to a peer.
  *
  *     tick ──▶ own heartbeat + 1 ──▶ who is silent? ──▶ table to a peer        table of a peer ──▶ the greater of each
  *
  *     heartbeat, phi   silent ───────────────────────────────────▶ failed
- *     gems             silent ──▶ suspected ── all agree ──▶ failed        all: those whom we do not suspect
+ *     gems             silent ──▶ suspected ── all agree ──▶ failed        all: members that this node does not suspect
  *                                                                          any ── heard ──▶ restored
  *
- * Promise: whoever has crashed is told as failed by every node that hears of others at all, T_fail and at most a round after
- * it was last heard of; how often one who lives is told so is a matter of chance, which T_fail or φ's threshold sets.
- * Our own pauses accuse nobody.
+ * Guarantee: every node that receives heartbeats reports a crashed member as failed, T_fail and at
+ * most a round after its last heartbeat. How often it wrongly reports a living one is a matter of
+ * chance, which T_fail or φ's threshold sets. Own pauses count against no member.
  *
- * Who there is says membership, by its signals; this is a second opinion on them, and membership does not hear it. Tables
- * are believed: a member that lies keeps the dead alive, and can call nobody dead who is heard.
+ * Membership decides, by its signals, which members exist. This detector is a second opinion and
+ * does not influence it. Tables are trusted: a lying member can keep a dead one alive, but cannot
+ * make a living one fail.
  * @see van Renesse, Minsky, Hayden 1998; docs/protocols/heartbeat.md, phi-accrual.md, gems.md
  * @module
  */
@@ -50,7 +52,7 @@ export interface HeartbeatDetectionOptions {
   readonly epoch: number;
   /** The table of peers, which all protocols of a node share. */
   readonly peers: Peers;
-  /** To whom tables are sent. */
+  /** The receivers of tables. */
   readonly sampler: PeerSampler;
   /** Options that differ from the defaults. */
   readonly config?: DetectionOptions;
@@ -91,7 +93,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     this.#verdicts = new Verdicts(name, firstHeartbeat, this.#config);
   }
 
-  /** Everybody who is watched. */
+  /** All watched members. */
   judgements(now: Instant): Judgement[] {
     const awake = this.#clock.read(now);
     return Array.from(this.#verdicts.rows, (row) => this.#verdicts.judgementOf(row, awake));
@@ -130,7 +132,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
       case "signal":
         return this.#onSignal(input.signal, awake);
       case "start":
-        // Anywhere within a round, so that a cluster started at once does not speak at once.
+        // At a random moment of a round, so that nodes started together do not send together.
         return this.#rearm(now, 1 + rng.below(this.#config.intervalMs));
       default:
         return;
@@ -184,7 +186,10 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     }
   }
 
-  /** Tells whoever does not know how far it was in an earlier life: nobody else does once it has failed. */
+  /**
+   * Sends a restarted member the heartbeat of its earlier run: after its failure, no other message
+   * has it.
+   */
   #remind({ entries: [own] }: Heartbeats, from: PeerId, effects: Effects): void {
     const known = own && this.#verdicts.get(own.name);
     if (own === undefined || known?.peer !== from || own.heartbeat >= known.heartbeat) return;

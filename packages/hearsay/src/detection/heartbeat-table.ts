@@ -1,22 +1,27 @@
 /**
- * Who is watched, and the newest heartbeat of each.
+ * The watched members, and the newest heartbeat of each.
  *
  *     add ──▶ alive ──▶ suspected ──▶ failed ──▶ (gone: forgotten)
  *               ▲           │            │
  *               └── heard ──┴────────────┘
  *
- * Heartbeats only grow, and merge by the greater. Those who have failed are told of no more, so that nobody hears of them by
- * way of others for ever.
+ * Heartbeats only grow, and the greater one wins. Those of failed members are not sent, so that
+ * they do not circulate for ever.
  * @module
  */
 import type { Instant, PeerId } from "../kernel/index.ts";
 import { LARGEST_HEARTBEAT, MESSAGE_BYTES, partSize } from "./wire.ts";
 import type { Heartbeat, Heartbeats } from "./wire.ts";
 
-/** What came of a heartbeat: only `newer` changes anything. */
+/** The result of a heartbeat: only `newer` changes anything. */
 export type Merged = "newer" | "old" | "unknownMember" | "farAhead";
 
-/** A heartbeat is believed if it is no more ahead than this: a liar could use up their numbers. */
+/**
+ * The greatest first heartbeat that a clock gives, with rounds of 10 ms, until the year 2098. Clocks may be wrong by decades,
+ * ours too, so that up to here all are believed.
+ */
+const LARGEST_OF_CLOCKS = 406_000_000_000;
+/** Greater ones that are more than this ahead are refused: a liar could use up the numbers. */
 const MOST_AHEAD = 2_147_483_648;
 
 export interface HeartbeatRow {
@@ -27,7 +32,7 @@ export interface HeartbeatRow {
   state: "alive" | "suspected" | "failed";
   /** When a heartbeat came, or it was added; in awake time. */
   heardAt: Instant;
-  /** From here on nothing is left to be told of its failure: T_cleanup. */
+  /** From here on its failure is no longer reported: T_cleanup. */
   settledAt: Instant;
   /** Membership has given it up. */
   gone: boolean;
@@ -43,7 +48,7 @@ export class HeartbeatTable {
   readonly #rows = new Map<string, HeartbeatRow>();
   #heartbeat: number;
 
-  /** @param heartbeat what ours begins with: more than in any earlier life of ours, if the clock is right */
+  /** @param heartbeat the first own one: more than in any earlier run, if the clock is right */
   constructor(self: string, heartbeat: number) {
     this.self = self;
     this.#heartbeat = Math.min(heartbeat, LARGEST_HEARTBEAT);
@@ -93,9 +98,7 @@ export class HeartbeatTable {
     const row = this.#rows.get(name);
     if (row === undefined) return "unknownMember";
     if (heartbeat <= row.heartbeat) return "old";
-    // All begin with the time of day: before the first, ours says about what theirs can be.
-    const known = row.heartbeat < 0 ? this.#heartbeat : row.heartbeat;
-    if (heartbeat > known + MOST_AHEAD) return "farAhead";
+    if (isFarAhead(heartbeat, row.heartbeat)) return "farAhead";
     row.heartbeat = heartbeat;
     return "newer";
   }
@@ -131,13 +134,20 @@ export class HeartbeatTable {
     for (const row of rows) this.#rows.set(row.name, copyOf(row));
   }
 
-  /** Others know a greater one of ours: of an earlier life, before the clock was set back, or a lie. We go beyond it. */
+  /**
+   * Other nodes know a greater heartbeat of this one, from an earlier run before the clock was set
+   * back, or from a liar. It continues above that.
+   */
   #mergeOwn(heartbeat: number): Merged {
     if (heartbeat <= this.#heartbeat) return "old";
-    if (heartbeat > this.#heartbeat + MOST_AHEAD) return "farAhead";
+    if (isFarAhead(heartbeat, this.#heartbeat)) return "farAhead";
     this.#heartbeat = heartbeat;
     return "old";
   }
+}
+
+function isFarAhead(heartbeat: number, known: number): boolean {
+  return heartbeat > Math.max(LARGEST_OF_CLOCKS, known + MOST_AHEAD);
 }
 
 function copyOf(row: HeartbeatRow): HeartbeatRow {

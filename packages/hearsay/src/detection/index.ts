@@ -1,5 +1,6 @@
 /**
- * Failure detection beside SWIM: who is silent, for how long, and how much that speaks for its death.
+ * Failure detectors beside SWIM: which members are silent, for how long, and how likely their death
+ * is.
  * @see docs/protocols/heartbeat.md, phi-accrual.md, gems.md
  * @module
  */

@@ -23,7 +23,7 @@ export function normalTail(z: number): number {
   if (z === Infinity) return Infinity;
   const size = Math.abs(z);
   const minusLn = size < FAR ? 0 - ln(near(size)) : far(size);
-  // What is certain up to the tail on the other side is as likely as all but that tail.
+  // Up to the opposite tail, the probability is one less that tail.
   return (z < 0 ? 0 - ln(1 - exp(-minusLn)) : minusLn) / Math.LN10;
 }
 

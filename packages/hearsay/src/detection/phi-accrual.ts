@@ -1,5 +1,6 @@
 /**
- * Phi accrual: not whether somebody is dead, but how much speaks for it, learnt from when it was heard so far.
+ * Phi accrual: no verdict, but a number for how likely a member's death is, learned from its
+ * earlier signs of life.
  *
  *     φ(silence) = −log10 P(the next heartbeat comes later than that)
  *
@@ -9,8 +10,9 @@
  *     normal        silences are spread around their mean: the paper's model, for heartbeats sent at even times
  *     exponential   φ = silence / mean · log10 e: Cassandra's, for what comes by chance, such as gossip
  *
- * The promise holds as far as intervals are spread as the model says: the normal tail is far too thin for heartbeats that
- * come through gossip, where the longest silence in an hour is ten times the mean.
+ * The promise holds as far as intervals are spread as the model says: the normal tail is far too
+ * thin for heartbeats that come through gossip, where the longest silence in an hour is ten times
+ * the mean.
  * @see Hayashibara, Défago, Yared, Katayama 2004, section 3; Cassandra's gms.FailureDetector
  * @module
  */
@@ -26,20 +28,20 @@ export type PhiModel = "normal" | "exponential";
 
 /** Options of the phi accrual detector. */
 export interface PhiConfig {
-  /** How intervals are taken to be spread. @default "exponential" */
+  /** How intervals are distributed. @default "exponential" */
   readonly model: PhiModel;
-  /** φ above which silence is taken for death: errors are 10^-threshold of all intervals. Range 0.1..1000. @default 8 */
-  readonly threshold: number;
-  /** Intervals that are remembered of each peer, 8 bytes each. Range 2..100,000. @default 1000 */
-  readonly windowSize: number;
   /**
-   * What intervals are taken for before any is known: one a quarter less and one a quarter more stand in the window at
-   * first. Range 1..3,600,000 ms. @default 1000
+   * φ above which a peer counts as dead. It is wrong for 10^-threshold of all intervals. Range
+   * 0.1..1000. @default 8
    */
+  readonly threshold: number;
+  /** Intervals remembered for each peer, 8 bytes each. Range 2..100,000. @default 1000 */
+  readonly windowSize: number;
+  /** Expected interval in ms before any is known. Range 1..3,600,000. @default 1000 */
   readonly initialIntervalMs: number;
   /**
-   * Normal model: the deviation is never taken for less, or the first heartbeat that is late after a thousand even ones
-   * would be death. Range 0.001..3,600,000 ms. @default 100
+   * Normal model: smallest assumed deviation in ms. Without it, the first late heartbeat after a
+   * thousand regular ones would mean death. Range 0.001..3,600,000. @default 100
    */
   readonly leastDeviationMs: number;
 }
@@ -114,7 +116,10 @@ interface SavedPeer {
   readonly window: SavedWindow;
 }
 
-/** Silences of a lesser φ are chance, whatever the threshold: to cut them off would make what is learnt too short. */
+/**
+ * Silences with a smaller φ are chance, whatever the threshold: without them, the learned intervals
+ * would be too short.
+ */
 const LEARNT_PHI = 8;
 /** Deviations from the mean at which φ is less than any threshold, and more. */
 const LEAST_DEVIATIONS = -10;
@@ -155,8 +160,9 @@ export class PhiDetector implements SilenceDetector {
     const peer = this.#peers.get(name);
     if (peer === undefined) return;
     const silenceMs = now - peer.heardAt;
-    // What comes at one instant came as one: an interval of nothing tells nothing. And death is no interval: who comes
-    // back after an hour is not to be missed only after another. No more is learnt than could have been chance.
+    // Signs of life at the same instant count as one. Death is no interval: after an absence of an
+    // hour, the next silence must not need another hour to count. So no more is learned than chance
+    // could explain.
     if (silenceMs > 0) peer.intervals.add(Math.min(silenceMs, this.#longestMs(peer)));
     peer.heardAt = now;
   }
@@ -166,7 +172,7 @@ export class PhiDetector implements SilenceDetector {
     this.#peers.delete(name);
   }
 
-  /** φ: how much speaks for its death. */
+  /** φ: how likely its death is. */
   level(name: string, now: Instant): number {
     const peer = this.#peers.get(name);
     if (peer === undefined) return 0;
@@ -177,7 +183,7 @@ export class PhiDetector implements SilenceDetector {
       : normalPhi(silenceMs, mean, this.#atLeast(deviation));
   }
 
-  /** What is known of the intervals of a member's heartbeats. */
+  /** The known intervals of a member's heartbeats. */
   statistics(name: string): PhiStatistics | undefined {
     const peer = this.#peers.get(name);
     if (peer === undefined) return undefined;

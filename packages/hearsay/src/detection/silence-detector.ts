@@ -1,13 +1,14 @@
 /**
- * The contract of what judges silence: from the times at which somebody was heard to how much speaks for its death.
+ * The contract of silence detectors: from the times of a member's signs of life to a number for how
+ * likely its death is.
  *
  *     watch ──▶ heard · heard · heard ┄┄┄ silence ┄┄┄┄▶ level grows
  *                                             level <= limit  it may be late
  *                                             level > limit   it is taken for dead
  *
- * A detector knows no network: what is heard may be heartbeats that were gossiped, acks, or any message. It has no
- * timer; who wants to know asks. And it has no clock: a caller that was stopped itself hands in an instant
- * that has stood still meanwhile (`AwakeClock`).
+ * A detector needs no network: signs of life may be gossiped heartbeats, acks, or any message. It
+ * has no timer; callers read it. And it has no clock: a caller that was stopped itself passes a
+ * time that has stood still meanwhile (`AwakeClock`).
  * @module
  */
 import type { Instant, Saved } from "../kernel/index.ts";
@@ -15,13 +16,13 @@ import type { Instant, Saved } from "../kernel/index.ts";
 export interface SilenceDetector {
   /** Above this level, silence is taken for death. */
   readonly limit: number;
-  /** Begins to watch somebody who was not watched; that counts as being heard. */
+  /** Begins to watch a member; that counts as a sign of life. */
   watch(name: string, now: Instant): void;
-  /** It was heard; no matter if it is not watched. */
+  /** A sign of life; ignored for members that are not watched. */
   heard(name: string, now: Instant): void;
   /** Stops to watch a member. */
   forget(name: string): void;
-  /** 0 for whoever is not watched. Never falls as long as nothing is heard. */
+  /** 0 for members that are not watched. Never falls without a sign of life. */
   level(name: string, now: Instant): number;
   /** The state, to be written down. */
   save(): Saved;

@@ -1,13 +1,13 @@
 /**
- * GEMS's suspect matrix, as far as it is not empty: who suspects whom, by everybody's own word.
+ * GEMS's suspect matrix without its empty parts: each member's own suspicions.
  *
  *               suspects    c   d
  *     by a  (stamp 17)      ×   ×
  *     by b  (stamp 12)          ×        d: a and b agree; c is asked no more, because we suspect it
  *     by us (stamp 14)      ×   ×
  *
- * A row is its owner's alone. Of two versions the one with the later stamp stands, which is the owner's heartbeat when it
- * changed its mind; parts with the same stamp belong together.
+ * A row is its owner's alone. Of two versions the one with the later stamp stands, which is the
+ * owner's heartbeat when it changed its mind; parts with the same stamp belong together.
  * @see Subramaniyan et al. 2006, GEMS; Ranganathan et al. 2001, section 3
  * @module
  */
@@ -20,7 +20,7 @@ import type { SuspectRow, SuspicionReport } from "./wire.ts";
 interface MatrixRow {
   stamp: number;
   suspects: ReadonlySet<string>;
-  /** Until when it is told if nobody is suspected in it; in awake time. */
+  /** Until when a row without suspicions is sent, in awake time. */
   toldUntil: Instant;
 }
 
@@ -32,7 +32,7 @@ export class SuspectMatrix {
   readonly #rows = new Map<string, MatrixRow>();
   readonly #keepMs: number;
 
-  /** @param keepMs how long it is told of somebody that he suspects nobody any more */
+  /** @param keepMs how long a row without suspicions is sent */
   constructor(keepMs: number) {
     this.#keepMs = keepMs;
   }
@@ -46,8 +46,8 @@ export class SuspectMatrix {
   }
 
   /**
-   * What somebody has heard that `by` says.
-   * @param among the suspects that its bits stand for; nobody where one is not known
+   * A received row: the suspicions of `by`.
+   * @param among the suspects of its bits; none for an unknown one
    */
   merge(
     { by, stamp, bits }: SuspectRow,
@@ -82,7 +82,7 @@ export class SuspectMatrix {
     this.#rows.delete(by);
   }
 
-  /** Nothing is known any more of what it suspects, or of who suspects it. */
+  /** Forgets its suspicions, and those against it. */
   forget(name: string): void {
     this.silence(name);
     for (const row of this.#rows.values()) {
@@ -107,7 +107,7 @@ export class SuspectMatrix {
     const all = [...new Set(told.flatMap(([, { suspects }]) => [...suspects]))];
     const room = packetBytes - MESSAGE_BYTES;
     const messages = [];
-    // Names take half of a packet at most, whoever suspects them the rest.
+    // Names take half of a packet at most, and the rows the rest.
     const windows = cut(all, room / 2, partSize.name, MAX_SUSPECTS);
     if (windows.length === 0 && told.length > 0) windows.push([]);
     for (const suspects of windows) {

@@ -1,11 +1,11 @@
 /**
- * What a node makes of what it hears: who is alive, who is silent, who has failed.
+ * The verdicts of a node on the members: alive, silent, failed.
  *
  *     heartbeats ──▶ HeartbeatTable ──▶ SilenceDetector ── level > limit ──▶ failed
  *                                                       └─ gems ─▶ suspected ─▶ SuspectMatrix ── all agree ──▶ failed
  *
- * Instants are of a clock that stands still while we are late ourselves. What is to be told comes back as a list, when
- * all is settled.
+ * Times are of a clock that stands still while this node is late. Changes are returned as a list,
+ * after everything is settled.
  * @module
  */
 import { later } from "../kernel/index.ts";
@@ -21,7 +21,7 @@ import { SuspectMatrix } from "./suspect-matrix.ts";
 import type { SavedMatrix } from "./suspect-matrix.ts";
 import type { Heartbeat, Heartbeats, SuspicionReport } from "./wire.ts";
 
-/** What is thought of a member. */
+/** The verdict on a member. */
 export interface Judgement {
   readonly name: string;
   readonly state: "alive" | "suspected" | "failed";
@@ -29,7 +29,7 @@ export interface Judgement {
   readonly heartbeat: number | undefined;
   /** How long nothing newer has come, our own pauses left out. */
   readonly silentMs: number;
-  /** What speaks for its death: ms of silence, or φ. */
+  /** The evidence: ms of silence, or φ. */
   readonly level: number;
   /** The level above which silence is too long. */
   readonly limit: number;
@@ -97,14 +97,17 @@ export class Verdicts {
     this.#matrix?.forget(row.name);
   }
 
-  /** Whose failure is an old story, here and in membership. */
+  /** Members that failed long ago, here and in membership. */
   settled(now: Instant): HeartbeatRow[] {
     return Array.from(this.#table.rows).filter(({ state, gone, settledAt }) => {
       return state === "failed" && gone && now >= settledAt;
     });
   }
 
-  /** A round of ours: our heartbeat rises, and whoever is silent for too long is suspected, or has failed. */
+  /**
+   * An own round: the heartbeat rises, and members that are silent for too long are suspected, or
+   * have failed.
+   */
   look(now: Instant): JudgementEvent[] {
     this.#table.beat();
     const { limit } = this.#detector;
@@ -145,7 +148,7 @@ export class Verdicts {
     return events;
   }
 
-  /** Whom others suspect, as `by` has heard it. */
+  /** Suspicions of others, as `by` has received them. */
   hearSuspicions(
     message: SuspicionReport,
     by: string,
@@ -169,7 +172,7 @@ export class Verdicts {
     const events: JudgementEvent[] = [];
     for (const name of decided) {
       const row = this.#table.get(name);
-      // Who has not found it silent itself takes nobody's word for it.
+      // A node that does not find a member silent itself ignores the suspicions of others.
       if (row?.state === "suspected") events.push(this.#fail(row, { type: "told", by }, now));
     }
     this.#decide(now, events);
@@ -221,7 +224,7 @@ export class Verdicts {
     return { name, detector: this.#config.detector, silentMs: now - heardAt };
   }
 
-  /** Those of whom we tell that they are silent: not those whose failure is an old story. */
+  /** Members reported as silent, without those that failed long ago. */
   #ownSuspects(now: Instant): Set<string> {
     const suspects = new Set<string>();
     for (const { name, state, settledAt } of this.#table.rows) {
@@ -230,7 +233,10 @@ export class Verdicts {
     return suspects;
   }
 
-  /** Consensus: do all whom we do not suspect find somebody silent whom we find so? */
+  /**
+   * Consensus: whether all members that this node does not suspect find a member silent, like this
+   * node.
+   */
   #decide(now: Instant, events: JudgementEvent[]): void {
     const matrix = this.#matrix;
     if (matrix === undefined) return;
@@ -243,7 +249,7 @@ export class Verdicts {
       if (row.state === "suspected") suspected.push(row);
       else if (row.heartbeat >= 0) voters.push(row.name);
     }
-    // Who hears nobody, by its own fault or by chance, suspects all, and would be the only voter left.
+    // A node that receives nothing suspects all, and would be the only voter left.
     if (this.#config.majority && 2 * voters.length <= members) return;
     const reason = { type: "consensus", voters: voters.length } as const;
     for (const row of suspected) {

@@ -2,7 +2,7 @@
  * Heartbeats on the wire, in datagrams.
  *
  *     08 68 01 [[[name, heartbeat], …]]                              heartbeats   the sender's own is the first
- *     08 68 02 [[suspect, …], [[by, stamp, bits], …], [name, …]]     suspicions   of GEMS: who suspects whom; who has failed
+ *     08 68 02 [[suspect, …], [[by, stamp, bits], …], [name, …]]     suspicions   of GEMS: suspects by accuser; failed members
  *
  * In `bits`, bit `i % 8` of byte `i / 8` stands for the suspect at place `i` of the list.
  * @module
@@ -15,9 +15,12 @@ export const HEARTBEAT_CHANNEL: Channel = registeredChannel("detection");
 
 /** As large as a heartbeat may be: 2^52. */
 export const LARGEST_HEARTBEAT: number = 4_503_599_627_370_496;
-/** As many suspects as one message of suspicions may name. */
+/**
+ * Suspects in one message. Others go in further messages. A message with more is invalid
+ * (`tooMany`).
+ */
 export const MAX_SUSPECTS = 256;
-/** More than fit into the largest datagram. */
+/** Heartbeats in one message. The largest datagram has room for fewer. */
 const MAX_ENTRIES = 16_384;
 
 /** The latest heartbeat of a member. */
@@ -32,7 +35,7 @@ export interface Heartbeats extends Message {
   readonly entries: readonly Heartbeat[];
 }
 
-/** Whom one member suspects, among the suspects of the message. */
+/** The suspicions of one member, among the suspects of the message. */
 export interface SuspectRow {
   readonly by: string;
   /** Its heartbeat when it last changed its mind. */
@@ -45,7 +48,7 @@ export interface SuspicionReport extends Message {
   readonly type: "suspicions";
   readonly suspects: readonly string[];
   readonly rows: readonly SuspectRow[];
-  /** Those on whom all agree. */
+  /** Suspects on which all agree. */
   readonly decided: readonly string[];
 }
 
@@ -57,7 +60,7 @@ const HEARTBEAT = int(0, LARGEST_HEARTBEAT);
 const ENTRY = record<Heartbeat>({ name: NAME, heartbeat: HEARTBEAT });
 const ROW = record<SuspectRow>({ by: NAME, stamp: HEARTBEAT, bits: bytes(MAX_SUSPECTS / 8) });
 
-/** Exact bytes of each part of a message, for whoever fills a packet. */
+/** Exact bytes of each part of a message, to fill a packet. */
 export const partSize: {
   readonly entry: (entry: Heartbeat) => number;
   readonly row: (row: SuspectRow) => number;

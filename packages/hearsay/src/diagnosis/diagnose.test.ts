@@ -98,13 +98,13 @@ describe("a node's own troubles", () => {
       ];
       const claimed = addressOf("z");
       const conflicts = [{ name: "c", address: addressOf("c"), claimed, agoMs }];
-      return found(report("a", { refusals, conflicts, pauses: [{ ms: 300, agoMs }] }));
+      return found(report("a", { refusals, conflicts, pauses: [{ ms: 600, agoMs }] }));
     };
     expect(at(RECENT_MS)).toEqual([
       "loop-blocked a",
       "duplicate-name c",
       "label-differs a 10.0.0.9",
-      // An address of a member is told by its name.
+      // An address of a member is replaced by its name.
       "key-differs a b",
     ]);
     expect(at(RECENT_MS + 1)).toEqual([]);
@@ -131,6 +131,14 @@ describe("a node's own troubles", () => {
     );
   });
 
+  test("short pauses are a note", () => {
+    const pauses = [499, 500].map((ms) => [{ ms, agoMs: 1 }]);
+    const notes = pauses.map((all) => {
+      return diagnose({ reports: [report("a", { pauses: all })], silent: [] })[0]?.isNote;
+    });
+    expect(notes).toEqual([true, undefined]);
+  });
+
   test("two at one address, unless one of them is dead; and an agent that does not answer", () => {
     const members = (state: "alive" | "dead") => [
       { name: "a", address: addressOf("a"), state: "alive" as const },
@@ -143,27 +151,88 @@ describe("a node's own troubles", () => {
   });
 });
 
-test("the dead are named with the time, unless somebody sees them alive or a path explains it", () => {
-  const member = (name: string, state: "alive" | "dead" | "left", agoMs = 3 * 3_600_000) => {
+describe("the dead", () => {
+  const HOUR = 3_600_000;
+  const member = (name: string, state: "alive" | "dead" | "left", agoMs = HOUR / 2) => {
     return { name, address: addressOf(name), state, agoMs };
   };
-  const a = report("a", {
-    members: [member("a", "alive"), member("b", "dead"), member("c", "alive")],
+  const living = [member("a", "alive"), member("c", "alive")];
+
+  test("are named with the time, unless a path explains it", () => {
+    const a = report("a", { members: [...living, member("b", "dead")] });
+    const [finding] = diagnose({ reports: [a], silent: [] });
+    expect(finding?.sentence).toBe(
+      "b at 10.0.0.2:7946 has been dead for 30 minutes, as a sees it.",
+    );
+    const refused = path("b", {
+      packets: NONE,
+      largePackets: NONE,
+      heard: false,
+      stream: "refused",
+    });
+    expect(found({ ...a, paths: [refused] })).toEqual(["unreachable b"]);
   });
-  const [finding] = diagnose({ reports: [a], silent: [] });
-  expect(finding?.sentence).toBe("b at 10.0.0.2:7946 has been dead for 3 hours, as a sees it.");
-  const c = report("c", { members: [member("b", "alive")] });
-  expect(found(a, c)).toEqual([]);
-  const refused = path("b", { packets: NONE, largePackets: NONE, heard: false, stream: "refused" });
-  expect(found({ ...a, paths: [refused] })).toEqual(["unreachable b"]);
-  const lost = ["b", "c", "d", "e", "f", "g"].map((name) => member(name, "dead"));
-  const alone = report("a", { members: [member("a", "alive"), ...lost, member("h", "left")] });
-  const [only, ...more] = diagnose({ reports: [alone], silent: [] });
-  expect(more).toEqual([]);
-  expect(only?.sentence).toBe("a has lost all others: b, c, d, e, f and 1 more do not answer.");
+
+  test("keep their names as one word in the commands that are offered", () => {
+    const name = "it's; reboot";
+    const bad = { ...member("b", "dead"), name };
+    const [finding] = diagnose({
+      reports: [report("a", { members: [...living, bad] })],
+      silent: [],
+    });
+    expect(finding?.cure).toContain(String.raw`hearsay force-leave 'it'\''s; reboot'`);
+    const refused = { ...path("b"), name, packets: NONE, largePackets: NONE, heard: false };
+    const paths = [{ ...refused, stream: "refused" as const }];
+    const [closed] = diagnose({ reports: [report("a", { paths })], silent: [] });
+    expect(closed?.cure).toContain(String.raw`hearsay force-leave 'it'\''s; reboot'`);
+  });
+
+  test("are a note after an hour, so that the next death is news", () => {
+    const members = [...living, member("b", "dead", HOUR + 1), member("d", "dead", 1)];
+    const [d, b, ...more] = diagnose({
+      reports: [report("a", { members: [...members, member("e", "alive")] })],
+      silent: [],
+    });
+    expect(more).toEqual([]);
+    expect([d?.about, d?.isNote, b?.about, b?.isNote]).toEqual([["d"], undefined, ["b"], true]);
+    // An agent that started after the death has learned of it only now.
+    const reports = [1, HOUR + 1].map((agoMs, i) => {
+      return report(["a", "c"][i]!, { members: [...living, member("b", "dead", agoMs)] });
+    });
+    expect(diagnose({ reports, silent: [] })).toMatchObject([{ about: ["b"], isNote: true }]);
+    const [soon] = diagnose({ reports, silent: [] }, { noteAfterMs: 2 * HOUR });
+    expect(soon?.isNote).toBeUndefined();
+  });
+
+  test("are no note while half of the cluster is dead", () => {
+    const lost = [member("b", "dead", 72 * HOUR), member("d", "dead", 72 * HOUR)];
+    const [finding] = diagnose({
+      reports: [report("a", { members: [...living, ...lost] })],
+      silent: [],
+    });
+    expect(finding).toMatchObject({ code: "member-dead" });
+    expect(finding?.isNote).toBeUndefined();
+  });
+
+  test("who are alive to others show a split, once news had time to spread", () => {
+    const split = (agoMs: number): string[] => {
+      const a = report("a", { members: [...living, member("b", "dead", agoMs)] });
+      return found(a, report("c", { members: [...living, member("b", "alive")] }));
+    };
+    expect(split(60_000)).toEqual([]);
+    expect(split(HOUR)).toEqual(["cluster-split a b"]);
+  });
+
+  test("are one finding where a node has lost all others", () => {
+    const lost = ["b", "c", "d", "e", "f", "g"].map((name) => member(name, "dead"));
+    const alone = report("a", { members: [member("a", "alive"), ...lost, member("h", "left")] });
+    const [only, ...more] = diagnose({ reports: [alone], silent: [] });
+    expect(more).toEqual([]);
+    expect(only?.sentence).toBe("a has lost all others: b, c, d, e, f and 1 more do not answer.");
+  });
 });
 
-test("every code has its sign and its cure in docs/doctor.md", () => {
+test("docs/doctor.md explains every code", () => {
   const page = readFileSync(new URL("../../../../docs/doctor.md", import.meta.url), "utf8");
   for (const code of FINDING_CODES) expect(page).toContain(`| \`${code}\``);
 });

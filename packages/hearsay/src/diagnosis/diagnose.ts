@@ -1,26 +1,40 @@
 /**
- * Says what is wrong with a cluster: from what nodes have seen and tried, to findings.
+ * Derives the problems of a cluster from the reports of its nodes.
  *
  *     observations ─┬─ each path that was tried ─▶ what gets through, and which way ─┐
  *                   ├─ each node's own troubles ─▶ pauses, refusals, conflicts ──────┼─▶ findings, each once
- *                   └─ who is where ─────────────▶ two at one address, the dead ─────┘
+ *                   └─ addresses of members ─────▶ two at one address, dead members ─┘
  *
- * A pure function: the command `hearsay doctor`, a test and the simulator ask the same one. It says what was seen, and
- * no more: where only one end of a path was asked, it does not say which way things get lost unless that end knows.
+ * A pure function, shared by the command `hearsay doctor`, tests and the simulator. It reports no
+ * more than was observed: if only one end of a path was asked, it does not name the broken
+ * direction unless that end knows it.
  * @module
  */
-import { assertNever, splitHostPort } from "../kernel/index.ts";
+import { splitHostPort } from "../kernel/index.ts";
 import type { Address } from "../kernel/index.ts";
+import { deaths, isThere, seconds } from "./deaths.ts";
 import type { Finding } from "./finding.ts";
 import { diagnosePath } from "./paths.ts";
 import { refusalWords } from "./refusal.ts";
-import type { NodeReport, Observations, ReportedMember } from "./report.ts";
+import type { NodeReport, Observations } from "./report.ts";
 
-/** What is longer ago than this is history. */
+/** Older observations do not count. */
 export const RECENT_MS = 600_000;
 
-/** What is wrong; nothing where all that was seen is well. */
-export function diagnose(observations: Observations): readonly Finding[] {
+/** Others wait about as long for an answer before they ask again. A busy machine has shorter pauses now and then. */
+const HARMFUL_PAUSE_MS = 500;
+
+/** What a diagnosis takes for news. */
+export interface DiagnoseOptions {
+  /** A death that is longer ago is a note, unless half of the cluster is dead. @default 3600000 */
+  readonly noteAfterMs?: number;
+}
+
+/** The findings, notes last; none if everything observed is well. */
+export function diagnose(
+  observations: Observations,
+  { noteAfterMs = 3_600_000 }: DiagnoseOptions = {},
+): readonly Finding[] {
   const { reports, silent } = observations;
   const found = [
     ...silent.map(agentSilent),
@@ -33,15 +47,20 @@ export function diagnose(observations: Observations): readonly Finding[] {
     ...reports.flatMap((report) => refusals(report)),
     ...reports.flatMap(failingSnapshots),
   ];
-  const explained = new Set(found.flatMap(({ about }) => about));
-  found.push(...deaths(reports, explained));
-  // Both ends of a path see the same.
+  const explained = new Set(found.flatMap(({ about, isNote }) => (isNote ? [] : about)));
+  found.push(...deaths(reports, explained, noteAfterMs));
+  // Both ends of a path see the same. Of a death, the node that has seen it first knows most.
   const byKey = new Map<string, Finding>();
-  for (const finding of found) {
+  for (const finding of found.toSorted((a, b) => rank(b) - rank(a))) {
     const key = `${finding.code} ${finding.about.toSorted().join(" ")}`;
     if (!byKey.has(key)) byKey.set(key, finding);
   }
-  return [...byKey.values()];
+  return [...byKey.values()].toSorted((a, b) => rank(a) - rank(b));
+}
+
+/** Notes are last. */
+function rank({ isNote }: Finding): number {
+  return isNote === true ? 1 : 0;
 }
 
 function agentSilent(at: string): Finding {
@@ -60,9 +79,11 @@ function pauses({ name, pauses: all }: NodeReport): Finding[] {
   if (recent.length === 0) return [];
   const worst = Math.max(...recent.map(({ ms }) => ms));
   const times = recent.length === 1 ? "once" : `${recent.length} times`;
+  const isNote = worst < HARMFUL_PAUSE_MS;
   return [
     {
       code: "loop-blocked",
+      ...(isNote && { isNote }),
       about: [name],
       sentence: `The process of ${name} stood still ${times} in the last ten minutes, for ${seconds(worst)} at worst.`,
       cure:
@@ -104,66 +125,6 @@ function sharedAddresses(reports: readonly NodeReport[]): Finding[] {
   });
 }
 
-/** Who is dead to all that were asked, unless something else is found that explains it. */
-function deaths(reports: readonly NodeReport[], explained: ReadonlySet<string>): Finding[] {
-  const living = new Set<string>();
-  for (const { members } of reports) {
-    for (const { name, state } of members) if (isThere(state)) living.add(name);
-  }
-  const alone = reports.filter(({ name, members }) => {
-    const others = members.filter((member) => member.name !== name);
-    const dead = others.filter(({ state }) => state === "dead");
-    return dead.length > 1 && !others.some(({ state }) => isThere(state));
-  });
-  const single = reports
-    .filter((report) => !alone.includes(report))
-    .flatMap(({ name: observer, members }) => {
-      return members
-        .filter(({ name, state }) => state === "dead" && !living.has(name) && !explained.has(name))
-        .map((member) => memberDead(observer, member));
-    });
-  return [...alone.map(nodeAlone), ...single];
-}
-
-function nodeAlone({ name, members }: NodeReport): Finding {
-  const dead = members.filter(({ state }) => state === "dead");
-  const names = dead.slice(0, 5).map((member) => member.name);
-  const more = dead.length > names.length ? ` and ${dead.length - names.length} more` : "";
-  return {
-    code: "node-alone",
-    about: [name],
-    sentence: `${name} has lost all others: ${names.join(", ")}${more} do not answer.`,
-    cure:
-      `Most likely ${name} is cut off: look at the network, the firewall and the address of its machine, and ask an agent on ` +
-      "another one. The node finds the others by itself when they can be reached again.",
-  };
-}
-
-function memberDead(observer: string, { name, address, agoMs }: ReportedMember): Finding {
-  const since = agoMs === undefined ? "" : ` for ${time(agoMs)}`;
-  return {
-    code: "member-dead",
-    about: [name],
-    sentence: `${name} at ${address} has been dead${since}, as ${observer} sees it.`,
-    cure:
-      `If it should run, start it again; \`hearsay explain ${name}\` says how it was lost. If it is gone for good, ` +
-      `\`hearsay force-leave ${name}\` declares that it has left.`,
-  };
-}
-
-function isThere(state: ReportedMember["state"]): boolean {
-  switch (state) {
-    case "alive":
-    case "suspect":
-      return true;
-    case "dead":
-    case "left":
-      return false;
-    default:
-      return assertNever(state);
-  }
-}
-
 function refusals({ name, members, refusals: all }: NodeReport): Finding[] {
   return all.flatMap(({ reason, from: host, agoMs }): Finding[] => {
     if (agoMs > RECENT_MS) return [];
@@ -197,22 +158,4 @@ function failingSnapshots({ name, snapshots = [] }: NodeReport): Finding[] {
 
 function hostOf(address: Address): string | undefined {
   return splitHostPort(address)?.host;
-}
-
-function seconds(ms: number): string {
-  return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`;
-}
-
-/** Of minutes, hours and days the largest that fits: `3 hours`. */
-function time(ms: number): string {
-  const units = [
-    [86_400_000, "day"],
-    [3_600_000, "hour"],
-    [60_000, "minute"],
-  ] as const;
-  for (const [unit, word] of units) {
-    const count = Math.floor(ms / unit);
-    if (count > 0) return `${count} ${word}${count === 1 ? "" : "s"}`;
-  }
-  return seconds(ms);
 }

@@ -1,6 +1,6 @@
 /**
  * What can be found to be wrong. Codes are stable; words are for people and may change.
- * @see docs/doctor.md, which has a section for each
+ * @see docs/doctor.md
  * @module
  */
 
@@ -16,6 +16,7 @@ export const FINDING_CODES = [
   "process-stuck",
   "member-dead",
   "node-alone",
+  "cluster-split",
   "loop-blocked",
   "agent-silent",
   "duplicate-name",
@@ -25,15 +26,17 @@ export const FINDING_CODES = [
   "snapshots-fail",
 ] as const;
 
-/** The stable code of a finding. docs/doctor.md has the sign and the cure of each. */
+/** The stable code of a finding. docs/doctor.md says what each means. */
 export type FindingCode = (typeof FINDING_CODES)[number];
 
 export interface Finding {
   readonly code: FindingCode;
-  /** Names of the members concerned, addresses of those who have none. */
+  /** Names of the members concerned, or addresses if they have no name. */
   readonly about: readonly string[];
-  /** What is wrong, in a sentence. */
+  /** The problem in one sentence. */
   readonly sentence: string;
   /** What to do about it. */
   readonly cure: string;
+  /** It is old, or too small to do harm: no reason for an alarm. */
+  readonly isNote?: true;
 }

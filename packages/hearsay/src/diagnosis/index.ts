@@ -1,8 +1,9 @@
 /**
- * What is wrong with a cluster, and what to do about it.
+ * Finds the problems of a cluster, and what to do about them.
  * @module
  */
 export { diagnose, RECENT_MS } from "./diagnose.ts";
+export type { DiagnoseOptions } from "./diagnose.ts";
 export { FINDING_CODES } from "./finding.ts";
 export type { Finding, FindingCode } from "./finding.ts";
 export { PAUSE_MS, RecentTroubles } from "./recent-troubles.ts";

@@ -18,11 +18,12 @@
  */
 import type { Finding } from "./finding.ts";
 import type { NodeReport, TriedPath } from "./report.ts";
+import { shellWord } from "./shell-word.ts";
 
 /** Of the pings that were sent, this share must have been answered. */
 const FAIR_SHARE = 0.5;
 
-/** What is wrong with a path that `report`'s node has tried; the other end may have a report, too. */
+/** The problem of a path that `report`'s node has tried; the other end may have a report, too. */
 export function diagnosePath(
   report: NodeReport,
   path: TriedPath,
@@ -34,7 +35,8 @@ export function diagnosePath(
   const isShared = report.members.some(({ name, address }) => {
     return address === path.address && name !== path.name;
   });
-  // Whoever is dead may have a successor under another name; two at one address are found by their members' rows.
+  // A dead member may have a successor with another name; two at one address are found by their
+  // members' rows.
   if (stream === "closed" && (isDead || isShared)) return [];
   if (packets.sent === 0) return stream === "answered" ? [] : [withoutPackets(pair, path)];
   if (packets.answered === 0)
@@ -48,7 +50,7 @@ export function diagnosePath(
 
 type Pair = readonly [us: string, them: string];
 
-/** Whether `name` has heard a datagram of `other`, as far as it was asked. */
+/** Whether `name` has received a datagram of `other`, as far as it was asked. */
 function heardBy(name: string, other: string, reports: readonly NodeReport[]): boolean {
   const report = reports.find((each) => each.name === name);
   return report?.paths.some((path) => path.name === other && path.heard) === true;
@@ -74,7 +76,7 @@ function silence(pair: Pair, path: TriedPath, theyHearUs: boolean): Finding {
   }
 }
 
-/** Where there is no UDP on purpose, only the stream speaks. */
+/** If UDP is off on purpose, only the stream counts. */
 function withoutPackets(pair: Pair, path: TriedPath): Finding {
   switch (path.stream) {
     case "closed":
@@ -119,7 +121,7 @@ function tcpBlocked([us, them]: Pair, { address, stream }: TriedPath): Finding {
     code: "tcp-blocked",
     about: [us, them],
     sentence: `${us} and ${them} reach each other by UDP, but a TCP connection to ${address} ${how}.`,
-    cure: "Open TCP beside UDP for the same port. Without it nobody can join there, and what gossip has missed is never made up for.",
+    cure: "Open TCP beside UDP for the same port. Without it, nodes cannot join there, and news that gossip has missed is not repaired.",
   };
 }
 
@@ -140,7 +142,7 @@ function packetsCut([us, them]: Pair): Finding {
     about: [us, them],
     sentence: `Small UDP packets of ${us} reach ${them}, but large ones do not.`,
     cure:
-      'The path takes smaller packets than its ends believe, as tunnels and VPNs do. Let ICMP "fragmentation needed" through, set the MTU ' +
+      'The path only takes smaller packets, as tunnels and VPNs do. Let ICMP "fragmentation needed" through, set the MTU ' +
       "of the interface right, or make packets smaller on every node: `composition: { packetBytes: 1200 }`.",
   };
 }
@@ -170,8 +172,8 @@ function nobodyThere({ name, address }: TriedPath): Finding {
   return {
     code: "unreachable",
     about: [name],
-    sentence: `Nobody listens at ${address}, where ${name} should be.`,
-    cure: `Its process has ended: start it again. If ${name} is gone for good, \`hearsay force-leave ${name}\`.`,
+    sentence: `No process listens at ${address}, where ${name} should be.`,
+    cure: `Its process has ended: start it again. If ${name} is gone for good, \`hearsay force-leave ${shellWord(name)}\`.`,
   };
 }
 

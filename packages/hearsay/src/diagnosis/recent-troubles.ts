@@ -1,15 +1,16 @@
 /**
- * Troubles of the last while that counters alone do not tell: whom a node has refused, and when it stood still.
+ * Recent troubles that counters alone do not show: refused senders, and pauses of the process.
  *
- * Both are lists with a limit. What is longest ago makes room.
+ * Both lists have a limit. Beyond it, the oldest entry is removed.
  * @module
  */
 import { splitHostPort } from "../kernel/index.ts";
 import type { Address, Instant } from "../kernel/index.ts";
 import type { ReportedPause, ReportedRefusal } from "./report.ts";
 
-/** Sources and reasons that are remembered. */
+/** Remembered refusals, by source and reason. Beyond it, the oldest is removed. */
 const MAX_REFUSALS = 64;
+/** Remembered pauses of the process. Beyond it, the oldest is removed. */
 const MAX_PAUSES = 64;
 /** A wake-up that is later than this is a pause: timers of a busy process ring some ms late. */
 export const PAUSE_MS = 100;
@@ -26,7 +27,7 @@ export class RecentTroubles {
   readonly #refusals = new Map<string, Refusal>();
   readonly #pauses: { readonly ms: number; readonly at: Instant }[] = [];
 
-  /** Something of this address was refused. A stream's port is nobody's name, so that ports do not count. */
+  /** Data from this address was refused. A stream's port is random, so ports do not count. */
   refused(reason: string, address: Address, now: Instant): void {
     const from = splitHostPort(address)?.host ?? address;
     const key = `${reason} ${from}`;
@@ -47,6 +48,11 @@ export class RecentTroubles {
     if (ms < PAUSE_MS) return;
     this.#pauses.push({ ms, at: now });
     if (this.#pauses.length > MAX_PAUSES) this.#pauses.shift();
+  }
+
+  /** When the process last woke up from a pause of at least `ms`; `undefined` if it has not lately. */
+  wokenAt(ms: number): Instant | undefined {
+    return this.#pauses.findLast((pause) => pause.ms >= ms)?.at;
   }
 
   refusals(now: Instant): readonly ReportedRefusal[] {

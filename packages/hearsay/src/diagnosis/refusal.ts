@@ -1,5 +1,5 @@
 /**
- * What it means that a node refuses what somebody sends.
+ * What it means if a node refuses packets of a sender.
  * @module
  */
 import type { FindingCode } from "./finding.ts";
@@ -20,14 +20,14 @@ const KEY_CURE =
 const WORDS: Readonly<Record<string, string>> = {
   wrongLabel: "it has another label",
   missingLabel: "it has no label",
-  unexpectedLabel: "it has a label, and nobody should have one",
+  unexpectedLabel: "it has a label, but this cluster has none",
   encrypted: "it is encrypted, and nothing should be",
   notEncrypted: "it is not encrypted",
   undecryptable: "none of its keys opens it",
   badPadding: "none of its keys opens it",
 };
 
-/** `undefined` for what is refused because it is damaged, or nonsense. */
+/** `undefined` for damaged or invalid packets. */
 export function refusalWords(reason: string): RefusalWords | undefined {
   const why = WORDS[reason];
   if (why === undefined) return undefined;

@@ -1,5 +1,5 @@
 /**
- * What a diagnosis is made of: what single nodes know, have heard and have tried.
+ * The input of a diagnosis: what single nodes know, have received and have tried.
  *
  * All of it is plain data, so that it can come over HTTP, out of a simulator or out of a file.
  * @module
@@ -18,19 +18,22 @@ export interface Observations {
 export interface NodeReport {
   readonly name: string;
   readonly address: Address;
-  /** Speaks TCP alone, as its operator wants it. */
+  /** Uses TCP only, as its operator wants it. */
   readonly tcpOnly: boolean;
-  /** All whom it knows, itself and those included that have died or left in the last 24 hours. */
+  /** All known members, with this node and those that died or left in the last 24 hours. */
   readonly members: readonly ReportedMember[];
-  /** What came of its trials, of all alive, suspect and dead members or of some. */
+  /** The results of its trials with alive, suspect and dead members, or with some of them. */
   readonly paths: readonly TriedPath[];
   /** Other bearers of a member's name that it has met lately. */
   readonly conflicts: readonly ReportedConflict[];
-  /** Whose packets and streams it has refused lately, and why. */
+  /** The senders of recently refused packets and streams, with reasons. */
   readonly refusals: readonly ReportedRefusal[];
   /** Times at which its own process stood still. */
   readonly pauses: readonly ReportedPause[];
-  /** Maps whose snapshots the node cannot read or write now. Earlier versions do not tell. */
+  /**
+   * Maps whose snapshots the node cannot read or write at present. Earlier versions do not report
+   * them.
+   */
   readonly snapshots?: readonly ReportedSnapshot[];
 }
 
@@ -56,12 +59,12 @@ export interface TriedPings {
   readonly answered: number;
 }
 
-/** What came of a ping over TCP: as far as it got. */
+/** The result of a ping over TCP: how far it got. */
 export type TriedStream =
   | "answered"
   /** A connection came about, and then nothing. */
   | "taken"
-  /** Somebody else lives there, or does not understand us. */
+  /** Another node has this address, or does not understand the ping. */
   | "closed"
   | "malformed"
   | "undecryptable"

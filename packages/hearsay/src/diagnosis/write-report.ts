@@ -1,5 +1,5 @@
 /**
- * A node's report, written of what its membership knows and of what came of its trials.
+ * Writes a node's report from its members and the results of its trials.
  * @module
  */
 import type { Address, Instant } from "../kernel/index.ts";
@@ -9,7 +9,7 @@ import type { NodeReport, ReportedMember, TriedPath, TriedPings, TriedStream } f
 /** What a report needs of a node's membership, which has it all. */
 export interface ReportedMembership {
   readonly local: Pick<ReportedMember, "name" | "address">;
-  /** Whether the node speaks TCP alone. */
+  /** Whether the node uses TCP only. */
   readonly streamsOnly: boolean;
   member(name: string): ReportedMember | undefined;
   /** Other bearers of a name that were met lately. */
@@ -20,7 +20,7 @@ export interface ReportedMembership {
   }[];
 }
 
-/** What came of a trial, as membership tells it. */
+/** The result of a trial, as membership reports it. */
 export interface PathTrial {
   readonly name: string;
   readonly address: Address;

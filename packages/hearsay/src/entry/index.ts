@@ -1,5 +1,5 @@
 /**
- * The gossip toolkit: which of my instances are alive, tell them all, share this.
+ * The gossip toolkit: which instances are alive, messages to all of them, and shared state.
  *
  * @example
  * ```ts
@@ -28,9 +28,15 @@ export type {
 } from "../detection/index.ts";
 export type { KeyInput, KeyView } from "../codec/index.ts";
 export { diagnose, FINDING_CODES } from "../diagnosis/index.ts";
-export type { Finding, FindingCode, NodeReport, Observations } from "../diagnosis/index.ts";
+export type {
+  DiagnoseOptions,
+  Finding,
+  FindingCode,
+  NodeReport,
+  Observations,
+} from "../diagnosis/index.ts";
 export { HearsayError } from "../kernel/index.ts";
-export type { Address, ErrorCode } from "../kernel/index.ts";
+export type { AbortOptions, AbortSignalLike, Address, ErrorCode } from "../kernel/index.ts";
 export { explainInWords } from "../membership/index.ts";
 export type {
   ApplicationVersions,
@@ -52,6 +58,7 @@ export type { MessageEvent } from "../messaging/index.ts";
 export type { Skipped } from "../broadcast/index.ts";
 export type { NeighbourEvent } from "../overlay/index.ts";
 export type { KindLabel, SnapshotStore } from "../replication/index.ts";
+export type { RequestsConfig } from "../requests/index.ts";
 export type { Coordinate, Distance, PatternMatcher, QueryFilter } from "../serf/index.ts";
 export type { DeltaOrder, StateLoss } from "../state/index.ts";
 export {
@@ -64,7 +71,10 @@ export {
   ReplicatedCounter,
   ReplicatedMap,
   ReplicatedSet,
+  Ring,
+  RequestError,
   SerfAnswer,
+  SingleJob,
   SerfKeys,
   SerfQuery,
   textEncoding,
@@ -79,8 +89,10 @@ export type {
   HearsayStats,
   JoinResult,
   KeyChanges,
+  KeyMove,
   EncryptionOptions,
   Logger,
+  CloseOptions,
   ClusterKeys,
   CounterChange,
   MapChange,
@@ -92,12 +104,23 @@ export type {
   NodeKeys,
   NodeOptions,
   PingResult,
+  ReadyBy,
+  ReadyEvent,
+  RingChange,
+  RingOptions,
+  ReceivedRequest,
+  RequestHandler,
+  RequestOptions,
+  RingPolicy,
   SendOptions,
   SerfNotice,
   SerfOptions,
   SerfQueryOptions,
   SerfQuestion,
   SerfUserEvent,
+  SingleFunction,
+  SingleOptions,
+  SingleRun,
   SetChange,
   Delivery,
   NeighbourView,
@@ -111,6 +134,7 @@ export type {
   TopicView,
   TroubleEvent,
   SetOptions,
+  UpdateOptions,
   WriteOptions,
   StateChange,
   StateOptions,

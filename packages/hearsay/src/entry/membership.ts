@@ -1,5 +1,5 @@
 /**
- * `hearsay/membership`: who is in the cluster: SWIM with Lifeguard, as a pure machine.
+ * `hearsay/membership`: the members of a cluster, by SWIM with Lifeguard, as a pure machine.
  * @module
  */
 export * from "../membership/index.ts";

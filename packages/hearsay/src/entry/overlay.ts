@@ -1,5 +1,5 @@
 /**
- * `hearsay/overlay`: who is linked to whom: peer sampling, HyParView, random links, fixed topologies.
+ * `hearsay/overlay`: links between nodes: peer sampling, HyParView, random links, fixed topologies.
  * @module
  */
 export * from "../overlay/index.ts";

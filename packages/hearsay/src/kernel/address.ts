@@ -4,9 +4,10 @@
  *     4 bytes   "127.0.0.1:7946"
  *     16 bytes  "[fd00::1:2]:7946"      RFC 5952
  *
- * Each address has one text: an IPv4 address in its 16-byte form, `::ffff:127.0.0.1`, is the IPv4 address. Strings can be
- * compared, be keys of a `Map`, and be printed; the bytes are made only when a message is encoded. What a member says
- * of itself is told on with the bytes that it has sent, because memberlist takes the two forms for two addresses.
+ * Each address has one text: an IPv4 address in its 16-byte form, `::ffff:127.0.0.1`, is the IPv4
+ * address. Texts can be compared, used as keys of a `Map`, and printed; bytes are made only when a
+ * message is encoded. A member's address is passed on with the bytes that it has sent, because
+ * memberlist treats the two forms as two addresses.
  * @module
  */
 import type { Brand } from "./brand.ts";
@@ -15,6 +16,7 @@ import { HearsayError } from "./errors.ts";
 /** `ip:port` in canonical form; made by `parseAddress` and `formatAddress` alone. */
 export type Address = Brand<string, "Address">;
 
+/** Greatest port. */
 const MAX_PORT = 65535;
 
 /** Text for 4 or 16 raw bytes and a port, or `undefined` for any other length. */

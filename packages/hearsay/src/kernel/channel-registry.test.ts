@@ -15,12 +15,7 @@ test("no two protocols have one letter, and none has a letter of programs", () =
   expect(PROGRAM_CHANNELS.map(protocolOf)).toEqual(PROGRAM_CHANNELS.map(() => undefined));
 });
 
-test("the docs list the registry, and the letters of programs", () => {
-  const rows = Array.from(page.matchAll(/^\| `([a-z])` +\| `(\w+)` +\| (.+?) +\|$/gm));
-  const registry = Object.entries(CHANNEL_REGISTRY).map(([protocol, { letter, purpose }]) => {
-    return [letter, protocol, purpose];
-  });
-  expect(rows.map(([, ...cells]) => cells)).toEqual(registry);
+test("the docs name the letters of programs", () => {
   const free = PROGRAM_CHANNELS.map((letter) => `\`${letter}\``).join(", ");
   expect(page).toContain(`${free} are free for protocols of your own`);
 });

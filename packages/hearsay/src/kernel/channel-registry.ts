@@ -3,8 +3,7 @@
  *
  * A letter must mean the same protocol at every node of a cluster: it selects the reader of a message, and in a
  * member's `hs` tag it says that the member runs the protocol. A new protocol of hearsay takes a letter here, and
- * nowhere else. Programs choose among `PROGRAM_CHANNELS`, which hearsay never takes. `j` and `o`
- * are left for protocols of later versions.
+ * nowhere else. Programs choose among `PROGRAM_CHANNELS`, which hearsay never takes.
  * @see docs/protocols/your-own.md
  * @module
  */
@@ -18,7 +17,7 @@ export interface RegisteredChannel {
   readonly purpose: string;
 }
 
-/** The names of hearsay's tenants that have a letter. `plumtreeRuns`, `rowRanges`, `addressed` and `streamsOnly` are capabilities. */
+/** The names of hearsay's tenants that have a letter. `plumtreeRuns`, `rowRanges`, `addressed`, `serfMulticast` and `streamsOnly` are capabilities. */
 export type RegisteredProtocol =
   | "tree"
   | "plumtree"
@@ -29,10 +28,12 @@ export type RegisteredProtocol =
   | "averaging"
   | "detection"
   | "rowRanges"
+  | "requests"
   | "randomLinks"
   | "plumtreeRuns"
   | "messaging"
   | "addressed"
+  | "serfMulticast"
   | "peerSampling"
   | "rumor"
   | "state"
@@ -51,10 +52,12 @@ export const CHANNEL_REGISTRY: Readonly<Record<RegisteredProtocol, RegisteredCha
   averaging: { letter: "g", purpose: "aggregates: push-pull averaging" },
   detection: { letter: "h", purpose: "failure detection by heartbeats" },
   rowRanges: { letter: "i", purpose: "maps, sets and counters are compared row by row" },
+  requests: { letter: "j", purpose: "requests to one member, and their answers" },
   randomLinks: { letter: "k", purpose: "overlay of random links" },
-  plumtreeRuns: { letter: "l", purpose: "Plumtree announces several messages at once" },
+  plumtreeRuns: { letter: "l", purpose: "Plumtree sends and announces several messages at once" },
   messaging: { letter: "m", purpose: "messages to one member or to all" },
-  addressed: { letter: "n", purpose: "packets with news say for whom they are" },
+  addressed: { letter: "n", purpose: "packets with news name their receiver" },
+  serfMulticast: { letter: "o", purpose: "Serf's events and queries travel along a tree" },
   peerSampling: { letter: "p", purpose: "overlay by peer sampling" },
   rumor: { letter: "r", purpose: "broadcast by rumor mongering" },
   state: { letter: "s", purpose: "state that each member owns" },

@@ -40,8 +40,8 @@ const canBeSpared = Object.getOwnPropertyDescriptor(Error, "stackTraceLimit")?.w
  * Ends the reading of one message. Thrown by decoders alone and caught in the one place that counts
  * it; no state has changed by then.
  *
- * It has no stack: to remember the calls that led to it costs more than all else that is done about a hostile packet,
- * and whoever sends those chooses how many.
+ * It has no stack, because a stack costs more than everything else that is done about a hostile
+ * packet, and the attacker chooses how many there are.
  */
 export class DecodeError extends HearsayError {
   override readonly name = "DecodeError";

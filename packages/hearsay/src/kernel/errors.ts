@@ -4,7 +4,7 @@
  * - The network's doing is a counted drop reason: `DecodeError` ends the reading of one message and
  *   goes no further than the place that counts it.
  * - The caller's doing throws a `HearsayError` with a stable `code`.
- * - Our own doing throws an `Error` whose message starts with `BUG:`.
+ * - A bug of hearsay throws an `Error` whose message starts with `BUG:`.
  * @module
  */
 
@@ -14,7 +14,10 @@ export type ErrorCode =
   | "ERR_OPTION"
   /** A key cannot be used as asked. The message says what to do; docs/encryption.md lists the cases. */
   | "ERR_KEY"
-  /** A text is no address, or not of the kind that is needed. Give `ip:port`, or `host:port` where names are allowed. */
+  /**
+   * A text is no address, or an address of another kind. Give `ip:port`, or `host:port` where names
+   * are allowed.
+   */
   | "ERR_ADDRESS"
   /** Another process listens on the port. End it, or choose another port in `bind`. */
   | "ERR_ADDRESS_IN_USE"
@@ -38,11 +41,15 @@ export type ErrorCode =
   | "ERR_PEER_INCAPABLE"
   /** A message could not be delivered. The member may be gone; try again, or wait for its `fail` event. */
   | "ERR_SEND"
-  /** The answer did not come in time. What was asked for may still happen. */
+  /** The other member has no handler of this name. Call `node.handle` there, with the same name. */
+  | "ERR_NO_HANDLER"
+  /** The other member was lost before it answered. The handler may have run, and may still run. */
+  | "ERR_UNANSWERED"
+  /** The answer did not come in time. The operation may still take effect. */
   | "ERR_TIMEOUT"
   /** The call is not possible now, for example before `start()`, after `stop()`, or for a feature that is switched off. */
   | "ERR_STATE"
-  /** Bytes are no valid packet. The message says what is wrong. */
+  /** Invalid packet. The message says what is wrong. */
   | "ERR_DECODE"
   /** A recording cannot be read: it is damaged, or of another version. */
   | "ERR_RECORDING"
@@ -52,15 +59,21 @@ export type ErrorCode =
   | "ERR_CLOCK"
   /** A shared value is open as another kind, such as a map instead of a set. Use another name, or the same kind on every node. */
   | "ERR_KIND"
+  /** This node names no owner for a key: it has not joined its cluster yet, or no member may own keys. The message says which. */
+  | "ERR_NO_OWNER"
   /** Two protocols of a node want the same name or channel letter. Choose a free one; the message lists them. */
   | "ERR_TENANT"
   /** In the simulator: the program waits for something that cannot happen. */
   | "ERR_STALLED"
   /** In the simulator: a trial of a campaign has failed. `cause` has the error of the program. */
   | "ERR_TRIAL"
+  /** Deprecated: no error has this code any more. */
   | "ERR_FAULT"
+  /** A handler of your program threw an error, which is `cause`. The node continues. */
   | "ERR_HANDLER"
+  /** A process with another key or label sends to this node. Give both the same, or keep it away by a firewall. */
   | "ERR_STRANGER"
+  /** Two nodes have the same name. Give one of them another. */
   | "ERR_NAME_TAKEN";
 
 /** What a `HearsayError` says beside its message: the same facts, for programs. */
@@ -69,13 +82,13 @@ export interface ErrorDetails {
   readonly option?: string;
   /** The rule that it breaks. */
   readonly expected?: string;
-  /** What came instead. */
+  /** The value that was received. */
   readonly received?: unknown;
   /** The error underneath, such as the one of a socket. */
   readonly cause?: unknown;
 }
 
-/** The one class that callers catch; tell errors apart by `code`. */
+/** The only class that callers catch; errors differ in `code`. */
 export class HearsayError extends Error {
   override readonly name: string = "HearsayError";
   readonly code: ErrorCode;

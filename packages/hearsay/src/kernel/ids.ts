@@ -10,7 +10,10 @@ import type { Brand } from "./brand.ts";
  */
 export type PeerId = Brand<number, "PeerId">;
 
-/** Longest name of a node, in bytes of UTF-8. Serf's limit; memberlist has none. */
+/**
+ * Bytes of a node's name in UTF-8; Serf's limit. memberlist has none. Longer ones are invalid
+ * (`tooLarge`).
+ */
 export const MAX_NAME_BYTES = 128;
 
 /** Stands where a `PeerId` could, when the sender is only an address. */
@@ -33,12 +36,12 @@ export type ProbeSeq = Brand<number, "ProbeSeq">;
 
 /**
  * A lower-case letter that names a tenant's messages on the wire and its capability in a member's
- * `hs` tag. Tenants that speak memberlist's own message types have none.
+ * `hs` tag. Tenants with memberlist's own message types have none.
  */
 export type Channel = Brand<string, "Channel">;
 
 /** A set of channels: bit 0 is `a`, bit 25 is `z`. */
 export type ChannelSet = Brand<number, "ChannelSet">;
 
-/** The channels of a node that runs no protocol of ours. */
+/** The channels of a node that runs no protocol of hearsay. */
 export const NO_CHANNELS: ChannelSet = 0 as ChannelSet;

@@ -2,6 +2,7 @@
  * The shared vocabulary: time, randomness, ids, errors and the contracts between rooms.
  * @module
  */
+export * from "./abort.ts";
 export * from "./address.ts";
 export * from "./brand.ts";
 export * from "./channel.ts";
@@ -11,6 +12,7 @@ export * from "./deadlines.ts";
 export * from "./decode-error.ts";
 export * from "./errors.ts";
 export * from "./ids.ts";
+export * from "./living-members.ts";
 export * from "./message.ts";
 export * from "./options.ts";
 export * from "./peers.ts";
@@ -20,7 +22,9 @@ export * from "./recording.ts";
 export * from "./retransmit.ts";
 export * from "./saved.ts";
 export * from "./seen-window.ts";
+export * from "./slab.ts";
 export * from "./stream-part.ts";
 export * from "./tenant.ts";
 export * from "./throttle.ts";
 export * from "./time.ts";
+export { cutText } from "./cut-text.ts";

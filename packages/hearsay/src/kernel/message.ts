@@ -3,7 +3,7 @@
  * @module
  */
 
-/** A message in memory: a read-only record told apart by `type`. */
+/** A message in memory: a read-only record identified by `type`. */
 export interface Message {
   readonly type: string;
 }

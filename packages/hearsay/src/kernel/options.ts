@@ -15,7 +15,7 @@ export function checkInteger(option: string, value: unknown, low: number, high: 
 }
 
 /**
- * The defaults, with what was given in their places; `undefined` counts as not given.
+ * The defaults, replaced by the given values; `undefined` counts as missing.
  * @throws HearsayError `ERR_OPTION` for an option that does not exist
  */
 export function withDefaults<T extends object>(defaults: T, given: Partial<T>): T {

@@ -1,5 +1,5 @@
 /**
- * Who this node can name: the contract of the peer table, and of choosing peers from a crowd.
+ * The contracts of the peer table, and of choosing random peers.
  * @module
  */
 import type { Address, AddressParts } from "./address.ts";
@@ -8,8 +8,8 @@ import type { Rng } from "./random.ts";
 
 /**
  * Names and addresses as small integers, shared by all tenants of a node; in the simulator, by all
- * nodes of a world. A row lives while somebody retains it. What a tenant knows of a peer is a column
- * of its own beside this table, indexed by `slotOf(peer)`.
+ * nodes of a world. A row exists while a tenant retains it. Data of a tenant about a peer is a
+ * column of its own beside this table, indexed by `slotOf(peer)`.
  */
 export interface Peers {
   /** The peer with this name at this address, made if need be, retained once for the caller. */
@@ -20,7 +20,10 @@ export interface Peers {
   release(peer: PeerId): void;
   /** Whether the row behind `peer` is still that peer. */
   has(peer: PeerId): boolean;
-  /** The latest peer interned at `address`, or `NO_PEER`: addresses do not prove who speaks. */
+  /**
+   * The latest peer interned at `address`, or `NO_PEER`: an address does not prove the sender's
+   * identity.
+   */
   at(address: Address): PeerId;
   /** The peers with this name, one at each address that it has been at: the first, or `NO_PEER`. */
   firstNamed(name: string): PeerId;

@@ -25,7 +25,7 @@ const EXP_TERMS = 14;
 const EXP_MOST = 709.78;
 const EXP_LEAST = -708.39;
 
-/** The natural logarithm; `-Infinity` of 0 and `NaN` of what is negative. */
+/** The natural logarithm; `-Infinity` of 0 and `NaN` of negative numbers. */
 export function ln(x: number): number {
   if (!(x > 0) || x === Infinity) return x === 0 ? -Infinity : x > 0 ? x : NaN;
   let m = x;

@@ -1,7 +1,7 @@
 /**
  * The recording adapter: what a tenant asks for, as an array.
  *
- * For tests, tutorials, and whoever wants "a tick returns effects".
+ * For tests, tutorials, and programs that need effects as a list.
  * @module
  */
 import type { Address } from "./address.ts";
@@ -27,6 +27,7 @@ export type TenantEffect<M extends Message = Message> =
   | { readonly type: "abort"; readonly exchange: ExchangeId }
   | { readonly type: "link"; readonly peer: PeerId }
   | { readonly type: "sendLinked"; readonly peer: PeerId; readonly message: M }
+  | { readonly type: "awaitLink"; readonly peer: PeerId }
   | { readonly type: "unlink"; readonly peer: PeerId }
   | { readonly type: "signal"; readonly signal: NodeSignal }
   | { readonly type: "notify"; readonly event: NodeEvent }
@@ -36,7 +37,7 @@ export type TenantEffect<M extends Message = Message> =
 export class RecordedEffects<M extends Message = Message> implements TenantEffects<M> {
   #effects: TenantEffect<M>[] = [];
 
-  /** What was asked since the last call, in order. */
+  /** The calls since the last one, in order. */
   take(): TenantEffect<M>[] {
     const effects = this.#effects;
     this.#effects = [];
@@ -87,6 +88,10 @@ export class RecordedEffects<M extends Message = Message> implements TenantEffec
 
   sendLinked(peer: PeerId, message: M): void {
     this.#effects.push({ type: "sendLinked", peer, message });
+  }
+
+  awaitLink(peer: PeerId): void {
+    this.#effects.push({ type: "awaitLink", peer });
   }
 
   unlink(peer: PeerId): void {

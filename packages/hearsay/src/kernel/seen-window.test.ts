@@ -46,11 +46,20 @@ describe("the window of one origin", () => {
 describe("origins", () => {
   const at = (ms: number): Instant => ms as Instant;
 
-  test("that restart count from one again; their earlier boot is over", () => {
+  test("that restart count from one again; late words of the run before are new, of others not", () => {
     const seen = new SeenOrigins(10);
-    expect(seen.see("a", 100, 1, at(0))).toBe("new");
-    expect(seen.see("a", 200, 1, at(0))).toBe("new");
-    expect(seen.see("a", 100, 2, at(0))).toBe("repeated");
+    const see = (epoch: number, number: number): string => {
+      const has = seen.has("a", epoch, number);
+      const sighting = seen.see("a", epoch, number, at(0));
+      expect(has).toBe(sighting === "repeated");
+      return sighting;
+    };
+    expect([see(100, 1), see(200, 1), see(100, 2)]).toEqual(["new", "new", "new"]);
+    const copy = new SeenOrigins(10);
+    copy.restore(seen.save());
+    expect(copy.save()).toEqual(seen.save());
+    expect([see(100, 1), see(100, 2), see(200, 1)]).toEqual(["repeated", "repeated", "repeated"]);
+    expect([see(300, 1), see(200, 2), see(100, 3)]).toEqual(["new", "new", "repeated"]);
   });
 
   test("are bounded: while all have been heard of late, further ones are not listened to", () => {

@@ -5,13 +5,13 @@
  *     seen     … ■  ■  □   ■   ■   ■
  *                └──── window ────┘
  *
- * What is older than the window counts as seen: a broadcast that late has had its time, and the memory of
- * one origin stays at `SEEN_WINDOW / 8` bytes.
+ * Broadcasts older than the window count as seen. So the memory of one origin stays at `SEEN_WINDOW
+ * / 8` bytes.
  * @module
  */
 import type { Instant } from "./time.ts";
 
-/** Broadcasts of one origin that are told apart. */
+/** Broadcasts of one origin that are remembered. */
 export const SEEN_WINDOW = 1024;
 
 const WORDS = SEEN_WINDOW / 32;
@@ -27,7 +27,10 @@ export interface SavedSeenWindow {
 export class SeenWindow {
   readonly epoch: number;
   #highest = 0;
-  /** The first word, for as long as no number has been higher: most origins of most nodes are heard but a few times. */
+  /**
+   * The first word, until a higher number comes: most nodes get only a few broadcasts of most
+   * origins.
+   */
   #first = 0;
   #words: Uint32Array | undefined;
 
@@ -106,6 +109,7 @@ export interface SavedSeenOrigins {
     readonly origin: string;
     readonly at: Instant;
     readonly window: SavedSeenWindow;
+    readonly former: SavedSeenWindow | undefined;
   }[];
   readonly givenUp: number;
 }
@@ -113,6 +117,8 @@ export interface SavedSeenOrigins {
 interface OriginRow {
   readonly origin: string;
   window: SeenWindow;
+  /** Of the run before: an origin that crashes and is back at once has broadcasts of both on their way. */
+  former: SeenWindow | undefined;
   at: Instant;
 }
 
@@ -139,41 +145,42 @@ export class SeenOrigins {
     return this.#givenUp;
   }
 
-  /** Whether this broadcast was seen, or is too old to tell. */
+  /** Whether this broadcast was seen, or is too old to know. */
   has(origin: string, epoch: number, number: number): boolean {
     const last = this.#last;
-    const window = (last?.origin === origin ? last : this.#others?.get(origin))?.window;
+    const row = last?.origin === origin ? last : this.#others?.get(origin);
+    const window = row !== undefined && epoch < row.window.epoch ? row.former : row?.window;
     if (window === undefined || window.epoch < epoch) return false;
     return window.epoch > epoch || window.has(number);
   }
 
-  /** Whether this broadcast is new; remembers it. Those of an earlier boot of the origin never are. */
+  /** Whether this broadcast is new; remembers it. Those of earlier runs of the origin than the last two never are. */
   see(origin: string, epoch: number, number: number, now: Instant): Sighting {
     const last = this.#last;
     const known = last?.origin === origin ? last : this.#others?.get(origin);
     if (known === undefined && !this.#makeRoom(now)) return "tooManyOrigins";
-    const row = known ?? { origin, window: new SeenWindow(epoch), at: now };
-    if (row.window.epoch > epoch) return "repeated";
-    if (row.window.epoch < epoch) row.window = new SeenWindow(epoch);
+    const row = known ?? { origin, window: new SeenWindow(epoch), former: undefined, at: now };
+    const window = windowOf(row, epoch);
+    if (window === undefined) return "repeated";
     row.at = now;
     if (row !== last) this.#follow(row);
-    return row.window.mark(number) ? "new" : "repeated";
+    return window.mark(number) ? "new" : "repeated";
   }
 
   /** The state, to be written down. */
   save(): SavedSeenOrigins {
     const rows = [...(this.#others?.values() ?? [])];
     if (this.#last !== undefined) rows.push(this.#last);
-    const windows = rows.map(({ origin, at, window }) => ({ origin, at, window: window.save() }));
+    const windows = rows.map(({ origin, at, window, former }) => {
+      return { origin, at, window: window.save(), former: former?.save() };
+    });
     return { windows, givenUp: this.#givenUp };
   }
 
   /** Takes up a saved state, in a fresh object with the same options. */
   restore({ windows, givenUp }: SavedSeenOrigins): void {
-    for (const { origin, at, window: saved } of windows) {
-      const window = new SeenWindow(saved.epoch);
-      window.restore(saved);
-      this.#follow({ origin, window, at });
+    for (const { origin, at, window, former } of windows) {
+      this.#follow({ origin, at, window: restored(window), former: former && restored(former) });
     }
     this.#givenUp = givenUp;
   }
@@ -196,4 +203,21 @@ export class SeenOrigins {
     this.#givenUp++;
     return true;
   }
+}
+
+/** The window of a run, made if it is new; `undefined` for a run before the last two. */
+function windowOf(row: OriginRow, epoch: number): SeenWindow | undefined {
+  if (row.window.epoch < epoch) {
+    row.former = row.window;
+    row.window = new SeenWindow(epoch);
+  }
+  if (row.window.epoch === epoch) return row.window;
+  if (row.former === undefined || row.former.epoch < epoch) row.former = new SeenWindow(epoch);
+  return row.former.epoch === epoch ? row.former : undefined;
+}
+
+function restored(saved: SavedSeenWindow): SeenWindow {
+  const window = new SeenWindow(saved.epoch);
+  window.restore(saved);
+  return window;
 }

@@ -1,22 +1,22 @@
 /**
- * A part of a stream that is a value until somebody needs its bytes.
+ * A part of a stream that stays a value until its bytes are needed.
  *
  *     real sockets   part ─ encode ─▶ bytes ─▶ … ─▶ chunk of any size
  *     simulator      part ─────────────────────▶ chunk with the same part       its exact size is counted
  *
- * What packets have had from the beginning: where bytes prove nothing new, nobody makes them.
+ * The same saving that packets have: where bytes prove nothing new, they are not made.
  * @module
  */
 export interface StreamPart {
   /** Exact bytes, at least one. */
   readonly size: number;
-  /** First byte of the stream that this is a part of, which tells what it is about. */
+  /** First byte of the stream to which this part belongs, which is its type. */
   readonly opener: number;
   /** The bytes of the part. */
   encode(): Uint8Array;
 }
 
-/** What an input about a chunk holds when the chunk is a part: its bytes are made if somebody looks at them. */
+/** A chunk of an input that is a part: its bytes are made only when they are read. */
 export abstract class ChunkOfPart {
   readonly type = "chunk";
   readonly part: StreamPart;

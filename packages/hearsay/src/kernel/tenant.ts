@@ -4,11 +4,11 @@
  *     host ──NodeInput──▶ composition ──TenantInput──▶ tenant
  *     host ◀─NodeEffects─ composition ◀TenantEffects── tenant
  *
- * A tenant is a pure machine: the same inputs at the same instants with the same randomness make the
+ * A tenant is a pure machine: the same inputs at the same times with the same randomness make the
  * same calls on `TenantEffects`, in every world. It owns its timers and shows the earliest as
- * `deadline`. It never calls another tenant; it hears of others through `NodeSignal`s.
+ * `deadline`. It never calls another tenant; `NodeSignal`s connect them.
  *
- * Effects return nothing: a return value would be an input that nobody recorded.
+ * Effects return nothing: a return value would be an input that no recording has.
  * @module
  */
 import type { Address } from "./address.ts";
@@ -29,11 +29,14 @@ export interface Tenant<M extends Message = Message, C extends Command = Command
   readonly wire: TenantWire<M>;
   /** When `timeout` must next be delivered; read again after every `handle`. */
   readonly deadline: Instant;
-  /** Of a tenant that knows who is there, such as membership: who may hear the news of all tenants. */
+  /**
+   * For a tenant that knows the members, such as membership: which peers may get news of all
+   * tenants.
+   */
   readonly audience?: Audience;
   /**
-   * Whether a message was meant for somebody else who had our address before: the rest of its packet is not read, as it may
-   * introduce another cluster.
+   * Whether a message was meant for another node that had this address before. Then the rest of its
+   * packet is not read, because it could introduce another cluster.
    */
   isForAnother?(message: M): boolean;
   /**
@@ -50,20 +53,23 @@ export interface Tenant<M extends Message = Message, C extends Command = Command
   restore?(saved: Saved): void;
 }
 
-/** Who is there to hear news. */
+/** Which peers can get news. */
 export interface Audience {
-  /** Whether there is anybody who reads these channels. */
+  /** Whether any peer reads these channels. */
   hasReaders(channels: ChannelSet): boolean;
   /**
-   * Whether this peer may be told news. Not if it may be gone: somebody else may have its address, and news would
-   * introduce two clusters to each other.
+   * Whether this peer may get news. Not if it may be gone: another node may have its address, and
+   * news would connect two clusters.
    */
   hears(peer: PeerId): boolean;
-  /** A message of this tenant's that tells the peer, before the news, for whom the packet is; nothing if it does not read it. */
+  /**
+   * A message of this tenant that names the receiver of the packet, before the news; `undefined` if
+   * the peer does not read it.
+   */
   addressee(peer: PeerId): Message | undefined;
 }
 
-/** What a tenant says and hears on the wire. */
+/** The messages and streams of a tenant. */
 export interface TenantWire<M extends Message = Message> {
   /** Letter of its messages and of its capability; none for memberlist's own types. */
   readonly channel?: Channel;
@@ -72,9 +78,8 @@ export interface TenantWire<M extends Message = Message> {
   /** The messages it sends and reads in packets and on links. */
   readonly messages: readonly MessageType<M>[];
   /**
-   * First bytes of memberlist's streams that it answers. A tenant with this list speaks its streams raw,
-   * from the first byte on; without it, the composition opens its streams with its channel and takes
-   * that opening off again.
+   * First bytes of memberlist's streams that it answers. A tenant with this list reads and writes
+   * whole streams; for others, the composition adds and removes an opening with the channel.
    */
   readonly streams?: readonly number[];
   /**
@@ -83,19 +88,28 @@ export interface TenantWire<M extends Message = Message> {
    */
   readonly share?: "guaranteed" | "shared";
   /**
-   * Whom its news is for. `present`: nothing is kept while nobody is there to read it, and a message without a key, which tells
-   * what has happened, is not sent to a peer that comes later. @default "anybody": it waits for whoever comes
+   * Which peers its news is for. `present`: nothing is kept while no peer can read it, and a
+   * message without a key, which reports an event, is not sent to peers that come later. @default
+   * "anybody": it waits for any peer
    */
   readonly newsFor?: "present" | "anybody";
+  /**
+   * Whether its messages on links are never dropped for want of room: it waits for `linkFree` when it has sent much.
+   * @default false
+   */
+  readonly isPaced?: boolean;
   /** Limits of its queue of news. @default those of the composition's option `queue` */
   readonly queue?: QueueLimits | undefined;
 }
 
 /** What a queue of news holds at most; of more, what has been sent most often is dropped and counted. */
 export interface QueueLimits {
-  /** Messages that may wait. */
+  /**
+   * Messages that wait. Beyond it, the one sent most often is dropped, then the oldest, then the
+   * smallest (`dropped` in `stats().queues`).
+   */
   readonly maxMessages: number;
-  /** Bytes of those messages. */
+  /** Bytes of these messages. A message larger than the queue is refused. */
   readonly maxBytes: number;
 }
 
@@ -123,7 +137,7 @@ export type TenantInput<M extends Message = Message, C extends Command = Command
   /** Once, before anything else. `channels` are those of all tenants of this node. */
   | { readonly type: "start"; readonly channels: ChannelSet }
   | { readonly type: "timeout" }
-  /** `peer` is `NO_PEER` where the address belongs to nobody we know. */
+  /** `peer` is `NO_PEER` if the address belongs to no known peer. */
   | {
       readonly type: "message";
       readonly message: M;
@@ -133,17 +147,22 @@ export type TenantInput<M extends Message = Message, C extends Command = Command
     }
   | { readonly type: "command"; readonly command: C }
   | { readonly type: "signal"; readonly signal: NodeSignal }
-  /** An offered message with this key has left the queue: sent as often as it may be, or nobody is there to hear it. */
+  /**
+   * An offered message with this key has left the queue: it was sent often enough, or no peer can
+   * read it.
+   */
   | { readonly type: "spent"; readonly key: string }
   /**
-   * Whether anything that any tenant has offered still waits to be sent; told when it changes. Assumed to
-   * be so at first. Whoever gossips on a timer can sleep meanwhile.
+   * Whether any tenant has offered news that still waits to be sent; sent when it changes, and true
+   * at first. A tenant that gossips on a timer can stop the timer meanwhile.
    */
   | { readonly type: "news"; readonly waiting: boolean }
   | ExchangeInput
   /** A kept stream to `peer` is up; hellos have been exchanged. */
   | { readonly type: "linkUp"; readonly peer: PeerId }
-  | { readonly type: "linkDown"; readonly peer: PeerId; readonly reason: StreamFailure | "closed" };
+  | { readonly type: "linkDown"; readonly peer: PeerId; readonly reason: StreamFailure | "closed" }
+  /** Once after `awaitLink`: all that was sent on the link to `peer` has been handed on. */
+  | { readonly type: "linkFree"; readonly peer: PeerId };
 
 /** One stream with one request and at most one reply. */
 export type ExchangeInput =
@@ -157,7 +176,7 @@ export type ExchangeInput =
       /** The same as a value, where the other side wrote it as one and nothing has cut it up. */
       readonly part?: StreamPart;
     }
-  /** What was written has gone out; write the next part now. */
+  /** The written data has been sent; write the next part now. */
   | { readonly type: "writable"; readonly exchange: ExchangeId }
   /** The other side has finished; nothing more will come. */
   | { readonly type: "ended"; readonly exchange: ExchangeId }
@@ -172,8 +191,9 @@ export interface TenantEffects<M extends Message = Message> {
    */
   send(peer: PeerId, message: M, second?: M): void;
   /**
-   * The same to somebody who may not be a peer; carries only what every memberlist node reads. Always a datagram, unless
-   * one of the two knows none. With `"alone"` it carries nothing else: an answer to a packet whose sender nobody vouches for.
+   * The same for an address that may not be a peer's; the packet only contains what every
+   * memberlist node reads. Always a datagram, unless one of the two has none. With `"alone"` it
+   * contains nothing else: an answer to a packet with an unknown sender.
    */
   sendTo(address: Address, message: M, more?: "alone" | M): void;
   /** A packet of offered messages alone, if there is anything for this peer. */
@@ -199,18 +219,20 @@ export interface TenantEffects<M extends Message = Message> {
   link(peer: PeerId): void;
   /** Sends on the link, in order; dropped and counted if there is none. */
   sendLinked(peer: PeerId, message: M): void;
+  /** Asks for `linkFree`; nothing comes if the link goes down before. */
+  awaitLink(peer: PeerId): void;
   /** Gives up the wish for the link; it closes when no tenant holds it. */
   unlink(peer: PeerId): void;
 
-  /** Tells the other tenants, after this `handle`. */
+  /** Sends a signal to the other tenants, after this `handle`. */
   signal(signal: NodeSignal): void;
-  /** Tells the application. */
+  /** Sends an event to the application. */
   notify<E extends NodeEvent>(event: E): void;
   /** Counts something that was not done; `reason` is a stable name. */
   drop(reason: string): void;
 }
 
-/** What tenants tell each other. */
+/** Signals between tenants. */
 export type NodeSignal =
   | { readonly type: "peerUp"; readonly peer: PeerId }
   | {
@@ -224,12 +246,14 @@ export type NodeSignal =
   | { readonly type: "packetsPass"; readonly peer: PeerId }
   /**
    * A state exchange with `peer` is over and merged. `application` is what the application of the other side has put into its
-   * state; `joining` says that this node has asked for the state in order to join.
+   * state; `joining` says that this node has asked for the state in order to join, and `healing` that no join was wanted: it looks
+   * for lost members and seeds by itself.
    */
   | {
       readonly type: "stateMerged";
       readonly peer: PeerId;
       readonly joining: boolean;
+      readonly healing?: boolean;
       readonly application: Uint8Array | undefined;
     }
   /** A member has answered a probe directly. Only with membership's option `probeEvents`. */
@@ -239,13 +263,26 @@ export type NodeSignal =
       readonly rttMs: number;
       readonly payload: Uint8Array | undefined;
     }
+  /**
+   * Others know an earlier run of this node that began no sooner than this one, by our clock. From now on this run counts as begun
+   * at `epoch`, or what it says would pass for old. `peer` is this node itself.
+   */
+  | { readonly type: "outdated"; readonly peer: PeerId; readonly epoch: number }
   /** The application says that a member has left for good: it is not dead, and is asked for no more. */
-  | { readonly type: "departed"; readonly peer: PeerId; readonly name: string }
+  | {
+      readonly type: "departed";
+      readonly peer: PeerId;
+      readonly name: string;
+      /** Members that are gone do not list it either. */
+      readonly prune?: true;
+    }
+  /** A member may have more news for us than it gossips in time. */
+  | { readonly type: "backlog"; readonly peer: PeerId }
   /** An overlay of this name keeps a link to the peer, or does so no more. */
   | { readonly type: "neighbourUp"; readonly peer: PeerId; readonly overlay: string }
   | { readonly type: "neighbourDown"; readonly peer: PeerId; readonly overlay: string };
 
-/** What tenants tell the application; each tenant documents its own. */
+/** Events of tenants for the application; each tenant documents its own. */
 export interface NodeEvent {
   readonly type: string;
 }

@@ -1,11 +1,12 @@
 /**
- * Whom a packet with news is for.
+ * The receiver for which a packet with news is meant.
  *
  *     datagram   08 6e 01 [to]        the first message of the packet, or the one behind its first
  *
- * An address is no identity: when a member has crashed, a node of another cluster may have its address before anybody has
- * noticed. It reads that the packet is for somebody else, and does not read the news in it, which would introduce the two
- * clusters to each other. Only nodes that have the letter get this message; others read their news as ever.
+ * An address is no identity: when a member has crashed, a node of another cluster may have its
+ * address before other members notice. That node reads that the packet is for another receiver, and
+ * ignores its news, which would connect the two clusters. Only nodes with the letter get this
+ * message; others read their news as before.
  * @module
  */
 import { channelMessage, uint32 } from "../codec/index.ts";
@@ -13,7 +14,7 @@ import type { WireMessage } from "../codec/index.ts";
 import { registeredChannel } from "../kernel/index.ts";
 import type { Channel } from "../kernel/index.ts";
 
-/** Who has this letter reads whom packets are for. */
+/** Nodes with this letter read the receiver of packets. */
 export const ADDRESSED: Channel = registeredChannel("addressed");
 
 export interface Addressee {

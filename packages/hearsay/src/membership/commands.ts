@@ -1,10 +1,10 @@
 /**
  * What the application asks of this node: to join, to leave, to carry other tags.
  *
- *     leave, setTags    announced ──▶ spent (sent as often as it may be) · nobody else is there · time is up
+ *     leave, setTags    announced ──▶ spent (sent as often as it may be) · no other member is alive · timeout
  *
- * News of ourselves has one place in the queue, our name: the latest replaces what was there, and when it is
- * spent, whatever waited for an earlier one is told as well.
+ * News of this node has one place in the queue, its name: the latest replaces what was there, and
+ * when it is sent, commands that waited for earlier news end as well.
  * @module
  */
 import { assertNever, earlier, HearsayError, NO_CHANNELS, optionError } from "../kernel/index.ts";
@@ -33,7 +33,9 @@ import type { Prober } from "./probing/prober.ts";
 import type { Responder } from "./probing/responder.ts";
 import type { Tags } from "./tags.ts";
 
-/** Joins under way, and commands of each other kind that wait for their news to be told. */
+/**
+ * Running joins, and as many leaves and changes of tags. More are refused with `ERR_QUEUE_FULL`.
+ */
 const MAX_WAITING_COMMANDS = 256;
 
 export type CommandsConfig = Pick<
@@ -51,7 +53,7 @@ export interface CommandsNeeds {
   readonly gone: GoneMembers;
   readonly pings: Pings;
   readonly pathTrials: PathTrials;
-  /** Stopped by a leave: who is going accuses nobody and asks nobody. */
+  /** Stopped by a leave: a node that leaves suspects and probes no members. */
   readonly prober: Pick<Prober, "stop">;
   readonly pushPull: Pick<PushPull, "stop">;
   readonly healer: Pick<Healer, "stop" | "handleSeeds">;
@@ -90,7 +92,7 @@ export class Commands {
     needs.local.setMeta(ownMeta(tags, this.#channels, this.#cluster));
   }
 
-  /** Whether anybody waits for `settle`. */
+  /** Whether a command waits for `settle`. */
   get isWaiting(): boolean {
     return this.#goodbye.isPending || this.#update.isPending;
   }
@@ -101,7 +103,7 @@ export class Commands {
   }
 
   /**
-   * Says which channels our tenants read, before anything is told of us.
+   * Lists the channels of the tenants, before anything about this node is sent.
    * @throws HearsayError `ERR_META_TOO_LARGE` when the tags leave no room for it
    */
   setChannels(channels: ChannelSet): void {
@@ -143,12 +145,13 @@ export class Commands {
     if (key === this.#needs.local.member.name) this.#settleAll();
   }
 
-  /** The application knows that a member has left, whom we hold for dead. */
-  handleDeparted(name: string, now: Instant): void {
-    const { table, lost } = this.#needs;
+  /** The application knows that a member has left which this node considers dead. */
+  handleDeparted(name: string, now: Instant, prune = false): void {
+    const { table, lost, gone, local } = this.#needs;
     const member = table.get(name);
     const isDead = member === undefined ? lost.get(name) !== undefined : member.state === "dead";
-    if (isDead && !this.#needs.local.isLeaving) this.#declareLeft(name, now);
+    if (isDead && !local.isLeaving) this.#declareLeft(name, now);
+    if (prune && (member === undefined || member.state === "left")) gone.prune(name, member, now);
   }
 
   /** Ends waits that have become pointless or too long. */
@@ -200,7 +203,7 @@ export class Commands {
     healer.handleSeeds(some, rng, exchanges);
   }
 
-  /** Lists of seeds often name everybody, ourselves included. */
+  /** Lists of seeds often contain all nodes, this one included. */
   #others(addresses: readonly Address[]): Address[] {
     const own = this.#needs.local.member.address;
     return addresses.filter((address) => address !== own);
@@ -221,8 +224,8 @@ export class Commands {
   }
 
   /**
-   * What memberlist's nodes understand as a leave, told in the name of the member: those that suspect it, or
-   * hold it for alive, hold it for left. Ours, too, if they hold it for dead.
+   * A leave in the name of the member, as memberlist's nodes understand it: those that consider it
+   * suspect or alive then list it as left. hearsay nodes do so even if they consider it dead.
    */
   #forceLeave(id: number, name: string, now: Instant): void {
     this.#refuseAfterLeave("forceLeave");
@@ -263,7 +266,7 @@ export class Commands {
     pathTrials.start(id, this.#other("tryPath", name), now, pingSender);
   }
 
-  /** The member of this name, who is not ourselves. */
+  /** The member of this name, if it is not this node. */
   #other(command: string, name: string): Member {
     const { table, local } = this.#needs;
     const member = table.get(name);
@@ -280,7 +283,7 @@ export class Commands {
     const meta = ownMeta(tags, this.#channels, this.#cluster);
     const { transitions, news } = this.#needs;
     if (!transitions.updateSelf(meta, now, news)) {
-      throw new HearsayError("ERR_STATE", "tags: no incarnation is left to tell them under");
+      throw new HearsayError("ERR_STATE", "tags: no higher incarnation is left");
     }
     this.#tags = tags;
     this.#update.await(id, this.#config.updateTimeoutMs, now);

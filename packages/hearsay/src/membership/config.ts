@@ -1,11 +1,13 @@
 /**
- * What a membership can be told, and the situations in which the answers are known.
+ * Options of membership, and presets for common situations.
  *
- * Two halves that are never mixed: `ClusterOptions` must be the same on every node, because a node that
- * waits for less than the others accuses them; `NodeOptions` are limits that each node sets for itself.
+ * Two halves that are never mixed: `ClusterOptions` must be the same on every node, because a node
+ * that waits for less than the others accuses them; `NodeOptions` are limits that each node sets
+ * for itself.
  *
- * The presets are memberlist's own for a local network, the internet and one machine, so that a node beside
- * Go peers behaves as they do; but `local` sends news as often as the others (docs/decisions/0008). `tiny` shrinks every limit, so that tests reach what is rare.
+ * The presets are memberlist's own for a local network, the internet and one machine, so that a
+ * node behaves like Go peers; only `local` sends news as often as the others (docs/decisions/0008).
+ * `tiny` lowers every limit, so that tests reach rare cases.
  * @module
  */
 import { MAX_NAME_BYTES, optionError, withDefaults } from "../kernel/index.ts";
@@ -23,66 +25,97 @@ export interface ClusterOptions {
    */
   readonly probeIntervalMs: number;
   /**
-   * Ms to wait for a direct ack before others are asked: the network's p99 round trip with some
-   * room. Sensible: 50..5,000. @default 500
+   * Ms to wait for a direct ack before other members are asked to ping: the network's p99 round
+   * trip with some room. Sensible: 50..5,000. @default 500
    */
   readonly probeTimeoutMs: number;
-  /** Members asked to ping on our behalf; 0 turns indirect probing off. Sensible: 0..5. @default 3 */
+  /**
+   * Members asked to ping for this node; 0 turns indirect probes off. Sensible: 0..5. @default 3
+   */
   readonly indirectChecks: number;
-  /** News is sent `retransmitMult * ceil(log10(n + 1))` times. Sensible: 2..6. @default 4 */
+  /**
+   * Each node sends news `retransmitMult * ceil(log10(n + 1))` times. Sensible: 2..6. @default 4
+   */
   readonly retransmitMult: number;
   /**
    * A suspect has `suspicionMult * max(1, log10(n)) * probeIntervalMs` to refute before it is
    * declared dead. Sensible: 3..8. @default 4
    */
   readonly suspicionMult: number;
-  /** Members that get news each `gossipIntervalMs`. Sensible: 2..5. @default 3 */
+  /** Members that get news in each `gossipIntervalMs`. Sensible: 2..5. @default 3 */
   readonly gossipNodes: number;
   /** Ms between two rounds of gossip. Sensible: 50..1,000. @default 200 */
   readonly gossipIntervalMs: number;
   /**
-   * Ms for which the dead are still told that they are, so that one declared dead in error can refute; then they
-   * are forgotten. Should exceed the suspicion timeout. @default 30000
+   * Ms for which dead members still get the news of their death, so that a living one can refute
+   * it. Then they are forgotten. Should exceed the suspicion timeout. @default 30000
    */
   readonly gossipToTheDeadMs: number;
-  /** Ms between two exchanges of the whole state in up to 32 members; more members, rarer. @default 30000 */
+  /**
+   * Ms between two exchanges of the whole state with up to 32 members; longer with more. @default
+   * 30000
+   */
   readonly pushPullIntervalMs: number;
-  /** Ms after which another address may take over the name of a dead member; 0 is never. @default 0 */
+  /**
+   * Ms after which a node at another address may take the name of a dead member; 0 is never.
+   * @default 0
+   */
   readonly deadNodeReclaimMs: number;
 }
 
 /** Values that each node may choose for itself: bounds on its memory, its work and its patience. */
 export interface MembershipNodeOptions {
-  /** Members held, oneself included; further ones are dropped and counted. 1..1,048,576. @default 65536 */
+  /**
+   * Members in the list, this node included. More are refused (`tooManyMembers`). 1..1,048,576.
+   * @default 65536
+   */
   readonly maxMembers: number;
-  /** Bytes of UTF-8 in the name of a member. 1..128. @default 128 */
+  /**
+   * Bytes of a member's name in UTF-8. Members with longer names are refused (`badName`). 1..128.
+   * @default 128
+   */
   readonly maxNameBytes: number;
-  /** Indirect probes under way on behalf of others. @default 1024 */
+  /** Running indirect probes for others. More are refused (`tooManyRelays`). @default 1024 */
   readonly maxRelays: number;
-  /** State exchanges that others have opened to us and that run at the same time. @default 127 */
+  /**
+   * State exchanges opened by others at the same time. More are closed (`tooManyExchanges`), and
+   * joining nodes try again. @default 127
+   */
   readonly maxInboundExchanges: number;
-  /** Bytes of all those together that have come in and are not yet taken over. @default 83886080 */
+  /**
+   * Bytes of all states being received. With more, the exchange ends (`tooManyInboundBytes`).
+   * @default 83886080
+   */
   readonly maxInboundBytes: number;
-  /** Addresses of one `join` that are contacted at the same time. @default 8 */
+  /** Addresses of one `join` that are contacted at the same time. Others wait. @default 8 */
   readonly joinConcurrency: number;
-  /** Addresses that one `join` may name. @default 256 */
+  /** Addresses of one `join`. More are refused with `ERR_OPTION`. @default 256 */
   readonly maxJoinAddresses: number;
-  /** Members in one received state; memberlist's own limit. @default 1048576 */
+  /**
+   * Members in one received state; memberlist's own limit. A state with more is refused
+   * (`tooMany`). @default 1048576
+   */
   readonly maxStateRows: number;
-  /** Bytes of opaque user state in one received state; memberlist's own limit. @default 20971520 */
+  /**
+   * Bytes of user state in one received state; memberlist's own limit. A state with more is refused
+   * (`tooLarge`). @default 20971520
+   */
   readonly maxUserStateBytes: number;
-  /** Bytes of one received state in all; memberlist's limit after decompression. @default 41943040 */
+  /**
+   * Bytes of one received state; memberlist's limit after decompression. A larger state is refused
+   * (`tooLarge`). @default 41943040
+   */
   readonly maxStateBytes: number;
-  /** Members of our own state encoded before the stream is asked whether it has room. @default 128 */
+  /** Members of the own state that are encoded at a time. @default 128 */
   readonly stateRowsPerWrite: number;
-  /** Ms for one stream from its opening to its end. @default 10000 */
+  /** Ms for one stream of membership, from its opening to its end. @default 10000 */
   readonly streamTimeoutMs: number;
-  /** Ms to wait until a leave has been told often enough. @default 5000 */
+  /** Ms to wait until the news of a leave was sent often enough. @default 5000 */
   readonly leaveTimeoutMs: number;
-  /** Ms to wait until a change of tags has been told often enough. @default 5000 */
+  /** Ms to wait until the news of changed tags was sent often enough. @default 5000 */
   readonly updateTimeoutMs: number;
   /**
-   * Whether each direct answer to a probe of ours is told as an event `probed`, with its round-trip time and
+   * Whether the node emits `probed` for each direct answer to a probe, with its round-trip time and
    * payload. @default false
    */
   readonly probeEvents: boolean;
@@ -97,7 +130,7 @@ export type MembershipPreset = "lan" | "wan" | "local" | "tiny";
 
 /** What an application may say; everything it leaves out comes from the preset. */
 export interface MembershipOptions extends Partial<MembershipConfig> {
-  /** The preset that other options start from. @default "lan" */
+  /** The preset to which the other options are changes. @default "lan" */
   readonly preset?: MembershipPreset;
 }
 
@@ -257,7 +290,7 @@ const RANGES: Readonly<Record<NumericOption, readonly [least: number, most: numb
 };
 
 /**
- * Fills what is missing from the preset and checks every rule, those between options too.
+ * Fills missing options from the preset and checks every rule, also those between options.
  * @throws HearsayError `ERR_OPTION`
  */
 export function resolveMembershipConfig(options: MembershipOptions = {}): MembershipConfig {
@@ -279,7 +312,7 @@ export function resolveMembershipConfig(options: MembershipOptions = {}): Member
     if (typeof config[name] !== "boolean") throw optionError(name, "true or false", config[name]);
   }
   if (config.probeTimeoutMs >= config.probeIntervalMs) {
-    const rule = `less than probeIntervalMs (${config.probeIntervalMs}), so that others can be asked`;
+    const rule = `less than probeIntervalMs (${config.probeIntervalMs}), so that there is time for indirect probes`;
     throw optionError("probeTimeoutMs", rule, config.probeTimeoutMs);
   }
   if (config.maxInboundBytes < config.maxStateBytes) {
@@ -287,12 +320,15 @@ export function resolveMembershipConfig(options: MembershipOptions = {}): Member
     throw optionError("maxInboundBytes", rule, config.maxInboundBytes);
   }
   if (config.maxMembers > config.maxStateRows) {
-    const rule = `at least maxMembers (${config.maxMembers}), or our own kind could not tell us its state`;
+    const rule = `at least maxMembers (${config.maxMembers}), or the states of hearsay nodes would be refused`;
     throw optionError("maxStateRows", rule, config.maxStateRows);
   }
   RESOLVED.add(config);
   return Object.freeze(config);
 }
 
-/** What was made here is not made again: the nodes of a world share one, which stays in the caches. */
+/**
+ * A resolved configuration is not resolved again: the nodes of a world share one, which stays in
+ * the caches.
+ */
 const RESOLVED = /* @__PURE__ */ new WeakSet<MembershipOptions>();

@@ -1,9 +1,9 @@
 /**
- * What an application hears of membership, and what it can ask.
+ * Events and commands of membership.
  *
- * Events about members come in the order in which they happened; whoever applies them to an empty table has
- * the member table, but for the forgetting of members that are long gone. Commands carry an `id` of the
- * caller's choice, which comes back with the outcome.
+ * Events about members come in order: applied to an empty table, they give the member table, except
+ * for members forgotten long ago. Commands carry an `id` chosen by the caller, which the outcome
+ * repeats.
  * @module
  */
 import type { Address, ErrorCode, Instant } from "../kernel/index.ts";
@@ -24,20 +24,20 @@ interface MemberEventOf<Type extends string> {
 }
 
 export type MemberEvent =
-  /** Is alive, for the first time or again after it was gone. */
+  /** A member is new, or is back. */
   | MemberEventOf<"join">
-  /** Has not answered; has time to prove us wrong. */
+  /** A member does not answer. It has some seconds to refute that. */
   | MemberEventOf<"suspect">
-  /** Has proved us wrong; of ourselves, that we have contradicted somebody. */
+  /** A suspect has refuted: it is alive. */
   | MemberEventOf<"alive">
-  /** Has other tags. */
+  /** The tags of a member have changed. */
   | MemberEventOf<"update">
-  /** Has left on purpose. */
+  /** A member has left on purpose. */
   | MemberEventOf<"leave">
-  /** Was declared dead. */
+  /** A suspect has not refuted in time: it is dead. */
   | MemberEventOf<"fail">;
 
-/** Another node uses the name of a member that is there. The member stays; nobody is stopped. */
+/** Another node uses the name of a living member. The member stays, and neither node is stopped. */
 export interface ConflictEvent extends MemberEventOf<"conflict"> {
   /** Where the member is. */
   readonly address: Address;
@@ -46,8 +46,8 @@ export interface ConflictEvent extends MemberEventOf<"conflict"> {
 }
 
 /**
- * A member has answered a probe of ours directly and in time. Told only with the option `probeEvents`, and not of
- * a probe during which we were late ourselves: its time would be ours.
+ * A member has answered a probe directly and in time. Only with the option `probeEvents`, and not
+ * if this node was late itself, because its lateness would be measured.
  */
 export interface ProbedEvent {
   readonly type: "probed";
@@ -61,8 +61,8 @@ export interface ProbedEvent {
 }
 
 /**
- * The node would ask its seeds whether they know more than it does: the host resolves them anew and answers with
- * `askSeeds`. Only told to a host that has some.
+ * The node wants to ask its seeds whether they know more members: the host resolves them again and
+ * answers with `askSeeds`. Only sent to a host with seeds.
  */
 export interface SeedsWantedEvent {
   readonly type: "seedsWanted";
@@ -73,9 +73,12 @@ export type MembershipEvent = MemberEvent | ConflictEvent;
 
 /** What an application can ask of `Membership`. */
 export type MembershipCommand =
-  /** Exchanges the whole state with whoever is at these addresses. Outcome: `joined`. */
+  /** Exchanges the whole state with the nodes at these addresses. Outcome: `joined`. */
   | { readonly type: "join"; readonly id: number; readonly addresses: readonly Address[] }
-  /** Where the seeds are now: some who are no members are asked for their state. No outcome. */
+  /**
+   * The present addresses of the seeds: some that are no members are asked for their state. No
+   * outcome.
+   */
   | { readonly type: "askSeeds"; readonly addresses: readonly Address[] }
   /** Says goodbye, once and for all: a node that comes back is a new machine. Outcome: `leaveDone`. */
   | { readonly type: "leave"; readonly id: number }
@@ -112,7 +115,7 @@ export type JoinFailure =
   | "remoteError"
   /** The answer was no state, or broke a rule; `detail` says which. */
   | "malformed"
-  /** Whoever is there belongs to another cluster. */
+  /** The node there belongs to another cluster. */
   | "otherCluster"
   /** The versions of the two clusters do not go together. */
   | "incompatible"
@@ -131,7 +134,7 @@ export type MembershipOutcome =
   | {
       readonly type: "joined";
       readonly id: number;
-      /** Those whose state was taken over. */
+      /** Nodes whose state was merged. */
       readonly contacted: readonly Address[];
       readonly failed: readonly FailedAddress[];
     }

@@ -17,7 +17,7 @@ import type { LocalHealth } from "./probing/local-health.ts";
 /** A suspicion that is running. */
 export interface RunningSuspicion {
   readonly startedAt: Instant;
-  /** Who suspected first, and who has confirmed it since. */
+  /** The first accuser, and the members that have confirmed it since. */
   readonly by: string;
   readonly confirmedBy: readonly string[];
   /** Confirmations that shrink it to its shortest. */

@@ -1,9 +1,9 @@
 /**
  * memberlist's formulas in whole numbers.
  *
- * Go computes them with logarithms, whose last bit differs between engines, and `ceil` and `trunc` turn a
- * last bit into a different timeout. Each of them only asks between which powers a number lies, and
- * that is answered here by comparing.
+ * Go computes them with logarithms, whose last bit differs between engines, and `ceil` and `trunc`
+ * turn that into a different timeout. Each formula only needs to know between which powers a number
+ * lies, which comparisons find exactly.
  * @see docs/protocols/swim.md, formulas
  * @module
  */

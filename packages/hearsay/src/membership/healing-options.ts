@@ -1,43 +1,66 @@
 /**
- * Options of healing: what is remembered of those who are gone, and how often they are asked for.
+ * Options of healing: what is remembered of members that are gone, and how often they are
+ * contacted.
  *
- * Each node may choose for itself; the bounds on the time in which a cluster heals hold for the slowest.
+ * Each node may choose for itself; the bounds on the time in which a cluster heals hold for the
+ * slowest.
  * @see docs/protocols/healing.md
  * @module
  */
 
 export interface HealingOptions {
   /**
-   * Names of forgotten members that are remembered with their last incarnation, so that nobody wakes them
-   * by old news; the oldest make room. @default 16384
+   * Forgotten members whose last incarnation is remembered, so that old news cannot revive them.
+   * Beyond it, the oldest is removed (`forgottenGivenUp`). @default 16384
    */
   readonly maxForgotten: number;
-  /** Ms for which they are. Longer than any process sleeps. @default 86400000 */
+  /** Ms for which these are remembered: longer than any process sleeps. @default 86400000 */
   readonly forgottenMs: number;
-  /** Ms for which members that have died or left are listed by `members({ gone: true })`. @default 86400000 */
+  /**
+   * Ms for which members that died or left are listed by `members({ gone: true })`. @default
+   * 86400000
+   */
   readonly goneMs: number;
-  /** How many of them; the ones that are listed longest make room. @default 4096 */
+  /**
+   * Listed members that died or left. Beyond it, the oldest is removed (`goneGivenUp`). @default
+   * 4096
+   */
   readonly maxGone: number;
-  /** Members that died and are asked for; of more, the longest lost are given up. @default 1024 */
+  /**
+   * Dead members that the node still tries to reach. Beyond it, the oldest is given up
+   * (`lostGivenUp`). @default 1024
+   */
   readonly maxLost: number;
-  /** Ms for which they are asked for, but for the last few. @default 86400000 */
+  /**
+   * Ms for which the node tries to reach a dead member. It never gives up the last few. @default
+   * 86400000
+   */
   readonly reconnectTimeoutMs: number;
   /**
-   * Ms between two rounds of asking, of a node that has lost as many as it has left; half of it at least.
-   * Longer by as much as fewer are lost. Sensible: 5,000..60,000. @default 10000
+   * Ms between two rounds of these attempts, if half of the members are lost; longer if fewer are.
+   * Sensible: 5,000..60,000. @default 10000
    */
   readonly reconnectIntervalMs: number;
-  /** Lost members, and seeds, asked in one round. Sensible: 1..5. @default 3 */
+  /**
+   * Lost members, and seeds, contacted in one round; 0 turns healing off. Sensible: 1..5. @default
+   * 3
+   */
   readonly reconnectNodes: number;
-  /** Changes of each member that are remembered with their reasons; 0 for none. @default 16 */
+  /**
+   * Changes of each member that are remembered with their reasons; 0 for none. Beyond it, the
+   * oldest is removed. @default 16
+   */
   readonly historyEntries: number;
-  /** Bytes, estimated, of all of them; the members that have not changed for longest are left out. @default 1048576 */
+  /**
+   * Estimated bytes of all these changes. Beyond it, the history of the member without changes for
+   * longest is removed (`historyGivenUp`). @default 1048576
+   */
   readonly maxHistoryBytes: number;
-  /** Times that an address of a join is contacted if it cuts the stream off. 1..16. @default 4 */
+  /** Attempts to join an address that closes the stream. 1..16. @default 4 */
   readonly joinTries: number;
-  /** Ms to wait at most before the second time; doubles each further time. @default 250 */
+  /** Longest wait in ms before the second attempt; it doubles for each further one. @default 250 */
   readonly joinRetryMs: number;
-  /** Ms for which a conflict of a member with one address is told once. @default 60000 */
+  /** Ms in which the same name conflict is reported once. @default 60000 */
   readonly conflictIntervalMs: number;
 }
 

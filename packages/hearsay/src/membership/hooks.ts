@@ -1,10 +1,10 @@
 /**
- * Hooks: where an application has a say in who becomes a member.
+ * Hooks with which an application decides who becomes a member.
  *
- * They are called inside the machine, synchronously, and their answers are part of what the machine does: an
- * answer must depend on the arguments alone, be quick, and not throw. A hook that asks the clock or a
- * database makes a recording that cannot be replayed. A veto is a counted drop, and whoever is turned
- * away is not told.
+ * The machine calls them synchronously, and their answers are part of its behaviour: an answer must
+ * depend on the arguments alone, be quick, and not throw. With a hook that uses the clock or a
+ * database, a recording cannot be replayed. A refusal is counted, and the refused node is not
+ * informed.
  * @see memberlist's AliveDelegate and MergeDelegate
  * @module
  */
@@ -17,24 +17,24 @@ import type { MemberView } from "./members/member.ts";
 import { channelsIn } from "./tags.ts";
 import { NODE_STATE } from "./wire.ts";
 
-/** What a node says of itself, before anybody believes it. */
+/** A node's claims about itself, before they are accepted. */
 export type Candidate = Pick<
   MemberView,
   "name" | "address" | "incarnation" | "tags" | "meta" | "versions" | "channels"
 >;
 
-/** Functions of the application that decide who may join. */
+/** Functions of the application that decide which nodes may join. */
 export interface MembershipHooks {
   /**
-   * Whether `candidate` may be a member; asked whenever news of it would be accepted, so also when a member
-   * changes its tags, moves, or refutes. Without an accepted refutation a suspect dies: whoever is turned
-   * away later than at its first word is gone after a while. @default yes
+   * Decides whether a node may be a member. Called whenever news of it would be accepted: when it
+   * joins, changes its tags, moves or refutes. If you refuse a present member, it is gone after a
+   * while. @default yes
    */
   readonly admit?: ((candidate: Candidate) => boolean) | undefined;
   /**
-   * Whether another cluster may become one with ours: asked when we join one or another joins us, with all whom it holds for
-   * alive, and when somebody who is no member of ours tells by gossip of one whom we do not know, with that one. Not asked at
-   * regular exchanges between members. A veto fails the join. @default yes
+   * Decides whether another cluster may merge with this one. Called with its living members when
+   * this node joins it or it joins this node, and with a single unknown node that a stranger
+   * reports. Not called between members. `false` makes the join fail. @default yes
    */
   readonly admitMerge?: ((candidates: readonly Candidate[], from: Address) => boolean) | undefined;
 }

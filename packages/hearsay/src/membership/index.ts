@@ -1,5 +1,5 @@
 /**
- * Who is there: SWIM membership on memberlist's wire.
+ * SWIM membership on memberlist's wire format.
  * @module
  */
 export { MEMBERSHIP_PRESETS, resolveMembershipConfig } from "./config.ts";

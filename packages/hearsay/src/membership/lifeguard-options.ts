@@ -10,51 +10,51 @@
 
 export interface LifeguardOptions {
   /**
-   * Local health: a node that has reason to think itself slow probes up to this many times more slowly.
-   * 1 turns it off. Sensible: 8. @default 8
+   * Local health: a node that seems to be slow itself probes up to this many times more slowly. 1
+   * turns it off. Sensible: 8. @default 8
    */
   readonly awarenessMaxMultiplier: number;
   /**
-   * Whether local health scales the probe timeout, as the paper says, or the probe interval alone, as
-   * memberlist does. @default true
+   * Whether local health scales the probe timeout too, as in the paper, or the interval only, as in
+   * memberlist. @default true
    */
   readonly awarenessScalesTimeout: boolean;
   /**
-   * Whether relays are asked to say when they had no answer either: a nack that does not come lowers our
-   * trust in ourselves. @default true
+   * Whether relays report a member that does not answer them. A missing report is a sign that this
+   * node is slow. @default true
    */
   readonly nacks: boolean;
   /**
-   * Whether a suspicion begins with `suspicionMaxTimeoutMult` times its formula and shrinks as others
-   * confirm it. Without, it has the formula's time from the start. @default true
+   * Whether a suspicion starts with `suspicionMaxTimeoutMult` times its shortest timeout, and
+   * shrinks as other members confirm it. Without, it has the shortest timeout. @default true
    */
   readonly confirmations: boolean;
-  /** What an unconfirmed suspicion's time is multiplied by. Sensible: 6. @default 6 */
+  /** Longest timeout of a suspicion, as a multiple of the shortest. Sensible: 6. @default 6 */
   readonly suspicionMaxTimeoutMult: number;
-  /** Whether the ping to a suspect tells it of the suspicion in the same packet. @default true */
+  /** Whether a ping to a suspect contains the suspicion. @default true */
   readonly buddy: boolean;
   /**
-   * Whether a suspect is told again and again, directly, in the last `probeIntervalMs` before it is declared
-   * dead, and answers those at once who accuse it of what it has taken back. Neither the paper nor memberlist
-   * does. @default true
+   * Whether a suspect gets the suspicion several times in its last `probeIntervalMs`, and nodes
+   * answer old accusations at once. An addition of hearsay. @default true
    */
   readonly lastCall: boolean;
-  /** Whether a member that has not answered is also pinged over a stream. @default true */
+  /** Whether a member that has not answered is also pinged over TCP. @default true */
   readonly tcpPing: boolean;
-  /** Whether a late wake-up of our own suspends our judgement of others. @default true */
+  /** Whether a node that was itself late gives other members more time. @default true */
   readonly selfDistrust: boolean;
   /**
-   * Ms by which a wake-up of ours may be late before we distrust ourselves: more than a busy process needs,
-   * less than the probe timeout. Sensible: half of `probeTimeoutMs`, up to 500. @default 250
+   * Ms by which a timer may be late before the node counts itself as late: more than a busy process
+   * needs, less than the probe timeout. Sensible: half of `probeTimeoutMs`, up to 500. @default 250
    */
   readonly lateWakeUpMs: number;
   /**
-   * SWIM's suspicion (§4.2). Without, a member that does not answer is dead at once. @default true
+   * SWIM's suspicion (§4.2). Without it, a member that does not answer is dead at once. @default
+   * true
    */
   readonly suspicion: boolean;
   /**
-   * SWIM's dissemination by infection (§4.1). Without, news is sent once and to every member by the node
-   * that has made it, as SWIM's basic multicast does. @default true
+   * SWIM's dissemination by infection (§4.1). Without it, a node sends its news once to every
+   * member. @default true
    */
   readonly piggyback: boolean;
 }

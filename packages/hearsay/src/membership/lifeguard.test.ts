@@ -19,7 +19,7 @@ const suspect = (node: string, from: string): Suspect => {
   return { type: "suspect", incarnation: 100 as Incarnation, node, from };
 };
 
-/** What `a` does next about somebody's silence: who is pinged, and what follows. */
+/** What `a` does next about a silent member: the target of its ping, and what follows. */
 function round(hands: Hands): { target: string; lines: string[]; at: number } {
   for (;;) {
     const lines = hands.next("a");

@@ -14,9 +14,9 @@ export interface MembershipInit extends MembershipHooks {
   /** Where others reach us. */
   readonly address: Address;
   readonly peers: Peers;
-  /** What others may know of us; with the capability tag, 512 bytes encoded. @default none */
+  /** Metadata for other members; with the capability tag, 512 bytes encoded. @default none */
   readonly tags?: Tags;
-  /** The name of our cluster: whoever names another one becomes no member. @default none */
+  /** The name of this node's cluster. Nodes with another name are refused. @default none */
   readonly cluster?: string | undefined;
   /** @default memberlist's local network */
   readonly config?: MembershipOptions;

@@ -102,8 +102,8 @@ export function makeParts(
   const exchanging = makeExchanging(init, config, members, ways, numbers);
   const { pushPull, joins, healer } = exchanging;
 
-  // Written out, here and below: what is spread from several objects becomes a dictionary, another one at each node, and
-  // each look into it a search. With a thousand nodes that was a twentieth of all time.
+  // Written out, here and below: V8 makes a slow dictionary of an object that is spread from
+  // several others. With a thousand nodes, that took a twentieth of all time.
   const call = new CurrentCall();
   const pingSender = new PingSender(config, init.packetBytes ?? DEFAULT_PACKET_BYTES, {
     call,
@@ -135,6 +135,7 @@ export function makeParts(
   const exchanges: StateExchanges = new StateExchanges({
     call,
     table,
+    local,
     aliveClaims,
     deathClaims,
     pushPull,
@@ -316,7 +317,7 @@ function makeExchanging(
   return { pushPull, joins: new Joins(config), healer };
 }
 
-/** All that we know, and those of the lost that are in the table no more: they may have to speak up. */
+/** All known members, and lost ones that are no longer in the table: they may have to refute. */
 function withLost(
   members: readonly Member[],
   table: MemberTable,

@@ -38,7 +38,7 @@ function requestFrom(hands: Hands, from: string, node: string, seq = 7): Indirec
 
 const STRANGER = parseAddress("192.0.2.9:4711");
 
-/** What `a` does about a message from where nobody lives whom it knows. */
+/** What `a` does about a message from an address at which it knows no member. */
 function strangerTells(hands: Hands, message: Ping): string[] {
   return hands.handle("a", {
     type: "message",

@@ -47,7 +47,9 @@ import type { MemberTable } from "./members/member-table.ts";
 import type { MembershipInit } from "./membership-init.ts";
 import { makeParts } from "./membership-parts.ts";
 import type { MadeParts } from "./membership-parts.ts";
+import { earliestOf, handleTimeouts } from "./part-timers.ts";
 import type { PathTrials } from "./probing/path-trials.ts";
+import { NOBODYS_SEQ } from "./probing/ping-sender.ts";
 import type { PingSender } from "./probing/ping-sender.ts";
 import type { Prober } from "./probing/prober.ts";
 import type { Responder } from "./probing/responder.ts";
@@ -125,7 +127,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     return this.#peers.understands(this.#parts.local.member.peer, STREAMS_ONLY);
   }
 
-  /** The alive members but ourselves, for protocols that need somebody to talk to. */
+  /** The alive members without this node, for protocols that need random peers. */
   get sampler(): PeerSampler {
     return this.#table;
   }
@@ -169,7 +171,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     return this.#table.size + (this.#parts.local.isLeaving ? 0 : 1);
   }
 
-  /** How much is kept of what can grow, and how much may be: for whoever asks after every step. */
+  /** Sizes of everything that can grow, and their limits: for callers that check them after every step. */
   eachStore(visit: (what: string, size: number, most: number) => void): void {
     const { suspicions, lost, forgotten, gone, history, relay, config } = this.#parts;
     visit("members", this.#table.known, config.maxMembers);
@@ -183,12 +185,14 @@ export class Membership implements Tenant<Read, MembershipCommand> {
 
   /** Copies of all rows, ordered by name (UTF-16 units, the same everywhere). */
   members(): MemberView[] {
-    return this.#table.sorted().map(viewOf);
+    const { gone } = this.#parts;
+    const members = this.#table.sorted();
+    return members.filter(({ name }) => gone.size === 0 || !gone.isPruned(name)).map(viewOf);
   }
 
   /**
-   * Those who have died or left in the last `goneMs`, and whom the table has forgotten: copies, ordered by name. `now` is the
-   * host's.
+   * Members that died or left in the last `goneMs`, also those that the table has forgotten:
+   * copies, ordered by name. `now` is the host's time.
    */
   gone(now: Instant): MemberView[] {
     return this.#parts.gone.all(now).sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -205,10 +209,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     return member === undefined ? undefined : viewOf(member);
   }
 
-  /**
-   * Why the member with this name is what it is, as far as we remember; `undefined` if we know nothing of it.
-   * `now` is the host's.
-   */
+  /** Why the member with this name is what it is, as far as we remember; `undefined` if we know nothing of it. */
   explain(name: string, now: Instant): Explanation | undefined {
     return explain(name, now, this.#parts);
   }
@@ -246,10 +247,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     this.deadline = this.#earliest();
   }
 
-  /**
-   * Nearly all inputs of a node at rest: its probe is answered, somebody pings it, a probe is due. They change
-   * nothing but the prober; returns whether this was one, and is done.
-   */
+  /** Handles nearly all inputs of a node at rest: an ack to its probe, a ping, the next probe. Returns whether this was one. */
   #handleAtRest(input: Input, now: Instant, rng: Rng): boolean {
     const isEarly = now < this.#othersDeadline;
     if (input.type === "timeout") {
@@ -267,7 +265,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     return isPing;
   }
 
-  /** A trial wants to know whose datagrams reach us. */
+  /** A trial needs to know which datagrams arrive. */
   #listen(input: Input): void {
     if (input.type !== "message" || input.carrier !== "datagram") return;
     this.#pathTrials.hear(input.peer, this.#pingSender);
@@ -279,7 +277,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
       case "message":
         return this.#handleMessage(input.message, input.from, input.peer, now, rng);
       case "timeout":
-        return this.#handleTimeout(now, rng);
+        return handleTimeouts(this.#parts, now, rng);
       case "accepted":
       case "opened":
       case "chunk":
@@ -297,10 +295,13 @@ export class Membership implements Tenant<Read, MembershipCommand> {
       case "start":
         return this.#start(input.channels, now, rng);
       case "signal":
-        if (input.signal.type === "departed") commands.handleDeparted(input.signal.name, now);
+        if (input.signal.type === "departed") {
+          commands.handleDeparted(input.signal.name, now, input.signal.prune);
+        } else if (input.signal.type === "backlog") this.#fetchNews(input.signal.peer);
         return;
       case "linkUp":
       case "linkDown":
+      case "linkFree":
         return;
       default:
         assertNever(input);
@@ -358,7 +359,13 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     if (pings.handleAck(seq, payload, now, pingSender)) return;
     if (udpWatch.handleAck(seq, now, pingSender)) return;
     if (this.#pathTrials.handleAck(seq, now, pingSender)) return;
-    effects.drop("lateAck");
+    if (seq !== NOBODYS_SEQ) effects.drop("lateAck");
+  }
+
+  /** Members fill their acks with news. */
+  #fetchNews(peer: PeerId): void {
+    const member = this.#table.byPeer(peer);
+    if (member !== undefined) this.#pingSender.fetchNews(member);
   }
 
   /** Whether this accuses us of what we have contradicted already. */
@@ -367,35 +374,9 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     return node === member.name && incarnation < member.incarnation && !isLeaving;
   }
 
-  #handleTimeout(now: Instant, rng: Rng): void {
-    const { relay, suspicions, takeovers, gossiper, pushPull, healer, joins, pings } = this.#parts;
-    const { news, exchanges } = this.#parts;
-    relay.handleTimeout(now, this.#responder);
-    this.#prober.handleTimeout(now, rng, this.#pingSender);
-    suspicions.handleTimeout(now, news);
-    takeovers.handleTimeout(now, news);
-    gossiper.handleTimeout(now, rng, news);
-    pushPull.handleTimeout(now, rng, exchanges);
-    healer.handleTimeout(now, rng, exchanges);
-    joins.handleTimeout(now, exchanges);
-    pings.handleTimeout(now, this.#pingSender);
-    this.#pathTrials.handleTimeout(now, this.#pingSender);
-  }
-
   #earliest(): Instant {
-    const { gossiper, relay, suspicions, pushPull, takeovers, healer, joins, pings } = this.#parts;
-    const { commands } = this.#parts;
-    let deadline = earlier(gossiper.deadline, relay.deadline);
-    deadline = earlier(deadline, suspicions.deadline);
-    deadline = earlier(deadline, pushPull.deadline);
-    deadline = earlier(deadline, takeovers.deadline);
-    deadline = earlier(deadline, healer.deadline);
-    deadline = earlier(deadline, joins.deadline);
-    deadline = earlier(deadline, pings.deadline);
-    deadline = earlier(deadline, this.#pathTrials.deadline);
-    if (commands.isWaiting) deadline = earlier(deadline, commands.deadline);
-    this.#othersDeadline = deadline;
-    return earlier(deadline, this.#prober.deadline);
+    this.#othersDeadline = earliestOf(this.#parts);
+    return earlier(this.#othersDeadline, this.#prober.deadline);
   }
 
   /** Gives back the peers of members that have been forgotten. */

@@ -1,5 +1,5 @@
 /**
- * Commands that wait until a piece of news of ourselves is told, or their time is up.
+ * Commands that wait until news of this node is sent, or until their time is up.
  * @module
  */
 import { later, NEVER } from "../kernel/index.ts";

@@ -1,16 +1,18 @@
 /**
- * Why a member is what it is: each change of state says who told us, or what we saw ourselves.
+ * The reasons of a member's state: each change has the node that reported it, or what this node saw
+ * itself.
  *
- * Later steps add to these records; nothing is taken away from them. `words.ts` makes sentences of them.
+ * Later steps add to these records; nothing is taken away from them. `words.ts` makes sentences of
+ * them.
  * @module
  */
 import type { Address, Incarnation, Instant, ProbeSeq } from "../kernel/index.ts";
 import type { TcpPingResult } from "./probing/tcp-pinger.ts";
 
-/** Who brought a piece of news: not who it is about, nor who said it first. */
+/** The sender of a piece of news: neither its subject nor its origin. */
 export interface Informant {
   readonly via: "gossip" | "pushPull";
-  /** Where the packet or stream came from; an address proves nothing about who speaks. */
+  /** The source of the packet or stream; an address proves no identity. */
   readonly address: Address;
   /** The member at that address, if we know one. */
   readonly name: string | undefined;
@@ -20,17 +22,20 @@ export interface Informant {
 export type Reason =
   /** This node itself has started. */
   | { readonly type: "started" }
-  /** First word of a member, or a higher incarnation of one that was gone. */
+  /** The first claim of a member, or a higher incarnation of one that was gone. */
   | { readonly type: "heardAlive"; readonly from: Informant }
   /** The member has taken back a suspicion of `was` by a higher incarnation. */
   | { readonly type: "refuted"; readonly was: Incarnation; readonly from: Informant }
-  /** We have contradicted what is said of us: that we are suspect or dead, or something that we never said. */
+  /**
+   * This node has refuted a claim about itself: that it is suspect or dead, or something that it
+   * never sent.
+   */
   | {
       readonly type: "refuting";
       readonly claim: "suspect" | "dead" | "alive";
       /** The incarnation that it was said of. */
       readonly was: Incarnation;
-      /** Who said it first, if the claim tells. */
+      /** The origin, if the claim names it. */
       readonly by: string | undefined;
       readonly from: Informant;
     }
@@ -60,7 +65,7 @@ export type Reason =
       /** Time added because we were late ourselves. */
       readonly excusedMs: number;
     }
-  /** Somebody else suspects it. */
+  /** Another node suspects it. */
   | { readonly type: "accused"; readonly by: string; readonly from: Informant }
   /** A state exchange said so. A state of `dead` is only suspicion to us: the member may refute. */
   | {
@@ -68,20 +73,20 @@ export type Reason =
       readonly state: "suspect" | "dead";
       readonly from: Informant;
     }
-  /** Nobody has refuted in time. */
+  /** No refutation came in time. */
   | {
       readonly type: "suspicionExpired";
       readonly startedAt: Instant;
-      /** Who suspected first. */
+      /** The first accuser. */
       readonly by: string;
-      /** Who else did, and how many could have shortened it. */
+      /** Further accusers, and how many could have shortened the suspicion. */
       readonly confirmedBy: readonly string[];
       readonly confirmationsNeeded: number;
       readonly timeoutMs: number;
       /** Time added because we were late ourselves. */
       readonly excusedMs: number;
     }
-  /** Somebody else's suspicion has run out. */
+  /** The suspicion of another node has ended. */
   | { readonly type: "declaredDead"; readonly by: string; readonly from: Informant }
   /** It said goodbye. */
   | { readonly type: "left"; readonly from: Informant }

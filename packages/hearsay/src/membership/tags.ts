@@ -4,8 +4,9 @@
  *     ff 82 a2 "dc" a4 "east" a4 "role" a3 "web"      0xFF, then a map of text by text
  *     "web"                                          before Serf's protocol 3: the role, nothing else
  *
- * Two tags are ours. `hs` names the channels that a node of our kind reads, such as `mt`: who has none is a plain memberlist or
- * Serf node, and is sent nothing that those do not know. `hc` names the cluster, if it has a name.
+ * Two tags belong to hearsay. `hs` lists the channels that a node reads, such as `mt`: a node
+ * without it is a plain memberlist or Serf node, and gets only messages that those know. `hc` names
+ * the cluster, if it has a name.
  * @module
  */
 import { decodeUtf8, Reader, textMap, Writer } from "../codec/index.ts";
@@ -17,7 +18,10 @@ import { MAX_META_RECEIVED_BYTES } from "./wire.ts";
 /** Tags of a member. */
 export type Tags = ReadonlyMap<string, string>;
 
-/** Largest metadata that memberlist lets a node have, the leading 0xFF included. */
+/**
+ * Bytes of this node's tags and metadata, encoded; memberlist's limit. More are refused with
+ * `ERR_META_TOO_LARGE`.
+ */
 export const MAX_META_BYTES = 512;
 
 /** Key of the tag that says which channels a node reads. */
@@ -26,16 +30,16 @@ export const CAPABILITY_TAG = "hs";
 /** Key of the tag that names the member's cluster. */
 export const CLUSTER_TAG = "hc";
 
-/** Bytes of UTF-8 in the name of a cluster. */
+/** Bytes of the name of a cluster in UTF-8. */
 export const MAX_CLUSTER_BYTES = 64;
 
 /** Key that a legacy role is found under. */
 const ROLE_TAG = "role";
 
-/** Tells a map of tags from a legacy role: no UTF-8 text starts with it. */
+/** Distinguishes a map of tags from a legacy role: no UTF-8 text starts with it. */
 const TAGS_BYTE = 0xff;
 
-/** A tag takes two bytes at least. */
+/** Tags of a member. Each has at least two bytes. */
 const MAX_TAGS = MAX_META_RECEIVED_BYTES / 2;
 
 const TAGS: Field<Tags> = textMap(MAX_TAGS, MAX_META_RECEIVED_BYTES);

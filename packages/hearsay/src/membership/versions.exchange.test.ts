@@ -27,7 +27,10 @@ function stateOf(hands: Hands, name: string, versions: readonly number[]): Uint8
   return bytes;
 }
 
-/** `a` joins `b`, which speaks these versions; the outcome, and whom `a` knows then. */
+/**
+ * `a` joins `b`, which uses these versions. Returns the outcome, and the members that `a` then
+ * knows.
+ */
 function joined(
   versions: readonly number[],
   applicationVersions?: ApplicationVersions,

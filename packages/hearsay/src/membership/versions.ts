@@ -1,11 +1,12 @@
 /**
- * Version vectors: which dialects of memberlist and of its application a member speaks.
+ * Version vectors: the versions of memberlist's protocol, and of its application, that a member
+ * supports.
  *
  *     01 05 02 │ 02 05 04      least, most and current protocol │ the same of the application (Serf's)
  *
- * Ours are those of a Serf agent, so that no peer takes us for a node of another age. We speak 4 of Serf's versions, not 5:
- * agents up to 0.8.0 do not know 5, and would refuse us. A peer's features go by
- * the most that it understands, not by what it speaks.
+ * hearsay sends those of a Serf agent, so that no peer considers it outdated. It uses version 4 of
+ * Serf, not 5: agents up to 0.8.0 do not know 5, and would refuse it. A peer's features depend on
+ * its greatest version, not on its current one.
  * @see docs/wire/memberlist.md, protocol versions
  * @module
  */
@@ -17,8 +18,9 @@ import { VERSION_BYTES } from "./wire.ts";
 export const OWN_VERSIONS: Uint8Array = /* @__PURE__ */ Uint8Array.of(1, 5, 2, 2, 5, 4);
 
 /**
- * Which protocol of its own an application speaks on top of memberlist's, as memberlist's
- * `DelegateProtocolMin`, `Max` and `Version`. Two clusters whose ranges do not meet refuse each other.
+ * The versions of an application's own protocol on top of memberlist's, as memberlist's
+ * `DelegateProtocolMin`, `Max` and `Version`. Two clusters whose ranges do not overlap refuse each
+ * other.
  */
 export interface ApplicationVersions {
   readonly least: number;
@@ -26,7 +28,7 @@ export interface ApplicationVersions {
   readonly current: number;
 }
 
-/** Whether an application on top speaks Serf's protocol. */
+/** Whether the application on top uses Serf's protocol. */
 export function areSerfs(application: ApplicationVersions | undefined): boolean {
   const [, , , least, most] = OWN_VERSIONS;
   return application === undefined || (application.least === least && application.most === most);
@@ -36,7 +38,7 @@ export function areSerfs(application: ApplicationVersions | undefined): boolean 
 export const LATEST_PROTOCOL = 5;
 
 /**
- * The vector of a node whose application speaks these; a Serf agent's unless told otherwise.
+ * The vector of a node whose application has these versions; by default a Serf agent's.
  * @param protocol the latest version of memberlist's protocol that we say we understand
  */
 export function ownVersions(
@@ -69,8 +71,8 @@ const KNOWS_NACKS = 4;
 const KNOWS_CHECKSUMS = 5;
 
 /**
- * Whether a member with these versions can be taken in. A missing vector, or one of zeros, would make
- * every peer that hears of it refuse all further state exchanges.
+ * Whether a member with these versions can be accepted. With a missing vector, or one of zeros,
+ * every peer that learns of the member would refuse all further state exchanges.
  */
 export function areSound(versions: Uint8Array): boolean {
   const least = versions[LEAST];
@@ -107,8 +109,8 @@ export interface VersionedMember {
 }
 
 /**
- * The name of a node that does not speak what all the alive ones understand, or `undefined` if there is
- * none. A missing vector counts as zeros, as it does for memberlist.
+ * The name of a node whose version is not supported by all alive ones, or `undefined` if there is
+ * none. A missing vector counts as zeros, as in memberlist.
  */
 export function incompatibleNode(nodes: readonly VersionedMember[]): string | undefined {
   for (const first of [0, APPLICATION]) {

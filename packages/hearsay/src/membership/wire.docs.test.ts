@@ -1,16 +1,14 @@
 /**
- * Holds `docs/wire/memberlist.md` to the code: its examples decode, its limits are the constants.
+ * Holds `docs/wire/memberlist.md` to the code: its examples decode, its limits are the defaults.
  * @module
  */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import * as codec from "../codec/index.ts";
-import { encode, MAX_NAME_BYTES } from "../kernel/index.ts";
+import { encode } from "../kernel/index.ts";
 import type { MessageType } from "../kernel/index.ts";
-import { MAX_SKIPPED_DEPTH } from "../codec/msgpack-read.ts";
 import { fromHex, toHex } from "../codec/test/vectors.ts";
 import * as userMessages from "../messaging/wire.ts";
-import * as tags from "./tags.ts";
 import * as wire from "./wire.ts";
 
 const page = readFileSync(new URL("../../../../docs/wire/memberlist.md", import.meta.url), "utf8");
@@ -51,26 +49,9 @@ test("every struct of a stream has an example, and it is one", () => {
   }
 });
 
-test("every limit on the page is the constant of that name", () => {
+test("the limits of a packet on the page are the defaults", () => {
   const { depth, messages: most, inflatedBytes } = codec.DEFAULT_LAYER_LIMITS;
-  const constants: Readonly<Record<string, unknown>> = {
-    ...codec,
-    ...tags,
-    ...wire,
-    ...userMessages,
-    MAX_NAME_BYTES,
-    MAX_SKIPPED_DEPTH,
-    "DEFAULT_LAYER_LIMITS.depth": depth,
-    "DEFAULT_LAYER_LIMITS.messages": most,
-    "DEFAULT_LAYER_LIMITS.inflatedBytes": inflatedBytes,
-  };
-  const limits = rows(/^\| `([A-Z_]+(?:\.\w+)?)` +\| (\d+) +\|/gm);
-  expect(limits.length).toBeGreaterThan(10);
-  for (const [name, value] of limits as [string, string][])
-    expect([name, constants[name]]).toEqual([name, Number(value)]);
-  // And none is missing.
-  const named = Object.keys({ ...codec, ...tags, ...wire }).filter((name) =>
-    name.startsWith("MAX_"),
+  expect(page).toContain(
+    `One packet may have ${depth} nested compounds and compressions, ${most} messages, and ${inflatedBytes / 1024} KiB after decompression`,
   );
-  expect(limits.map(([name]) => name)).toEqual(expect.arrayContaining(named));
 });

@@ -29,22 +29,25 @@ import type { Field, WireMessage } from "../codec/index.ts";
 import { MAX_NAME_BYTES } from "../kernel/index.ts";
 import type { Incarnation, Message, MessageType, ProbeSeq } from "../kernel/index.ts";
 
-/** Longest metadata that we take. Senders keep to 512, but Go's receivers do not insist. */
+/** Bytes of received metadata. Senders have 512, but Go's receivers accept any length. */
 export const MAX_META_RECEIVED_BYTES = 2048;
 
-/** Longest payload of an ack that we take. Serf's coordinates need about 130. */
+/** Bytes of the payload of a received ack. Serf's coordinates need about 130. */
 export const MAX_ACK_PAYLOAD_BYTES = 2048;
 
-/** Longest payload that an application may put on our own acks: a ping is small, its answer stays so. */
+/**
+ * Bytes of the payload that a program can put on acks. More are refused with
+ * `ERR_MESSAGE_TOO_LARGE`, or counted as `ackPayloadTooLarge`, and the old payload stays.
+ */
 export const MAX_OWN_ACK_PAYLOAD_BYTES = 512;
 
-/** Longest text of an error reply that we take. */
+/** Bytes of the text of a received error reply. */
 export const MAX_ERROR_BYTES = 1024;
 
-/** Most nodes that one push/pull may announce; memberlist's own limit. */
+/** Members in one push/pull; memberlist's own limit. */
 export const MAX_PUSH_PULL_NODES = 1_048_576;
 
-/** Largest user state of one push/pull; memberlist's own limit. */
+/** Bytes of user state in one push/pull; memberlist's own limit. */
 export const MAX_USER_STATE_BYTES: number = 20 * 1024 * 1024;
 
 /**
@@ -53,11 +56,14 @@ export const MAX_USER_STATE_BYTES: number = 20 * 1024 * 1024;
  */
 export const VERSION_BYTES = 6;
 
-/** Are you there? Answered with an ack, or not at all when `node` is somebody else's name. */
+/**
+ * Asks whether a node is alive. The answer is an ack, or none if the node there has another name
+ * than `node`.
+ */
 export interface Ping extends Message {
   readonly type: "ping";
   readonly seq: ProbeSeq;
-  /** Name of the node meant; empty means whoever is there. */
+  /** Name of the intended node; empty for any node. */
   readonly node: string;
   /** Where the ack goes, 4 or 16 bytes; empty means the sender of the datagram. */
   readonly sourceAddr: Uint8Array;
@@ -100,7 +106,7 @@ export interface Suspect extends Message {
   readonly type: "suspect";
   readonly incarnation: Incarnation;
   readonly node: string;
-  /** Who suspects. */
+  /** The accuser. */
   readonly from: string;
 }
 
@@ -276,7 +282,7 @@ export const PUSH_NODE_STATE: Field<PushNodeState> = struct<PushNodeState>({
   versions: named("Vsn", optionalFixedBytes(VERSION_BYTES)),
 });
 
-/** Most bytes that one of the structs above takes on a stream, unknown fields of later versions included. */
+/** Bytes of a header or row on a stream, with room for fields of later versions. */
 export const MAX_STREAM_STRUCT_BYTES = 4096;
 
 /** First bytes of the streams that membership answers, once any compression has been taken off. */

@@ -80,7 +80,7 @@ test("a reason of a newer library is named", () => {
   expect(reasonWords({ type: "eclipse" } as unknown as Reason)).toBe("eclipse");
 });
 
-/** `a` knows `b` and `c`, and tells what it knows of `b`. */
+/** `a` knows `b` and `c`, and reports what it knows about `b`. */
 function scene() {
   const hands = new Hands("abc");
   for (const name of ["b", "c"]) {

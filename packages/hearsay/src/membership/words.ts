@@ -170,7 +170,7 @@ function source(from: Informant): string {
     : `state exchange with ${nameOf(from)}`;
 }
 
-/** Whoever opened an exchange did so from a port that means nothing. */
+/** The opener of an exchange used a random port. */
 function nameOf({ via, name, address }: Informant): string {
   return name ?? (via === "gossip" ? address : addressHost(address));
 }

@@ -8,31 +8,41 @@ import { MAX_USER_MESSAGE_BYTES } from "./wire.ts";
 
 export interface MessagingConfig {
   /**
-   * Largest datagram message, header included, so that it fits into a packet. The composition's packet
-   * size less 16 is right. Range 128..65507. @default 1384
+   * Bytes of the largest datagram message with its header: `packetBytes` less 16. Range 128..65507.
+   * @default 1384
    */
   readonly datagramBytes: number;
-  /** Largest reliable message, sent or taken. At most 20 MiB, as memberlist. @default 1 MiB */
+  /**
+   * Bytes of the largest reliable message, up to 20 MiB as in memberlist. Larger ones are refused
+   * with `ERR_MESSAGE_TOO_LARGE`, or aborted if received (`tooLarge`). @default 1 MiB
+   */
   readonly reliableBytes: number;
-  /** Times ceil(log10(n + 1)): how often each node sends a broadcast on. Range 1..32. @default 4 */
+  /**
+   * Each node sends a broadcast `retransmitMult * ceil(log10(n + 1))` times. Range 1..32. @default
+   * 4
+   */
   readonly retransmitMult: number;
-  /** Reliable messages that may be on their way from here at a time. @default 64 */
+  /** Reliable messages being sent. More are refused with `ERR_QUEUE_FULL`. @default 64 */
   readonly maxReliableSends: number;
-  /** Bytes of all those together. @default 16 MiB, or `reliableBytes` if that is more */
+  /**
+   * Bytes of the reliable messages being sent. More are refused with `ERR_QUEUE_FULL`. @default 16
+   * MiB, or `reliableBytes` if that is more
+   */
   readonly maxOutboundBytes: number;
   /**
-   * Bytes of all reliable messages that are on their way in: one that would pass it is cut off and counted as
-   * `receiverFull`, and its sender is told. @default 16 MiB, or `reliableBytes` if that is more
+   * Bytes of the reliable messages being received. A message beyond it is aborted (`receiverFull`),
+   * and its sender informed. @default 16 MiB, or `reliableBytes` if that is more
    */
   readonly maxInboundBytes: number;
   /**
-   * Limits of the queue of broadcasts, our own and those that we pass on. Of more, what has been sent most
-   * often is dropped and counted. @default the composition's `queue`
+   * Limits of the queue of broadcasts, own ones and those of others. @default the composition's
+   * `queue`
    */
   readonly broadcastQueue: QueueLimits | undefined;
   /**
-   * Origins whose broadcasts are remembered. While so many have been heard within a minute, those of further
-   * ones are dropped and counted as `tooManyOrigins`. @default 4096
+   * Senders whose broadcasts are remembered. One that was silent for a minute is replaced
+   * (`originGivenUp`); otherwise broadcasts of new ones are dropped (`tooManyOrigins`). @default
+   * 4096
    */
   readonly maxOrigins: number;
 }

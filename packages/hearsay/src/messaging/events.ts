@@ -1,5 +1,5 @@
 /**
- * What an application can ask of user messages, and what it hears.
+ * Commands and events of user messages.
  * @module
  */
 import type { Address, ErrorCode, Instant } from "../kernel/index.ts";
@@ -19,7 +19,7 @@ export type MessagingCommand =
 /** An event of `Messaging`. */
 export type MessagingEvent = MessageEvent | SendOutcome;
 
-/** A message for the application. */
+/** A message that another member has sent or broadcast. */
 export interface MessageEvent {
   readonly type: "message";
   /** Name of the sender or origin, as it says. */

@@ -8,7 +8,7 @@ import { NEVER } from "../kernel/index.ts";
 import { Messaging } from "./messaging.ts";
 import type { MessageEvent, SendOutcome } from "./events.ts";
 
-/** Stands for whatever makes peers known: says what it is told to say, and gossips when told to. */
+/** Stands for a protocol that makes peers known. Sends and gossips what a test tells it to. */
 class Herald implements Tenant {
   readonly name = "herald";
   readonly wire = { messages: [] };

@@ -2,17 +2,24 @@
  * User messages: from one member to another, and from one to all.
  *
  * - `send`, best effort: one datagram; lost when the network loses it.
- * - `send`, reliable: one stream; its outcome is known when the other side has taken it all and closed,
- *   or the stream has failed. Taken does not mean handled.
- * - `broadcast`: rides on the node's packets up to the retransmit limit. Each receiver hands it to its
- *   application once and passes it on once, to peers that understand it. Best effort: whoever is cut off
- *   while it spreads never gets it.
+ * - `send`, reliable: one stream; its outcome is known when the other side has taken it all and
+ *   closed, or the stream has failed. Taken does not mean handled.
+ * - `broadcast`: travels on the node's packets up to the retransmit limit. Each receiver delivers
+ *   it once and passes it on once, to peers that understand it. Best effort: a node that is cut off
+ *   meanwhile never gets it.
  *
  * The tenant knows members from signals alone; whatever makes peers known will do.
  * @module
  */
 import { TYPE_BYTE } from "../codec/index.ts";
-import { assertNever, NEVER, retransmitLimit, SeenOrigins } from "../kernel/index.ts";
+import {
+  assertNever,
+  LivingMembers,
+  NEVER,
+  retransmitLimit,
+  SeenOrigins,
+  unknownMemberWords,
+} from "../kernel/index.ts";
 import type {
   Address,
   ErrorCode,
@@ -40,11 +47,13 @@ import type { Broadcast, Direct, MessagingMessage } from "./wire.ts";
 
 /** Options of `Messaging`. */
 export interface MessagingOptions {
-  /** Our own name. */
+  /** The name of this node. */
   readonly name: string;
-  /** Seconds since 1970 at boot: tells our broadcasts from those of an earlier run. */
+  /**
+   * Seconds since 1970 at boot: distinguishes broadcasts of this run from those of an earlier one.
+   */
   readonly epoch: number;
-  /** The table of peers, which all protocols of a node share. */
+  /** The peer table that all protocols of a node share. */
   readonly peers: Peers;
   /** Options that differ from the defaults. */
   readonly config?: Partial<MessagingConfig>;
@@ -55,6 +64,7 @@ interface SavedMessaging {
   readonly seen: SavedSeenOrigins;
   readonly sender: SavedSender;
   readonly receiver: readonly SavedReceiving[];
+  readonly epoch: number;
   readonly broadcasts: number;
 }
 
@@ -67,10 +77,11 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
   /** Streams have their deadline in the composition; nothing here waits for a time. */
   readonly deadline: Instant = NEVER;
   readonly #name: string;
-  readonly #epoch: number;
+  /** Distinguishes broadcasts of this run from those of an earlier one. */
+  #epoch: number;
   readonly #peers: Peers;
   readonly #config: MessagingConfig;
-  readonly #members = new Map<string, PeerId>();
+  readonly #members: LivingMembers;
   readonly #seen: SeenOrigins;
   readonly #sender: ReliableSender;
   readonly #receiver: ReliableReceiver;
@@ -80,6 +91,7 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
     this.#name = options.name;
     this.#epoch = options.epoch;
     this.#peers = options.peers;
+    this.#members = new LivingMembers(options.peers);
     this.#config = resolveMessagingConfig(options.config);
     this.wire = {
       channel: MESSAGING_CHANNEL,
@@ -143,6 +155,7 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
       case "news":
       case "linkUp":
       case "linkDown":
+      case "linkFree":
         return;
       default:
         assertNever(input);
@@ -151,30 +164,31 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
 
   save(): SavedMessaging {
     return {
-      members: new Map(this.#members),
+      members: this.#members.save(),
       seen: this.#seen.save(),
       sender: this.#sender.save(),
       receiver: this.#receiver.save(),
+      epoch: this.#epoch,
       broadcasts: this.#broadcasts,
     };
   }
 
   restore(saved: Saved): void {
-    const { members, seen, sender, receiver, broadcasts } = saved as SavedMessaging;
-    for (const [name, peer] of members) this.#members.set(name, peer);
+    const { members, seen, sender, receiver, epoch, broadcasts } = saved as SavedMessaging;
+    this.#members.restore(members);
     this.#seen.restore(seen);
     this.#sender.restore(sender);
     this.#receiver.restore(receiver);
+    this.#epoch = epoch;
     this.#broadcasts = broadcasts;
   }
 
   #onSignal(signal: NodeSignal): void {
-    if (signal.type === "peerUp") {
-      this.#members.set(this.#peers.nameOf(signal.peer), signal.peer);
-    } else if (signal.type === "peerDown") {
-      const name = this.#peers.nameOf(signal.peer);
-      if (this.#members.get(name) === signal.peer) this.#members.delete(name);
+    if (signal.type === "outdated" && signal.epoch > this.#epoch) {
+      this.#epoch = signal.epoch;
+      this.#broadcasts = 0;
     }
+    this.#members.handle(signal);
   }
 
   #onCommand(command: MessagingCommand, effects: TenantEffects<MessagingMessage>): void {
@@ -199,9 +213,7 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
       effects.notify({ type: "sendFailed", id, code, message } satisfies SendOutcome);
     };
     const peer = this.#members.get(to);
-    if (peer === undefined) {
-      return fail("ERR_UNKNOWN_MEMBER", `no live member is named ${JSON.stringify(to)}`);
-    }
+    if (peer === undefined) return fail("ERR_UNKNOWN_MEMBER", unknownMemberWords(to));
     if (!this.#peers.understands(peer, MESSAGING_CHANNEL)) {
       return fail("ERR_PEER_INCAPABLE", `${to} does not read hearsay's user messages`);
     }

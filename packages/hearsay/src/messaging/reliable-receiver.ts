@@ -23,7 +23,7 @@ export interface Received {
   readonly from: Address;
 }
 
-/** More than a header of today, less than a reason to worry. */
+/** Bytes of the header of a reliable message. Today's are shorter. */
 const MAX_HEADER_BYTES = 64;
 
 /** A message that is on its way in, and what of it has come. */
@@ -136,7 +136,7 @@ function readDirect(body: Uint8Array): Direct {
   const [, letter, kind] = DIRECT.prefix;
   if (body.length < 2) throw new DecodeError("truncated", "a user message without a header");
   if (body[0] !== letter || body[1] !== kind) {
-    throw new DecodeError("unclaimed", "a user message for nobody here");
+    throw new DecodeError("unclaimed", "a user message that no protocol of this node reads");
   }
   return DIRECT.decode(body, 2, body.length);
 }

@@ -20,7 +20,7 @@ interface Send {
   written: boolean;
 }
 
-/** What the sender needs to hear of its streams. */
+/** Events of the sender's streams. */
 export type SenderInput =
   | { readonly type: "opened" | "ended"; readonly exchange: ExchangeId }
   | { readonly type: "failed"; readonly exchange: ExchangeId; readonly reason: StreamFailure };

@@ -14,7 +14,7 @@ import type { Channel, MessageType } from "../kernel/index.ts";
 
 export const MESSAGING_CHANNEL: Channel = registeredChannel("messaging");
 
-/** Largest user message on a stream; memberlist's own limit. */
+/** Bytes of a user message on a stream; memberlist's own limit. */
 export const MAX_USER_MESSAGE_BYTES: number = 20 * 1024 * 1024;
 
 /** From one member to another. */

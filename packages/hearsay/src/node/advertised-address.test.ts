@@ -1,4 +1,4 @@
-/** Which address a node tells others, with tables of interfaces that are made up. */
+/** The address that a node advertises, with invented tables of interfaces. */
 import { describe, expect, test } from "vitest";
 import { parseAddress } from "../kernel/index.ts";
 import { chooseAddress } from "./advertised-address.ts";

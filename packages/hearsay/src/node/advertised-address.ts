@@ -1,19 +1,21 @@
 /**
- * The address to tell others, where a socket listens on all addresses of a machine.
+ * The address to announce if a socket listens on all addresses of a machine.
  * @module
  */
-import { networkInterfaces } from "node:os";
 import { addressBytes, addressPort } from "../kernel/index.ts";
 import type { Address } from "../kernel/index.ts";
+import { os } from "./builtins.ts";
 import { defaultInterface } from "./default-route.ts";
 import { familyOf, toAddress } from "./socket-address.ts";
 
-/** What is read of `os.networkInterfaces()`. Programs without `@types/node` do not know Node's own type. */
+/**
+ * The used fields of `os.networkInterfaces()`. Programs without `@types/node` lack Node's own type.
+ */
 type Interfaces = Readonly<
   Record<string, readonly { readonly address: string; readonly internal: boolean }[] | undefined>
 >;
 
-/** What was chosen, and among what. */
+/** The chosen address, and the candidates. */
 export interface AdvertisedAddress {
   readonly address: Address;
   /** Other addresses of the machine that might have been meant. */
@@ -30,20 +32,20 @@ interface Candidate {
 }
 
 /**
- * Chooses the address to tell others for a socket bound to `bound`: that address itself, unless it is a wildcard (`0.0.0.0`,
- * `::`). Then, of the same family:
+ * Chooses the address to announce for a socket bound to `bound`: that address itself, unless it is
+ * a wildcard (`0.0.0.0`, `::`). Then, of the same family:
  *
  *     1  private, on the interface of the default route        4  public, on any other
  *     2  private, on any other                                 5  on a bridge for containers or virtual machines
- *     3  public, on the interface of the default route         6  loopback: nobody but this machine finds us
+ *     3  public, on the interface of the default route         6  loopback: only this machine can reach it
  *
- * Link-local addresses do not count. memberlist takes private addresses alone.
+ * Link-local addresses do not count. memberlist only uses private addresses.
  *
  * Gotchas: behind address translation none of them is right: give the address yourself there.
  */
 export function chooseAddress(
   bound: Address,
-  interfaces: Interfaces = networkInterfaces(),
+  interfaces: Interfaces = os().networkInterfaces(),
   routed: string | undefined = defaultInterface(familyOf(bound)),
 ): AdvertisedAddress {
   if (addressBytes(bound).some((byte) => byte !== 0)) return { address: bound, others: [] };
@@ -71,7 +73,7 @@ export function chooseAddress(
 /** The address alone: see `chooseAddress`. */
 export function advertisableAddress(
   bound: Address,
-  interfaces: Interfaces = networkInterfaces(),
+  interfaces: Interfaces = os().networkInterfaces(),
 ): Address {
   return chooseAddress(bound, interfaces).address;
 }

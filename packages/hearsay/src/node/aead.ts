@@ -2,16 +2,10 @@
  * AES-GCM and nonces by `node:crypto`.
  * @module
  */
-import {
-  createCipheriv,
-  createDecipheriv,
-  createHash,
-  createSecretKey,
-  randomFillSync,
-} from "node:crypto";
 import type { CipherGCMTypes, KeyObject } from "node:crypto";
 import { NONCE_BYTES, TAG_BYTES } from "../codec/index.ts";
 import type { Aead, AeadKey, NonceSource } from "../codec/index.ts";
+import { crypto } from "./builtins.ts";
 
 /** Nonces drawn from the system at a time: one call costs as much as sealing a small packet. */
 const POOLED_NONCES = 512;
@@ -26,6 +20,7 @@ class AesGcmKey implements AeadKey {
   readonly #key: KeyObject;
 
   constructor(bytes: Uint8Array) {
+    const { createHash, createSecretKey } = crypto();
     this.fingerprint = createHash("sha256")
       .update(bytes)
       .digest("hex")
@@ -36,7 +31,7 @@ class AesGcmKey implements AeadKey {
 
   seal(buffer: Uint8Array, start: number, end: number, aad: Uint8Array): void {
     const nonce = buffer.subarray(start - NONCE_BYTES, start);
-    const cipher = createCipheriv(this.#algorithm, this.#key, nonce);
+    const cipher = crypto().createCipheriv(this.#algorithm, this.#key, nonce);
     if (aad.length > 0) cipher.setAAD(aad);
     // Node has no way to encrypt in place. For GCM `update` returns everything, `final` nothing.
     buffer.set(cipher.update(buffer.subarray(start, end)), start);
@@ -46,7 +41,7 @@ class AesGcmKey implements AeadKey {
 
   open(bytes: Uint8Array, start: number, end: number, aad: Uint8Array): Uint8Array | undefined {
     const nonce = bytes.subarray(start - NONCE_BYTES, start);
-    const decipher = createDecipheriv(this.#algorithm, this.#key, nonce);
+    const decipher = crypto().createDecipheriv(this.#algorithm, this.#key, nonce);
     if (aad.length > 0) decipher.setAAD(aad);
     decipher.setAuthTag(bytes.subarray(end, end + TAG_BYTES));
     const plain = decipher.update(bytes.subarray(start, end));
@@ -68,7 +63,7 @@ export class PooledNonces implements NonceSource {
   write(target: Uint8Array, at: number): void {
     const pool = this.#pool;
     if (this.#at === pool.length) {
-      randomFillSync(pool);
+      crypto().randomFillSync(pool);
       this.#at = 0;
     }
     const from = this.#at;

@@ -5,7 +5,7 @@
 import type { Instant } from "../kernel/index.ts";
 import type { Clock } from "../runtime/index.ts";
 
-/** The longest delay that `setTimeout` takes; it treats a longer one as 1 ms. */
+/** Longest delay of `setTimeout`, which treats a longer one as 1 ms. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
 /**
@@ -50,6 +50,10 @@ export class NodeClock implements Clock {
     };
     if (at < Infinity) arm();
     return () => clearTimeout(timer);
+  }
+
+  soon(callback: () => void): void {
+    process.nextTick(callback);
   }
 
   afterIo(callback: () => void, received?: () => number): void {

@@ -2,11 +2,14 @@
  * The system's CRC-32.
  * @module
  */
-import * as zlib from "node:zlib";
+import { crc32 } from "../codec/index.ts";
 import type { Crc32 } from "../codec/index.ts";
+import { zlib } from "./builtins.ts";
 
-/**
- * IEEE CRC-32, unsigned; `undefined` before Node 20.15, where the codec's table does it.
- */
-export const nativeCrc32: Crc32 | undefined =
-  typeof zlib.crc32 === "function" ? (bytes) => zlib.crc32(bytes) : undefined;
+let fastest: Crc32 | undefined;
+
+/** IEEE CRC-32, unsigned. Before Node 20.15, the codec's table does it. */
+export const nativeCrc32: Crc32 = (bytes) => {
+  fastest ??= zlib().crc32 ?? crc32;
+  return fastest(bytes);
+};

@@ -1,11 +1,11 @@
 /**
  * The interface of the default route: the network that a machine is on, where it has several.
  *
- * Linux tells it in two files. Elsewhere nothing is known, and addresses are chosen without it.
+ * Linux has it in two files. On other systems it is unknown, and addresses are chosen without it.
  * @see proc(5), /proc/net/route, /proc/net/ipv6_route
  * @module
  */
-import { readFileSync } from "node:fs";
+import { fs } from "./builtins.ts";
 import type { Family } from "./socket-address.ts";
 
 const FILES = { 4: "/proc/net/route", 6: "/proc/net/ipv6_route" } as const;
@@ -16,10 +16,12 @@ const COLUMNS = {
   6: { name: 9, destination: 0, mask: 1, metric: 5, base: 16 },
 } as const;
 
-/** Name of the interface, such as `eth0`; `undefined` without a default route, or where nobody tells. */
+/**
+ * Name of the interface, such as `eth0`; `undefined` without a default route, or if it is unknown.
+ */
 export function defaultInterface(
   family: Family,
-  read: (path: string) => string = (path) => readFileSync(path, "latin1"),
+  read: (path: string) => string = (path) => fs().readFileSync(path, "latin1"),
 ): string | undefined {
   let table: string;
   try {

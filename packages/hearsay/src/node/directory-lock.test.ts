@@ -1,5 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -31,6 +32,17 @@ test("of many that compete at once, one gets the lock", async () => {
     for (const lock of all) lock.release();
     expect(readdirSync(directory)).toEqual([]);
   }
+});
+
+test("a competitor that gives up while it is asked does not hold the lock", async () => {
+  const competitor = createServer((socket) => {
+    socket.destroy();
+    competitor.close();
+  });
+  await new Promise<void>((resolve) => {
+    competitor.listen(join(directory, ".lock-000000000000"), resolve);
+  });
+  expect(await lockOf().acquire()).toBe("held");
 });
 
 test("a process that was killed leaves a socket, but no lock", async () => {

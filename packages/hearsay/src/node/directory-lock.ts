@@ -9,13 +9,10 @@
  * containers the numbers repeat. Node.js has no `flock`.
  * @module
  */
-import { randomBytes } from "node:crypto";
-import { open, readdir, rm } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
-import { connect, createServer } from "node:net";
 import type { Server } from "node:net";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
+import { crypto, disk, net, timers } from "./builtins.ts";
 
 /** `unguarded`: sockets do not work in this directory, so nothing keeps other processes out. */
 export type LockOutcome = "held" | "taken" | "unguarded";
@@ -23,7 +20,7 @@ export type LockOutcome = "held" | "taken" | "unguarded";
 type State = "choosing" | "held";
 
 const PREFIX = ".lock-";
-/** The shortest limit of a socket's path is 104 bytes. */
+/** Bytes of a socket's path. The smallest limit of a system is 104. */
 const MAX_PATH_BYTES = 100;
 /** A process that does not answer is paused, and not gone. */
 const ANSWER_MS = 1000;
@@ -32,7 +29,7 @@ const AGAIN_MS = 20;
 
 export class DirectoryLock {
   readonly #directory: string;
-  readonly #name = `${PREFIX}${randomBytes(6).toString("hex")}`;
+  readonly #name = `${PREFIX}${crypto().randomBytes(6).toString("hex")}`;
   #server: Server | undefined;
   /** Keeps a short path to a directory with a long one. */
   #handle: FileHandle | undefined;
@@ -72,9 +69,9 @@ export class DirectoryLock {
 
   async #listen(): Promise<void> {
     if (Buffer.byteLength(join(this.#directory, this.#name)) > MAX_PATH_BYTES) {
-      this.#handle = await open(this.#directory, "r");
+      this.#handle = await disk().open(this.#directory, "r");
     }
-    const server = createServer((socket) => {
+    const server = net().createServer((socket) => {
       socket.on("error", () => {});
       socket.end(this.#state);
     });
@@ -88,7 +85,7 @@ export class DirectoryLock {
   }
 
   async #others(): Promise<string[]> {
-    const files = await readdir(this.#directory);
+    const files = await disk().readdir(this.#directory);
     return files.filter((file) => file.startsWith(PREFIX) && file !== this.#name);
   }
 
@@ -97,14 +94,19 @@ export class DirectoryLock {
     for (;;) {
       const state = await this.#ask(other);
       if (state === "gone") return false;
-      if (state === "held" || other < this.#name) return true;
-      await setTimeout(AGAIN_MS);
+      if (state === "held" || (state === "choosing" && other < this.#name)) return true;
+      await timers().setTimeout(AGAIN_MS);
     }
   }
 
-  async #ask(other: string): Promise<State | "gone"> {
-    const socket = connect(this.#path(other));
-    socket.setTimeout(ANSWER_MS, () => socket.destroy());
+  /** `silent`: it was just closing its socket, so ask again. */
+  async #ask(other: string): Promise<State | "gone" | "silent"> {
+    const socket = net().connect(this.#path(other));
+    let isPaused = false;
+    socket.setTimeout(ANSWER_MS, () => {
+      isPaused = true;
+      socket.destroy();
+    });
     let answer = "";
     try {
       for await (const chunk of socket.setEncoding("utf8")) answer += String(chunk);
@@ -113,10 +115,11 @@ export class DirectoryLock {
       if (code === "ENOENT") return "gone";
       if (code === "ECONNREFUSED") {
         // Its process has ended without closing it. No other socket ever has this name.
-        await rm(join(this.#directory, other), { force: true });
+        await disk().rm(join(this.#directory, other), { force: true });
         return "gone";
       }
     }
+    if (answer === "" && !isPaused) return "silent";
     return answer === "choosing" ? "choosing" : "held";
   }
 

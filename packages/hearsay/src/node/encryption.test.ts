@@ -147,7 +147,7 @@ describe("an allow-list", () => {
     const x = await start("x", at("10.0.1.1:7946"));
     await b.join(a.address);
     await expect(x.join(a.address)).rejects.toMatchObject({ code: "ERR_JOIN" });
-    // x gets to know the cluster by b, and b tells a of it.
+    // x learns of the cluster from b, and a learns of x from b.
     await x.join(b.address);
     expect(names(b)).toEqual(["a", "b", "x"]);
     await expect.poll(() => a.stats().drops["notAllowed"]).toBeGreaterThan(0);

@@ -47,6 +47,6 @@ export function nodePorts(): Ports {
       const detail = cause instanceof Error ? cause.stack : undefined;
       process.emitWarning(message, { type: "HearsayWarning", code, ...(detail && { detail }) });
     },
-    ...(nativeCrc32 === undefined ? {} : { crc32: nativeCrc32 }),
+    crc32: nativeCrc32,
   };
 }

@@ -1,4 +1,8 @@
-/** Start and stop in any order and at any moment: nothing is left open, and everybody is told. */
+/**
+ * Start and stop in any order and at any moment: nothing stays open, and every caller gets a
+ * result.
+ */
+import { once } from "node:events";
 import { setImmediate } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { createNode } from "../entry/index.ts";
@@ -18,7 +22,7 @@ function listening(): string[] {
     .filter((kind) => /^(UDPWRAP|TCPSERVERWRAP)$/iu.test(kind));
 }
 
-/** The system tells of a closed socket some turns later. */
+/** The system reports a closed socket some turns later. */
 async function allClosed(): Promise<void> {
   await expect.poll(listening).toEqual([]);
 }
@@ -99,4 +103,14 @@ describe("createNode refuses", () => {
     const membership = { probeIntervalMs: undefined } as never;
     expect(() => make({ seeds: undefined, membership } as never)).not.toThrow();
   });
+});
+
+test("events.once of Node.js waits for an event of a node, and can give up", async () => {
+  await using node = make();
+  const ready = once(node, "ready");
+  await node.start();
+  expect(await ready).toEqual([{ type: "ready", by: "first" }]);
+  const signal = AbortSignal.timeout(5);
+  const never = once(node, "conflict", { signal });
+  await expect(never).rejects.toMatchObject({ name: "AbortError" });
 });

@@ -99,7 +99,10 @@ describe("a map", () => {
     const [a] = await cluster("a");
     const map = a!.map("flags");
     const write = map.set("x", 1, { copies: 1, timeoutMs: 300 });
-    await expect(write).rejects.toMatchObject({ code: "ERR_TIMEOUT" });
+    await expect(write).rejects.toMatchObject({
+      code: "ERR_TIMEOUT",
+      message: expect.stringContaining("0 are known to have this name open"),
+    });
     expect(map.get("x")).toBe(1);
   });
 
@@ -323,7 +326,7 @@ describe("a map", () => {
       });
       await right.delete("ann", { copies: 1 });
       expect([left.has("ann"), left.size, left.view().deleted]).toEqual([false, 0, 1]);
-      // Nothing is there to delete: nobody has to have seen that.
+      // There is nothing to delete, so no copy is needed.
       await left.delete("ann", { copies: 1 });
     });
 

@@ -23,7 +23,7 @@ test("nodes on one host fill their views with each other, and exchange them", as
         const sampling = new PeerSampling({ self: { name, address }, peers, config });
         views.set(name, () => {
           const members = [...sampling.members];
-          // Young: somebody has spoken lately, which membership does not tell a view that is full.
+          // Young entries have come by exchanges. Membership does not add peers to a full view.
           const isFresh = members.every((peer) => sampling.ageOf(peer) < 60);
           const known = members.map((peer) => peers.nameOf(peer)).toSorted();
           return isFresh ? known.join("") : "";

@@ -5,21 +5,21 @@
  *     node1.example  node1.example:7946                      every address of the name
  * @module
  */
-import { lookup } from "node:dns/promises";
 import { formatAddress, HearsayError, parseIp, splitHostPort } from "../kernel/index.ts";
 import type { Address } from "../kernel/index.ts";
 import type { Resolver } from "../runtime/index.ts";
+import { dns } from "./builtins.ts";
 import { systemCode } from "./socket-error.ts";
 
 /** All addresses of a name, as text; rejects with the system's error. */
 export type Lookup = (name: string) => Promise<readonly { readonly address: string }[]>;
 
-const systemLookup: Lookup = (name) => lookup(name, { all: true, verbatim: true });
+const systemLookup: Lookup = (name) => dns().lookup(name, { all: true, verbatim: true });
 
 export class DnsResolver implements Resolver {
   readonly #lookup: Lookup;
 
-  /** @param ask who resolves names; the system unless given */
+  /** @param ask resolves names; the system unless given */
   constructor(ask: Lookup = systemLookup) {
     this.#lookup = ask;
   }

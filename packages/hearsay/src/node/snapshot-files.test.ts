@@ -82,6 +82,15 @@ describe("snapshots in files", () => {
     expect(await files.maps()).toEqual(["flags"]);
   });
 
+  test("are deleted with the one before", async () => {
+    const files = new SnapshotFiles(directory);
+    await files.delete("flags");
+    for (const map of ["flags", "flags", "carts"]) await files.write(map, [bytes(1)]);
+    await files.delete("flags");
+    expect(await files.maps()).toEqual(["carts"]);
+    expect(await files.readPrevious("flags")).toBeUndefined();
+  });
+
   test("are one process's at a time, and go on after somebody has removed the directory", async () => {
     const [files, other] = [new SnapshotFiles(directory), new SnapshotFiles(directory)];
     await files.write("flags", [bytes(1)]);

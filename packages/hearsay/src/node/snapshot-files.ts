@@ -11,11 +11,11 @@
  * start. Files are readable by their owner alone.
  * @module
  */
-import { access, mkdir, open, readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
 import { HearsayError, optionError } from "../kernel/index.ts";
 import type { SnapshotStore } from "../replication/index.ts";
+import { disk } from "./builtins.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 
 const ENDING = ".map";
@@ -45,7 +45,7 @@ export class SnapshotFiles implements SnapshotStore {
 
   async maps(): Promise<string[]> {
     await this.#prepare();
-    const files = await readdir(this.directory);
+    const files = await disk().readdir(this.directory);
     const ours = files.map((file) => file.replace(PREVIOUS, ENDING));
     const names = ours.flatMap((file) => (file.endsWith(ENDING) ? nameOf(file) : []));
     return [...new Set(names)].toSorted();
@@ -61,7 +61,7 @@ export class SnapshotFiles implements SnapshotStore {
 
   async write(map: string, pieces: Iterable<Uint8Array>): Promise<void> {
     await this.#prepare();
-    // Somebody may have removed the directory, and the lock with it.
+    // The directory may have been removed, and the lock with it.
     if (!(await exists(this.directory))) {
       this.#release();
       await this.#prepare();
@@ -69,17 +69,19 @@ export class SnapshotFiles implements SnapshotStore {
     const path = this.#path(map);
     const draft = `${path}.${process.pid}-${++this.#drafts}.new`;
     try {
-      const file = await open(draft, "wx", OWNER_ALONE);
+      const file = await disk().open(draft, "wx", OWNER_ALONE);
       try {
         await writeAll(file, pieces);
         await file.sync();
       } finally {
         await file.close();
       }
-      if (await exists(path)) await rename(path, previousOf(path));
-      await rename(draft, path);
+      if (await exists(path)) await disk().rename(path, previousOf(path));
+      await disk().rename(draft, path);
     } catch (error) {
-      await rm(draft, { force: true }).catch(() => {});
+      await disk()
+        .rm(draft, { force: true })
+        .catch(() => {});
       throw error;
     }
     await this.#syncDirectory();
@@ -88,8 +90,16 @@ export class SnapshotFiles implements SnapshotStore {
   async setAside(map: string): Promise<string> {
     const path = this.#path(map);
     const aside = `${path}.damaged`;
-    await rename(path, aside);
+    await disk().rename(path, aside);
     return aside;
+  }
+
+  async delete(map: string): Promise<void> {
+    await this.#prepare();
+    const path = this.#path(map);
+    await disk().rm(path, { force: true });
+    await disk().rm(previousOf(path), { force: true });
+    await this.#syncDirectory();
   }
 
   async close(): Promise<void> {
@@ -100,7 +110,7 @@ export class SnapshotFiles implements SnapshotStore {
   async #read(path: string): Promise<Uint8Array | undefined> {
     await this.#prepare();
     try {
-      return await readFile(path);
+      return await disk().readFile(path);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
       throw error;
@@ -115,7 +125,7 @@ export class SnapshotFiles implements SnapshotStore {
   }
 
   async #takeDirectory(): Promise<void> {
-    await mkdir(this.directory, { recursive: true });
+    await disk().mkdir(this.directory, { recursive: true });
     const outcome = await this.#lock.acquire();
     if (outcome === "taken") {
       const message = `another process keeps its snapshots in ${this.directory}; give each process a directory of its own`;
@@ -123,9 +133,10 @@ export class SnapshotFiles implements SnapshotStore {
     }
     this.#isReady = outcome === "held";
     const oldest = outcome === "held" ? Infinity : Date.now() - ABANDONED_MS;
-    for (const file of await readdir(this.directory)) {
+    for (const file of await disk().readdir(this.directory)) {
       const path = join(this.directory, file);
-      if (DRAFT.test(file) && (await stat(path)).mtimeMs < oldest) await rm(path, { force: true });
+      if (DRAFT.test(file) && (await disk().stat(path)).mtimeMs < oldest)
+        await disk().rm(path, { force: true });
     }
   }
 
@@ -140,7 +151,9 @@ export class SnapshotFiles implements SnapshotStore {
 
   /** Otherwise a power cut could take back the renaming. Not every file system can do that, and none needs it to be whole. */
   async #syncDirectory(): Promise<void> {
-    const directory = await open(this.directory, "r").catch(() => undefined);
+    const directory = await disk()
+      .open(this.directory, "r")
+      .catch(() => undefined);
     await directory?.sync().catch(() => {});
     await directory?.close();
   }
@@ -154,7 +167,7 @@ function previousOf(path: string): string {
 
 async function exists(path: string): Promise<boolean> {
   try {
-    await access(path);
+    await disk().access(path);
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;
@@ -188,7 +201,7 @@ function nameOf(file: string): string[] {
   try {
     return [decodeURIComponent(file.slice(0, -ENDING.length))];
   } catch {
-    // Somebody else's file.
+    // The file of another program.
     return [];
   }
 }

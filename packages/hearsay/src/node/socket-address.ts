@@ -1,9 +1,10 @@
 /**
  * Between addresses as text and addresses as sockets take them.
  *
- * Zone ids ("fe80::1%eth0") have no place on the wire and mean nothing on another machine: they are
- * stripped from what the system reports and refused in what is bound. So link-local IPv6 addresses
- * can be heard from but not answered; a cluster needs unique-local or global ones.
+ * Zone ids ("fe80::1%eth0") have no place on the wire and no meaning on another machine: they are
+ * removed from addresses that the system reports, and refused in bound ones. So packets from
+ * link-local IPv6 addresses arrive but cannot be answered; a cluster needs unique-local or global
+ * ones.
  * @module
  */
 import { addressHost, formatAddress, parseIp } from "../kernel/index.ts";

@@ -47,7 +47,7 @@ function explainBind(
     case "EAFNOSUPPORT":
       return [
         "ERR_ADDRESS_UNAVAILABLE",
-        `this machine does not speak IPv${familyOf(at)}`,
+        `this machine has no IPv${familyOf(at)}`,
         `bind to an IPv${familyOf(at) === 4 ? 6 : 4} address`,
       ];
     case "EACCES":

@@ -5,8 +5,8 @@
  *     their side   reading ── FIN ─────▶ ended
  *     both ended, failed or aborted ──▶ silent
  *
- * Gotchas: when our side has ended, a reset of the other that comes right behind its last data may be heard
- * as an end (see `#probeEnd`). Protocols should tell their lengths, as memberlist's do.
+ * Note: when the own side has ended, a reset of the other side right after its last data may look
+ * like an end (see `#probeEnd`). Protocols should send their lengths, as memberlist's do.
  * @module
  */
 import type { Socket } from "node:net";
@@ -37,14 +37,14 @@ export class TcpStream implements TransportStream {
   #listener: StreamListener = DEAF_LISTENER;
   #connected: boolean;
   #untakenWrites = 0;
-  /** What is written in one turn of the event loop goes out in one call of the system. */
+  /** Data written in one turn of the event loop is sent with one call of the system. */
   #corked = false;
   /** Small writes of this turn. */
   #small: Uint8Array[] = [];
   #smallBytes = 0;
   #finishing = false;
   #heardEnd = false;
-  /** The listener hears nothing any more. */
+  /** The listener gets no more calls. */
   #silent = false;
   /** Known before the socket says that it is closed. */
   #failure: StreamFailure | undefined;
@@ -58,8 +58,9 @@ export class TcpStream implements TransportStream {
       this.#connected = true;
       if (!this.#silent) this.#listener.opened();
     });
-    socket.on("data", (bytes: Uint8Array) => {
-      if (!this.#silent) this.#listener.chunk(bytes);
+    socket.on("data", ({ buffer, byteOffset, length }: Uint8Array) => {
+      // Parts of a plain array cost less than those of a `Buffer`.
+      if (!this.#silent) this.#listener.chunk(new Uint8Array(buffer, byteOffset, length));
     });
     socket.on("end", () => this.#probeEnd());
     // Stays for good: an 'error' event without a listener would end the process.
@@ -150,8 +151,8 @@ export class TcpStream implements TransportStream {
   };
 
   /**
-   * libuv reports a reset that came right behind data as an end. While our side is open the system tells
-   * them apart: a write of nothing sends nothing, and fails if the connection is gone.
+   * libuv reports a reset that came right after data as an end. While the own side is open, the
+   * system can distinguish them: an empty write sends nothing, and fails if the connection is gone.
    */
   #probeEnd(): void {
     if (this.#silent) return;
@@ -200,8 +201,8 @@ export class TcpStream implements TransportStream {
   #reset(): void {
     const socket = this.#socket;
     if (socket.destroyed) return;
-    // libuv refuses to reset a socket whose FIN is on its way, and Node would leak it then. Where it is sent, the other
-    // side knows that we have ended, and need not be told otherwise.
+    // libuv refuses to reset a socket whose FIN is on its way, and Node would leak it then. The
+    // other side already knows that this one has ended.
     if (!this.#connected || socket.writableEnded) socket.destroy();
     else socket.resetAndDestroy();
   }

@@ -61,7 +61,7 @@ function dial(transport: TcpStreams, to: Address): Heard {
   return heard;
 }
 
-/** A peer that is no transport of ours: it accepts and then does as it likes. */
+/** A peer that is not a hearsay node: it accepts, and then does what the test says. */
 async function stranger(onSocket: (socket: Socket) => void): Promise<Address> {
   const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }, onSocket);
   onTestFinished(() => void server.close());

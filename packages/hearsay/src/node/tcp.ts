@@ -1,15 +1,14 @@
 /**
  * Streams over TCP.
  *
- * Each side ends by itself (`allowHalfOpen`): `finish` sends FIN after all that was written, `abort` sends
- * RST, so that the other side never takes a stream that broke for one that ended.
+ * Each side ends by itself (`allowHalfOpen`): `finish` sends FIN after all that was written,
+ * `abort` sends RST, so that the other side never takes a stream that broke for one that ended.
  *
- * There are no time limits here but one: a stream that has ended on both sides and still has bytes that
- * the peer does not take is dropped after `lingerMs`. Who dials or waits aborts.
+ * There is only one time limit here: a stream that has ended on both sides but still has bytes that
+ * the peer does not take is dropped after `lingerMs`. For other limits, the caller aborts.
  * @see Node's documentation of `node:net`
  * @module
  */
-import { connect, createServer } from "node:net";
 import type { Server, Socket } from "node:net";
 import { addressHost, addressPort, checkInteger, parseAddress } from "../kernel/index.ts";
 import type { Address } from "../kernel/index.ts";
@@ -20,6 +19,7 @@ import type {
   StreamTransport,
   TransportStream,
 } from "../runtime/index.ts";
+import { net } from "./builtins.ts";
 import { familyOf, toAddress } from "./socket-address.ts";
 import { bindError, stateError, systemCode } from "./socket-error.ts";
 import { TcpStream } from "./tcp-stream.ts";
@@ -78,7 +78,7 @@ export class TcpStreams implements StreamTransport {
     };
   }
 
-  /** What was refused or went wrong: system codes, `acceptedStreams`. */
+  /** Refusals and errors: system codes, `acceptedStreams`. */
   get troubles(): ReadonlyMap<string, number> {
     return this.#troubles.counts;
   }
@@ -91,7 +91,7 @@ export class TcpStreams implements StreamTransport {
   async bind(acceptor: StreamAcceptor): Promise<Address> {
     if (this.#state !== "fresh") throw stateError(this.#state);
     this.#state = "binding";
-    const server = createServer({ allowHalfOpen: true, noDelay: true });
+    const server = net().createServer({ allowHalfOpen: true, noDelay: true });
     this.#server = server;
     try {
       await listening(server, this.#at);
@@ -112,7 +112,12 @@ export class TcpStreams implements StreamTransport {
   open(to: Address, listener: StreamListener): TransportStream {
     if (this.#state !== "bound") return INERT_STREAM;
     const host = addressHost(to);
-    const socket = connect({ host, port: addressPort(to), allowHalfOpen: true, noDelay: true });
+    const socket = net().connect({
+      host,
+      port: addressPort(to),
+      allowHalfOpen: true,
+      noDelay: true,
+    });
     const stream = this.#keep(socket);
     stream.listen(listener);
     return stream;
@@ -134,7 +139,7 @@ export class TcpStreams implements StreamTransport {
     await Promise.all([stopped, ...Array.from(this.#streams, (stream) => stream.leave())]);
   }
 
-  /** Asked after an `await`, where the compiler believes that nothing has changed. */
+  /** Called after an `await`, where the compiler assumes that nothing has changed. */
   #isClosed(): boolean {
     return this.#state === "closed";
   }
@@ -143,7 +148,7 @@ export class TcpStreams implements StreamTransport {
     const stream = this.#keep(socket);
     const { remoteAddress, remotePort } = socket;
     const acceptor = this.#acceptor;
-    // The peer may be gone already; then there is no address to tell.
+    // The peer may be gone already; then its address is unknown.
     const from =
       remoteAddress === undefined ? undefined : toAddress(remoteAddress, remotePort ?? 0);
     if (acceptor === undefined || from === undefined) {

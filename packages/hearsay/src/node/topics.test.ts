@@ -179,7 +179,7 @@ describe("a delivery", () => {
   test.each(["flood", "rumor", "mail"] as const)(
     "by %s brings a publication to every subscriber once",
     async (delivery) => {
-      // A rumor that is told twenty times in vain has left nobody out.
+      // A rumor is sent until 20 peers knew it already, so it reaches all.
       const made = await cluster(5, "opened", { topics: { rumor: { k: 20 } } });
       const heard: string[] = [];
       for (const node of made) {
@@ -187,6 +187,10 @@ describe("a delivery", () => {
           heard.push(`${node.name} ${value}`);
         });
       }
+      // Five nodes with two links each are connected, which a flood needs.
+      await vi.waitFor(() => {
+        for (const node of made) expect(node.overlay()!.neighbours.length).toBeGreaterThan(1);
+      }, 10_000);
       await made[2]!.topic<string>("t").publish("x");
       const wanted = made.map(({ name }) => `${name} x`);
       await vi.waitFor(() => expect(heard.toSorted()).toEqual(wanted), { timeout: 5000 });

@@ -1,5 +1,5 @@
 /**
- * Counts what went wrong, and tells about it at a bounded rate.
+ * Counts errors, and reports them at a limited rate.
  *
  *     seen      x x x x x x x x           x
  *     told      x            x (7 more)   x          one of a kind each `TROUBLE_INTERVAL_MS`
@@ -32,7 +32,7 @@ export class SocketTroubles {
     return new Map(Array.from(this.#kinds, ([kind, { count }]) => [kind, count]));
   }
 
-  /** `describe` is called only when this one will be told. */
+  /** `describe` is called only if this one will be reported. */
   note(kind: string, code: ErrorCode, describe: () => string, cause?: unknown): void {
     let row = this.#kinds.get(kind);
     if (row === undefined) {

@@ -20,11 +20,10 @@ export const PORT_ATTEMPTS = 16;
 /**
  * A transport on UDP and TCP.
  *
- * Port 0 takes a port that is free for both; a port that is given is tried once. Bound to a wildcard, it
- * tells `0.0.0.0` or `[::]`; what to tell others is `advertisableAddress`'s matter.
+ * Port 0 takes a port that is free for both; a given port is tried once. Bound to a wildcard, it
+ * returns `0.0.0.0` or `[::]`; `advertisableAddress` chooses the address to announce.
  *
- * @example
- * const transport = udpTcp({ bind: "0.0.0.0:7946" });
+ * @example const transport = udpTcp({ bind: "0.0.0.0:7946" });
  * @throws HearsayError `ERR_ADDRESS`
  */
 export function udpTcp(options: UdpTcpOptions): Transport {

@@ -14,11 +14,11 @@
  * @see Node's documentation of `node:dgram`
  * @module
  */
-import { createSocket } from "node:dgram";
 import type { Socket } from "node:dgram";
 import { addressHost, addressPort, checkInteger, parseAddress } from "../kernel/index.ts";
 import type { Address } from "../kernel/index.ts";
 import type { DatagramListener, DatagramTransport } from "../runtime/index.ts";
+import { dgram } from "./builtins.ts";
 import { familyOf, socketHost, toAddress } from "./socket-address.ts";
 import type { Family } from "./socket-address.ts";
 import { bindError, stateError, systemCode } from "./socket-error.ts";
@@ -71,12 +71,15 @@ export class UdpDatagrams implements DatagramTransport {
     checkInteger("receiveBufferBytes", this.#wantedBuffer, LEAST_RECEIVE_BUFFER, 1 << 30);
   }
 
-  /** What was not sent or went wrong: system codes, `sendsInFlight`, `wrongFamily`, … */
+  /** Packets that were not sent, and errors: system codes, `sendsInFlight`, `wrongFamily`, … */
   get troubles(): ReadonlyMap<string, number> {
     return this.#troubles.counts;
   }
 
-  /** What the system granted, as it counts (Linux: twice what was asked); 0 before `bind`. */
+  /**
+   * The size that the system granted, as it counts (Linux: twice the requested one); 0 before
+   * `bind`.
+   */
   get receiveBufferBytes(): number {
     return this.#receiveBuffer;
   }
@@ -84,7 +87,7 @@ export class UdpDatagrams implements DatagramTransport {
   async bind(listener: DatagramListener): Promise<Address> {
     if (this.#state !== "fresh") throw stateError(this.#state);
     this.#state = "binding";
-    const socket = createSocket({
+    const socket = dgram().createSocket({
       type: this.#family === 4 ? "udp4" : "udp6",
       ipv6Only: this.#family === 6,
       // Addresses are IPs already; asking the system's resolver would cost a fifth of each send.
@@ -162,7 +165,7 @@ export class UdpDatagrams implements DatagramTransport {
     this.#troubles.note(code, "ERR_SOCKET", describe, error);
   }
 
-  /** Linux grants less without a word; BSD and macOS refuse what is above their limit. */
+  /** Linux grants less without an error; BSD and macOS refuse a size above their limit. */
   #growReceiveBuffer(socket: Socket): void {
     for (let size = this.#wantedBuffer; size >= LEAST_RECEIVE_BUFFER; size >>= 1) {
       try {
@@ -181,7 +184,7 @@ const SEND_ERRORS: Readonly<Record<string, string>> = {
   EMSGSIZE: "it is too large",
   ENETUNREACH: "there is no route to that network",
   EHOSTUNREACH: "there is no route to that host",
-  ECONNREFUSED: "nobody listens there",
+  ECONNREFUSED: "no process listens there",
   EACCES: "the system forbids it (broadcast, or a firewall)",
   EPERM: "the system forbids it (a firewall)",
   ENOBUFS: "the system has no room for it",

@@ -1,10 +1,10 @@
 /**
- * What overlays tell the application.
+ * Events of overlays for the application.
  * @module
  */
 import type { NodeEvent } from "../kernel/index.ts";
 
-/** A link that an overlay keeps has come or gone. */
+/** A link of an overlay has opened or closed. */
 export interface NeighbourEvent extends NodeEvent {
   readonly type: "neighbourUp" | "neighbourDown";
   readonly overlay: "hyparview" | "randomLinks";

@@ -67,7 +67,7 @@ test("links count as they point: a star is entered, and left by nobody", () => {
 test("parts are connected by links of any direction, strong ones by paths in both", () => {
   expect(components(STAR)).toEqual([5]);
   expect(strongComponents(STAR)).toEqual([1, 1, 1, 1, 1]);
-  // Two circles, joined one way, and somebody alone with a dead link.
+  // Two circles, connected in one direction, and a single node with a dead link.
   const graph: Graph = [[1], [2], [0, 3], [4], [3], [-1, 99]];
   expect(components(graph)).toEqual([5, 1]);
   expect(strongComponents(graph)).toEqual([3, 2, 1]);

@@ -1,10 +1,11 @@
 /**
- * Measures of an overlay, seen from above: who links to whom, as a graph.
+ * Measures of the graph of an overlay.
  *
  *     graph[i]    the nodes that node i has in its view; only numbers in 0..n-1 count, others are dead links
  *
  * All are exact but the path length, which can be taken from a sample of starting points.
- * @see Jelasity, Voulgaris, Guerraoui, Kermarrec, van Steen 2007, Gossip-based peer sampling, section 4
+ * @see Jelasity, Voulgaris, Guerraoui, Kermarrec, van Steen 2007, Gossip-based peer sampling,
+ * section 4
  * @module
  */
 import { invariant } from "../kernel/index.ts";
@@ -162,8 +163,9 @@ export function components(graph: Graph): number[] {
 }
 
 /**
- * Nodes in each strong part, the largest first: within one, everybody reaches everybody along the links as they
- * point. What is pushed along the links of a view reaches all only where this is one.
+ * Nodes in each strong part, the largest first: within one, every node reaches every other in the
+ * direction of the links. News pushed along the links of a view reaches all nodes only if there is
+ * a single part.
  * @see Tarjan 1972, Depth-first search and linear graph algorithms
  */
 export function strongComponents(graph: Graph): number[] {
@@ -220,7 +222,7 @@ export function asymmetry(graph: Graph): number {
   return links === 0 ? 0 : 1 - returned / links;
 }
 
-/** Mean number of links a node that point at nobody. */
+/** Mean number of a node's links without a target. */
 export function deadLinks(graph: Graph): number {
   let dead = 0;
   for (const view of graph) for (const peer of view) if (!(peer in graph)) dead++;

@@ -1,6 +1,6 @@
 /**
- * Overlays: who talks to whom. Samplers of peers, partial views that keep themselves, fixed topologies, and what
- * they all look like from above.
+ * Overlays: which nodes are linked. Samplers of peers, partial views that maintain themselves,
+ * fixed topologies, and measures of their graphs.
  * @module
  */
 export type { NeighbourEvent } from "./events.ts";

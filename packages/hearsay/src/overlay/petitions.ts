@@ -1,11 +1,11 @@
 /**
- * Who has been asked to become a neighbour and has not answered yet.
+ * Peers that were asked for a link and have not answered yet.
  *
  *     begin ──▶ linking ── link is up ──▶ asked ──▶ end: accepted, refused, link lost
  *                  └────────── too late ──────────┘
  *
- * Who has refused is set aside until the overlay forgives (HyParView: at the next shuffle), so that a view whose spares are
- * all full asks each of them once and then waits.
+ * A peer that has refused is set aside until the overlay asks again (HyParView: at the next
+ * shuffle), so that a node whose spares are all full asks each of them once and then waits.
  * @module
  */
 import { later, NEVER, NO_PEER } from "../kernel/index.ts";
@@ -19,11 +19,11 @@ interface Petition {
 }
 
 export interface PetitionsConfig {
-  /** How long a peer may take to become a neighbour before another is asked, ms. */
+  /** Ms to wait for a new neighbour before another peer is asked. */
   readonly neighbourTimeoutMs: number;
 }
 
-/** More can wait only where walks of many newcomers end at once. */
+/** Peers asked to be neighbours at the same time. Others are not asked (`tooManyPetitions`). */
 const MAX_PETITIONS = 64;
 
 export interface SavedPetitions {
@@ -60,7 +60,7 @@ export class Petitions {
     return this.#waiting[0]?.endsAt ?? NEVER;
   }
 
-  /** False when there are too many. Who is asked already is not asked twice. */
+  /** False if there are too many. A peer is not asked twice. */
   begin(peer: PeerId, priority: number, now: Instant): boolean {
     if (this.#waiting.some((petition) => petition.peer === peer)) return true;
     if (this.#waiting.length >= MAX_PETITIONS) return false;

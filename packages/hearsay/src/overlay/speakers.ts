@@ -1,10 +1,11 @@
 /**
- * Those of a crowd who understand a channel: in a mixed cluster nobody else is to be sent its messages.
+ * The members of a sampler that read a channel: in a mixed cluster, others must not get its
+ * messages.
  * @module
  */
 import type { Channel, PeerId, Peers, PeerSampler, Rng } from "../kernel/index.ts";
 
-/** Drawn at first for each one that is wanted: where nearly all speak, one draw is enough. */
+/** Draws for each wanted member at first: if nearly all read the channel, one is enough. */
 const SPARE_DRAWS = 4;
 const LEAST_DRAWN = 16;
 
@@ -19,7 +20,7 @@ export class Speakers implements PeerSampler {
     this.#crowd = crowd;
   }
 
-  /** How many there are to choose from, at the most: who speaks is asked of those that are drawn. */
+  /** The greatest number to choose from: only drawn members are checked for the channel. */
   get size(): number {
     return this.#crowd.size;
   }

@@ -25,14 +25,14 @@ export class Answers {
     };
   }
 
-  /** What was answered since the last call. */
+  /** The answers since the last call. */
   take(): readonly boolean[] {
     const answers = this.#answers;
     this.#answers = [];
     return answers;
   }
 
-  /** What is to be answered from here on. */
+  /** The answers to use from now on. */
   give(answers: readonly boolean[]): void {
     this.#answers = [...answers];
   }
@@ -40,7 +40,7 @@ export class Answers {
   /** Answers in the place of the application. */
   readonly ask = (): boolean => {
     const answer = this.#answers.shift();
-    invariant(answer !== undefined, "the machine asks what it has not asked when it was recorded");
+    invariant(answer !== undefined, "the machine makes a call that is not in the recording");
     return answer;
   };
 }

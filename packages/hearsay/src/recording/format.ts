@@ -23,7 +23,7 @@ import { writePlain } from "./plain-text.ts";
  * Raised with every change of this format, of what a machine saves, and of what it does with an input: a
  * recording is run again by the code that made it.
  */
-export const RECORDING_VERSION = 13;
+export const RECORDING_VERSION = 18;
 
 /** Recordings from this version on are read, to be shown; only those of the present one are run again. */
 export const OLDEST_READABLE_VERSION = 8;
@@ -36,7 +36,7 @@ export interface HeadRecord {
   readonly kind: "node" | "world";
   /** What a machine like that one is made with: the host's affair. Never a key. */
   readonly config: Saved;
-  /** Facts for whoever reads it: when, where, which program. */
+  /** Facts for readers: when, where, which program. */
   readonly about: Readonly<Record<string, string>>;
 }
 

@@ -17,13 +17,13 @@ export class Outputs implements NodeEffects {
     this.#payloads = payloads;
   }
 
-  /** What is asked from here on goes to `host`, if there is one. */
+  /** Questions from now on go to `host`, if there is one. */
   begin(host?: NodeEffects): void {
     this.#host = host;
     this.#taken = [];
   }
 
-  /** What was asked since `begin`. */
+  /** The questions since `begin`. */
   take(): readonly RecordedOutput[] {
     return this.#taken;
   }

@@ -20,8 +20,8 @@ import { packetBytes, Outputs } from "./outputs.ts";
 /** Where a recording goes. Neither call may throw. */
 export interface RecordingSink {
   /**
-   * What is written from here on is a recording of its own. The one before it may be given up when the text of
-   * the first `write` is safe.
+   * A new recording begins with the next `write`. Keep the one before it until the text of that
+   * `write` is safe.
    */
   begin(): void;
   /** Whole lines. */
@@ -30,20 +30,26 @@ export interface RecordingSink {
 
 /** Options of a node's recording. */
 export interface RecordingOptions {
-  /** Where the recording goes. */
+  /** Where the recording is written. */
   readonly sink: RecordingSink;
-  /** Characters of inputs after which the recording begins anew; the state before them is not counted. @default 64 Mi */
+  /**
+   * Characters of inputs after which the recording starts again; the state at its beginning does
+   * not count. @default 64 Mi
+   */
   readonly maxBytes?: number;
-  /** Whether outputs are kept in full beside their lengths and hashes. Inputs always are. @default false */
+  /**
+   * Whether outputs are stored in full, beside their lengths and checksums. Inputs always are.
+   * @default false
+   */
   readonly payloads?: boolean;
-  /** Facts for whoever reads it. @default none */
+  /** Facts for readers of the recording. @default none */
   readonly about?: Readonly<Record<string, string>>;
 }
 
 /** The default of `maxBytes` of a recording. */
 export const DEFAULT_RECORDING_BYTES: number = 64 << 20;
 
-/** Whom to record. */
+/** The node to record. */
 export interface RecordedNode {
   readonly machine: NodeMachine;
   readonly peers: PeerTable;

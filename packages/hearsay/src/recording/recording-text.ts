@@ -16,8 +16,8 @@ export interface Recording {
   /** All after the head, in their order. */
   readonly records: readonly (StateRecord | InputRecord)[];
   /**
-   * The line in whose middle the file ends: what is left when the process was killed while it wrote. It is no
-   * record, and all before it is whole. `undefined` for a file that ends where a line does.
+   * The incomplete last line of a file whose process was killed while it wrote. All lines before it
+   * are complete. `undefined` if the file ends with a line.
    */
   readonly tornLine: number | undefined;
 }

@@ -1,10 +1,11 @@
 /**
- * Runs a recording again, in no time: the same machine, from the same state, through the same inputs.
+ * Runs a recording again, in no time: the same machine, from the same state, through the same
+ * inputs.
  *
  *     state ──▶ fresh machine        input ──▶ machine ──▶ outputs  =?  those that were recorded
  *
- * What comes out differently is a difference in the code, or a machine that is not pure: both are worth
- * knowing. The replay goes on behind it; what follows may differ because of it.
+ * A difference means that the code has changed, or that a machine is not pure. The replay continues
+ * after it; later steps may differ as a result.
  * @module
  */
 import type { NodeEffects, NodeInput, NodeMachine, PeerTable } from "../composition/index.ts";
@@ -46,7 +47,7 @@ export interface ReplayStep {
   readonly at: Instant;
   readonly input: InputRecord["input"];
   readonly outputs: readonly RecordedOutput[];
-  /** What the application was told, as it was told. */
+  /** The events as the application got them. */
   readonly events: readonly NodeEvent[];
   /** The first, if there is one. */
   readonly difference: Difference | undefined;

@@ -3,6 +3,8 @@
  *
  *     ticket 7   ann 12   2 copies   confirmed by bob     by bob and cee: done
  *
+ * Writes that are sent together are confirmed together, under a number of their own for each time that they are sent: a confirmation
+ * that comes late is for what was sent then.
  * @module
  */
 import { DotSet } from "../crdt/index.ts";
@@ -17,17 +19,26 @@ interface AwaitedRow extends Awaited {
 
 interface Waiting extends AwaitedRow {
   readonly holders: Set<string>;
+  /** How many groups have their number from this write. */
+  groups: number;
 }
 
-export type SavedAwaitedWrites = readonly (AwaitedRow & {
-  readonly holders: readonly string[];
-})[];
+export interface SavedAwaitedWrites {
+  readonly waiting: readonly (Omit<Waiting, "holders"> & { readonly holders: readonly string[] })[];
+  readonly groups: readonly (readonly [number: number, tickets: readonly number[]])[];
+}
 
-/** Writes that can wait at the same time. */
+/** Writes that wait for copies at the same time. More are refused with `ERR_QUEUE_FULL`. */
 const MAX_AWAITED = 65_536;
+/** Greater than any ticket. */
+const GROUP_STEP = 0x40_0000_0000;
+/** Groups beyond twice the writes that wait, after which those are dropped that nobody will confirm. */
+const SPARE_GROUPS = 1024;
 
 export class AwaitedWrites {
   readonly #waiting = new Map<number, Waiting>();
+  /** Tickets that were sent together, by the number of their group. */
+  readonly #groups = new Map<number, readonly number[]>();
 
   get size(): number {
     return this.#waiting.size;
@@ -42,22 +53,42 @@ export class AwaitedWrites {
     );
   }
 
-  add(row: AwaitedRow): void {
-    this.#waiting.set(row.ticket, { ...row, holders: new Set() });
+  add({ ticket, copies, key, dot }: AwaitedRow): void {
+    this.#waiting.set(ticket, { ticket, copies, key, dot, holders: new Set(), groups: 0 });
   }
 
-  get(ticket: number): AwaitedRow | undefined {
-    return this.#waiting.get(ticket);
+  /** The key of a write that waits; `undefined` if it no longer does. */
+  keyOf(ticket: number): string | undefined {
+    return this.#waiting.get(ticket)?.key;
   }
 
   delete(ticket: number): void {
     this.#waiting.delete(ticket);
+    if (this.#waiting.size === 0) this.#groups.clear();
   }
 
-  /** A holder has confirmed a write. Returns whether there are enough copies now. */
-  confirmed(ticket: number, holder: string): boolean {
-    const waiting = this.#waiting.get(ticket);
-    return waiting !== undefined && this.#confirm(waiting, holder);
+  /** These writes are sent together. Returns what their receivers must do; `undefined` if none waits any more. */
+  group(tickets: readonly number[]): Awaited | undefined {
+    const waiting = [...new Set(tickets)].flatMap((ticket) => this.#waiting.get(ticket) ?? []);
+    const [first] = waiting;
+    if (first === undefined) return undefined;
+    first.groups++;
+    const number = first.ticket + GROUP_STEP * first.groups;
+    const sent = waiting.map(({ ticket }) => ticket);
+    this.#groups.set(number, sent);
+    if (this.#groups.size > 2 * this.#waiting.size + SPARE_GROUPS) this.#dropOldGroups();
+    const copies = waiting.reduce((most, one) => Math.max(most, one.copies), 0);
+    return { ticket: number, copies };
+  }
+
+  /** A holder has confirmed a write, or a group of them. Returns the tickets that have enough copies now. */
+  confirmed(number: number, holder: string): number[] {
+    const waiting = (this.#groups.get(number) ?? [number]).flatMap((ticket) => {
+      return this.#waiting.get(ticket) ?? [];
+    });
+    const done = waiting.filter((one) => this.#confirm(one, holder));
+    if (done.length === waiting.length) this.#groups.delete(number);
+    return done.map(({ ticket }) => ticket);
   }
 
   /** A holder has seen these writes. Returns the tickets that have enough copies now. */
@@ -75,19 +106,27 @@ export class AwaitedWrites {
   #confirm({ ticket, copies, holders }: Waiting, holder: string): boolean {
     holders.add(holder);
     if (holders.size < copies) return false;
-    this.#waiting.delete(ticket);
+    this.delete(ticket);
     return true;
   }
 
-  save(): SavedAwaitedWrites {
-    return [...this.#waiting.values()].map(({ ticket, copies, key, dot, holders }) => {
-      return { ticket, copies, key, dot, holders: [...holders] };
-    });
+  #dropOldGroups(): void {
+    for (const [number, tickets] of this.#groups) {
+      if (!tickets.some((ticket) => this.#waiting.has(ticket))) this.#groups.delete(number);
+    }
   }
 
-  restore(saved: SavedAwaitedWrites): void {
-    for (const { holders, ...one } of saved) {
+  save(): SavedAwaitedWrites {
+    const waiting = Array.from(this.#waiting.values(), (one) => {
+      return { ...one, holders: [...one.holders] };
+    });
+    return { waiting, groups: [...this.#groups] };
+  }
+
+  restore({ waiting, groups }: SavedAwaitedWrites): void {
+    for (const { holders, ...one } of waiting) {
       this.#waiting.set(one.ticket, { ...one, holders: new Set(holders) });
     }
+    for (const [number, tickets] of groups) this.#groups.set(number, tickets);
   }
 }

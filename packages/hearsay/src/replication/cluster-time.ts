@@ -1,25 +1,29 @@
 /**
- * The time of the cluster: this node's wall clock, unless the clocks of others show that it is wrong.
+ * The time of the cluster: this node's wall clock, unless the clocks of others show that it is
+ * wrong.
  *
  *     ours     ───────────────────────────────┬──▶ an hour ahead
  *     theirs   ──────┬─────┬──┬───────────────┘
  *                    └─ the median: our writes get this time
  *
- * Other nodes refuse a write from far in the future, and a write that all refuse is lost when its node crashes. So the
- * node corrects the stamp once, where it makes the write, and all nodes see the same stamp. A node whose clock is behind
- * accepts that when several others agree; until then it refuses writes from its own future. One other node is enough for a
- * newcomer, and where this clock was set back after it had agreed with the others.
+ * Of two writes at the same time the later one stays, so a machine with a wrong date would always
+ * win. The node therefore corrects the stamp once, where it makes the write, and all nodes see the
+ * same stamp. A node whose clock is behind corrects it when several others agree. One other node is
+ * enough for a newcomer, and if this clock was set back after it had agreed with the others.
  * @module
  */
 import type { Instant } from "../kernel/index.ts";
 
-/** Clocks of other nodes that are remembered: more than enough for a median. */
+/**
+ * Remembered clocks of other nodes, for a median. Beyond it, the clock used least recently is
+ * removed.
+ */
 const MAX_CLOCKS = 64;
-/** So many nodes must agree before this node accepts writes from its own future. */
+/** So many nodes must agree before this node takes their time for its own, if that is later. */
 const WITNESSES = 2;
 
-/** Other nodes can move the time of this one by no more than this. */
-export const FURTHEST_MS = 86_400_000;
+/** Other nodes can move the time of this one by no more than this, unless its own clock has shown that time. */
+const FURTHEST_MS = 86_400_000;
 /** The beginning of 2020. A clock that shows less was never set: machines without a battery start in 1970. */
 const NEVER_SET_MS = 1_577_836_800_000;
 
@@ -30,10 +34,8 @@ export interface SavedClusterTime {
 }
 
 export interface ClockReading {
-  /** For writes of this node. */
-  readonly writeMs: number;
-  /** A write of another node may be ahead of this by as much as clocks may differ. */
-  readonly believeMs: number;
+  /** The time of the cluster, in ms since 1970. */
+  readonly clusterMs: number;
   /** How far this clock is ahead of the others, or behind if negative; 0 while it differs by no more than clocks may. */
   readonly offMs: number;
 }
@@ -42,6 +44,8 @@ export class ClusterTime {
   readonly #maxDriftMs: number;
   /** The wall clock of each other node when our monotonic clock was 0; the latest reading is the last. */
   readonly #origins = new Map<string, number>();
+  /** The same, ascending; empty until it is asked for. */
+  #sorted: readonly number[] = [];
 
   /** This node's wall clock, when our monotonic clock was 0, as it was when it last agreed with others. */
   #agreed: number | undefined;
@@ -51,13 +55,14 @@ export class ClusterTime {
     this.#maxDriftMs = maxDriftMs;
   }
 
-  /** This node is a newcomer: it takes the time of the first node that it hears of. */
+  /** This node is a newcomer: it takes the time of the first other node. */
   follow(): void {
     this.#follows = true;
   }
 
   /** A message shows the wall clock of its sender. */
   heard(holder: string, wallMs: number, now: Instant): void {
+    this.#sorted = [];
     this.#origins.delete(holder);
     this.#origins.set(holder, wallMs - now);
     const [oldest] = this.#origins.keys();
@@ -65,22 +70,26 @@ export class ClusterTime {
   }
 
   read(wallMs: number, now: Instant): ClockReading {
-    const origins = [...this.#origins.values()].sort((a, b) => a - b);
+    if (this.#sorted.length < this.#origins.size) {
+      this.#sorted = [...this.#origins.values()].sort((a, b) => a - b);
+    }
+    const origins = this.#sorted;
     const count = origins.length;
     const shown = (at: number): number => Math.max(0, (origins[at] ?? wallMs - now) + now);
     // Between two medians, the nearer one counts: a clock is wrong only if it differs from both.
     const earlier = shown((count - 1) >> 1);
     const later = shown(count >> 1);
     if (wallMs - later > this.#maxDriftMs) {
-      return { writeMs: later, believeMs: wallMs, offMs: wallMs - later };
+      return { clusterMs: later, offMs: wallMs - later };
     }
-    if (earlier - wallMs <= this.#maxDriftMs)
-      return { writeMs: wallMs, believeMs: wallMs, offMs: 0 };
-    const wasSetBack = (this.#agreed ?? -Infinity) - (wallMs - now) > this.#maxDriftMs;
+    if (earlier - wallMs <= this.#maxDriftMs) return { clusterMs: wallMs, offMs: 0 };
+    /** What our clock would show, had it not been set since it agreed with others. */
+    const unset = (this.#agreed ?? -Infinity) + now;
+    const wasSetBack = unset - wallMs > this.#maxDriftMs;
     const witnesses = this.#follows || wasSetBack ? 1 : WITNESSES;
-    const furthest = wallMs < NEVER_SET_MS ? Infinity : wallMs + FURTHEST_MS;
-    const trueMs = count >= witnesses ? Math.min(earlier, furthest) : wallMs;
-    return { writeMs: trueMs, believeMs: trueMs, offMs: wallMs - earlier };
+    const furthest = wallMs < NEVER_SET_MS ? Infinity : Math.max(wallMs + FURTHEST_MS, unset);
+    const clusterMs = count >= witnesses ? Math.min(earlier, furthest) : wallMs;
+    return { clusterMs, offMs: wallMs - earlier };
   }
 
   /** This node's clock agrees with the others. */

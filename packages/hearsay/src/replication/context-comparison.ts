@@ -56,7 +56,7 @@ export class ContextComparison implements Comparison {
     const own = store.map.context();
     const sum = fingerprintOf(store.codec.writeContext(own));
     if (!sameFingerprint(heard, sum)) return this.#say(turn, { context: own });
-    store.report(holder, own, turn);
+    store.copies.report(holder, own, turn);
     store.nothingMissing(holder, turn);
     return asks ? this.#say(turn, sum) : undefined;
   }
@@ -68,7 +68,7 @@ export class ContextComparison implements Comparison {
     turn: StoreTurn,
   ): Uint8Array | undefined {
     const store = this.#store;
-    store.report(holder, theirs, turn);
+    store.copies.report(holder, theirs, turn);
     const own = store.map.context();
     const isBehind = !store.map.isFull && !DotSet.from(own).covers(DotSet.from(theirs));
     if (!isBehind) store.nothingMissing(holder, turn);

@@ -46,7 +46,7 @@ test("a counter counts everything once, whoever leaves, and for how long nodes a
           if (delta !== undefined && type === "leave") {
             heir.store.merge(delta, scene.turn);
             // A packet may come twice.
-            for (let n = 0; n < 2; n++) heir.store.confirm(delta, scene.turn);
+            for (let n = 0; n < 2; n++) heir.store.copies.confirm(delta, scene.turn);
           }
           nodes[i] = scene.node(`run ${runs++}`);
         }
@@ -83,7 +83,7 @@ test("what is gone takes no room: a hundred runs leave one sum behind", () => {
     scene.write(run, "", 1);
     const delta = run.store.mutate({ type: "handOver", ticket: 1 }, scene.turn) as Uint8Array;
     keeper.store.merge(delta, scene.turn);
-    keeper.store.confirm(delta, scene.turn);
+    keeper.store.copies.confirm(delta, scene.turn);
     scene.pass(0.01, keeper);
   }
   scene.pass(2, keeper);

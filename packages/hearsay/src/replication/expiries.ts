@@ -21,7 +21,7 @@ export class Expiries {
     }
   }
 
-  /** Values whose time has come are deleted. Returns their keys. */
+  /** Deletes values whose time is over. Returns their keys. */
   expire(map: SharedCrdt, nowMs: number): string[] {
     const expired = new Set<string>();
     const later: Row<unknown>[] = [];

@@ -59,7 +59,7 @@ function play(
     else if (type === "pass") scene.pass(other / 10, ...nodes);
     else if (type === "save") saved.set(i, at(i).store.map.save());
     else if (type === "restart") {
-      // Somebody else has what this node knows; its snapshot may be old, or that of another node.
+      // Another node has all that this one knows. Its snapshot may be old, or that of another node.
       meet(i, i + 1);
       nodes[i] = start();
       const rows = saved.get(other) ?? { context: [], rows: [], floor: 0 };

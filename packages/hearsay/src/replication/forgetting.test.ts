@@ -41,6 +41,51 @@ describe.each(WITH_KEYS.map((kind) => [kind.label, kind] as const))(
       },
     );
 
+    test("stays deleted when members come back one by one, each with a later value of it", () => {
+      const scene = new Scene(kind);
+      const [ann, bob, cee, dan] = ["ann", "bob", "cee", "dan"].map((name) => scene.node(name)) as [
+        Node,
+        Node,
+        Node,
+        Node,
+      ];
+      scene.write(ann, "stays");
+      for (const other of [bob, cee, dan]) {
+        scene.pass(0.01, ann, bob);
+        scene.write(ann, "old");
+        scene.compare(other, ann);
+      }
+      scene.compare(bob, ann);
+      scene.delete(ann, "old");
+      scene.compare(bob, ann);
+      scene.pass(2, ann, bob);
+      for (const back of [cee, dan]) {
+        for (const other of [ann, bob, ann]) scene.compare(back, other);
+        scene.pass(0.5, ann, bob, back);
+      }
+      for (const { store } of [ann, bob, cee, dan]) expect([...store.keys()]).toEqual(["stays"]);
+    });
+
+    test.each([-365, -0.9, 0.9, 365])(
+      "stays deleted when the clock of the member that deleted it was off by %d days, and an old message comes again",
+      (days) => {
+        const scene = new Scene(kind);
+        const [ann, bob, cee] = [scene.node("ann"), scene.node("bob"), scene.node("cee")];
+        scene.write(ann, "old");
+        const message = ann.store.map.save();
+        for (const other of [bob, cee]) scene.compare(other, ann);
+        cee.offMs = days * 86_400_000;
+        scene.delete(cee, "old");
+        for (const other of [ann, bob]) scene.compare(other, cee);
+        for (let i = 0; i < 8; i++) {
+          scene.pass(0.5, ann, bob, cee);
+          bob.store.take(message, scene.turn);
+          scene.compare(ann, bob);
+          for (const { store } of [ann, bob]) expect([...store.keys()]).toEqual([]);
+        }
+      },
+    );
+
     test("stays deleted at a node that has joined later, and has never seen it", () => {
       const { scene, ann, bob, cee } = apart();
       scene.pass(2, ann, bob);

@@ -16,7 +16,7 @@ import type { DotRuns } from "../crdt/index.ts";
 
 /** Deletions of up to an hour are forgotten together, at the same time on all nodes. */
 const LONGEST_STEP_MS = 3_600_000;
-/** A deletion is remembered for so long at least: until all who run have seen it. */
+/** A deletion is remembered at least this long: until all running nodes have seen it. */
 const LEAST_MS = 10_000;
 /** Steps in the time for which a deletion is remembered. */
 const STEPS = 16;

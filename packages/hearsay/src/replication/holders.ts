@@ -4,7 +4,7 @@
  */
 import type { Instant } from "../kernel/index.ts";
 
-/** Holders that are remembered: those that have sent a message last. */
+/** Remembered other holders of a map. Beyond it, the one silent for longest is removed. */
 const MAX_HOLDERS = 4096;
 
 export type SavedHolders = readonly (readonly [holder: string, at: Instant])[];

@@ -2,8 +2,10 @@
  * How a node opens a map, and when the map is ready.
  *
  *     open ──▶ read the snapshot ──▶ load ──▶ compare with another holder ──▶ take up ──▶ ready
- *                                                │ └─ silent: the next one      ▲
- *                                                └─ none for 3 s ───────────────┘
+ *                                                │ ├─ silent, or searches too:    ▲
+ *                                                │ │  the next ones               │
+ *                                                │ └─ all others search too ──────┤
+ *                                                └─ nothing came for 3 s ─────────┘
  *
  * The store takes up its snapshot after a first comparison: it then knows what others have deleted, and deleted keys
  * stay deleted.
@@ -20,8 +22,12 @@ import type { MapStore, MapStoreConfig, MapStoreOptions } from "./map-store.ts";
 
 /** Time between two tries to find another node that holds a map. */
 export const ASK_MS = 200;
-/** After this time, the node waits for no other holder. */
+/** After this time without progress, the node waits for no other holder. */
 const PATIENCE_MS = 3000;
+/** It asks at least so often, also if it was too busy to do so in that time. */
+const TRIES: number = PATIENCE_MS / ASK_MS;
+/** Nodes that are asked at once, if the first one searches too. */
+const MANY = 8;
 
 /** @internal */
 export interface HostedMapOptions {
@@ -81,9 +87,15 @@ export class HostedMap {
   /** Opens the store. The node runs. */
   open(): void {
     this.#state = "opening";
-    const { replica, config } = this.#options;
+    const { replica, config, searches = true } = this.#options;
     const { limits, maxDriftMs, forgetAfterMs } = config;
-    const options: MapStoreOptions = { replica: replica(), limits, maxDriftMs, forgetAfterMs };
+    const options: MapStoreOptions = {
+      replica: replica(),
+      limits,
+      maxDriftMs,
+      forgetAfterMs,
+      ...(searches && { searches }),
+    };
     const { store, kind } = this;
     this.#command({ type: "open", store, kind: kind.name, options }, () => this.#load());
   }
@@ -99,15 +111,16 @@ export class HostedMap {
     this.#hurry?.();
   }
 
-  /** Writes a last snapshot, and closes the store. */
-  close(done: () => void): void {
+  /** Closes the store. Its snapshot is written a last time, or deleted if `isKept` is false. */
+  close(isKept: boolean, done: () => void): void {
     this.end();
     let steps = 2;
     const next = (): void => {
       if (--steps === 0) done();
     };
     // The snapshot is made from the store itself, also when the node has forgotten it.
-    this.save(next);
+    if (isKept) this.save(next);
+    else this.#delete(next);
     this.#host.command({ type: "close", store: this.store }, next);
   }
 
@@ -139,6 +152,19 @@ export class HostedMap {
     this.#write(store, done);
   }
 
+  /**
+   * Data that only a snapshot has must stay: the snapshot could not be read, or is not loaded yet.
+   */
+  #delete(done: () => void): void {
+    const store = this.#host.store(this.store);
+    const { snapshots } = this.#host;
+    if (store === undefined || snapshots?.delete === undefined) return done();
+    if (this.#state !== "open" || this.#isUnread || store.isLoading) return done();
+    const act = (): void => snapshots.delete?.(store, done);
+    if (this.#isWriting) this.#onWritten = act;
+    else act();
+  }
+
   #write(store: MapStore, done: () => void): void {
     const { changes } = store;
     this.#isWriting = true;
@@ -156,7 +182,7 @@ export class HostedMap {
   #load(): void {
     const next = (): void => {
       if (this.#options.searches === false) return this.#settle();
-      this.#search(later(this.#host.now(), PATIENCE_MS));
+      this.#search(later(this.#host.now(), PATIENCE_MS), TRIES);
     };
     const store = this.#host.store(this.store);
     const { snapshots, isAlone } = this.#host;
@@ -188,33 +214,43 @@ export class HostedMap {
   }
 
   /** Compares the map with other nodes until this node has all that one of them has. */
-  #search(end: Instant): void {
+  #search(end: Instant, tries: number): void {
     const host = this.#host;
     const store = host.store(this.store);
-    if (store?.isInStep === false && store.transfer.isUnderWay(host.now()) && !this.#isEnding) {
-      return this.#pause(() => this.#search(later(host.now(), PATIENCE_MS)));
+    if (store?.isInStep === false && store.transfer.mayGoOn(host.now()) && !this.#isEnding) {
+      return this.#pause(() => this.#search(later(host.now(), PATIENCE_MS), TRIES));
     }
-    const isOver = this.#isEnding || host.isAlone || host.now() >= end;
+    const searching = store?.search.others ?? 0;
+    const isNowhere = searching > 0 && searching >= (host.others ?? Infinity);
+    const isOver = this.#isEnding || host.isAlone || isNowhere || (tries <= 0 && host.now() >= end);
     if (!isOver && store?.isInStep === false) {
-      return this.#command({ type: "reconcile", store: this.store }, () => {
-        this.#pause(() => this.#search(end));
+      const peers = searching > 0 ? MANY : 1;
+      return this.#command({ type: "reconcile", store: this.store, peers }, () => {
+        this.#pause(() => this.#search(end, tries - 1));
       });
     }
-    if (store?.isLoading !== true) return this.#settle();
+    if (store?.isLoading !== true && store?.search.isOn !== true) return this.#settle();
     this.#mutate({ type: "takeUp" }, () => this.#settle());
   }
 
   #pause(next: () => void): void {
     if (this.#isEnding) return next();
+    const host = this.#host;
+    let isOver = false;
     const go = (): void => {
+      if (isOver) return;
+      isOver = true;
+      cancel();
       this.#hurry = undefined;
       next();
     };
-    const cancel = this.#host.after(ASK_MS, go);
-    this.#hurry = () => {
-      cancel();
-      go();
-    };
+    let cancel = host.after(ASK_MS, () => {
+      if (host.nextTurn === undefined) return go();
+      // On a busy node, the answer may have come and not been read yet.
+      cancel = host.after(PATIENCE_MS, go);
+      host.nextTurn(go);
+    });
+    this.#hurry = go;
   }
 
   #settle(error?: Error): void {

@@ -27,6 +27,7 @@ class Host implements MapHost {
   readonly isAlone: boolean;
   /** Whether another node has the map, and answers. */
   isAnswered = false;
+  others: number | undefined;
   snapshots: MapSnapshots | undefined;
   /** As the machine's event of a change. */
   onChange: (store: string) => void = () => {};
@@ -72,6 +73,11 @@ class Host implements MapHost {
       this.store(command.store)?.nothingMissing("other", this.#turn);
     }
     done();
+  }
+
+  /** Another node is equal, but has just started, too. */
+  meet(holder: string): void {
+    this.store("map")?.nothingMissing(holder, this.#turn, true);
   }
 
   store(name: string): MapStore | undefined {
@@ -161,7 +167,7 @@ describe("a hosted map", () => {
   test("is ready at once where there is no other node", () => {
     const { host, outcomes } = scene({ isAlone: true });
     expect(outcomes).toEqual(["ready"]);
-    expect(host.commands).toEqual(["clock", "open"]);
+    expect(host.commands).toEqual(["clock", "open", "takeUp"]);
   });
 
   test("is ready when another node has compared it", () => {
@@ -180,6 +186,21 @@ describe("a hosted map", () => {
     host.run(1);
     expect(outcomes).toEqual(["ready"]);
     expect(host.commands.filter((type) => type === "reconcile")).toHaveLength(15);
+  });
+
+  test("is ready when all others search for it, too, and not before", () => {
+    const { host, outcomes } = scene();
+    host.others = 2;
+    host.meet("bob");
+    host.run(1000);
+    expect(outcomes).toEqual([]);
+    host.meet("bob");
+    host.run(400);
+    expect(outcomes).toEqual([]);
+    host.meet("cee");
+    host.run(200);
+    expect(outcomes).toEqual(["ready"]);
+    expect(host.store("map")?.search.isOn).toBe(false);
   });
 
   test("begins no comparison of its own without a search", () => {

@@ -67,15 +67,15 @@ export class HostedMaps {
     for (const map of this.#maps.values()) map.open();
   }
 
-  /** This node no longer holds a map. Calls back when its last snapshot is written. */
-  close(store: string, done: () => void): void {
+  /** This node no longer holds a map. Calls back when its last snapshot is written, or deleted if `isKept` is false. */
+  close(store: string, isKept: boolean, done: () => void): void {
     const map = this.#maps.get(store);
     this.#maps.delete(store);
     if (map === undefined || !this.#isRunning) done();
-    else map.close(done);
+    else map.close(isKept, done);
   }
 
-  /** A store has everything that another holder has: its map need not wait any longer. */
+  /** A store has everything that another node has: perhaps its map need not wait any longer. */
   inStep(store: string): void {
     this.#maps.get(store)?.hurry();
   }

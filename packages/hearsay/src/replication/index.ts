@@ -27,4 +27,5 @@ export { readMapSnapshot, writeMapSnapshot } from "./map-snapshot.ts";
 export { MapStore } from "./map-store.ts";
 export type { MapStoreConfig, MapStoreOptions } from "./map-store.ts";
 export { mapValue } from "./map-words.ts";
+export { MANY_WRITES } from "./own-writes.ts";
 export type { SnapshotStore } from "./snapshot-store.ts";

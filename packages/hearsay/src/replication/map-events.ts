@@ -8,7 +8,7 @@
 import type { Delta } from "../crdt/index.ts";
 
 /** A write of the application. */
-export type MapWrite =
+export type MapWrite = (
   | {
       readonly type: "set";
       readonly key: string;
@@ -18,7 +18,14 @@ export type MapWrite =
       readonly awaited: AwaitedCopies | undefined;
     }
   | { readonly type: "delete"; readonly key: string; readonly awaited: AwaitedCopies | undefined }
-  | { readonly type: "add"; readonly amount: number; readonly awaited: AwaitedCopies | undefined };
+  | { readonly type: "add"; readonly amount: number; readonly awaited: AwaitedCopies | undefined }
+) & {
+  /**
+   * How it goes to other nodes. `gathered`: with the next `spread`. `frequent`: at once, and receivers pass it on only where the
+   * network is larger than what this node reaches itself. @default at once, and receivers pass it on
+   */
+  readonly pace?: "frequent" | "gathered" | undefined;
+};
 
 /** What a store can be asked to do. */
 export type MapMutation =
@@ -28,10 +35,12 @@ export type MapMutation =
    * were deleted meanwhile; or after `patienceMs` without a comparison.
    */
   | { readonly type: "load"; readonly saved: Delta<unknown>; readonly patienceMs: number }
-  /** Takes up the loaded snapshot now, without waiting for a comparison. */
+  /** Takes up the loaded snapshot now, without waiting for a comparison, and no longer searches. */
   | { readonly type: "takeUp" }
-  /** Sends this write once more to nodes that can confirm it. */
-  | { readonly type: "offer"; readonly ticket: number }
+  /** Sends the writes that were gathered. `isMany` if there are many, perhaps in several maps. */
+  | { readonly type: "spread"; readonly isMany?: boolean }
+  /** Sends these writes once more to nodes that can confirm them. */
+  | { readonly type: "offer"; readonly tickets: readonly number[] }
   /** Hands what this node has added to a counter over to one other node. `mapKept` when that has it, or there is nothing to do. */
   | { readonly type: "handOver"; readonly ticket: number }
   /** The application no longer waits for the copies of this write. */
@@ -65,11 +74,13 @@ export type MapEvent =
   | { readonly type: "mapLoaded"; readonly map: string }
   /** For the first time, this node lacks nothing that another holder has. */
   | { readonly type: "mapInStep"; readonly map: string; readonly holder: string }
+  /** Another node has nothing more than this one, but searches for the map, too. */
+  | { readonly type: "mapSearched"; readonly map: string; readonly holder: string }
   /** This node's clock differs from the others by more than clocks may, or no longer does. */
   | { readonly type: "mapClockOff"; readonly map: string; readonly offMs: number }
   /** Another node has sent a message about a store that is not open here. */
   | { readonly type: "storeUnknown"; readonly store: string }
   /** The map has twice as many keys as it may have, and refuses further ones of other nodes; or no longer does. */
   | { readonly type: "mapFull"; readonly map: string; readonly isFull: boolean }
-  /** The store has refused rows that are further in the future than clocks may differ. */
+  /** The store has taken rows that are further in the future than clocks may differ. */
   | { readonly type: "mapFromFuture"; readonly map: string; readonly rows: number };

@@ -21,12 +21,16 @@ export interface MapHost {
   wallMs(): number;
   /** Calls back once, after `ms`; the returned function cancels that. */
   after(ms: number, callback: () => void): () => void;
+  /** Calls back when what has come from other nodes was read. @default it is read before any timer */
+  nextTurn?(callback: () => void): void;
   /** Hands a command to the node's anti-entropy. `done` gets the error of a command that is refused. */
   command(command: MapCommand, done?: (error?: Error) => void): void;
   /** The store of this name; none while the node does not run. */
   store(name: string): MapStore | undefined;
   /** Whether there is no other node to wait for. */
   readonly isAlone: boolean;
+  /** How many other members have maps. @default unknown */
+  readonly others?: number | undefined;
   /** @default maps do not outlive the process */
   readonly snapshots?: MapSnapshots | undefined;
 }
@@ -38,10 +42,12 @@ type Unnumbered<C> = C extends { readonly id: number } ? Omit<C, "id"> : C;
 export type NumberedCommand = Extract<AntiEntropyCommand, { readonly id: number }>;
 
 /** A command that has an outcome, under the number by which its host knows the outcome. */
-export function numbered(
-  { type, ...rest }: Unnumbered<NumberedCommand>,
-  id: number,
-): NumberedCommand {
+export function numbered(command: Unnumbered<NumberedCommand>, id: number): NumberedCommand {
+  if (command.type === "mutate") {
+    const { type, store, mutation, wallMs } = command;
+    return { type, id, store, mutation, wallMs };
+  }
+  const { type, ...rest } = command;
   return { type, id, ...rest } as NumberedCommand;
 }
 
@@ -54,6 +60,8 @@ export interface MapSnapshots {
   read(store: MapStore, done: (read: SnapshotRead) => void): void;
   /** Calls back with whether the snapshot was written. @default the host writes snapshots by itself */
   write?(store: MapStore, done: (isWritten: boolean) => void): void;
+  /** Deletes the snapshot of a map that is closed. @default it stays */
+  delete?(store: MapStore, done: () => void): void;
 }
 
 /** The command that changes a map. */

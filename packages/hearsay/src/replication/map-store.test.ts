@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { turnOf } from "../anti-entropy/index.ts";
-import type { StoreTurn } from "../anti-entropy/index.ts";
+import type { StoreCopies, StoreTurn } from "../anti-entropy/index.ts";
 import { encodeUtf8 } from "../codec/index.ts";
 import { Sfc32 } from "../kernel/index.ts";
 import type { Instant, NodeEvent } from "../kernel/index.ts";
@@ -15,14 +15,22 @@ import type { MapMutation } from "./map-events.ts";
 const FORGET_MS = 20_000;
 const OPTIONS = { limits: {}, maxDriftMs: 60_000, forgetAfterMs: FORGET_MS };
 
+/** What a node sends to others. */
+interface Spread {
+  readonly delta: Uint8Array;
+  readonly wanted: StoreCopies["wanted"];
+}
+
 /** Two nodes with the same map, and a clock that the test moves. */
 function scene(kind: MapKind) {
   let now = 0;
   const events: NodeEvent[] = [];
+  const spread: Spread[] = [];
   const turn = (): StoreTurn => ({
     ...turnOf({ rng: new Sfc32(1), wallMs: 1_700_000_000_000 + now }),
     now: now as Instant,
     notify: (event) => void events.push(event),
+    spread: (delta, wanted) => void spread.push({ delta, wanted }),
   });
   const node = (replica: string) => {
     const store = new MapStore("map", kind, { replica, ...OPTIONS });
@@ -46,7 +54,8 @@ function scene(kind: MapKind) {
     now += ms;
     for (const { store } of [ann, bob]) store.tend(turn());
   };
-  return { ann: ann.store, bob: bob.store, events, compare, compareBoth, act, pass, turn };
+  const nodes = { ann: ann.store, bob: bob.store };
+  return { ...nodes, events, spread, compare, compareBoth, act, pass, turn };
 }
 
 const VALUE = encodeUtf8("1");
@@ -71,27 +80,48 @@ describe.each([
   test("reports a write as kept when so many other nodes have confirmed it", () => {
     const { ann, bob, events, act, turn } = scene(kind);
     const delta = act({ type: "set", key: "x", value: VALUE, awaited: { ticket: 7, copies: 2 } });
-    expect(ann.wanted).toEqual({ ticket: 7, copies: 2 });
-    expect(bob.confirm(delta, turn())).toBe(undefined);
+    expect(ann.copies.wanted).toEqual({ ticket: 7, copies: 2 });
+    expect(bob.copies.confirm(delta, turn())).toBe(undefined);
     bob.merge(delta, turn());
-    for (const holder of ["bob", "bob"]) ann.confirmed(7, holder, turn());
-    expect([bob.confirm(delta, turn()), events.some(({ type }) => type === "mapKept")]).toEqual([
-      "bob",
-      false,
-    ]);
-    ann.confirmed(7, "cee", turn());
+    for (const holder of ["bob", "bob"]) ann.copies.confirmed(7, holder, turn());
+    expect([
+      bob.copies.confirm(delta, turn()),
+      events.some(({ type }) => type === "mapKept"),
+    ]).toEqual(["bob", false]);
+    ann.copies.confirmed(7, "cee", turn());
     expect(events).toContainEqual({ type: "mapKept", map: "map", ticket: 7 });
   });
 
   test("offers a write again that waits, or what has taken its place", () => {
-    const { ann, bob, act, turn } = scene(kind);
+    const { ann, bob, act, turn, spread } = scene(kind);
     act({ type: "set", key: "x", value: VALUE, awaited: { ticket: 7, copies: 1 } });
     act({ type: "set", key: "x", value: encodeUtf8("2"), awaited: undefined });
-    expect(ann.wanted).toBe(undefined);
-    const delta = act({ type: "offer", ticket: 7 });
-    expect(ann.wanted).toEqual({ ticket: 7, copies: 1 });
+    expect(ann.copies.wanted).toBe(undefined);
+    act({ type: "offer", tickets: [7] });
+    const [{ delta, wanted }] = spread as [Spread];
+    expect(wanted).toMatchObject({ copies: 1 });
     bob.merge(delta, turn());
-    expect([bob.confirm(delta, turn()), bob.values("x")]).toEqual(["bob", [encodeUtf8("2")]]);
+    expect([bob.copies.confirm(delta, turn()), bob.values("x")]).toEqual([
+      "bob",
+      [encodeUtf8("2")],
+    ]);
+  });
+
+  test("takes a late confirmation for what was sent then", () => {
+    const { ann, act, turn, spread, events } = scene(kind);
+    const write = (key: string, ticket: number): void => {
+      act({ type: "set", key, value: VALUE, awaited: { ticket, copies: 1 }, pace: "gathered" });
+    };
+    write("x", 7);
+    act({ type: "spread" });
+    write("y", 8);
+    act({ type: "offer", tickets: [7, 8] });
+    const [first, second] = spread.map(({ wanted }) => wanted?.ticket) as [number, number];
+    const kept = (): unknown[] => events.filter(({ type }) => type === "mapKept");
+    ann.copies.confirmed(first, "bob", turn());
+    expect(kept()).toEqual([{ type: "mapKept", map: "map", ticket: 7 }]);
+    ann.copies.confirmed(second, "bob", turn());
+    expect(kept()).toHaveLength(2);
   });
 
   test("reports a write as kept when nodes of an earlier version have seen it", () => {

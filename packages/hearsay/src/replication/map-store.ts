@@ -9,15 +9,13 @@
  * `Forgetting`.
  * @module
  */
-import type { Store, StoreCopies, StoreTurn } from "../anti-entropy/index.ts";
-import { DotSet, HybridClock } from "../crdt/index.ts";
+import type { Store, StoreTurn } from "../anti-entropy/index.ts";
+import { HybridClock } from "../crdt/index.ts";
 import type { CrdtLimits, Delta, DotRuns, Row } from "../crdt/index.ts";
 import { utf8Size } from "../codec/index.ts";
-import { later, NEVER, optionError } from "../kernel/index.ts";
+import { later, NEVER } from "../kernel/index.ts";
 import type { Instant, Saved } from "../kernel/index.ts";
-import { AwaitedWrites } from "./awaited-writes.ts";
-import type { SavedAwaitedWrites } from "./awaited-writes.ts";
-import { ClusterTime, FURTHEST_MS } from "./cluster-time.ts";
+import { ClusterTime } from "./cluster-time.ts";
 import type { SavedClusterTime } from "./cluster-time.ts";
 import { Expiries } from "./expiries.ts";
 import { Forgetting } from "./forgetting.ts";
@@ -25,9 +23,13 @@ import type { SavedForgetting } from "./forgetting.ts";
 import { Holders } from "./holders.ts";
 import type { SavedHolders } from "./holders.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
-import type { MapEvent, MapMutation, MapWrite } from "./map-events.ts";
-import { MapCodec, ROW_OVERHEAD_BYTES } from "./map-words.ts";
+import type { MapEvent, MapMutation } from "./map-events.ts";
+import { MapCodec, ROW_OVERHEAD_BYTES, wallOf } from "./map-words.ts";
+import { OwnWrites } from "./own-writes.ts";
+import type { SavedOwnWrites } from "./own-writes.ts";
 import { RowIndex } from "./row-index.ts";
+import { Search } from "./search.ts";
+import type { SavedSearch } from "./search.ts";
 import { Transfer } from "./transfer.ts";
 import type { SavedTransfer } from "./transfer.ts";
 
@@ -45,14 +47,15 @@ export interface MapStoreConfig {
 export interface MapStoreOptions extends MapStoreConfig {
   /** Names the writes of this run of this node. Never used before, never used again. */
   readonly replica: string;
+  /** Whether the application waits for what other nodes have, until the mutation `takeUp`. @default false */
+  readonly searches?: boolean;
 }
 
-interface SavedMapStore {
+interface SavedMapStore extends SavedOwnWrites {
   readonly saved: Delta<unknown>;
   readonly last: number;
   readonly time: SavedClusterTime;
   readonly holders: SavedHolders;
-  readonly copies: SavedAwaitedWrites;
   readonly kept: KeptMap | undefined;
   readonly transfer: SavedTransfer;
   readonly contextsUntil: Instant;
@@ -60,6 +63,8 @@ interface SavedMapStore {
   readonly inStepWith: string | undefined;
   readonly offMs: number;
   readonly isFull: boolean;
+  /** None in recordings of earlier versions. */
+  readonly search?: SavedSearch;
 }
 
 interface KeptMap {
@@ -75,27 +80,24 @@ const FULL_FOR_MS = 5000;
 /** A node that has sent no message about a map for so long no longer counts as a holder. */
 const HOLDER_MS = 86_400_000;
 
-export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store, StoreCopies {
+export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   readonly name: string;
   readonly kind: MapKind<unknown, C>;
   readonly map: C;
   readonly codec: MapCodec<unknown>;
   readonly index: RowIndex = new RowIndex();
   readonly transfer: Transfer = new Transfer();
-  readonly copies: StoreCopies = this;
+  readonly search: Search;
+  readonly copies: OwnWrites<C>;
   /** How often it has changed since this process made it. */
   changes = 0;
-  /** What the last mutation waits for. */
-  wanted: StoreCopies["wanted"];
   /** The first node from which this one has got everything that it had. */
   inStepWith: string | undefined;
-  readonly #holder: string;
   readonly #clock: HybridClock;
   readonly #time: ClusterTime;
   readonly forgetting: Forgetting;
   readonly #holders = new Holders();
   readonly #expiries = new Expiries();
-  readonly #awaited = new AwaitedWrites();
   /** A loaded snapshot, until it is taken up. */
   #kept: KeptMap | undefined;
   #contextsUntil: Instant = NEVER;
@@ -110,12 +112,12 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store, Store
   constructor(
     name: string,
     kind: MapKind<unknown, C>,
-    { replica, limits, maxDriftMs, forgetAfterMs }: MapStoreOptions,
+    { replica, limits, maxDriftMs, forgetAfterMs, searches = false }: MapStoreOptions,
     holder: string = replica,
   ) {
-    this.#holder = holder;
     this.name = name;
     this.kind = kind;
+    this.search = new Search(searches);
     this.#clock = new HybridClock({ maxDriftMs });
     const observer = {
       added: (row: Row<unknown>): void => {
@@ -123,16 +125,31 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store, Store
         this.#expiries.added(row);
       },
       removed: (row: Row<unknown>): void => this.index.removed(row),
+      replaced: (old: Row<unknown>, row: Row<unknown>): void => {
+        this.index.replaced(old, row);
+        this.#expiries.added(row);
+      },
     };
     this.map = kind.make({ replica, clock: this.#clock, limits, observer });
     this.codec = new MapCodec(kind.value, this.map.limits);
     this.#time = new ClusterTime(maxDriftMs);
     this.forgetting = new Forgetting(forgetAfterMs);
+    this.copies = new OwnWrites(
+      {
+        name,
+        kind,
+        map: this.map,
+        codec: this.codec,
+        clusterMs: (turn) => this.#clusterMs(turn),
+        changed: (keys, turn) => this.#tellChanges(keys, true, turn),
+      },
+      holder,
+    );
   }
 
   /** Whether it asks other nodes for their contexts: because writes wait for copies, or before its first comparison. */
   get asks(): boolean {
-    return this.#awaited.size > 0 || !this.isInStep;
+    return this.copies.areAwaited || !this.isInStep;
   }
 
   /** Whether there are nodes of an earlier version, which compare contexts. */
@@ -182,49 +199,17 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store, Store
 
   mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined {
     const asked = mutation as MapMutation;
-    this.wanted = undefined;
-    switch (asked.type) {
-      case "set":
-      case "delete":
-      case "add":
-        return this.#write(asked, turn);
-      case "load":
-        this.#kept = { saved: asked.saved, until: later(turn.now, asked.patienceMs) };
-        if (this.isInStep) this.#takeUp(turn);
-        return undefined;
-      case "takeUp":
-        this.#takeUp(turn);
-        return undefined;
-      case "offer":
-        return this.#offer(asked.ticket);
-      case "handOver":
-        return this.#handOver(asked.ticket, turn);
-      case "unawait":
-        this.#awaited.delete(asked.ticket);
-        return undefined;
-      default:
-        throw optionError(
-          "mutation",
-          "set, delete, add, load, takeUp, offer, handOver or unawait",
-          (asked as MapMutation).type,
-        );
+    if (asked.type === "load") {
+      this.#kept = { saved: asked.saved, until: later(turn.now, asked.patienceMs) };
+      if (this.isInStep) this.#takeUp(turn);
+      return undefined;
     }
-  }
-
-  confirm(delta: Uint8Array, turn: StoreTurn): string | undefined {
-    const { rows } = this.codec.readDelta(delta);
-    if (!rows.every((row) => this.map.covers(row))) return undefined;
-    const taken = this.map.takeOver(rows, this.#clusterMs(turn));
-    if (taken !== undefined) {
-      this.changes++;
-      turn.spread(this.codec.writeDelta(taken));
+    if (asked.type === "takeUp") {
+      this.search.end();
+      this.#takeUp(turn);
+      return undefined;
     }
-    return this.#holder;
-  }
-
-  confirmed(ticket: number, holder: string, turn: StoreTurn): void {
-    if (!this.#awaited.confirmed(ticket, holder)) return;
-    tell(turn, { type: "mapKept", map: this.name, ticket });
+    return this.copies.mutate(asked, turn);
   }
 
   merge(delta: Uint8Array, turn: StoreTurn): boolean {
@@ -238,17 +223,13 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store, Store
 
   /** Merges rows of another node. Returns whether there was anything new. */
   takeRows(rows: readonly Row<unknown>[], turn: StoreTurn, context: DotRuns = []): boolean {
-    const { believeMs } = this.#time.read(turn.wallMs, turn.now);
     const refusals = this.map.refusals;
-    // A newcomer also takes what others have from a clock that was ahead, so that its own writes come after that.
-    const furthestMs = this.isInStep ? believeMs : believeMs + FURTHEST_MS;
-    const gained = this.#merge(this.#withoutDeleted(rows, turn), furthestMs, context, turn);
+    const gained = this.#merge(this.#withoutDeleted(rows, turn), context, turn);
     const now = this.map.refusals;
+    if (now === refusals) return gained;
     for (const reason of REASONS) {
       for (let i = refusals[reason]; i < now[reason]; i++) turn.drop(reason);
     }
-    const refused = now.clockAhead - refusals.clockAhead;
-    if (refused > 0) tell(turn, { type: "mapFromFuture", map: this.name, rows: refused });
     if (now.tooManyEntries > refusals.tooManyEntries) this.#tellFull(turn);
     return gained;
   }
@@ -269,14 +250,20 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store, Store
   #withoutDeleted(rows: readonly Row<unknown>[], turn: StoreTurn): Row<unknown>[] {
     const { beforeMs } = this.forgetting;
     const nowMs = this.#clusterMs(turn);
-    const present = rows.map((row) => {
-      return row.expires !== undefined && row.expires <= nowMs ? this.map.asExpired(row) : row;
-    });
-    return present.filter((row) => {
-      if (!this.map.wasDeleted(row, beforeMs)) return !this.map.isForgotten(row, beforeMs);
-      if (!this.map.isForgotten(row, beforeMs)) this.map.deleteAgain(row, nowMs);
+    return this.#withoutExpired(rows, nowMs).filter((row) => {
+      // If the clocks differ by more than the time of remembering, a deletion can be new here and yet old.
+      if (this.map.isForgotten(row, beforeMs, nowMs)) return this.map.replaces(row);
+      if (!this.map.wasDeleted(row, beforeMs, nowMs)) return true;
+      this.map.deleteAgain(row, nowMs);
       return false;
     });
+  }
+
+  /** Rows whose time to live is over become deletions. */
+  #withoutExpired(rows: readonly Row<unknown>[], nowMs: number): readonly Row<unknown>[] {
+    const isExpired = ({ expires = Infinity }: Row<unknown>): boolean => expires <= nowMs;
+    if (!rows.some(isExpired)) return rows;
+    return rows.map((row) => (isExpired(row) ? this.map.asExpired(row) : row));
   }
 
   /** What a node with this context lacks, in about `maxBytes`, and whether there is more. */
@@ -308,17 +295,15 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store, Store
     if (offMs === 0) this.#time.agrees(ours, now);
   }
 
-  /** A holder has seen these writes. */
-  report(holder: string, context: DotRuns, turn: StoreTurn): void {
-    for (const ticket of this.#awaited.report(holder, context)) {
-      tell(turn, { type: "mapKept", map: this.name, ticket });
-    }
-  }
-
-  /** This node lacks nothing that the holder has. */
-  nothingMissing(holder: string, turn: StoreTurn): void {
+  /** This node lacks nothing that the holder has. `isSearching`: neither node knows yet whether a third one has more. */
+  nothingMissing(holder: string, turn: StoreTurn, isSearching = false): void {
     if (this.isInStep) return;
+    if (isSearching && this.search.isOn) {
+      if (this.search.met(holder)) tell(turn, { type: "mapSearched", map: this.name, holder });
+      return;
+    }
     this.inStepWith = holder;
+    this.search.end();
     tell(turn, { type: "mapInStep", map: this.name, holder });
     this.#takeUp(turn);
   }
@@ -326,6 +311,10 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store, Store
   /** A node of an earlier version compares contexts. */
   needsContexts({ now }: StoreTurn): void {
     this.#contextsUntil = later(now, CONTEXTS_MS);
+  }
+
+  streamed(isOpen: boolean, hasCome: boolean, now: Instant): void {
+    this.transfer.streamed(isOpen, hasCome, now);
   }
 
   tend(turn: StoreTurn): void {
@@ -346,16 +335,16 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store, Store
   forget(turn: StoreTurn, earlyMs = 0): void {
     const nowMs = this.#clusterMs(turn);
     const isTooMany = this.map.tombstones > this.map.limits.maxEntries;
-    const early = isTooMany ? Math.max(earlyMs, this.map.middleDeletionMs()) : earlyMs;
+    const early = isTooMany ? Math.max(earlyMs, this.map.middleDeletionMs(nowMs)) : earlyMs;
     if (early > 0) this.forgetting.forgetEarly(early, nowMs);
     if (!this.forgetting.advance(nowMs)) return;
-    this.map.forget(this.forgetting.beforeMs);
+    this.map.forget(this.forgetting.beforeMs, nowMs);
     if (this.isInStep && !this.comparesContexts) this.map.tidySeen();
   }
 
   /** The time of the cluster, in whole ms since 1970. */
-  #clusterMs({ wallMs, now }: StoreTurn): number {
-    return Math.max(0, Math.floor(this.#time.read(wallMs, now).writeMs));
+  #clusterMs(turn: StoreTurn): number {
+    return Math.floor(this.#time.read(wallOf(turn), turn.now).clusterMs);
   }
 
   save(): SavedMapStore {
@@ -365,7 +354,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store, Store
       last: this.#clock.save(),
       time: this.#time.save(),
       holders: this.#holders.save(),
-      copies: this.#awaited.save(),
+      ...this.copies.save(),
       kept: this.#kept,
       transfer: this.transfer.save(),
       contextsUntil: this.#contextsUntil,
@@ -373,6 +362,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store, Store
       inStepWith: this.inStepWith,
       offMs: this.#offMs,
       isFull: this.#isFull,
+      search: this.search.save(),
     };
   }
 
@@ -382,7 +372,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store, Store
     this.#clock.restore(from.last);
     this.#time.restore(from.time);
     this.#holders.restore(from.holders);
-    this.#awaited.restore(from.copies);
+    this.copies.restore(from);
     this.#kept = from.kept;
     this.transfer.restore(from.transfer);
     this.#contextsUntil = from.contextsUntil;
@@ -390,89 +380,40 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store, Store
     this.inStepWith = from.inStepWith;
     this.#offMs = from.offMs;
     this.#isFull = from.isFull;
-  }
-
-  /** Returns the delta for the other nodes; none if nothing changes, as when a missing key is deleted. */
-  #write(asked: MapWrite, turn: StoreTurn): Uint8Array | undefined {
-    const { awaited } = asked;
-    if (awaited !== undefined) this.#awaited.checkRoom();
-    const { writeMs } = this.#time.read(Math.max(0, turn.wallMs), turn.now);
-    const delta = this.kind.write(this.map, asked, writeMs);
-    const [row] = delta.rows;
-    if (row === undefined) {
-      if (awaited !== undefined)
-        tell(turn, { type: "mapKept", map: this.name, ticket: awaited.ticket });
-      return undefined;
-    }
-    const { key, replica, number } = row;
-    if (awaited !== undefined) this.#awaited.add({ ...awaited, key, dot: { replica, number } });
-    this.wanted = awaited;
-    this.#tellChanges([key], true, turn);
-    return this.codec.writeDelta(delta);
-  }
-
-  /** What there is of the key of a write that waits: perhaps a later write has taken its place. */
-  #offer(ticket: number): Uint8Array | undefined {
-    const awaited = this.#awaited.get(ticket);
-    if (awaited === undefined) return undefined;
-    this.wanted = { ticket, copies: awaited.copies };
-    const rows = this.map.rowsAt(awaited.key);
-    return this.codec.writeDelta({ context: DotSet.of(rows).toRuns(), rows, floor: 0 });
-  }
-
-  /** Gives what this node has added to one other node, which goes on with it. */
-  #handOver(ticket: number, turn: StoreTurn): Uint8Array | undefined {
-    const delta = this.map.handOver(this.#clusterMs(turn));
-    const [row] = delta?.rows ?? [];
-    if (delta === undefined || row === undefined) {
-      tell(turn, { type: "mapKept", map: this.name, ticket });
-      return undefined;
-    }
-    const { key, replica, number } = row;
-    this.#awaited.add({ ticket, copies: 1, key, dot: { replica, number } });
-    this.wanted = { ticket, copies: 1, toOne: true };
-    this.changes++;
-    return this.codec.writeDelta(delta);
+    if (from.search !== undefined) this.search.restore(from.search);
   }
 
   #takeUp(turn: StoreTurn): void {
     if (this.#kept === undefined) return;
     const { saved } = this.#kept;
     this.#kept = undefined;
-    // A snapshot is this node's own: its rows are accepted whatever the clock shows.
     const { beforeMs } = this.forgetting;
-    const alive = saved.rows.filter((row) => !this.map.wasDeleted(row, beforeMs));
-    this.#merge(alive, Infinity, saved.context, turn);
+    const nowMs = this.#clusterMs(turn);
+    const alive = saved.rows.filter((row) => !this.map.wasDeleted(row, beforeMs, nowMs));
+    this.#merge(this.#withoutExpired(alive, nowMs), saved.context, turn);
     tell(turn, { type: "mapLoaded", map: this.name });
   }
 
-  #merge(
-    rows: readonly Row<unknown>[],
-    believeMs: number,
-    context: DotRuns,
-    turn: StoreTurn,
-  ): boolean {
-    const { changed, refused } = this.map.mergeRows(rows, believeMs, context);
+  #merge(rows: readonly Row<unknown>[], context: DotRuns, turn: StoreTurn): boolean {
+    const { changed, refused, ahead } = this.map.mergeRows(rows, this.#clusterMs(turn), context);
     if (refused.length > 0) this.forgetting.refused();
-    if (changed.length > 0) this.#tellChanges(changed, false, turn);
+    if (changed.length > 0) {
+      this.search.gained();
+      this.#tellChanges(changed, false, turn);
+    }
+    if (ahead > 0) tell(turn, { type: "mapFromFuture", map: this.name, rows: ahead });
     return changed.length > 0;
   }
 
   #tellChanges(keys: readonly string[], isLocal: boolean, turn: StoreTurn): void {
     this.changes++;
+    if (keys.length === 0) return;
     const changes = this.kind.changes(this.map, keys);
     tell(turn, { type: "mapChanged", map: this.name, changes, isLocal });
   }
 }
 
-const REASONS = [
-  "tooManyEntries",
-  "tooManyReplicas",
-  "tooManyRuns",
-  "clockAhead",
-  "leap",
-  "illFormed",
-] as const;
+const REASONS = ["tooManyEntries", "tooManyReplicas", "tooManyRuns", "leap", "illFormed"] as const;
 
 function tell(turn: StoreTurn, event: MapEvent): void {
   turn.notify(event);

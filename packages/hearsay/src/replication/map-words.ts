@@ -42,7 +42,7 @@ export interface MapWords<V = unknown> {
   readonly asks: boolean;
 }
 
-/** What is said of the rows of a map. */
+/** Messages about the rows of a map. */
 export interface RowWords extends RowHead {
   /** Words of a `RangeComparison`; none if nothing differs. */
   readonly ranges: Uint8Array | undefined;
@@ -89,7 +89,7 @@ export const mapValue = (maxBytes: number): Field<Uint8Array> => {
   return bytes(maxBytes) as Field<Uint8Array>;
 };
 
-/** Bytes of a replica's name: the runtime makes names of up to eleven. */
+/** Bytes of a replica's name. Nodes make names of up to eleven. */
 const MAX_REPLICA_BYTES = 64;
 /** Bytes of words beside context and delta, at most. */
 export const WORDS_OVERHEAD_BYTES: number = MAX_NAME_BYTES + 40;
@@ -97,6 +97,9 @@ export const WORDS_OVERHEAD_BYTES: number = MAX_NAME_BYTES + 40;
 export const ROW_HEAD_BYTES: number = MAX_NAME_BYTES + 2 * MAX_REPLICA_BYTES + 36;
 /** Bytes of a row beside key and value, at most: names of replicas are short. */
 export const ROW_OVERHEAD_BYTES = 48;
+
+/** More than a packet has. */
+const LATEST_BYTES = 2048;
 
 /** Encodes and decodes messages and deltas. */
 export class MapCodec<V> {
@@ -106,6 +109,8 @@ export class MapCodec<V> {
   readonly #context: Field<DotRuns>;
   readonly #words: Field<MapWords<V>>;
   readonly #head: Field<RowHead>;
+  /** The latest delta that was read, if it is small: an offer is merged, and then confirmed. */
+  #latest: { readonly bytes: Uint8Array; readonly delta: Delta<V> } | undefined;
 
   constructor(value: ValueField<V>, limits: CrdtLimits) {
     this.#delta = deltaField(value, limits);
@@ -165,7 +170,10 @@ export class MapCodec<V> {
 
   /** @throws DecodeError */
   readDelta(bytesRead: Uint8Array): Delta<V> {
-    return this.#delta.read(new Reader(bytesRead));
+    if (this.#latest?.bytes === bytesRead) return this.#latest.delta;
+    const delta = this.#delta.read(new Reader(bytesRead));
+    this.#latest = bytesRead.length > LATEST_BYTES ? undefined : { bytes: bytesRead, delta };
+    return delta;
   }
 
   writeContext(context: DotRuns): Uint8Array {

@@ -88,4 +88,49 @@ describe("a newcomer", () => {
     scene.compare(bob, cee);
     expect([cee.store.size, cee.store.inStepWith]).toEqual([2000, "bob"]);
   });
+
+  test("takes large parts in one conversation with a node, although that one begins others", () => {
+    const scene = new Scene();
+    const [ann, bob] = [scene.node("ann"), scene.node("bob")];
+    for (let i = 0; i < 2000; i++) scene.write(ann, `key ${i}`);
+    let talks: Uint8Array[] = Array.from({ length: 10 }, () => ann.comparison.begin(scene.turn));
+    for (let step = 1; talks.length > 0; step++) {
+      const { comparison } = step % 2 === 1 ? bob : ann;
+      talks = talks.flatMap((words) => comparison.answer(words, scene.turn) ?? []);
+      // Those that began before the first part came may bring one each.
+      if (step > 12) expect(talks.length).toBeLessThan(2);
+    }
+    expect([bob.store.size, bob.store.inStepWith]).toEqual([2000, "ann"]);
+  });
 });
+
+test.each(KINDS.map((kind) => [kind.label, kind] as const))(
+  "%s: what arrives at the other node during a comparison does not count as seen and deleted",
+  (_, kind) => {
+    for (let at = 1; at < 8; at++) {
+      for (const begins of ["ann", "bob"]) {
+        const scene = new Scene(kind);
+        const [ann, bob] = [scene.node("ann"), scene.node("bob")];
+        for (const node of [ann, bob]) {
+          for (let i = 0; i < 40; i++) scene.write(node, `${node.store.map.replica} ${i}`);
+        }
+        const late = Array.from({ length: 20 }, (__, i) => {
+          const writer = scene.node(`writer ${i}`);
+          scene.write(writer, `late ${i}`);
+          return writer.store.map.delta();
+        });
+        const [from, to] = begins === "ann" ? [ann, bob] : [bob, ann];
+        scene.compare(from, to, (step) => {
+          if (step === at) for (const delta of late) bob.store.take(delta, scene.turn);
+        });
+        for (const { rows } of late) {
+          for (const row of rows) {
+            const isHere = ann.store.map.covers(row);
+            const isSeen = ann.store.map.context().some(([replica]) => replica === row.replica);
+            expect([at, begins, isSeen]).toEqual([at, begins, isHere]);
+          }
+        }
+      }
+    }
+  },
+);

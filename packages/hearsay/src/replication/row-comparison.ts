@@ -1,12 +1,14 @@
 /**
- * How two replicas of a map find out what differs: they compare the fingerprints of their rows, range by range.
+ * How two replicas of a map find out what differs: they compare the fingerprints of their rows,
+ * range by range.
  *
  *     fingerprint of all ──▶                         the same: over
  *     ◀── fingerprints of the parts                  of those that differ: which rows there are
  *     rows, which rows ──▶  ◀── rows                 in pieces, each complete in itself
  *
- * Nothing depends on who has written the rows, or how often. Every message names its sender and shows the sender's wall clock. Now
- * and then a node asks what the other has seen, to know what is deleted: see `Forgetting`.
+ * Nothing depends on the number or the names of writers. Every message names its sender and shows
+ * the sender's wall clock. From time to time a node asks what the other has seen, to recognise
+ * deletions: see `Forgetting`.
  * @see anti-entropy/range-comparison.ts
  * @module
  */
@@ -28,6 +30,11 @@ const TWO_32 = 0x1_0000_0000;
 interface Talk extends Pick<RowWords, "to" | "talk"> {
   /** Whether the sender takes rows. */
   readonly takes: boolean;
+  /**
+   * Whether these are its first words, about all rows. Only the answer to them covers all that the other node has when it says what
+   * it has seen. Later words are about parts, and rows elsewhere may have come to that node in the meantime.
+   */
+  readonly isFirst?: boolean;
 }
 
 export class RowComparison {
@@ -44,7 +51,7 @@ export class RowComparison {
 
   begin(turn: StoreTurn): Uint8Array {
     const takes = !this.#store.map.isFull;
-    const talk = { to: "", talk: turn.rng.below(TWO_32), takes };
+    const talk = { to: "", talk: turn.rng.below(TWO_32), takes, isFirst: true };
     return this.#say(turn, talk, this.#ranges.begin("ranges", true, takes, roomFor(turn)));
   }
 
@@ -67,9 +74,9 @@ export class RowComparison {
     const takes = !store.map.isFull;
     const reply = this.#ranges.reply(ranges.subarray(1), roomFor(turn, contextBytes), takes);
     if (reply.isComplete) this.#hasEverythingOf(heard, turn);
-    else if (store.transfer.isElsewhere(holder, turn.now)) return undefined;
+    else if (store.transfer.isElsewhere(holder, heard.talk, turn.now)) return undefined;
     else if (words.length > turn.packetBytes && reply.brought > 0) {
-      store.transfer.goesOn(holder, turn.now);
+      store.transfer.goesOn(holder, heard.talk, turn.now);
     }
     const isOver = reply.words === undefined && !asks && !asksContext;
     const talk = { to: heard.replica, talk: heard.talk, takes };
@@ -83,23 +90,27 @@ export class RowComparison {
     return Math.max(0, Math.min(maxBytes >> 1, maxBytes - ROW_HEAD_BYTES - largestRow));
   }
 
-  #hasEverythingOf({ holder, talk }: RowWords, turn: StoreTurn): void {
+  #hasEverythingOf({ holder, talk, asks }: RowWords, turn: StoreTurn): void {
     this.#store.transfer.ends(holder);
     this.#store.map.noteSeen(this.#store.forgetting.seenBefore(talk));
-    this.#store.nothingMissing(holder, turn);
+    this.#store.nothingMissing(holder, turn, asks);
   }
 
-  /** Without `ranges`, it says that the other node lacks nothing. Only a node that takes rows may ask whether this is so. */
+  /**
+   * Without `ranges`, it says that the other node lacks nothing, and with `asks` that this node lacks something itself. Only a
+   * node that takes rows may ask whether it lacks nothing.
+   */
   #say(
     turn: StoreTurn,
-    { to, talk, takes }: Talk,
+    { to, talk, takes, isFirst = false }: Talk,
     ranges: Uint8Array | undefined,
     context?: DotRuns,
   ): Uint8Array {
-    const { isInStep, transfer, forgetting, codec, map } = this.#store;
+    const { search, isInStep, transfer, forgetting, codec, map } = this.#store;
     const mayAsk = takes && ranges !== undefined;
-    const asks = mayAsk && (!isInStep || transfer.isUnderWay(turn.now));
-    const asksContext = mayAsk && forgetting.wantsContext;
+    const lacks = transfer.isUnderWay(turn.now) || (!search.isWanted && !isInStep);
+    const asks = search.isOn || (mayAsk && lacks);
+    const asksContext = mayAsk && isFirst && forgetting.wantsContext;
     const [holder, wallMs] = [this.#holder, wallOf(turn)];
     const earlyMs = Math.floor(forgetting.earlyMs);
     const head = {

@@ -6,7 +6,7 @@
  * Two nodes have the same map if all of its rows have the same fingerprints. Deleted keys that are remembered have rows, too.
  * @module
  */
-import { FingerprintTree, HASHER } from "../anti-entropy/index.ts";
+import { FingerprintTree, HASHER, NO_SLOT } from "../anti-entropy/index.ts";
 import type { Fingerprint } from "../anti-entropy/index.ts";
 import type { Row, RowObserver } from "../crdt/index.ts";
 
@@ -27,14 +27,26 @@ export class RowIndex implements RowObserver {
   }
 
   removed(row: Row<unknown>): void {
-    const position = positionOf(row);
-    for (const slot of this.tree.slots(position, position + 1)) {
-      if (this.#rows[slot] !== row) continue;
-      this.tree.delete(slot);
-      this.#rows[slot] = undefined;
-      this.#free.push(slot);
-      return;
-    }
+    const slot = this.#slotOf(row);
+    if (slot === NO_SLOT) return;
+    this.tree.delete(slot);
+    this.#rows[slot] = undefined;
+    this.#free.push(slot);
+  }
+
+  replaced(old: Row<unknown>, row: Row<unknown>): void {
+    const slot = this.#slotOf(old);
+    if (slot === NO_SLOT) return this.added(row);
+    this.#rows[slot] = row;
+    const { high, low } = rowVersion(row);
+    this.tree.change(slot, high, low);
+  }
+
+  #slotOf(row: Row<unknown>): number {
+    const { tree } = this;
+    let slot = tree.firstNear(positionOf(row));
+    while (slot !== NO_SLOT && this.#rows[slot] !== row) slot = tree.nextNear(slot);
+    return slot;
   }
 
   at(slot: number): Row<unknown> {

@@ -3,6 +3,7 @@
  *
  *     map ── every few seconds if it has changed, and at stop ──▶ write
  *     map ◀── once, at the next start ─────────────────────────── read
+ *     map ── closed by the program, and another node has it ────▶ delete
  *
  * `map` is the name of the map in the cluster: `flags`, and for other kinds `~or~carts`, `~set~tags`, `~sum~hits`.
  *
@@ -26,6 +27,8 @@ export interface SnapshotStore {
    * place for the report to the user. @default the next `write` replaces it
    */
   setAside?(map: string): Promise<string>;
+  /** Deletes the snapshot of a map and the one before it, if there are any. @default they stay when a program closes a map */
+  delete?(map: string): Promise<void>;
   /** The node has stopped: other processes may use the store. */
   close?(): Promise<void>;
 }

@@ -2,8 +2,9 @@
  * Where a large part of a map comes from at present.
  *
  *     bob  ══ part ══ part ══ part ══▶  this node  ◀─ ✗ ─  cee: would send the same parts
+ *                                                  ◀─ ✗ ─  bob, in a second conversation
  *
- * A node takes parts from one other node at a time. When that one is silent, any other can take its place.
+ * A node takes parts in one conversation at a time. When that one is silent, any other can take its place.
  * @module
  */
 import { later } from "../kernel/index.ts";
@@ -14,17 +15,30 @@ const SILENCE_MS = 1500;
 
 export interface SavedTransfer {
   readonly from: string;
+  readonly talk: number;
   readonly until: Instant;
+  readonly isOpen: boolean;
 }
 
 export class Transfer {
   #from = "";
+  /** The number of the conversation. */
+  #talk = 0;
   #until: Instant = 0 as Instant;
+  /** Whether a stream carries a comparison. */
+  #isOpen = false;
 
   /** A part has come, and there is more. */
-  goesOn(from: string, now: Instant): void {
+  goesOn(from: string, talk: number, now: Instant): void {
     this.#from = from;
+    this.#talk = talk;
     this.#until = later(now, SILENCE_MS);
+  }
+
+  /** A stream goes on, or the last one has ended. `hasCome`: a piece of the next part has come. */
+  streamed(isOpen: boolean, hasCome: boolean, now: Instant): void {
+    this.#isOpen = isOpen;
+    if (hasCome && this.#until > 0) this.#until = later(now, SILENCE_MS);
   }
 
   /** The last part has come. */
@@ -36,17 +50,27 @@ export class Transfer {
     return now < this.#until;
   }
 
-  /** Whether parts come from another node than this one. */
-  isElsewhere(from: string, now: Instant): boolean {
-    return this.isUnderWay(now) && from !== this.#from;
+  /** Whether the rest may still come: on a busy node, or from one, that takes long. A silent stream is ended by the node. */
+  mayGoOn(now: Instant): boolean {
+    return this.#isOpen || this.isUnderWay(now);
+  }
+
+  /**
+   * Whether parts come in another conversation than this one. Of two with the same node, the one with the lower number goes on:
+   * so both nodes choose the same.
+   */
+  isElsewhere(from: string, talk: number, now: Instant): boolean {
+    return this.isUnderWay(now) && (from !== this.#from || talk > this.#talk);
   }
 
   save(): SavedTransfer {
-    return { from: this.#from, until: this.#until };
+    return { from: this.#from, talk: this.#talk, until: this.#until, isOpen: this.#isOpen };
   }
 
-  restore({ from, until }: SavedTransfer): void {
+  restore({ from, talk, until, isOpen }: SavedTransfer): void {
     this.#from = from;
+    this.#talk = talk;
     this.#until = until;
+    this.#isOpen = isOpen;
   }
 }

@@ -1,5 +1,15 @@
 /**
  * From machine to running node: the driver, the contracts of transport and platform, the application's view.
+ *
+ *     node.ts  cluster-member.ts      HearsayNode: all its methods, with their documentation
+ *     methods                         the work behind these methods
+ *     topics  maps  aggregates  serf  ownership  singles
+ *                                     parts of a node that start and stop with it; facets/ connects them
+ *     lifecycle                       start and stop; what a node's machine is made of
+ *     options                         checked options of a node
+ *     events                          from the machine to the application: events, results of commands, troubles
+ *     host                            the driver; the contracts of transport and clock
+ *
  * @module
  */
 export { Aggregate } from "./aggregates/aggregate.ts";
@@ -10,30 +20,38 @@ export type {
 } from "./aggregates/aggregates.ts";
 export * from "./host/clock.ts";
 export * from "./host/driver.ts";
-export * from "./metadata.ts";
-export { NodeState } from "./node-state.ts";
+export * from "./options/metadata.ts";
+export { NodeState } from "./methods/node-state.ts";
 export type {
   StateChange,
   StateOptions,
   StateSetOptions,
   StateView,
   StateWatchOptions,
-} from "./node-state.ts";
-export type { EncryptionOptions, WireOptions } from "./encryption-options.ts";
-export { Emitter } from "./emitter.ts";
-export type { EventBuffer, MissedEvents, Unsubscribe } from "./emitter.ts";
+} from "./methods/node-state.ts";
+export type { EncryptionOptions, WireOptions } from "./options/encryption-options.ts";
+export { Emitter } from "./events/emitter.ts";
+export type { EventBuffer, MissedEvents, Unsubscribe } from "./events/emitter.ts";
 export * from "./host/memory-network.ts";
+export type { HearsayStats } from "./cluster-member.ts";
 export * from "./node.ts";
-export type { HearsayEvent, MapReadyEvent, TenantEvent, TroubleEvent } from "./node-events.ts";
-export type { NodeKeys } from "./node-keys.ts";
-export type { PingResult } from "./node-members.ts";
-export type { SendOptions } from "./node-messages.ts";
-export * from "./node-options.ts";
-export * from "./resolve-options.ts";
-export type { Blueprint } from "./blueprint.ts";
-export { replayNode } from "./replayed-node.ts";
-export type { ReplayedHearsayNode } from "./replayed-node.ts";
-export type { JoinResult } from "./seeds.ts";
+export type {
+  HearsayEvent,
+  MapReadyEvent,
+  ReadyBy,
+  ReadyEvent,
+  TenantEvent,
+  TroubleEvent,
+} from "./events/node-events.ts";
+export type { NodeKeys } from "./methods/node-keys.ts";
+export type { PingResult } from "./methods/node-members.ts";
+export type { SendOptions } from "./methods/node-messages.ts";
+export * from "./options/node-options.ts";
+export * from "./options/resolve-options.ts";
+export type { Blueprint } from "./lifecycle/blueprint.ts";
+export { replayNode } from "./lifecycle/replayed-node.ts";
+export type { ReplayedHearsayNode } from "./lifecycle/replayed-node.ts";
+export type { JoinResult } from "./lifecycle/seeds.ts";
 export type {
   Delivery,
   NeighbourView,
@@ -41,18 +59,26 @@ export type {
   TopicsOptions,
 } from "./topics/broadcast-tenants.ts";
 export * from "./maps/index.ts";
-export { NodeSerf } from "./serf/node-serf.ts";
+export { RequestError } from "./requests/request-error.ts";
 export type {
-  SerfNotice,
-  SerfQueryOptions,
-  SerfQuestion,
-  SerfUserEvent,
-} from "./serf/node-serf.ts";
+  ReceivedRequest,
+  RequestHandler,
+  RequestOptions,
+} from "./requests/request-options.ts";
+export { NodeSerf } from "./serf/node-serf.ts";
+export type { SerfQueryOptions } from "./serf/call-options.ts";
+export type { SerfNotice, SerfQuestion, SerfUserEvent } from "./serf/node-serf.ts";
 export { SerfKeys } from "./serf/serf-keys.ts";
 export type { ClusterKeys, KeyChanges } from "./serf/serf-keys.ts";
 export type { SerfOptions } from "./serf/serf-options.ts";
 export { SerfAnswer, SerfQuery } from "./serf/serf-query.ts";
-export type { TenantContext } from "./tenant-context.ts";
+export { Ring } from "./ownership/ring.ts";
+export type { KeyMove, RingChange } from "./ownership/ring.ts";
+export type { RingOptions } from "./ownership/ring-options.ts";
+export type { RingPolicy } from "../ownership/index.ts";
+export { SingleJob } from "./singles/single-job.ts";
+export type { SingleFunction, SingleOptions, SingleRun } from "./singles/single-options.ts";
+export type { TenantContext } from "./lifecycle/tenant-context.ts";
 export { Topic } from "./topics/topic.ts";
 export type { TopicMessage, TopicView } from "./topics/topic.ts";
 export { bytesEncoding, jsonEncoding, textEncoding } from "./topics/topic-encoding.ts";

@@ -1,11 +1,11 @@
 /**
- * What an application asks of Serf's layer, and what it receives.
+ * Commands and events of Serf's layer.
  * @module
  */
 import type { Address, ErrorCode, Instant } from "../kernel/index.ts";
 import type { QueryFilter } from "./filters.ts";
 
-/** `id` comes back in the outcome. Bytes are the layer's from here on. */
+/** The outcome repeats `id`. The caller must not change the bytes afterwards. */
 export type SerfCommand =
   | {
       readonly type: "event";
@@ -22,7 +22,7 @@ export type SerfCommand =
       readonly filter: QueryFilter;
       /** Whether members confirm at once that the query has arrived. */
       readonly acks: boolean;
-      /** How many members pass on each answer, beside the direct way. */
+      /** How many members relay each answer, beside the direct way. */
       readonly relayFactor: number;
       /** 0 for the default. */
       readonly timeoutMs: number;
@@ -34,9 +34,19 @@ export type SerfCommand =
       readonly query: string;
       readonly payload: Uint8Array;
     }
-  /** Announces that we leave: answered once all can know it. */
+  /** Announces that this node leaves. The outcome comes when all members can know it. */
   | { readonly type: "announceLeave"; readonly id: number }
-  /** Announces that another member is to count as left. */
+  /** The first join delivers earlier events, too. */
+  | { readonly type: "replay"; readonly id: number }
+  /** This node has run before, and its program knows all events and queries up to these Lamport times. */
+  | {
+      readonly type: "resume";
+      readonly id: number;
+      readonly members: number;
+      readonly events: number;
+      readonly queries: number;
+    }
+  /** Announces that another member counts as left. */
   | {
       readonly type: "announceGone";
       readonly id: number;
@@ -44,7 +54,7 @@ export type SerfCommand =
       readonly prune: boolean;
     };
 
-/** A user event of Serf's, from any member. */
+/** A user event of any member. */
 export interface SerfEvent {
   readonly type: "serfEvent";
   readonly name: string;
@@ -59,7 +69,7 @@ export interface SerfEvent {
 /** A query that this node may answer. */
 export interface SerfQueryEvent {
   readonly type: "serfQuery";
-  /** Names the query in the command `respond`. */
+  /** The id for the command `respond`. */
   readonly key: string;
   readonly name: string;
   readonly payload: Uint8Array;
@@ -72,7 +82,7 @@ export interface SerfQueryEvent {
   readonly at: Instant;
 }
 
-/** What comes of a query of our own, by the `id` of its command. */
+/** Results of a query of this node, with the `id` of its command. */
 export type SerfQueryProgress =
   | { readonly type: "serfAck"; readonly id: number; readonly from: string }
   | {
@@ -81,7 +91,7 @@ export type SerfQueryProgress =
       readonly from: string;
       readonly payload: Uint8Array;
     }
-  /** All have answered, or the time is up. */
+  /** All members have answered, or the time is over. */
   | {
       readonly type: "serfQueryDone";
       readonly id: number;

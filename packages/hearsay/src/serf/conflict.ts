@@ -1,10 +1,12 @@
 /**
- * The question of two nodes with one name: `_serf_conflict` asks every member where it sees the bearer of that name.
+ * Finds out which of two nodes with one name the cluster sees: the query `_serf_conflict` asks
+ * every member for the address of that name.
  *
- *     06 · member        where it lives, for all who know it
+ *     06 · member        the member, as this one sees it
  *     06 · nil           unknown here
  *
- * Serf's agent asks when another node claims its name, and ends if most answers name the other one.
+ * Serf's agent asks this when another node claims its name, and ends if most answers name the other
+ * one.
  * @module
  */
 import {
@@ -19,9 +21,10 @@ import {
   uint8,
 } from "../codec/index.ts";
 import type { Field } from "../codec/index.ts";
-import { MAX_NAME_BYTES } from "../kernel/index.ts";
+import { formatAddress, MAX_NAME_BYTES } from "../kernel/index.ts";
+import type { Address } from "../kernel/index.ts";
 import type { MemberDescription } from "./intents.ts";
-import { encodeTyped, SERF_TYPE } from "./wire.ts";
+import { decodeTyped, encodeTyped, SERF_TYPE } from "./wire.ts";
 
 /** Serf's numbers for the states of a member. */
 const STATUS = { alive: 1, suspect: 1, left: 3, dead: 4 } as const;
@@ -59,6 +62,14 @@ const CONFLICT_ANSWER: Field<ConflictAnswer | undefined> = optional(
 /** The payload of the answer. */
 export function encodeConflictAnswer(member: MemberDescription | undefined): Uint8Array {
   return encodeTyped(SERF_TYPE.conflictAnswer, CONFLICT_ANSWER, member && answerOf(member));
+}
+
+/**
+ * The address in an answer; `undefined` if the member knows none, or its answer cannot be read.
+ */
+export function decodeConflictAnswer(payload: Uint8Array): Address | undefined {
+  const { addr, port = 0 } = decodeTyped(SERF_TYPE.conflictAnswer, CONFLICT_ANSWER, payload) ?? {};
+  return addr && formatAddress(addr, port);
 }
 
 function answerOf({ name, addr, port, tags, state, versions }: MemberDescription): ConflictAnswer {

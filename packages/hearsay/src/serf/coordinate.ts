@@ -20,14 +20,14 @@ export const GREATEST_ERROR = 1.5;
 
 const VERSION = 1;
 
-/** Where a member is; all in seconds. */
+/** The position of a member, in seconds. */
 export interface Coordinate {
   readonly vec: readonly number[];
-  /** How much the member trusts it: less is better. */
+  /** The error that the member assumes: less is better. */
   readonly error: number;
   /** Corrects what the model cannot express. */
   readonly adjustment: number;
-  /** The way from the member to the core of the network. */
+  /** The time between the member and the core of the network. */
   readonly height: number;
 }
 
@@ -38,7 +38,7 @@ const COORDINATE: Field<Coordinate> = struct<Coordinate>({
   height: named("Height", float64()),
 });
 
-/** Where every node starts. */
+/** The first coordinate of every node. */
 export const ORIGIN: Coordinate = {
   vec: Array.from({ length: DIMENSIONS }, () => 0),
   error: GREATEST_ERROR,

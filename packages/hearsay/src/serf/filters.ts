@@ -1,11 +1,12 @@
 /**
- * Which members a query is for.
+ * Filters of queries.
  *
  *     00 [ names ]              members by name
  *     01 { Tag, Expr }          members whose tag matches a regular expression; a missing tag is empty
  *
- * Expressions come from the network, so whatever matches them must take linear time. JavaScript's `RegExp` does not. The program
- * brings a matcher; without one, plain text with `^` and `$` is understood, and other expressions are not.
+ * Expressions come from the network, so they must be matched in linear time. JavaScript's `RegExp`
+ * cannot do that, so the program provides a matcher. Without one, only plain text with `^` and `$`
+ * is understood.
  * @module
  */
 import { list, named, Reader, struct, text } from "../codec/index.ts";
@@ -15,13 +16,16 @@ import type { SerfMember } from "./intents.ts";
 import { encodeTyped } from "./wire.ts";
 import type { Query } from "./wire.ts";
 
-/** Whether an expression in RE2's syntax is found anywhere in a text, in linear time; false for an invalid one. */
-export type PatternMatcher = (pattern: string, text: string) => boolean;
+/** Whether an expression in RE2's syntax is found anywhere in a text, in linear time; `undefined` for one that it does not understand. */
+export type PatternMatcher = (pattern: string, text: string) => boolean | undefined;
 
-/** Longest expression that is matched. */
+/** Bytes of an expression in a filter of a query. */
 export const MAX_PATTERN_BYTES = 1024;
 
-/** Whom a query is for; all that is given must match. */
+/** Filters that are matched, since each takes its time. Queries with more match no member. */
+export const MAX_MATCHED_FILTERS = 64;
+
+/** The members that a query is for. All given conditions must match. */
 export interface QueryFilter {
   /** Names of members. */
   readonly nodes?: readonly string[] | undefined;
@@ -51,7 +55,7 @@ export function encodeFilters({ nodes = [], tags = {} }: QueryFilter): Uint8Arra
   return encoded.length === 0 ? undefined : encoded;
 }
 
-/** What a member is, as far as filters are concerned. */
+/** Whether a member matches the filters. */
 export type FilterResult = "matches" | "differs" | "unknown";
 
 /** `unknown`: a filter that cannot be read, or that needs a matcher. */
@@ -60,6 +64,7 @@ export function matchFilters(
   member: SerfMember,
   matcher: PatternMatcher | undefined,
 ): FilterResult {
+  if (filters !== undefined && filters.length > MAX_MATCHED_FILTERS) return "unknown";
   for (const filter of filters ?? []) {
     const result = matchFilter(filter, member, matcher);
     if (result !== "matches") return result;

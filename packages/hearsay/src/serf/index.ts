@@ -3,6 +3,8 @@
  * @module
  */
 export * from "./commands.ts";
+export type { SerfConfig, SerfLayerOptions } from "./config.ts";
+export { MAX_MATCHED_FILTERS, MAX_PATTERN_BYTES } from "./filters.ts";
 export type { PatternMatcher, QueryFilter } from "./filters.ts";
 export type { MemberDescription, SerfMember, SerfMembers } from "./intents.ts";
 export type { Coordinate } from "./coordinate.ts";
@@ -10,6 +12,8 @@ export { NetworkMap } from "./network-map.ts";
 export type { Distance } from "./network-map.ts";
 export * from "./key-messages.ts";
 export { PING_QUERY } from "./own-queries.ts";
-export * from "./serf.ts";
-export { SERF_MESSAGES } from "./wire.ts";
+export { decodeConflictAnswer } from "./conflict.ts";
+export { CONFLICT_QUERY, INTERNAL_PREFIX } from "./queries.ts";
+export { SerfLayer } from "./serf.ts";
+export { MAX_LAMPORT_TIME, SERF_MESSAGES } from "./wire.ts";
 export type { SerfMessage } from "./wire.ts";

@@ -1,22 +1,25 @@
 /**
- * What members intend: to take part, or to leave.
+ * Remembers which members have announced that they join or leave.
  *
  *     leave intent, then its death     it has left
  *     death alone                      it has failed
  *
- * Intents have Lamport times, so that the latest one about a member wins, in whatever order they arrive.
+ * Intents have Lamport times. The latest one about a member wins, in whatever order they arrive.
  * @module
  */
 import type { Instant, NodeSignal, Peers } from "../kernel/index.ts";
 import type { JoinIntent, LeaveIntent } from "./wire.ts";
 
-/** How long an intent of a node that is no member is remembered, as in Serf: its membership may be on its way. */
+/**
+ * Ms for which an intent of an unknown node is remembered, as in Serf: news of the member may
+ * follow.
+ */
 const RECENT_INTENT_MS = 5 * 60_000;
 
-/** Names of which intents are remembered. */
+/** Members whose latest join or leave intent is remembered. Beyond it, the oldest is removed. */
 const MAX_INTENTS = 65_536;
 
-/** What the layer can look up about members. */
+/** What this layer needs to know about members. */
 export interface SerfMembers {
   /** The membership state of a name, if it is in the table. */
   stateOf(name: string): "alive" | "suspect" | "dead" | "left" | undefined;
@@ -24,7 +27,7 @@ export interface SerfMembers {
   living(): readonly SerfMember[];
   /** This node, with its present tags. */
   self(): SerfMember;
-  /** What a question about the bearer of a name is answered with. */
+  /** The answer to the query about a name. */
   describe(name: string): MemberDescription | undefined;
 }
 
@@ -34,13 +37,13 @@ export interface SerfMember {
   readonly tags: ReadonlyMap<string, string>;
 }
 
-/** A member in full, for those who look for two nodes of one name. */
+/** All facts about a member, for the query about two nodes with one name. */
 export interface MemberDescription extends SerfMember {
   /** 4 or 16 bytes. */
   readonly addr: Uint8Array;
   readonly port: number;
   readonly state: "alive" | "suspect" | "dead" | "left";
-  /** memberlist's vector of six. */
+  /** memberlist's six versions. */
   readonly versions: Uint8Array;
 }
 
@@ -50,17 +53,17 @@ export interface Intent {
   readonly ltime: number;
   readonly isLeaving: boolean;
   readonly at: Instant;
-  /** Whether it came before the member: then it counts for the member that comes. */
+  /** Whether it arrived before the member itself. It then applies when the member arrives. */
   readonly isEarly: boolean;
 }
 
-/** What an intent has changed. */
+/** The effect of an intent. */
 export type IntentOutcome = "ignored" | "taken" | "departed" | "refute";
 
 export class Intents {
   readonly #self: string;
   readonly #members: SerfMembers;
-  /** The one that was heard longest ago first. */
+  /** The oldest one first. */
   readonly #byName = new Map<string, Intent>();
   #sweepAt = 0;
 
@@ -73,27 +76,36 @@ export class Intents {
     return this.#byName.size;
   }
 
-  /** Whether a member has said that it leaves. */
+  /** Whether a member has announced that it leaves. */
   isLeaving(name: string): boolean {
     return this.#byName.get(name)?.isLeaving === true;
   }
 
   handleLeave({ node, ltime }: LeaveIntent, isSelfLeaving: boolean, now: Instant): IntentOutcome {
-    if (ltime <= this.#ltimeOf(node)) return "ignored";
-    if (node === this.#self && !isSelfLeaving) return "refute";
+    const last = this.#ltimeOf(node);
+    // Of a leave and a join with one time, each member believes what it hears first. So a leave is refuted that has the time
+    // of our own last word, too.
+    if (node === this.#self && !isSelfLeaving) return ltime < last ? "ignored" : "refute";
+    if (ltime <= last) return "ignored";
     this.#remember(node, ltime, true, now);
     const state = this.#members.stateOf(node);
-    // Membership may still ask for the dead that are no longer in its table.
+    // Membership can still ask about dead members that are no longer in its table.
     return state === "dead" || state === undefined ? "departed" : "taken";
   }
 
-  handleJoin({ node, ltime }: JoinIntent, now: Instant): IntentOutcome {
-    if (ltime <= this.#ltimeOf(node)) return "ignored";
+  /**
+   * `isOwnWord`: the member itself has sent it. So it is there, also if somebody else has announced its leave with the same time:
+   * it will not refute that once more.
+   */
+  handleJoin({ node, ltime }: JoinIntent, now: Instant, isOwnWord = false): IntentOutcome {
+    const last = this.#ltimeOf(node);
+    const isRefuted = isOwnWord && ltime === last && this.isLeaving(node);
+    if (ltime <= last && !isRefuted) return "ignored";
     this.#remember(node, ltime, false, now);
     return "taken";
   }
 
-  /** A member has come, or has died: returns whether its death is a departure. */
+  /** A member has joined or died. Returns whether its death is a leave. */
   handleSignal(signal: NodeSignal, peers: Peers): boolean {
     if (signal.type !== "peerUp" && signal.type !== "peerDown") return false;
     const intent = this.#byName.get(peers.nameOf(signal.peer));
@@ -104,14 +116,14 @@ export class Intents {
     return false;
   }
 
-  /** Intents of those who are in the member table. */
+  /** The intents of all members in the table. */
   known(): Intent[] {
     return [...this.#byName.values()].filter(({ name }) => {
       return this.#members.stateOf(name) !== undefined;
     });
   }
 
-  /** Forgets the intents of those who have been no members for long. */
+  /** Forgets intents of nodes that have not been members for long. */
   sweep(now: Instant): void {
     if (now < this.#sweepAt) return;
     this.#sweepAt = now + RECENT_INTENT_MS / 5;

@@ -1,19 +1,19 @@
 /**
- * A Lamport clock: it counts what happens, and is never behind what it has seen.
+ * A Lamport clock: a counter that is never behind the times that it has received.
  * @see Lamport 1978
  * @module
  */
 
 export class LamportClock {
-  /** The time of the next thing that happens here. */
+  /** The time of the next local event. */
   time = 1;
 
-  /** Something with this time has been received. */
+  /** Takes a received time into account. */
   witness(ltime: number): void {
     if (ltime >= this.time) this.time = ltime + 1;
   }
 
-  /** The time for something that happens here, now. */
+  /** The time for a local event that happens now. */
   tick(): number {
     return this.time++;
   }

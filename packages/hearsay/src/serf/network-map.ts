@@ -1,5 +1,5 @@
 /**
- * Where the members are: their coordinates, as their acks brought them, and our own.
+ * The coordinates of the members, from their acks, and of this node.
  * @module
  */
 import { HearsayError } from "../kernel/index.ts";
@@ -30,7 +30,7 @@ export class NetworkMap {
     this.#self = self;
   }
 
-  /** Our coordinate, for acks. */
+  /** The coordinate of this node, for acks. */
   payload(): Uint8Array {
     return encodeCoordinate(this.#own.coordinate);
   }
@@ -45,7 +45,7 @@ export class NetworkMap {
     const { payload, rttMs, peer } = signal;
     const other = payload && decodeCoordinate(payload);
     const name = peers.nameOf(peer);
-    // Its program may have set a payload of its own since.
+    // The member's program may have set a payload of its own since.
     if (other === undefined) return void this.#others.delete(name);
     this.#others.set(name, other);
     this.#own.update(name, other, rttMs / 1000, rng);
@@ -61,7 +61,7 @@ export class NetworkMap {
     return from === to ? 0 : 1000 * distance(one, other);
   }
 
-  /** From here to all members that have a coordinate, the nearest first. */
+  /** All members with a coordinate, the nearest first. */
   distances(): Distance[] {
     const { coordinate } = this.#own;
     const all = Array.from(this.#others, ([name, other]) => {

@@ -1,20 +1,20 @@
 /**
- * Queries of others that this node may still answer.
+ * Queries of other members that this node can still answer.
  * @module
  */
 import { Deadlines } from "../kernel/index.ts";
 import type { Address, Instant } from "../kernel/index.ts";
 import type { Query } from "./wire.ts";
 
-/** Queries that may wait for an answer at a time; of more, the one that ends first is given up. */
+/** Received queries that can still be answered. Beyond it, the one that ends first is given up. */
 export const MAX_OPEN_QUERIES = 4096;
 
-/** A query that waits for our answer. */
+/** A query without an answer yet. */
 export interface OpenQuery {
   readonly key: string;
   readonly ltime: number;
   readonly id: number;
-  /** Where its answer goes. */
+  /** The address for the answer. */
   readonly asker: Address;
   readonly relayFactor: number;
   readonly name: string;
@@ -46,7 +46,7 @@ export class OpenQueries {
     return this.#byKey.get(key);
   }
 
-  /** The query, which can be answered once. */
+  /** Returns the query, which can be answered once. */
   take(key: string): OpenQuery | undefined {
     const query = this.#byKey.get(key);
     this.#byKey.delete(key);

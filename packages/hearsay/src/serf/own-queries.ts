@@ -1,5 +1,5 @@
 /**
- * Queries that this node has asked, until all have answered or the time is up.
+ * Queries of this node, until all members have answered or the time is over.
  * @module
  */
 import { Deadlines, earlier, later } from "../kernel/index.ts";
@@ -8,24 +8,24 @@ import type { SerfQueryProgress } from "./commands.ts";
 import { ANSWER_IS_ACK, payloadOf } from "./wire.ts";
 import type { QueryAnswer, Query } from "./wire.ts";
 
-/** Serf's question for a sign of life: acknowledgements are its answers. */
+/** Serf's query for a sign of life. Its answers are acknowledgements. */
 export const PING_QUERY = "_serf_ping";
 
-/** Queries that may be under way at a time. */
+/** Running queries of this node. More are refused with `ERR_QUEUE_FULL`. */
 export const MAX_OWN_QUERIES = 256;
 
-/** Members that are asked again in one round. */
+/** Members that get a query again in one round. Gossip reaches the others. */
 const MAX_ASKED_AGAIN = 64;
 
-/** Rounds of asking again, evenly over the time of the query. */
+/** Rounds in which it is sent again, evenly over the time of the query. */
 const ROUNDS = 4;
 
 interface OwnQuery {
-  /** Of the command. */
+  /** The id of the command. */
   readonly id: number;
   readonly message: Query;
   readonly deadline: Instant;
-  /** Whom the query is for, and who has not answered. */
+  /** Members that match and have not answered. */
   readonly waiting: Set<string>;
   readonly acked: Set<string>;
   readonly answered: Set<string>;
@@ -39,7 +39,7 @@ export interface SavedOwnQueries {
 
 export interface OwnQueriesEffects {
   notify(event: SerfQueryProgress): void;
-  /** Sends the query to this member alone. */
+  /** Sends the query to a single member. */
   askAgain(name: string, query: Query): void;
   drop(reason: string): void;
 }
@@ -73,7 +73,7 @@ export class OwnQueries {
     const { from } = answer;
     const isAck = (answer.flags & ANSWER_IS_ACK) !== 0;
     const heard = isAck ? query.acked : query.answered;
-    // Answers that were relayed come several times.
+    // An answer can arrive several times if it was relayed.
     if (heard.has(from)) return;
     heard.add(from);
     if (isAck) effects.notify({ type: "serfAck", id, from });
@@ -111,7 +111,9 @@ export class OwnQueries {
     for (const [id, at] of deadlines) this.#deadlines.set(id, at);
   }
 
-  /** Gossip may have missed a member. Whoever has the query already ignores it. */
+  /**
+   * Sends the query again to members that gossip may have missed. A member that has it ignores it.
+   */
   #askAgain(
     { id, message, deadline, waiting, acked }: OwnQuery,
     now: Instant,

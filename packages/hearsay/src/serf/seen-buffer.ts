@@ -1,10 +1,11 @@
 /**
- * What has been received lately, by Lamport time: tells new events and queries from repeated and old ones.
+ * Remembers recent events or queries by Lamport time, to recognise repeated and old ones.
  *
  *     time      … 40   41   42   43   44          clock = 45
  *     items        a    b,c       d    e          several, if members have sent at the same moment
  *
- * Serf keeps 512 times. So many pass in a second if a cluster is busy, so we keep more, and limit the bytes instead.
+ * Serf keeps 512 times. In a busy cluster that is less than a second, so hearsay keeps more, and
+ * limits the bytes instead.
  * @module
  */
 import type { LamportClock } from "./lamport-clock.ts";
@@ -12,10 +13,10 @@ import type { LamportClock } from "./lamport-clock.ts";
 /** Lamport times that are remembered. */
 export const SEEN_TIMES = 8192;
 
-/** Bytes of all items that are remembered. */
+/** Bytes of remembered events and queries. Beyond it, the oldest are removed. */
 const MAX_SEEN_BYTES = 4 << 20;
 
-/** What an item takes beside its payload. */
+/** Bytes that an item takes beside its payload. */
 const ITEM_BYTES = 64;
 
 export interface SeenLimits {
@@ -28,84 +29,135 @@ export interface Timed {
   readonly ltime: number;
 }
 
+/** What a buffer needs to know of its items. */
+export interface ItemTraits<T> {
+  isSame(item: T, other: T): boolean;
+  /** Bytes to remember. @default 0 */
+  sizeOf?(item: T): number;
+  /** A number that differs between most items, for `markAt`. */
+  hashOf?(item: T): number;
+}
+
 /** @internal */
 export interface SavedSeenBuffer<T> {
   readonly items: readonly T[];
   readonly minimum: number;
 }
 
+interface Slot<T> {
+  readonly ltime: number;
+  readonly items: T[];
+  /** Of the hashes, each from 1 to 254. */
+  sum: number;
+}
+
 export class SeenBuffer<T extends Timed> {
   readonly #clock: LamportClock;
-  readonly #sizeOf: (item: T) => number;
-  readonly #isSame: (item: T, other: T) => boolean;
+  readonly #traits: ItemTraits<T>;
   readonly #limits: SeenLimits;
   /** By Lamport time modulo the number of times. */
-  readonly #slots = new Map<number, T[]>();
+  readonly #slots = new Map<number, Slot<T>>();
   #bytes = 0;
-  /** What is older counts as seen. */
+  /** Older items count as seen. */
   #minimum = 0;
 
   constructor(
     clock: LamportClock,
-    sizeOf: (item: T) => number,
-    isSame: (item: T, other: T) => boolean,
+    traits: ItemTraits<T>,
     limits: SeenLimits = { times: SEEN_TIMES, bytes: MAX_SEEN_BYTES },
   ) {
     this.#clock = clock;
-    this.#sizeOf = sizeOf;
-    this.#isSame = isSame;
+    this.#traits = traits;
     this.#limits = limits;
   }
 
-  /** From here on, what is older than `ltime` counts as seen. */
+  /** The time after the latest. */
+  get end(): number {
+    return this.#clock.time;
+  }
+
+  /** From now on, items older than `ltime` count as seen. */
   ignoreBefore(ltime: number): void {
     this.#minimum = Math.max(this.#minimum, ltime);
   }
 
-  /** Whether an item is new; remembers it. The clock has witnessed its time. */
+  /** Whether items of this time count as seen, and are not remembered. */
+  isOld(ltime: number): boolean {
+    return ltime < this.#first;
+  }
+
+  /** Returns whether an item is new, and remembers it. The clock must know its time already. */
   see(item: T): "new" | "repeated" | "old" {
     const { ltime } = item;
-    if (ltime < this.#minimum || ltime < this.#clock.time - this.#limits.times) return "old";
-    const slot = this.#slots.get(ltime % this.#limits.times);
-    const isCurrent = slot?.[0]?.ltime === ltime;
-    if (isCurrent && slot?.some((other) => this.#isSame(item, other)) === true) return "repeated";
-    if (isCurrent) slot?.push(item);
-    else {
-      if (slot !== undefined) this.#forget(slot);
-      this.#slots.set(ltime % this.#limits.times, [item]);
+    if (this.isOld(ltime)) return "old";
+    const { isSame, hashOf } = this.#traits;
+    let slot = this.#slotAt(ltime);
+    if (slot?.items.some((other) => isSame(item, other)) === true) return "repeated";
+    if (slot === undefined) {
+      this.#forget(ltime);
+      slot = { ltime, items: [], sum: 0 };
+      this.#slots.set(ltime % this.#limits.times, slot);
     }
-    this.#bytes += this.#sizeOf(item) + ITEM_BYTES;
-    while (this.#bytes > this.#limits.bytes) this.#forgetOldest();
+    slot.items.push(item);
+    if (hashOf !== undefined) slot.sum += 1 + (hashOf(item) % 254);
+    this.#bytes += this.#sizeOf(item);
+    while (this.#bytes > this.#limits.bytes) {
+      const oldest = this.#first;
+      this.#forget(oldest);
+      this.ignoreBefore(oldest + 1);
+    }
     return "new";
+  }
+
+  /** The items of one time. */
+  at(ltime: number): readonly T[] {
+    return this.#slotAt(ltime)?.items ?? [];
+  }
+
+  /** A byte for the items of one time: 0 for none, and another one if one of them is missing. */
+  markAt(ltime: number): number {
+    const slot = this.#slotAt(ltime);
+    return slot === undefined ? 0 : 1 + (slot.sum % 255);
   }
 
   /** The items of the last `times` times, the oldest first. */
   latest(times: number): T[] {
-    const since = this.#clock.time - times;
-    const items = [...this.#slots.values()].flat().filter(({ ltime }) => ltime >= since);
-    return items.sort((a, b) => a.ltime - b.ltime);
+    const items: T[] = [];
+    const first = Math.max(this.#first, this.#clock.time - times);
+    for (let ltime = first; ltime < this.#clock.time; ltime++) items.push(...this.at(ltime));
+    return items;
   }
 
   save(): SavedSeenBuffer<T> {
-    return { items: [...this.#slots.values()].flat(), minimum: this.#minimum };
+    const items = [...this.#slots.values()].flatMap((slot) => slot.items);
+    return { items, minimum: this.#minimum };
   }
 
-  /** Of a fresh buffer, whose clock has been restored. */
+  /** Called on a new buffer after its clock was restored. */
   restore({ items, minimum }: SavedSeenBuffer<T>): void {
     for (const item of items) this.see(item);
     this.#minimum = minimum;
   }
 
-  #forgetOldest(): void {
-    const [oldest] = this.latest(this.#limits.times);
-    const slot = oldest && this.#slots.get(oldest.ltime % this.#limits.times);
-    if (oldest === undefined || slot === undefined) return;
-    this.#forget(slot);
-    this.#slots.delete(oldest.ltime % this.#limits.times);
-    this.ignoreBefore(oldest.ltime + 1);
+  /** The earliest time that is remembered. */
+  get #first(): number {
+    return Math.max(this.#minimum, this.#clock.time - this.#limits.times);
   }
 
-  #forget(slot: readonly T[]): void {
-    for (const item of slot) this.#bytes -= this.#sizeOf(item) + ITEM_BYTES;
+  #slotAt(ltime: number): Slot<T> | undefined {
+    const slot = this.#slots.get(ltime % this.#limits.times);
+    return slot?.ltime === ltime ? slot : undefined;
+  }
+
+  /** Empties the slot of a time, whatever time it was last used for. */
+  #forget(ltime: number): void {
+    const place = ltime % this.#limits.times;
+    const items = this.#slots.get(place)?.items ?? [];
+    for (const item of items) this.#bytes -= this.#sizeOf(item);
+    this.#slots.delete(place);
+  }
+
+  #sizeOf(item: T): number {
+    return ITEM_BYTES + (this.#traits.sizeOf?.(item) ?? 0);
   }
 }

@@ -1,11 +1,21 @@
 import { expect, test } from "vitest";
 import { NodeMachine, PeerTable } from "../composition/index.ts";
-import { addressBytes, NEVER, parseAddress, RecordedEffects, Sfc32 } from "../kernel/index.ts";
+import {
+  addressBytes,
+  channelBit,
+  NEVER,
+  parseAddress,
+  RecordedEffects,
+  Sfc32,
+} from "../kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, TenantInput } from "../kernel/index.ts";
 import type { SerfCommand } from "./commands.ts";
 import type { SerfMember } from "./intents.ts";
+import { SERF_MULTICAST, unpack } from "./multicast-wire.ts";
+import type { Bundle, LayerMessage } from "./multicast-wire.ts";
 import { SerfLayer } from "./serf.ts";
-import type { LeaveIntent, Query, SerfMessage } from "./wire.ts";
+import { decodeState, encodeState } from "./shared-state.ts";
+import type { LeaveIntent, Query } from "./wire.ts";
 
 const address = parseAddress("10.0.0.1:1");
 const other = parseAddress("10.0.0.2:1");
@@ -32,15 +42,15 @@ function layer(states: Record<string, State> = { self: "alive", other: "alive" }
       },
     });
   };
-  const effects = new RecordedEffects<SerfMessage>();
+  const effects = new RecordedEffects<LayerMessage>();
   const serf = make();
   const rng = new Sfc32(1);
   let now = 0 as Instant;
-  const give = (input: TenantInput<SerfMessage, SerfCommand>, target = serf) => {
+  const give = (input: TenantInput<LayerMessage, SerfCommand>, target = serf) => {
     target.handle(input, now, rng, effects);
     return effects.take();
   };
-  const hear = (message: SerfMessage) => {
+  const hear = (message: LayerMessage) => {
     return give({ type: "message", message, from: other, peer, carrier: "datagram" });
   };
   const signal = (one: NodeSignal) => give({ type: "signal", signal: one });
@@ -76,6 +86,45 @@ test("a leave intent about this node is refuted with a later join intent", () =>
   const { hear } = layer();
   const message = { type: "joinIntent", node: "self", ltime: 41 } as const;
   expect(hear(leaveOf("self", 40))).toEqual([{ type: "offer", message, transmits: 4, key: "" }]);
+});
+
+test("a leave intent about this node is refuted, too, if a state exchange brings its time first", () => {
+  const { hear, signal, peer } = layer();
+  const times = { ltime: 41, eventTime: 1, queryTime: 1, events: [], left: [] };
+  const application = encodeState({ ...times, statusTimes: new Map([["self", 40]]) });
+  const merged = { type: "stateMerged", peer, joining: false, application } as const;
+  const message = { type: "joinIntent", node: "self", ltime: 41 } as const;
+  expect(signal(merged)).toEqual([{ type: "offer", message, transmits: 4, key: "" }]);
+  expect(hear(leaveOf("self", 40))).toEqual([]);
+  expect(signal(merged)).toEqual([]);
+});
+
+test("of a leave and a join with one time the join counts: the member is there", () => {
+  const { hear, serf } = layer();
+  const joinOf = (ltime: number) => ({ type: "joinIntent", node: "other", ltime }) as const;
+  hear(leaveOf("other", 7));
+  expect(hear(joinOf(6))).toEqual([]);
+  expect(hear(joinOf(7))).toMatchObject([{ type: "offer" }]);
+  expect(serf.isLeaving("other")).toBe(false);
+  expect([...hear(joinOf(7)), ...hear(leaveOf("other", 7))]).toEqual([]);
+  hear(leaveOf("self", 40));
+  const message = { type: "joinIntent", node: "self", ltime: 42 } as const;
+  expect(hear(leaveOf("self", 41))).toEqual([{ type: "offer", message, transmits: 4, key: "" }]);
+  expect(hear(leaveOf("self", 41))).toEqual([]);
+});
+
+test("a state exchange does not have the time of a leave that is still to come: it would read as that of a join", () => {
+  const { hear, states, serf } = layer();
+  const shared = () => {
+    const { statusTimes, left } = decodeState(serf.sharedState()!);
+    return { times: Object.fromEntries(statusTimes), left };
+  };
+  hear({ type: "joinIntent", node: "other", ltime: 6 });
+  expect(shared()).toEqual({ times: { other: 6 }, left: [] });
+  hear(leaveOf("other", 7));
+  expect(shared()).toEqual({ times: {}, left: [] });
+  states["other"] = "left";
+  expect(shared()).toEqual({ times: { other: 7 }, left: ["other"] });
 });
 
 test("a leave intent is passed on once, and makes a dead member one that has left", () => {
@@ -128,8 +177,9 @@ test("a query is passed on whether it is for us or not, and answered for members
   const { hear, peer, command } = layer();
   const ack = { type: "answer", ltime: 1, id: 7, from: "self", flags: 1, payload: undefined };
   const heard = hear(query());
-  expect(heard.map(({ type }) => type)).toEqual(["offer", "send", "notify"]);
-  expect(heard[1]).toEqual({ type: "send", peer, message: ack });
+  expect(heard.map(({ type }) => type)).toEqual(["sendTo", "offer", "send", "notify"]);
+  expect(heard[0]).toMatchObject({ message: { type: "bundle" } });
+  expect(heard[2]).toEqual({ type: "send", peer, message: ack });
   expect(hear(query())).toEqual([]);
 
   const elsewhere = Uint8Array.of(0, 0x91, 0xa1, 0x78);
@@ -188,9 +238,46 @@ test("a node that goes on from a saved state says and does the same", () => {
   expect(give({ ...input, peer: 0 as PeerId }, restored)).toEqual([]);
 });
 
-test("its messages are told from those of channels", () => {
+test("events that follow each other closely go together", () => {
+  const { hear, wait, serf } = layer();
+  const event = (ltime: number) => {
+    return { type: "userEvent", ltime, name: "e", payload: undefined, coalesce: false } as const;
+  };
+  const sent = (effects: readonly { readonly type: string }[]) => {
+    return effects.filter(({ type }) => type === "sendTo");
+  };
+  expect(sent(hear(event(1)))).toMatchObject([{ message: { type: "bundle" } }]);
+  for (let ltime = 2; ltime <= 9; ltime++) expect(sent(hear(event(ltime)))).toEqual([]);
+  const [packet, ...more] = sent(wait(serf.deadline)) as unknown as [{ message: Bundle }];
+  expect(more).toEqual([]);
+  const names: number[] = [];
+  unpack(packet.message.packet, ({ ltime }) => names.push(ltime), expect.unreachable);
+  expect(names).toEqual([2, 3, 4, 5, 6, 7, 8, 9]);
+});
+
+test("its messages go by no channel", () => {
   const { serf } = layer();
   const peers = new PeerTable();
   const machine = new NodeMachine({ name: "self", address, peers, tenants: [serf] });
-  expect(machine.channels).toBe(0);
+  expect(serf.wire).not.toHaveProperty("channel");
+  expect(machine.channels).toBe(channelBit(SERF_MULTICAST));
+});
+
+test("a Serf agent that sends many new events at once is asked for more, but not for known ones", () => {
+  const { hear, wait } = layer();
+  const payload = new Uint8Array(60);
+  const isAsked = (first: number, count: number): boolean => {
+    const ltimes = Array.from({ length: count }, (_, i) => first + i);
+    const effects = ltimes.flatMap((ltime) => {
+      return hear({ type: "userEvent", ltime, name: "load", payload, coalesce: false });
+    });
+    return effects.some((one) => one.type === "signal" && one.signal.type === "backlog");
+  };
+  expect(isAsked(1, 3)).toBe(false);
+  wait(200);
+  expect(isAsked(4, 3)).toBe(false);
+  wait(200);
+  expect(isAsked(7, 12)).toBe(true);
+  wait(200);
+  expect(isAsked(1, 18)).toBe(false);
 });

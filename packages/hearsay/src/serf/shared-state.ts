@@ -14,10 +14,10 @@ import { encodeTyped, lamportTime, MAX_SERF_PAYLOAD_BYTES, SERF_TYPE } from "./w
 /** Times of recent events that Serf sends and keeps. */
 export const SHARED_EVENT_TIMES = 512;
 
-/** Members, and events of one time, that one state may have. */
+/** Members in a received state, and events of one time. */
 export const MAX_STATE_ITEMS = 1_048_576;
 
-/** An event as states have it. */
+/** An event in a state. */
 export interface SharedEvent {
   readonly name: string;
   readonly payload: Uint8Array | undefined;
@@ -34,7 +34,7 @@ export interface SharedState {
   readonly statusTimes: ReadonlyMap<string, number>;
   readonly left: readonly string[];
   readonly eventTime: number;
-  /** Serf sends its whole ring of 512, most of them nil. */
+  /** Serf sends all 512 entries of its ring, most of them nil. */
   readonly events: readonly (EventSlot | undefined)[];
   readonly queryTime: number;
 }
@@ -62,7 +62,7 @@ export function encodeState(state: SharedState): Uint8Array {
   return encodeTyped(SERF_TYPE.pushPull, SHARED_STATE, state);
 }
 
-/** @throws DecodeError for bytes that are no state of Serf's */
+/** @throws DecodeError if the bytes are no state of Serf */
 export function decodeState(source: Uint8Array): SharedState {
   const reader = new Reader(source);
   if (reader.uint8() !== SERF_TYPE.pushPull) {

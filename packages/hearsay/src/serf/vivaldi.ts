@@ -1,7 +1,9 @@
 /**
- * Vivaldi: each node moves its coordinate until its distances are the round-trip times that it measures.
+ * Vivaldi: each node moves its coordinate until the distances match the round-trip times that it
+ * measures.
  *
- * With height, adjustments and gravity, and the numbers of Serf, so that both kinds of nodes live in one space.
+ * It has Serf's height, adjustments, gravity and constants, so that both kinds of nodes share one
+ * space.
  * @see Dabek et al. 2004; Ledlie et al. 2007
  * @module
  */
@@ -24,7 +26,7 @@ const FORCE_SHARE = 0.25;
 const ADJUSTMENTS = 20;
 const SAMPLES = 3;
 const GRAVITY_S = 150;
-/** Less is taken for nothing. */
+/** Smaller values count as zero. */
 const ZERO = 1e-6;
 const LONGEST_RTT_S = 10;
 
@@ -38,10 +40,10 @@ export interface SavedVivaldi {
 
 export class Vivaldi {
   coordinate: Coordinate = ORIGIN;
-  /** The ring of the last adjustments, and the place of the next. */
+  /** The last adjustments, and the index of the next one. */
   #adjustments: number[] = Array.from({ length: ADJUSTMENTS }, () => 0);
   #adjusted = 0;
-  /** The last round-trip times by member. */
+  /** The last round-trip times of each member. */
   readonly #samples = new Map<string, readonly number[]>();
 
   /** A member at `other` has answered after `rtt` seconds. */
@@ -97,14 +99,14 @@ export class Vivaldi {
     this.coordinate = { ...this.coordinate, adjustment: sum / (2 * ADJUSTMENTS) };
   }
 
-  /** Keeps the whole cluster from drifting away. */
+  /** Keeps the coordinates of the whole cluster near the origin. */
   #gravitate(rng: Rng): void {
     const ratio = distance(ORIGIN, this.coordinate) / GRAVITY_S;
     this.coordinate = pushed(this.coordinate, -ratio * ratio, ORIGIN, rng);
   }
 }
 
-/** `coordinate` moved away from `other` by `force` seconds. */
+/** `coordinate`, moved away from `other` by `force` seconds. */
 function pushed(coordinate: Coordinate, force: number, other: Coordinate, rng: Rng): Coordinate {
   const away = difference(coordinate.vec, other.vec);
   const apart = magnitude(away);

@@ -2,10 +2,10 @@
  * Serf's messages, field by field.
  *
  *     08 00 · leave intent       08 03 · user event       08 05 · answer to a query
- *     08 01 · join intent        08 04 · query            08 09 · relay: an answer on a detour
+ *     08 01 · join intent        08 04 · query            08 09 · relay: an answer by way of another member
  *
- * Tables list the fields in the order of Go's declarations. Lamport times of 2^50 and more are refused: one of them would leave
- * every clock of the cluster without room to count.
+ * Tables list the fields in the order of Go's declarations. Lamport times of 2^50 and more are
+ * refused, because after one of them the clocks of the whole cluster could not count on.
  * @see docs/wire/serf.md
  * @module
  */
@@ -32,10 +32,13 @@ import type { Field, WireMessage } from "../codec/index.ts";
 import { DecodeError, MAX_NAME_BYTES } from "../kernel/index.ts";
 import type { Message, MessageType } from "../kernel/index.ts";
 
-/** Largest Lamport time that is read. */
+/** Greatest Lamport time that is accepted. */
 export const MAX_LAMPORT_TIME: number = 0x4_0000_0000_0000;
 
-/** Largest name or payload that is read; Serf's own senders keep to 9216 bytes for events and 1024 for queries. */
+/**
+ * Bytes of a received name or payload. Serf itself sends at most 9216 for events and 1024 for
+ * queries.
+ */
 export const MAX_SERF_PAYLOAD_BYTES = 65_507;
 
 /** Filters of one query. */
@@ -55,16 +58,16 @@ export const SERF_TYPE = {
   relay: 9,
 } as const;
 
-/** The member `node` is going to leave, or is to count as left. */
+/** The member `node` is about to leave, or counts as left. */
 export interface LeaveIntent extends Message {
   readonly type: "leaveIntent";
   readonly ltime: number;
   readonly node: string;
-  /** Whether the member is to be forgotten at once. */
+  /** Whether the member is forgotten at once. */
   readonly prune: boolean;
 }
 
-/** The member `node` takes part. */
+/** The member `node` is in the cluster. */
 export interface JoinIntent extends Message {
   readonly type: "joinIntent";
   readonly ltime: number;
@@ -77,16 +80,16 @@ export interface UserEvent extends Message {
   readonly ltime: number;
   readonly name: string;
   readonly payload: Uint8Array | undefined;
-  /** Whether receivers may hold it for a moment and keep only the latest of its name. */
+  /** Whether receivers may hold it for a moment, and keep only the latest event of this name. */
   readonly coalesce: boolean;
 }
 
-/** A question to all members, or to those that its filters match. */
+/** A query to all members, or to those that its filters match. */
 export interface Query extends Message {
   readonly type: "query";
   readonly ltime: number;
   readonly id: number;
-  /** Where answers go: 4 or 16 bytes. */
+  /** The address for answers: 4 or 16 bytes. */
   readonly addr: Uint8Array;
   readonly port: number;
   readonly sourceNode: string;
@@ -115,14 +118,14 @@ export interface QueryAnswer extends Message {
 /** Bit of `QueryAnswer.flags`: the query has arrived; the payload is nil. */
 export const ANSWER_IS_ACK = 1;
 
-/** An answer that a third member passes on, in case the direct way loses packets. */
+/** An answer that another member passes on, in case the direct way loses packets. */
 export interface Relayed extends Message {
   readonly type: "relay";
   readonly to: RelayTarget;
   readonly answer: QueryAnswer;
 }
 
-/** Whom a relayed answer is for. */
+/** The receiver of a relayed answer. */
 export interface RelayTarget {
   readonly address: RelayAddress;
   readonly name: string;
@@ -136,7 +139,7 @@ export interface RelayAddress {
   readonly zone: string;
 }
 
-/** A message of Serf's. */
+/** A message of Serf. */
 export type SerfMessage = LeaveIntent | JoinIntent | UserEvent | Query | QueryAnswer | Relayed;
 
 /** A Lamport time. */
@@ -211,11 +214,11 @@ const RELAY_TARGET: Field<RelayTarget> = struct<RelayTarget>({
 
 const RELAY_PREFIX = [TYPE_BYTE.user, SERF_TYPE.relay] as const;
 
-/** The header, and behind it a whole message of Serf's. Only answers are relayed. */
+/** A header, followed by a whole message of Serf. Only answers are relayed. */
 export const RELAY: MessageType<Relayed> = {
   type: "relay",
   prefix: RELAY_PREFIX,
-  // The inner message has no byte for memberlist.
+  // The inner message lacks memberlist's type byte.
   sizeOf: ({ to, answer }) => {
     return RELAY_PREFIX.length + RELAY_TARGET.sizeOf(to) + ANSWER.sizeOf(answer) - 1;
   },
@@ -236,7 +239,7 @@ export const RELAY: MessageType<Relayed> = {
   },
 };
 
-/** What Serf's layer sends and reads in packets. */
+/** The messages of Serf's layer in packets. */
 export const SERF_MESSAGES: readonly MessageType<SerfMessage>[] = [
   LEAVE_INTENT,
   JOIN_INTENT,
@@ -246,7 +249,7 @@ export const SERF_MESSAGES: readonly MessageType<SerfMessage>[] = [
   RELAY,
 ];
 
-/** Bytes with one of Serf's types in front, as payloads have them. */
+/** A message with its type byte, as in payloads. */
 export function encodeTyped<T>(type: number, field: Field<T>, value: T): Uint8Array {
   const writer = new Writer(new Uint8Array(1 + field.sizeOf(value)));
   writer.uint8(type);
@@ -254,14 +257,25 @@ export function encodeTyped<T>(type: number, field: Field<T>, value: T): Uint8Ar
   return writer.bytes;
 }
 
-/** As Serf counts sizes: without memberlist's byte. */
+/** @returns `undefined` if the type or the form is another one */
+export function decodeTyped<T>(type: number, field: Field<T>, payload: Uint8Array): T | undefined {
+  if (payload[0] !== type) return undefined;
+  try {
+    return field.read(new Reader(payload, 1));
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}
+
+/** The size as Serf counts it, without memberlist's type byte. */
 function encodeAnswer(answer: QueryAnswer): Uint8Array {
   const whole = new Uint8Array(ANSWER.sizeOf(answer));
   ANSWER.encodeInto(answer, whole, 0);
   return whole.subarray(1);
 }
 
-/** No payload at all: Go's nil and no bytes mean the same to programs. */
+/** An empty payload. To programs, Go's nil and no bytes are the same. */
 export function payloadOf({ payload }: { readonly payload: Uint8Array | undefined }): Uint8Array {
   return payload ?? NO_BYTES;
 }

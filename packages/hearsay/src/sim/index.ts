@@ -1,5 +1,5 @@
 /**
- * The simulator: nodes as they run in production, in virtual time.
+ * The simulator: production nodes in virtual time.
  * @module
  */
 export * from "./campaign/index.ts";
@@ -24,18 +24,20 @@ export { diagnoseCluster } from "./cluster/examine.ts";
 export { distributionOf } from "./network/distributions.ts";
 export type { Distribution, Latency } from "./network/distributions.ts";
 export { Roster } from "./world/roster.ts";
-export { runScenario } from "./scenario/scenario.ts";
+export { runScenario, runScenarioWith } from "./scenario/scenario.ts";
 export * from "./scenario/scenario-builder.ts";
 export * from "./scenario/scenario-command.ts";
 export { parseCommand } from "./scenario/scenario-parser.ts";
 export { commandText } from "./scenario/scenario-print.ts";
 export { ScenarioRunner } from "./scenario/scenario-runner.ts";
-export type { ScenarioOptions, StoryWire } from "./scenario/scenario-runner.ts";
+export type { LineRunner, ScenarioOptions, StoryWire } from "./scenario/scenario-runner.ts";
 export { ScenarioError } from "./scenario/scenario-text.ts";
 export type { ScenarioLine } from "./scenario/scenario-text.ts";
 export { Secrets } from "./secrets/secrets.ts";
 export type { HeldSecrets, OnOpened, SecretCounts } from "./secrets/secrets.ts";
 export { sentence } from "./cluster/transcript.ts";
+export { hearPassage } from "./time/passage.ts";
+export type { Passage, PassageListener } from "./time/passage.ts";
 export type { TraceOptions } from "./world/trace.ts";
 export type { WireMode } from "./network/udp.ts";
 export type { WorldLinks } from "./world/world-links.ts";

@@ -5,57 +5,81 @@
 import { checkInteger, optionError, withDefaults } from "../kernel/index.ts";
 
 /**
- * Which owners get room first where not all that a peer lacks fits the budget. `fair`: all get the same bytes, in turns,
- * so that a small key waits for nobody's large one. `breadth`: all the same number of keys. `depth`: whoever has most
- * keys outstanding goes first.
+ * Whose changes go first if not all fit the budget. `fair`: all owners get the same bytes, in
+ * turns, so that a small key does not wait for a large one. `breadth`: all get the same number of
+ * keys. `depth`: the owner with most missing keys goes first.
  */
 export type DeltaOrder = "fair" | "breadth" | "depth";
 
 /** Pace, limits and order of three-way exchanges. */
 export interface StateConfig {
-  /** Ms between two exchanges that a node begins while nothing changes. Range 1..3,600,000. @default 1000 */
+  /**
+   * Ms between two exchanges that a node begins while nothing changes. Range 1..3,600,000. @default
+   * 1000
+   */
   readonly intervalMs: number;
-  /** The same while there is news, for as many exchanges as a rumor needs. Range 1..`intervalMs`. @default 200 */
+  /** The same while there is news. Range 1..`intervalMs`. @default 200 */
   readonly eagerMs: number;
   /**
-   * How two nodes find out where they differ. `summary`: by sums over parts of all owners, then by the digests of the
-   * parts that differ. `full`: by the digests of all owners, 20 bytes each, every time. @default "summary"
+   * How nodes find differences. `summary`: by sums over parts of the owners. `full`: by the digests
+   * of all owners, 20 bytes each, in every exchange. @default "summary"
    */
   readonly digest: "summary" | "full";
-  /** Which owners go first when not everything fits. */
+  /** Whose changes go first if not all fit. */
   readonly order: DeltaOrder;
   /** Bytes of one packet. Range 192..65,000. @default 1200 */
   readonly packetBytes: number;
-  /** Bytes of deltas in one step of an exchange: the budget. Range `packetBytes`..1,048,576. @default 8192 */
+  /** Bytes of changes in one step of an exchange. Range `packetBytes`..1,048,576. @default 8192 */
   readonly budgetBytes: number;
-  /** The same by number of keys; Infinity leaves it to the bytes. @default Infinity */
+  /**
+   * Keys in one step of an exchange; `Infinity` leaves the limit to the bytes. @default Infinity
+   */
   readonly budgetKeys: number;
-  /** Who lacks more bytes than this, or a value that fits no packet, asks for it on a stream. @default 32768 */
+  /**
+   * A node that lacks more bytes than this, or a value that fits no packet, uses a stream. @default
+   * 32768
+   */
   readonly streamBytes: number;
   /**
-   * Whether dead members and seeds are gossiped to, with Cassandra's probabilities: those that were cut off come
-   * together by it. @default true
+   * Whether dead members and seeds also get gossip, with Cassandra's probabilities. This reconnects
+   * parts that were cut off. @default true
    */
   readonly toDeadAndSeeds: boolean;
   /**
-   * Ms that a deletion is remembered: longer than a member can be away and come back as the same run. Who comes back
-   * later is given the whole state of the owner in place of its own. Range 1..31 days. @default 1 hour
+   * Ms for which a deletion is remembered: longer than a member is usually away. A member that
+   * returns later gets the whole state of the owner. Range 1..31 days. @default 1 hour
    */
   readonly graceMs: number;
   /**
-   * A run's versions begin at random below this: two runs of one second, whose generation is the same, are told apart by
-   * it. 0 begins at 1. Range 0..16,777,216. @default 65,536
+   * Versions of a run start at a random number below this, which distinguishes two runs that begin
+   * in the same second; 0 starts at 1. Range 0..16,777,216. @default 65,536
    */
   readonly versionsBelow: number;
-  /** Bytes of UTF-8 of a key. Range 1..1024. @default 256 */
+  /**
+   * Bytes of a key in UTF-8. Longer ones are refused with `ERR_OPTION`. Received ones may have
+   * 1,024 (`tooLarge`). Range 1..1024. @default 256
+   */
   readonly maxKeyBytes: number;
-  /** Bytes of a value. Range 1..1,048,576. @default 65,536 */
+  /**
+   * Bytes of a value. Larger ones are refused with `ERR_MESSAGE_TOO_LARGE`. Received ones may have
+   * 1 MiB (`tooLarge`). Range 1..1,048,576. @default 65,536
+   */
   readonly maxValueBytes: number;
-  /** Keys of one owner. Deletions are forgotten early if their room is needed. Range 1..65,536. @default 1024 */
+  /**
+   * Keys of one member. Deletions are forgotten early if their room is needed. More are refused
+   * with `ERR_QUEUE_FULL`; those of others are ignored (`ownerTooLarge`). Range 1..65,536. @default
+   * 1024
+   */
   readonly maxKeys: number;
-  /** Bytes of one owner, 32 for each key included. Range 1024..16 MiB. @default 1 MiB */
+  /**
+   * Bytes of the state of one member, with 32 for each key. More are refused with `ERR_QUEUE_FULL`;
+   * those of others are ignored (`ownerTooLarge`). Range 1024..16 MiB. @default 1 MiB
+   */
   readonly maxOwnerBytes: number;
-  /** Bytes of all owners. Range 1024..2 GiB. @default 256 MiB */
+  /**
+   * Bytes of the state of all members. More are not stored (`stateFull`). Range 1024..2 GiB.
+   * @default 256 MiB
+   */
   readonly maxBytes: number;
 }
 
@@ -79,10 +103,10 @@ export const STATE_DEFAULTS: StateConfig = {
   maxBytes: 1 << 28,
 };
 
-/** The digest of an owner with a long name must fit, with a range and what is around it. */
+/** The digest of an owner with a long name must fit, with a range and its surroundings. */
 export const LEAST_PACKET_BYTES = 192;
 
-/** What came from here is not looked at again: the nodes of an experiment share one. */
+/** A resolved configuration is not resolved again: the nodes of an experiment share one. */
 const RESOLVED = new WeakSet<object>([STATE_DEFAULTS]);
 const ORDERS: ReadonlySet<unknown> = new Set<DeltaOrder>(["fair", "breadth", "depth"]);
 

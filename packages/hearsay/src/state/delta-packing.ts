@@ -1,13 +1,13 @@
 /**
- * What somebody lacks, cut to a budget and into packets, so that no owner starves another.
+ * Cuts the missing keys of a peer to a budget and into packets, so that no owner starves another.
  *
  *     pending   a ▮▮▮▮▮▮▮▮▮▮▮▮  b ▮  c ▮▮▮        budget: ▯▯▯▯▯▯
  *     fair      a ▮▮ b ▮ c ▮▮▮                    turns of some bytes: b and c are done, whatever a has
  *     breadth   a ▮▮ b ▮ c ▮▮▮                    turns of one key
- *     depth     a ▮▮▮▮▮▮                          whoever has most keys outstanding first
+ *     depth     a ▮▮▮▮▮▮                          the owner with most missing keys first
  *
- * Of each owner the oldest goes first, and nothing is left out in between. An owner's whole state, for whoever may hold what
- * nobody remembers to be deleted, goes in one piece or not at all.
+ * The oldest keys of each owner go first, without gaps. An owner's whole state, for a peer that may
+ * have forgotten deletions as keys, goes in one piece or not at all.
  * @module
  */
 import { NEVER } from "../kernel/index.ts";
@@ -17,7 +17,7 @@ import type { OwnerState, StateEntry } from "./owner-state.ts";
 import { deltaHeadSize, entrySize } from "./wire.ts";
 import type { DeltaEntry, OwnerDelta } from "./wire.ts";
 
-/** Somebody stands at version `from` with an owner. */
+/** A peer has an owner's state up to the version `from`. */
 export interface Debt {
   readonly state: OwnerState;
   readonly from: number;
@@ -25,7 +25,7 @@ export interface Debt {
 
 export interface PackedDeltas {
   readonly packets: OwnerDelta[][];
-  /** What is left is so much, or so large, that packets are not the way. */
+  /** The rest is so much, or so large, that a stream is needed. */
   readonly stream: boolean;
 }
 
@@ -42,7 +42,7 @@ interface Course {
   granted: number;
   /** The next key fits no packet. */
   isStuck: boolean;
-  /** The next key does not fit what is left of the budget. */
+  /** The next key does not fit the rest of the budget. */
   isOver: boolean;
 }
 
@@ -70,7 +70,7 @@ export function packDeltas(
   return { packets: cut(going, firstRoom - MESSAGE_BYTES, most), stream };
 }
 
-/** All that somebody lacks of an owner, in pieces of about `pieceBytes`, its whole state in one. */
+/** All missing keys of an owner, in pieces of about `pieceBytes`, or its whole state in one. */
 export function wholeDeltas(debt: Debt, pieceBytes: number, now: Instant): OwnerDelta[][] {
   const course = courseOf(debt, now);
   course.granted = course.entries.length;
@@ -106,7 +106,7 @@ function fitsAtAll({ delta, sizes, headBytes, granted }: Course, most: number): 
 function inOrder(courses: Course[], { order }: StateConfig): Course[] {
   if (order === "depth") return courses.toSorted((a, b) => b.sizes.length - a.sizes.length);
   if (order === "breadth") return courses;
-  // Whoever is done in one turn need not wait for those that are not.
+  // An owner that is complete after one turn need not wait for the others.
   return courses.toSorted((a, b) => a.sizes.length - b.sizes.length);
 }
 
@@ -155,7 +155,7 @@ function spend(course: Course, budget: Budget, bytes: number, keys: number): voi
   budget.keys -= keys;
 }
 
-/** Puts what was granted into packets, in order; an owner may go on in the next. */
+/** Puts the selected keys into packets, in order; an owner may continue in the next one. */
 function cut(courses: readonly Course[], firstRoom: number, most: number): OwnerDelta[][] {
   const packets: OwnerDelta[][] = [];
   let packet: OwnerDelta[] = [];

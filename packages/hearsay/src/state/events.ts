@@ -1,5 +1,5 @@
 /**
- * What an application asks of the state of nodes, and what it is told.
+ * Commands and events of the state of nodes.
  * @module
  */
 import type { Address } from "../kernel/index.ts";
@@ -30,7 +30,7 @@ export type StateLoss =
 /** A key has another value, or none. */
 export interface StateChanged {
   readonly type: "stateChanged";
-  /** Name of the member whose key it is. */
+  /** Name of the member that owns the key. */
   readonly owner: string;
   readonly key: string;
   /** `undefined` where it has none any more. */

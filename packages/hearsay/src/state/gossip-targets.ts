@@ -1,13 +1,15 @@
 /**
- * Whom a node gossips to in a round: Cassandra's choice.
+ * The peers of a round of gossip: Cassandra's choice.
  *
  *     live          one, uniformly
  *     dead          one, with probability dead / (live + 1)
- *     seed          one, with probability seeds / (live + dead); always where nobody is live; not where the first was
- *                   a seed, or where there are more live members than seeds already known to be well mixed
+ *     seed          one, with probability seeds / (live + dead); always if no member is live; not if the first was
+ *                   a seed, or if there are more live members than seeds
  *
- * Who is held for dead by mistake hears from us so; two halves that have lost each other find a seed that both know.
- * @see apache/cassandra, Gossiper: doGossipToLiveMember, maybeGossipToUnreachableMember, maybeGossipToSeed
+ * A member that is considered dead by mistake gets gossip this way, and two halves of a cluster
+ * find a seed that both know.
+ * @see apache/cassandra, Gossiper: doGossipToLiveMember, maybeGossipToUnreachableMember,
+ * maybeGossipToSeed
  * @module
  */
 import { NO_PEER } from "../kernel/index.ts";
@@ -22,7 +24,7 @@ export interface TargetPorts {
   understands(peer: PeerId): boolean;
 }
 
-/** Dead members that are remembered. */
+/** Dead members that get gossip. Others get none. */
 const MAX_DEAD = 4096;
 
 export interface SavedTargets {

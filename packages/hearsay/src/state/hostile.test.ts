@@ -8,7 +8,7 @@ import { packDeltas } from "./delta-packing.ts";
 import { OwnerState } from "./owner-state.ts";
 import { StateTable } from "./state-table.ts";
 import { EPOCH, Handful } from "./test/handful.ts";
-import { MAX_GENERATION_AHEAD } from "./own-state.ts";
+import { MAX_GENERATION } from "./own-state.ts";
 import type { DeltaEntry, StateDigest, OwnerDelta, StateMessage } from "./wire.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -35,7 +35,7 @@ describe("a liar", () => {
   test("who has poisoned a member's state everywhere is outlived by the member", () => {
     const liars = [
       { generation: EPOCH, upTo: 2 ** 40 },
-      { generation: EPOCH + MAX_GENERATION_AHEAD - 10, upTo: 5 },
+      { generation: MAX_GENERATION - 1, upTo: 5 },
     ];
     for (const lie of liars) {
       const nodes = new Handful("abc");
@@ -59,7 +59,7 @@ describe("a liar", () => {
     const entry = (key: string, version: number): DeltaEntry => {
       return { key, version, ttlMs: 0, value: bytes("x") };
     };
-    tell({ generation: EPOCH + MAX_GENERATION_AHEAD + 1000 });
+    tell({ generation: MAX_GENERATION + 1 });
     tell({ upTo: Number.MAX_SAFE_INTEGER });
     expect(nodes.drops).toEqual({ incredibleState: 2 });
     tell({ from: 5, upTo: 6, entries: [] });
@@ -165,7 +165,10 @@ describe("garbage", () => {
   });
 });
 
-/** The invariant: of each owner, q has what p has, or its version is beyond all that q was told. */
+/**
+ * The invariant: for each owner, q has what p has, or a greater version than all that q has
+ * received.
+ */
 function violation(p: OwnerState, q: OwnerState): string | undefined {
   for (const [key, { version, value }] of p.entries) {
     const held = q.entries.get(key);

@@ -1,9 +1,9 @@
 /**
- * What is ours to say: our own keys, and the number of the run that we say them in.
+ * The keys of this node, and the number of its run.
  *
- *     set · delete ──▶ write ──▶ table ──▶ told to the application
+ *     set · delete ──▶ write ──▶ table ──▶ event for the application
  *     a key's time is over ──▶ write, as deleted
- *     somebody has more of ours than we wrote ──▶ a run behind that one, with the keys of this one
+ *     another node has versions that this one never wrote ──▶ a new run, with the same keys
  *
  * @module
  */
@@ -32,47 +32,55 @@ export interface OwnStateOptions {
 
 export interface SavedOwnState {
   readonly generation: number;
-  readonly bootedAt: Instant;
   readonly defendedAt: Instant;
   readonly firstVersion: number;
 }
 
-/** Seconds that a generation may be ahead of our clock: somebody whose clock is wrong is not believed for ever. */
-export const MAX_GENERATION_AHEAD = 86_400;
+/**
+ * The last number of a run, in seconds since 1970: clocks show it in the year 2098. It does not depend on this node's clock, so
+ * that members with a wrong clock can have state, too. A later one is refused (`incredibleState`).
+ */
+export const MAX_GENERATION = 4_060_000_000;
+/** Numbers for later runs that a clock beyond that year leaves. */
+const MANY_RUNS = 1_000_000;
 /** A version beyond this was not come to by writing. */
 const LARGEST_VERSION = 0x1_0000_0000_0000;
 
 export class OwnState {
   readonly #name: string;
-  readonly #epoch: number;
   readonly #table: StateTable;
   readonly #teller: StateReporter;
   readonly #config: StateConfig;
   #generation: number;
-  /** When our run began, on the host's clock. */
-  #bootedAt: Instant = 0 as Instant;
   #defendedAt: Instant = -Infinity as Instant;
   /** After which our run begins to count. */
   #firstVersion = 0;
 
   constructor({ name, epoch, table, teller, config }: OwnStateOptions) {
     this.#name = name;
-    this.#epoch = epoch;
-    this.#generation = epoch;
+    this.#generation = Math.min(epoch, MAX_GENERATION - MANY_RUNS);
     this.#table = table;
     this.#teller = teller;
     this.#config = config;
   }
 
-  start(now: Instant, rng: Rng): void {
-    this.#bootedAt = now;
+  start(rng: Rng): void {
     const { versionsBelow } = this.#config;
     this.#firstVersion = versionsBelow === 0 ? 0 : rng.below(versionsBelow);
   }
 
-  /** Why we cannot have this key as well; `undefined` if we can. Deletions make room. */
-  refusal(key: string, value: Uint8Array): Refusal | undefined {
-    const { keys = 0, bytes = 0 } = this.#table.get(this.#name)?.deleted ?? {};
+  /** Why we cannot have this key as well; `undefined` if we can. Deletions make room, and keys that have expired by `now`. */
+  refusal(key: string, value: Uint8Array, now: number = -Infinity): Refusal | undefined {
+    const own = this.#table.get(this.#name);
+    let { keys = 0, bytes = 0 } = own?.deleted ?? {};
+    // The timer that deletes them is late on a busy machine.
+    if (own !== undefined && now >= this.#teller.expiryAt) {
+      for (const entry of own.entries.values()) {
+        if (now < entry.expiresAt || entry.key === key) continue;
+        keys++;
+        bytes += entryBytes(entry);
+      }
+    }
     return this.#overflow(key, value, keys, bytes);
   }
 
@@ -108,6 +116,7 @@ export class OwnState {
     switch (command.type) {
       case "set": {
         const { key, value, ttlMs } = command;
+        if (now >= this.#teller.expiryAt) this.expire(now, effects);
         const refusal = this.refusal(key, value);
         if (refusal !== undefined) return effects.drop(refusal);
         this.#makeRoom(key, value);
@@ -124,7 +133,10 @@ export class OwnState {
     }
   }
 
-  /** Our own keys whose time is over are deleted; others' read as gone, until their owner has deleted them. */
+  /**
+   * Own keys whose time is over are deleted; others' read as missing until their owner has deleted
+   * them.
+   */
   expire(now: Instant, effects: Effects): void {
     const over = this.#teller.expiryAt;
     for (const { key } of this.#teller.expire(now, effects)) {
@@ -132,14 +144,17 @@ export class OwnState {
     }
   }
 
-  /** Forgets what was deleted long enough ago. */
+  /** Forgets old deletions. */
   collect(now: Instant): void {
     if (this.#table.get(this.#name) === undefined) return;
     const { graceMs } = this.#config;
     this.#table.change(this.#name, this.#generation, (state) => state.collect(graceMs, now));
   }
 
-  /** Somebody holds more for our state than we have ever written: we go on in a run of our own behind it. */
+  /**
+   * Another node has a newer version of this node's state than it ever wrote: it starts a newer
+   * run.
+   */
   defend({ generation: theirs }: StateDigest, now: Instant, effects: Effects): void {
     if (now < later(this.#defendedAt, this.#config.intervalMs)) return;
     this.#defendedAt = now;
@@ -150,24 +165,21 @@ export class OwnState {
     effects.notify<StateDefended>({ type: "stateDefended", generation });
   }
 
-  /** Whether a run with such a number can have begun by now, and have written so much. */
-  isCredible({ generation, version }: StateDigest, now: Instant): boolean {
-    const seconds = this.#epoch + (now - this.#bootedAt) / 1000;
-    return generation <= seconds + MAX_GENERATION_AHEAD && version <= LARGEST_VERSION;
+  /** Whether a run can have such a number, and have written so much. */
+  isCredible({ generation, version }: StateDigest): boolean {
+    return generation <= MAX_GENERATION && version <= LARGEST_VERSION;
   }
 
   save(): SavedOwnState {
     return {
       generation: this.#generation,
-      bootedAt: this.#bootedAt,
       defendedAt: this.#defendedAt,
       firstVersion: this.#firstVersion,
     };
   }
 
-  restore({ generation, bootedAt, defendedAt, firstVersion }: SavedOwnState): void {
+  restore({ generation, defendedAt, firstVersion }: SavedOwnState): void {
     this.#generation = generation;
-    this.#bootedAt = bootedAt;
     this.#defendedAt = defendedAt;
     this.#firstVersion = firstVersion;
   }

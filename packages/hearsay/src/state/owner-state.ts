@@ -5,13 +5,14 @@
  *               ·    zone   ·     ·   ✝ip    ·    load       · written over since;  ✝ deleted, still remembered
  *                                 floor                      deletions up to here are remembered no more
  *
- * Each write takes the next version, and each key has the version of its last write. Who knows the owner up to version
- * v therefore lacks exactly what is behind v, and a delta that ends early leaves off the newest alone: whatever of the
- * owner was not told has a greater version than all that was. That is the invariant of Scuttlebutt.
+ * Each write takes the next version, and each key has the version of its last write. So a node that
+ * has the state up to version v lacks exactly the keys with greater versions, and a delta that ends
+ * early leaves out only the newest. That is the invariant of Scuttlebutt.
  *
- * A deletion that is forgotten leaves a mark, the floor. Whoever has heard less than that may hold keys whose
- * deletion nobody remembers, and is given the whole state in place of its own.
- * @see van Renesse, Dumitriu, Gough, Thomas 2008, Efficient reconciliation and flow control for anti-entropy protocols
+ * A forgotten deletion leaves a mark, the floor. A node that has less than that may still have
+ * deleted keys, and gets the whole state in place of its own.
+ * @see van Renesse, Dumitriu, Gough, Thomas 2008, Efficient reconciliation and flow control for
+ * anti-entropy protocols
  * @module
  */
 import { utf8Size } from "../codec/index.ts";
@@ -28,7 +29,7 @@ export interface StateEntry {
   readonly value: Uint8Array | undefined;
   /** When it ends by itself, on our clock. */
   readonly expiresAt: Instant;
-  /** When we heard of it, on our clock. */
+  /** Time of the latest news, by this node's clock. */
   readonly since: Instant;
 }
 
@@ -105,12 +106,15 @@ export class OwnerState {
     return newer;
   }
 
-  /** Whether somebody who stands at `version` may hold keys whose deletion nobody remembers. */
+  /** Whether a node at `version` may have keys whose deletion is forgotten. */
   isForgottenBy(version: number): boolean {
     return version > 0 && version < this.#floor;
   }
 
-  /** A run of the owner begins: who stands before that version holds keys of another one, and is given all in their place. */
+  /**
+   * A run of the owner begins: a node before that version has keys of another run, and gets the
+   * whole state.
+   */
   beginAfter(version: number): void {
     this.#version = version;
     this.#floor = version;
@@ -145,7 +149,7 @@ export class OwnerState {
     }
     if (floor === 0) return false;
     this.#floor = floor;
-    // A version of its own, so that others hear of it.
+    // A version of its own, so that others notice the change.
     this.#version++;
     return true;
   }
@@ -160,19 +164,19 @@ export class OwnerState {
     for (const { key, value, expiresAt } of all) {
       if (value !== undefined) this.write(key, value, expiresAt, now);
     }
-    // So that others hear of it, should there be no key.
+    // So that others notice it, even without a key.
     this.#version++;
   }
 
-  /** Takes in what somebody has told of the owner; what has changed, or why nothing did. */
+  /** Merges a received delta; returns the changes, or why there are none. */
   apply(delta: OwnerDelta, limits: StateConfig, now: Instant): KeyChange[] | DeltaRefusal {
     const isNewRun = delta.generation > this.#generation;
     const known = isNewRun ? 0 : this.#version;
     if (delta.generation < this.#generation || delta.upTo <= known) return "staleDelta";
     if (delta.from > known) return "gapInDelta";
     if (!isOrdered(delta)) return "disorderedDelta";
-    // Made for somebody who has nothing, it tells of all keys that there are: what has come meanwhile from others may have
-    // been deleted, and that forgotten.
+    // A delta for a node without any state lists all present keys: keys that came meanwhile from
+    // others may have been deleted, and the deletion forgotten.
     const isOutrun = delta.from === 0 && known < delta.floor;
     const replaces = isNewRun || delta.whole || isOutrun;
     const told = replaces ? delta.entries : delta.entries.filter((entry) => entry.version > known);
@@ -213,7 +217,7 @@ export class OwnerState {
     return state;
   }
 
-  /** All that there was, for who puts in its place what there is now. */
+  /** All previous keys, for a caller that replaces them with the present ones. */
   #clear(): Map<string, StateEntry> {
     const old = new Map(this.#entries);
     this.#entries.clear();
@@ -222,7 +226,7 @@ export class OwnerState {
     return old;
   }
 
-  /** Whoever has heard all up to the floor needs no memory of deletions up to there. */
+  /** A node that has everything up to the floor needs no memory of deletions up to there. */
   #raiseFloor(floor: number): void {
     if (floor <= this.#floor || floor > this.#version) return;
     this.#floor = floor;

@@ -1,5 +1,5 @@
 /**
- * What is said to a peer, in as many messages as it takes.
+ * The messages for a peer, as many as needed.
  * @module
  */
 import type { Instant, PeerId, TenantEffects } from "../kernel/index.ts";
@@ -16,7 +16,7 @@ export type ReplyMaker = (
   isFirst: boolean,
 ) => StateAck | StateAck2;
 
-/** Sends what is owed, within the budget; nothing, where there is nothing to say. */
+/** Sends the pending data, within the budget; nothing if there is none. */
 export function sendReplies(
   to: PeerId,
   debts: readonly Debt[],

@@ -1,10 +1,10 @@
 /**
- * Who of two knows more of which owner: what a digest of one makes of the other's table.
+ * Compares a digest of one node with the table of another, to find which is newer for each owner.
  *
  *     theirs   a@7  b@3  ·         ours   a@5  b@9  c@2
- *              │    │    └ not named in a range that is told whole: all of c is owed
- *              │    └ b from 3 on is owed
- *              └ they are ahead
+ *              │    │    └ missing in a range that is complete: all of c must be sent
+ *              │    └ b must be sent from 3 on
+ *              └ they are newer
  *
  * @module
  */
@@ -16,7 +16,7 @@ import type { StateDigest } from "./wire.ts";
 export interface Standings {
   /** What they lack. */
   readonly debts: Debt[];
-  /** Of whom they know more, themselves and us included. */
+  /** The owners of which the peer knows more, itself and this node included. */
   readonly ahead: StateDigest[];
 }
 
@@ -46,7 +46,7 @@ export function standings(
   return { debts, ahead };
 }
 
-/** What somebody lacks of an owner who stands there with it. */
+/** What a node lacks of an owner of which it has this version. */
 export function debtOf(
   table: StateTable,
   { owner, generation, version }: StateDigest,
@@ -62,7 +62,7 @@ export function debtsOf(table: StateTable, wants: readonly StateDigest[]): Debt[
   return standings(table, wants, []).debts;
 }
 
-/** Where we stand with an owner of whom somebody knows more: nowhere, if its run is another. */
+/** The own version for an owner of which a peer knows more: none, if its run is another. */
 export function wantOf(table: StateTable, { owner, generation }: StateDigest): StateDigest {
   const state = table.get(owner);
   return { owner, generation, version: state?.generation === generation ? state.version : 0 };

@@ -1,5 +1,5 @@
 /**
- * Tells the application what has become of keys, and knows when the next of them ends by itself.
+ * Reports changes of keys to the application, and knows when the next of them expires.
  * @module
  */
 import { earlier, NEVER } from "../kernel/index.ts";
@@ -37,7 +37,7 @@ export class StateReporter {
       if (after !== undefined && value !== undefined) {
         this.expiryAt = earlier(this.expiryAt, after.expiresAt);
       }
-      // What had ended before was told when it did.
+      // Keys that had expired before were reported then.
       const had = before?.value !== undefined && (before.expiresAt > at || why === "expired");
       if (value === undefined && !had) continue;
       const reason = value === undefined ? why : "set";
@@ -53,7 +53,7 @@ export class StateReporter {
     }
   }
 
-  /** Tells of others' keys whose time is over; returns our own, for us to delete. */
+  /** Reports expired keys of others; returns the own ones, which this node has to delete. */
   expire(now: Instant, effects: Effects): StateEntry[] {
     const over = this.expiryAt;
     this.expiryAt = NEVER;

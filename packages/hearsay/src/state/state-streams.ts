@@ -1,5 +1,5 @@
 /**
- * Streams: for whoever lacks more than packets carry, a joiner above all.
+ * Streams for nodes that lack more than packets carry, above all joining ones.
  *
  *     dialer  ── pull: all digests ──▶  acceptor
  *             ◀── ack2: what it lacks, piece by piece, each as the last has gone out
@@ -16,13 +16,19 @@ import { framed, FrameInbox } from "./frames.ts";
 import { STATE_ACK2, PULL } from "./wire.ts";
 import type { StateAck2, StateDigest, OwnerDelta, Pull, StateMessage } from "./wire.ts";
 
-/** Streams answered at a time: more are refused, and come again. */
+/**
+ * Streams of state answered at the same time. More are refused (`tooManyStateStreams`), and
+ * requested again.
+ */
 export const MAX_ANSWERED = 4;
 /** Ms from the end of a stream to the next that we dial. */
 const PAUSE_MS = 1000;
 /** Bytes of one piece of an answer, about: an owner's whole state goes in one. */
 const PIECE_BYTES = 65_536;
-/** Bytes of a request: the digests of 65,536 owners with names of usual length. */
+/**
+ * Bytes of a request on a stream: the digests of 65,536 owners. With more, the stream ends
+ * (`malformedStateStream`).
+ */
 const MAX_REQUEST_BYTES = 4 << 20;
 
 type Effects = TenantEffects<StateMessage>;
@@ -30,7 +36,7 @@ type Effects = TenantEffects<StateMessage>;
 /** What the streams need of the machine. */
 export interface StreamPorts {
   digests(): StateDigest[];
-  /** What somebody lacks who stands there, as far as they have it named. */
+  /** What a node with these versions lacks, as far as it has named them. */
   debts(digests: readonly StateDigest[]): Debt[];
   /** The same of one owner, now. */
   debt(digest: StateDigest): Debt | undefined;
@@ -41,9 +47,9 @@ export interface StreamPorts {
 
 interface Answering {
   readonly inbox: FrameInbox<Pull>;
-  /** Where they stand with what they are still to be told; `undefined` before they have asked. */
+  /** The versions of the peer with what is still to be sent; `undefined` before its request. */
   debts: StateDigest[] | undefined;
-  /** What is left of the owner that is being told. */
+  /** The rest of the owner that is being sent. */
   pieces: OwnerDelta[][];
 }
 
@@ -203,7 +209,10 @@ function newAnswering(): Answering {
   return { inbox: new FrameInbox(PULL, MAX_REQUEST_BYTES), debts: undefined, pieces: [] };
 }
 
-/** Where they stand, for who cannot keep the state itself: it may be forgotten meanwhile. */
+/**
+ * The versions of the peer, for a caller that cannot keep the state itself, which may be forgotten
+ * meanwhile.
+ */
 function standing({ state: { owner, generation }, from }: Debt): StateDigest {
   return { owner, generation, version: from };
 }

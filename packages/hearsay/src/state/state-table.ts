@@ -1,14 +1,14 @@
 /**
- * What a node knows of the state of all owners, and how it tells where it stands.
+ * The known state of all owners, and its digests.
  *
  *     ring      owners in the order of their hashes, live members alone
  *
  *               0 ├──a─f──┼─c─────┼──────e┼─b──d──┤ 2³²
  *     sums          part 0   part 1  part 2  part 3      all (owner, generation, version) of a part, mixed into 32 bits
  *
- * Two nodes whose sums agree have the same; where they differ, the digests of that part tell more. A member that has failed
- * is taken out of the ring: nobody tells or believes anything of it, so that its state cannot come back from somebody
- * who learns of the failure late. It is kept, in case the member proves us wrong.
+ * Two nodes with equal sums have the same state; where sums differ, the digests of that part show
+ * more. The state of a failed member is neither sent nor accepted, so that it cannot return from a
+ * node that learns of the failure late. It is kept, in case the member proves to be alive.
  * @module
  */
 import { hashOf, mixed, OwnerState } from "./owner-state.ts";
@@ -36,7 +36,7 @@ const TWO_32 = 0x1_0000_0000;
 
 export class StateTable {
   readonly #owners = new Map<string, OwnerState>();
-  /** Members whose state is told and believed. */
+  /** Members whose state is sent and accepted. */
   readonly #live = new Set<string>();
   /** Owners that are live, by hash. */
   readonly #ring: OwnerState[] = [];
@@ -47,7 +47,7 @@ export class StateTable {
   #cursor = 0;
   #bytes = 0;
 
-  /** Owners that are told of. */
+  /** Owners whose state is sent. */
   get size(): number {
     return this.#ring.length;
   }
@@ -78,7 +78,7 @@ export class StateTable {
     return this.#live.has(owner) ? this.#owners.get(owner) : undefined;
   }
 
-  /** A member is live: its state is told and believed. Returns what was kept of it. */
+  /** A member is live: its state is sent and accepted. Returns what was kept of it. */
   admit(member: string): OwnerState | undefined {
     if (this.#live.has(member)) return undefined;
     this.#live.add(member);
@@ -144,7 +144,7 @@ export class StateTable {
     return digests;
   }
 
-  /** All have been named, or there is nobody to name them to. */
+  /** All have been named, or there is no peer. */
   cool(): void {
     for (const state of this.#hot.keys()) this.#coolOne(state);
   }
@@ -168,8 +168,8 @@ export class StateTable {
   }
 
   /**
-   * The digests of the parts in which we differ from somebody with these sums, as far as `room` goes, but for what the
-   * digests that it has named explain.
+   * The digests of the parts that differ from these sums, as far as `room` goes, without
+   * differences that the named digests explain.
    */
   unexplained(sums: Uint8Array, named: readonly StateDigest[], room: number): DigestPart {
     const parts = sums.length / 4;
@@ -182,7 +182,7 @@ export class StateTable {
       const state = this.#owners.get(digest.owner);
       const hash = state?.hash ?? hashOf(digest.owner);
       const part = Math.floor(hash / width);
-      // As if we had heard what it has named.
+      // As if this node had the named state.
       if (state !== undefined && this.#live.has(digest.owner)) {
         ours[part] = (ours[part] as number) ^ mark(hash, state);
       }
@@ -253,7 +253,8 @@ export class StateTable {
         const digest = digestOf(state);
         left -= digestSize(digest);
         if (left < 0 || digests.length >= count) {
-          // Not below `low`, or who chooses names of one hash would keep us here for ever.
+          // Not below `low`, or an attacker who chooses names with the same hash could keep the
+          // loop running.
           end = Math.max(low, state.hash - 1);
           break;
         }
@@ -328,7 +329,7 @@ export function digestOf({ owner, generation, version }: OwnerState): StateDiges
   return { owner, generation, version };
 }
 
-/** Of `a` and `b`, who has heard more of the owner: above 0 if it is `a`. */
+/** Which of `a` and `b` has a newer state of the owner: above 0 if it is `a`. */
 export function compareDigests(
   a: Pick<StateDigest, "generation" | "version">,
   b: Pick<StateDigest, "generation" | "version">,

@@ -106,7 +106,7 @@ describe("a member's state", () => {
     nodes.down("b", "a");
     expect(nodes.read("b", "a")).toBe("");
     expect(nodes.events.at(-1)).toMatchObject({ at: "b", owner: "a", reason: "memberGone" });
-    // c has not noticed, and tells of a: in vain.
+    // c has not noticed, and sends the state of a, without effect.
     nodes.run(5000);
     expect(nodes.read("b", "a")).toBe("");
     nodes.up("b", "a");
@@ -217,7 +217,7 @@ test("a key whose deletion is forgotten does not stay with one who hears of the 
   owner.write("k", undefined, NEVER, at(1));
   owner.write("stays", new Uint8Array([2]), NEVER, at(2));
   owner.collect(10, at(100));
-  // Both were made for somebody who had nothing; the earlier one was faster.
+  // Both deltas were made for a node without state; the earlier one arrived first.
   peer.apply(early, STATE_DEFAULTS, at(101));
   const changes = peer.apply(told(0), STATE_DEFAULTS, at(102));
   expect([...peer.entries.keys()]).toEqual(["stays"]);

@@ -6,12 +6,12 @@
  *                           a   ack2   ──▶  b     what you lack · what I lack of where else we differ
  *                           a  (◀── ack2)   b     that
  *
- * Promise: eventual, per owner in the order of its writes. Whatever a node holds of an owner is the owner's state at
- * some version, short of keys that were written over since: of what was left out of a delta for want of room, all
- * has a greater version than all that was told. Members that are connected, by whatever way, have the same in the end.
+ * Guarantee: eventual, for each owner in the order of its writes. A node's copy of an owner's state
+ * is the state at some version, without keys that were overwritten since: keys left out of a delta
+ * have greater versions than all keys in it. Connected members have the same in the end.
  *
- * A node's state lives as long as its member: others tell and believe it while membership holds the member for alive
- * or suspect. A run is told from the next by its generation. Nobody sends anything while nobody has state.
+ * A node's state lives as long as its member: others send and accept it while membership considers
+ * the member alive or suspect. The generation distinguishes runs. Without state, nothing is sent.
  * @see van Renesse et al. 2008 (Scuttlebutt); Lakshman, Malik 2010 (Cassandra)
  * @module
  */
@@ -69,12 +69,14 @@ export interface ThreeWayExchangeOptions {
   readonly config?: Partial<StateConfig>;
 }
 
-/** A key as somebody reads it. */
+/** A key as a program reads it. */
 export type StateRow = Pick<StateEntry, "key" | "version"> & { readonly value: Uint8Array };
 
 type Effects = TenantEffects<StateMessage>;
 
-/** Messages that are answered between two rounds of our own: of more, the rest is counted. */
+/**
+ * Exchanges answered between two of this node's own. More are not answered (`tooManyExchanges`).
+ */
 const MAX_ANSWERS = 256;
 /** Owners that each syn names in turn, whatever the sums say: what two sums hide by chance comes out so. */
 const ROTATING_DIGESTS = 4;
@@ -165,9 +167,13 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     return this.#table.allDigests().map(({ owner }) => owner);
   }
 
-  /** Why we cannot have this key as well; `undefined` if we can. */
-  refusal(key: string, value: Uint8Array): "tooManyKeys" | "stateTooLarge" | undefined {
-    return this.#own.refusal(key, value);
+  /** Why we cannot have this key as well; `undefined` if we can. Keys that have expired by `now` do not count. */
+  refusal(
+    key: string,
+    value: Uint8Array,
+    now?: Instant,
+  ): "tooManyKeys" | "stateTooLarge" | undefined {
+    return this.#own.refusal(key, value, now);
   }
 
   handle(
@@ -194,7 +200,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
         this.#streams.chunk(input.exchange, input.bytes, now, effects);
         break;
       case "start":
-        return this.#own.start(now, rng);
+        return this.#own.start(rng);
       case "accepted":
         return this.#streams.accepted(input.exchange, effects);
       case "opened":
@@ -209,6 +215,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
       case "spent":
       case "linkUp":
       case "linkDown":
+      case "linkFree":
         return;
       default:
         assertNever(input);
@@ -239,7 +246,10 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     this.#answers = rest.answers;
   }
 
-  /** Who knows of no state sleeps; who has news does not wait for the interval to end. */
+  /**
+   * Without any state there is no timer; with news, a node does not wait for the end of the
+   * interval.
+   */
   #settleRound(now: Instant, rng: Rng): void {
     if (this.#table.size === 0) {
       this.#roundAt = NEVER;
@@ -261,7 +271,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     const first = this.#targets.live(rng);
     if (first !== undefined) this.#begin(first, effects);
     else this.#table.cool();
-    // Nobody comes back from the dead any sooner because there is news.
+    // News does not bring dead members back earlier.
     if (!toDeadAndSeeds || (isEager && first !== undefined)) return;
     for (const peer of this.#targets.others(first, rng)) this.#begin(peer, effects);
   }
@@ -306,7 +316,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     const room = this.#config.packetBytes - ACK_BYTES;
     const { fitting, left } = fit(wants, room);
     const elsewhere = sums && this.#table.unexplained(sums, digests, left);
-    // Somebody has all that we have: our news is a little less new.
+    // A peer has the same state: the news is a little older.
     if (debts.length + wants.length === 0 && elsewhere?.ranges.length === 0) this.#table.cool();
     sendReplies(from, debts, this.#config, now, effects, (deltas, stream, isFirst) => ({
       type: "ack",
@@ -346,11 +356,11 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     });
   }
 
-  /** What we lack of what somebody has, as far as it can be believed; of our own state we need not be told. */
+  /** What this node lacks and a peer has, as far as it is credible; not the own state. */
   #believed(ahead: readonly StateDigest[], now: Instant, effects: Effects): StateDigest[] {
     const wants: StateDigest[] = [];
     for (const digest of ahead) {
-      if (!this.#own.isCredible(digest, now)) effects.drop("incredibleState");
+      if (!this.#own.isCredible(digest)) effects.drop("incredibleState");
       else if (digest.owner === this.#self) this.#own.defend(digest, now, effects);
       else wants.push(wantOf(this.#table, digest));
     }
@@ -361,9 +371,9 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     const { maxBytes } = this.#config;
     for (const delta of deltas) {
       const { owner, generation, upTo } = delta;
-      // Membership has not heard of it yet, or knows that it is gone.
+      // Membership does not know it yet, or knows that it is gone.
       if (owner === this.#self || !this.#table.isLive(owner)) continue;
-      if (!this.#own.isCredible({ owner, generation, version: upTo }, now)) {
+      if (!this.#own.isCredible({ owner, generation, version: upTo })) {
         effects.drop("incredibleState");
         continue;
       }
@@ -414,6 +424,6 @@ interface SavedThreeWayExchange extends SavedOwnState {
   readonly answers: number;
 }
 
-/** Bytes of a syn or an ack around what is in it. */
+/** Bytes of a syn or an ack without its contents. */
 const SYN_BYTES = 24;
 const ACK_BYTES = 32;

@@ -19,7 +19,7 @@ import type { Channel, Message } from "../kernel/index.ts";
 
 export const STATE_CHANNEL: Channel = registeredChannel("state");
 
-/** Where somebody stands with the state of an owner. */
+/** A node's version of an owner's state. */
 export interface StateDigest {
   readonly owner: string;
   readonly generation: number;
@@ -85,12 +85,13 @@ export interface Pull extends Message {
 /** A message of three-way exchanges. */
 export type StateMessage = StateSyn | StateAck | StateAck2 | Pull;
 
-/** Parts that sums are made for. */
+/** Parts of the owners for which sums are sent. Beyond it, the parts become larger. */
 export const MAX_PARTS = 64;
-/** Numbers of ranges in one message: two for each part. */
+/** Ranges in a message: two numbers for each part. A message with more is invalid (`tooMany`). */
 const MAX_RANGES = 128;
-/** Owners in one message: on a stream, all. */
+/** Owners in one message. A message with more is invalid (`tooMany`). */
 export const MAX_DIGESTS = 65_536;
+/** Keys in one message. A message with more is invalid (`tooMany`). */
 const MAX_ENTRIES = 65_536;
 const LARGEST_VALUE_BYTES = 1 << 20;
 

@@ -1,10 +1,11 @@
 /**
- * Centralised multicast: whoever publishes hands it to one coordinator, and that one sends it to all.
+ * Centralised multicast: a publisher sends to one coordinator, which sends to all.
  *
  *     origin ── post ──▶ coordinator ── copy ──▶ b, c, d, the origin …
  *
- * Promise: best effort, and none without the coordinator: while it is away, nobody gets anything. A baseline to compare
- * with: n packets at one node, a latency of two hops, no knowledge of each other.
+ * Guarantee: best effort, and none without the coordinator: while it is away, nothing is delivered.
+ * A baseline: n packets at one node, a latency of two hops, and nodes need to know only the
+ * coordinator.
  * @module
  */
 import { channelMessage } from "../../codec/index.ts";
@@ -35,11 +36,14 @@ import type { SavedPublisher } from "../publisher.ts";
 export interface CoordinatedOptions {
   /** Our own name. */
   readonly name: string;
-  /** Seconds since 1970 at boot: tells our publications from those of an earlier run. */
+  /**
+   * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
+   * one.
+   */
   readonly epoch: number;
-  /** Who sends to all; `NO_PEER` at the coordinator itself. */
+  /** The node that sends to all; `NO_PEER` at the coordinator itself. */
   readonly coordinator: PeerId;
-  /** Whom the coordinator sends to: all of them. */
+  /** The receivers of the coordinator: all of them. */
   readonly sampler: PeerSampler;
   /** Options that differ from the defaults. */
   readonly config?: Partial<MailConfig>;

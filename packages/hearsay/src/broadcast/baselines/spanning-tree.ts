@@ -1,13 +1,14 @@
 /**
- * A spanning tree, given once and for all: what comes in by one branch goes out by all others.
+ * A fixed spanning tree: a message from one branch goes to all others.
  *
  *     ack    each copy is acknowledged, and sent again until it is
  *     nak    whoever sees a gap in an origin's numbers asks the branch for it; the last is named again when it is quiet
  *     none   each copy is sent once
  *
- * Promise: everyone connected, eventually, and by this tree alone. With ack or nak loss is mended, up to `maxTries` in a
- * row; a node that is gone cuts off all behind it, and nobody mends the tree. Nothing is promised of the order, and
- * nothing to who comes later. A baseline to compare with: n − 1 copies, the least there can be.
+ * Guarantee: every node connected by this tree, eventually. With ack or nak, lost messages are
+ * repeated, up to `maxTries` in a row; a dead node cuts off all nodes behind it, and nothing
+ * repairs the tree. The order is not guaranteed, and later joiners get nothing. A baseline: n − 1
+ * copies, the minimum.
  * @module
  */
 import { assertNever, Deadlines, later, NO_PEER } from "../../kernel/index.ts";
@@ -36,7 +37,10 @@ import type { Leaf, Named, TreeMessage } from "./tree-wire.ts";
 export interface SpanningTreeOptions {
   /** Our own name. */
   readonly name: string;
-  /** Seconds since 1970 at boot: tells our publications from those of an earlier run. */
+  /**
+   * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
+   * one.
+   */
   readonly epoch: number;
   /** Our parent and our children; `branchesOf` counts them off a list of all nodes. */
   readonly branches: readonly PeerId[];
@@ -79,7 +83,7 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
   readonly #kept: KeptPublications<Leaf>;
   readonly #chores = new Map<string, Chore>();
   readonly #deadlines = new Deadlines<string>();
-  /** The highest number heard of each origin; the one that has been silent longest first. */
+  /** The highest known number of each origin; the one that has been silent longest first. */
   readonly #highest = new Map<string, { readonly epoch: number; readonly number: number }>();
 
   constructor({ name, epoch, branches, config }: SpanningTreeOptions) {
@@ -221,7 +225,7 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
     this.#begin(key, peer, { type: "tail", origin, epoch, number }, now, effects);
   }
 
-  /** Asks for what is missing below a number, and for itself if that is missing. */
+  /** Requests missing numbers below this one, and this one if it is missing. */
   #lookBehind(
     { origin, epoch, number }: PublicationId,
     from: PeerId,
@@ -283,7 +287,7 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
       if (key === undefined || chore === undefined) return;
       if (chore.tries >= maxTries) {
         this.#chores.delete(key);
-        // A last one has been named often enough: nobody need answer that.
+        // A last number has been sent often enough without an answer.
         if (chore.message.type !== "tail") effects.drop("gaveUp");
         continue;
       }

@@ -5,21 +5,36 @@
 import { checkInteger, optionError, withDefaults } from "../../kernel/index.ts";
 
 export interface TreeConfig {
-  /** How loss is mended. @default "ack" */
+  /** How lost messages are repaired. @default "ack" */
   readonly repair: "ack" | "nak" | "none";
-  /** Ms until something is sent or asked for again: more than the way there and back. Range 1..600,000. @default 200 */
+  /**
+   * Ms until a message or a request is repeated: more than a round trip. Range 1..600,000. @default
+   * 200
+   */
   readonly retryMs: number;
-  /** How often something is sent or asked for. Range 1..1000. @default 10 */
+  /**
+   * Attempts to send or request a message. Then it is given up (`gaveUp`). Range 1..1000. @default
+   * 10
+   */
   readonly maxTries: number;
-  /** Copies not acknowledged, gaps not filled and last ones named, together. Range 1..1,048,576. @default 4096 */
+  /**
+   * Copies without an ack, gaps, and last numbers in progress. Others are sent or requested once
+   * (`tooManyChores`). Range 1..1,048,576. @default 4096
+   */
   readonly maxChores: number;
-  /** Publications kept for those who ask, by count. Range 1..1,048,576. @default 1024 */
+  /**
+   * Publications kept for requests. Beyond it, the oldest is removed. Range 1..1,048,576. @default
+   * 1024
+   */
   readonly maxKept: number;
-  /** The same by bytes. Range 1024..1,073,741,824. @default 16 MiB */
+  /** Bytes of the publications kept for requests. Range 1024..1,073,741,824. @default 16 MiB */
   readonly maxKeptBytes: number;
-  /** Bytes of one packet, and so what one publication may be. Range 128..65,000. @default 1200 */
+  /** Bytes of one packet, and so of one publication. Range 128..65,000. @default 1200 */
   readonly packetBytes: number;
-  /** Origins whose publications are remembered. Range 1..1,048,576. @default 4096 */
+  /**
+   * Senders that are remembered. Others are ignored (`tooManyOrigins`). Range 1..1,048,576.
+   * @default 4096
+   */
   readonly maxOrigins: number;
 }
 
@@ -35,7 +50,7 @@ export const TREE_DEFAULTS: TreeConfig = {
   maxOrigins: 4096,
 };
 
-/** What came from here is not looked at again: the nodes of an experiment share one. */
+/** A resolved configuration is not resolved again: the nodes of an experiment share one. */
 const RESOLVED = new WeakSet<object>([TREE_DEFAULTS]);
 
 /** @throws HearsayError `ERR_OPTION` */

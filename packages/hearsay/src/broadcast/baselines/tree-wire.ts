@@ -17,7 +17,10 @@ import type { Publication, PublicationId } from "../publication.ts";
 
 export const TREE_CHANNEL: Channel = registeredChannel("tree");
 
-/** Names in one ack or nak, and how far behind the latest a gap is asked for. */
+/**
+ * Names in an ack or nak of a spanning tree, and how far back a node requests missing numbers.
+ * Older gaps stay. A message with more is invalid (`tooMany`).
+ */
 export const MAX_NAMED = 64;
 
 export interface Leaf extends Message, Publication {

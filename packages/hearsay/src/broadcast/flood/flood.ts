@@ -1,8 +1,8 @@
 /**
- * Flooding: whoever hears something new tells all its neighbours but the one it has it from.
+ * Flooding: a node sends everything new to all its neighbours except the sender.
  *
- * Promise: reaches everybody whom the overlay connects while it spreads, at a copy for each link and direction.
- * The baseline that trees are compared with.
+ * Guarantee: reaches every node that the overlay connects at that moment, with a copy for each link
+ * and direction. The baseline for trees.
  * @module
  */
 import { channelMessage } from "../../codec/index.ts";
@@ -30,9 +30,9 @@ export interface FloodOptions {
   readonly name: string;
   /** Seconds since 1970 at boot. */
   readonly epoch: number;
-  /** Name of the overlay whose links it floods. @default "hyparview" */
+  /** Name of the overlay whose links it uses. @default "hyparview" */
   readonly overlay?: string;
-  /** Origins whose publications are remembered. @default 4096 */
+  /** Senders that are remembered. @default 4096 */
   readonly maxOrigins?: number;
 }
 
@@ -88,6 +88,7 @@ export class Flood implements Broadcaster<FloodMessage> {
         return this.#spread(this.#publisher.publish(input.command, now), 0, NO_PEER, effects);
       case "signal":
         this.#neighbours.onSignal(input.signal);
+        this.#publisher.onSignal(input.signal);
         return;
       default:
         return;

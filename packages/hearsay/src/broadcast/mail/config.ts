@@ -6,13 +6,16 @@ import { checkInteger, withDefaults } from "../../kernel/index.ts";
 import type { PostmanLimits } from "./postman.ts";
 
 export interface MailConfig extends PostmanLimits {
-  /** Packets sent at once; Infinity sends all. Range 1..1,000,000 or Infinity. @default 256 */
+  /** Packets sent at once; `Infinity` sends all. Range 1..1,000,000 or Infinity. @default 256 */
   readonly burst: number;
-  /** Ms until the next as many. Range 1..60,000. @default 10 */
+  /** Ms between two bursts. Range 1..60,000. @default 10 */
   readonly burstMs: number;
-  /** Bytes of one packet, and so what one publication may be. Range 128..65,000. @default 1200 */
+  /** Bytes of one packet, and so of one publication. Range 128..65,000. @default 1200 */
   readonly packetBytes: number;
-  /** Origins whose publications are remembered. Range 1..1,048,576. @default 4096 */
+  /**
+   * Senders that are remembered. Others are ignored (`tooManyOrigins`). Range 1..1,048,576.
+   * @default 4096
+   */
   readonly maxOrigins: number;
 }
 
@@ -24,7 +27,7 @@ export const MAIL_DEFAULTS: MailConfig = {
   maxOrigins: 4096,
 };
 
-/** What came from here is not looked at again: the nodes of an experiment share one. */
+/** A resolved configuration is not resolved again: the nodes of an experiment share one. */
 const RESOLVED = new WeakSet<object>([MAIL_DEFAULTS]);
 
 /** @throws HearsayError `ERR_OPTION` */

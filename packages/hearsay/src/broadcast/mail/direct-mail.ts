@@ -1,11 +1,11 @@
 /**
- * Direct mail: who publishes sends it to everybody it knows, once.
+ * Direct mail: the publisher sends a message once to every known member.
  *
  *     origin ──▶ b   ──▶ c   ──▶ d   ──✗ e   …      one packet for each, no answer
  *
- * Promise: best effort. Whoever the origin knows gets it with the probability that one packet comes through; nothing
- * is sent again, whoever the origin does not know gets nothing, and so does who comes later. Nothing is promised of
- * the order. `Repaired` brings what is missing.
+ * Guarantee: best effort. A known member gets the message if its packet arrives. Nothing is
+ * repeated, and unknown members and later joiners get nothing. The order is not guaranteed.
+ * `Repaired` adds what is missing.
  *
  * What does not fit a packet is refused.
  * @see Demers et al. 1987, section 1.2
@@ -39,9 +39,12 @@ import type { SavedPostman } from "./postman.ts";
 export interface MailOptions {
   /** Our own name. */
   readonly name: string;
-  /** Seconds since 1970 at boot: tells our publications from those of an earlier run. */
+  /**
+   * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
+   * one.
+   */
   readonly epoch: number;
-  /** Those who get mail: all of them. */
+  /** The receivers: all of them. */
   readonly sampler: PeerSampler;
   /** Options that differ from the defaults. */
   readonly config?: Partial<MailConfig>;
@@ -104,6 +107,8 @@ export class DirectMail implements Broadcaster<Mail> {
         return this.#postman?.onTimeout(now, effects);
       case "command":
         return this.#publish(input.command, now, rng, effects);
+      case "signal":
+        return this.#publisher.onSignal(input.signal);
       default:
         return;
     }

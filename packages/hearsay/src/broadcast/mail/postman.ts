@@ -25,7 +25,7 @@ export interface SavedPostman<M> {
   readonly deadline: Instant;
 }
 
-/** Messages that wait to be sent to the rest of their receivers. */
+/** Publications that wait to be mailed. More are refused (`tooMuchMail`). */
 export const MAX_MAILINGS = 256;
 
 export class Postman<M extends Message> {

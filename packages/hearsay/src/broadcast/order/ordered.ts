@@ -1,17 +1,21 @@
 /**
- * Order per sender: what a node publishes is delivered everywhere in the order in which it was published.
+ * Order per sender: what a node publishes is delivered everywhere in the order in which it was
+ * published.
  *
  *     comes      1  2     4  5        3
  *     delivered  1  2  .  .  .  3 4 5           the gap is waited for
  *     or         1  2  .  .  .  skipped 3, 4 5      … for `waitMs`, or until too much is held back
  *
- * Either all topics are ordered, or those that a command `order` has named. Messages on other topics are not held back.
+ * Either all topics are ordered, or those that a command `order` has named. Messages on other
+ * topics are not held back.
  *
- * Promise: ordered per sender. Of one boot of one origin nothing is delivered behind what was published after it; what
- * has been given up is told by the event `skipped`, and dropped if it comes later. Between origins nothing is promised,
- * and what the machine inside loses stays lost, after a wait: put `Repaired` in between.
+ * Guarantee: ordered for each sender. Within one run of one origin, a publication is never
+ * delivered after a later one. Publications that were given up are reported by the event `skipped`,
+ * and dropped if they come later. There is no order between origins. What the machine inside loses
+ * stays lost, after a wait: put `Repaired` in between.
  *
- * It stands around any broadcast machine and says nothing to anybody: who does not care for order may speak to it.
+ * It works around any broadcast machine and sends no messages. Without the need for an order, use
+ * the machine inside directly.
  * @module
  */
 import {
@@ -39,15 +43,21 @@ import type { Delivered, FetchedPublication, PublishCommand } from "../publicati
 
 /** Options of `Ordered`. */
 export interface OrderOptions {
-  /** Ms that a gap is waited for: longer than whatever fills it takes. Range 1..86,400,000. @default 10,000 */
+  /**
+   * Ms to wait for a missing publication: longer than a repair takes. Range 1..86,400,000. @default
+   * 10,000
+   */
   readonly waitMs?: number;
-  /** Publications held back. Range 1..1,048,576. @default 1024 */
+  /** Publications that wait for an earlier one. Range 1..1,048,576. @default 1024 */
   readonly maxHeld?: number;
-  /** The same by bytes. Range 1024..1,073,741,824. @default 16 MiB */
+  /**
+   * Bytes of the publications that wait for an earlier one. Range 1024..1,073,741,824. @default 16
+   * MiB
+   */
   readonly maxHeldBytes?: number;
-  /** Origins whose order is kept. Range 1..1,048,576. @default 4096 */
+  /** Senders whose order is kept. Range 1..1,048,576. @default 4096 */
   readonly maxOrigins?: number;
-  /** Whether all topics are ordered, or only those that are named by commands. @default "all" */
+  /** Whether all topics are ordered, or only those named by commands. @default "all" */
   readonly topics?: "all" | "named";
 }
 
@@ -56,11 +66,11 @@ export interface OrderCommand extends Command {
   readonly type: "order";
   readonly topic: string;
   readonly isOrdered: boolean;
-  /** Whether its subscribers also want what was published before they came. */
+  /** Whether its subscribers also want earlier publications. */
   readonly history: boolean;
 }
 
-/** These publications of an origin are not waited for any longer. */
+/** Messages of an origin are missing, and the node no longer waits for them. */
 export interface Skipped extends NodeEvent {
   readonly type: "skipped";
   readonly origin: string;
@@ -87,15 +97,15 @@ interface Line {
   readonly epoch: number;
   /** The number that is delivered next. */
   next: number;
-  /** When it was heard last. */
+  /** Time of its latest message. */
   at: Instant;
   /** By number; `undefined` for what has been delivered already, because its topic is not ordered. */
   readonly held: Map<number, Delivered | undefined>;
 }
 
 /**
- * How long the first gap of an origin that is new here is waited for, if topics are named: neighbours keep only the latest of what
- * came before. With history, until it has been compared with a neighbour.
+ * How long to wait for the first gap of an origin that is new here, if topics are named: neighbours
+ * only keep the latest publications. With history, until a comparison with a neighbour.
  */
 const FIRST_WAIT_MS = 250;
 const HISTORY_WAIT_MS = 2500;
@@ -267,7 +277,9 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     return false;
   }
 
-  /** What waits of an origin that has begun anew: in order, its gaps told. */
+  /**
+   * Waiting publications of an origin that has started again: in order, with their gaps reported.
+   */
   #end(origin: string, line: Line): void {
     while (line.held.size > 0) this.#skip(origin, line);
     this.#lines.delete(origin);

@@ -6,7 +6,8 @@
 import { later, NEVER } from "../../kernel/index.ts";
 import type { Instant, PeerId, TenantEffects } from "../../kernel/index.ts";
 import { MAX_ANNOUNCED, MAX_RUN } from "./wire.ts";
-import type { Announcement, Gossip, PlumtreeMessage } from "./wire.ts";
+import { singlesOf } from "./payloads.ts";
+import type { Announcement, Batch, Gossip, PlumtreeMessage } from "./wire.ts";
 
 type Effects = TenantEffects<PlumtreeMessage>;
 
@@ -35,22 +36,33 @@ export class Announcements {
   }
 
   /** @param isLate whether the publication does not travel on the tree */
-  add(peer: PeerId, gossip: Gossip, isLate: boolean, now: Instant, effects: Effects): void {
-    if (this.#everyMs === 0) return send(peer, [announcementOf(gossip, isLate)], effects);
+  add(
+    peer: PeerId,
+    message: Gossip | Batch,
+    isLate: boolean,
+    now: Instant,
+    effects: Effects,
+  ): void {
+    if (message.type === "batch" && !this.#readsRuns(peer)) {
+      for (const gossip of singlesOf(message)) this.add(peer, gossip, isLate, now, effects);
+      return;
+    }
+    const run = announcementOf(message, isLate);
+    if (this.#everyMs === 0) return send(peer, [run], effects);
     this.#waiting ??= new Map();
     const waiting = this.#waiting.get(peer);
     if (waiting === undefined) {
       this.#waiting.set(peer, []);
       if (this.#flushAt === NEVER) this.#flushAt = later(now, this.#everyMs);
-      return send(peer, [announcementOf(gossip, isLate)], effects);
+      return send(peer, [run], effects);
     }
     if (isLate) this.#flushAt = now;
     const last = waiting.at(-1);
-    if (last !== undefined && follows(last, gossip, isLate) && this.#readsRuns(peer)) {
-      last.more++;
+    if (last !== undefined && follows(last, run) && this.#readsRuns(peer)) {
+      last.more += 1 + run.more;
       return;
     }
-    waiting.push(announcementOf(gossip, isLate));
+    waiting.push(run);
     if (waiting.length >= MAX_ANNOUNCED) send(peer, waiting.splice(0), effects);
   }
 
@@ -77,7 +89,7 @@ export class Announcements {
   }
 }
 
-/** Runs grow, so that what is written down has its own. */
+/** Runs grow, so the saved state has copies. */
 function copyOf(waiting: ReadonlyMap<PeerId, readonly Announcement[]>): Map<PeerId, Run[]> {
   const copy = new Map<PeerId, Run[]>();
   for (const [peer, runs] of waiting) {
@@ -88,22 +100,23 @@ function copyOf(waiting: ReadonlyMap<PeerId, readonly Announcement[]>): Map<Peer
   return copy;
 }
 
-function announcementOf(gossip: Gossip, isLate: boolean): Run {
-  const { origin, epoch, number, hops, tree, askAfterMs } = gossip;
-  return { origin, epoch, number, hops, tree, isLate, askAfterMs, more: 0 };
+function announcementOf(message: Gossip | Batch, isLate: boolean): Run {
+  const { origin, epoch, number, hops, tree, askAfterMs } = message;
+  const more = message.type === "batch" ? message.payloads.length - 1 : 0;
+  return { origin, epoch, number, hops, tree, isLate, askAfterMs, more };
 }
 
-/** Whether a publication is the next of a run. */
-function follows(run: Run, gossip: Gossip, isLate: boolean): boolean {
+/** Whether a run goes on with the next. */
+function follows(run: Run, next: Run): boolean {
   return (
-    run.number + run.more + 1 === gossip.number &&
-    run.origin === gossip.origin &&
-    run.epoch === gossip.epoch &&
-    run.hops === gossip.hops &&
-    run.tree === gossip.tree &&
-    run.isLate === isLate &&
-    run.askAfterMs === gossip.askAfterMs &&
-    run.more < MAX_RUN
+    run.number + run.more + 1 === next.number &&
+    run.origin === next.origin &&
+    run.epoch === next.epoch &&
+    run.hops === next.hops &&
+    run.tree === next.tree &&
+    run.isLate === next.isLate &&
+    run.askAfterMs === next.askAfterMs &&
+    run.more + 1 + next.more <= MAX_RUN
   );
 }
 

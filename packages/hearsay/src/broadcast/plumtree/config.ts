@@ -6,36 +6,47 @@ import { checkInteger, optionError, withDefaults } from "../../kernel/index.ts";
 
 export interface PlumtreeConfig {
   /**
-   * `one`: the paper's tree, for one publisher at a time. `each`: a tree for each publisher, so that many can publish at the
-   * same moment. @default "one"
+   * `one`: one tree for all publishers, as in the paper. `each`: a tree for each publisher, so that
+   * many can publish at the same moment. @default "one"
    */
   readonly trees: "one" | "each";
   /**
-   * How long an announced message may take to come by the tree before it is asked for (timeout 1). More than the tree
-   * is deep, in hops, or nodes ask for what is on its way. Range 1..600,000 ms. @default 1000
+   * Ms to wait for an announced message before the node requests it: longer than a message takes
+   * through the tree. Range 1..600,000. @default 1000
    */
   readonly graftAfterMs: number;
-  /** How long to wait before the next announcer is asked (timeout 2). Range 1..600,000 ms. @default 250 */
+  /**
+   * Ms to wait before the node requests it from the next announcer. Range 1..600,000. @default 250
+   */
   readonly graftAgainMs: number;
   /**
-   * After an announcement, further ones to the same peer wait this long and travel together; 0 sends each at once.
-   * Range 0..60,000 ms. @default 0
+   * Ms in which further announcements to a peer are collected; 0 sends each at once. Range
+   * 0..60,000. @default 0
    */
   readonly announceEveryMs: number;
-  /** Hops by which an announcement must be nearer for the tree to change; 0 is never. Range 0..1000. @default 7 */
+  /**
+   * Hops that an announcement must be nearer to replace the parent; 0 is never. Range 0..1000.
+   * @default 7
+   */
   readonly optimizeHops: number;
   /**
-   * Whether a node that loses its parent in a tree makes all its links eager at once, so that the next publication finds a
-   * new parent. Otherwise the announcements' timers find it, as in the paper. @default false
+   * Whether a node that loses its parent makes all links of the tree eager at once. Otherwise it
+   * waits for announcements, as in the paper. @default false
    */
   readonly replaceParent: boolean;
-  /** Payloads kept for those who may ask for them, by count. Range 1..1,048,576. @default 1024 */
+  /** Payloads kept for requests. Range 1..1,048,576. @default 1024 */
   readonly maxKept: number;
-  /** The same by bytes. Range 1024..1,073,741,824. @default 16 MiB */
+  /** Bytes of the payloads kept for requests. Range 1024..1,073,741,824. @default 16 MiB */
   readonly maxKeptBytes: number;
-  /** Messages announced and not yet here, by count; one neighbour may fill a quarter. Range 1..1,048,576. @default 4096 */
+  /**
+   * Announced messages that have not arrived. One neighbour may announce a quarter of them. Range
+   * 1..1,048,576. @default 4096
+   */
   readonly maxMissing: number;
-  /** Origins whose publications are remembered. Range 1..1,048,576. @default 4096 */
+  /**
+   * Senders that are remembered. Others are ignored (`tooManyOrigins`). Range 1..1,048,576.
+   * @default 4096
+   */
   readonly maxOrigins: number;
 }
 
@@ -53,7 +64,7 @@ export const PLUMTREE_DEFAULTS: PlumtreeConfig = {
   maxOrigins: 4096,
 };
 
-/** What came from here is not looked at again: the nodes of an experiment share one. */
+/** A resolved configuration is not resolved again: the nodes of an experiment share one. */
 const RESOLVED = new WeakSet<object>([PLUMTREE_DEFAULTS]);
 
 /** @throws HearsayError `ERR_OPTION` */

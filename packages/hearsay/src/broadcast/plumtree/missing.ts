@@ -1,5 +1,5 @@
 /**
- * What has been announced and has not come: whom to ask for it, and when.
+ * Announced messages that have not arrived: when to request them, and from which neighbour.
  *
  *     announced ── graftAfterMs ──▶ first announcer asked ── graftAgainMs ──▶ the next … until none is left
  *         │  (urgent: at once)                 │
@@ -24,14 +24,14 @@ interface Missing {
   readonly id: PublicationId;
   /** Owner of the tree that it travels on. */
   readonly tree: string;
-  /** Who has announced it first. */
+  /** The first announcer. */
   readonly owner: PeerId;
   readonly announcers: Announcer[];
   /** Whether an announcer has been asked. */
   isAsked: boolean;
 }
 
-/** Whom to ask for what. */
+/** A request for a message, and the peer for it. */
 export interface Request {
   readonly id: PublicationId;
   readonly tree: string;
@@ -43,7 +43,10 @@ export interface SavedMissing {
   readonly deadlines: readonly (readonly [key: string, at: Instant])[];
 }
 
-/** One neighbour's announcements may fill so much of the table: whoever announces what never was does not fill it all. */
+/**
+ * The share of the table that one neighbour's announcements may fill, so that false announcements
+ * cannot fill it all.
+ */
 const SHARE = 4;
 
 export class MissingPublications {
@@ -104,7 +107,7 @@ export class MissingPublications {
       if (!isAsked) this.#deadlines?.set(key, now);
   }
 
-  /** It has come: who has announced it, the first first. */
+  /** The message has arrived. Returns its announcers in order. */
   came(id: PublicationId): readonly Announcer[] {
     if (this.#missing === undefined || this.#missing.size === 0) return NOBODY;
     const key = keyOf(id);
@@ -115,7 +118,9 @@ export class MissingPublications {
     return missing.announcers;
   }
 
-  /** Takes a request that is due; nothing when none is. What nobody is left to ask for is given up. */
+  /**
+   * Takes a due request; nothing if none is due. A message without further announcers is given up.
+   */
   takeDue(now: Instant): Request | undefined {
     for (;;) {
       const key = this.#deadlines?.takeDue(now);

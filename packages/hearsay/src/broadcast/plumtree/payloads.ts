@@ -8,9 +8,9 @@ import { KeptPublications } from "../kept.ts";
 import type { KeptPublication } from "../kept.ts";
 import type { Publication, PublicationId } from "../publication.ts";
 import type { PlumtreeConfig } from "./config.ts";
-import type { Gossip } from "./wire.ts";
+import type { Batch, Gossip } from "./wire.ts";
 
-/** A publication that somebody may ask for. */
+/** A publication that peers may request. */
 export interface HeldPublication extends Publication {
   /** Links that it had crossed when it came. */
   readonly hops: number;
@@ -31,8 +31,13 @@ export class Payloads {
     this.#held = held;
   }
 
+  /** Whether they are kept in this object. */
+  get isKeptHere(): boolean {
+    return this.#held === undefined;
+  }
+
   keep(gossip: Gossip, now: Instant): void {
-    if (this.#held === undefined) this.#kept.add(gossip, later(now, -(gossip.ageMs ?? 0)));
+    if (this.isKeptHere) this.#kept.add(gossip, later(now, -(gossip.ageMs ?? 0)));
   }
 
   /** A payload that was asked for, with its age. */
@@ -56,7 +61,7 @@ export class Payloads {
   }
 }
 
-/** Rounded down: what was published after a topic was opened must not seem older. */
+/** Rounded down: a message that was published after a topic was opened must not seem older. */
 function ageOf(since: Instant, now: Instant): number {
   return Math.max(0, Math.floor(now - since));
 }
@@ -72,14 +77,23 @@ export function gossipOf(
   const { topic, origin, epoch, number, payload } = publication;
   return {
     type: "gossip",
-    topic,
     origin,
     epoch,
     number,
-    payload,
+    topic,
     hops,
+    payload,
     tree,
     askAfterMs,
     ageMs,
   };
+}
+
+/** The publications of a batch, a message each. */
+export function singlesOf(batch: Batch): Gossip[] {
+  const { origin, epoch, number, topic, hops, tree, askAfterMs } = batch;
+  return batch.payloads.map((payload, i) => {
+    const publication = { origin, epoch, number: number + i, topic, payload };
+    return gossipOf(publication, hops, tree, askAfterMs, undefined);
+  });
 }

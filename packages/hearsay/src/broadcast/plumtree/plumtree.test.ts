@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { PeerTable } from "../../composition/index.ts";
-import { encode, parseAddress, RecordedEffects, Sfc32 } from "../../kernel/index.ts";
+import { channelBit, encode, parseAddress, RecordedEffects, Sfc32 } from "../../kernel/index.ts";
 import type {
   ChannelSet,
   Instant,
@@ -12,8 +12,8 @@ import type {
 import type { Delivered, PublishCommand } from "../publication.ts";
 import type { PlumtreeConfig } from "./config.ts";
 import { Plumtree } from "./plumtree.ts";
-import { GOSSIP, PLUMTREE_MESSAGES } from "./wire.ts";
-import type { Announcement, Gossip, PlumtreeMessage } from "./wire.ts";
+import { GOSSIP, PLUMTREE_MESSAGES, PLUMTREE_RUNS } from "./wire.ts";
+import type { Announcement, Batch, Gossip, PlumtreeMessage } from "./wire.ts";
 
 /** One node called `self` with neighbours by letter, and what it does. */
 class Bench {
@@ -23,8 +23,12 @@ class Bench {
   readonly #rng = new Sfc32(1);
   now = 0 as Instant;
 
-  constructor(neighbours: string, config: Partial<PlumtreeConfig> = {}) {
-    this.machine = new Plumtree({ name: "self", epoch: 1, config });
+  /** @param readers of the neighbours, those that read the messages of bursts @default unknown, as before there were any */
+  constructor(neighbours: string, config: Partial<PlumtreeConfig> = {}, readers?: string) {
+    const { peers } = this;
+    const known = readers === undefined ? {} : { peers };
+    this.machine = new Plumtree({ name: "self", epoch: 1, config, ...known });
+    for (const name of readers ?? "") peers.setChannels(this.peer(name), channelBit(PLUMTREE_RUNS));
     this.put({ type: "start", channels: 0 as ChannelSet });
     for (const name of neighbours) this.neighbour("neighbourUp", name);
   }
@@ -92,6 +96,10 @@ function words(message: PlumtreeMessage): string {
   switch (message.type) {
     case "gossip":
       return `gossip ${message.origin}${message.number} at ${message.hops}${of(message.tree)}`;
+    case "batch": {
+      const { origin, number, payloads, hops, tree } = message;
+      return `batch ${origin}${number}-${number + payloads.length - 1} at ${hops}${of(tree)}`;
+    }
     case "announce":
       return `announce ${message.announcements.map((one) => `${one.origin}${one.number}`).join(" ")}`;
     case "graft":
@@ -185,6 +193,80 @@ describe("a publication", () => {
   });
 });
 
+describe("a burst", () => {
+  const batch = (number: number, count: number, hops = 1): Batch => {
+    const { origin, epoch, topic, tree, askAfterMs } = gossip(number);
+    const payloads = Array.from({ length: count }, () => new Uint8Array(3));
+    return { type: "batch", origin, epoch, number, topic, hops, tree, askAfterMs, payloads };
+  };
+
+  test("is sent as one message behind its first, to neighbours of earlier versions one by one", () => {
+    const bench = new Bench("ab", {}, "a");
+    expect(bench.publish("1")).toHaveLength(3);
+    expect(bench.publish("2")).toEqual(["delivered t self2 at 0"]);
+    expect(bench.publish("3")).toEqual(["delivered t self3 at 0"]);
+    expect(bench.machine.deadline).toBe(bench.now);
+    expect(bench.at(0)).toEqual([
+      "a: batch self2-3 at 1",
+      "b: gossip self2 at 1",
+      "b: gossip self3 at 1",
+    ]);
+    // The next burst is expected, but not for long.
+    bench.at(10);
+    expect(bench.publish("4")).toEqual(["delivered t self4 at 0"]);
+    expect(bench.at(10)).toEqual(["a: gossip self4 at 1", "b: gossip self4 at 1"]);
+    bench.at(40);
+    expect(bench.publish("5")).toHaveLength(3);
+  });
+
+  test("is cut where the topic changes, and where it becomes large", () => {
+    const bench = new Bench("a", {}, "a");
+    const publish = (topic: string, bytes: number): string[] => {
+      const payload = new Uint8Array(bytes);
+      return bench.put({ type: "command", command: { type: "publish", topic, payload } });
+    };
+    publish("t", 1);
+    publish("t", 1);
+    publish("t", 1);
+    expect(publish("u", 30_000)).toEqual(["delivered u self4 at 0", "a: batch self2-3 at 1"]);
+    expect(publish("u", 30_000)).toEqual(["delivered u self5 at 0", "a: gossip self4 at 1"]);
+    expect(publish("u", 100_000)).toEqual([
+      "delivered u self6 at 0",
+      "a: gossip self5 at 1",
+      "a: gossip self6 at 1",
+    ]);
+    expect(bench.at(0)).toEqual([]);
+    for (let i = 0; i < 64; i++) publish("t", 1);
+    expect(publish("t", 1)).toEqual(["delivered t self71 at 0", "a: batch self7-70 at 1"]);
+  });
+
+  test("goes on as it came, announced in one piece", () => {
+    const bench = new Bench("abc", {}, "abc");
+    bench.hears("c", PRUNE);
+    expect(bench.hears("a", batch(1, 3))).toEqual([
+      "delivered t o1 at 1",
+      "delivered t o2 at 1",
+      "delivered t o3 at 1",
+      "b: batch o1-3 at 2",
+      "c: announce o1",
+    ]);
+    expect(bench.hears("b", batch(1, 3))).toEqual(["drop repeated", "b: prune"]);
+  });
+
+  test("of which a part is known already brings the rest", () => {
+    const bench = new Bench("ab", {}, "ab");
+    bench.hears("a", gossip(2));
+    expect(bench.hears("a", batch(1, 3))).toEqual([
+      "delivered t o1 at 1",
+      "b: gossip o1 at 2",
+      "drop repeated",
+      "a: prune",
+      "delivered t o3 at 1",
+      "b: gossip o3 at 2",
+    ]);
+  });
+});
+
 describe("an announcement", () => {
   test("of what does not come is grafted after a time, and its link is eager from then on", () => {
     const bench = new Bench("ab", { graftAfterMs: 100 });
@@ -264,7 +346,7 @@ describe("a neighbour", () => {
     bench.hears("b", announce(2));
     expect(bench.neighbour("neighbourDown", "a")).toEqual(["b: graft", "c: graft", "b: graft 2"]);
     expect([bench.eager, bench.lazy]).toEqual(["bc", ""]);
-    // Whoever brings nothing is no loss.
+    // A neighbour that is not a parent needs no replacement.
     expect(bench.neighbour("neighbourDown", "c")).toEqual([]);
   });
 
@@ -326,6 +408,15 @@ describe("with a tree for each origin", () => {
     expect(bench.hears("a", gossip(2))).toEqual(["drop repeated", "a: prune of o"]);
     // It was on its way when the prune was sent, and came first.
     expect(bench.hears("a", gossip(3))).toContain("a: graft of o");
+  });
+
+  test("a parent that is lost while copies are on their way is replaced by the next that brings one", () => {
+    const bench = new Bench("abc", each);
+    bench.hears("a", gossip(1));
+    bench.neighbour("neighbourDown", "a");
+    bench.hears("b", gossip(1));
+    bench.hears("c", gossip(1));
+    expect([bench.eager, bench.lazy]).toEqual(["b", "c"]);
   });
 
   test("what a parent announces is asked for at once: no payload of it is on its way", () => {

@@ -7,12 +7,14 @@
  *     a payload comes twice      ──▶  prune: this link is lazy from now on
  *     announced, and never came  ──▶  graft: the announcer sends it, and its link is eager from now on
  *
- * Promise: every node that the overlay connects gets each publication once: while it spreads, at one copy for each node once
- * the tree stands; later, as long as a neighbour keeps it. Nothing is promised of the order.
+ * Promise: every node that the overlay connects gets each publication once: while it spreads, at
+ * one copy for each node once the tree stands; later, as long as a neighbour keeps it. Nothing is
+ * promised of the order.
  *
- * A neighbour begins as eager, so that the first message floods and leaves a tree behind. `trees.ts` says whose tree that is.
- * @see Leitão, Pereira, Rodrigues 2007, Epidemic Broadcast Trees, section 3. A sender is never sent its own copy
- *   back (line 30 of its algorithm 1 would).
+ * A neighbour starts as eager, so that the first message floods and leaves a tree. `trees.ts`
+ * decides which tree is used.
+ * @see Leitão, Pereira, Rodrigues 2007, Epidemic Broadcast Trees, section 3. A sender is never sent
+ * its own copy back (line 30 of its algorithm 1 would).
  * @module
  */
 import { assertNever, earlier, later, NEVER, NO_PEER } from "../../kernel/index.ts";
@@ -38,21 +40,26 @@ import type { SavedAnnouncements } from "./announcements.ts";
 import { resolvePlumtreeConfig } from "./config.ts";
 import type { PlumtreeConfig } from "./config.ts";
 import { MissingPublications } from "./missing.ts";
-import type { SavedMissing } from "./missing.ts";
+import type { Announcer, SavedMissing } from "./missing.ts";
 import { PLUMTREE_CHANNEL, PLUMTREE_MESSAGES, PLUMTREE_RUNS } from "./wire.ts";
 import type { SavedTreeChoice } from "./tree-choice.ts";
-import { gossipOf, Payloads } from "./payloads.ts";
+import { OutgoingBatch } from "./outgoing-batch.ts";
+import type { SavedOutgoingBatch } from "./outgoing-batch.ts";
+import { gossipOf, Payloads, singlesOf } from "./payloads.ts";
 import type { HeldPublication } from "./payloads.ts";
 import { TreeShaper } from "./tree-shaper.ts";
 import { Trees } from "./trees.ts";
 import type { SavedTree, Tree } from "./trees.ts";
-import type { Announcement, Gossip, Graft, PlumtreeMessage } from "./wire.ts";
+import type { Announcement, Batch, Gossip, Graft, PlumtreeMessage } from "./wire.ts";
 
 /** Options of `Plumtree`. */
 export interface PlumtreeOptions {
   /** Our own name. */
   readonly name: string;
-  /** Seconds since 1970 at boot: tells our publications from those of an earlier run. */
+  /**
+   * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
+   * one.
+   */
   readonly epoch: number;
   /** Name of the overlay whose links it uses. @default "hyparview" */
   readonly overlay?: string;
@@ -63,7 +70,7 @@ export interface PlumtreeOptions {
    * publication from its event on. @default the machine keeps them itself, by `maxKept` and `maxKeptBytes`
    */
   readonly kept?: (id: PublicationId) => HeldPublication | undefined;
-  /** Tells what neighbours read. @default they read what every version does */
+  /** Returns which messages a neighbour reads. @default those of every version: then publications of a burst travel one by one */
   readonly peers?: Pick<Peers, "understands">;
 }
 
@@ -89,6 +96,7 @@ interface SavedPlumtree {
   readonly kept: readonly KeptPublication<Gossip>[];
   readonly missing: SavedMissing;
   readonly announcements: SavedAnnouncements;
+  readonly outgoing: SavedOutgoingBatch;
   readonly brokenUntil: Instant;
 }
 
@@ -103,6 +111,11 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   readonly #payloads: Payloads;
   readonly #missing: MissingPublications;
   readonly #announcements: Announcements;
+  readonly #outgoing = new OutgoingBatch((message, now, effects) => {
+    this.#passOn(message, NO_PEER, now, effects);
+  });
+  readonly #formsBatches: boolean;
+  readonly #readsBatches: (peer: PeerId) => boolean;
   /** A field of its own: it is read after every input, and most change nothing here. */
   #deadline: Instant = NEVER;
   /** Until then announced publications are asked for at once: a parent was lost. */
@@ -115,12 +128,12 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     this.#publisher = new Publisher({ name, epoch, maxOrigins: config.maxOrigins });
     this.#neighbours = new Neighbours(overlay);
     this.#trees = new Trees(config.trees, config.maxOrigins);
-    this.#shaper = new TreeShaper(this.#trees, this.#neighbours, config);
+    this.#shaper = new TreeShaper(name, this.#trees, this.#neighbours, config);
     this.#payloads = new Payloads(config, options.kept);
     this.#missing = new MissingPublications(config);
-    this.#announcements = new Announcements(config.announceEveryMs, (peer) => {
-      return options.peers?.understands(peer, PLUMTREE_RUNS) === true;
-    });
+    this.#formsBatches = options.peers !== undefined;
+    this.#readsBatches = (peer) => options.peers?.understands(peer, PLUMTREE_RUNS) === true;
+    this.#announcements = new Announcements(config.announceEveryMs, this.#readsBatches);
   }
 
   get deadline(): Instant {
@@ -146,14 +159,16 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
       kept: this.#payloads.save(),
       missing: this.#missing.save(),
       announcements: this.#announcements.save(),
+      outgoing: this.#outgoing.save(),
       brokenUntil: this.#brokenUntil,
     };
   }
 
   restore(saved: Saved): void {
-    const { publisher, neighbours, trees, choice, kept, missing, announcements, brokenUntil } =
+    const { publisher, neighbours, trees, choice, kept, missing, announcements, ...rest } =
       saved as SavedPlumtree;
-    this.#brokenUntil = brokenUntil;
+    this.#brokenUntil = rest.brokenUntil;
+    this.#outgoing.restore(rest.outgoing);
     this.#publisher.restore(publisher);
     this.#neighbours.restore(neighbours);
     this.#trees.restore(trees);
@@ -187,6 +202,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
         this.#publish(input.command, now, effects);
         break;
       case "signal":
+        this.#publisher.onSignal(input.signal);
         if (this.#neighbours.onSignal(input.signal) === "down") {
           this.#lose(input.signal.peer, now, effects);
         }
@@ -215,13 +231,16 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   }
 
   #rearm(): void {
-    this.#deadline = earlier(this.#missing.deadline, this.#announcements.deadline);
+    const deadline = earlier(this.#missing.deadline, this.#announcements.deadline);
+    this.#deadline = earlier(deadline, this.#outgoing.deadline);
   }
 
   #onMessage(message: PlumtreeMessage, from: PeerId, now: Instant, effects: Effects): void {
     switch (message.type) {
       case "gossip":
         return this.#onGossip(message, from, now, effects);
+      case "batch":
+        return this.#onBatch(message, from, now, effects);
       case "announce":
         for (const announcement of message.announcements) {
           this.#onAnnouncement(announcement, from, now, effects);
@@ -239,14 +258,16 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   /** The link was up when this was sent, but is no neighbour's now: a payload is welcome all the same. */
   #onStranger(message: PlumtreeMessage, now: Instant, effects: Effects): void {
     if (message.type === "gossip") this.#onGossip(message, NO_PEER, now, effects);
+    else if (message.type === "batch") this.#onBatch(message, NO_PEER, now, effects);
     else effects.drop("notANeighbour");
   }
 
   #publish(command: PublishCommand, now: Instant, effects: Effects): void {
     const publication = this.#publisher.publish(command, now);
-    const { origin } = publication;
-    const tree = this.#shaper.treeFor(origin, now);
-    this.#spread(publication, tree, command.askAfterMs ?? 0, 0, NO_PEER, now, effects);
+    const tree = this.#shaper.treeFor(publication.origin, now);
+    const gossip = this.#deliver(publication, tree, command.askAfterMs ?? 0, 0, now, effects);
+    if (this.#formsBatches) this.#outgoing.add(gossip, now, effects);
+    else this.#passOn(gossip, NO_PEER, now, effects);
   }
 
   #onGossip(message: Gossip, from: PeerId, now: Instant, effects: Effects): void {
@@ -259,8 +280,42 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     }
     const hops = Math.min(message.hops, MAX_HOPS - 1);
     const announcers = this.#missing.came(message);
-    const tree = this.#spread(message, message.tree, message.askAfterMs, hops, from, now, effects);
+    const { tree: treeName, askAfterMs } = message;
+    const gossip = this.#deliver(message, treeName, askAfterMs, hops, now, effects);
+    const tree = this.#passOn(gossip, from, now, effects);
     if (from !== NO_PEER) this.#shaper.came(tree, message, from, announcers, now, effects);
+  }
+
+  /** Publications that are all new, as nearly always, are passed on together. */
+  #onBatch(batch: Batch, from: PeerId, now: Instant, effects: Effects): void {
+    const { origin, epoch, number: first, payloads, tree: treeName, askAfterMs } = batch;
+    const end = first + payloads.length;
+    let known = 0;
+    for (let i = first; i < end; i++) if (this.#publisher.has(origin, epoch, i)) known++;
+    if (known === payloads.length) {
+      effects.drop("repeated");
+      if (from !== NO_PEER) this.#shaper.repeated(batch, from, effects);
+      return;
+    }
+    if (known > 0 || this.#publisher.see(batch, now) !== "new") {
+      for (const gossip of singlesOf(batch)) this.#onGossip(gossip, from, now, effects);
+      return;
+    }
+    const hops = Math.min(batch.hops, MAX_HOPS - 1);
+    let announcers: readonly Announcer[] = [];
+    for (let i = 0; i < payloads.length; i++) {
+      const { topic } = batch;
+      const publication = { origin, epoch, number: first + i, topic, payload: payloads[i] };
+      if (i > 0) this.#publisher.see(publication, now);
+      announcers = this.#missing.came(publication);
+      effects.notify(delivered(publication, hops));
+      if (this.#payloads.isKeptHere) {
+        this.#payloads.keep(gossipOf(publication, hops + 1, treeName, askAfterMs, undefined), now);
+      }
+    }
+    const tree = this.#passOn({ ...batch, hops: hops + 1 }, from, now, effects);
+    const latest = { origin, epoch, number: end - 1, hops: batch.hops, tree: treeName };
+    if (from !== NO_PEER) this.#shaper.came(tree, latest, from, announcers, now, effects);
   }
 
   #onAnnouncement(announced: Announcement, from: PeerId, now: Instant, effects: Effects): void {
@@ -291,6 +346,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   }
 
   #onTimeout(now: Instant, effects: Effects): void {
+    this.#outgoing.release(now, effects);
     this.#askForDue(now, effects);
     this.#announcements.flush(now, effects);
   }
@@ -305,25 +361,23 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     }
   }
 
-  /** Delivers it here and passes it on along a tree. `hops` are those that it has crossed until here. */
-  #spread(
-    publication: FetchedPublication,
-    treeName: string,
-    askAfterMs: number,
-    hops: number,
-    from: PeerId,
-    now: Instant,
-    effects: Effects,
-  ): Tree {
-    const gossip = this.#deliver(publication, treeName, askAfterMs, hops, now, effects);
-    const tree = this.#trees.of(gossip);
+  /** Sends it along its tree, but not back. Returns the tree. */
+  #passOn(message: Gossip | Batch, from: PeerId, now: Instant, effects: Effects): Tree {
+    const tree = this.#trees.of(message);
     const neighbours = this.#neighbours.members;
-    const entersAnywhere = hops === 0 && treeName !== "" && neighbours.length >= ENTRIES;
+    const isOwn = message.hops === 1;
+    const entersAnywhere = isOwn && message.tree !== "" && neighbours.length >= ENTRIES;
+    let singles: readonly Gossip[] | undefined;
     for (const peer of neighbours) {
       if (peer === from) continue;
-      const isAnnounced = tree.isLazy(peer) && !entersAnywhere;
-      if (isAnnounced) this.#announcements.add(peer, gossip, false, now, effects);
-      else effects.sendLinked(peer, gossip);
+      if (tree.isLazy(peer) && !entersAnywhere) {
+        this.#announcements.add(peer, message, false, now, effects);
+      } else if (message.type === "gossip" || this.#readsBatches(peer)) {
+        effects.sendLinked(peer, message);
+      } else {
+        singles ??= singlesOf(message);
+        for (const gossip of singles) effects.sendLinked(peer, gossip);
+      }
     }
     return tree;
   }
@@ -344,7 +398,9 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     return gossip;
   }
 
-  /** A neighbour is gone. If it was our parent in a tree, what is missing is asked for at once. */
+  /**
+   * A neighbour is gone. If it was the parent in a tree, missing messages are requested at once.
+   */
   #lose(peer: PeerId, now: Instant, effects: Effects): void {
     this.#missing.forget(peer);
     this.#announcements.forget(peer);

@@ -1,5 +1,5 @@
 /**
- * On whose tree a node publishes.
+ * Chooses the tree for a publication.
  *
  *     it publishes now and then     on the tree of another node that has published lately: nothing floods
  *     it publishes often            on its own: the shortest ways, after a first publication that floods

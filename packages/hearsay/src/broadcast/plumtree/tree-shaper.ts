@@ -9,6 +9,7 @@
  * The paper's single tree has no such parent: there each second copy prunes a link.
  * @module
  */
+import { NO_PEER } from "../../kernel/index.ts";
 import type { Instant, PeerId, TenantEffects } from "../../kernel/index.ts";
 import type { Neighbours } from "../neighbours.ts";
 import type { PlumtreeConfig } from "./config.ts";
@@ -20,15 +21,21 @@ import type { Gossip, PlumtreeMessage, Prune } from "./wire.ts";
 
 type Effects = TenantEffects<PlumtreeMessage>;
 
+/** What counts of a payload that has come; of several, of the latest. */
+type Arrived = Pick<Gossip, "origin" | "epoch" | "number" | "hops" | "tree">;
+
 export class TreeShaper {
   readonly choice: TreeChoice = new TreeChoice();
+  /** Our own name: our tree has no parent here. */
+  readonly #self: string;
   readonly #trees: Trees;
   readonly #neighbours: Neighbours;
   readonly #config: PlumtreeConfig;
   /** In a tree for each origin, the ways of its publications say which neighbour is the parent. */
   readonly #hasParents: boolean;
 
-  constructor(trees: Trees, neighbours: Neighbours, config: PlumtreeConfig) {
+  constructor(self: string, trees: Trees, neighbours: Neighbours, config: PlumtreeConfig) {
+    this.#self = self;
     this.#trees = trees;
     this.#neighbours = neighbours;
     this.#config = config;
@@ -48,7 +55,7 @@ export class TreeShaper {
   /** A payload has come for the first time. */
   came(
     tree: Tree,
-    message: Gossip,
+    message: Arrived,
     from: PeerId,
     announcers: readonly Announcer[],
     now: Instant,
@@ -70,11 +77,13 @@ export class TreeShaper {
   }
 
   /** Of a payload that comes twice one link was too many, unless it is the one by which the latest came first. */
-  repeated(message: Gossip, from: PeerId, effects: Effects): void {
+  repeated(message: Pick<Gossip, "origin" | "tree">, from: PeerId, effects: Effects): void {
     if (!this.#shapesTree(message)) return;
     const tree = this.#trees.of(message);
     if (this.isParent(tree, from)) return;
-    this.#prune(tree, from, effects);
+    const isOrphaned = this.#hasParents && tree.parent === NO_PEER && tree.name !== this.#self;
+    if (isOrphaned) this.#adopt(tree, from, effects);
+    else this.#prune(tree, from, effects);
   }
 
   /** A parent that has got something twice from us does not know yet that it is our parent now. */
@@ -96,7 +105,7 @@ export class TreeShaper {
   }
 
   /** Whether the publication says which links the tree needs: in a tree for each origin, only the owner's do. */
-  #shapesTree({ origin, tree }: Gossip): boolean {
+  #shapesTree({ origin, tree }: Pick<Gossip, "origin" | "tree">): boolean {
     return !this.#hasParents || tree === "" || tree === origin;
   }
 
@@ -111,6 +120,12 @@ export class TreeShaper {
     tree.makeEager(nearer);
     this.#graft(tree, nearer, effects);
     this.#prune(tree, parent, effects);
+  }
+
+  /** The parent was lost while other copies of its publication were on their way: without this, all their links would be pruned. */
+  #adopt(tree: Tree, parent: PeerId, effects: Effects): void {
+    tree.parent = parent;
+    if (tree.makeEager(parent)) this.#graft(tree, parent, effects);
   }
 
   #graft(tree: Tree, peer: PeerId, effects: Effects): void {

@@ -5,9 +5,11 @@
  *     08 62 02 [[[origin, epoch, number, hops, tree, late, ask after, more], …]]        announce   lazy push, the paper's IHAVE
  *     08 62 03 [[origin, epoch, number] or nil, tree]                  graft      be eager with me, and send me this
  *     08 62 04 [tree]                                                  prune      be lazy with me
+ *     08 62 05 [origin, epoch, number, topic, hops, tree, ask after, [payload, …]]      batch      eager push of several
  *
- * `tree` is the name of the node whose tree is meant. It is empty for the tree of the publication's origin, and in `graft` and
- * `prune` for all trees. Versions before 0.1.0 do not send it, and pass it over.
+ * `tree` is the name of the node whose tree is meant. It is empty for the tree of the publication's
+ * origin, and in `graft` and `prune` for all trees. Versions before 0.1.0 do not send it, and
+ * ignore it. They are sent no `batch`, whose payloads have the numbers from `number` on.
  *
  * @module
  */
@@ -18,36 +20,30 @@ import {
   list,
   optional,
   record,
-  text,
   uint16,
   uint32,
 } from "../../codec/index.ts";
 import type { WireMessage } from "../../codec/index.ts";
-import { MAX_NAME_BYTES, registeredChannel } from "../../kernel/index.ts";
+import { registeredChannel } from "../../kernel/index.ts";
 import type { Channel, Message, MessageType } from "../../kernel/index.ts";
-import { PUBLICATION_FIELDS, PUBLICATION_ID_FIELDS } from "../publication.ts";
-import type { Publication, PublicationId } from "../publication.ts";
+import { PUBLICATION_ID_FIELDS } from "../publication.ts";
+import type { PublicationId } from "../publication.ts";
+import { BATCH_FIELDS, batchBody } from "./batch.ts";
+import type { Batch } from "./batch.ts";
+import { GOSSIP_FIELDS, gossipBody, TREE } from "./gossip.ts";
+import type { Gossip } from "./gossip.ts";
+
+export type { Batch } from "./batch.ts";
+export type { Gossip } from "./gossip.ts";
 
 export const PLUMTREE_CHANNEL: Channel = registeredChannel("plumtree");
 
-/** Announcements in one message. */
+/** Announcements in one message. Others go in another message. */
 export const MAX_ANNOUNCED = 1024;
-/** Further publications that one announcement can name. */
+/** Consecutive publications that one announcement can name. */
 export const MAX_RUN = 1024;
-/** A node with this letter reads announcements of several publications. */
+/** A node with this letter reads announcements of several publications, and batches. */
 export const PLUMTREE_RUNS: Channel = registeredChannel("plumtreeRuns");
-
-export interface Gossip extends Message, Publication {
-  readonly type: "gossip";
-  /** Links that it has crossed when it arrives; the paper's round. */
-  readonly hops: number;
-  /** Whose tree it travels on; empty for its origin's. */
-  readonly tree: string;
-  /** How long a node to which it is announced waits for it, ms; 0 for the node's own option. */
-  readonly askAfterMs: number;
-  /** How long ago it was published, about, if it answers a graft. */
-  readonly ageMs: number | undefined;
-}
 
 export interface Announcement extends PublicationId {
   /** Hops that the payload would have crossed. */
@@ -80,9 +76,8 @@ export interface Prune extends Message {
   readonly tree: string;
 }
 
-export type PlumtreeMessage = Gossip | Announce | Graft | Prune;
+export type PlumtreeMessage = Gossip | Batch | Announce | Graft | Prune;
 
-const TREE = text(MAX_NAME_BYTES);
 const ANNOUNCEMENT = record<Announcement>({
   ...PUBLICATION_ID_FIELDS,
   hops: uint16(),
@@ -93,12 +88,21 @@ const ANNOUNCEMENT = record<Announcement>({
 });
 const ID = record<PublicationId>(PUBLICATION_ID_FIELDS);
 
-export const GOSSIP: WireMessage<Gossip> = channelMessage<Gossip>(PLUMTREE_CHANNEL, 1, "gossip", {
-  ...PUBLICATION_FIELDS,
-  tree: TREE,
-  askAfterMs: uint32(),
-  ageMs: optional(uint32()),
-});
+export const GOSSIP: WireMessage<Gossip> = channelMessage<Gossip>(
+  PLUMTREE_CHANNEL,
+  1,
+  "gossip",
+  GOSSIP_FIELDS,
+  (table) => gossipBody(GOSSIP_FIELDS, table),
+);
+
+export const BATCH: WireMessage<Batch> = channelMessage<Batch>(
+  PLUMTREE_CHANNEL,
+  5,
+  "batch",
+  BATCH_FIELDS,
+  (table) => batchBody(BATCH_FIELDS, table),
+);
 
 export const PLUMTREE_MESSAGES: readonly MessageType<PlumtreeMessage>[] = [
   GOSSIP,
@@ -107,4 +111,5 @@ export const PLUMTREE_MESSAGES: readonly MessageType<PlumtreeMessage>[] = [
   }),
   channelMessage<Graft>(PLUMTREE_CHANNEL, 3, "graft", { wanted: optional(ID), tree: TREE }),
   channelMessage<Prune>(PLUMTREE_CHANNEL, 4, "prune", { tree: TREE }),
+  BATCH,
 ];

@@ -1,5 +1,5 @@
 /**
- * Hands publications of the recent log to a node whose digest lacks them.
+ * Sends publications of the recent log to a node whose digest lacks them.
  *
  *     to a new neighbour    at once, on its link: what was published within the last seconds
  *     to any other node     in packets: what came two seconds ago or earlier, since younger ones may be on their way;
@@ -18,15 +18,25 @@ export type SavedHandover = ReadonlyMap<PeerId, readonly Handed[]>;
 
 /** Ms for which a publication may still be on its way by the machine inside. */
 const SETTLED_MS = 2000;
-/** Packets of one delta. */
+/** Packets that answer one digest. The answer says that there is more. */
 const MAX_PACKETS = 4;
-/** Peers that are owed large publications at a time, and how many each. */
+/**
+ * Peers that wait for large publications at a time, and how many each. The others are sent after a
+ * later comparison (`tooManyRepairs`).
+ */
 const MAX_OWED = 8;
 /** What a new neighbour is given at once: publications of the last seconds, by age, number and bytes. */
 const NEW_MS = 10_000;
+/**
+ * Recent publications that a new neighbour gets at once. The others follow at the next comparison.
+ */
 const MAX_NEW = 1024;
+/**
+ * Bytes of the recent publications that a new neighbour gets at once. The others follow at the next
+ * comparison.
+ */
 const MAX_NEW_BYTES: number = 1 << 20;
-/** Bytes of a delta or digest beside what is in it. */
+/** Bytes of a delta or digest without its contents. */
 export const OVERHEAD_BYTES = 16;
 
 export class Handover {
@@ -125,7 +135,7 @@ export class Handover {
 
 function handOver(kept: Kept, now: Instant): Handed {
   const { topic, origin, epoch, number, payload, hops, since } = kept;
-  // Rounded down: what was published after a topic was opened must not seem older.
+  // Rounded down: a message that was published after a topic was opened must not seem older.
   const ageMs = Math.max(0, Math.floor(now - since));
   return { topic, origin, epoch, number, payload, hops, ageMs };
 }

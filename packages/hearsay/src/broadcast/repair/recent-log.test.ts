@@ -71,13 +71,20 @@ test("it is bounded by bytes and by origins, too", () => {
   expect(log.size).toBe(3);
 });
 
-test("a later boot of an origin ends an earlier one", () => {
+test("a later run of an origin is compared, and the one before kept for who asks for its last words", () => {
   const log = logOf(upTo(3));
   log.add(publication(1, "o", 2), 1, START);
   log.add(publication(9, "o", 1), 1, START);
   expect(log.digest(ROOM).origins).toEqual([{ origin: "o", epoch: 2, floor: 0, ranges: [1, 1] }]);
-  expect(log.size).toBe(1);
-  expect(delta(log, logOf(upTo(5)).digest(ROOM))).toBe("o1");
+  expect(delta(log, logOf(upTo(5)).digest(ROOM))).toBe("o1 o9");
+  expect(log.has({ origin: "o", epoch: 1, number: 3 })).toBe(true);
+  const copy = logOf([]);
+  copy.restore(log.save());
+  expect(copy.save()).toEqual(log.save());
+  log.add(publication(1, "o", 3), 1, START);
+  log.add(publication(10, "o", 1), 1, START);
+  expect(log.has({ origin: "o", epoch: 1, number: 3 })).toBe(false);
+  expect(log.size).toBe(2);
 });
 
 test("origins that no digest holds at once take turns, and are not taken for unknown", () => {

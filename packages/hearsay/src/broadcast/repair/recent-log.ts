@@ -1,11 +1,11 @@
 /**
- * What has been delivered lately, so that others who miss some of it can be given it.
+ * The latest delivered publications, for nodes that missed some.
  *
  *     digest    per origin: from where on it is complete, and which numbers are kept      small
- *     delta     what somebody with that digest lacks                                      as much as is asked for
+ *     delta     what a node with that digest lacks                                        as much as is asked for
  *
- * Bounded by count, bytes and origins. What has been given up is not asked for again: the floor of its origin rises
- * above it.
+ * Bounded by count, bytes and origins. What has been given up is not asked for again: the floor of
+ * its origin rises above it.
  * @module
  */
 import type { Instant } from "../../kernel/index.ts";
@@ -21,17 +21,17 @@ export interface Reconcilable<D, P> {
   /** What we have, in `maxBytes` at most. */
   digest(maxBytes: number): D;
   /**
-   * What somebody with this digest lacks of what we had at the instant `until`, as much as `take` accepts; false when it
-   * has not accepted all. What is younger may be on its way to them.
+   * The publications up to the time `until` that a node with this digest lacks, as many as `take`
+   * accepts; false if it has not accepted all. Younger ones may still be on their way.
    */
   delta(theirs: D, until: Instant, take: (part: P) => boolean): boolean;
-  /** Whether somebody with this digest has something that we lack. */
+  /** Whether a node with this digest has something that this one lacks. */
   isBehind(theirs: D): boolean;
 }
 
 /** Limits of a `RecentLog`. */
 export interface RecentLogLimits {
-  /** Publications that are remembered. */
+  /** Publications in the log. */
   readonly maxCount: number;
   /** Bytes of their payloads. */
   readonly maxBytes: number;
@@ -52,7 +52,7 @@ export interface OriginDigest {
   readonly epoch: number;
   /** Up to here nothing is wanted. */
   readonly floor: number;
-  /** What is kept beyond it: first, last, first, last … */
+  /** Ranges beyond it: first, last, first, last … */
   readonly ranges: readonly number[];
 }
 
@@ -70,7 +70,10 @@ export interface SavedRecentLog {
   readonly next: number;
 }
 
-/** Runs of numbers told of one origin; of more, the lowest count as given up. */
+/**
+ * Ranges of numbers of one origin in a digest. Lower ones are not requested. A digest with more is
+ * invalid (`tooMany`).
+ */
 export const MAX_RUNS = 32;
 /** Bytes that an origin without runs takes in a digest, beside its name, and each run, at most. */
 const ORIGIN_BYTES = 16;
@@ -123,6 +126,8 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
   readonly #limits: RecentLogLimits;
   /** The origin that has been silent longest first. */
   readonly #origins = new Map<string, OriginLog>();
+  /** Of the run before, for who was told of its last words: an origin may crash and be back at once. */
+  readonly #former = new Map<string, OriginLog>();
   /** The first that came first. Some are no longer kept. */
   readonly #order = new Fifo<Kept>();
   #size = 0;
@@ -147,14 +152,12 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
   }
 
   /** Whether the log holds this publication. */
-  has({ origin, epoch, number }: PublicationId): boolean {
-    const log = this.#origins.get(origin);
-    return log?.epoch === epoch && log.kept.get(number) !== undefined;
+  has(id: PublicationId): boolean {
+    return this.get(id) !== undefined;
   }
 
-  get({ origin, epoch, number }: PublicationId): Kept | undefined {
-    const log = this.#origins.get(origin);
-    return log?.epoch === epoch ? log.kept.get(number) : undefined;
+  get(id: PublicationId): Kept | undefined {
+    return this.#logOf(id)?.kept.get(id.number);
   }
 
   /** Adds a publication, and drops the oldest ones beyond the limits. */
@@ -171,9 +174,10 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
     while (this.#size > maxCount || this.#bytes > maxBytes) {
       const oldest = this.#order.first;
       if (oldest === undefined) return;
-      const its = this.#origins.get(oldest.origin);
+      const its = this.#logOf(oldest);
       if (its?.kept.get(oldest.number) !== oldest) this.#order.shift();
-      // Of its origin the lowest number goes, whenever it came: the floor must not rise above what is kept.
+      // The lowest number of its origin is removed, whenever it came: the floor must not rise above
+      // remaining ones.
       else this.#drop(its, its.lowest() ?? oldest);
     }
     if (this.#order.size > 2 * (this.#size + MIN_ORDER)) {
@@ -227,7 +231,7 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
 
   /** The state, to be written down. */
   save(): SavedRecentLog {
-    const floors = [...this.#origins].map(([origin, { epoch, floor }]) => {
+    const floors = [...this.#former, ...this.#origins].map(([origin, { epoch, floor }]) => {
       return [origin, epoch, floor] as const;
     });
     const kept = [...this.#order].filter((one) => this.#isKept(one));
@@ -239,10 +243,10 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
     for (const [origin, epoch, floor] of floors) {
       const log = new OriginLog(epoch);
       log.floor = floor;
-      this.#origins.set(origin, log);
+      this.#begin(origin, log);
     }
     for (const one of kept) {
-      this.#origins.get(one.origin)?.kept.set(one);
+      this.#logOf(one)?.kept.set(one);
       this.#order.push(one);
       this.#size++;
       this.#bytes += sizeOf(one);
@@ -251,10 +255,17 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
   }
 
   #isKept(kept: Kept): boolean {
-    return this.#origins.get(kept.origin)?.kept.get(kept.number) === kept;
+    return this.get(kept) === kept;
   }
 
-  /** Whether any number of a run is wanted: what somebody claims to have may be more than can be counted. */
+  #logOf({ origin, epoch }: PublicationId): OriginLog | undefined {
+    const log = this.#origins.get(origin);
+    if (log === undefined || log.epoch === epoch) return log;
+    const former = this.#former.get(origin);
+    return former?.epoch === epoch ? former : undefined;
+  }
+
+  /** Whether any number of a range is wanted: a digest may claim more than can be counted. */
   #lacksAny(log: OriginLog, first: number, last: number): boolean {
     const from = Math.max(first, log.floor + 1);
     if (last - from >= this.#limits.maxCount) return true;
@@ -264,10 +275,10 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
     return false;
   }
 
-  /** The log of an origin's boot, made if need be; nothing of an earlier boot than we know. */
+  /** The log of a run, made if need be; nothing of runs before the last two. */
   #open(origin: string, epoch: number): OriginLog | undefined {
     const known = this.#origins.get(origin);
-    if (known !== undefined && known.epoch > epoch) return undefined;
+    if (known !== undefined && known.epoch > epoch) return this.#openFormer(origin, epoch);
     if (known?.epoch === epoch) {
       if (this.#latest !== known) {
         this.#origins.delete(origin);
@@ -276,20 +287,48 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
       }
       return known;
     }
-    if (known !== undefined) this.#close(origin, known);
-    else if (this.#origins.size >= this.#limits.maxOrigins) {
-      const [silent] = this.#origins;
-      if (silent !== undefined) this.#close(...silent);
+    if (known === undefined && this.#origins.size >= this.#limits.maxOrigins) {
+      const [silent] = this.#origins.keys();
+      if (silent !== undefined) this.#close(silent);
     }
     const log = new OriginLog(epoch);
-    this.#origins.set(origin, log);
+    this.#begin(origin, log);
     this.#latest = log;
     return log;
   }
 
-  #close(origin: string, log: OriginLog): void {
-    for (const kept of log.kept.values()) this.#drop(log, kept);
+  #openFormer(origin: string, epoch: number): OriginLog | undefined {
+    const former = this.#former.get(origin);
+    if (former !== undefined && former.epoch >= epoch)
+      return former.epoch === epoch ? former : undefined;
+    const log = new OriginLog(epoch);
+    this.#replaceFormer(origin, log);
+    return log;
+  }
+
+  /** A new run of an origin: the present one is the one before. */
+  #begin(origin: string, log: OriginLog): void {
+    const known = this.#origins.get(origin);
+    if (known !== undefined) this.#replaceFormer(origin, known);
     this.#origins.delete(origin);
+    this.#origins.set(origin, log);
+  }
+
+  #replaceFormer(origin: string, log: OriginLog): void {
+    this.#empty(this.#former.get(origin));
+    this.#former.set(origin, log);
+  }
+
+  #close(origin: string): void {
+    this.#empty(this.#origins.get(origin));
+    this.#empty(this.#former.get(origin));
+    this.#origins.delete(origin);
+    this.#former.delete(origin);
+  }
+
+  #empty(log: OriginLog | undefined): void {
+    if (log === undefined) return;
+    for (const kept of log.kept.values()) this.#drop(log, kept);
   }
 
   #drop(log: OriginLog, kept: Kept): void {

@@ -7,15 +7,17 @@
  *                         delta ──▶
  *     at a new link:      digest ──▶  ◀── digest     both at once, and both are answered on the link
  *
- * Promise: everyone connected, eventually. Whoever can be reached, by the sampler's choices, from somebody whose log
- * holds it gets it, whatever the machine inside has lost, as long as it is in the log: the last `maxCount` or
- * `maxBytes`. Who comes late gets what the logs still hold. Nothing is promised of the order; `Ordered` adds that.
+ * Guarantee: every connected node, eventually. A node that can reach, by the sampler's choices,
+ * another one with a publication in its log gets it, whatever the machine inside has lost. The log
+ * has the last `maxCount` or `maxBytes`, and later joiners get these. The order is not guaranteed;
+ * `Ordered` adds it.
  *
- * It stands around any broadcast machine, and speaks under its letter: `new Repaired(new RumorMongering(…), …)`. What
- * was missing is handed to the machine inside, which delivers it and tells others of it in its own way. What fits a packet goes
- * in datagrams, the rest over a link that is kept for as long. What came less than two seconds ago is given to nobody: during a stream
- * it is what travels, and would come twice.
- * @see Demers et al. 1987, sections 1.3 and 1.5: anti-entropy as a backup, with a list of recent updates
+ * It works around any broadcast machine, with its letter: `new Repaired(new RumorMongering(…), …)`.
+ * The machine inside delivers missing publications and spreads them in its own way. Publications
+ * that fit a packet use datagrams, others a link that is kept meanwhile. Those of the last two
+ * seconds are left out, because they are still on their way and would arrive twice.
+ * @see Demers et al. 1987, sections 1.3 and 1.5: anti-entropy as a backup, with a list of recent
+ * updates
  * @module
  */
 import { checkInteger, earlier, invariant, later, NEVER, NO_PEER } from "../../kernel/index.ts";
@@ -45,17 +47,17 @@ import type { RepairDelta, RepairDigest, RepairMessage } from "./wire.ts";
 
 /** Options of `Repaired`. */
 export interface RepairOptions {
-  /** Whom to compare with. */
+  /** Chooses the peers to compare with. */
   readonly sampler: PeerSampler;
-  /** Name of an overlay. With each new neighbour in it the node compares at once. @default none */
+  /** Name of an overlay. The node compares at once with each new neighbour in it. @default none */
   readonly overlay?: string;
   /** Ms between two comparisons that a node begins. Range 1..86,400,000. @default 2000 */
   readonly intervalMs?: number;
   /** Publications in the log. Range 1..1,048,576. @default 4096 */
   readonly maxCount?: number;
-  /** The same by bytes. Range 1024..1,073,741,824. @default 16 MiB */
+  /** Bytes of the publications in the log. Range 1024..1,073,741,824. @default 16 MiB */
   readonly maxBytes?: number;
-  /** Origins in the log. Range 1..1,048,576. @default 4096 */
+  /** Senders in the log. Range 1..1,048,576. @default 4096 */
   readonly maxOrigins?: number;
   /** Bytes of one packet. Range 128..65,000. @default 1200 */
   readonly packetBytes?: number;
@@ -71,7 +73,7 @@ interface SavedRepaired {
   readonly isGreeted: boolean;
 }
 
-/** Digests answered between two of our own. */
+/** Digests answered between two of this node's own. More are not answered (`tooManyDigests`). */
 const MAX_DIGESTS = 16;
 /** Bytes of a digest on a link. */
 const LINKED_DIGEST_BYTES: number = 16 << 10;
@@ -95,7 +97,7 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
   #now: Instant = NEVER;
   #at: Instant = NEVER;
   #answers = 0;
-  /** When the first neighbour has told what it has, or is no longer waited for. */
+  /** The first neighbour has sent what it has, or the wait for it is over. */
   #greetedAt: Instant = NEVER;
   #isGreeted = false;
   readonly #handover: Handover;
@@ -134,7 +136,7 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
     return this.#isGreeted;
   }
 
-  /** What was delivered lately. */
+  /** The latest delivered publications. */
   get log(): RecentLog {
     return this.#log;
   }
@@ -178,7 +180,7 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
     }
     const inner = input as TenantInput<M, PublishCommand>;
     this.#inner.handle(inner, now, rng, this.#divert(now, effects));
-    // Who has nobody to compare with sleeps until something happens.
+    // Without peers to compare with, the machine has no timer.
     if (this.#at === NEVER && this.#sampler.size > 0) {
       this.#at = later(now, 1 + rng.below(this.#intervalMs));
     }
@@ -283,13 +285,13 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
     for (const { hops, ageMs = UNKNOWN_AGE_MS, ...rest } of publications) {
       if (this.#log.has(rest)) continue;
       const publication: FetchedPublication = { ...rest, ageMs };
-      // Delivered once, and given up since: nobody has to send it again.
+      // Delivered once, and removed since: peers need not send it again.
       if (this.takeUp(publication, hops, now, effects)) {
         this.#log.add(publication, hops, now, later(now, -ageMs));
       }
       gained ||= this.#log.has(publication);
     }
-    // Who is given nothing new asks no further: the rest waits for the next comparison.
+    // A node that gets nothing new stops asking: the rest waits for the next comparison.
     if (more && gained) this.#compare(from, false, effects);
   }
 }

@@ -16,13 +16,18 @@ import type { Publication } from "../publication.ts";
 import { MAX_RUNS } from "./recent-log.ts";
 import type { LogDigest, OriginDigest } from "./recent-log.ts";
 
-/** Origins in one digest, and publications in one delta. */
+/**
+ * Origins in one digest, and publications in one delta. Others go in another message. A message
+ * with more is invalid (`tooMany`).
+ */
 export const MAX_DIGESTED = 256;
 
 export interface RepairDigest extends Message, LogDigest {
   readonly type: "digest";
   readonly asks: boolean;
-  /** Whether its sender has just become a neighbour: what is new is sent at once, on the link. */
+  /**
+   * Whether its sender has just become a neighbour: new publications are sent at once, on the link.
+   */
   readonly isNew: boolean;
 }
 

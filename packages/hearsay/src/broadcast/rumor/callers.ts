@@ -1,8 +1,8 @@
 /**
- * Contacts where they are limited: how many a node has taken in this cycle, whom it calls itself, and how often it
- * may try another.
+ * Limits contacts: how many a node has accepted in this cycle, which one it has called, and how
+ * often it may try another.
  *
- *     call ──▶ accept: it is told      refuse: the next is called, until the hunt is over
+ *     call ──▶ accept: send the rumors      refuse: call the next peer, until the limit of tries
  *
  * @module
  */
@@ -20,7 +20,7 @@ export class Callers {
   readonly #config: RumorConfig;
   #since = -Infinity as Instant;
   #accepted = 0;
-  /** Those who have not answered yet. */
+  /** Calls without an answer so far. */
   #called: PeerId[] = [];
   #hunts = 0;
 
@@ -52,7 +52,7 @@ export class Callers {
     return true;
   }
 
-  /** Our own cycle begins: who has not answered until now will not. */
+  /** The own cycle begins: calls without an answer are over. */
   begin(): void {
     this.#called = [];
     this.#hunts = this.#config.huntLimit;

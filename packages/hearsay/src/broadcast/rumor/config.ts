@@ -16,45 +16,62 @@ export type RumorExpiry =
 
 /** How rumors spread and when they end, the same on every node. */
 export interface RumorConfig {
-  /** One cycle: each node that has something to tell, or asks, contacts somebody once. Range 1..600,000 ms. @default 200 */
+  /** Ms of a cycle, in which a node contacts `fanout` peers. Range 1..600,000. @default 200 */
   readonly intervalMs: number;
   /**
-   * Who speaks in a contact. Push: who knows tells. Pull: everybody asks, who knows answers. Both in one: a rumor
-   * spreads fast at first by push and ends fast by pull. Asking costs a small packet a cycle. @default "push"
+   * `push`: a node sends its rumors. `pull`: it requests those of others. `pushpull` does both:
+   * fast at the beginning and at the end, for a small packet in each cycle. @default "push"
    */
   readonly direction: "push" | "pull" | "pushpull";
   /** Peers contacted in a cycle. Range 1..64. @default 1 */
   readonly fanout: number;
-  /** Whether every contact costs interest, or only one that was told nothing new. @default "feedback" */
+  /**
+   * Which contacts count: `blind`, all; `feedback`, those that already knew the rumor. @default
+   * "feedback"
+   */
   readonly response: "blind" | "feedback";
-  /** Whether such a contact ends the interest by chance, 1 in k, or the kth does. @default "counter" */
+  /**
+   * When a node stops to spread a rumor: `counter`, after `k` such contacts; `coin`, at each with
+   * probability 1/k. @default "counter"
+   */
   readonly interest: "coin" | "counter";
-  /** As above; Infinity leaves the end to `expiry`. Range 1..1,000,000 or Infinity. @default 4 */
+  /**
+   * See `interest`. `Infinity` leaves the end to `expiry`. Range 1..1,000,000 or Infinity. @default
+   * 4
+   */
   readonly k: number;
-  /** Whether a useful contact sets the counter back to 0. Counter and feedback only. @default true */
+  /**
+   * Whether a contact that needed the rumor sets the counter to 0. For `counter` and `feedback`
+   * only. @default true
+   */
   readonly resetOnNeed: boolean;
   /**
-   * When both know a rumor, only the one whose counter is less counts the contact, both on a tie. Pushpull with
-   * feedback and counter only. @default false
+   * If both nodes know a rumor, only the smaller counter grows, or both if they are equal. For
+   * `pushpull`, `feedback` and `counter` only. @default false
    */
   readonly minimization: boolean;
   /**
-   * Whether a contact is judged by what its receiver knew when the cycle began and counted at the cycle's end, one
-   * for each cycle at most, or by what it knew at that moment, each for itself and at once. A cycle is an instant
-   * where rounds are synchronous; where nodes run freely, the two differ in the counting alone. @default "cycleStart"
+   * `cycleStart`: a contact counts by what the receiver knew when the cycle began, once for each
+   * cycle. `atOnce`: by what it knew at that moment. @default "cycleStart"
    */
   readonly judged: "cycleStart" | "atOnce";
   /** Contacts that a node accepts in a cycle. Range 1..1,000,000 or Infinity. @default Infinity */
   readonly connectionLimit: number;
-  /** Further peers that a node tries in a cycle after one has refused. Range 0..1,000,000. @default 0 */
+  /** Further peers that a node tries in a cycle after a refusal. Range 0..1,000,000. @default 0 */
   readonly huntLimit: number;
-  /** When a node stops to spread a rumor. @default "none" */
+  /** When a node stops to spread a rumor in any case. @default "none" */
   readonly expiry: RumorExpiry;
-  /** Bytes of one packet of rumors, and so what one rumor may be. Range 128..65,000. @default 1200 */
+  /** Bytes of one packet of rumors, and so of one rumor. Range 128..65,000. @default 1200 */
   readonly packetBytes: number;
-  /** Rumors that are told at a time; of more, the one told longest loses interest. Range 1..4096. @default 512 */
+  /**
+   * Rumors spread at the same time. Beyond it, the oldest is given up (`tooManyRumors`). Range
+   * 1..4096. @default 512
+   */
   readonly maxHot: number;
-  /** Origins whose publications are remembered. Range 1..1,048,576. @default 4096 */
+  /**
+   * Senders that are remembered. One that was silent for a minute is replaced; otherwise new ones
+   * are ignored (`tooManyOrigins`). Range 1..1,048,576. @default 4096
+   */
   readonly maxOrigins: number;
 }
 
@@ -79,7 +96,7 @@ export const RUMOR_DEFAULTS: RumorConfig = {
 
 const MOST = 1_000_000;
 
-/** What came from here is not looked at again: the nodes of an experiment share one. */
+/** A resolved configuration is not resolved again: the nodes of an experiment share one. */
 const RESOLVED = new WeakSet<object>([RUMOR_DEFAULTS]);
 
 /** @throws HearsayError `ERR_OPTION` */

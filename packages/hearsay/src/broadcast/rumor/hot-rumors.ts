@@ -1,7 +1,7 @@
 /**
- * The rumors that a node tells: how its interest in each grows stale, and which go into one packet.
+ * The rumors that a node spreads: when it stops to spread each, and which go into one packet.
  *
- *     hot ── told, told in vain, told in vain … ──▶ removed: its name is remembered, it is told no more
+ *     hot ── sent; the peer knew it; the peer knew it … ──▶ removed: its name is remembered, it is not sent again
  *
  * @module
  */
@@ -13,26 +13,26 @@ import { MAX_RUMORS, PACKET_OVERHEAD } from "./wire.ts";
 import type { Rumor, Rumors } from "./wire.ts";
 
 export interface HotRumor {
-  /** As it is told, but for the counter. */
+  /** As it is sent, except for the counter. */
   readonly rumor: Rumor;
   /** That it takes in a packet. */
   readonly bytes: number;
   readonly learntAt: Instant;
   /** Contacts that were in vain: one for each cycle, or all. */
   counter: number;
-  /** Cycles in which it was told, or might have been. */
+  /** Cycles in which it was sent, or could have been. */
   rounds: number;
   pushes: number;
-  /** Whether somebody needed it in this cycle, and whether somebody did not. */
+  /** Whether a contact in this cycle needed it, and whether one did not. */
   needed: boolean;
   needless: boolean;
 }
 
 export class HotRumors {
   readonly #config: RumorConfig;
-  /** Whoever waits longest to be told comes first, and news before that. */
+  /** New rumors come first, then those that have waited longest. */
   #rumors: HotRumor[] = [];
-  /** The packet of an only rumor: the same for all who hear it. */
+  /** The packet of a single rumor: the same for all receivers. */
   #only: Rumors | undefined;
 
   constructor(config: RumorConfig) {
@@ -90,7 +90,10 @@ export class HotRumors {
     return hot.learntAt < now || this.#config.judged === "atOnce";
   }
 
-  /** What goes into one packet, without those that its receiver has told itself; nothing if there is nothing. */
+  /**
+   * The rumors of one packet, without those that its receiver has sent itself; nothing if there are
+   * none.
+   */
   packet(asks: boolean, heard: readonly PublicationId[], now: Instant): Rumors | undefined {
     const [first] = this.#rumors;
     if (first === undefined) return undefined;
@@ -122,7 +125,7 @@ export class HotRumors {
     return { type: "rumors", asks, rumors: chosen.map((hot) => this.#told(hot)) };
   }
 
-  /** Counters are told where they are compared. */
+  /** Counters are sent if they are compared. */
   #told({ rumor, counter }: HotRumor): Rumor {
     return this.#config.minimization ? { ...rumor, counter } : rumor;
   }
@@ -182,7 +185,7 @@ export class HotRumors {
     return hot.rounds > expiry.afterRounds;
   }
 
-  /** The place of the one that has been told for longest. */
+  /** The index of the rumor that has been spread for longest. */
   #longest(): number {
     let longest = 0;
     let since = Infinity;

@@ -186,7 +186,7 @@ describe("push", () => {
 });
 
 describe("interest", () => {
-  /** Cycles until it is told no more, where every contact gets this feedback. */
+  /** The number of cycles in which a rumor is sent, if every contact returns this feedback. */
   function told(config: Partial<RumorConfig>, ...verdicts: (keyof typeof VERDICT)[]): number {
     const bench = new Bench(config);
     bench.publish("x");

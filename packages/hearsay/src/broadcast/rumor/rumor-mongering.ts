@@ -1,19 +1,20 @@
 /**
- * Rumor mongering: whoever hears something new tells it to one after another, until it is no news any more.
+ * Rumor mongering: a node sends something new to one peer after another, until enough of them know
+ * it.
  *
- *     susceptible ── hears it ──▶ infective ── told in vain, k times or 1 time in k ──▶ removed
- *                                 tells one peer a cycle, or is asked                   knows it, is silent
+ *     susceptible ── receives it ──▶ infective ── peers knew it already, k times or 1 time in k ──▶ removed
+ *                                    sends it to one peer a cycle, or when asked                   knows it, sends nothing
  *
  *     push      rumors ──▶      feedback ◀──
  *     pull      ask ──▶         rumors ◀──         feedback ──▶
  *     pushpull  rumors, ask ──▶ rumors, feedback ◀── feedback ──▶
  *
- * Promise: best effort. A rumor reaches all but a small share of those who are there while it spreads, and how small
- * is chosen with k: it stops before the last have heard it, at a cost that is known beforehand. Nothing is promised of
- * the order, and nothing to who comes later; `Repaired` brings what is missing.
+ * Guarantee: best effort. A rumor reaches nearly all nodes; the option k sets how many it misses,
+ * and its cost. The order is not guaranteed, and later joiners get nothing; `Repaired` adds what is
+ * missing.
  *
- * One machine for synchronous rounds and for nodes with clocks of their own: the state "at the start of the cycle" is
- * what a node knew before this instant, and a round is one instant.
+ * One machine for synchronous rounds and for nodes with clocks of their own: the state "at the
+ * start of the cycle" is what a node knew before this instant, and a round is one instant.
  * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance, section 1.4
  * @module
  */
@@ -46,9 +47,12 @@ import type { Call, Rumor, RumorMessage, Rumors, Verdict } from "./wire.ts";
 export interface RumorOptions {
   /** Our own name. */
   readonly name: string;
-  /** Seconds since 1970 at boot: tells our publications from those of an earlier run. */
+  /**
+   * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
+   * one.
+   */
   readonly epoch: number;
-  /** Whom to tell and to ask. */
+  /** Peers to contact. */
   readonly sampler: PeerSampler;
   /** Options that differ from the defaults. */
   readonly config?: Partial<RumorConfig>;
@@ -57,7 +61,10 @@ export interface RumorOptions {
 type Effects = TenantEffects<RumorMessage>;
 
 const WIRE: TenantWire<RumorMessage> = { channel: RUMOR_CHANNEL, messages: RUMOR_MESSAGES };
-/** Peers whose feedback is waited for, each once for each time that it was told: those who were told last. */
+/**
+ * Peers whose feedback on a rumor counts: those that were sent the rumor last. Other feedback is
+ * ignored (`notAsked`).
+ */
 const MAX_TOLD = 16;
 
 /** Much less than an origin must be silent for to be forgotten. */
@@ -85,11 +92,11 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   readonly #config: RumorConfig;
   readonly #sampler: PeerSampler;
   readonly #publisher: Publisher;
-  /** These are made when they are first needed: a node that has heard nothing is next to nothing. */
+  /** Made when first needed, so that a node without rumors costs nearly nothing. */
   #hot: HotRumors | undefined;
   #told: PeerId[] | undefined;
   #callers: Callers | undefined;
-  /** When this cycle of ours began. */
+  /** Start of the own cycle. */
   #cycleAt: Instant = -Infinity as Instant;
 
   constructor({ name, epoch, sampler, config }: RumorOptions) {
@@ -98,7 +105,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     this.#publisher = new Publisher({ name, epoch, maxOrigins: this.#config.maxOrigins });
   }
 
-  /** What is told at present. */
+  /** Rumors that are being spread. */
   get hot(): readonly Publication[] {
     return (this.#hot?.all ?? []).map(({ rumor }) => rumor);
   }
@@ -108,7 +115,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     return this.#hot?.size ?? 0;
   }
 
-  /** Whether this publication has come, told still or not. */
+  /** Whether this publication has arrived, and may still be spread. */
   hasSeen(id: PublicationId): boolean {
     return this.#publisher.hasSeen(id);
   }
@@ -142,15 +149,18 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   ): void {
     switch (input.type) {
       case "message":
-        // A cycle is over at its end, whichever comes first: the timeout or somebody's message.
+        // A cycle ends at its time, with the timeout or the next message.
         if (now >= this.deadline) this.#endCycle(now, rng);
         return this.#onMessage(input.message, input.peer, now, rng, effects);
       case "timeout":
         return this.#onTimeout(now, rng, effects);
       case "command":
         return this.#publish(input.command, now, effects);
+      case "signal":
+        return this.#publisher.onSignal(input.signal);
       case "start":
-        // Who asks begins anywhere within a cycle, so that a cluster started at once does not ask at once.
+        // A node that pulls starts at a random moment of a cycle, so that nodes started together do
+        // not ask together.
         if (this.#config.direction !== "push") {
           this.deadline = later(now, 1 + rng.below(this.#config.intervalMs));
         }
@@ -160,7 +170,10 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     }
   }
 
-  /** Takes up what has come another way: it is delivered and told as if a peer had told it. */
+  /**
+   * Accepts a publication that came another way: it is delivered and spread as if a peer had sent
+   * it.
+   */
   takeUp(publication: Publication, hops: number, now: Instant, effects: Effects): boolean {
     const { topic, origin, epoch, number, payload } = publication;
     const rumor = { topic, origin, epoch, number, payload, hops, counter: 0 };
@@ -188,7 +201,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     this.#learn(this.#publisher.publish(command, now), 0, bytes, now, effects);
   }
 
-  /** Delivers it here and tells it from the next cycle on. */
+  /** Delivers it here and spreads it from the next cycle on. */
   #learn(
     publication: Publication,
     hops: number,
@@ -246,7 +259,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     if (packet !== undefined) effects.send(peer, packet);
   }
 
-  /** What to tell a peer; without feedback, that alone is a contact that counts. */
+  /** The packet for a peer; without feedback, sending it is a contact that counts. */
   #packet(
     peer: PeerId,
     asks: boolean,
@@ -313,7 +326,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
       verdicts.push({ origin, epoch, number, verdict });
     }
     const { response, direction } = this.#config;
-    // News from somebody whom we cannot answer is news all the same.
+    // A rumor from a sender that cannot be answered is accepted all the same.
     if (from === NO_PEER) return effects.drop("stranger");
     if (asks) {
       // A call has gone before, unless asking is all that they do.
@@ -326,11 +339,11 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     }
   }
 
-  /** Hears one rumor, and judges whether that was needed. */
+  /** Accepts one rumor, and decides whether it was needed. */
   #hear(rumor: Rumor, now: Instant, rng: Rng, effects: Effects): number {
     const hot = this.#hot;
     const known = hot?.find(rumor);
-    // What is told here lately has been seen: no need to look that up as well.
+    // Rumors being spread were seen, so they need no other look-up.
     if (known !== undefined && now - known.learntAt < LATELY_MS) effects.drop("repeated");
     else if (this.#see(rumor, now, effects)) return VERDICT.needed;
     if (hot === undefined || known === undefined) return VERDICT.needless;

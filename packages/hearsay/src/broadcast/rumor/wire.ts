@@ -19,13 +19,16 @@ import type { Publication, PublicationId } from "../publication.ts";
 
 export const RUMOR_CHANNEL: Channel = registeredChannel("rumor");
 
-/** Rumors in one packet, and verdicts on them. */
+/**
+ * Rumors in one packet, and answers to them. Others go in a later cycle. A packet with more is
+ * invalid (`tooMany`).
+ */
 export const MAX_RUMORS = 128;
 
 export interface Rumor extends Publication {
   /** Contacts that it has crossed when it arrives. */
   readonly hops: number;
-  /** How often its sender has told it in vain. */
+  /** How often its sender has sent it in vain. */
   readonly counter: number;
 }
 
@@ -39,7 +42,7 @@ export interface Rumors extends Message {
 export const VERDICT = { needed: 0, needless: 1, excused: 2 } as const;
 
 export interface Verdict extends PublicationId {
-  /** Excused: needless, but it is the receiver whose counter counts it. */
+  /** Excused: needless, but the receiver's counter counts it. */
   readonly verdict: number;
 }
 

@@ -1,12 +1,12 @@
 /**
- * The third tenant: a toy that uses everything a tenant can have, registered without a line changed in
- * `composition/` or `membership/`.
+ * A third tenant that uses everything that a tenant can. It needs no change in `composition/` or
+ * `membership/`.
  *
- * - a timer: every `periodMs` it picks a live member;
- * - a datagram: it waves at that member, who waves back;
- * - an exchange: it asks the member for its name backwards, and gets it on the same stream;
- * - a link: it keeps one to the member and whispers the count of its rounds;
- * - news: it offers its greeting to ride on everybody's packets.
+ * - timer: every `periodMs` it picks a live member
+ * - datagram: it waves at that member, which waves back
+ * - exchange: it asks the member for its name backwards, and gets it on the same stream
+ * - link: it keeps one to the member, and sends the number of its rounds
+ * - news: its greeting travels on the node's other packets
  */
 import { bytes, channelMessage, decodeUtf8, encodeUtf8, text, uint32 } from "../../codec/index.ts";
 import type { WireMessage } from "../../codec/index.ts";
@@ -53,7 +53,7 @@ const GREETING: WireMessage<Greeting> = channelMessage<Greeting>(TOY, 4, "greeti
   words: bytes(64),
 });
 
-/** What the toy tells the application: one word for each thing that came. */
+/** What the toy reports to the application: one word for each input. */
 export interface ToyEvent extends NodeEvent {
   readonly type: "toy";
   readonly what: "wave" | "waveBack" | "whisper" | "greeting" | "answer" | "linkUp" | "linkDown";

@@ -16,7 +16,7 @@ import { ORSet } from "../or-set.ts";
 import type { ValueField } from "../values.ts";
 import { VersionedMap } from "../versioned-map.ts";
 
-/** A type whose rows' values are nobody's business. */
+/** A type without the type of its rows' values. */
 export interface AnyCrdt {
   readonly replica: string;
   readonly limits: CrdtLimits;

@@ -1,13 +1,14 @@
 /**
- * Claims that a member is alive: who is a member, where, and under which name.
+ * Claims that a member is alive: its name and its address.
  *
  *     an unknown name             joins
  *     a higher incarnation        is news of the member: it refutes, has other tags, or comes back
  *     a known name elsewhere      has moved, or is a second node of this name: see `takeovers.ts`
  *     our own name                is refuted, unless it is what we have said
  *
- * Every accepted claim is passed on. A claim that changes nothing is dropped without a count: most gossip arrives more
- * than once. `death-claims.ts` has the claims against members, `transitions.ts` what becomes of a member.
+ * Every accepted claim is passed on. A claim that changes nothing is dropped without a count: most
+ * gossip arrives more than once. `death-claims.ts` has the claims against members, `transitions.ts`
+ * what becomes of a member.
  * @see SWIM §4.2; docs/protocols/swim.md, states
  * @module
  */
@@ -33,9 +34,12 @@ export type AliveClaimsConfig = Pick<
   "deadNodeReclaimMs" | "maxNameBytes" | "probeIntervalMs" | "conflictIntervalMs"
 >;
 
-/** Conflicts told in one `conflictIntervalMs`. */
+/** Name conflicts reported in one `conflictIntervalMs`. `nameConflict` counts all. */
 const MAX_CONFLICTS = 256;
-/** Members told in one `probeIntervalMs` that they are thought dead. */
+/**
+ * Members informed in one `probeIntervalMs` that others consider them dead. The others are informed
+ * later.
+ */
 const MAX_NOTICES = 16;
 
 export interface AliveClaimsNeeds {
@@ -49,12 +53,12 @@ export interface AliveClaimsNeeds {
   readonly admit?: MembershipHooks["admit"];
   readonly admitMerge?: MembershipHooks["admitMerge"];
   readonly allows?: ((address: Address) => boolean) | undefined;
-  /** Our own: who names another is refused. */
+  /** The name of this node's cluster: members of others are refused. */
   readonly cluster?: string | undefined;
 }
 
 export interface AliveClaimsEffects extends TransitionsEffects, Pick<TakeoversEffects, "pingAt"> {
-  /** Tells whoever is at this address what is said of it. */
+  /** Sends the node at this address the claims about it. */
   tellAccused(address: Address, claim: Suspect): void;
 }
 
@@ -62,11 +66,11 @@ export interface AliveClaimsEffects extends TransitionsEffects, Pick<TakeoversEf
 export interface Conflict {
   readonly name: string;
   readonly claimed: Address;
-  /** When it was last told. */
+  /** Time of the latest report. */
   readonly at: Instant;
 }
 
-/** Who was told what, and when. */
+/** Which notices were sent, and when. */
 export interface SavedAliveClaims {
   readonly notices: ReadonlyMap<string, Instant>;
   readonly conflicts: ReadonlyMap<string, Instant>;
@@ -113,12 +117,12 @@ export class AliveClaims {
     const { member: self, isLeaving } = this.#local;
     if (claim.node === self.name && isLeaving) return;
     if (!areSound(claim.versions)) return effects.drop("badVersions");
-    // In a simulator that hands messages over as they are, most are heard again as the very same.
+    // In a simulator that passes messages as objects, most repeated claims are the same object.
     const member = this.#table.get(claim.node);
     if (member?.said === claim && member !== self && !isGone(member)) return;
     const address = this.#addressIn(claim, member);
     if (address === undefined) return effects.drop("badAddress");
-    // What is said of ourselves must reach us, or we could not contradict it.
+    // Claims about this node must reach it, so that it can refute them.
     const isAllowed = this.#allows?.(address) ?? true;
     if (!isAllowed && claim.node !== self.name) return effects.drop("notAllowed");
     if (member === undefined) return this.#welcome(claim, address, teller, now, rng, effects);
@@ -136,7 +140,22 @@ export class AliveClaims {
     this.#transitions.renew(member, claim, teller, reason, now, effects);
   }
 
-  /** Those told in the last `conflictIntervalMs` or so. */
+  /**
+   * What a member that we ask for the first time knows of us is of an earlier run. If that began in the same second, or our clock was
+   * set back since, it is contradicted, however true it sounds.
+   */
+  hearOfEarlierRun(
+    incarnation: Incarnation,
+    teller: Teller,
+    now: Instant,
+    effects: AliveClaimsEffects,
+  ): void {
+    const { member: self, isLeaving } = this.#local;
+    if (isLeaving || incarnation < self.incarnation) return;
+    this.#transitions.refute("alive", incarnation, undefined, teller, now, effects);
+  }
+
+  /** The notices of about the last `conflictIntervalMs`. */
   conflicts(): readonly Conflict[] {
     return [...this.#conflicts.save()].map(([key, at]) => {
       const split = key.lastIndexOf(" ");
@@ -210,8 +229,9 @@ export class AliveClaims {
   }
 
   /**
-   * The member is gone, or a node that begins to count anew has its name: memberlist's do, at 1. That one
-   * must be told what is thought of it, or it would stay unheard; it will speak up above it.
+   * The member is gone, or a node that counts from the beginning has its name, as memberlist's do,
+   * at 1. It must learn what others claim about it, or its own claims stay ignored; then it uses a
+   * higher incarnation.
    */
   #disbelieve(
     { node }: Alive,
@@ -232,7 +252,7 @@ export class AliveClaims {
     return this.#admit(candidateOf({ ...claim, name: claim.node }, address)) ? undefined : "vetoed";
   }
 
-  /** Clusters meet by gossip, too: somebody who is no member of ours tells of somebody we do not know. */
+  /** Clusters can meet by gossip, too: a stranger reports an unknown member. */
   #admitsFrom(claim: Alive, address: Address, { via, address: from }: Teller): boolean {
     if (this.#admitMerge === undefined || via === "pushPull") return true;
     if (this.#table.at(from) !== undefined) return true;
@@ -240,8 +260,9 @@ export class AliveClaims {
   }
 
   /**
-   * Whether another address may take over the name unasked; ourselves, while leaving, never get here. What is
-   * no newer than the end may be old gossip of a member that had lived there: it brings nobody back.
+   * Whether another address may take the name without a check; never called for this node while it
+   * leaves. An incarnation no newer than the end may be old gossip about a member that lived there,
+   * and revives no member.
    */
   #mayMove(member: Member, { incarnation }: Alive, now: Instant): boolean {
     const { deadNodeReclaimMs } = this.#config;
@@ -285,7 +306,7 @@ export class AliveClaims {
     }
   }
 
-  /** Two nodes answer for one name: told once in a while, and stops nobody. */
+  /** Two nodes answer to one name: reported from time to time, and stops neither of them. */
   #reportConflict(
     member: Member,
     claimed: Address,

@@ -27,7 +27,7 @@ interface Row {
 /** The rules of transition as a table-less, event-less, timer-less paraphrase. */
 class Model {
   readonly rows = new Map<string, Row>();
-  /** Who has left without ever having been heard of. */
+  /** Members that left before any other claim about them came. */
   readonly #farewells = new Map<string, { incarnation: number; at: number }>();
   now = 0;
 

@@ -244,7 +244,9 @@ describe("of ourselves", () => {
     const from = { via: "gossip", address: addressOf("c"), name: "c" };
     const reason = { type: "refuting", claim: "suspect", was: 10, by: "b", from };
     expect(scene.events.at(-1)?.reason).toEqual(reason);
-    expect(scene.dead("a", 41, "b")).toEqual(refuted(42));
+    // Such a claim can only come from an earlier run of this node.
+    const [spread, ...rest] = refuted(42);
+    expect(scene.dead("a", 41, "b")).toEqual([spread, "signal outdated a", ...rest]);
     expect(scene.dead("a", 42, "a")).toEqual(refuted(43));
     expect(scene.rumour("a", 43, "dead")).toEqual(refuted(44));
     expect(scene.events.at(-1)?.reason).toMatchObject({ claim: "dead", by: undefined });
@@ -263,6 +265,7 @@ describe("of ourselves", () => {
     const scene = new ClaimsScene();
     expect(scene.alive("a", 10, { meta: [1] })).toEqual([
       "spread alive a@11 at 10.0.0.1:7946",
+      "signal outdated a",
       "refuted",
       "event alive a (refuting)",
     ]);

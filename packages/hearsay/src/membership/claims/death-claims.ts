@@ -10,6 +10,7 @@
  *     any of it about ourselves              is refuted, with a higher incarnation
  *
  * A claim counts unless it is about an older incarnation than the one that we know. Every accepted claim is passed on.
+ * A member with a higher incarnation is alive again (`alive-claims.ts`).
  * `suspicion.ts` has the time that a suspect has to refute, `transitions.ts` what becomes of a member.
  * @see SWIM §4.2; docs/protocols/swim.md, states
  * @module
@@ -87,8 +88,8 @@ export class DeathClaims {
   }
 
   /**
-   * A state exchange says that `claim.node` is suspect or dead. Both are suspicion to us, raised in our own
-   * name: whoever is alive gets the time to say so.
+   * A state exchange reports that `claim.node` is suspect or dead. Both count as a suspicion by
+   * this node, so that a living member gets time to refute.
    */
   handleRumour(
     claim: Pick<Suspect, "node" | "incarnation">,
@@ -131,7 +132,8 @@ export class DeathClaims {
     const member = this.#table.get(node);
     if (member === undefined) return this.#hearFarewell(claim, teller, now, effects);
     if (incarnation < member.incarnation || member.state === "left") return;
-    // A dead member that is now said to have left, by itself or by an operator, counts as left: nobody looks for it any more.
+    // A dead member that is now reported to have left, by itself or by an operator, counts as left,
+    // and the node no longer tries to reach it.
     if (member.state === "dead" && node !== by) return;
     const transitions = this.#transitions;
     const from = transitions.informant(teller);
@@ -153,7 +155,7 @@ export class DeathClaims {
     return member.state === "alive" ? member : undefined;
   }
 
-  /** Somebody says that we are suspect or dead. While we leave, let them. */
+  /** A claim that this node is suspect or dead. While it leaves, it does not refute. */
   #hearAccusation(
     claim: "suspect" | "dead",
     was: Incarnation,
@@ -167,8 +169,8 @@ export class DeathClaims {
   }
 
   /**
-   * Somebody who is no member of ours has left. If we still ask for it, we do not any more. If we have never heard of it, the news
-   * of its coming may be under way yet, and must not make a member of one who is gone.
+   * An unknown node has left. If this node still tries to reach it, it stops. If it never knew it,
+   * the news of its join may still be on the way, and must not make it a member.
    */
   #hearFarewell(claim: Dead, teller: Teller, now: Instant, effects: TransitionsEffects): void {
     const { node, from, incarnation } = claim;

@@ -4,11 +4,12 @@
  *     start ─▶ tick ─▶ tick ─▶ tick ┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄▶ tick ─▶
  *                          ▲ no news waits      ▲ news: it goes with the next tick
  *
- * While no news waits the clock stands still: most nodes have nothing to say most of the time, and a wake-up
- * costs more than everything else that a node at rest does. It goes on in step, as if it had never stood.
+ * While no news waits the clock stands still: most nodes have nothing to say most of the time, and
+ * a wake-up costs more than everything else that a node at rest does. It goes on in step, as if it
+ * had never stood.
  *
- * Among them are the suspect and the lately dead, who are told what they are accused of: one declared dead in error learns of
- * it this way, and refutes.
+ * Suspect and recently dead members are among them, and get the claims against them: a member
+ * declared dead in error learns of it this way, and refutes.
  * @see docs/protocols/swim.md, dissemination
  * @module
  */
@@ -20,7 +21,7 @@ import type { Member } from "../members/member.ts";
 export type GossiperConfig = Pick<MembershipConfig, "gossipIntervalMs" | "gossipNodes">;
 
 export interface GossiperNeeds {
-  /** Up to `count` distinct members who may hear news. */
+  /** Up to `count` distinct members that may get news. */
   gossipTargets(count: number, now: Instant, rng: Rng): readonly Member[];
 }
 
@@ -54,7 +55,7 @@ export class Gossiper {
     this.#next = later(now, rng.below(this.#config.gossipIntervalMs));
   }
 
-  /** Whether there is anything to tell. */
+  /** Whether there is news to send. */
   handleNews(waiting: boolean, now: Instant): void {
     this.#newsWaits = waiting;
     if (!waiting || now < this.#next) return;

@@ -26,7 +26,10 @@ import type { GossiperEffects } from "./gossiper.ts";
 import type { Suspicion, SuspicionEffects } from "./suspicion.ts";
 import type { Takeover, TakeoversEffects } from "./takeovers.ts";
 
-export type NewsSenderConfig = Pick<MembershipConfig, "retransmitMult" | "lastCall" | "piggyback">;
+export type NewsSenderConfig = Pick<
+  MembershipConfig,
+  "retransmitMult" | "lastCall" | "piggyback" | "gossipNodes"
+>;
 
 export interface NewsSenderNeeds {
   readonly call: CurrentCall;
@@ -62,8 +65,9 @@ export class NewsSender
   }
 
   /**
-   * Whom no packets reach is told all that we know instead; the news counts as sent, or it would wait for ever. A suspect or
-   * dead member hears what it is accused of, so that it can refute, and nothing else: another node may have its address.
+   * A member that no packets reach gets the whole state instead; the news counts as sent, or it
+   * would wait for ever. A suspect or dead member only gets the claim against it, so that it can
+   * refute it: another node may have its address.
    */
   gossip(target: Member): void {
     if (target.state !== "alive") {
@@ -77,15 +81,34 @@ export class NewsSender
     this.#call.effects.gossip(target.peer);
   }
 
-  /** We have come to know members by a state exchange: without gossip nobody else tells them of us. */
+  /**
+   * This node learned of members by a state exchange: without gossip, no other node announces this
+   * node to them.
+   */
   greet(): void {
     const { member } = this.#needs.local;
     if (!this.#config.piggyback && member.state === "alive") this.#multicast(member.said);
   }
 
   /**
-   * Whoever accuses us of what we have taken back has missed it, and nobody else will say it again. Members
-   * alone are told: the address of a packet proves nothing.
+   * This node has just joined another one. Until a third one knows of it, it is lost if the other stops, and packets between the two may
+   * use up the news. So it tells some others directly.
+   */
+  introduce(other: Address): void {
+    const { table, local } = this.#needs;
+    if (!this.#config.piggyback || local.member.state !== "alive") return;
+    const { now, rng, effects } = this.#call;
+    const targets = table.gossipTargets(this.#config.gossipNodes + 1, now, rng);
+    const others = targets.filter(({ address, state }) => address !== other && state === "alive");
+    for (const { peer } of others.slice(0, this.#config.gossipNodes)) {
+      effects.send(peer, local.member.said);
+    }
+  }
+
+  /**
+   * A node that repeats an accusation which this node has refuted has missed the refutation, and no
+   * other node will repeat that. Only members are answered, because the address of a packet proves
+   * nothing.
    */
   remind(from: Address): void {
     const accuser = this.#needs.table.at(from);
@@ -113,7 +136,7 @@ export class NewsSender
     this.#needs.aliveClaims.handleExamined(takeover, answered, this.#call.now, this);
   }
 
-  /** Whoever was accused, and lives, may have been too slow to answer. */
+  /** An accused member that lives may have been too slow to answer. */
   refuted(): void {
     this.#needs.health.change(1);
   }
@@ -132,8 +155,8 @@ export class NewsSender
   }
 
   /**
-   * SWIM before infection (§3): news goes to every member once, from the node that has made it. Nobody
-   * passes it on, and what is lost is lost.
+   * SWIM without infection (§3): the node that creates a piece of news sends it to every member
+   * once. Others do not pass it on, and lost news stays lost.
    */
   #multicast(claim: Alive | Suspect | Dead): void {
     const { name: self } = this.#needs.local.member;
@@ -141,7 +164,7 @@ export class NewsSender
     if (!isOurs) return;
     for (const member of this.#needs.table.all()) {
       const hears = member.state === "alive" || member.state === "suspect";
-      // The accused hears of it even as one of the dead, and may contradict.
+      // The accused member gets the claim even if it counts as dead, and may refute it.
       if (member.name !== self && (hears || member.name === claim.node)) {
         this.#call.effects.send(member.peer, claim);
       }

@@ -2,17 +2,18 @@
  * Suspicions: each gives a member some time to say that it is alive.
  *
  *     start ──▶ running ──last calls──▶ called ──timeout──▶ expired (the member is declared dead)
- *                │  ▲└──────────────────────┴──cancel: the member has spoken up, or somebody was quicker
- *                └──┘ confirm: somebody else suspects it, too, and the timeout shrinks
+ *                │  ▲└──────────────────────┴──cancel: the member has refuted, or another node was faster
+ *                └──┘ confirm: another node suspects it, too, and the timeout shrinks
  *
  *     0 confirmations   ├───────────────── longest ─────────────────┤
  *     1                 ├────── … ──────┤
  *     all needed        ├─ least ─┤
  *
- * One accuser may be slow itself and gets time to find that out; several that do not know of each other
- * are right. Before the end the suspect itself is told again: the news may have run out before the way to
- * it was open again, or the refutation may be lost on its way to us. Where hundreds are suspected at once, as when a network
- * splits, each is called less often, or not at all: ten packets to each would be a storm of every node's.
+ * A single accuser may be slow itself and gets time to find that out; several independent ones are
+ * right. Before the end, the suspect itself gets the suspicion again: the news may have ended
+ * before a broken connection was repaired, or the refutation may be lost. If hundreds are suspected
+ * at once, as when a network splits, each gets fewer of these calls, or none: ten packets to each
+ * would be a storm.
  * @see SWIM §4.2; Lifeguard §III.B; docs/protocols/lifeguard.md, suspicion
  * @module
  */
@@ -40,9 +41,9 @@ export interface Suspicion {
   readonly minTimeoutMs: number;
   /** What it began with. */
   readonly maxTimeoutMs: number;
-  /** Who suspected first. */
+  /** The first accuser. */
   readonly by: string;
-  /** Who else did, in the order in which we heard of it; at most as many as are needed. */
+  /** Further accusers in the order of their reports; at most as many as are needed. */
   readonly confirmedBy: readonly string[];
   /** Confirmations that shrink it to its least. */
   readonly confirmationsNeeded: number;
@@ -61,7 +62,7 @@ interface RunningSuspicion extends Suspicion {
 }
 
 export interface SuspicionEffects {
-  /** The member is soon declared dead: the time to tell it so. Comes some times in a row. */
+  /** The member will soon be declared dead: time for the next last call. */
   lastCall(member: Member): void;
   expired(member: Member, suspicion: Suspicion): void;
   /** Counts a call that was not made. */
@@ -105,7 +106,7 @@ export class Suspicions {
     return this.#running.size;
   }
 
-  /** What is known of the suspicion against `member`, if one is running. */
+  /** The running suspicion against `member`, if there is one. */
   of(member: Member): Suspicion | undefined {
     return this.#running.get(member);
   }
@@ -114,7 +115,7 @@ export class Suspicions {
   start(member: Member, by: string, living: number, now: Instant): void {
     const { suspicion, suspicionMult, suspicionMaxTimeoutMult, probeIntervalMs } = this.#config;
     const confirmationsNeeded = this.#confirmationsNeeded(living);
-    // Without suspicion, whoever does not answer has no time to object: SWIM without §4.2.
+    // Without suspicion, a member that does not answer has no time to refute: SWIM without §4.2.
     const least = suspicion ? suspicionTimeout(suspicionMult, living, probeIntervalMs) : 0;
     const longest = confirmationsNeeded > 0 ? least * suspicionMaxTimeoutMult : least;
     this.#running.set(member, {
@@ -133,8 +134,8 @@ export class Suspicions {
   }
 
   /**
-   * `by` suspects the same member. Returns whether that is worth telling on: it is of the first that are
-   * needed, each of whom counts once, whoever passes the word.
+   * `by` suspects the same member. Returns whether to pass that on: only the first accusers that
+   * are needed count, each once, whichever node reports them.
    */
   confirm(member: Member, by: string, now: Instant): boolean {
     const suspicion = this.#running.get(member);
@@ -243,7 +244,10 @@ export class Suspicions {
     this.#schedule(member, now);
   }
 
-  /** Sets the deadline for what comes next; not in the past, or it would look as if we were late. */
+  /**
+   * Sets the deadline for the next step; not in the past, which would look as if this node were
+   * late.
+   */
   #schedule(member: Member, now: Instant): void {
     const suspicion = this.#running.get(member) as RunningSuspicion;
     const next = later(endOf(suspicion), -suspicion.callsLeft * this.#callMs);
@@ -269,7 +273,10 @@ export class Suspicions {
 
 /** Even if three packets in ten are lost, all calls or their answers are in one case of a thousand. */
 const LAST_CALLS = 10;
-/** Last calls of a node in one probe interval, to all suspects together. */
+/**
+ * Last calls of a node in one probe interval, to all suspects together. Further ones are not sent
+ * (`tooManyLastCalls`), and the suspicion continues.
+ */
 export const MAX_LAST_CALLS = 512;
 
 function copyOf(suspicion: RunningSuspicion): RunningSuspicion {

@@ -4,13 +4,13 @@
  *     claim ──▶ ping the old address, by name, up to three times ──ack──▶ two nodes have one name: a conflict
  *                                                                └─silence─▶ the member has moved
  *
- * A process that comes back on another host, or a container with another address, is an ordinary restart;
- * waiting until its old self is declared dead and forgotten would keep it out for minutes. Two processes
- * under one name are a mistake, and the first of them must not be put out by the second. One question
- * tells them apart.
+ * A process that returns on another host, or a container with another address, is an ordinary
+ * restart. Waiting until its former self is declared dead and forgotten would keep it out for
+ * minutes. Two processes with one name are a mistake, and the second must not replace the first. A
+ * ping to the old address distinguishes the two cases.
  *
- * Of our own name it is the claimed address that is asked: a node whose clock was set back while it was down
- * is spoken of under a higher incarnation at the address of its former self.
+ * For the own name, the claimed address is pinged: if the clock of this node was set back while it
+ * was down, others report it with a higher incarnation at the address of its former self.
  * @see docs/protocols/healing.md, moves and conflicts
  * @module
  */
@@ -24,7 +24,10 @@ export type TakeoversConfig = Pick<MembershipConfig, "probeTimeoutMs" | "probeIn
 
 /** Pings to the old address: that all are lost is rare. */
 const PINGS = 3;
-/** Claims under examination at the same time; further ones are dropped, and come again. */
+/**
+ * Members with a claimed new address that are checked at the same time. Others wait for the next
+ * claim (`takeoverWaits`).
+ */
 const MAX_TAKEOVERS = 64;
 /** Probe intervals between two examinations of one claim. */
 const QUIET_INTERVALS = 5;
@@ -33,7 +36,7 @@ export interface Takeover {
   readonly claim: Alive;
   /** Where the claim says that the member is. */
   readonly claimed: Address;
-  /** Where we ask whether somebody of this name is there. */
+  /** The address that is asked for a node of this name. */
   readonly asked: Address;
   readonly teller: Teller;
 }
@@ -50,7 +53,7 @@ export interface SavedTakeovers {
 }
 
 export interface TakeoversEffects {
-  /** A ping to whoever is there, if that is its name. */
+  /** A ping to the node at the address, which answers only if it has that name. */
   pingAt(address: Address, name: string, seq: ProbeSeq): void;
   /** The name is answered for at the address that was asked, or not. */
   examined(takeover: Takeover, answered: boolean): void;

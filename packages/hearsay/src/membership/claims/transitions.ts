@@ -1,8 +1,9 @@
 /**
  * What becomes of a member once a claim is accepted.
  *
- * Each transition settles the row, the peer and the timers first and tells of it last: everybody by gossip,
- * the other tenants by a signal, the application by an event. The rules for what is accepted are in `claims.ts`.
+ * Each transition first updates the row, the peer and the timers, and reports last: to other
+ * members by gossip, to other tenants by a signal, to the application by an event. `alive-claims.ts`
+ * and `death-claims.ts` have the rules for accepting claims.
  * @see docs/protocols/swim.md, states
  * @module
  */
@@ -39,9 +40,9 @@ export interface TransitionsNeeds {
 }
 
 export interface TransitionsEffects extends Pick<TenantEffects, "notify" | "signal" | "drop"> {
-  /** Tells everybody, in place of what was told of the same member before. */
+  /** Sends news to all members, in place of earlier news about the same member. */
   spread(claim: Alive | Suspect | Dead): void;
-  /** We had to contradict somebody: a sign, for Lifeguard, that we are slow ourselves. */
+  /** This node had to refute a claim. For Lifeguard, that is a sign that it is slow itself. */
   refuted(): void;
 }
 
@@ -108,7 +109,7 @@ export class Transitions {
     this.renew(member, claim, teller, reason, now, effects);
   }
 
-  /** Takes over what an alive member says of itself; `cause` is why we believe that it is there. */
+  /** Accepts the claim of an alive member about itself; `cause` is the reason. */
   renew(
     member: Member,
     claim: Alive,
@@ -131,6 +132,7 @@ export class Transitions {
     const reason = previous === "suspect" && !hasMoved ? refuted : cause;
     if (previous !== "alive") this.#table.setState(member, "alive", reason, now);
     this.#lost.remove(member.name);
+    this.#gone.remove(member.name);
     effects.spread(said);
     if (previous === "dead" || previous === "left") {
       effects.signal({ type: "peerUp", peer: member.peer });
@@ -186,7 +188,7 @@ export class Transitions {
     this.#tell("leave", member, reason, now, effects);
   }
 
-  /** Somebody says of us what is not true: we say the contrary, louder. */
+  /** A wrong claim about this node: it refutes with a higher incarnation. */
   refute(
     claim: Refuting["claim"],
     was: Incarnation,
@@ -196,14 +198,18 @@ export class Transitions {
     effects: TransitionsEffects,
   ): void {
     const self = this.#local.member;
+    const isOfEarlierRun = claim === "alive" || was > self.incarnation;
     if (!this.#local.raiseAbove(was)) return effects.drop("incarnationsExhausted");
     effects.spread(self.said);
+    if (isOfEarlierRun) {
+      effects.signal({ type: "outdated", peer: self.peer, epoch: self.incarnation });
+    }
     effects.refuted();
     const reason = { type: "refuting", claim, was, by, from: this.informant(teller) } as const;
     this.#tell("alive", self, reason, now, effects);
   }
 
-  /** Two nodes answer for one name: told, and remembered; it changes nothing. */
+  /** Two nodes answer to one name: reported and remembered; nothing changes. */
   conflict(
     member: Member,
     claimed: Address,
@@ -218,7 +224,7 @@ export class Transitions {
     effects.notify({ type: "conflict", address, claimed, ...told });
   }
 
-  /** Tells the world that we are here. */
+  /** Announces this node to all members. */
   introduceSelf(now: Instant, effects: TransitionsEffects): void {
     const self = this.#local.member;
     this.#learnFeatures(self);
@@ -247,17 +253,20 @@ export class Transitions {
     this.#tell("leave", self, self.reason, now, effects);
   }
 
-  /** Who brought a claim, as far as we know. */
+  /** The node that sent a claim, as far as known. */
   informant({ via, address }: Teller): Informant {
     const name = this.#table.at(address)?.name;
     const last = this.#lastInformant;
-    // A packet and a state bring much news at a time: whoever brought it is remembered once.
+    // A packet or a state contains much news: its sender is created once.
     if (last?.address === address && last.via === via && last.name === name) return last;
     this.#lastInformant = { via, address, name };
     return this.#lastInformant;
   }
 
-  /** The reason of whoever is alive because somebody says so: the same for all that one packet or state tells. */
+  /**
+   * The reason of a member that is alive because another node reports it: one object for all claims
+   * of a packet or state.
+   */
   heardFrom(teller: Teller): Reason {
     const from = this.informant(teller);
     if (this.#lastHeard?.from !== from) this.#lastHeard = { type: "heardAlive", from };

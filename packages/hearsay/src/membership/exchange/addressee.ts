@@ -1,7 +1,7 @@
 /**
- * Whether a state exchange has reached whom it was meant for: addresses are given to others.
+ * Whether a state exchange has reached the intended node, because addresses are reused.
  *
- *     a join           is meant for whoever is there
+ *     a join           is meant for any node at that address
  *     a regular one    is opened with a member: it names the other side, and the answer names itself
  *
  * So two clusters never become one because an address was reused.
@@ -20,7 +20,7 @@ export interface AddresseeNeeds {
   at(address: Address): Pick<Member, "name" | "address"> | undefined;
 }
 
-/** What is wrong if the state of the other side does not name who was meant. */
+/** The fault if the state of the other side does not contain the intended member. */
 export function checkAddressee(
   rows: readonly PushNodeState[],
   { role, address, isJoin }: CheckedExchange,
@@ -28,7 +28,7 @@ export function checkAddressee(
 ): ExchangeFailure | undefined {
   if (isJoin) return undefined;
   const meant = role === "accepted" ? self : at(address);
-  // Whoever was dialed may be forgotten meanwhile.
+  // The dialed member may be forgotten meanwhile.
   if (meant === undefined || rows.some((row) => names(row, meant))) return undefined;
   return { reason: "otherCluster" };
 }

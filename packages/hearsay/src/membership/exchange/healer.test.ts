@@ -98,6 +98,7 @@ test("an ack that comes later than a probe interval opens nothing", () => {
 test.each([
   ["as many lost as left: every interval", 3, "bcd", 10_000],
   ["one of ten: every tenth", 10, "b", 100_000],
+  ["ten of fifty: as if there were eight", 40, "abcdefghij", 50_000],
   ["alone, and nobody lost: every interval", 0, "", 10_000],
   ["ten alive, and nobody lost: for the seeds' sake, as if one were", 10, "", 100_000],
 ])("%s, and half of that at least", (_, alive, names, intervalMs) => {

@@ -1,20 +1,21 @@
 /**
- * The healer: asks for members that were lost, and at the seeds, so that the parts of a cluster meet again
- * with nobody's help.
+ * The healer contacts lost members and seeds, so that the parts of a cluster meet again without
+ * help.
  *
  *     every interval   ping by name to some of the lost ──ack──▶ state exchange ──▶ a second one, soon after
  *                      "seeds wanted" ──▶ host resolves ──▶ state exchange with some who are no members
  *
- * A lost member's address may meanwhile be another's. The ping carries the name that we expect, and whoever
- * bears another does not answer: two clusters never become one because an address was reused. Seeds have no
- * name. They are the operator's word that whoever is there belongs to us, and are asked as a join asks.
+ * Another node may have a lost member's address by now. The ping carries the expected name, and a
+ * node with another name does not answer: two clusters never merge because an address was reused.
+ * Seeds have no name. The operator says that they belong to the cluster, so they are contacted like
+ * in a join.
  *
- * The first exchange tells each side that it was thought dead, the second, after the time that gossip takes,
- * brings what everybody has said to that.
+ * In the first exchange, each side learns that the other considered it dead. The second, after the
+ * time that gossip takes, spreads the refutations.
  *
- * All members of a large cluster lose the same one. So that it is not asked for by each of them every time,
- * the interval is longer the more members there are for each one lost; whoever has lost more than it has
- * left does not wait.
+ * All members of a large cluster lose the same members, and share the work of contacting them: the
+ * interval grows with the number of members for each lost one, and `SEEKERS` lost ones cause as many
+ * rounds as a thousand.
  * @see docs/protocols/healing.md
  * @module
  */
@@ -29,14 +30,22 @@ export type HealerConfig = Pick<
   "reconnectIntervalMs" | "reconnectNodes" | "probeIntervalMs" | "gossipIntervalMs"
 >;
 
-/** Rounds of gossip between the two exchanges with one who was lost. */
+/**
+ * Rounds that all members together begin in one interval, at most: parts of a cluster meet as soon as one of them has an answer, and
+ * members that are gone for good should cost the others nothing.
+ */
+const SEEKERS = 8;
+/** Rounds of gossip between the two exchanges with a lost member. */
 const SECOND_EXCHANGE_GOSSIPS = 10;
-/** First exchanges under way at the same time, and second ones that wait. */
+/**
+ * Exchanges with lost members at the same time. Others follow in a later round
+ * (`tooManyExchanges`).
+ */
 const MAX_EXCHANGES = 16;
 
 export interface HealerNeeds {
   readonly lost: LostMembers;
-  /** Whether anybody answers `seedsWanted`. */
+  /** Whether the host answers `seedsWanted`. */
   readonly hasSeeds: boolean;
   /** Alive members but ourselves. */
   alive(): number;
@@ -46,7 +55,7 @@ export interface HealerNeeds {
 }
 
 export interface HealerEffects {
-  /** A ping to whoever is there, if that is its name. */
+  /** A ping to the node at the address, which answers only if it has that name. */
   pingAt(address: Address, name: string, seq: ProbeSeq): void;
   /** Opens an exchange as a join does; `handleExchanged` follows. */
   openExchange(address: Address): ExchangeId;
@@ -101,13 +110,13 @@ export class Healer {
     this.#schedule(now, rng);
   }
 
-  /** Asks for nobody any more. */
+  /** Stops contacting members. */
   stop(): void {
     this.#next = NEVER;
     this.#again.length = 0;
   }
 
-  /** To be called after every input: somebody may have been lost, and be worth an earlier round. */
+  /** Called after every input: a newly lost member may need an earlier round. */
   reconsider(now: Instant, rng: Rng): void {
     const { losses } = this.#needs.lost;
     if (losses === this.#lossesSeen) return;
@@ -201,7 +210,7 @@ export class Healer {
 
   get #intervalMs(): number {
     const missing = Math.max(1, this.#needs.lost.size + this.#strangers);
-    const scale = Math.max(1, this.#needs.alive() / missing);
+    const scale = Math.max(1, this.#needs.alive() / Math.min(missing, SEEKERS));
     return Math.floor(this.#config.reconnectIntervalMs * scale);
   }
 }

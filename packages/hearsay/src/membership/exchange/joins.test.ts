@@ -24,6 +24,7 @@ function joinsOf(joinConcurrency: number) {
     return lines;
   };
   return {
+    joins,
     start: (id: number, addresses: string) =>
       run(() => joins.start(id, [...addresses] as Address[], effects)),
     done: (exchange: number, failure?: ExchangeFailure) =>
@@ -61,6 +62,15 @@ test("an address named twice is contacted once, and two joins do not mix", () =>
   expect(start(2, "b")).toEqual(["open b as 2"]);
   expect(done(2)).toEqual(['{"type":"joined","id":2,"contacted":["b"],"failed":[]}']);
   expect(done(1)).toEqual(['{"type":"joined","id":1,"contacted":["a"],"failed":[]}']);
+});
+
+test("an address is being contacted until its exchange is over", () => {
+  const { joins, start, done } = joinsOf(1);
+  start(1, "a");
+  const isContacting = () => ["a", "b"].map((address) => joins.isContacting(address as Address));
+  expect(isContacting()).toEqual([true, false]);
+  done(1);
+  expect(isContacting()).toEqual([false, false]);
 });
 
 test("nobody to contact is an outcome, too", () => {

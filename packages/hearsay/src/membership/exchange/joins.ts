@@ -1,15 +1,15 @@
 /**
- * Joins: state exchanges that somebody has asked for, some addresses at a time.
+ * Joins: state exchanges on request, some addresses at a time.
  *
  *     waiting ──▶ open ──▶ contacted
- *                  │  ▲└─▶ failed: nobody there, an answer that is none of ours, or tried too often
+ *                  │  ▲└─▶ failed: no node there, an invalid answer, or tried too often
  *                  ▼  │
  *                 later: the stream was cut off
  *
- * Whoever is joined by hundreds at once cuts streams off, because it has a limit on them. It will have
- * room in a moment, and for all of them if they do not come back at the same one: the wait varies, and
- * doubles each time. That nobody is there, or that it is another cluster, will not change in a moment, and is
- * told at once.
+ * A node that hundreds join at once closes streams, because it has a limit on them. It will have
+ * room in a moment, if they do not all return at the same time: so the wait varies, and doubles
+ * each time. An address without a node, or with another cluster, will not change in a moment, and
+ * is reported at once.
  * @see docs/protocols/healing.md, joins
  * @module
  */
@@ -73,6 +73,11 @@ export class Joins {
   /** Joins under way. */
   get size(): number {
     return this.#size;
+  }
+
+  /** Whether a join has opened an exchange with this address, which is under way. */
+  isContacting(address: Address): boolean {
+    return [...this.#byExchange.values()].some((attempt) => attempt.address === address);
   }
 
   /** Contacts each address, in this order. */
@@ -154,7 +159,7 @@ function copyOf({ id, waiting, contacted, failed, open }: Join): Join {
   return { id, waiting: [...waiting], contacted: [...contacted], failed: [...failed], open };
 }
 
-/** Somebody was there, and had no room or no time for us. */
+/** A node was there, but had no room or no time. */
 function wasCutOff({ reason }: ExchangeFailure): boolean {
   return reason === "reset" || reason === "closed";
 }

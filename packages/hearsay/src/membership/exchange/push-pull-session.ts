@@ -5,9 +5,10 @@
  *     accepted    hearing ──whole──▶ telling ──all written──▶ merge
  *                    └── a ping: answered and closed
  *
- * Whoever accepts checks the state, answers, and then merges it, so that its answer is what it knew before. If it refuses the
- * state, its answer is an error: else the other side would take over our members, and bring theirs by gossip. Nobody waits for the other's end of stream: all lengths are in
- * the messages.
+ * The accepting side checks the state, answers, and then merges it, so that its answer is what it
+ * knew before. If it refuses the state, it answers with an error: otherwise the other side would
+ * merge, and bring its members by gossip. Neither side waits for the other's end of stream, because
+ * all lengths are in the messages.
  * @module
  */
 import { DecodeError, encode } from "../../kernel/index.ts";
@@ -39,9 +40,9 @@ export interface SessionNeeds {
   readonly limits: StateLimits;
   /** Our state as of now, to be written piece by piece. */
   openState(join: boolean): StateWriter;
-  /** What is wrong with a state that has come in an exchange. */
+  /** The fault of a received state. */
   check(state: RemoteState, exchange: CheckedExchange): ExchangeFailure | undefined;
-  /** The member with this name, as a state tells of it. */
+  /** The member with this name in a state. */
   member(name: string): TellableMember | undefined;
 }
 
@@ -64,7 +65,7 @@ const REFUSALS: Readonly<Partial<Record<ExchangeFailure["reason"], string>>> = {
   otherCluster: "otherCluster",
 };
 
-/** What the other side is told, where there is no detail. */
+/** The text for the other side, if there is no detail. */
 const REFUSAL_WORDS: Readonly<Partial<Record<ExchangeFailure["reason"], string>>> = {
   vetoed: "this cluster does not admit yours",
   otherCluster: "this is a member of another cluster",
@@ -87,11 +88,11 @@ export class PushPullSession {
   readonly address: Address;
   readonly #needs: SessionNeeds;
   readonly #reader: StreamMessageReader;
-  /** Counted by whoever hands them over. */
+  /** Counted by the caller. */
   receivedBytes = 0;
   #join: boolean;
   #writer: StateWriter | undefined;
-  /** What has been heard and waits until all is told. */
+  /** Received data that waits until everything is sent. */
   #heard: RemoteState | undefined;
 
   constructor(
@@ -156,7 +157,7 @@ export class PushPullSession {
     effects.done(this, { reason });
   }
 
-  /** There is no room for what comes. */
+  /** There is no room for the incoming data. */
   handleOverload(effects: SessionEffects): void {
     this.#break({ reason: "overLimit" }, effects);
   }
@@ -217,7 +218,7 @@ export class PushPullSession {
     if (this.role === "accepted") this.#close(effects);
   }
 
-  /** Both states are on their ways: ours is told, theirs is taken over. */
+  /** Both states are on their way: the own one is sent, the other one is merged. */
   #close(effects: SessionEffects): void {
     effects.finish(this.id);
     const isJoining = this.role === "dialed" && this.#join;

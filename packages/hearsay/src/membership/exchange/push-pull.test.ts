@@ -19,6 +19,8 @@ interface Scene {
   readonly own?: number;
   readonly target?: string;
   readonly living?: number;
+  /** In place of `living`, if it changes. */
+  readonly counted?: { readonly living: number };
   readonly failure?: ExchangeFailure;
   readonly config?: Partial<MembershipConfig>;
 }
@@ -33,7 +35,7 @@ function stateOf(prefix: string, count: number, join = false): Uint8Array[] {
 }
 
 /** A node that knows five members, and its streams as lines. */
-function pushPullOf({ own = 5, target, living = 5, failure, config }: Scene = {}) {
+function pushPullOf({ own = 5, target, living = 5, counted, failure, config }: Scene = {}) {
   let lines: string[] = [];
   const written: number[] = [];
   const effects: PushPullEffects = {
@@ -59,7 +61,7 @@ function pushPullOf({ own = 5, target, living = 5, failure, config }: Scene = {}
       name: "a",
       limits: tiny,
       isOnlyWay: () => false,
-      living: () => living,
+      living: () => counted?.living ?? living,
       exchangeTarget: () => target as Address | undefined,
       openState: (join) => new StateWriter(members, 2, join),
       member: (name) => members.find(({ said }) => said.node === name),
@@ -252,6 +254,28 @@ describe("the schedule", () => {
     expect(timeout(200)).toEqual(["abort 1", "exchanged 1: timedOut"]);
     expect(timeout(2999)).toEqual([]);
     expect(timeout(3000)).toEqual(["dial c:1 as 2"]);
+  });
+
+  test("follows a join up, later each time, until both sides have known the same members twice", () => {
+    const own = { living: 4 };
+    const { pushPull, open, tell, timeout } = pushPullOf({ target: "c:1", own: 0, counted: own });
+    pushPull.start(at(0), { ...fixedRng, below: (most) => most - 1 });
+    /** The other side answers exchange `id` with the state of so many members. */
+    const answer = (id: number, members: number, ms: number) => {
+      tell({ type: "opened", exchange: exchange(id) }, ms);
+      const bytes = Buffer.concat(stateOf("x", members));
+      tell({ type: "chunk", exchange: exchange(id), bytes }, ms);
+      return pushPull.deadline - ms;
+    };
+    open(0, "b:1");
+    expect(answer(1, 4, 0)).toBe(160);
+    expect(timeout(160)).toEqual(["dial c:1 as 2"]);
+    own.living = 5;
+    expect(answer(2, 5, 160)).toBe(320);
+    expect(timeout(480)).toEqual(["dial c:1 as 3"]);
+    expect(answer(3, 4, 480)).toBe(640);
+    expect(timeout(1120)).toEqual(["dial c:1 as 4"]);
+    expect(answer(4, 5, 1120)).toBe(1000);
   });
 
   test("alone it asks nobody, and stopped it asks no more", () => {

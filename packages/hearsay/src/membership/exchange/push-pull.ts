@@ -1,9 +1,9 @@
 /**
- * State exchanges: now and then two members tell each other everything that they know.
+ * State exchanges: from time to time, two members send each other everything that they know.
  *
- * Gossip spreads news fast and forgets it; this repairs what gossip has missed. It is also how a node
- * joins: it asks a member for its state. Every interval, longer in large clusters, one alive member at
- * random is asked; others ask us at times of their choosing.
+ * Gossip spreads news fast and forgets it; this repairs what gossip has missed. It is also how a
+ * node joins: it asks a member for its state. Every interval, longer in large clusters, one alive
+ * member at random is asked; others ask us at times of their choosing.
  * @see docs/protocols/swim.md, state exchange
  * @module
  */
@@ -20,6 +20,8 @@ import type { MembershipConfig } from "../config.ts";
 import { pushPullScale } from "../formulas.ts";
 import { PushPullSession } from "./push-pull-session.ts";
 import type { SavedSession, SessionEffects, SessionNeeds } from "./push-pull-session.ts";
+import { NODE_STATE } from "../wire.ts";
+import type { PushNodeState } from "../wire.ts";
 import type { ExchangeFailure } from "./state-check.ts";
 import type { RemoteState } from "./state-stream.ts";
 
@@ -40,7 +42,7 @@ const ONLY_WAY_HASTE = 10;
 const FOLLOW_UP_GOSSIPS = 8;
 
 export interface PushPullNeeds extends SessionNeeds {
-  /** Living members, oneself included. */
+  /** Living members with this node. */
   living(): number;
   /** Whether state exchanges are the only news for some of them. */
   isOnlyWay(): boolean;
@@ -61,6 +63,8 @@ export interface SavedPushPull {
   readonly sessions: readonly SavedSession[];
   readonly deadlines: readonly (readonly [exchange: ExchangeId, at: Instant])[];
   readonly next: Instant;
+  readonly followUpMs: number;
+  readonly livingThen: number;
   readonly hastenAt: Instant;
   readonly dialed: number;
 }
@@ -71,8 +75,14 @@ export class PushPull {
   readonly #sessions = new Map<ExchangeId, PushPullSession>();
   readonly #deadlines = new Deadlines<ExchangeId>();
   #next: Instant = NEVER;
+  /** Wait after the last exchange, if it was a join or followed one up, until the next; otherwise 0. */
+  #followUpMs = 0;
+  /** Living members after that exchange. */
+  #livingThen = 0;
   /** When an exchange may be hastened again. */
   #hastenAt = -Infinity as Instant;
+  /** Living members that the other side of the latest exchange knew before it. */
+  #theirLiving = 0;
   #inbound = 0;
   /** Received on all streams that others have opened and that are under way. */
   #inboundBytes = 0;
@@ -103,7 +113,7 @@ export class PushPull {
     this.#next = NEVER;
   }
 
-  /** Opens an exchange with whoever is at `address`; `exchanged` follows. */
+  /** Opens an exchange with the node at `address`; `exchanged` follows. */
   open(address: Address, join: boolean, now: Instant, effects: PushPullEffects): ExchangeId {
     const id = ++this.#dialed as ExchangeId;
     this.#remember(new PushPullSession(id, "dialed", address, join, this.#needs), now);
@@ -111,7 +121,10 @@ export class PushPull {
     return id;
   }
 
-  /** Opens an exchange in place of gossip, with whom gossip does not reach: once in a probe interval. */
+  /**
+   * Opens an exchange in place of gossip, with members that gossip does not reach: once in a probe
+   * interval.
+   */
   hasten(address: Address, now: Instant, effects: PushPullEffects): void {
     if (now < this.#hastenAt) return;
     this.#hastenAt = later(now, this.#config.probeIntervalMs);
@@ -160,15 +173,18 @@ export class PushPull {
       sessions: [...this.#sessions.values()].map((session) => session.save()),
       deadlines: this.#deadlines.entries(),
       next: this.#next,
+      followUpMs: this.#followUpMs,
+      livingThen: this.#livingThen,
       hastenAt: this.#hastenAt,
       dialed: this.#dialed,
     };
   }
 
-  restore({ sessions, deadlines, next, hastenAt, dialed }: SavedPushPull): void {
-    for (const saved of sessions) {
+  restore(saved: SavedPushPull): void {
+    const { sessions, deadlines, next, followUpMs, livingThen, hastenAt, dialed } = saved;
+    for (const one of sessions) {
       const { stateRowsPerWrite } = this.#config;
-      const session = PushPullSession.restored(saved, this.#needs, stateRowsPerWrite);
+      const session = PushPullSession.restored(one, this.#needs, stateRowsPerWrite);
       this.#sessions.set(session.id, session);
       if (session.role !== "accepted") continue;
       this.#inbound++;
@@ -176,6 +192,8 @@ export class PushPull {
     }
     for (const [exchange, at] of deadlines) this.#deadlines.set(exchange, at);
     this.#next = next;
+    this.#followUpMs = followUpMs;
+    this.#livingThen = livingThen;
     this.#hastenAt = hastenAt;
     this.#dialed = dialed;
   }
@@ -186,12 +204,20 @@ export class PushPull {
   }
 
   /**
-   * Has the next exchange soon. Whoever joins while others do misses their news where gossip was unlucky,
-   * and they miss its: a second exchange, with somebody at random, finds out.
+   * Brings the next exchange forward. Nodes that join at the same time can miss news of each other;
+   * further exchanges with random members repair that, until nobody has joined since the last one and
+   * both sides know the same members.
    */
-  #followUp(now: Instant): void {
-    if (this.#next === NEVER) return;
-    this.#next = earlier(this.#next, later(now, FOLLOW_UP_GOSSIPS * this.#config.gossipIntervalMs));
+  #followUp({ isJoin }: PushPullSession, hasFailed: boolean, now: Instant): void {
+    if (isJoin && hasFailed) return;
+    const living = this.#needs.living();
+    const isSettled = living === this.#livingThen && living === this.#theirLiving && !hasFailed;
+    this.#livingThen = living;
+    if (isJoin) this.#followUpMs = FOLLOW_UP_GOSSIPS * this.#config.gossipIntervalMs;
+    else this.#followUpMs = isSettled ? 0 : 2 * this.#followUpMs;
+    if (this.#followUpMs > this.#intervalMs) this.#followUpMs = 0;
+    if (this.#next === NEVER || this.#followUpMs === 0) return;
+    this.#next = earlier(this.#next, later(now, this.#followUpMs));
   }
 
   /** All states on their way in are held until they are whole: together they may not be too large. */
@@ -223,7 +249,10 @@ export class PushPull {
       finish: (id) => effects.finish(id),
       abort: (id) => effects.abort(id),
       drop: (reason) => effects.drop(reason),
-      merge: (state, from, joining) => effects.merge(state, from, joining),
+      merge: (state, from, joining) => {
+        effects.merge(state, from, joining);
+        this.#theirLiving = state.rows.filter(isLiving).length;
+      },
       done: (session, failure) => this.#finish(session, failure, now, effects),
     };
   }
@@ -234,7 +263,7 @@ export class PushPull {
     now: Instant,
     effects: PushPullEffects,
   ): void {
-    if (failure === undefined && session.role === "dialed" && session.isJoin) this.#followUp(now);
+    if (session.role === "dialed") this.#followUp(session, failure !== undefined, now);
     this.#sessions.delete(session.id);
     this.#deadlines.delete(session.id);
     if (session.role === "accepted") {
@@ -242,4 +271,8 @@ export class PushPull {
       this.#inboundBytes -= session.receivedBytes;
     } else effects.exchanged(session.id, failure);
   }
+}
+
+function isLiving({ state }: PushNodeState): boolean {
+  return state === NODE_STATE.alive || state === NODE_STATE.suspect;
 }

@@ -39,6 +39,6 @@ test("versions that do not go together refuse the whole state", () => {
   expect(check(row("b"), row("c", { versions }))).toMatchObject({ reason: "incompatible" });
   expect(check(row("b"), row("c", { versions: new Uint8Array(0) }))).toEqual({
     reason: "incompatible",
-    detail: "c speaks a version that not all understand",
+    detail: "c has a protocol version that not all members support",
   });
 });

@@ -14,7 +14,7 @@ import { NODE_STATE } from "../wire.ts";
 import type { PushNodeState } from "../wire.ts";
 import { ToldRow } from "./state-stream.ts";
 
-/** What is wrong with a state, or why an exchange has failed. */
+/** Faults of a state, and reasons for a failed exchange. */
 export interface ExchangeFailure {
   readonly reason: JoinFailure;
   readonly detail?: string;
@@ -22,7 +22,7 @@ export interface ExchangeFailure {
 
 /** The members that we know. */
 export interface KnownMembers {
-  /** Whether all that we have ever known spoke the most usual dialect. */
+  /** Whether all known members have the most usual versions. */
   readonly areAlike: boolean;
   all(): Iterable<Member>;
 }
@@ -41,7 +41,7 @@ export function checkState(
     if (name === "" || isLonger(name, config.maxNameBytes)) {
       return malformed(`a member whose name is not of 1 to ${config.maxNameBytes} bytes`);
     }
-    // What was never encoded has come from a table, where each has one row.
+    // Rows that were never encoded come from a table, which has each member once.
     if (row instanceof ToldRow) continue;
     if (names.has(name)) return malformed(`two rows for ${name}`);
     if (state > NODE_STATE.left) return malformed(`${name} in an unknown state (${state})`);
@@ -50,12 +50,15 @@ export function checkState(
   if (areAlike) return undefined;
   const stranger = incompatibleNode(dialects(rows, known.all()));
   if (stranger === undefined) return undefined;
-  return { reason: "incompatible", detail: `${stranger} speaks a version that not all understand` };
+  return {
+    reason: "incompatible",
+    detail: `${stranger} has a protocol version that not all members support`,
+  };
 }
 
 /**
- * What is wrong if all who name their cluster in `rows` name another than `ours`. Members without a name go with any: names can be
- * given to a running cluster, node by node.
+ * The fault if all members in `rows` with a cluster name have another one than `ours`. Members
+ * without a name fit any cluster, so names can be given node by node.
  */
 export function checkCluster(
   rows: readonly PushNodeState[],
@@ -74,7 +77,7 @@ export function checkCluster(
   return { reason: "otherCluster", detail };
 }
 
-/** The first of each kind: nearly all speak the same, and all who do count as one. */
+/** The first of each kind: nearly all members have the same versions, and count as one. */
 function dialects(
   rows: readonly PushNodeState[],
   known: Iterable<Member>,

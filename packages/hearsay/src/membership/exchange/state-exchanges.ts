@@ -56,10 +56,13 @@ export class StateExchanges implements PushPullEffects, JoinsEffects, HealerEffe
 
   merge(state: RemoteState, from: Address, joining: boolean): void {
     const { now, rng } = this.#call;
-    const { news } = this.#needs;
-    mergeState(state, from, this.#needs, now, rng, news);
+    const { joins, news } = this.#needs;
+    mergeState(state, from, joining, this.#needs, now, rng, news);
     const peer = this.#needs.table.at(from)?.peer ?? NO_PEER;
-    news.signal({ type: "stateMerged", peer, joining, application: state.application });
+    const healing = joining && !joins.isContacting(from);
+    news.signal({ type: "stateMerged", peer, joining, healing, application: state.application });
+    // Streams that others have opened come from no member's address.
+    if (joining && peer !== NO_PEER) news.introduce(from);
   }
 
   pingAt(address: Address, name: string, seq: ProbeSeq): void {

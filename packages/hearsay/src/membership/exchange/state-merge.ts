@@ -12,6 +12,7 @@
 import type { Address, Instant, Rng } from "../../kernel/index.ts";
 import type { AliveClaims, AliveClaimsEffects } from "../claims/alive-claims.ts";
 import type { DeathClaims } from "../claims/death-claims.ts";
+import type { LocalMember } from "../members/local-member.ts";
 import type { MemberTable } from "../members/member-table.ts";
 import { NODE_STATE } from "../wire.ts";
 import type { Alive, PushNodeState } from "../wire.ts";
@@ -22,13 +23,15 @@ export interface StateMergeNeeds {
   readonly table: MemberTable;
   readonly aliveClaims: AliveClaims;
   readonly deathClaims: DeathClaims;
+  readonly local: LocalMember;
 }
 
-/** `from` is where the state has come from. */
+/** `from` is where the state has come from; `joining` says that we have asked for it in order to join. */
 export function mergeState(
   state: RemoteState,
   from: Address,
-  { table, aliveClaims, deathClaims }: StateMergeNeeds,
+  joining: boolean,
+  { table, local, aliveClaims, deathClaims }: StateMergeNeeds,
   now: Instant,
   rng: Rng,
   effects: AliveClaimsEffects,
@@ -51,6 +54,11 @@ export function mergeState(
         deathClaims.handleRumour({ node, incarnation }, rumour, teller, now, effects);
       }
     }
+  }
+  if (joining && !local.hasAsked) {
+    local.hasAsked = true;
+    const us = state.rows.find(({ name }) => name === local.member.name);
+    if (us !== undefined) aliveClaims.hearOfEarlierRun(us.incarnation, teller, now, effects);
   }
 }
 

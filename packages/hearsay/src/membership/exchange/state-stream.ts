@@ -26,7 +26,7 @@ import {
 } from "../wire.ts";
 import type { Alive, ErrorReply, Ping, PushNodeState, PushPullHeader } from "../wire.ts";
 
-/** A member as we tell of it: it may change when that is on its way, the row does not. */
+/** A copy of the member's row: the member may change while the state is being sent. */
 export class ToldRow implements PushNodeState {
   readonly said: Alive;
   readonly incarnation: Incarnation;
@@ -114,7 +114,7 @@ export class StateWriter {
   readonly #application: Uint8Array;
   #next = -1;
 
-  /** `join` is told to the other side. */
+  /** `join` is sent to the other side. */
   constructor(
     members: readonly TellableMember[],
     rowsPerWrite: number,
@@ -131,7 +131,10 @@ export class StateWriter {
     return this.#next >= this.#members.length;
   }
 
-  /** What is still to be told: of members that `isLive`, by name, because their rows may change yet. */
+  /**
+   * Members that still have to be sent: those that are live, by name, because their rows may
+   * change.
+   */
   save(isLive: (member: TellableMember) => boolean): SavedStateWriter {
     const rows = this.#members.slice(Math.max(this.#next, 0)).map((member) => {
       const { said, incarnation, state } = member;

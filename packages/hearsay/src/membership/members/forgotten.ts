@@ -3,9 +3,10 @@
  *
  *     dead, left ──gossipToTheDeadMs──▶ forgotten: name → incarnation ──forgottenMs, or too many──▶ unknown
  *
- * Without this memory a member that is gone for good comes back as a ghost: whoever missed the news tells of
- * it as alive, whoever has forgotten it takes it for new, and the two infect each other for ever. So a claim
- * under an incarnation that is known to be over wakes nobody, row or no row.
+ * Without this memory, a member that is gone for good could return as a ghost: a node that missed
+ * the news reports it as alive, one that has forgotten it accepts it as new, and the two inform
+ * each other for ever. So a claim under an incarnation that is known to be over is ignored, with or
+ * without a row.
  * @see docs/protocols/healing.md, no ghosts
  * @module
  */
@@ -33,8 +34,8 @@ export class Forgotten {
   }
 
   /**
-   * Nobody of this name lives under `incarnation` or below. Of too many the oldest memory makes room; returns whether
-   * one did.
+   * No member of this name lives under `incarnation` or below. Beyond the limit, the oldest entry
+   * is removed; returns whether one was.
    */
   remember(name: string, incarnation: Incarnation, now: Instant): boolean {
     const { maxForgotten, forgottenMs } = this.#config;

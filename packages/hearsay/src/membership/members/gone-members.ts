@@ -1,9 +1,9 @@
 /**
- * Those who have died or left lately: for people to see, long after the member table has forgotten them.
+ * Members that died or left lately, for people, long after the member table has forgotten them.
  *
  *     dead, left ──gossipToTheDeadMs──▶ forgotten by the table, listed here ──goneMs, or back again──▶ not listed
  *
- * Nobody is told of this list, and nothing asks it but the application: it costs a row for each, and no time.
+ * This list is for the application only: it costs a row for each member, and no time.
  * @module
  */
 import { NO_PEER } from "../../kernel/index.ts";
@@ -19,7 +19,10 @@ export type GoneMembersConfig = Pick<MembershipConfig, "maxGone" | "goneMs">;
 type GoneMember = Pick<
   Member,
   "said" | "address" | "incarnation" | "state" | "stateChangedAt" | "reason"
->;
+> & {
+  /** An operator wants to see it no more. */
+  readonly pruned?: true;
+};
 
 export class GoneMembers {
   readonly #config: GoneMembersConfig;
@@ -39,10 +42,12 @@ export class GoneMembers {
     { said, address, incarnation, state, stateChangedAt, reason }: Member,
     now: Instant,
   ): boolean {
+    const pruned = this.isPruned(said.node) && ({ pruned: true } as const);
     this.#byName.delete(said.node);
-    this.#byName.set(said.node, { said, address, incarnation, state, stateChangedAt, reason });
-    for (const [oldest, gone] of this.#byName) {
-      if (this.#isListed(gone, now)) break;
+    const gone = { said, address, incarnation, state, stateChangedAt, reason, ...pruned };
+    this.#byName.set(said.node, gone);
+    for (const [oldest, { stateChangedAt: since }] of this.#byName) {
+      if (now - since <= this.#config.goneMs) break;
       this.#byName.delete(oldest);
     }
     const [oldest] = this.#byName.keys();
@@ -54,11 +59,25 @@ export class GoneMembers {
     this.#byName.delete(name);
   }
 
-  /** Who was dead has said goodbye after all, or an operator has for it. */
+  /** A dead member has left after all, or an operator has declared it left. */
   depart(name: string, incarnation: Incarnation, reason: Reason, now: Instant): void {
     const gone = this.#byName.get(name);
     if (gone === undefined || gone.state === "left") return;
     this.#byName.set(name, { ...gone, incarnation, state: "left", stateChangedAt: now, reason });
+  }
+
+  /**
+   * Removes a member from the list, which the table may still have. It is listed again when it
+   * returns.
+   */
+  prune(name: string, member: Member | undefined, now: Instant): void {
+    if (member !== undefined) this.add(member, now);
+    const gone = this.#byName.get(name);
+    if (gone !== undefined) this.#byName.set(name, { ...gone, pruned: true });
+  }
+
+  isPruned(name: string): boolean {
+    return this.#byName.get(name)?.pruned === true;
   }
 
   get(name: string, now: Instant): MemberView | undefined {
@@ -79,8 +98,8 @@ export class GoneMembers {
     for (const gone of saved) this.#byName.set(gone.said.node, gone);
   }
 
-  #isListed({ stateChangedAt }: GoneMember, now: Instant): boolean {
-    return now - stateChangedAt <= this.#config.goneMs;
+  #isListed({ stateChangedAt, pruned }: GoneMember, now: Instant): boolean {
+    return pruned !== true && now - stateChangedAt <= this.#config.goneMs;
   }
 }
 

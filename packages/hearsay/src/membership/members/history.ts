@@ -1,10 +1,10 @@
 /**
- * History: the latest changes of each member, with their reasons, so that what happened an hour ago can be
- * explained although the member is forgotten.
+ * History: the latest changes of each member, with their reasons, so that what happened an hour ago
+ * can be explained although the member is forgotten.
  *
  *     a ring for each member:  historyEntries       all rings together:  maxHistoryBytes
  *
- * When the memory is full, the member whose last change is longest ago is left out first.
+ * If the memory is full, the history of the member without changes for longest is removed first.
  * @module
  */
 import type { Address, Incarnation, Instant } from "../../kernel/index.ts";
@@ -51,7 +51,7 @@ export class History {
     return this.#bytes;
   }
 
-  /** What is remembered of a member, oldest first. */
+  /** The remembered changes of a member, oldest first. */
   of(name: string): readonly HistoryEntry[] {
     return entriesOf(this.#rings.get(name)).slice();
   }

@@ -1,5 +1,5 @@
 /**
- * Ourselves: the one member whose incarnation we may raise and whose metadata we make.
+ * This node: the only member whose incarnation it may raise and whose metadata it makes.
  * @module
  */
 import { utf8Size } from "../../codec/index.ts";
@@ -10,19 +10,21 @@ import type { Tags } from "../tags.ts";
 import type { Alive, Dead, Suspect } from "../wire.ts";
 import type { Member } from "./member.ts";
 
-/** Incarnations are 32 bits on the wire. Nobody can speak up after the last one. */
+/** Incarnations have 32 bits on the wire. After the last one, no refutation is possible. */
 export const LAST_INCARNATION = 0xffff_ffff;
 
 export class LocalMember {
   readonly member: Member;
-  /** Has said goodbye: what others say of us is not refuted any more. */
+  /** A member has told us what it knew before it knew of this run. */
+  hasAsked = false;
+  /** This node has left: it no longer refutes claims. */
   isLeaving = false;
 
   constructor(member: Member) {
     this.member = member;
   }
 
-  /** What we say to whoever takes us for alive when we have left; nothing before. */
+  /** The answer to nodes that consider this node alive after it has left; nothing before. */
   get farewell(): Dead | undefined {
     if (!this.isLeaving) return undefined;
     const { name, incarnation } = this.member;
@@ -35,8 +37,8 @@ export class LocalMember {
   }
 
   /**
-   * Takes the next incarnation, above `accused` if that is higher than ours. Returns whether there was one:
-   * whoever accuses the last incarnation of all cannot be contradicted.
+   * Takes the next incarnation, above `accused` if that is higher. Returns whether there was one:
+   * an accusation with the last incarnation cannot be refuted.
    */
   raiseAbove(accused: number): boolean {
     const next = Math.max(this.member.incarnation, accused) + 1;

@@ -1,11 +1,13 @@
 /**
- * The lost: members that were declared dead and may come back, with the address at which to ask for them.
+ * The lost: members that were declared dead and may come back, with the address at which to ask for
+ * them.
  *
  *     dead ──▶ lost ──▶ alive again, left, or at another address: no longer
  *                └───── reconnectTimeoutMs is over, or too many: the longest lost are given up, but for a few
  *
- * The member table forgets the dead within minutes; this list is what is left of the other half after a long
- * partition. Its last few are never given up for being old: a node that lost everybody still knows whom to ask.
+ * The member table forgets dead members within minutes; this list keeps the other half of the
+ * cluster during a long partition. The last few never expire: a node that lost all others still has
+ * addresses to contact.
  * @see docs/protocols/healing.md
  * @module
  */
@@ -70,7 +72,7 @@ export class LostMembers {
     return this.#byName.delete(longest.name);
   }
 
-  /** It is back, or has said goodbye: there is nobody to ask for any more. */
+  /** The member has returned or left, so it is no longer contacted. */
   remove(name: string): boolean {
     return this.#byName.delete(name);
   }
@@ -102,8 +104,8 @@ export class LostMembers {
   }
 
   /**
-   * As rows of a state: whoever holds one of them for alive will ask it, and it will speak up. Peers check
-   * the versions of the dead, too, so they get our own.
+   * As rows of a state: a node that considers one of them alive will probe it, and it will refute.
+   * Peers check the versions of dead members, too, so the rows have this node's.
    */
   rows(versions: Uint8Array): TellableMember[] {
     return [...this.#byName.values()].map(({ name, address, incarnation }) => {

@@ -19,7 +19,10 @@ function wordsOf(name: string, i: number): [said: Alive, address: Address] {
 /** A table of `self` and `m1`..`m<others>`. */
 function tableOf(others: number, rng = new Sfc32(1)) {
   const peers = new TestPeers();
-  const table = new MemberTable({ maxMembers: 1000, gossipToTheDeadMs: 30_000 }, peers);
+  const table = new MemberTable(
+    { maxMembers: 1000, gossipToTheDeadMs: 30_000, gossipNodes: 3 },
+    peers,
+  );
   table.addSelf(...wordsOf("self", 0), REASON, at(0));
   const members: Member[] = [];
   for (let i = 1; i <= others; i++) {

@@ -1,12 +1,12 @@
 /**
- * The member table: everybody we know of, in the orders in which they are needed.
+ * The member table: all known members, in the orders in which they are needed.
  *
  *     by name, by peer     to find a member
  *     by state             to choose some at random: see `state-order.ts`
  *     probe order          shuffled round robin, so that each member is probed within 2n - 1 rounds
  *
- * Oneself is a member like the others, found and counted, but in neither order: nobody probes itself or
- * gossips with itself.
+ * This node is a member like the others, found and counted, but in neither order, because it does
+ * not probe itself or gossip with itself.
  * @see SWIM §4.3, docs/protocols/swim.md
  * @module
  */
@@ -31,7 +31,10 @@ import { equalBytes, Member, NO_META } from "./member.ts";
 import type { MemberState } from "./member.ts";
 import { StateOrder } from "./state-order.ts";
 
-export type MemberTableConfig = Pick<MembershipConfig, "maxMembers" | "gossipToTheDeadMs">;
+export type MemberTableConfig = Pick<
+  MembershipConfig,
+  "maxMembers" | "gossipToTheDeadMs" | "gossipNodes"
+>;
 
 const FIRST_SLOTS = 8;
 
@@ -52,19 +55,22 @@ export interface SavedMemberTable {
 export class MemberTable implements Audience, PeerSampler {
   readonly #config: MemberTableConfig;
   readonly #peers: Peers;
-  /** In the order in which we heard of them. */
+  /** In the order in which they became known. */
   #all: Member[] = [];
   /** Index: slot of the peer. */
   readonly #bySlot: (Member | undefined)[] = [];
-  /** Who that is: rows lie all over the memory, and most of whom we hear we only want to know. Same index. */
+  /**
+   * The peers of the rows: rows are spread over the memory, and most messages only need the
+   * identity. Same index.
+   */
   #peerBySlot = new Int32Array(0);
   readonly #byState = new StateOrder();
   #probeOrder: Member[] = [];
   #probeNext = 0;
   #forgotten: readonly Member[] = NOBODY;
-  /** Whether all that we have ever known spoke the most usual dialect. */
+  /** Whether all members ever known had the most usual versions. */
   areAlike = true;
-  /** Of the member heard of last: many have the same. */
+  /** Of the latest member: many have the same. */
   #lastMeta = NO_META;
 
   constructor(config: MemberTableConfig, peers: Peers) {
@@ -72,20 +78,20 @@ export class MemberTable implements Audience, PeerSampler {
     this.#peers = peers;
   }
 
-  /** Rows in the table: oneself, and the dead and left that are not yet forgotten. */
+  /** Rows in the table: this node, and dead and left members that are not yet forgotten. */
   get known(): number {
     return this.#all.length;
   }
 
   /**
-   * Alive and suspect members, and oneself: the n of every formula. The dead and the left confirm no suspicion and pass
-   * on no news, so a cluster that has shrunk works as one that was never larger.
+   * Alive and suspect members with this node: the n of every formula. Dead and left members confirm
+   * no suspicion and pass on no news, so a cluster that has shrunk behaves like a small one.
    */
   get living(): number {
     return this.#byState.living + 1;
   }
 
-  /** Alive members to choose from: all but oneself. */
+  /** Alive members without this node. */
   get size(): number {
     return this.#byState.alive;
   }
@@ -127,9 +133,14 @@ export class MemberTable implements Audience, PeerSampler {
     });
   }
 
-  /** The alive do. A suspect or dead member may have refuted, or another node may be at its address. */
+  /**
+   * The alive do. A suspect or dead member may have refuted, or another node may be at its address. Where
+   * no gossip tells it what it is accused of, it learns that from the news on pings and acks.
+   */
   hears(peer: PeerId): boolean {
-    return this.byPeer(peer)?.state === "alive";
+    const member = this.byPeer(peer);
+    if (member === undefined) return false;
+    return member.state === "alive" || this.#config.gossipNodes === 0;
   }
 
   addressee(peer: PeerId): Addressee | undefined {
@@ -142,7 +153,7 @@ export class MemberTable implements Audience, PeerSampler {
     return this.byPeer(this.#peers.at(address));
   }
 
-  /** All, in the order in which we heard of them. */
+  /** All members, in the order in which they became known. */
   all(): readonly Member[] {
     return this.#all;
   }
@@ -152,7 +163,7 @@ export class MemberTable implements Audience, PeerSampler {
     return this.#all.toSorted((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** Adds oneself. */
+  /** Adds this node. */
   addSelf(said: Alive, address: Address, reason: Reason, now: Instant): Member {
     const peer = this.#peers.intern(said.node, address);
     // The peer's own text: each claim that is read makes another one.
@@ -181,8 +192,8 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   /**
-   * What `peer` says of itself, for its row: the claim as it came, or an equal one that shares with others what is
-   * equal in most. There is one for each member at each node.
+   * The claim of `peer` about itself, for its row: as it came, or an equal object that shares
+   * common values with others. Each node has one for each member.
    */
   wordsOf(claim: Alive, peer: PeerId): Alive {
     const { ip, port } = this.#peers.partsOf(peer);
@@ -197,7 +208,7 @@ export class MemberTable implements Audience, PeerSampler {
     if (isShared) return claim;
     const { type, incarnation } = claim;
     if (!equalBytes(meta, this.#lastMeta)) this.#lastMeta = meta;
-    // An IPv4 address in 16 bytes is told on in 16 bytes.
+    // An IPv4 address in 16 bytes is passed on in 16 bytes.
     const addr = equalBytes(claim.addr, ip) ? ip : claim.addr;
     const shared = { addr, port, meta: this.#lastMeta, versions };
     return { type, incarnation, node: this.#peers.nameOf(peer), ...shared };
@@ -214,7 +225,7 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   /**
-   * The next member to probe. When everybody has had a turn, the long gone are forgotten and the others
+   * The next member to probe. After each pass, forgotten members are removed and the others
    * shuffled.
    */
   nextTarget(now: Instant, rng: Rng): Member | undefined {
@@ -251,7 +262,9 @@ export class MemberTable implements Audience, PeerSampler {
     return this.#byState.choose("alive", count, rng, (member) => member !== target);
   }
 
-  /** Up to `count` members to gossip with: also the suspect and the lately dead, who may refute. */
+  /**
+   * Up to `count` members to gossip with, also suspect and recently dead ones, which may refute.
+   */
   gossipTargets(count: number, now: Instant, rng: Rng): Member[] {
     return this.#byState.choose("dead", count, rng, (member) => {
       return member.state !== "dead" || !this.#isLongGone(member, now);
@@ -281,7 +294,7 @@ export class MemberTable implements Audience, PeerSampler {
     };
   }
 
-  /** Of a table that knows oneself alone. */
+  /** Of a table that only has this node. */
   restore(saved: SavedMemberTable): void {
     const [self] = this.#all;
     this.#all = [];

@@ -1,8 +1,8 @@
 /**
  * A member: the row that we keep, and the copy that we show.
  *
- * Rows are lean, because there is one of each member at each node: nothing in them is made before it
- * is needed, and what is equal in most of them (no metadata, the usual versions) is shared.
+ * Rows are small, because each node has one for each member: nothing in them is made before it is
+ * needed, and common values (no metadata, the usual versions) are shared.
  * @module
  */
 import { DecodeError } from "../../kernel/index.ts";
@@ -27,7 +27,7 @@ export class Member {
   // What probes and exchanges of states look at comes first: these five lie in one or two lines of a cache, and
   // where there are a million rows each line is waited for.
   peer: PeerId;
-  /** What it says of itself, as whoever told us said it: told on as it is, and not to be changed. */
+  /** The member's claim about itself as received: passed on unchanged, and never modified. */
   said: Alive;
   /** That of the last word on it, be it others'. */
   incarnation: Incarnation;
@@ -60,7 +60,7 @@ export class Member {
     this.date(said.incarnation);
   }
 
-  /** Somebody has said something of it, under this incarnation. */
+  /** A claim about the member, under this incarnation. */
   date(incarnation: Incarnation): void {
     this.incarnation = incarnation;
     this.rowBytes = 0;
@@ -79,7 +79,7 @@ export class Member {
 /** Finds the rows of members that were saved by name. */
 export type FindMember = (name: string) => Member;
 
-/** What a state exchange tells of one member. */
+/** A member in a state exchange. */
 export type TellableMember = Pick<Member, "said" | "incarnation" | "state"> &
   Partial<Pick<Member, "rowBytes" | "peer">>;
 

@@ -1,5 +1,5 @@
 /**
- * What a member says of itself, where it is made rather than heard.
+ * Makes a member's claims about itself that were not received.
  * @module
  */
 import { addressParts } from "../../kernel/index.ts";

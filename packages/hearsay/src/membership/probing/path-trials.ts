@@ -4,12 +4,13 @@
  *     trying      small pings, large pings, a ping over TCP ──all answered, or time is up──▶ listening or done
  *     listening   does any datagram of the member reach us? It is asked to ping us, if a link leads there
  *
- * A probe asks whether a member lives, and any way will do. A trial asks about the way: its pings are datagrams, whatever is
- * known of the member, and no relay helps. It judges nobody; but a member that only the stream has reached counts as
- * blocked from then on, as it does for the prober.
+ * A probe finds out whether a member lives, and uses any way. A trial tests the way: its pings are
+ * always datagrams, and relays do not help. It never changes the member's state; but a member that
+ * only the stream has reached counts as blocked from then on, as in a probe.
  *
- * A large ping is a ping with an ack behind it that nobody waits for, as long as the packet has room. A member that is asked to
- * ping the one who asks does so by datagram: then it is seen whether its datagrams reach us, although ours do not reach it.
+ * A large ping is a ping with an unneeded ack behind it, which fills the packet. A member that is
+ * asked to ping the sender does so by datagram: this shows whether its datagrams arrive here,
+ * although the datagrams of this node do not reach it.
  * @see docs/doctor.md
  * @module
  */
@@ -21,7 +22,7 @@ import type { TcpPingResult } from "./tcp-pinger.ts";
 
 export type PathTrialsConfig = Pick<MembershipConfig, "probeTimeoutMs" | "probeIntervalMs">;
 
-/** Trials under way at the same time; further ones are refused. */
+/** Running trials of connections to members. More are refused with `ERR_QUEUE_FULL`. */
 export const MAX_TRIALS = 64;
 /** Pings of each size: that most of them are lost by chance is rare. */
 const PINGS = 10;
@@ -39,7 +40,7 @@ export interface TriedCount {
   readonly answered: number;
 }
 
-/** What came of a trial. Outcome of the command `tryPath`. */
+/** The result of a trial. Outcome of the command `tryPath`. */
 export interface PathTried {
   readonly type: "pathTried";
   readonly id: number;
@@ -57,7 +58,7 @@ export interface PathTried {
 
 export interface PathTrialsNeeds {
   nextSeq(): ProbeSeq;
-  /** Living members, oneself included. */
+  /** Living members with this node. */
   living(): number;
   /** The member of this name: it may be forgotten while a trial is under way. */
   member(name: string): Member | undefined;
@@ -250,7 +251,7 @@ export class PathTrials {
       const patienceMs = Math.max(PATIENCE * probeTimeoutMs, ASKED_MS);
       this.#deadlines.set(trial.id, later(now, patienceMs));
     } else {
-      // Nobody can be asked; but the member probes each of the others in turn.
+      // There is no helper; but the member probes each of the others in turn.
       const turnMs = this.#needs.living() * probeIntervalMs;
       this.#deadlines.set(trial.id, later(now, Math.min(turnMs, LISTEN_MS)));
     }

@@ -1,10 +1,10 @@
 /**
- * Sends pings by the way that leads to the member, and reports what came of them.
+ * Sends pings by the way that reaches the member, and reports the results.
  *
  *     packets get there        as a datagram, or on a link where datagrams are blocked
  *     they do not              over TCP
  *
- * The parts that ask for pings choose whom and when; this knows memberlist's messages.
+ * The callers choose the member and the time; this file knows memberlist's messages.
  * @see ways.ts, udp-watch.ts; docs/tcp-only.md
  * @module
  */
@@ -43,8 +43,8 @@ export interface PingSenderNeeds {
 
 /** What an ack and a compound take beside the payload. */
 const LARGE_PING_MARGIN_BYTES = 40;
-/** Of an ack that answers nothing: nobody counts so far. */
-const NOBODYS_SEQ = 0xffff_ffff as ProbeSeq;
+/** For acks that answer no question. */
+export const NOBODYS_SEQ = 0xffff_ffff as ProbeSeq;
 
 export class PingSender
   implements ProberEffects, PingsEffects, PathTrialsEffects, TcpPingReports, UdpWatchEffects
@@ -75,8 +75,8 @@ export class PingSender
   }
 
   /**
-   * Lifeguard's buddy system: whoever pings a suspect tells it so in the same packet, and it can refute at
-   * once. Gossip may have told everybody else and run out.
+   * Lifeguard's buddy system: a ping to a suspect contains the suspicion, so that it can refute at
+   * once. Gossip may have informed all others and ended.
    */
   ping(target: Member, seq: ProbeSeq): void {
     if (!this.#ways.carryPackets(target)) return this.tcpPing(target, seq);
@@ -87,13 +87,19 @@ export class PingSender
     if (this.#udpWatch.isBlocked(target)) this.#tryDatagram(target);
   }
 
+  /** A ping for the news on its ack. It brings none: a member with so much news is busy. */
+  fetchNews(target: Member): void {
+    if (!this.#ways.carryPackets(target)) return;
+    this.#call.effects.sendTo(target.address, this.#pingOf(target.name, NOBODYS_SEQ), "alone");
+  }
+
   /** The suspicion goes first: then the ack to the ping can carry the refutation. */
   lastCall(member: Member): void {
     const ping = this.#pingOf(member.name, this.#needs.nextSeq());
     this.#call.effects.send(member.peer, this.#suspicionOf(member), ping);
   }
 
-  /** Pings whoever is at `address`, if that is its name. */
+  /** Pings the node at `address`, which answers only if it has that name. */
   pingAt(address: Address, name: string, seq: ProbeSeq): void {
     const ping = this.#pingOf(name, seq);
     const member = this.#needs.table.at(address);
@@ -155,7 +161,7 @@ export class PingSender
     this.pingRequest(target, this.#needs.local.member, this.#needs.nextSeq(), false);
   }
 
-  // What came of them.
+  // The results of pings.
 
   probed(member: Member, rttMs: number, payload: Uint8Array | undefined): void {
     this.notify({ type: "probed", member: viewOf(member), rttMs, payload, at: this.#call.now });

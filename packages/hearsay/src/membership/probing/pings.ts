@@ -4,7 +4,7 @@
  *     ping ──▶ waiting ──ack──▶ pinged, with the round-trip time and what rode on the ack
  *                 └── probeTimeoutMs is over ──▶ commandFailed, ERR_TIMEOUT
  *
- * They judge nobody: whether a member lives is found out by the prober.
+ * They never change a member's state, which is the task of the prober.
  * @see memberlist's Ping
  * @module
  */
@@ -16,7 +16,7 @@ import type { Member } from "../members/member.ts";
 
 export type PingsConfig = Pick<MembershipConfig, "probeTimeoutMs">;
 
-/** Pings under way at the same time; further ones are refused. */
+/** Running calls of `ping`. More are refused with `ERR_QUEUE_FULL`. */
 export const MAX_PINGS = 256;
 
 export interface PingsEffects {

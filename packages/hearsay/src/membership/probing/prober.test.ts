@@ -141,7 +141,7 @@ test("direct answers in time are told with their time and payload, if that is as
   expect(ack(1, 12, Uint8Array.of(7, 8))).toEqual(["b answered in 12 ms: 7,8", "sleep until 1000"]);
   at(1000);
   expect(ack(2, 1003)).toEqual(["c answered in 3 ms: undefined", "sleep until 2000"]);
-  // Once relays were asked, nobody knows which way an ack has come.
+  // Once relays were asked, it is unknown which way an ack has come.
   at(2000);
   at(2300);
   expect(ack(3, 2310)).toEqual(["sleep until 3000"]);

@@ -5,19 +5,20 @@
  *      ▲                   │ ack                │ ack · a stream's ack
  *      └───────────────────┴────────────────────┘ (reachable)
  *
- * The first round begins as soon as we have joined somebody. The turns of all others are where the lot has put them:
+ * The first round begins as soon as this node has joined another one. All others keep their random
+ * times:
  *
  *     start      joined                lot             lot + interval
  *       ├──────────┼─────────────────────┼──────────────────┼────▶
  *                  first round           second             third
  *
- * Interval and timeout are multiplied by local health when the round begins, and stay what they are for this
- * round. Budgets run from `now`, not from a plan; after a late wake-up of ours they are extended.
+ * Interval and timeout are multiplied by local health when the round begins, and then stay. Budgets
+ * run from `now`, not from a plan; after a late wake-up they are extended.
  *
- * An ack counts when its number is that of the round under way, wherever it comes from: a direct one and
- * one through a relay look alike, and peers with several addresses answer from any of them. A stream's ack
- * counts only when the time is up: until then a packet may prove that packets get through. But where none do, the
- * direct ping is one over a stream, and its ack counts at once.
+ * An ack counts when its number is that of the round under way, wherever it comes from: a direct
+ * one and one through a relay look alike, and peers with several addresses answer from any of them.
+ * A stream's ack counts only when the time is up: until then a packet may prove that packets get
+ * through. But where none do, the direct ping is one over a stream, and its ack counts at once.
  * @see SWIM §3.1; Lifeguard §III.A; docs/protocols/swim.md, lifeguard.md; decision 0017
  * @module
  */
@@ -43,7 +44,7 @@ export type ProberConfig = Pick<
 /** What a prober needs of its surroundings. */
 export interface ProberNeeds {
   readonly health: LocalHealth;
-  /** The next member to probe, or `undefined` when we know nobody else. */
+  /** The next member to probe, or `undefined` if there is none. */
   nextTarget(now: Instant, rng: Rng): Member | undefined;
   /** Up to `count` distinct alive members other than `target`. */
   relays(target: Member, count: number, rng: Rng): readonly Member[];
@@ -60,7 +61,7 @@ export interface ProberEffects {
   endTcpPing(seq: ProbeSeq): void;
   /** The target has answered in time, and we were not late meanwhile. Only with `probeEvents`. */
   probed(target: Member, rttMs: number, payload: Uint8Array | undefined): void;
-  /** Nobody has had an answer from the target, which had this incarnation when the round began. */
+  /** No node has had an answer from the target, which had this incarnation when the round began. */
   unreachable(target: Member, round: ProbeRound): void;
   /** The target has answered on a stream, but no packet has come through in either direction. */
   reachableByTcp(target: Member, round: ProbeRound): void;
@@ -126,7 +127,7 @@ export class Prober {
   /** Where nacks have come from: a packet that the network doubles is one nack. */
   #nackedBy: readonly Address[] = NOWHERE;
   #tcp: TcpPingResult = "notTried";
-  /** Whether we have asked nobody yet. */
+  /** Whether no member was probed yet. */
   #isUntried = true;
   /** Where the lot has put a round that began before it; `NEVER` for all but the first. */
   #turn: Instant = NEVER;
@@ -147,8 +148,9 @@ export class Prober {
   }
 
   /**
-   * We have joined somebody: if nobody has been asked yet, the first round begins now. It is one packet after an
-   * exchange of many, and shows at once whether packets get through. Those that follow keep their random turns.
+   * This node has joined another one: if it has probed no member yet, the first round begins now.
+   * That is one packet after an exchange of many, and shows at once whether packets get through.
+   * Later rounds keep their random times.
    */
   handleJoined(now: Instant): void {
     if (!this.#isUntried || this.#turn !== NEVER || this.deadline === NEVER) return;
@@ -320,7 +322,8 @@ export class Prober {
       this.#succeed(now);
       return effects.reachableByTcp(target, round);
     }
-    // Relays that are silent like the target speak against us; relays that answer, against the target.
+    // Silent relays are a sign that this node is slow; answers of relays are a sign against the
+    // target.
     const missing = this.#nacksExpected - this.#nackedBy.length;
     this.#needs.health.change(this.#nacksExpected > 0 ? missing : 1);
     this.#finish(now);

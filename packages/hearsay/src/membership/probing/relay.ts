@@ -40,7 +40,7 @@ export interface RelayNeeds {
 }
 
 export interface RelayEffects {
-  /** `isForItself`: whoever asks is the target, and wants to know whether a datagram gets there. */
+  /** `isForItself`: the sender is the target, and wants to know whether a datagram reaches it. */
   relayPing(target: Address, targetName: string, seq: ProbeSeq, isForItself: boolean): void;
   relayAck(to: Address, seq: ProbeSeq): void;
   relayNack(to: Address, seq: ProbeSeq): void;

@@ -2,10 +2,10 @@
  * The responder: answers the pings of others, and pings a member for those that cannot reach it.
  *
  *     ping            ──▶ ack, to the sender
- *     indirect ping   ──▶ Relay ──▶ ping ──▶ ack or nack, to whoever has asked
+ *     indirect ping   ──▶ Relay ──▶ ping ──▶ ack or nack, to the node that asked
  *
- * The address of a packet proves nothing, and one in a message still less. So nobody can use this node to send packets to a
- * stranger: an answer goes where the packet is from, or to a member.
+ * The address of a packet proves nothing, and one in a message still less. So no node can use this
+ * one to send packets to a stranger: an answer goes to the source of the packet, or to a member.
  * @see docs/protocols/swim.md
  * @module
  */
@@ -70,7 +70,8 @@ export class Responder implements RelayEffects {
     const target = formatAddress(request.target, port);
     if (target === undefined) return this.drop("badAddress");
     const replyTo = this.#replyAddress(request, from);
-    // Whoever is not a member must not be pinged because somebody says so. We are well and know nothing: a nack.
+    // A stranger must not be pinged because a message asks for it. This node is healthy and has no
+    // answer: a nack.
     if (this.#table.at(target) === undefined) {
       this.drop("relayToStranger");
       if (wantsNack) this.relayNack(replyTo, seq);
@@ -112,8 +113,8 @@ export class Responder implements RelayEffects {
   }
 
   /**
-   * Where an answer goes: where the packet is from. To the address that is in the message only if a member lives there:
-   * else anybody could have us send to anybody.
+   * The address for an answer: the source of the packet. The address in the message is used only if
+   * a member lives there, or any sender could direct packets at any address.
    */
   #replyAddress({ sourceAddr, sourcePort }: ClaimedSource, from: Address): Address {
     if (sourceAddr.length === 0 || sourcePort === 0) return from;
@@ -122,16 +123,16 @@ export class Responder implements RelayEffects {
   }
 
   /**
-   * What the application puts on acks is for members: it must not make a small packet with a forged address
-   * a large one, nor tell strangers anything. Whoever pings us after we have left was asleep when we did, and has
-   * nobody else to tell it: the others have forgotten us.
+   * The payload on acks is for members: a small packet with a forged address must not cause a large
+   * one, and strangers must learn nothing. A node that pings this one after its leave has missed
+   * the leave, and no other node can inform it, because the others have forgotten this one.
    */
   #ack(member: PeerId, seq: ProbeSeq): void {
     const ack: Ack = { type: "ack", seq, payload: this.#ackPayload ?? this.#defaultPayload?.() };
     this.#call.effects.send(member, ack, this.#local.farewell);
   }
 
-  /** To whoever is there, as far as we know. */
+  /** To the node at the address, as far as known. */
   #ackTo(to: Address, seq: ProbeSeq): void {
     const member = this.#table.at(to);
     if (member !== undefined) return this.#ack(member.peer, seq);

@@ -3,12 +3,12 @@
  *
  *     deadline          now
  *        ├──── late ─────┤   the budget of every probe, errand and suspicion under way moves along
- *        │    asleep     ├─── a probe timeout, a suspicion's least time: nobody is accused before
+ *        │    asleep     ├─── a probe timeout, a suspicion's least time: no accusation before
  *
- * A process that is stopped, swapped out or busy wakes up long after the time it asked for. All that it
- * waited for seems overdue, although it was the one that was away. The lateness itself tells: no monitor
- * samples the clock. It is looked for at every input, because after a pause what has waited in the
- * sockets is read before the timer rings.
+ * A process that is stopped, swapped out or busy wakes up late. Everything that it waited for seems
+ * overdue, although the process itself was away. Its lateness shows that, without a timer that
+ * samples the clock. It is checked at every input, because after a pause the data in the sockets is
+ * read before the timer rings.
  * @see docs/protocols/lifeguard.md, self-distrust
  * @module
  */
@@ -21,7 +21,7 @@ export type SelfDistrustConfig = Pick<MembershipConfig, "selfDistrust" | "lateWa
 
 /** A part that holds budgets of time for others. */
 export interface Excusing {
-  /** Gives everybody under judgement the `lateMs` by which we were late. */
+  /** Gives all pending probes and suspicions the `lateMs` by which this node was late. */
   excuse(lateMs: number, now: Instant): void;
 }
 

@@ -1,12 +1,12 @@
 /**
- * The ping over a stream: the last attempt of a probe whose packets are not answered.
+ * The ping over TCP: the last attempt of a probe whose packets get no answer.
  *
  *     dial ──opened──▶ ping ──▶ ack with our number        answered
  *       └── refused, reset, another number, an error       why not
  *
- * A path that drops UDP, or all but small packets, would have a healthy member declared dead by everybody.
- * A node that sends no datagrams asks memberlist's members and strangers this way alone. A ping that nobody waits for
- * any more ends with the round that it was for, or when its stream has been silent for too long.
+ * A path that drops UDP, or all but small packets, would make all nodes declare a healthy member
+ * dead. A node without datagrams contacts memberlist's members and strangers only this way. A ping
+ * ends with its round, or when its stream has been silent for too long.
  * @see docs/wire/memberlist.md, ping over TCP; docs/protocols/lifeguard.md, TCP ping
  * @module
  */
@@ -36,7 +36,7 @@ export type TcpPingResult =
 
 export type TcpPingerEffects = Pick<TenantEffects, "dial" | "write" | "finish" | "abort" | "drop">;
 
-/** Takes what came of pings. */
+/** Takes the results of pings. */
 export interface TcpPingReports {
   tcpPinged(seq: ProbeSeq, result: TcpPingResult): void;
 }
@@ -64,7 +64,7 @@ export interface SavedTcpPinger {
   }[];
 }
 
-/** Pings under way at a time; further ones are dropped. */
+/** Running pings over TCP. More are not sent (`tooManyTcpPings`). */
 const MAX_ATTEMPTS = 64;
 
 export class TcpPinger {
@@ -91,8 +91,8 @@ export class TcpPinger {
   }
 
   /**
-   * Nobody waits for the answer to this ping any more. Who has been asked may answer all the same: a reset would make it
-   * report an error, where memberlist just closes.
+   * The answer to this ping is no longer needed. The other side may answer all the same: after a
+   * reset it would report an error, where memberlist just closes.
    */
   end(seq: ProbeSeq, effects: Pick<TenantEffects, "abort" | "finish">): void {
     for (const [exchange, { ping, isOpen }] of this.#attempts) {

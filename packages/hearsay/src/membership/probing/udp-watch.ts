@@ -1,13 +1,13 @@
 /**
- * Finds out whom datagrams do not reach: something between such a member and us drops them, and lets streams through.
+ * Finds members that datagrams do not reach, although streams do.
  *
  *     passes ──a probe that a stream alone has answered──▶ blocked ──a trial is answered──▶ passes
  *              told: udpBlocked                              │  ▲    told: udpRestored
  *              packetsLost: packets go on a link             └──┘ at each probe a trial: a ping as a datagram
  *
- * Such a member is alive, and stays so, but somebody should look at a firewall. A member of our own kind gets all
- * packets on a link until datagrams come through again; memberlist's are told of news by state exchanges alone.
- * An application hears of one member every ten minutes at most.
+ * Such a member is alive and stays so, but a person should check a firewall. A hearsay node gets
+ * all packets on a link until datagrams work again; memberlist's nodes get news by state exchanges
+ * only. An application gets one event for a member every ten minutes at most.
  * @see docs/tcp-only.md
  * @module
  */
@@ -16,7 +16,7 @@ import type { Instant, NodeEvent, PeerId, ProbeSeq, TenantEffects } from "../../
 import { viewOf } from "../members/member.ts";
 import type { FindMember, Member, MemberView } from "../members/member.ts";
 
-/** A member has answered a ping over a stream, and no packet of the same probe has come through. */
+/** A member has answered a ping over TCP, but no UDP packet of the same probe came through. */
 export interface UdpBlockedEvent extends NodeEvent {
   readonly type: "udpBlocked";
   readonly member: MemberView;
@@ -24,7 +24,7 @@ export interface UdpBlockedEvent extends NodeEvent {
   readonly at: Instant;
 }
 
-/** A member that was told of as `udpBlocked` has answered a datagram by another. */
+/** UDP reaches a member again that was reported as `udpBlocked`. */
 export interface UdpRestoredEvent extends NodeEvent {
   readonly type: "udpRestored";
   readonly member: MemberView;
@@ -41,7 +41,7 @@ export interface UdpWatchEffects extends Pick<TenantEffects, "signal" | "drop"> 
 
 interface Blocked {
   readonly member: Member;
-  /** Whether the application knows of it, and so wants to hear when it is over. */
+  /** Whether the application was informed, and so needs the end, too. */
   told: boolean;
 }
 
@@ -51,14 +51,14 @@ interface Trial {
 }
 
 export interface SavedUdpWatch {
-  /** When to tell again of which member. */
+  /** When to report again, and which member. */
   readonly tellAgainAt: ReadonlyMap<string, Instant>;
   readonly blocked: readonly { readonly name: string; readonly told: boolean }[];
   readonly trial: Trial | undefined;
 }
 
 export class UdpWatch {
-  /** When to tell of a member again. Held weakly: the forgotten need no place here. */
+  /** When to report a member again. Held weakly: forgotten members need no place here. */
   readonly #tellAgainAt = new WeakMap<Member, Instant>();
   /** Nearly no node ever has any, and it is asked at each probe. */
   #blocked: Map<PeerId, Blocked> | undefined;
@@ -69,7 +69,7 @@ export class UdpWatch {
     return this.#blocked?.has(peer) === true;
   }
 
-  /** Names of all whom datagrams do not reach. */
+  /** Names of all members that datagrams do not reach. */
   get blocked(): readonly string[] {
     return [...(this.#blocked?.values() ?? [])].map(({ member }) => member.name);
   }

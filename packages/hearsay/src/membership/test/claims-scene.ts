@@ -28,7 +28,7 @@ import { OWN_VERSIONS } from "../versions.ts";
 import type { Alive, Dead, Suspect } from "../wire.ts";
 import { TestPeers } from "./test-peers.ts";
 
-/** Where everybody is, unless a test says otherwise: the number of the letter. */
+/** The address of a member, unless a test says otherwise: the number of its letter. */
 export function addressOf(name: string): Address {
   return parseAddress(`10.0.0.${name.charCodeAt(0) - 96}:7946`);
 }
@@ -71,7 +71,10 @@ export class ClaimsScene implements AliveClaimsEffects, TakeoversEffects {
     maxMembers = 100,
     admit?: MembershipHooks["admit"],
   ) {
-    this.table = new MemberTable({ maxMembers, gossipToTheDeadMs: 30_000 }, this.peers);
+    this.table = new MemberTable(
+      { maxMembers, gossipToTheDeadMs: 30_000, gossipNodes: 3 },
+      this.peers,
+    );
     const address = addressOf("a");
     const said = saidAt("a", address, 10 as Incarnation);
     const self = this.table.addSelf(said, address, { type: "started" }, this.now);
@@ -149,12 +152,12 @@ export class ClaimsScene implements AliveClaimsEffects, TakeoversEffects {
     return this.#run(() => this.deathClaims.handleRumour(claim, state, told, this.now, this));
   }
 
-  /** Whoever was asked for last answers. */
+  /** The member that was pinged last answers. */
   answer(): string[] {
     return this.#run(() => this.takeovers.handleAck(this.#seq as ProbeSeq, this));
   }
 
-  /** Nobody answers the pings for a name that is claimed elsewhere. */
+  /** No member answers the pings for a name that is claimed at another address. */
   silence(): string[] {
     return this.#run(() => {
       while (this.takeovers.deadline < NEVER) {

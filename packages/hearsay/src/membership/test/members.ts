@@ -15,7 +15,7 @@ export function speakVersions(member: Member, versions: Uint8Array): void {
   member.say({ ...member.said, versions });
 }
 
-/** A round of a healthy prober that nobody has answered. */
+/** A round of a healthy prober that got no answer. */
 export function failedRound(details: Partial<ProbeRound> = {}): ProbeRound {
   return {
     incarnation: 1 as Incarnation,

@@ -7,25 +7,33 @@ import { checkInteger, withDefaults } from "../../kernel/index.ts";
 export interface HyParViewConfig {
   /** Links that a node keeps: log10(n) + 1 for n nodes. Range 1..64. @default 5 */
   readonly activeSize: number;
-  /** Peers that it knows beside them, six times as many. Range 1..1024. @default 30 */
+  /** Known peers without a link, six times as many. Range 1..1024. @default 30 */
   readonly passiveSize: number;
-  /** Hops of a join's random walk (ARWL). Range 1..32. @default 6 */
+  /** Hops of the random walk of a join (ARWL). Range 1..32. @default 6 */
   readonly activeWalk: number;
-  /** Hops to go at which a join's walk leaves the newcomer in a passive view (PRWL). Range 0..32. @default 3 */
+  /**
+   * Remaining hops at which a node adds the newcomer to its passive view (PRWL). Range 0..32.
+   * @default 3
+   */
   readonly passiveWalk: number;
-  /** Peers of the active view in a shuffle (ka). Range 0..64. @default 3 */
+  /** Neighbours named in a shuffle (ka). Range 0..64. @default 3 */
   readonly shuffleActive: number;
-  /** Peers of the passive view in a shuffle (kp). Range 0..64. @default 4 */
+  /** Spares named in a shuffle (kp). Range 0..64. @default 4 */
   readonly shufflePassive: number;
-  /** Time between two shuffles; 0 is never. Range 0..3,600,000 ms. @default 10000 */
+  /** Ms between two shuffles; 0 is never. Range 0..3,600,000. @default 10000 */
   readonly shuffleIntervalMs: number;
-  /** How long a peer may take to become a neighbour before another is asked. Range 10..60,000 ms. @default 2000 */
+  /**
+   * Ms to wait for a new neighbour before another peer is asked. Range 10..60,000. @default 2000
+   */
   readonly neighbourTimeoutMs: number;
-  /** A neighbour that was silent for three such times is given up; 0 trusts links alone. @default 0 */
+  /**
+   * Ms between two beats. A neighbour that misses three is removed; 0 relies on the links. Range 0
+   * or more. @default 0
+   */
   readonly keepAliveMs: number;
   /**
-   * A neighbour is replaced by a spare this often, who must take us: two overlays that have formed apart, each with
-   * full views, would otherwise never become one. 0 is never, as in the paper. Range 0..86,400,000 ms. @default 0
+   * Ms between two replacements of a neighbour by a spare, which connect overlays that formed
+   * separately; 0 is never, as in the paper. Range 0..86,400,000. @default 0
    */
   readonly swapMs: number;
 }
@@ -44,7 +52,7 @@ export const HYPARVIEW_DEFAULTS: HyParViewConfig = {
   swapMs: 0,
 };
 
-/** What came from here is not looked at again: the nodes of an experiment share one. */
+/** A resolved configuration is not resolved again: the nodes of an experiment share one. */
 const RESOLVED = new WeakSet<object>([HYPARVIEW_DEFAULTS]);
 
 /** @throws HearsayError `ERR_OPTION` */

@@ -1,5 +1,5 @@
 /**
- * What an application asks of HyParView, and what it is told.
+ * Commands and events of HyParView.
  * @module
  */
 import type { PeerEntry } from "../peer-entry.ts";

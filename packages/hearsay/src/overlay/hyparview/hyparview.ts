@@ -4,13 +4,14 @@
  *     join        contact takes the newcomer, and sends it on a walk of 6 hops from each of its neighbours
  *     walk        3 hops to go: into the passive view · 0 to go: neighbour of the newcomer
  *     failure     a spare from the passive view is asked to take the place
- *                   high priority (nobody left: must be taken) · low (only where there is a free place)
- *     shuffle     parts of both views go on a walk; who ends it answers with as many from its passive view
+ *                   high priority (no neighbour left: must be accepted) · low (only if there is a free place)
+ *     shuffle     parts of both views go on a walk; the last node answers with as many from its passive view
  *
- * Both sides of a link have each other in their active views: whoever drops a neighbour says so, and the
- * dropped one is a spare from then on. Who is told of a broken link at once (TCP does that) repairs the overlay
- * before anything is sent on it. Other tenants hear of neighbours by the signals `neighbourUp` and
- * `neighbourDown`; with membership beside it, live members are spares, and a view that is empty fills itself.
+ * Both nodes of a link have each other in their active views. A node that drops a neighbour informs
+ * it, and keeps it as a spare. If a broken link is reported at once, as with TCP, the overlay is
+ * repaired before the next message. Other tenants learn of neighbours by the signals `neighbourUp`
+ * and `neighbourDown`. With membership beside it, live members are spares, and an empty view fills
+ * itself.
  * @see Leitão, Pereira, Rodrigues 2007, HyParView, sections 4.1 to 4.4
  * @module
  */
@@ -53,7 +54,10 @@ export interface HyParViewOptions {
   readonly peers: Peers;
   /** Options that differ from the defaults. */
   readonly config?: Partial<HyParViewConfig>;
-  /** Live members, where membership runs beside it: whom to ask when all spares are lost. @default nobody */
+  /**
+   * Live members, if membership runs beside it: they are asked when all spares are lost. @default
+   * none
+   */
   readonly sampler?: PeerSampler;
 }
 
@@ -61,7 +65,7 @@ type Effects = TenantEffects<HyParViewMessage>;
 
 /** Name of the tenant and of the overlay in signals. */
 export const HYPARVIEW = "hyparview";
-/** Contacts that are remembered for the time when all others are lost. */
+/** Contacts that HyParView remembers in case it loses all peers. Further ones are ignored. */
 const MAX_CONTACTS = 16;
 
 const WIRE: TenantWire<HyParViewMessage> = {
@@ -120,7 +124,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     return this.#active;
   }
 
-  /** The spares: peers that were alive when somebody last spoke of them. */
+  /** The spares: peers that were alive when they were last mentioned. */
   get passive(): PeerSampler & { readonly members: readonly PeerId[] } {
     return this.#passive;
   }
@@ -233,7 +237,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     }
   }
 
-  /** Somebody wants us as a neighbour. */
+  /** A peer asks for a link. */
   #onNeighbour(priority: number, peer: PeerId, rng: Rng, effects: Effects): void {
     const isNew = !this.#active.has(peer);
     if (isNew && priority === PRIORITY.low && this.#active.isFull) {
@@ -295,7 +299,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     this.#fill(now, rng, effects);
   }
 
-  /** A spare takes somebody's place, on both sides: in a view that is not full, `#fill` asks anyway. */
+  /** A spare replaces a neighbour, on both sides: if the view is not full, `#fill` asks anyway. */
   #swap(now: Instant, rng: Rng, effects: Effects): void {
     this.#swapAt = later(now, this.#config.swapMs);
     if (!this.#active.isFull) return;
@@ -343,6 +347,8 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
       case "packetsPass":
       case "stateMerged":
       case "departed":
+      case "backlog":
+      case "outdated":
       case "probed":
         return;
       default:
@@ -388,7 +394,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     this.#fill(now, rng, effects);
   }
 
-  /** Puts a peer with a link into the active view; somebody else goes if there is no place. */
+  /** Puts a peer with a link into the active view; if it is full, another one leaves. */
   #take(peer: PeerId, rng: Rng, effects: Effects): void {
     if (this.#active.isFull) {
       const dropped = this.#active.pick(NO_PEER, rng);

@@ -17,7 +17,7 @@ export interface SavedPulse {
 export class Pulse {
   readonly #periodMs: number;
   #nextAt: Instant = NEVER;
-  /** When each neighbour was last heard; nothing while there is no pulse. */
+  /** The latest sign of life of each neighbour; nothing if beats are off. */
   #heardAt: Map<PeerId, Instant> | undefined;
 
   /** A period of 0 is no pulse at all. */
@@ -57,7 +57,7 @@ export class Pulse {
   }
 
   /**
-   * The neighbours that were silent for too long. Time that we ourselves have slept through is nobody's silence.
+   * The neighbours that were silent for too long, without times in which this node itself was late.
    */
   beat(neighbours: readonly PeerId[], now: Instant): readonly PeerId[] {
     const heardAt = this.#heardAt as Map<PeerId, Instant>;

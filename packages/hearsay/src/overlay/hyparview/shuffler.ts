@@ -1,7 +1,8 @@
 /**
- * Keeps the passive view fresh: parts of both views go on a walk, and parts of somebody's passive view come back.
+ * Renews the passive view: parts of both views go on a walk, and parts of another passive view come
+ * back.
  *
- * What comes in takes the place of what was sent out, so that entries are exchanged rather than copied.
+ * Received entries replace the sent ones, so that entries are exchanged, not copied.
  * @see Leitão, Pereira, Rodrigues 2007, section 4.4
  * @module
  */
@@ -13,7 +14,10 @@ import type { View } from "../view.ts";
 import type { HyParViewConfig } from "./config.ts";
 import type { HyParViewMessage, Shuffle } from "./wire.ts";
 
-/** Walks that may end here between two shuffles of our own; on average it is one. */
+/**
+ * Shuffles answered between two of this node's own; one on average. More are not answered
+ * (`tooManyShuffles`).
+ */
 const MAX_ANSWERS = 16;
 
 export interface SavedShuffler {

@@ -21,7 +21,7 @@ import type { PeerEntry } from "../peer-entry.ts";
 
 export const HYPARVIEW_CHANNEL: Channel = registeredChannel("hyparview");
 
-/** Entries that a shuffle may carry, whatever its sender's options say. */
+/** Peers in one shuffle. A message with more is invalid (`tooMany`). */
 export const MAX_SHUFFLED = 129;
 
 /** How much a neighbour is wanted. Only `LOW` may be refused. */

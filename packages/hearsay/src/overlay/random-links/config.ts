@@ -6,19 +6,24 @@ import { checkInteger, withDefaults } from "../../kernel/index.ts";
 
 export interface RandomLinksConfig {
   /**
-   * Links that a node looks for beyond ln n, for n nodes of its kind that it knows: with c of them a random graph
-   * stays in one piece with probability e^(-e^(-c)). Range 0..32. @default 1
+   * Links that a node looks for beyond ln n. With c of them, n nodes are connected with probability
+   * e^(-e^(-c)). Range 0..32. @default 1
    */
   readonly spareLinks: number;
-  /** Links that a node looks for, however many there are to choose from. Range 1..64. @default 16 */
+  /** Links that a node looks for at most. Range 1..64. @default 16 */
   readonly maxWanted: number;
-  /** How long a member may take to become a neighbour before another is asked. Range 10..60,000 ms. @default 2000 */
+  /**
+   * Ms to wait for a new neighbour before another member is asked. Range 10..60,000. @default 2000
+   */
   readonly neighbourTimeoutMs: number;
-  /** How long to wait when nobody is left to ask, and to forgive a refusal. Range 10..600,000 ms. @default 1000 */
+  /**
+   * Ms to wait if no member is left to ask, and before a member that refused is asked again. Range
+   * 10..600,000. @default 1000
+   */
   readonly retryMs: number;
   /**
-   * A link is replaced by a fresh one this often, so that an unlucky graph does not last; 0 is never.
-   * Range 0..86,400,000 ms. @default 600000
+   * Ms after which a link is replaced by a new one, so that a badly connected graph does not last;
+   * 0 is never. Range 0..86,400,000. @default 600000
    */
   readonly renewMs: number;
 }

@@ -1,16 +1,16 @@
 /**
- * Random links: a few kept links to members chosen uniformly at random, where everybody knows everybody.
+ * Random links: a few lasting links to random members, for nodes that know all members.
  *
  *     wanted       ceil(ln n) + c links: asks members, chosen uniformly, until it has as many
- *     at most      twice as many: whoever has them refuses; whoever is refused asks another
+ *     at most      twice as many: a node that has them refuses; a refused one asks another
  *     renewal      now and then a fresh link in the place of an old one, so that no unlucky graph lasts
  *
- * What a broadcast tree needs of a cluster with full membership: not a link to each, and not the same few for
- * all. Members are known by the signals of the membership beside it, and so is their end. It sleeps, without a link,
- * until it is woken by a command or asked by a neighbour: a cluster in which nobody publishes keeps no link.
+ * The links that a broadcast tree needs in a cluster with full membership: not one to each member,
+ * and not the same few for all. Members come and go by the signals of membership. Without links, it
+ * sleeps until a command or a neighbour wakes it: a cluster without publishers has no links.
  *
- * Both sides of a link have each other as neighbours; whoever gives one up says so. Other tenants hear of neighbours by
- * `neighbourUp` and `neighbourDown`.
+ * Both nodes of a link are neighbours of each other; a node that closes it informs the other. Other
+ * tenants learn of neighbours by `neighbourUp` and `neighbourDown`.
  * @see Kermarrec, Massoulié, Ganesh 2003, for ln n + c
  * @module
  */
@@ -62,9 +62,9 @@ export const RANDOM_LINKS = "randomLinks";
 const ROOM = 2;
 /** Members that are asked at a time. */
 const AT_ONCE = 2;
-/** Links that a node has at most. */
+/** Random links of a node. Beyond it, another link is closed. */
 const MAX_RANDOM_LINKS = 128;
-/** Members drawn to find one that speaks our language and is no neighbour yet. */
+/** Members drawn to find one that reads this channel and is no neighbour yet. */
 const DRAWN = 16;
 
 interface SavedRandomLinks {
@@ -195,7 +195,7 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
     }
   }
 
-  /** Somebody wants us as a neighbour. */
+  /** A peer asks for a link. */
   #onWish(priority: number, peer: PeerId, rng: Rng, effects: Effects): void {
     const isNew = !this.#neighbours.has(peer);
     if (isNew && priority === WANT.low && this.#neighbours.size >= this.#room()) {
@@ -221,7 +221,7 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
     if (now >= this.#renewAt) {
       this.#renewAt = later(now, this.#config.renewMs);
       this.#petitions.forgive();
-      // Those who came first are asked most: what they have too much of they give back in time.
+      // The first nodes get most requests; they close surplus links in time.
       if (this.#neighbours.size > this.wanted) this.#giveUpOne(rng, effects);
       else this.#ask(1, now, rng, effects);
     }
@@ -247,6 +247,8 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
       case "packetsPass":
       case "stateMerged":
       case "departed":
+      case "backlog":
+      case "outdated":
       case "probed":
         return;
       default:
@@ -261,12 +263,15 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
     this.#fill(now, rng, effects);
   }
 
-  /** Asks for what is missing, few at a time: who asks all at once is asked by as many, and ends with twice as much. */
+  /**
+   * Asks for missing links, a few at a time: a node that asks for all at once gets as many
+   * requests, and ends with twice as many links.
+   */
   #fill(now: Instant, rng: Rng, effects: Effects): void {
     const missing = this.wanted - this.#neighbours.size;
     const count = Math.min(missing, AT_ONCE) - this.#petitions.size;
     if (count > 0) return this.#ask(count, now, rng, effects);
-    // Whoever is merely suspected is nobody to ask, and nobody tells when it is no more.
+    // A suspect is not asked, and no signal reports the end of a suspicion.
     const isAlone = this.#neighbours.size === 0 && this.#petitions.size === 0;
     if (this.#awake && isAlone) this.#retryLater(now);
   }

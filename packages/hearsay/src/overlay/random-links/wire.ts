@@ -15,7 +15,7 @@ import type { Channel, MessageType } from "../../kernel/index.ts";
 
 export const RANDOM_LINKS_CHANNEL: Channel = registeredChannel("randomLinks");
 
-/** How much a neighbour is wanted; whoever has none at all must not be refused. */
+/** How urgently a neighbour is needed; a node without any must not be refused. */
 export const WANT = { low: 0, high: 1 } as const;
 
 export interface LinkWish {

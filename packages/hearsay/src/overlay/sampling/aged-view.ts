@@ -1,11 +1,11 @@
 /**
- * A view whose entries have ages: what peer sampling keeps, sends parts of, and merges with what comes.
+ * A view whose entries have ages, for peer sampling.
  *
  *     arrange   in random order, the H oldest behind        ▒▒▒▒▒▒▒▒▒▒▒▒▒▒ ░░░░░░░░
  *     send      from the front                              └─ sent ─┘       oldest
  *     merge     what came is added; of those too many go    H oldest · S of those sent · any
  *
- * There is one entry for an address, the youngest: whoever invents names for an address of its own has one place.
+ * There is one entry for each address, the youngest: invented names for one address take one place.
  * @see Jelasity et al. 2007, section 2.2
  * @module
  */
@@ -80,7 +80,7 @@ export class AgedView implements PeerSampler {
     }
   }
 
-  /** Adds a peer whose address is not in it; there must be room. */
+  /** Adds a peer with a new address; there must be room. */
   add(peer: PeerId, age: number): void {
     this.#peers.retain(peer);
     this.#members.push(peer);
@@ -96,7 +96,9 @@ export class AgedView implements PeerSampler {
     return this.#placeOf(address) >= 0;
   }
 
-  /** Puts the members into random order, the H oldest behind the others: what is sent is taken from the front. */
+  /**
+   * Shuffles the members, the H oldest behind the others: entries to send are taken from the front.
+   */
   arrange(rng: Rng): void {
     const members = this.#members;
     for (let i = members.length - 1; i > 0; i--) this.#swap(i, rng.below(i + 1));
@@ -117,7 +119,7 @@ export class AgedView implements PeerSampler {
   }
 
   /**
-   * Takes in what came for what was `sent`; entries of our own name or address are passed over.
+   * Merges the answer to `sent`; entries with this node's name or address are ignored.
    * @returns entries of an address that another of the same message has
    */
   merge(entries: readonly AgedEntry[], self: PeerEntry, sent: readonly PeerId[], rng: Rng): number {

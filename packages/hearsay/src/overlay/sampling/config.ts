@@ -2,11 +2,11 @@
  * Options of gossip-based peer sampling, and the protocols that are combinations of them.
  *
  *                 choice   exchanged   H     S     besides
- *     blind       rand     c/2         0     0     what is dropped, chance decides
- *     healer      rand     c/2         c/2   0     drops the oldest: the dead are soon gone
- *     swapper     rand     c/2         0     c/2   drops what it has sent: everybody is known to equally many
+ *     blind       rand     c/2         0     0     drops random entries
+ *     healer      rand     c/2         c/2   0     drops the oldest: dead nodes disappear soon
+ *     swapper     rand     c/2         0     c/2   drops what it has sent: each node is in equally many views
  *     newscast    rand     c + 1       c     0     sends the whole view, keeps the youngest
- *     cyclon      tail     2c/5        0     2c/5  who is asked leaves the view, and answers without its own entry
+ *     cyclon      tail     2c/5        0     2c/5  the contacted node leaves the view, and answers without its own entry
  *
  * @see Jelasity, Voulgaris, Guerraoui, Kermarrec, van Steen 2007, Gossip-based peer sampling, sections 2 and 3
  * @module
@@ -25,38 +25,44 @@ export interface PeerSamplingConfig {
   /** Entries of a view (c). Range 1..256. @default 30; with `cyclon` 35 */
   readonly viewSize: number;
   /**
-   * Entries of a message, the sender's own included; c/2 in the paper. Range 1..viewSize + 1.
-   * @default by preset
+   * Entries of a message, with the sender's own; c/2 in the paper. Range 1..viewSize + 1. @default
+   * by preset
    */
   readonly exchangeSize: number;
-  /** Who is asked for an exchange: anyone in the view, or the oldest entry (section 2.3). @default by preset */
+  /** Which peer a node contacts: a random entry, or the oldest (section 2.3). @default by preset */
   readonly peerSelection: "rand" | "tail";
   /**
-   * Whether one gives entries, gets some, or both (section 2.3). With `pull` alone nobody hears of who is in no view.
-   * @default "pushpull"
+   * Whether a node sends entries, gets some, or both (section 2.3). With `pull` alone, nodes that
+   * are in no view are lost. @default "pushpull"
    */
   readonly propagation: "push" | "pull" | "pushpull";
-  /** Of the entries too many after an exchange, so many of the oldest go first (H). @default by preset */
+  /**
+   * Surplus entries after an exchange that are removed because they are the oldest (H). @default by
+   * preset
+   */
   readonly healing: number;
-  /** Then so many of those that were sent (S); H + S may be `exchangeSize` at most. @default by preset */
+  /**
+   * Surplus entries that are then removed because they were sent (S). H + S may be `exchangeSize`
+   * at most. @default by preset
+   */
   readonly swapping: number;
-  /** Whether the entry of the peer that is asked leaves the view for its own place, as in Cyclon. @default by preset */
+  /** Whether the contacted peer leaves the view, as in Cyclon. @default by preset */
   readonly replacesTarget: boolean;
-  /** Whether an answer has its sender's own entry in it. @default by preset */
+  /** Whether an answer contains the entry of its sender. @default by preset */
   readonly answersWithSelf: boolean;
   /**
-   * Whether all entries grow older with an exchange that another has begun, too, as in the paper (figure 1), or
-   * with one's own alone, as in Cyclon. @default by preset
+   * Whether entries also grow older in exchanges that others begin, as in the paper (figure 1), or
+   * only in own ones, as in Cyclon. @default by preset
    */
   readonly agesWhenAsked: boolean;
   /**
-   * Whether a peer that does not answer is taken out of the view. The paper leaves this to H; with `tail` the
-   * oldest entry, if it is dead, would then be asked for ever. @default true
+   * Whether a peer that does not answer leaves the view. The paper leaves this to H. With `tail`, a
+   * dead oldest entry would then be contacted for ever. @default true
    */
   readonly removesSilent: boolean;
-  /** Time between two exchanges of one's own: a cycle. Range 10..3,600,000 ms. @default 10000 */
+  /** Ms between two exchanges that a node begins (a cycle). Range 10..3,600,000. @default 10000 */
   readonly intervalMs: number;
-  /** How long an answer may take. Range 1..intervalMs. @default 2000, at most intervalMs */
+  /** Ms to wait for an answer. Range 1..intervalMs. @default 2000, at most intervalMs */
   readonly timeoutMs: number;
 }
 
@@ -68,7 +74,7 @@ export type PeerSamplingOptions = Partial<PeerSamplingConfig> & {
 
 const LONGEST_INTERVAL_MS = 3_600_000;
 
-/** What came from here is not looked at again: the nodes of an experiment share one. */
+/** A resolved configuration is not resolved again: the nodes of an experiment share one. */
 const RESOLVED = new WeakSet<object>();
 
 /** @throws HearsayError `ERR_OPTION` */

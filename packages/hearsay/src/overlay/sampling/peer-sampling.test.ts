@@ -59,7 +59,10 @@ class Bench {
     this.put({ type: "command", command: { type: "join", contacts } });
   }
 
-  /** The request of the next cycle, and whom it goes to; if the last one was not answered, its time is over. */
+  /**
+   * The request of the next cycle, and its receiver. If the last request was not answered, its time
+   * is over.
+   */
   cycle(): { to: string; request: Request } {
     for (;;) {
       this.now = Math.max(this.now, this.machine.deadline) as Instant;
@@ -194,7 +197,7 @@ describe("an exchange", () => {
     const tail = new Bench({ peerSelection: "tail", viewSize: 6 });
     tail.hears("x", request([...aged("x", 3), ...aged("y", 9)]));
     expect(tail.cycle().to).toBe("y");
-    // Of a contact nobody has heard yet.
+    // A contact that has not answered yet.
     tail.join("a");
     expect(tail.cycle().to).toBe("a");
     const asked = new Set<string>();
@@ -384,7 +387,7 @@ describe("bad input", () => {
       bench.hears("x", request([name]));
       expect(bench.view).toEqual([name.name]);
     }
-    // What nobody knows any more is nobody's row.
+    // A peer that no view contains is removed from the table.
     expect(bench.peers.size).toBe(1);
   });
 
@@ -442,7 +445,7 @@ describe("bad input", () => {
     const { request: sent } = bench.cycle();
     expect(sent.entries.length).toBeGreaterThan(5);
     expect(REQUEST.sizeOf(sent)).toBeLessThan(1350);
-    // Who was left out is not taken for sent.
+    // Entries that were left out do not count as sent.
     const swapper = new Bench({ viewSize: 30, preset: "swapper" });
     for (let i = 0; i < 30; i++) swapper.hears("x", request(aged([name(i)])));
     const given = swapper.cycle();

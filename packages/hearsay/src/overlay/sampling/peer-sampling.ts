@@ -1,16 +1,17 @@
 /**
  * Gossip-based peer sampling: a small view of the others that never stops changing.
  *
- *     each cycle    somebody of the view ── request: [me, some of my view] ──▶   keeps c of both
+ *     each cycle    a peer of the view ──── request: [me, some of my view] ──▶   keeps c of both
  *                   keeps c of both      ◀── reply: [you, some of your view] ──
  *     no answer     out of the view
  *
- * Promise: `sample` gives peers of the view, which over the cycles come to be anybody, the live more than the dead.
- * Who has left is known to nobody soon; how soon, how evenly everybody is known, and how random the graph of
- * all views is, hang on the choices in `config.ts`. Neither links nor a list of all are needed. With membership beside it,
- * live members of our kind fill a view that has room, and the dead leave it at once.
- * @see Jelasity, Voulgaris, Guerraoui, Kermarrec, van Steen 2007; Voulgaris, Gavidia, van Steen 2005 (Cyclon);
- * Jelasity, Kowalczyk, van Steen 2003 (Newscast); docs/protocols/peer-sampling.md
+ * Guarantee: `sample` returns peers of the view, which changes with the cycles, so that every node
+ * appears, live ones more often than dead ones. Nodes that left disappear soon. How soon, how
+ * evenly nodes appear, and how random the graph of all views is, depends on the choices in
+ * `config.ts`. It needs neither links nor a full list. With membership beside it, live hearsay
+ * members fill free places, and dead ones leave at once.
+ * @see Jelasity, Voulgaris, Guerraoui, Kermarrec, van Steen 2007; Voulgaris, Gavidia, van Steen
+ * 2005 (Cyclon); Jelasity, Kowalczyk, van Steen 2003 (Newscast); docs/protocols/peer-sampling.md
  * @module
  */
 import { assertNever, earlier, later, NEVER, NO_PEER } from "../../kernel/index.ts";
@@ -55,11 +56,16 @@ type Effects = TenantEffects<PeerSamplingMessage>;
 
 /** Name of the tenant. */
 export const PEER_SAMPLING = "peerSampling";
-/** Contacts that are remembered for the time when all others are lost. */
+/** Contacts that peer sampling remembers in case it loses all peers. Further ones are ignored. */
 const MAX_CONTACTS = 16;
-/** Requests answered between two exchanges of our own; on average it is one. */
+/**
+ * Requests answered between two exchanges of this node; one on average. More are not answered
+ * (`tooManyRequests`).
+ */
 const MAX_REQUESTS = 256;
-/** Bytes of the entries in a message, so that it fits into a packet whatever the names are. */
+/**
+ * Bytes of the entries in a message, so that it fits into a packet. The last entries are left out.
+ */
 const MAX_ENTRIES_BYTES = 1280;
 const NUMBERS = 4_294_967_296;
 
@@ -134,7 +140,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     return this.#view.members;
   }
 
-  /** How old the word of a member is, in exchanges; only of a member. */
+  /** The age of a member's latest sign of life, in exchanges; only for members. */
   ageOf(peer: PeerId): number {
     return this.#view.ageOf(peer);
   }
@@ -188,7 +194,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     }
   }
 
-  /** A cycle: asks somebody of the view. */
+  /** A cycle: contacts a peer of the view. */
   #exchange(now: Instant, rng: Rng, effects: Effects): void {
     const view = this.#view;
     const { peerSelection, propagation, replacesTarget, intervalMs, timeoutMs } = this.#config;
@@ -254,7 +260,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     if (repeated > 0) effects.drop("repeatedAddress");
   }
 
-  /** What we tell, and of whom beside ourselves: as many as fit into a packet. */
+  /** The entries to send beside the own one: as many as fit into a packet. */
   #give(withSelf: boolean, rng: Rng): Gift {
     const view = this.#view;
     const count = this.#config.exchangeSize - (withSelf ? 1 : 0);
@@ -265,7 +271,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     return { entries: fit, sent: view.members.slice(0, fit.length - (withSelf ? 1 : 0)) };
   }
 
-  /** The first exchange of a node that knew nobody comes at once. */
+  /** The first exchange of a node without peers comes at once. */
   #join(contacts: readonly PeerEntry[], now: Instant): void {
     const wasEmpty = this.#view.size === 0;
     this.#contacts = contacts.slice(0, MAX_CONTACTS);
@@ -275,7 +281,10 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     this.#nextAt = earlier(this.#nextAt, now);
   }
 
-  /** Adds peers as far as there is room. Of contacts nobody has heard: they are as old as can be. */
+  /**
+   * Adds peers as far as there is room. Contacts have the greatest age, because nothing is known of
+   * them.
+   */
   #add(entries: readonly PeerEntry[], age: number): void {
     for (const { name, address } of entries) {
       if (this.#view.isFull) return;
@@ -302,6 +311,8 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
       case "packetsPass":
       case "stateMerged":
       case "departed":
+      case "backlog":
+      case "outdated":
       case "probed":
         return;
       default:
@@ -310,7 +321,10 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
   }
 }
 
-/** Leaves out the last ones, until what is left fits into a packet. Short names are not measured: they do fit. */
+/**
+ * Removes the last ones, until the rest fits into a packet. Short names always fit, and are not
+ * measured.
+ */
 function fitting(entries: AgedEntry[]): AgedEntry[] {
   let most = 0;
   for (const { name } of entries) most += UTF8_BYTES * name.length + ENTRY_BYTES;

@@ -4,8 +4,8 @@
  *     08 70 01 [number, wants, entries]   request   my entries, if I give some; yours, if I want some
  *     08 70 02 [number, entries]          reply     always: also one without entries says that I live
  *
- * An entry is `[name, address, age]`. A sender's own stands first, its age is 0. The number is drawn at
- * random: whoever does not see the request cannot answer in the place of the peer that was asked.
+ * An entry is `[name, address, age]`. The sender's own comes first, with age 0. The number is
+ * random: only a node that sees the request can answer it.
  * @module
  */
 import {
@@ -25,12 +25,15 @@ import type { PeerEntry } from "../peer-entry.ts";
 
 export const PEER_SAMPLING_CHANNEL: Channel = registeredChannel("peerSampling");
 
-/** Entries that one message may carry, whatever its sender's options say. */
+/**
+ * Entries in one message. A message with more is invalid (`tooMany`). Entries beyond `exchangeSize`
+ * are ignored (`tooManyEntries`).
+ */
 export const MAX_EXCHANGED = 257;
-/** Ages that are told apart; older is as old as that. */
+/** The greatest age; older entries have it, too. */
 export const OLDEST = 65_535;
 
-/** A peer, and how many exchanges those who passed it on have had since it said itself that it was there. */
+/** A peer, and how many exchanges the nodes that passed it on have had since its own message. */
 export interface AgedEntry extends PeerEntry {
   readonly age: number;
 }

@@ -4,7 +4,7 @@
  *     # the old backbone          a comment, also behind a link
  *     berlin oslo                 a link both ways between two names
  *     oslo, lyon                  commas do, too
- *     rome                        somebody without a link of its own
+ *     rome                        a node without a link of its own
  *
  * Nodes are numbered in the order in which they are first named.
  * @module
@@ -13,7 +13,7 @@ import { HearsayError } from "../../kernel/index.ts";
 import type { Graph } from "../graph.ts";
 import { MAX_NODES } from "./topologies.ts";
 
-/** A graph whose nodes have names. */
+/** A graph with named nodes. */
 export interface NamedGraph {
   /** By number. */
   readonly names: readonly string[];
@@ -22,7 +22,7 @@ export interface NamedGraph {
 
 /**
  * Reads the text of such a file. A link that is named twice, in either direction, is one.
- * @throws HearsayError `ERR_OPTION` that names the line and what was expected there
+ * @throws HearsayError `ERR_OPTION` that names the line and the expected text
  */
 export function parseEdgeList(text: string): NamedGraph {
   const numbers = new Map<string, number>();

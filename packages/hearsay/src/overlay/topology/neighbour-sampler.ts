@@ -5,12 +5,15 @@
 import type { PeerId, PeerSampler, Rng } from "../../kernel/index.ts";
 import { sampleOf } from "../view.ts";
 
-/** Uniform over the neighbours; over those that live, where it is told who does. */
+/** Uniform over the neighbours, or over the living ones if `isAlive` is given. */
 export class NeighbourSampler implements PeerSampler {
   readonly #neighbours: readonly PeerId[];
   readonly #isAlive: ((peer: PeerId) => boolean) | undefined;
 
-  /** @param isAlive for a world in which the neighbours of a dead node know at once; without it nobody ever learns it */
+  /**
+   * @param isAlive for worlds in which the neighbours of a dead node know at once; without it they
+   * never learn of it
+   */
   constructor(neighbours: readonly PeerId[], isAlive?: (peer: PeerId) => boolean) {
     this.#neighbours = neighbours;
     this.#isAlive = isAlive;

@@ -1,8 +1,8 @@
 /**
  * Choice by distance: the near often, the far now and then.
  *
- *     sites by distance   1  2  2  3  3  3  …      site i of the list weighs i^-a,
- *     weights             f₁ └─┴ mean of f₂, f₃    equally far ones the mean of theirs
+ *     "distance"   a site at distance d weighs d^-a
+ *     "rank"       the i-th nearest weighs i^-a, equally far ones the mean of theirs: fair where sites stand in crowds
  *
  * So links in the middle of a network carry less: with a = 2 on a line the traffic between halves falls from n to
  * log n, while an update still takes a time that is a polynomial of log n.
@@ -21,6 +21,9 @@ export interface Site {
   readonly distance: number;
 }
 
+/** What the weight of a site is a power of. */
+export type SpatialWeighting = "distance" | "rank";
+
 export class SpatialSampler implements PeerSampler {
   /** By distance. */
   readonly #sites: readonly PeerId[];
@@ -32,14 +35,19 @@ export class SpatialSampler implements PeerSampler {
   /**
    * @param sites all others, each once
    * @param exponent a: 0 is uniform, 2 the paper's choice for a network like a line
-   * @param isAlive for a world in which it is known at once who is dead
+   * @param isAlive for worlds in which dead nodes are known at once
    */
-  constructor(sites: readonly Site[], exponent: number, isAlive?: (peer: PeerId) => boolean) {
+  constructor(
+    sites: readonly Site[],
+    exponent: number,
+    isAlive?: (peer: PeerId) => boolean,
+    by: SpatialWeighting = "distance",
+  ) {
     const sorted = sites.toSorted((a, b) => a.distance - b.distance || a.peer - b.peer);
     this.#sites = sorted.map(({ peer }) => peer);
     this.#sums = new Float64Array(sorted.length + 1);
     this.#isAlive = isAlive;
-    for (const [place, weight] of spatialWeights(sorted, exponent).entries()) {
+    for (const [place, weight] of spatialWeights(sorted, exponent, by).entries()) {
       this.#sums[place + 1] = (this.#sums[place] as number) + weight;
     }
     for (const [place, peer] of this.#sites.entries()) this.#places.set(peer, place);
@@ -80,13 +88,16 @@ export class SpatialSampler implements PeerSampler {
       if ((sums[middle + 1] as number) <= at) low = middle + 1;
       else high = middle;
     }
-    // The last bits of the sums may point at one that is taken: then its neighbour, who is as far away.
+    // Rounding of the sums may point at a taken one: then its neighbour, at the same distance.
     while (taken.includes(low)) low = low + 1 < this.#sites.length ? low + 1 : 0;
     return low;
   }
 }
 
-/** Everybody whom a node reaches in a graph, by the hops to them: sites of a world in which node i is peer i. */
+/**
+ * All nodes that a node reaches in a graph, by the number of hops: sites of a world in which node i
+ * is peer i.
+ */
 export function sitesByHops(graph: Graph, self: PeerId): Site[] {
   const sites: Site[] = [];
   for (const [node, distance] of distancesFrom(graph, self).entries()) {
@@ -96,7 +107,21 @@ export function sitesByHops(graph: Graph, self: PeerId): Site[] {
 }
 
 /** Weights of sites in the order of their distances. */
-export function spatialWeights(sorted: readonly Site[], exponent: number): number[] {
+export function spatialWeights(
+  sorted: readonly Site[],
+  exponent: number,
+  by: SpatialWeighting = "distance",
+): number[] {
+  return by === "rank" ? rankWeights(sorted, exponent) : distanceWeights(sorted, exponent);
+}
+
+function distanceWeights(sorted: readonly Site[], exponent: number): number[] {
+  // Where there is no distance, the least that there is: no weight is infinite.
+  const least = sorted.find(({ distance }) => distance > 0)?.distance ?? 1;
+  return sorted.map(({ distance }) => exp(-exponent * ln(Math.max(distance, least) / least)));
+}
+
+function rankWeights(sorted: readonly Site[], exponent: number): number[] {
   const weights: number[] = [];
   for (let start = 0; start < sorted.length;) {
     let end = start;

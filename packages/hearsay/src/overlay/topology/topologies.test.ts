@@ -165,10 +165,16 @@ describe("samplers of fixed worlds", () => {
       return distances.map((distance, i) => ({ peer: i as PeerId, distance }));
     };
     expect(spatialWeights(at(1, 2, 3, 9), 2)).toEqual(
+      [1, 1 / 4, 1 / 9, 1 / 81].map((weight) => expect.closeTo(weight, 12)),
+    );
+    // In another unit the choice is the same, and sites without a distance weigh as the nearest others.
+    expect(spatialWeights(at(0, 0.5, 1), 1)).toEqual([1, 1, 0.5]);
+    expect(spatialWeights(at(0, 0), 2)).toEqual([1, 1]);
+    expect(spatialWeights(at(1, 2, 3, 9), 2, "rank")).toEqual(
       [1, 1 / 4, 1 / 9, 1 / 16].map((weight) => expect.closeTo(weight, 12)),
     );
     // On a line each distance is there twice.
-    expect(spatialWeights(at(1, 1, 2, 2), 1)).toEqual(
+    expect(spatialWeights(at(1, 1, 2, 2), 1, "rank")).toEqual(
       [3 / 4, 3 / 4, 7 / 24, 7 / 24].map((weight) => expect.closeTo(weight, 12)),
     );
     expect(spatialWeights(at(1, 2, 3), 0)).toEqual([1, 1, 1]);

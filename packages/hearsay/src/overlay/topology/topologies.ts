@@ -1,13 +1,13 @@
 /**
- * Fixed topologies: who may talk to whom, as a graph that does not change.
+ * Fixed topologies: graphs of links that do not change.
  *
  *     line          0 ─ 1 ─ 2 ─ 3
  *     ring          0 ─ 1 ─ 2 ─ 3 ─ 0, with `reach` neighbours to either side
  *     grid          rows of a width, neighbours above, below and beside; as a torus without borders
- *     regular       everybody has as many neighbours, chance says whom
- *     small world   a ring, each link of it turned to anywhere with a probability
+ *     regular       every node has as many random neighbours
+ *     small world   a ring, in which each link leads to a random node with some probability
  *
- * Links go both ways, each neighbour stands once in a list, nobody is its own.
+ * Links go both ways, each neighbour is once in a list, and no node is its own.
  * @see Watts, Strogatz 1998, Collective dynamics of small-world networks
  * @module
  */
@@ -59,7 +59,7 @@ export function randomRegular(n: number, degree: number, rng: Rng): Graph {
   if (!Number.isInteger(degree) || degree < 0 || degree >= n || (n * degree) % 2 === 1) {
     throw optionError("degree", "a whole number in 0..n - 1, n * degree even", degree);
   }
-  // Who misses few of the others: those that are missed are the sparse graph.
+  // For a node that lacks few of the others, the missing ones are the sparse graph.
   if (2 * degree > n) return complement(randomRegular(n, n - 1 - degree, rng));
   for (let attempt = 0; attempt < PAIRINGS; attempt++) {
     const links = pairEnds(n, degree, rng);
@@ -69,8 +69,8 @@ export function randomRegular(n: number, degree: number, rng: Rng): Graph {
 }
 
 /**
- * A ring of `reach` neighbours to either side whose links are rewired, each with probability `rewiring`: one end
- * stays, the other goes to anybody who is not a neighbour yet.
+ * A ring with `reach` neighbours on either side, whose links are rewired, each with probability
+ * `rewiring`: one end stays, the other moves to a random node that is no neighbour yet.
  * @param rewiring in `0..1`: 0 is the ring, 1 nearly a random graph
  */
 export function smallWorld(n: number, reach: number, rewiring: number, rng: Rng): Graph {
@@ -176,5 +176,5 @@ function checkCount(option: string, value: number, least: number): void {
   }
 }
 
-/** As many as a crowd can hold. */
+/** Nodes of a graph, as many as a simulated crowd can have. */
 export const MAX_NODES: number = 1 << 24;

@@ -33,26 +33,28 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   rowsAt(key: string): readonly Row<V>[];
   /** Whether a row is here, or one that has taken its place. */
   covers(row: Row<V>): boolean;
+  /** Whether a row would take the place of a value that is here. */
+  replaces(row: Row<V>): boolean;
   /** Another replica has seen these writes, and all of its rows among them are here. */
   noteSeen(context: DotRuns): void;
   /** The writes that were seen here, in at most so many bytes: of the replicas that wrote last. */
   seenWithin(maxBytes: number): DotRuns;
-  /** Keeps the memory of what was seen within its limits. */
+  /** Keeps the memory of seen writes within its limits. */
   tidySeen(): void;
   /** Whether it takes no further keys of other nodes. */
   readonly isFull: boolean;
   /** The time before which half of the remembered deletions were made, more or less. */
-  middleDeletionMs(): number;
+  middleDeletionMs(nowMs: number): number;
   /** Forgets deletions from before this time; returns how many. */
-  forget(beforeMs: number): number;
+  forget(beforeMs: number, nowMs: number): number;
   /** Whether a row is a deletion from before this time. */
-  isForgotten(row: Row<V>, beforeMs: number): boolean;
+  isForgotten(row: Row<V>, beforeMs: number, nowMs: number): boolean;
   /** The value of a row is gone: it becomes a deletion. Returns whether it had one. */
   expire(row: Row<V>): boolean;
   /** A row as it is when its value is gone. */
   asExpired(row: Row<V>): Row<V>;
   /** Whether a row was deleted here before this time, and the deletion is forgotten. */
-  wasDeleted(row: Row<V>, beforeMs: number): boolean;
+  wasDeleted(row: Row<V>, beforeMs: number, nowMs: number): boolean;
   /**
    * What this replica has written, for another one to go on with; `undefined` if there is nothing that could be handed over.
    * @throws HearsayError `ERR_STATE`
@@ -60,7 +62,7 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   handOver(nowMs: number): Delta<V> | undefined;
   /** Goes on with what another replica hands over in these rows; `undefined` if they hand nothing over. */
   takeOver(rows: readonly Row<V>[], nowMs: number): Delta<V> | undefined;
-  /** Deletes such a row, for those who still have it. */
+  /** Deletes such a row, at nodes that still have it. */
   deleteAgain(row: Row<V>, nowMs: number): void;
 }
 

@@ -19,6 +19,8 @@ const NOON = 1_700_000_000_000;
 export interface Node {
   readonly store: MapStore;
   readonly comparison: RowComparison;
+  /** How far its clock is off. */
+  offMs: number;
 }
 
 export class Scene {
@@ -34,7 +36,12 @@ export class Scene {
   }
 
   get turn(): StoreTurn {
-    const turn = turnOf({ rng: this.#rng, wallMs: NOON + this.now, maxBytes: this.#maxBytes });
+    return this.turnOf({ offMs: 0 });
+  }
+
+  turnOf({ offMs }: Pick<Node, "offMs">): StoreTurn {
+    const wallMs = NOON + this.now + offMs;
+    const turn = turnOf({ rng: this.#rng, wallMs, maxBytes: this.#maxBytes });
     const notify = (event: NodeEvent): void => void this.events.push(event);
     return { ...turn, now: this.now as Instant, notify };
   }
@@ -45,38 +52,39 @@ export class Scene {
     const own = { maxValueBytes: 8000, ...limits };
     const options = { replica: name, limits: own, maxDriftMs: 60_000, forgetAfterMs: DAY_MS };
     const store = new MapStore("map", this.#kind, options);
-    return { store, comparison: new RowComparison(name, store) };
+    return { store, comparison: new RowComparison(name, store), offMs: 0 };
   }
 
-  write({ store }: Node, key: string, bytes = 100): void {
+  write(node: Node, key: string, bytes = 100): void {
     const value = new Uint8Array(bytes).fill(1);
     const mutation: MapMutation =
       this.#kind.label === "counter"
         ? { type: "add", amount: bytes, awaited: undefined }
         : { type: "set", key, value, awaited: undefined };
-    store.mutate(mutation, this.turn);
+    node.store.mutate(mutation, this.turnOf(node));
   }
 
-  delete({ store }: Node, key: string): void {
+  delete(node: Node, key: string): void {
     if (this.#kind.label === "counter") return;
-    store.mutate({ type: "delete", key, awaited: undefined }, this.turn);
+    node.store.mutate({ type: "delete", key, awaited: undefined }, this.turnOf(node));
   }
 
   /** Time passes, and the nodes that run look after their maps. */
   pass(days: number, ...running: readonly Node[]): void {
     this.now += days * DAY_MS;
-    for (const { store } of running) store.tend(this.turn);
+    for (const node of running) node.store.tend(this.turnOf(node));
   }
 
   /** Both talk until one has nothing to say; returns how many messages there were. `between` acts after each. */
   compare(from: Node, to: Node, between: (step: number) => void = () => {}): number {
-    let words: Uint8Array | undefined = from.comparison.begin(this.turn);
+    let words: Uint8Array | undefined = from.comparison.begin(this.turnOf(from));
     let steps = 0;
     while (words !== undefined) {
       if (++steps > 5000) throw new Error("the comparison does not end");
       if (words.length > this.#maxBytes) throw new Error(`a message of ${words.length} bytes`);
       between(steps);
-      words = (steps % 2 === 1 ? to : from).comparison.answer(words, this.turn);
+      const next = steps % 2 === 1 ? to : from;
+      words = next.comparison.answer(words, this.turnOf(next));
     }
     return steps;
   }

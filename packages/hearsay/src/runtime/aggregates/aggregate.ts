@@ -4,13 +4,16 @@
  *     value() ──▶ epoch ──▶ epoch ──▶ …      each with the values of its beginning
  *                   └──▶ result  └──▶ result      mean · sum · count · min · max · variance · quantiles
  *
- * Made by `node.aggregate`. Every node that has it comes to the same result, without anybody in the middle.
+ * Made by `node.aggregate`. Every node that defines it computes the same result, without a central
+ * collector.
  * @module
  */
 import { quantileOf } from "../../aggregation/index.ts";
 import type { Aggregated, AggregateResult } from "../../aggregation/index.ts";
-import { Emitter } from "../emitter.ts";
-import type { EventBuffer, MissedEvents, Unsubscribe } from "../emitter.ts";
+import { untilAborted } from "../../kernel/index.ts";
+import type { AbortOptions } from "../../kernel/index.ts";
+import { Emitter } from "../events/emitter.ts";
+import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
 
 /** What an aggregate needs of its node. */
 export interface AggregatePorts {
@@ -35,6 +38,8 @@ export class Aggregate {
   #waiting: Waiting[] = [];
   /** Handlers and iterators. */
   #readers = 0;
+  /** Why there are no further results. */
+  #ended: Error | undefined;
 
   constructor(name: string, ports: AggregatePorts) {
     this.name = name;
@@ -42,18 +47,21 @@ export class Aggregate {
     this.#emitter = new Emitter(ports.onError);
   }
 
-  /** What the last epoch that ended here has come to; `undefined` before the first has. */
+  /** The result of the latest epoch; `undefined` before the first one has ended. */
   result(): AggregateResult | undefined {
     const result = this.#ports.result(false);
     return result?.settled === true ? result : undefined;
   }
 
-  /** What the epoch under way has so far: newer, and less near to the truth the younger it is. */
+  /**
+   * The estimate of the present epoch: newer than `result()`, but less exact, most of all at the
+   * start of an epoch.
+   */
   estimate(): AggregateResult | undefined {
     return this.#ports.result(true);
   }
 
-  // Of the last result, for who wants one number of it.
+  // One number of the last result.
 
   /** The mean of all values in the latest result. */
   get mean(): number | undefined {
@@ -65,7 +73,7 @@ export class Aggregate {
     return this.result()?.sum;
   }
 
-  /** Nodes that contribute a value. */
+  /** Estimated number of nodes with a value. */
   get count(): number | undefined {
     return this.result()?.count;
   }
@@ -92,15 +100,20 @@ export class Aggregate {
   }
 
   /**
-   * The result of the next epoch that ends here. It may take long where no node has a value: set a time-out.
+   * The result of the next epoch that ends here. If no node has a value, none comes: give a
+   * `signal` with a time-out.
    * @throws HearsayError `ERR_STATE` when the aggregate is closed or the node stopped first
    */
-  next(): Promise<AggregateResult> {
+  next(options: AbortOptions = {}): Promise<AggregateResult> {
+    if (this.#ended !== undefined) return Promise.reject(this.#ended);
     this.#ports.want();
-    return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
+    const result = new Promise<AggregateResult>((resolve, reject) => {
+      this.#waiting.push({ resolve, reject });
+    });
+    return untilAborted(result, options);
   }
 
-  /** Calls back with every result from now on, until the returned function is called. */
+  /** Calls `handler` with every result from now on, until you call the returned function. */
   subscribe(handler: (result: AggregateResult) => void): Unsubscribe {
     this.#begin();
     const off = this.#emitter.on("aggregated", ({ result }) => handler(result));
@@ -114,8 +127,8 @@ export class Aggregate {
   }
 
   /**
-   * All results from now on, for `for await`, as events `aggregated`. A reader that lags by more than `buffer` holds
-   * misses the oldest, and is told how many by a `missed` item.
+   * All results from now on, for `for await`, as events `aggregated`. If the reader is slower than
+   * `buffer` allows, the oldest are dropped, and an item `missed` has their number.
    */
   results(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<Aggregated | MissedEvents> {
     this.#begin();
@@ -128,7 +141,7 @@ export class Aggregate {
     return this.results();
   }
 
-  /** Takes no part any more; what is under way loses this node's value with its next epoch. */
+  /** Stops taking part. The value of this node counts until the next epoch. */
   close(): void {
     this.#ports.withdraw();
   }
@@ -152,6 +165,7 @@ export class Aggregate {
 
   /** @internal Ends every iterator. */
   end(error: Error): void {
+    this.#ended ??= error;
     for (const { reject } of this.#waiting.splice(0)) reject(error);
     this.#emitter.close();
   }

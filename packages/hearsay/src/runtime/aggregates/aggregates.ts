@@ -14,7 +14,7 @@ import { utf8Size } from "../../codec/index.ts";
 import { HearsayError, optionError } from "../../kernel/index.ts";
 import type { NodeEvent } from "../../kernel/index.ts";
 import { Aggregate } from "./aggregate.ts";
-import type { EventBuffer } from "../emitter.ts";
+import type { EventBuffer } from "../events/emitter.ts";
 import type { Facet } from "../facets/facet.ts";
 
 /** Options of averaging, the same on every node. */
@@ -29,14 +29,14 @@ export const AGGREGATES_DEFAULTS: AggregatesOptions = { quantiles: true, cycles:
 /** Options of one aggregate. */
 export interface AggregateOptions {
   /**
-   * What others' values can be: what is told of values beyond is refused, so that a peer's mistake moves the
-   * result no further. @default any number up to 10^100
+   * Least and greatest value. Values of other nodes outside are refused, so that one wrong node
+   * cannot spoil the result. @default any number up to 10^100
    */
   readonly bounds?: readonly [least: number, most: number];
   /**
-   * Whether to take part only while some node wants the result: one that reads it by `next`, `subscribe` or `for await`, or
-   * that has defined it without this option. Until then it costs nothing; the first result then takes two epochs.
-   * @default false
+   * Whether the node takes part only while some node reads the result by `next`, `subscribe` or
+   * `for await`, or has defined the aggregate without this option. Until then it costs nothing. The
+   * first result takes two epochs. @default false
    */
   readonly onDemand?: boolean;
 }
@@ -61,6 +61,8 @@ interface Defined {
 export class Aggregates implements Facet {
   readonly #ports: AggregatesPorts;
   readonly #defined = new Map<string, Defined>();
+  /** Why there are no further results: the node was stopped. */
+  #ended: Error | undefined;
 
   constructor(ports: AggregatesPorts) {
     this.#ports = ports;
@@ -85,7 +87,8 @@ export class Aggregates implements Facet {
       buffer: this.#ports.buffer,
     });
     this.#defined.set(name, { aggregate, value, options });
-    this.#contribute(name);
+    if (this.#ended === undefined) this.#contribute(name);
+    else aggregate.end(this.#ended);
     return aggregate;
   }
 
@@ -116,7 +119,7 @@ export class Aggregates implements Facet {
     }
   }
 
-  /** The node leaves: what it brings counts no more, and it hears of no further result. */
+  /** The node leaves: its value no longer counts, and it gets no further results. */
   leave(): void {
     for (const name of this.#defined.keys()) {
       this.#ports.command({ type: "withdraw", aggregate: name });
@@ -124,6 +127,7 @@ export class Aggregates implements Facet {
   }
 
   close(error: Error): void {
+    this.#ended = error;
     for (const aggregate of this.all()) aggregate.end(error);
   }
 
@@ -137,7 +141,10 @@ export class Aggregates implements Facet {
     this.#ports.command(bounds === undefined ? command : { ...command, bounds });
   }
 
-  /** Who fails to say what it has has nothing: better than what it had long ago. */
+  /**
+   * If the function of the application fails, the node has no value. That is better than an old
+   * one.
+   */
   #valueOf(name: string, valueOf: AggregateValue): number | undefined {
     try {
       const value = valueOf();

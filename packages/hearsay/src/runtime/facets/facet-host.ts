@@ -3,9 +3,9 @@
  * @module
  */
 import type { Command } from "../../kernel/index.ts";
-import type { HearsayEvent } from "../node-events.ts";
-import type { NodeWire } from "../node-wire.ts";
-import type { RunningNode } from "../running-node.ts";
+import type { HearsayEvent } from "../events/node-events.ts";
+import type { NodeWire } from "../lifecycle/node-wire.ts";
+import type { RunningNode } from "../lifecycle/running-node.ts";
 
 export interface FacetHost {
   readonly wire: NodeWire;
@@ -18,6 +18,12 @@ export interface FacetHost {
     tenant: string,
     command: (id: number) => Command & { readonly id: number },
   ): Promise<unknown>;
+  /** The same with a callback. */
+  ask(
+    tenant: string,
+    command: (id: number) => Command & { readonly id: number },
+    done: (error?: Error) => void,
+  ): void;
   trouble(error: Error): void;
   /** A function of the application's has thrown; `what` names it. */
   threw(what: string, error: unknown): void;

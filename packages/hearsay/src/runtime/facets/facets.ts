@@ -5,7 +5,9 @@
  *     node.aggregate ▶ Aggregates ┼──▶ host ───┤
  *     node.state ────▶ NodeState ─┤            └──▶ tenants, to read
  *     node.map ──────▶ Maps ──────┤           (sets and counters, too)
- *     node.serf ─────▶ NodeSerf ──┘
+ *     node.serf ─────▶ NodeSerf ──┤
+ *     node.ring ─────▶ Rings ─────┤
+ *     node.request ──▶ Requests ──┘
  *         ▲                                                          │
  *         └───────────────────────── events ◀────────────────────────┘
  *
@@ -20,6 +22,7 @@ import type { FacetHost } from "./facet-host.ts";
 import { makeFacets } from "./make-facets.ts";
 import type { FacetOptions, MadeFacets } from "./make-facets.ts";
 import type { Maps } from "../maps/index.ts";
+import type { Readiness } from "../ownership/readiness.ts";
 import type { Topics } from "../topics/topics.ts";
 
 export class Facets {
@@ -49,6 +52,10 @@ export class Facets {
     return this.#made.aggregates;
   }
 
+  get readiness(): Readiness {
+    return this.#made.readiness;
+  }
+
   get maps(): Maps | undefined {
     return this.#made.maps;
   }
@@ -72,8 +79,22 @@ export class Facets {
     return this.#all.some((facet) => facet.deliver(event));
   }
 
+  /** This process has stood still: the others may have lost it, and it may have lost them. */
+  caughtUp(): void {
+    this.#made.rings.caughtUp();
+  }
+
+  /** Jobs end first: meanwhile this node answers for its keys, which others take over only when it has left. */
   async leaving(): Promise<void> {
-    for (const facet of this.#all) await facet.leaving?.();
+    const { singles } = this.#made;
+    for (const facet of [singles, ...this.#all.filter((other) => other !== singles)]) {
+      const ended = facet.leaving?.();
+      if (ended !== undefined) await ended;
+    }
+  }
+
+  async left(): Promise<void> {
+    for (const facet of this.#all) await facet.left?.();
   }
 
   async flush(): Promise<void> {

@@ -2,22 +2,28 @@
  * Makes the facets of a node, each with what it asks of the node.
  * @module
  */
-import { later } from "../../kernel/index.ts";
+import { HearsayError, later } from "../../kernel/index.ts";
 import { areSerfs } from "../../membership/index.ts";
+import type { Requests } from "../../requests/index.ts";
 import type { ThreeWayExchange } from "../../state/index.ts";
 import { Aggregates } from "../aggregates/aggregates.ts";
 import type { BroadcastTenants, Delivery } from "../topics/broadcast-tenants.ts";
 import type { TopicCarrier } from "../topics/outlet.ts";
-import type { RunningNode } from "../running-node.ts";
+import type { RunningNode } from "../lifecycle/running-node.ts";
 import type { Ports } from "../host/clock.ts";
 import type { FacetHost } from "./facet-host.ts";
 import { Maps } from "../maps/index.ts";
 import type { ResolvedMaps } from "../maps/index.ts";
 import { NodeMapHost } from "./node-map-host.ts";
-import { NodeState } from "../node-state.ts";
-import type { StateOptions } from "../node-state.ts";
-import type { ResolvedNodeOptions } from "../resolve-options.ts";
+import { NodeState } from "../methods/node-state.ts";
+import type { StateOptions } from "../methods/node-state.ts";
+import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
+import { NodeRequests } from "../requests/node-requests.ts";
+import { Singles } from "../singles/singles.ts";
 import { NodeSerf } from "../serf/node-serf.ts";
+import type { Readiness } from "../ownership/readiness.ts";
+import type { Rings } from "../ownership/rings.ts";
+import { makeOwnership } from "./make-ownership.ts";
 import { Topics } from "../topics/topics.ts";
 
 export type FacetOptions = Omit<ResolvedNodeOptions, "metadataCodec">;
@@ -28,7 +34,11 @@ export interface MadeFacets {
   readonly aggregates: Aggregates | undefined;
   readonly state: NodeState | undefined;
   readonly maps: Maps | undefined;
+  readonly requests: NodeRequests | undefined;
   readonly serf: NodeSerf | undefined;
+  readonly readiness: Readiness;
+  readonly rings: Rings;
+  readonly singles: Singles;
 }
 
 /** Reports a message or a value that its encoding did not read. */
@@ -40,16 +50,44 @@ export function makeFacets(
   host: FacetHost,
   undecodable: Undecodable,
 ): MadeFacets {
-  const { topics, aggregates, state, maps } = options;
+  const { topics, aggregates, state, maps, requests } = options;
+  const sharedMaps = maps && makeMaps(options, maps, ports, host, undecodable);
+  const { rings, readiness } = makeOwnership(options, ports, host, sharedMaps);
+  const nodeRequests = requests && makeRequests(ports, host, rings);
+  if (nodeRequests !== undefined) sharedMaps?.connect(nodeRequests);
   return {
+    rings,
+    singles: new Singles({
+      self: options.name,
+      clock: ports.clock,
+      rng: ports.rng,
+      rings,
+      requests: () => nodeRequests ?? noRequests(),
+      isLiving: (member) => isLiving(host, member),
+      threw: (what, error) => host.threw(what, error),
+      trouble: (error) => host.trouble(error),
+    }),
+    readiness,
     topics: topics && makeTopics(options, ports, host, undecodable),
     aggregates: aggregates && makeAggregates(options, ports, host),
     state: state && makeState(options, state, ports, host, undecodable),
-    maps: maps && makeMaps(options, maps, ports, host, undecodable),
+    maps: sharedMaps,
+    requests: nodeRequests,
     serf: areSerfs(options.applicationVersions)
-      ? new NodeSerf(host, options.wire.encryption)
+      ? new NodeSerf(host, options.wire.encryption, options.serf.matchPattern)
       : undefined,
   };
+}
+
+function isLiving({ running }: FacetHost, member: string): boolean {
+  const state = running?.membership.stateOf(member);
+  return state === "alive" || state === "suspect";
+}
+
+/** @throws HearsayError `ERR_STATE` */
+function noRequests(): never {
+  const words = "jobs on one member need requests: remove the option `requests: false`";
+  throw new HearsayError("ERR_STATE", words);
 }
 
 function makeTopics(
@@ -119,6 +157,17 @@ function makeAggregates(
     },
     onError: (error) => host.threw("the function of an aggregate", error),
     buffer: eventBuffer,
+  });
+}
+
+function makeRequests({ clock }: Ports, host: FacetHost, rings: Rings): NodeRequests {
+  const machine = (): Requests => host.need().requests as Requests;
+  return new NodeRequests({
+    command: (command) => host.need().driver.command(machine().name, command),
+    clock,
+    ring: (name) => rings.followed(name),
+    maxValueBytes: () => machine().maxValueBytes,
+    whenCaughtUp: (callback) => host.need().driver.whenCaughtUp(callback),
   });
 }
 

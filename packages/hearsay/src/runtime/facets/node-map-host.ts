@@ -5,15 +5,16 @@
 import { later } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 import { numbered } from "../../replication/index.ts";
-import type { MapCommand, MapHost, MapStore, SnapshotStore } from "../../replication/index.ts";
+import type { MapCommand, MapStore, SnapshotStore } from "../../replication/index.ts";
 import type { Ports } from "../host/clock.ts";
 import type { FacetHost } from "./facet-host.ts";
+import type { WritingHost } from "../maps/map-writes.ts";
 import { Snapshots } from "../maps/snapshots.ts";
 
 /** The tenant that has the stores. */
 const TENANT = "antiEntropy";
 
-export class NodeMapHost implements MapHost {
+export class NodeMapHost implements WritingHost {
   readonly snapshots: Snapshots | undefined;
   readonly #node: FacetHost;
   readonly #clock: Ports["clock"];
@@ -39,6 +40,10 @@ export class NodeMapHost implements MapHost {
     return !this.#hasSeeds && this.#node.running?.membership.members().length === 1;
   }
 
+  get others(): number | undefined {
+    return this.#node.running?.antiEntropy?.partners;
+  }
+
   now(): Instant {
     return this.#clock.now();
   }
@@ -51,9 +56,13 @@ export class NodeMapHost implements MapHost {
     return this.#clock.wake(later(this.#clock.now(), ms), callback);
   }
 
+  nextTurn(callback: () => void): void {
+    this.#clock.afterIo(callback, () => 0);
+  }
+
   command(command: MapCommand, done: (error?: Error) => void = () => {}): void {
     if (command.type === "clock") return this.#node.running?.driver.command(TENANT, command);
-    this.#node.request(TENANT, (id) => numbered(command, id)).then(() => done(), done);
+    this.#node.ask(TENANT, (id) => numbered(command, id), done);
   }
 
   store(name: string): MapStore | undefined {

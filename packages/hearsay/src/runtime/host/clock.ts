@@ -18,9 +18,11 @@ export interface Clock {
   readonly isEnded?: boolean;
   /** Calls back at `at` or a little later; returns what cancels it. */
   wake(at: Instant, callback: () => void): () => void;
+  /** Calls back when the code that runs now has ended, before any timer or packet. @default as `wake` */
+  soon?(callback: () => void): void;
   /**
-   * Calls back after the packets that already wait have been delivered. Who can tell how many it has received
-   * may be called back sooner: when no more of them come.
+   * Calls back after the packets that already wait have been delivered. A transport that knows how
+   * many it has received may call back earlier, when no more of them come.
    */
   afterIo(callback: () => void, received?: () => number): void;
 }
@@ -40,7 +42,7 @@ export interface Logger {
   debug(details: object, message: string): void;
   /** Logs what happens in normal use. */
   info(details: object, message: string): void;
-  /** Logs what somebody should look at. */
+  /** Logs a problem that a person should look at. */
   warn(details: object, message: string): void;
   /** Logs a failure. */
   error(details: object, message: string): void;
@@ -54,7 +56,7 @@ export interface Ports {
   readonly clock: Clock;
   readonly rng: Rng;
   readonly resolver: Resolver;
-  /** The address to tell others when a wildcard was bound; any other is returned as it is. */
+  /** The address to announce if a wildcard was bound; any other address is returned unchanged. */
   readonly advertisable: (bound: Address) => Address;
   /** What else it could have been. @default nothing */
   readonly otherAddresses?: (bound: Address) => readonly Address[];
@@ -62,7 +64,10 @@ export interface Ports {
   readonly transport: (host: string, port: number, tcpOnly: boolean) => Transport;
   /** Snapshots of maps in a directory. Without it, none are kept there. */
   readonly snapshots?: (directory: string) => SnapshotStore;
-  /** An exception of a handler of the application's that neither a logger nor a listener hears. @default it is dropped */
+  /**
+   * An exception of a handler of the application, if there is neither a logger nor a listener for
+   * it. @default it is dropped
+   */
   readonly unheard?: (error: HearsayError) => void;
   /** @default a table in JavaScript */
   readonly crc32?: Crc32;

@@ -33,7 +33,10 @@ import type { StreamListener, Transport, TransportListener, TransportStream } fr
 /** Lateness of a wake-up, in ms, from which on waiting packets go first. */
 const LATE_MS = 2;
 
-/** How long somebody who was refused may take to read why. */
+/** Lateness of a wake-up, in ms, from which on this process stood still. */
+const STOOD_STILL_MS = 250;
+
+/** How long a refused node may take to read the reason. */
 const FAREWELL_MS = 1000;
 
 /** Failures that two sides with the same keys and label do not have. */
@@ -62,13 +65,15 @@ export interface DriverOptions {
   readonly envelope: Envelope;
   /** What goes around streams. @default nothing */
   readonly streams?: StreamEnvelope;
-  /** Whether anybody at this address is listened to. @default everybody is */
+  /** Whether packets from this address are read. @default from all addresses */
   readonly allows?: ((from: Address) => boolean) | undefined;
   /** An event of the machine, never from inside `handle`. */
   readonly onEvent: (event: NodeEvent) => void;
   /** Something of this address could not be opened, for this reason. */
   readonly onRefused?: (reason: string, from: Address) => void;
-  /** A condition of the sockets, or a bug of ours that one input has brought to light. */
+  /** This process has stood still, and has read now what came meanwhile. */
+  readonly onCaughtUp?: () => void;
+  /** A condition of the sockets, or a bug of hearsay in handling one input. */
   readonly onTrouble: (error: Error) => void;
 }
 
@@ -84,18 +89,22 @@ export interface DriverStats {
 export class Driver implements TransportListener {
   readonly #options: DriverOptions;
   readonly #effects: HostEffects;
-  /** Whom it has refused lately, and when it stood still. */
+  /** Recent refusals, and recent pauses of the process. */
   readonly troubles: RecentTroubles = new RecentTroubles();
   readonly #envelopeDrops = new Map<string, number>();
   #machine: NodeMachine | undefined;
   #handler: InputHandler | undefined;
   #armedAt: Instant = NEVER;
   #disarm: (() => void) | undefined;
-  /** Timers of those who still read why they were refused. */
+  /** Whether the present timeout came right after another input: a machine that is due again has to let others have their turn. */
+  #isSoon = false;
+  /** Timers of refused nodes that still read the reason. */
   readonly #farewells = new Set<() => void>();
   #accepted = 0;
   /** Inputs and refusals so far. */
   #received = 0;
+  /** Calls that wait until all has been read that came while this process stood still; `undefined` if it did not. */
+  #catchingUp: (() => void)[] | undefined;
   #lateWakeUps = 0;
   #worstLatenessMs = 0;
 
@@ -129,6 +138,12 @@ export class Driver implements TransportListener {
     this.#farewells.clear();
     this.#effects.abortAll();
     await this.#options.transport.close();
+  }
+
+  /** Calls back at once, or when all has been read that came while this process stood still. */
+  whenCaughtUp(callback: () => void): void {
+    if (this.#catchingUp === undefined) callback();
+    else this.#catchingUp.push(callback);
   }
 
   /** Counters since the start. */
@@ -190,7 +205,7 @@ export class Driver implements TransportListener {
     };
   }
 
-  /** Takes off what is around a stream; one that cannot be read is over. */
+  /** Removes the envelope of a stream; a stream that cannot be read ends. */
   #unwrap<T>(stream: StreamId, other: Address, step: (wrapped: WrappedStream) => T): T | undefined {
     const wrapped = this.#effects.wrapped(stream);
     if (wrapped === undefined) return undefined;
@@ -208,7 +223,7 @@ export class Driver implements TransportListener {
     }
   }
 
-  /** Closes a stream; whoever is told why gets time to read it. */
+  /** Closes a stream. A node that gets a reason has time to read it. */
   #dismiss(stream: StreamId, farewell: Uint8Array): void {
     if (farewell.length === 0) return this.#effects.abort(stream);
     const told = this.#effects.release(stream);
@@ -239,14 +254,15 @@ export class Driver implements TransportListener {
     const handler = this.#handler;
     if (machine === undefined || handler === undefined) return;
     const { clock, rng } = this.#options;
+    const now = clock.now();
     this.#received++;
     try {
-      handler.handle(input, clock.now(), rng, this.#effects);
+      handler.handle(input, now, rng, this.#effects);
     } catch (error) {
-      // A bug of ours. One input is lost; the node goes on, because its cluster needs it.
+      // A bug of hearsay. One input is lost, and the node continues, because its cluster needs it.
       this.#options.onTrouble(error instanceof Error ? error : new Error(String(error)));
     }
-    this.#arm(machine.deadline);
+    this.#arm(machine.deadline, now);
     this.#followUp();
     for (const event of this.#effects.takeEvents()) this.#options.onEvent(event);
   }
@@ -264,13 +280,24 @@ export class Driver implements TransportListener {
    * A later deadline moves the timer, too: to wake up a process for nothing costs more than to set a timer
    * again, and every ack that is in time makes the deadline a later one.
    */
-  #arm(deadline: Instant): void {
+  #arm(deadline: Instant, now: Instant): void {
     if (deadline === this.#armedAt || this.#machine === undefined) return;
     this.#disarm?.();
     this.#disarm = undefined;
     this.#armedAt = deadline;
     if (deadline === NEVER) return;
-    this.#disarm = this.#options.clock.wake(deadline, () => this.#onWake(deadline));
+    const { clock } = this.#options;
+    if (deadline <= now && !this.#isSoon && clock.soon !== undefined) {
+      clock.soon(() => this.#onSoon(deadline));
+    } else this.#disarm = clock.wake(deadline, () => this.#onWake(deadline));
+  }
+
+  /** The machine has asked to go on at once, when the input at hand has been handled. */
+  #onSoon(deadline: Instant): void {
+    if (this.#armedAt !== deadline) return;
+    this.#isSoon = true;
+    this.#onWake(deadline);
+    this.#isSoon = false;
   }
 
   #onWake(deadline: Instant): void {
@@ -282,8 +309,16 @@ export class Driver implements TransportListener {
     this.#lateWakeUps++;
     this.#worstLatenessMs = Math.max(this.#worstLatenessMs, latenessMs);
     this.troubles.wokeLate(latenessMs, clock.now());
+    if (latenessMs > STOOD_STILL_MS) this.#catchingUp ??= [];
     clock.afterIo(
-      () => this.#handle({ type: "timeout" }),
+      () => {
+        const calls = this.#catchingUp;
+        this.#catchingUp = undefined;
+        this.#handle({ type: "timeout" });
+        if (calls === undefined) return;
+        for (const call of calls) call();
+        this.#options.onCaughtUp?.();
+      },
       () => this.#received,
     );
   }

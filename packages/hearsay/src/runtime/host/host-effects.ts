@@ -35,7 +35,7 @@ export class HostEffects implements NodeEffects {
   readonly #wraps: StreamEnvelope;
   readonly #listenerOf: (stream: StreamId, to: Address) => StreamListener;
   readonly #streams = new Map<StreamId, OpenStream>();
-  /** Streams that collect what was written, and those that could not take it. */
+  /** Streams that collect data, and those that could not take it. */
   readonly #followUps = new Map<StreamId, NodeInput>();
   #events: NodeEvent[] = [];
   /** Every packet is made here: transports copy what they keep. */

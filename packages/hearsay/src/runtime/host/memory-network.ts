@@ -48,7 +48,7 @@ export class MemoryNetwork {
     this.#fabric = new Fabric(options);
   }
 
-  /** Datagrams lost: to nobody, by `lose`, or because too much waited. */
+  /** Lost datagrams: to a closed port, by `lose`, or because too much waited. */
   get lost(): number {
     return this.#fabric.lost;
   }
@@ -124,7 +124,7 @@ class MemoryTransport implements Transport {
     this.#address = address;
   }
 
-  /** Who hears, or `undefined` while nothing may be delivered. */
+  /** The listener, or `undefined` while nothing may be delivered. */
   get listener(): TransportListener | undefined {
     return this.#state === "bound" ? this.#listener : undefined;
   }
@@ -203,7 +203,7 @@ class MemoryEnd implements TransportStream {
   readonly #owner: MemoryTransport;
   #listener: StreamListener;
   #peer: MemoryEnd | undefined;
-  /** The listener hears nothing any more. */
+  /** The listener gets nothing any more. */
   silent = false;
   /** Nothing goes out any more, not even what waits. */
   #cut = false;
@@ -269,7 +269,7 @@ class MemoryEnd implements TransportStream {
     else this.abort();
   }
 
-  /** The stream is gone for the one who listens to this end. */
+  /** The stream has ended for the listener at this end. */
   breakOff(reason: StreamFailure): void {
     if (this.silent) return;
     this.#hush();

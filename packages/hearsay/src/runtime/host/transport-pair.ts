@@ -5,8 +5,8 @@
  *        ▲                                     │ address in use, attempts left
  *        └─────────────── close ◀──────────────┘
  *
- * Streams come first, because their free ports are the rarer ones. A half that is up before the other
- * hears nothing: datagrams are lost and streams refused until both are there.
+ * Streams come first, because their free ports are rarer. Until both halves are open, datagrams are
+ * lost and streams refused.
  * @module
  */
 import { HearsayError } from "../../kernel/index.ts";
@@ -70,7 +70,7 @@ class TransportPair implements Transport {
       } catch (error) {
         await this.#closeHalves();
         this.#expect("binding");
-        // Only a port that nobody asked for is worth another try.
+        // Another port is tried only if the program did not ask for a certain one.
         const taken = error instanceof DatagramsTaken;
         if (!taken || left <= 1) throw taken ? error.cause : error;
       }
@@ -139,7 +139,7 @@ class TransportPair implements Transport {
   }
 }
 
-/** Tells a taken datagram address from a taken stream address. */
+/** Distinguishes a taken datagram address from a taken stream address. */
 class DatagramsTaken extends Error {
   override readonly cause: HearsayError;
 

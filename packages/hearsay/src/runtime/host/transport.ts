@@ -29,7 +29,7 @@ export interface DatagramListener {
 /** Receives streams that others open. */
 export interface StreamAcceptor {
   /**
-   * Somebody opened a stream to us. Returns who listens to it. `from` is where the stream comes from;
+   * Another node opened a stream. Returns its listener. `from` is the source address of the stream;
    * its port need not be the one that the dialer is bound to.
    */
   accept(stream: TransportStream, from: Address): StreamListener;
@@ -41,8 +41,8 @@ export interface StreamAcceptor {
 export type TransportListener = DatagramListener & StreamAcceptor;
 
 /**
- * Hears of one stream. After `failed`, after `ended` with our own side finished, or after `abort`:
- * silence.
+ * Listens to one stream. After `failed`, after `ended` with the own side finished, or after
+ * `abort`, no more calls follow.
  *
  *     dialed      opened ─┐
  *                         ├─ (chunk | writable)* ─ ended ─ writable* ─ failed?
@@ -56,7 +56,7 @@ export interface StreamListener {
   chunk(bytes: Uint8Array): void;
   /** All that was written has been handed to the system. */
   writable(): void;
-  /** The other side has finished writing; what it wrote has all been heard. */
+  /** The other side has finished writing, and all its data was delivered. */
   ended(): void;
   /** The stream is gone: `refused` before it was opened, `reset` when the other side aborted. */
   failed(reason: StreamFailure): void;
@@ -71,14 +71,17 @@ export interface TransportStream {
   write(bytes: Uint8Array): void;
   /** Ends our side when all is written; no `writable` is promised any more. */
   finish(): void;
-  /** Drops the stream at once. Unless our side had ended, the other hears `failed`, not `ended`. */
+  /**
+   * Drops the stream at once. If the own side had not ended, the other side gets `failed`, not
+   * `ended`.
+   */
   abort(): void;
 }
 
 /** A stream that was gone before it began. */
 export const INERT_STREAM: TransportStream = { write() {}, finish() {}, abort() {} };
 
-/** Hears a stream that nobody cares for. */
+/** Listens to a stream that no protocol wants. */
 export const DEAF_LISTENER: StreamListener = {
   opened() {},
   chunk() {},
@@ -109,7 +112,7 @@ export interface StreamTransport {
   bind(listener: StreamAcceptor): Promise<Address>;
   /** Dials; `opened` or `failed` follows. There is no time limit: `abort` is the caller's. */
   open(to: Address, listener: StreamListener): TransportStream;
-  /** Drops every stream; the other sides hear `failed`, unless our side had already ended. */
+  /** Drops every stream; the other sides get `failed`, unless the own side had already ended. */
   close(): Promise<void>;
 }
 

@@ -30,11 +30,11 @@ export class ClockReports {
     this.#trouble(new HearsayError("ERR_CLOCK", message, { received: offMs }));
   }
 
-  /** Reports writes that were refused because their time has not come. */
+  /** Reports writes that come from a wrong clock. */
   fromFuture(map: string, rows: number, now: Instant): void {
     if (now < this.#quietUntil) return;
     this.#quietUntil = later(now, QUIET_MS);
-    const message = `${rows} writes of map ${map} come from a clock far ahead of this one: they are refused until that time`;
+    const message = `${rows} writes of map ${map} have a time in the future: the clock of another machine is or was ahead, or this one is behind`;
     this.#trouble(new HearsayError("ERR_CLOCK", message));
   }
 }

@@ -11,6 +11,7 @@
 import { decodeUtf8 } from "../../codec/index.ts";
 import { checkInteger } from "../../kernel/index.ts";
 import type { MapRowChange } from "../../replication/index.ts";
+import { checkWriteOptions } from "./map-writes.ts";
 import type { WriteOptions } from "./map-writes.ts";
 import { SharedValue } from "./shared-value.ts";
 import type { SharedPorts } from "./shared-value.ts";
@@ -40,9 +41,9 @@ export class ReplicatedCounter extends SharedValue<CounterChange> {
    * @throws HearsayError `ERR_OPTION` if `amount` is no whole number; `ERR_TIMEOUT` if there are not enough copies in time;
    *   `ERR_STATE` if the node does not run, or if its own sum would be too large
    */
-  async add(amount = 1, options: WriteOptions = {}): Promise<void> {
+  async add(amount = 1, options?: WriteOptions): Promise<void> {
     checkInteger("amount", amount, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
-    await this.write({ type: "add", amount }, options);
+    await this.write({ type: "add", amount }, checkWriteOptions(options));
   }
 
   protected told({ values }: MapRowChange, isLocal: boolean): CounterChange {

@@ -11,25 +11,27 @@ import type { MapsConfig, SnapshotStore } from "../../replication/index.ts";
 
 export interface MapsOptions {
   /**
-   * Where the node keeps snapshots of its maps: a directory, or a store of your own. @default no snapshots: a node that
-   * restarts gets the maps from the others
+   * Where the node stores snapshots of its maps: a directory, or an object of your own. @default no
+   * snapshots: a node that restarts gets the maps from the others
    */
   readonly snapshots?: string | SnapshotStore;
-  /** Ms between two snapshots of a map that changes; `stop` writes a last one. Range 10..3,600,000. @default 5000 */
+  /**
+   * Ms between two snapshots of a changing map; `stop` writes a last one. Range 10..3,600,000.
+   * @default 5000
+   */
   readonly snapshotEveryMs?: number;
-  /** Opens every map that another node has open, so that this node holds it, too. @default false */
+  /** Whether this node opens every map that other nodes have open. @default false */
   readonly holdAll?: boolean;
   /** Limits of each map; the same on every node. */
   readonly limits?: Partial<CrdtLimits>;
-  /** How far clocks may differ, in ms; the same on every node. Range 1..86,400,000. @default 60000 */
+  /** Ms by which clocks may differ; the same on every node. Range 1..86,400,000. @default 60000 */
   readonly maxDriftMs?: number;
   /**
-   * Ms for which a deletion is remembered at least; it is forgotten when all holders of the map have seen it, too. A holder that
-   * is silent for as long no longer counts. Choose it longer than any node is cut off or down. Range 1000..31,536,000,000.
-   * @default 86400000, a day
+   * Ms for which a deletion is remembered. Later, a node recognises deleted keys by the writes that
+   * it has seen. The same on every node. Range 1000..31,536,000,000. @default 86400000, a day
    */
   readonly forgetAfterMs?: number;
-  /** How often nodes compare their maps, and how much at once. */
+  /** How often nodes compare their maps, and how much at a time. */
   readonly antiEntropy?: Partial<AntiEntropyConfig>;
 }
 

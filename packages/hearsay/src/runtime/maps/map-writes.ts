@@ -5,148 +5,369 @@
  *                 └──▶ other nodes ──▶ confirmed              copies 1: done
  *                 offers it again until timeoutMs             then ERR_TIMEOUT; the value stays set on this node
  *
+ * A write that is the only one in its turn of the event loop is sent at once. When a program writes more in a turn, all is sent
+ * together at the end of the turn. After many writes, the next one waits for the next turn: a program that awaits one write after the
+ * other would otherwise never let the node answer.
+ *
  * @module
  */
-import { checkInteger, checkNames, HearsayError } from "../../kernel/index.ts";
-import { ASK_MS, mutationOf } from "../../replication/index.ts";
-import type { AwaitedCopies, MapCommand, MapHost, MapWrite } from "../../replication/index.ts";
+import {
+  assertNever,
+  checkInteger,
+  checkNames,
+  earlier,
+  HearsayError,
+  later,
+  NEVER,
+} from "../../kernel/index.ts";
+import type { AbortOptions, Instant } from "../../kernel/index.ts";
+import { ASK_MS, MANY_WRITES, mutationOf } from "../../replication/index.ts";
+import type { MapCommand, MapHost, MapWrite } from "../../replication/index.ts";
 
 /** Options of a write to a shared map, set or counter. */
-export interface WriteOptions {
+export interface WriteOptions extends AbortOptions {
   /**
-   * How many other nodes must confirm the write before the promise resolves. With 1, the write survives the crash of any one
-   * node. @default 0: resolves when the write is set on this node and on its way
+   * Other nodes that must have the write before the promise resolves. With 1, the write survives
+   * the crash of any one node. @default 0: resolves when the write is set on this node and on its
+   * way
    */
   readonly copies?: number;
-  /** Ms to wait for the copies. After that the promise rejects with `ERR_TIMEOUT`; the write stays. @default 10000 */
+  /**
+   * Ms to wait for the copies. Then the promise rejects with `ERR_TIMEOUT`, and the write stays.
+   * @default 10000
+   */
   readonly timeoutMs?: number;
 }
 
-const WRITE_OPTIONS: Readonly<Record<keyof WriteOptions, true>> = { copies: true, timeoutMs: true };
+const WRITE_OPTIONS: Readonly<Record<keyof WriteOptions, true>> = {
+  copies: true,
+  timeoutMs: true,
+  signal: true,
+};
 
 /** Ms that a node which leaves waits for another one to go on with its counters. */
 const HAND_OVER_MS = 500;
 
 /** Options of a value that is set. */
 export interface SetOptions extends WriteOptions {
-  /** Ms after which the value is gone, on all nodes. Range 1..31,536,000,000, a year. @default it stays */
-  readonly ttlMs?: number;
+  /**
+   * Ms after which the value is deleted on all nodes. Range 1..31,536,000,000, a year. @default it
+   * stays
+   */
+  readonly ttlMs?: number | undefined;
 }
 
 const SET_OPTIONS: Readonly<Record<keyof SetOptions, true>> = { ...WRITE_OPTIONS, ttlMs: true };
 const MOST_TTL_MS = 31_536_000_000;
 
-/** Splits the time to live from the options of any write. @throws HearsayError `ERR_OPTION` */
-export function splitTtl(asked: SetOptions): {
+/** Options of a write, checked. */
+export interface CheckedWriteOptions extends AbortOptions {
+  readonly copies: number;
+  readonly timeoutMs: number;
   readonly ttlMs: number | undefined;
-  readonly options: WriteOptions;
-} {
+}
+
+const USUAL: CheckedWriteOptions = { copies: 0, timeoutMs: 10_000, ttlMs: undefined };
+
+/** @throws HearsayError `ERR_OPTION` */
+export function checkWriteOptions(asked: WriteOptions | undefined): CheckedWriteOptions {
+  if (asked === undefined) return USUAL;
+  checkNames(asked, WRITE_OPTIONS, "options");
+  return checked(asked);
+}
+
+/** The same for a value that can have a time to live. @throws HearsayError `ERR_OPTION` */
+export function checkSetOptions(asked: SetOptions | undefined): CheckedWriteOptions {
+  if (asked === undefined) return USUAL;
   checkNames(asked, SET_OPTIONS, "options");
-  const { ttlMs, ...options } = asked;
-  if (ttlMs !== undefined) checkInteger("ttlMs", ttlMs, 1, MOST_TTL_MS);
-  return { ttlMs, options };
+  return checked(asked);
+}
+
+function checked({ copies, timeoutMs, ttlMs, signal }: SetOptions): CheckedWriteOptions {
+  if (copies !== undefined) checkInteger("copies", copies, 0, 4096);
+  if (timeoutMs !== undefined) checkInteger("timeoutMs", timeoutMs, 1, 3_600_000);
+  if (ttlMs !== undefined) checkTtl(ttlMs);
+  return {
+    copies: copies ?? USUAL.copies,
+    timeoutMs: timeoutMs ?? USUAL.timeoutMs,
+    ttlMs,
+    signal,
+  };
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+export function checkTtl(ttlMs: number): void {
+  checkInteger("ttlMs", ttlMs, 1, MOST_TTL_MS);
 }
 
 /** A write without its copies. */
 export type AskedWrite = OmitAwaited<MapWrite>;
 type OmitAwaited<W> = W extends unknown ? Omit<W, "awaited"> : never;
 
+/** The host of a node's own maps. */
+export interface WritingHost extends MapHost {
+  /** Calls back when the event loop has gone on. */
+  nextTurn(callback: () => void): void;
+}
+
+/** Writes in one turn of the event loop, after which a program waits for the next turn. */
+const WRITES_IN_TURN = 100;
+/** After a pause of this length, a write is a lone one. */
+const LONE_MS = 50;
+/** So many times the usual time for copies, and at most this time, a write waits before it is offered again. */
+const PATIENCE = 4;
+const LONGEST_PATIENCE_MS = 1000;
+/** Copies whose times count for the usual one, more or less. */
+const USUAL_OF = 8;
+
+/** A write that waits for copies, or a sum that is handed over. */
 interface Awaited {
+  readonly store: string;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
+  readonly startedAt: Instant;
+  /** When it is offered to other nodes again. */
+  asksAt: Instant;
+  readonly endsAt: Instant;
+  /** Why it has failed when its time is over. */
+  readonly late: () => Error;
 }
 
 export class MapWrites {
-  readonly #host: MapHost;
+  readonly #host: WritingHost;
   readonly #awaited = new Map<number, Awaited>();
   #tickets: number;
+  #lastAt: Instant | undefined;
+  /** Writes since the event loop last went on. */
+  #inTurn = 0;
+  /** Writes in the turn before. */
+  #inLastTurn = 0;
+  /** Resolves with the next turn. Made when a program has to wait for it. */
+  #turn: Promise<void> | undefined;
+  #endTurn: () => void = () => {};
+  /** Stores whose writes were gathered in this turn. */
+  readonly #gathered = new Set<string>();
+  /** When the writes that wait are next looked at. */
+  #looksAt: Instant = NEVER;
+  #cancelLook: () => void = () => {};
+  /** How long copies take, on average of the latest writes. */
+  #usualMs = 0;
 
   /** `firstTicket` is drawn by lot: an earlier run of this node may still get confirmations. */
-  constructor(host: MapHost, firstTicket: number) {
+  constructor(host: WritingHost, firstTicket: number) {
     this.#host = host;
     this.#tickets = firstTicket;
   }
 
-  /** @throws HearsayError `ERR_OPTION`, `ERR_STATE`, `ERR_TIMEOUT`, and the error of a write that the machine refuses */
-  async write(store: string, asked: AskedWrite, options: WriteOptions): Promise<void> {
-    checkNames(options, WRITE_OPTIONS, "options");
-    const { copies = 0, timeoutMs = 10_000 } = options;
-    checkInteger("copies", copies, 0, 4096);
-    checkInteger("timeoutMs", timeoutMs, 1, 3_600_000);
-    const ticket = ++this.#tickets;
-    const awaited = copies === 0 ? undefined : { ticket, copies };
-    const kept = awaited && this.#kept(awaited, store, timeoutMs);
-    try {
-      await this.#command(mutationOf(this.#host, store, { ...asked, awaited }));
-    } catch (error) {
-      this.#awaited.get(ticket)?.reject(error as Error);
-      this.#awaited.delete(ticket);
-      if (kept === undefined) throw error;
-    }
-    await kept;
+  /**
+   * Returns a promise if there is something to wait for.
+   * @throws HearsayError `ERR_STATE`, and the error of a write that the machine refuses
+   */
+  write(store: string, asked: AskedWrite, options: CheckedWriteOptions): Promise<void> | undefined {
+    const { copies } = options;
+    const pace = this.#paceOf(store);
+    const isDone =
+      copies === 0
+        ? this.#command(writeOf(this.#host, store, asked, undefined, pace))
+        : this.#keep(store, asked, options, pace);
+    if (this.#inTurn < WRITES_IN_TURN) return isDone;
+    this.#turn ??= new Promise((resolve) => (this.#endTurn = resolve));
+    return isDone === undefined ? this.#turn : both(isDone, this.#turn);
   }
+
+  /** Sends the writes that were gathered. */
+  spread(): void {
+    const isMany = this.#inTurn >= MANY_WRITES;
+    for (const store of this.#gathered) {
+      this.#host.command(mutationOf(this.#host, store, { type: "spread", isMany }));
+    }
+    this.#gathered.clear();
+  }
+
+  #paceOf(store: string): MapWrite["pace"] {
+    const now = this.#host.now();
+    const isLone = this.#lastAt === undefined || now - this.#lastAt > LONE_MS;
+    this.#lastAt = now;
+    const isFirst = this.#inTurn++ === 0;
+    if (isFirst) this.#host.nextTurn(this.#onTurn);
+    if (isLone) return undefined;
+    if (isFirst && this.#inLastTurn < 2) return "frequent";
+    this.#gathered.add(store);
+    return "gathered";
+  }
+
+  readonly #onTurn = (): void => {
+    this.spread();
+    this.#inLastTurn = this.#inTurn;
+    this.#inTurn = 0;
+    this.#turn = undefined;
+    this.#endTurn();
+  };
 
   /** Hands what this node has added to a counter over to another node. Resolves after a moment in any case. */
   async handOver(store: string): Promise<void> {
     const ticket = ++this.#tickets;
     const taken = new Promise<void>((resolve) => {
-      this.#awaited.set(ticket, { resolve, reject: () => resolve() });
+      // If nobody takes it, others keep the sum under the name of this node.
+      const end = {
+        resolve,
+        reject: () => resolve(),
+        late: () => new Error("nobody has answered"),
+      };
+      const startedAt = this.#host.now();
+      const endsAt = later(startedAt, HAND_OVER_MS);
+      this.#await(ticket, { ...end, store, startedAt, asksAt: NEVER, endsAt });
     });
-    try {
-      await this.#command(mutationOf(this.#host, store, { type: "handOver", ticket }));
-      await Promise.race([taken, this.#pause(HAND_OVER_MS)]);
-    } catch {
-      // Others keep the sum under the name of this node.
-    }
-    this.#awaited.delete(ticket);
+    this.#host.command(mutationOf(this.#host, store, { type: "handOver", ticket }), (error) => {
+      if (error !== undefined) this.#fail(ticket, error);
+    });
+    await taken;
   }
 
   /** Enough nodes have confirmed the write. */
   kept(ticket: number): void {
-    this.#awaited.get(ticket)?.resolve();
+    const awaited = this.#awaited.get(ticket);
+    if (awaited === undefined) return;
     this.#awaited.delete(ticket);
+    this.#usualMs += (this.#host.now() - awaited.startedAt - this.#usualMs) / USUAL_OF;
+    awaited.resolve();
+  }
+
+  /** A map was closed here: its writes wait no longer. */
+  abandon(store: string, error: Error): void {
+    for (const [ticket, awaited] of this.#awaited) {
+      if (awaited.store === store) this.#fail(ticket, error);
+    }
   }
 
   close(error: Error): void {
-    for (const { reject } of this.#awaited.values()) reject(error);
-    this.#awaited.clear();
+    this.#cancelLook();
+    for (const ticket of this.#awaited.keys()) this.#fail(ticket, error);
   }
 
-  /** Resolves when there are enough copies; asks other nodes for them until the time is over. */
-  #kept({ ticket, copies }: AwaitedCopies, store: string, timeoutMs: number): Promise<void> {
-    const host = this.#host;
-    const end = host.now() + timeoutMs;
-    const ask = async (): Promise<void> => {
-      for (;;) {
-        await this.#pause(ASK_MS / 4);
-        if (!this.#awaited.has(ticket)) return;
-        if (host.now() >= end) break;
-        await this.#command(mutationOf(host, store, { type: "offer", ticket }));
-        // Nodes of an earlier version confirm a write by their context.
-        if (host.store(store)?.comparesContexts) await this.#command({ type: "reconcile", store });
-        await this.#pause(ASK_MS);
-      }
-      this.#awaited.delete(ticket);
-      await this.#command(mutationOf(host, store, { type: "unawait", ticket }));
-      throw new HearsayError(
-        "ERR_TIMEOUT",
-        `copies: fewer than ${copies} other nodes confirmed the write within ${timeoutMs} ms; it stays set on this node`,
-        { option: "copies", received: copies },
-      );
+  /** Resolves when there are enough copies. */
+  #keep(
+    store: string,
+    asked: AskedWrite,
+    { copies, timeoutMs }: CheckedWriteOptions,
+    pace: MapWrite["pace"],
+  ): Promise<void> {
+    const ticket = ++this.#tickets;
+    const late = (): Error => {
+      const holders = this.#host.store(store)?.holders.length ?? 0;
+      const message = `copies: fewer than ${copies} other nodes confirmed the write within ${timeoutMs} ms; ${holders} are known to have this name open. The write stays set on this node`;
+      return new HearsayError("ERR_TIMEOUT", message, { option: "copies", received: copies });
     };
-    return new Promise((resolve, reject) => {
-      this.#awaited.set(ticket, { resolve, reject });
-      ask().catch(reject);
+    const kept = new Promise<void>((resolve, reject) => {
+      const startedAt = this.#host.now();
+      const endsAt = later(startedAt, timeoutMs);
+      const asksAt = later(startedAt, this.#patienceMs(ASK_MS / 4));
+      this.#await(ticket, { store, resolve, reject, startedAt, asksAt, endsAt, late });
     });
+    const write = writeOf(this.#host, store, asked, { ticket, copies }, pace);
+    this.#host.command(write, (error) => {
+      if (error !== undefined) this.#fail(ticket, error);
+    });
+    return kept;
   }
 
-  #command(command: MapCommand): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#host.command(command, (error) => (error === undefined ? resolve() : reject(error)));
-    });
+  #await(ticket: number, awaited: Awaited): void {
+    this.#awaited.set(ticket, awaited);
+    this.#lookAt(earlier(awaited.asksAt, awaited.endsAt));
   }
 
-  #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.#host.after(ms, resolve));
+  #fail(ticket: number, error: Error): void {
+    const awaited = this.#awaited.get(ticket);
+    this.#awaited.delete(ticket);
+    awaited?.reject(error);
   }
+
+  /** How long a write waits before it is offered again. Others that are busy must not get everything twice. */
+  #patienceMs(leastMs: number): number {
+    return Math.min(Math.max(leastMs, PATIENCE * this.#usualMs), LONGEST_PATIENCE_MS);
+  }
+
+  #lookAt(at: Instant): void {
+    if (at >= this.#looksAt) return;
+    this.#cancelLook();
+    this.#looksAt = at;
+    this.#cancelLook = this.#host.after(at - this.#host.now(), () => this.#look());
+  }
+
+  /** Offers the writes again that too few nodes have confirmed, and gives up those whose time is over. */
+  #look(): void {
+    const now = this.#host.now();
+    let next: Instant = NEVER;
+    const offered = new Map<string, number[]>();
+    for (const [ticket, awaited] of this.#awaited) {
+      const { store, endsAt } = awaited;
+      if (now >= endsAt) {
+        this.#host.command(mutationOf(this.#host, store, { type: "unawait", ticket }));
+        this.#fail(ticket, awaited.late());
+        continue;
+      }
+      if (now >= awaited.asksAt) {
+        awaited.asksAt = later(now, this.#patienceMs(ASK_MS));
+        const tickets = offered.get(store);
+        if (tickets === undefined) offered.set(store, [ticket]);
+        else tickets.push(ticket);
+      }
+      next = earlier(next, earlier(awaited.asksAt, endsAt));
+    }
+    for (const [store, tickets] of offered) this.#offer(store, tickets);
+    this.#looksAt = NEVER;
+    this.#lookAt(next);
+  }
+
+  #offer(store: string, tickets: readonly number[]): void {
+    this.#host.command(mutationOf(this.#host, store, { type: "offer", tickets }));
+    // Nodes of an earlier version confirm a write by their context.
+    if (this.#host.store(store)?.comparesContexts) this.#host.command({ type: "reconcile", store });
+  }
+
+  /**
+   * Returns a promise only if the outcome is not known at once, which hosts say.
+   * @throws HearsayError if the machine refuses the command
+   */
+  #command(command: MapCommand): Promise<void> | undefined {
+    let isSettled = false;
+    let refusal: Error | undefined;
+    let settle = (): void => {};
+    this.#host.command(command, (error) => {
+      isSettled = true;
+      refusal = error;
+      settle();
+    });
+    if (refusal !== undefined) throw refusal;
+    if (isSettled) return undefined;
+    return new Promise((resolve, reject) => {
+      settle = () => (refusal === undefined ? resolve() : reject(refusal));
+    });
+  }
+}
+
+/** The command of a write, made without copying what is asked: programs write thousands of times a second. */
+function writeOf(
+  host: MapHost,
+  store: string,
+  asked: AskedWrite,
+  awaited: MapWrite["awaited"],
+  pace: MapWrite["pace"],
+): MapCommand {
+  switch (asked.type) {
+    case "set": {
+      const { key, value, ttlMs } = asked;
+      return mutationOf(host, store, { type: "set", key, value, ttlMs, awaited, pace });
+    }
+    case "delete":
+      return mutationOf(host, store, { type: "delete", key: asked.key, awaited, pace });
+    case "add":
+      return mutationOf(host, store, { type: "add", amount: asked.amount, awaited, pace });
+    default:
+      return assertNever(asked);
+  }
+}
+
+async function both(first: Promise<void>, second: Promise<void>): Promise<void> {
+  await Promise.all([first, second]);
 }

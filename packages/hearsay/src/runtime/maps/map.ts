@@ -8,12 +8,15 @@
  * Made by `node.map`. Of two concurrent writes of a key the later one wins, or the map keeps both values: see docs/maps.md.
  * @module
  */
-import { HearsayError, optionError } from "../../kernel/index.ts";
+import { checkInteger, HearsayError, optionError } from "../../kernel/index.ts";
 import type { MapRowChange } from "../../replication/index.ts";
 import { jsonEncoding } from "../topics/topic-encoding.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
-import { splitTtl } from "./map-writes.ts";
+import { checkUpdateOptions } from "./map-updates.ts";
+import type { ChangeValues, UpdateOptions } from "./map-updates.ts";
+import { checkSetOptions, checkWriteOptions } from "./map-writes.ts";
 import type { SetOptions, WriteOptions } from "./map-writes.ts";
+import { copyOf } from "../methods/payload.ts";
 import { SharedValue } from "./shared-value.ts";
 import type { SharedPorts } from "./shared-value.ts";
 
@@ -56,7 +59,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
     this.#form = form;
   }
 
-  /** How many keys have a value. */
+  /** Number of keys with a value. */
   get size(): number {
     return this.store?.size ?? 0;
   }
@@ -89,9 +92,10 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
    *   `ERR_MESSAGE_TOO_LARGE` if the value is too large; `ERR_QUEUE_FULL` if there are too many keys; `ERR_TIMEOUT` if there are
    *   not enough copies in time; `ERR_STATE` if the node does not run
    */
-  async set(key: string, value: V, asked: SetOptions = {}): Promise<void> {
+  async set(key: string, value: V, asked?: SetOptions): Promise<void> {
     checkText("key", key);
-    const { ttlMs, options } = splitTtl(asked);
+    const options = checkSetOptions(asked);
+    const { ttlMs } = options;
     await this.write({ type: "set", key, value: this.#encode(value), ttlMs }, options);
   }
 
@@ -100,9 +104,59 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
    * not know the key. Otherwise it deletes the values that this node knows, and concurrent writes stay.
    * @throws HearsayError as `set` does
    */
-  async delete(key: string, options: WriteOptions = {}): Promise<void> {
+  async delete(key: string, options?: WriteOptions): Promise<void> {
     checkText("key", key);
-    await this.write({ type: "delete", key }, options);
+    await this.write({ type: "delete", key }, checkWriteOptions(options));
+  }
+
+  /**
+   * Changes a value by what it is: `fn` gets the value that the key's owner has, and the owner takes the result only if nothing has
+   * changed meanwhile. Otherwise `fn` runs again, with the new value. Return `undefined` to delete the key.
+   * @returns the new value; other nodes, and `get` on this one, have it a moment later
+   * @throws HearsayError as `set` does, and what `fn` throws; `ERR_TIMEOUT`; `ERR_HANDLER` if the owner refuses the value. A `RequestError`
+   *   with `mayHaveRun` says that the value may have changed
+   */
+  async update(
+    key: string,
+    fn: (value: V | undefined) => V | undefined | Promise<V | undefined>,
+    options: UpdateOptions = {},
+  ): Promise<V | undefined> {
+    checkText("key", key);
+    checkUpdateOptions(options);
+    this.checkOpen();
+    let result: V | undefined;
+    const change: ChangeValues = async (all) => {
+      const values = all.map((bytes) => this.#encoding.decode(bytes));
+      const { merge } = this.#form;
+      // Unlike `get`, it fails where a value cannot be read or merged: the result replaces them all.
+      result = await fn(merge && values.length > 1 ? merge(values, key) : values[0]);
+      return result === undefined ? undefined : this.#encode(result);
+    };
+    await this.ports.update(key, change, options);
+    return result;
+  }
+
+  /**
+   * Adds a whole number to the one that a key has, or to 0. The key's owner adds, so additions of all nodes count, and each gets a
+   * result of its own.
+   * @returns the new number; other nodes, and `get` on this one, have it a moment later
+   * @throws HearsayError `ERR_OPTION`, also for a map with an encoding of its own; `ERR_STATE`. A `RequestError` with the code
+   *   `ERR_HANDLER` if the key has another value than a whole number; with `mayHaveRun`, the addition may have counted
+   */
+  async add(
+    this: ReplicatedMap<number>,
+    key: string,
+    amount = 1,
+    options: UpdateOptions = {},
+  ): Promise<number> {
+    checkText("key", key);
+    checkInteger("amount", amount, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+    checkUpdateOptions(options);
+    this.checkOpen();
+    if (this.#form.encoding !== undefined) {
+      throw optionError("encoding", "none: the owner adds to numbers in JSON", "one of your own");
+    }
+    return this.ports.add(key, amount, options);
   }
 
   /** All keys with their values, as this node has them now. */
@@ -119,7 +173,8 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
   }
 
   /**
-   * @internal Opening the map once more may add what is not set yet: `holdAll` opens maps without an encoding.
+   * @internal Opening the map again can add missing options: `holdAll` opens maps without an
+   * encoding.
    * @throws HearsayError `ERR_OPTION`
    */
   form({ encoding = this.#form.encoding, merge = this.#form.merge }: MapForm<V>): void {
@@ -177,7 +232,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
       const message = `the encoding of map ${this.name} does not take this value${why}`;
       throw new HearsayError("ERR_OPTION", message, { option: "value", cause: error });
     }
-    if (bytes instanceof Uint8Array) return bytes.slice();
+    if (bytes instanceof Uint8Array) return copyOf(bytes);
     const message = `the encoding of map ${this.name} gives ${typeof bytes} instead of bytes`;
     throw new HearsayError("ERR_OPTION", message, { option: "encoding", expected: "a Uint8Array" });
   }

@@ -16,21 +16,24 @@ import {
   readStoreName,
   storeNameOf,
 } from "../../replication/index.ts";
-import type { MapEvent, MapHost, MapKind } from "../../replication/index.ts";
-import type { EventBuffer } from "../emitter.ts";
+import type { MapEvent, MapKind } from "../../replication/index.ts";
+import type { EventBuffer } from "../events/emitter.ts";
 import type { Facet } from "../facets/facet.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
 import { ClockReports } from "./clock-reports.ts";
 import { ReplicatedCounter } from "./counter.ts";
 import { KindReports, wordsOf } from "./kind-reports.ts";
 import type { ResolvedMaps } from "./map-options.ts";
-import { MapWrites } from "./map-writes.ts";
+import { MapUpdates } from "./map-updates.ts";
+import type { HeldMap, UpdateRequests } from "./map-updates.ts";
+import { checkWriteOptions, MapWrites } from "./map-writes.ts";
+import type { AskedWrite, WritingHost } from "./map-writes.ts";
 import { ReplicatedMap } from "./map.ts";
 import type { MergeValues } from "./map.ts";
 import { OpenMap } from "./open-map.ts";
 import type { AnyShared } from "./open-map.ts";
 import { ReplicatedSet } from "./set.ts";
-import type { MapView, SharedPorts } from "./shared-value.ts";
+import type { CloseOptions, MapView, SharedPorts } from "./shared-value.ts";
 import type { Snapshots } from "./snapshots.ts";
 
 /** Options of one shared map. */
@@ -53,7 +56,7 @@ export interface MapOptions<V> {
 
 export interface MapsPorts {
   readonly options: ResolvedMaps;
-  readonly host: MapHost;
+  readonly host: WritingHost;
   readonly snapshots: Snapshots | undefined;
   readonly rng: Rng;
   readonly trouble: (error: HearsayError) => void;
@@ -64,7 +67,10 @@ export interface MapsPorts {
   readonly buffer: EventBuffer;
 }
 
-/** Maps, sets and counters that a node can have open at the same time. */
+/**
+ * Open maps, sets and counters. More are refused with `ERR_QUEUE_FULL`, and those of others are not
+ * opened.
+ */
 const MAX_MAPS = 1024;
 /** After this time without a message of another node that has it, a map that is only held can make room for another. */
 const HELD_MS = 60_000;
@@ -83,7 +89,9 @@ export class Maps implements Facet {
   readonly #kinds: KindReports;
   /** By name in the cluster. */
   readonly #open = new Map<string, OpenMap>();
-  #isFlushed = false;
+  #updates: MapUpdates | undefined;
+  /** Why nothing more can be opened: the node stops, or has stopped. */
+  #ended: Error | undefined;
   /** Ends the wait for snapshots that could not be listed. */
   #stopAsking: () => void = () => {};
 
@@ -98,6 +106,17 @@ export class Maps implements Facet {
     this.#writes = new MapWrites(host, rng.below(TWO_32));
     this.#clocks = new ClockReports(trouble);
     this.#kinds = new KindReports(trouble);
+  }
+
+  /** Values can be updated by requests to the owners of their keys. */
+  connect(requests: UpdateRequests): void {
+    const { host } = this.#ports;
+    this.#updates = new MapUpdates({
+      requests,
+      held: (store) => this.#held(store),
+      now: () => host.now(),
+      after: (ms, callback) => host.after(ms, callback),
+    });
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
@@ -161,6 +180,7 @@ export class Maps implements Facet {
         this.#hosted.changed(event.map);
         return true;
       case "mapInStep":
+      case "mapSearched":
         this.#hosted.inStep(event.map);
         return true;
       case "mapLoaded":
@@ -192,24 +212,43 @@ export class Maps implements Facet {
 
   /** Other nodes go on with what this one has added to counters. */
   async leaving(): Promise<void> {
+    this.#writes.spread();
     await Promise.all(Array.from(this.#open.values(), (open) => this.#handOver(open)));
   }
 
   /** Writes the last snapshots, before the node stops. */
   async flush(): Promise<void> {
     await this.leaving();
-    this.#isFlushed = true;
+    this.#ended = new HearsayError("ERR_STATE", "the node is stopping");
     this.#stopAsking();
     await new Promise<void>((resolve) => this.#hosted.end(resolve));
     await this.snapshots?.close();
   }
 
   close(error: Error): void {
+    this.#ended = error;
     for (const open of this.#open.values()) open.close(error);
     this.#writes.close(error);
   }
 
-  /** What is open under this name, of any kind. */
+  /** A map of which this node owns a key. It opens the map if no program has. */
+  #held(store: string): HeldMap | undefined {
+    if (!this.#open.has(store)) this.#hold(store);
+    const open = this.#open.get(store);
+    if (!(open?.shared instanceof ReplicatedMap)) return undefined;
+    open.askedAt = this.#ports.host.now();
+    return {
+      ready: () => open.ready,
+      values: (key) => this.#ports.host.store(store)?.values(key) ?? [],
+      write: (key, value, ttlMs) => {
+        const write: AskedWrite =
+          value === undefined ? { type: "delete", key } : { type: "set", key, value, ttlMs };
+        return this.#writes.write(store, write, checkWriteOptions(undefined));
+      },
+    };
+  }
+
+  /** The open value of this name, of any kind. */
   #named(name: string): OpenMap | undefined {
     for (const kind of KINDS) {
       const open = this.#open.get(storeNameOf(kind, name));
@@ -240,6 +279,10 @@ export class Maps implements Facet {
     }
     const open = new OpenMap(name, kind, (one) => make(this.#portsOf(one, name)));
     this.#open.set(open.store, open);
+    if (this.#ended !== undefined) {
+      open.close(this.#ended);
+      return open.shared;
+    }
     this.#hosted.open(name, kind, (error) => {
       if (error === undefined && this.#open.get(open.store) === open) {
         this.#ports.ready(name, this.#ports.host.store(open.store)?.inStepWith);
@@ -257,23 +300,36 @@ export class Maps implements Facet {
       : undefined;
   }
 
-  async #close(open: OpenMap): Promise<void> {
+  async #close(open: OpenMap, { keepSnapshot }: CloseOptions): Promise<void> {
+    const isKept = keepSnapshot ?? this.#silentMs(open) >= HELD_MS;
     this.#open.delete(open.store);
-    open.close(new HearsayError("ERR_STATE", `${JSON.stringify(open.shared.name)} was closed`));
+    const closed = new HearsayError("ERR_STATE", `${JSON.stringify(open.shared.name)} was closed`);
+    open.close(closed);
+    this.#writes.spread();
+    this.#writes.abandon(open.store, closed);
     const handedOver = this.#handOver(open);
     if (handedOver !== undefined) await handedOver;
-    await new Promise<void>((resolve) => this.#hosted.close(open.store, resolve));
+    await new Promise<void>((resolve) => this.#hosted.close(open.store, isKept, resolve));
   }
 
-  /** Closes a map that no program uses here, and that no other node has had open for a while. Returns whether there was one. */
+  /** Closes a map that no program uses here, and that no other node has needed for a while. Returns whether there was one. */
   #makeRoom(): boolean {
-    const { host } = this.#ports;
-    const heardAt = (open: OpenMap): number => host.store(open.store)?.heardAt ?? 0;
     const held = [...this.#open.values()].filter((open) => open.isHeld);
-    const [oldest] = held.sort((a, b) => heardAt(a) - heardAt(b));
-    if (oldest === undefined || host.now() - heardAt(oldest) < HELD_MS) return false;
-    void this.#close(oldest);
+    const { host, options } = this.#ports;
+    // Owners of keys go on to compare a map with each other, so only updates show that it is needed.
+    const idleMs = (open: OpenMap): number =>
+      options.holdAll ? this.#silentMs(open) : host.now() - open.askedAt;
+    const [oldest] = held.sort((a, b) => idleMs(b) - idleMs(a));
+    if (oldest === undefined || idleMs(oldest) < HELD_MS) return false;
+    void this.#close(oldest, { keepSnapshot: true });
     return true;
+  }
+
+  /** Ms since another node that has a map open has last sent a message about it; endless if there was none. */
+  #silentMs(open: OpenMap): number {
+    const { host } = this.#ports;
+    const heardAt = host.store(open.store)?.heardAt ?? 0;
+    return heardAt === 0 ? Infinity : host.now() - heardAt;
   }
 
   #portsOf(open: OpenMap, name: string): SharedPorts {
@@ -281,13 +337,26 @@ export class Maps implements Facet {
     return {
       kind: open.kind.label,
       write: (asked, options) => this.#writes.write(open.store, asked, options),
+      update: async (key, change, options) => {
+        await this.#needUpdates().update(open.store, key, change, options);
+      },
+      add: async (key, amount, { ttlMs, ...options }) => {
+        return this.#needUpdates().add({ store: open.store, key, amount, ttlMs }, options);
+      },
       store: () => this.#ports.host.store(open.store),
       ready: () => open.ready,
-      close: () => this.#close(open),
+      close: (options) => this.#close(open, options),
       undecodable: (key, error) => undecodable(name, key, error),
       onError,
       buffer,
     };
+  }
+
+  /** @throws HearsayError `ERR_STATE` */
+  #needUpdates(): MapUpdates {
+    if (this.#updates !== undefined) return this.#updates;
+    const words = "updates need requests: remove the option `requests: false`";
+    throw new HearsayError("ERR_STATE", words);
   }
 
   #reportFull(store: string): void {
@@ -302,7 +371,7 @@ export class Maps implements Facet {
     if (this.snapshots === undefined) return;
     const stores = await this.snapshots.maps();
     for (const store of stores ?? []) this.#heardOf(store);
-    if (stores !== undefined || this.#isFlushed) return;
+    if (stores !== undefined || this.#ended !== undefined) return;
     const { host, options } = this.#ports;
     this.#stopAsking = host.after(options.snapshotEveryMs, () => void this.#openKept());
   }
@@ -320,8 +389,15 @@ export class Maps implements Facet {
       if (known.kind !== kind) this.#kinds.differs(name, known.kind, kind);
       return;
     }
-    if (!this.#ports.options.holdAll) return;
+    if (this.#ports.options.holdAll) this.#hold(store);
+  }
+
+  /** Opens a store that no program uses here. */
+  #hold(store: string): void {
+    const read = readStoreName(store);
+    if (read === undefined || this.#named(read.name) !== undefined) return;
     if (this.#open.size >= MAX_MAPS && !this.#makeRoom()) return;
+    const { kind, name } = read;
     if (kind.label === "set") this.set(name);
     else if (kind.label === "counter") this.counter(name);
     else this.map(name, { conflict: kind.label });

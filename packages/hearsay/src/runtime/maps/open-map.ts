@@ -17,6 +17,8 @@ export class OpenMap<S extends AnyShared = AnyShared> {
   readonly ready: Promise<void>;
   /** Whether it is open only because other nodes have it: the option `holdAll`. */
   isHeld = false;
+  /** When this node has last decided on an update, as the owner of a key. */
+  askedAt = 0;
   #resolve = (): void => {};
   #reject = (_error: Error): void => {};
 
@@ -40,7 +42,7 @@ export class OpenMap<S extends AnyShared = AnyShared> {
   }
 
   close(error: Error): void {
-    this.shared.end();
+    this.shared.end(error.message);
     this.#reject(error);
   }
 }

@@ -8,7 +8,7 @@
  * @module
  */
 import type { MapRowChange } from "../../replication/index.ts";
-import { splitTtl } from "./map-writes.ts";
+import { checkSetOptions, checkWriteOptions } from "./map-writes.ts";
 import type { SetOptions, WriteOptions } from "./map-writes.ts";
 import { checkText } from "./map.ts";
 import { SharedValue } from "./shared-value.ts";
@@ -31,7 +31,7 @@ export class ReplicatedSet extends SharedValue<SetChange> {
     super(name, ports, ["add", "delete"]);
   }
 
-  /** How many elements there are. */
+  /** Number of elements. */
   get size(): number {
     return this.store?.size ?? 0;
   }
@@ -46,9 +46,10 @@ export class ReplicatedSet extends SharedValue<SetChange> {
    * @throws HearsayError `ERR_OPTION` if the element is no text or too long; `ERR_QUEUE_FULL` if there are too many;
    *   `ERR_TIMEOUT` if there are not enough copies in time; `ERR_STATE` if the node does not run
    */
-  async add(element: string, asked: SetOptions = {}): Promise<void> {
+  async add(element: string, asked?: SetOptions): Promise<void> {
     checkText("element", element);
-    const { ttlMs, options } = splitTtl(asked);
+    const options = checkSetOptions(asked);
+    const { ttlMs } = options;
     await this.write({ type: "set", key: element, value: PRESENT, ttlMs }, options);
   }
 
@@ -56,9 +57,9 @@ export class ReplicatedSet extends SharedValue<SetChange> {
    * Removes an element. Additions that this node has not seen stay.
    * @throws HearsayError as `add` does
    */
-  async delete(element: string, options: WriteOptions = {}): Promise<void> {
+  async delete(element: string, options?: WriteOptions): Promise<void> {
     checkText("element", element);
-    await this.write({ type: "delete", key: element }, options);
+    await this.write({ type: "delete", key: element }, checkWriteOptions(options));
   }
 
   /** All elements, as this node has them now. */

@@ -7,11 +7,13 @@
  *
  * @module
  */
-import { HearsayError } from "../../kernel/index.ts";
+import { abortable, checkNames, HearsayError, untilAborted } from "../../kernel/index.ts";
+import type { AbortOptions } from "../../kernel/index.ts";
 import type { KindLabel, MapEvent, MapRowChange, MapStore } from "../../replication/index.ts";
-import { Emitter } from "../emitter.ts";
-import type { EventBuffer, MissedEvents, Unsubscribe } from "../emitter.ts";
-import type { AskedWrite, WriteOptions } from "./map-writes.ts";
+import { Emitter } from "../events/emitter.ts";
+import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
+import type { ChangeValues, UpdateOptions } from "./map-updates.ts";
+import type { AskedWrite, CheckedWriteOptions } from "./map-writes.ts";
 
 /** A map, set or counter that a node has open. */
 export interface MapView {
@@ -34,15 +36,33 @@ export interface MapView {
   readonly missed: number;
 }
 
+/** Options of `close`. */
+export interface CloseOptions {
+  /**
+   * Whether the snapshot stays on this node's disk. @default only if no other node has it open:
+   * nothing else would have the data then
+   */
+  readonly keepSnapshot?: boolean;
+}
+
+const CLOSE_OPTIONS: Readonly<Record<keyof CloseOptions, true>> = { keepSnapshot: true };
+
 /** What a shared value needs of its node. */
 export interface SharedPorts {
   readonly kind: KindLabel;
-  /** @throws HearsayError if the machine refuses the write */
-  write(asked: AskedWrite, options: WriteOptions): Promise<void>;
+  /**
+   * Returns a promise if there is something to wait for.
+   * @throws HearsayError if the machine refuses the write
+   */
+  write(asked: AskedWrite, options: CheckedWriteOptions): Promise<void> | undefined;
+  /** Has the owner of a key take what `change` makes of its value. */
+  update(key: string, change: ChangeValues, options: UpdateOptions): Promise<void>;
+  /** Has the owner of a key add to its number. */
+  add(key: string, amount: number, options: UpdateOptions): Promise<number>;
   store(): MapStore | undefined;
   ready(): Promise<void>;
   /** This node no longer holds it. */
-  close(): Promise<void>;
+  close(options: CloseOptions): Promise<void>;
   /** The encoding cannot read the value of a key. */
   undecodable(key: string, error: unknown): void;
   onError(error: unknown): void;
@@ -62,7 +82,8 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   #writes = 0;
   #changes = 0;
   #watchers = 0;
-  #isClosed = false;
+  /** Why it cannot be written any more. */
+  #ended: string | undefined;
 
   constructor(name: string, ports: SharedPorts, types: readonly C["type"][]) {
     this.name = name;
@@ -72,11 +93,11 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   /**
-   * Resolves when the snapshot is loaded, and one other node that has it open was compared; without such a node after three
-   * seconds. You can read and write before that.
+   * Resolves when the snapshot is loaded, and one other node that has it open was compared; or after three seconds without
+   * any progress. You can read and write before that.
    */
-  ready(): Promise<void> {
-    return this.ports.ready();
+  ready(options: AbortOptions = {}): Promise<void> {
+    return untilAborted(this.ports.ready(), options);
   }
 
   /** Calls `handler` for every change from now on, until you call the returned function. */
@@ -136,34 +157,50 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   /**
-   * Closes it on this node: iterators and watchers end, and its memory is free. Other nodes keep theirs, and a snapshot stays.
-   * The same name can be opened again, once the promise has resolved.
+   * Closes it on this node: iterators and watchers end, and its memory is free. Other nodes keep theirs. The same name can be
+   * opened again, once the promise has resolved.
+   * @throws HearsayError `ERR_OPTION`
    */
-  async close(): Promise<void> {
-    if (this.#isClosed) return;
-    this.end();
-    await this.ports.close();
+  async close(options: CloseOptions = {}): Promise<void> {
+    checkNames(options, CLOSE_OPTIONS, "options");
+    if (this.#ended !== undefined) return;
+    this.end(`${JSON.stringify(this.name)} is closed: open it again`);
+    await this.ports.close(options);
   }
 
-  /** @internal Ends every iterator. */
-  end(): void {
-    this.#isClosed = true;
+  /** @internal Ends every iterator. Later writes are refused with the first reason. */
+  end(reason: string): void {
+    this.#ended ??= reason;
     this.#emitter.close();
   }
 
   /** `undefined` while the node does not run, and after `close`. */
   protected get store(): MapStore | undefined {
-    return this.#isClosed ? undefined : this.ports.store();
+    return this.#ended === undefined ? this.ports.store() : undefined;
   }
 
   /** The change as watchers get it; `undefined` if its value cannot be read. */
   protected abstract told(change: MapRowChange, isLocal: boolean): C | undefined;
 
-  protected async write(asked: AskedWrite, options: WriteOptions): Promise<void> {
-    if (this.#isClosed) {
-      throw new HearsayError("ERR_STATE", `${JSON.stringify(this.name)} is closed: open it again`);
-    }
-    await this.ports.write(asked, options);
+  /** @throws HearsayError `ERR_STATE` */
+  protected checkOpen(): void {
+    if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
+  }
+
+  /** Returns a promise if there is something to wait for. */
+  protected write(asked: AskedWrite, options: CheckedWriteOptions): Promise<void> | undefined {
+    this.checkOpen();
+    const pending =
+      options.signal === undefined
+        ? this.ports.write(asked, options)
+        : abortable(async () => this.ports.write(asked, options), options);
+    if (pending !== undefined) return this.#counted(pending);
+    this.#writes++;
+    return undefined;
+  }
+
+  async #counted(pending: Promise<void>): Promise<void> {
+    await pending;
     this.#writes++;
   }
 }

@@ -5,6 +5,7 @@
  *                │  └──▶ damaged ──▶ what is whole of it, and the one before it; set aside, and reported
  *                └──▶ unreadable ──▶ left alone, reported once, tried again: nothing replaces it until then
  *     change ─▶ write ─▶ failed ──▶ reported once, tried again
+ *     close ──▶ delete
  *
  * No failure here makes a map fail: the other nodes hold it, too.
  * @module
@@ -95,6 +96,21 @@ export class Snapshots implements MapSnapshots {
     void this.#write(store).then(done);
   }
 
+  delete(store: MapStore, done: () => void): void {
+    void this.#delete(store.name).then(done);
+  }
+
+  /** Never rejects. */
+  async #delete(map: string): Promise<void> {
+    this.#troubles.delete(map);
+    try {
+      await this.#ports.store.delete?.(map);
+    } catch (error) {
+      this.#failures++;
+      this.#report(`the snapshot of map ${map}, which is closed, cannot be deleted`, error);
+    }
+  }
+
   /** Never rejects. */
   async #read(store: MapStore): Promise<SnapshotRead> {
     const map = store.name;
@@ -180,7 +196,7 @@ export class Snapshots implements MapSnapshots {
       const where = await this.#ports.store.setAside?.(map);
       if (where !== undefined) kept = `; it is kept at ${where}`;
     } catch {
-      // The report tells of the damage; the next snapshot takes its place.
+      // The damage is reported, and the next snapshot replaces the file.
     }
     this.#report(`the snapshot of map ${map} ${what}${kept}`, error);
   }

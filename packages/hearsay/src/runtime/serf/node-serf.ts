@@ -1,28 +1,42 @@
 /**
  * Serf's events and queries, as an application holds them: `node.serf`.
  *
- * They reach Serf agents and nodes of ours alike. Among nodes of ours alone, topics and messages do the same with larger payloads,
- * repair and order.
+ * They reach Serf agents and hearsay nodes alike. Between hearsay nodes, topics and messages do the
+ * same with larger payloads, repair and order.
  * @see docs/serf.md
  * @module
  */
 import { encodeUtf8 } from "../../codec/index.ts";
-import { checkInteger, HearsayError, optionError } from "../../kernel/index.ts";
-import type { Address, Instant, NodeEvent } from "../../kernel/index.ts";
-import { INTERNAL_PREFIX, PING_QUERY } from "../../serf/index.ts";
+import {
+  abortable,
+  checkInteger,
+  checkNames,
+  HearsayError,
+  optionError,
+} from "../../kernel/index.ts";
+import type { AbortOptions, Address, Instant, NodeEvent } from "../../kernel/index.ts";
+import {
+  CONFLICT_QUERY,
+  decodeConflictAnswer,
+  INTERNAL_PREFIX,
+  MAX_LAMPORT_TIME,
+  PING_QUERY,
+} from "../../serf/index.ts";
 import type {
   Coordinate,
   Distance,
   NetworkMap,
-  QueryFilter,
+  PatternMatcher,
   SerfCommand,
   SerfLayerEvent,
   SerfQueryEvent,
 } from "../../serf/index.ts";
-import { Emitter } from "../emitter.ts";
-import type { Unsubscribe } from "../emitter.ts";
+import { Emitter } from "../events/emitter.ts";
+import type { Unsubscribe } from "../events/emitter.ts";
 import type { Facet } from "../facets/facet.ts";
 import type { FacetHost } from "../facets/facet-host.ts";
+import { checkFlag, checkSerfName, checkQueryOptions } from "./call-options.ts";
+import type { SerfQueryOptions } from "./call-options.ts";
 import { SerfKeys } from "./serf-keys.ts";
 import type { KeyRules } from "./serf-keys.ts";
 import { SerfAnswer, SerfQuery } from "./serf-query.ts";
@@ -59,34 +73,28 @@ export interface SerfQuestion {
   respond(payload: Uint8Array | string): Promise<void>;
 }
 
-/** Options of a query. */
-export interface SerfQueryOptions {
-  /** Which members are asked; all that is given must match. @default all */
-  readonly filter?: QueryFilter;
-  /** How long to wait for answers. @default 16 rounds of gossip, longer in large clusters: 3.2 s for up to nine members */
-  readonly timeoutMs?: number;
-  /** Whether members confirm that the query has arrived, before they answer. @default false */
-  readonly acks?: boolean;
-  /** Members that pass on each answer, in case the direct way loses it. @default 0 */
-  readonly relayFactor?: number;
-}
-
 /** A user event or a query. */
 export type SerfNotice = SerfUserEvent | SerfQuestion;
 
 const TENANT = "serf";
 
 export class NodeSerf implements Facet {
-  /** The keys of the whole cluster: unlike `node.keys`, changes reach every member. */
+  /** Changes the keys of all members, unlike `node.keys`. */
   readonly keys: SerfKeys;
   readonly #host: FacetHost;
+  readonly #matchPattern: PatternMatcher | undefined;
   readonly #emitter: Emitter<SerfNotice>;
   readonly #queries = new Map<number, SerfQuery>();
 
-  constructor(host: FacetHost, encryption: KeyRules | undefined) {
+  constructor(
+    host: FacetHost,
+    encryption: KeyRules | undefined,
+    matchPattern: PatternMatcher | undefined,
+  ) {
     this.#host = host;
-    this.keys = new SerfKeys(host.wire.keyring, encryption, (name, payload) => {
-      return this.#ask(name, payload, {});
+    this.#matchPattern = matchPattern;
+    this.keys = new SerfKeys(host.wire.keyring, encryption, (name, payload, options) => {
+      return this.#ask(name, payload, options);
     });
     this.#emitter = new Emitter((error, { type }) =>
       host.threw(`a listener of Serf's ${type}`, error),
@@ -102,9 +110,12 @@ export class NodeSerf implements Facet {
   async event(
     name: string,
     payload: Uint8Array | string = "",
-    { coalesce = false }: { readonly coalesce?: boolean } = {},
+    options: { readonly coalesce?: boolean } = {},
   ): Promise<void> {
-    checkEventName(name);
+    checkSerfName(name);
+    checkNames(options, { coalesce: true });
+    const { coalesce = false } = options;
+    checkFlag("coalesce", coalesce);
     const bytes = bytesOf(payload);
     await this.#request((id) => ({ type: "event", id, name, payload: bytes, coalesce }));
   }
@@ -118,7 +129,7 @@ export class NodeSerf implements Facet {
     payload: Uint8Array | string = "",
     options: SerfQueryOptions = {},
   ): SerfQuery {
-    checkEventName(name);
+    checkSerfName(name);
     if (name.startsWith(INTERNAL_PREFIX)) {
       throw optionError("name", `a name that does not begin with ${INTERNAL_PREFIX}`, name);
     }
@@ -126,8 +137,8 @@ export class NodeSerf implements Facet {
   }
 
   /**
-   * Asks members for a sign of life, which Serf agents and nodes of ours give by themselves: `acks` of the result lists them, and
-   * `unanswered` the others. There are no answers.
+   * Asks members only whether they are there. `acks` of the result lists those that confirm, and
+   * `unanswered` the others.
    * @throws HearsayError `ERR_OPTION`; other errors when the result is read
    */
   reach(options: Omit<SerfQueryOptions, "acks"> = {}): SerfQuery {
@@ -135,12 +146,62 @@ export class NodeSerf implements Facet {
   }
 
   /**
-   * Declares a member left, as `serf force-leave` does: unlike `node.forceLeave`, also one that is unknown here. A living member
-   * refutes it.
+   * Makes the first join also deliver the latest events from before it. Call this between `start()`
+   * and the join.
    * @throws HearsayError `ERR_STATE`
    */
-  async forceLeave(name: string): Promise<void> {
-    await this.#request((id) => ({ type: "announceGone", id, name, prune: false }));
+  async replay(): Promise<void> {
+    await this.#request((id) => ({ type: "replay", id }));
+  }
+
+  /**
+   * Continues where an earlier run of this node has ended, with its last `clocks`: what was delivered by then does not come
+   * again. Call `replay()` too, and the first join brings what this node has missed. Both belong between `start()` and the join.
+   * @throws HearsayError `ERR_OPTION`, `ERR_STATE`
+   */
+  async resume({ members, events, queries }: NodeSerf["clocks"]): Promise<void> {
+    for (const [name, clock] of Object.entries({ members, events, queries })) {
+      checkInteger(`clocks.${name}`, clock, 1, MAX_LAMPORT_TIME);
+    }
+    // A clock shows the time of what comes next.
+    const last = { members: members - 1, events: events - 1, queries: queries - 1 };
+    await this.#request((id) => ({ type: "resume", id, ...last }));
+  }
+
+  /**
+   * Asks the other members at which address they see a member. If two agents have one name, Serf
+   * decides by this which one stays.
+   * @returns the addresses, each with the names of the members that see it there
+   * @throws HearsayError `ERR_OPTION`, `ERR_STATE`
+   */
+  async locate(
+    name: string,
+    options: AbortOptions = {},
+  ): Promise<ReadonlyMap<Address, readonly string[]>> {
+    checkSerfName(name);
+    const places = new Map<Address, string[]>();
+    for await (const { from, payload } of this.#ask(CONFLICT_QUERY, encodeUtf8(name), options)) {
+      const address = decodeConflictAnswer(payload);
+      if (address === undefined) continue;
+      const witnesses = places.get(address);
+      if (witnesses === undefined) places.set(address, [from]);
+      else witnesses.push(from);
+    }
+    return places;
+  }
+
+  /**
+   * Declares a member left, as `serf force-leave` does. Unlike `node.forceLeave`, it accepts
+   * unknown members. A living member refutes it.
+   * @param options `prune`: members no longer list it, until it is back
+   * @throws HearsayError `ERR_OPTION`, `ERR_STATE`
+   */
+  async forceLeave(name: string, options: { readonly prune?: boolean } = {}): Promise<void> {
+    checkSerfName(name);
+    checkNames(options, { prune: true });
+    const { prune = false } = options;
+    checkFlag("prune", prune);
+    await this.#request((id) => ({ type: "announceGone", id, name, prune }));
   }
 
   /** Whether a member has announced that it leaves, and is still there. */
@@ -159,11 +220,12 @@ export class NodeSerf implements Facet {
   }
 
   /**
-   * The estimated round-trip time between two members, without a packet sent. Good to about a tenth once both have been in the
-   * cluster for some minutes.
+   * The estimated round-trip time between two members, without sending a packet. The error is about
+   * a tenth when both have been in the cluster for some minutes.
    * @param to default: this node
-   * @throws HearsayError `ERR_STATE` without the option `serf: { coordinates: true }`, `ERR_UNKNOWN_MEMBER` for a member that has
-   * sent no coordinate: it keeps none, has a payload of its own on its acks, or was not probed yet
+   * @throws HearsayError `ERR_STATE` without the option `serf: { coordinates: true }`,
+   * `ERR_UNKNOWN_MEMBER` if a member has sent no coordinate: it has none, uses `setAckPayload`, or
+   * was not probed yet
    */
   rtt(from: string, to?: string): number {
     return this.#map().rttMs(from, to);
@@ -175,18 +237,25 @@ export class NodeSerf implements Facet {
     return this.#map().distances().slice(0, count);
   }
 
-  /** The living members within an estimated round-trip time, the nearest first. @throws HearsayError `ERR_STATE` */
+  /** The living members within an estimated round-trip time, the nearest first. @throws HearsayError `ERR_OPTION`, `ERR_STATE` */
   within(rttMs: number): Distance[] {
+    if (!(rttMs >= 0)) throw optionError("rttMs", "a number from 0 on", rttMs);
     return this.#map()
       .distances()
       .filter((member) => member.rttMs <= rttMs);
   }
 
-  /** Calls back for every event or query, until the returned function is called. */
+  /**
+   * Calls `listener` for every event or query, until you call the returned function.
+   * @throws HearsayError `ERR_OPTION`
+   */
   on<T extends SerfNotice["type"]>(
     type: T,
     listener: (notice: Extract<SerfNotice, { type: T }>) => void,
   ): Unsubscribe {
+    const isKnown = type === "event" || type === "query";
+    if (!isKnown) throw optionError("type", "event or query", type);
+    if (typeof listener !== "function") throw optionError("listener", "a function", listener);
     return this.#emitter.on(type, listener);
   }
 
@@ -234,17 +303,16 @@ export class NodeSerf implements Facet {
   }
 
   #ask(name: string, payload: Uint8Array, options: SerfQueryOptions): SerfQuery {
+    checkQueryOptions(options, this.#matchPattern);
     const { filter = {}, timeoutMs = 0, acks = false, relayFactor = 0 } = options;
-    if (options.timeoutMs !== undefined) checkInteger("timeoutMs", timeoutMs, 1, 86_400_000);
-    checkInteger("relayFactor", relayFactor, 0, 255);
     const query = new SerfQuery();
     let number = 0;
-    const outcome = this.#request((id) => {
+    const command = (id: number): SerfCommand => {
       number = id;
       this.#queries.set(id, query);
       return { type: "query", id, name, payload, filter, acks, relayFactor, timeoutMs };
-    });
-    void outcome
+    };
+    void abortable(() => this.#request(command), options)
       .then(
         (unanswered) => query.end(unanswered as readonly string[]),
         (error: unknown) => query.fail(error),
@@ -267,10 +335,6 @@ export class NodeSerf implements Facet {
       },
     };
   }
-}
-
-function checkEventName(name: unknown): void {
-  if (typeof name !== "string" || name === "") throw optionError("name", "text", name);
 }
 
 /** The caller may change its own bytes afterwards. */

@@ -3,12 +3,14 @@
  *
  *     install new ──▶ use new ──▶ remove old          each reaches every member, Serf agents too
  *
- * Whoever can send an encrypted packet may ask: it has a key already. While packets in clear are accepted or sent, nobody may.
+ * Any process that can send an encrypted packet may ask, because it has a key already. While plain
+ * packets are accepted or sent, no process may.
  * @module
  */
 import { encodeBase64, parseKey } from "../../codec/index.ts";
 import type { KeyInput, Keyring } from "../../codec/index.ts";
-import { HearsayError } from "../../kernel/index.ts";
+import { cutText, HearsayError } from "../../kernel/index.ts";
+import type { AbortOptions } from "../../kernel/index.ts";
 import {
   decodeKeyAnswer,
   decodeKeyRequest,
@@ -57,55 +59,65 @@ const ACTIONS: ReadonlyMap<string, Action> = new Map([
 
 const NO_KEY = new Uint8Array(0);
 
+type Ask = (name: string, payload: Uint8Array, options: AbortOptions) => SerfQuery;
+
 export class SerfKeys {
   readonly #keyring: Keyring | undefined;
   readonly #rules: KeyRules | undefined;
-  readonly #ask: (name: string, payload: Uint8Array) => SerfQuery;
+  readonly #ask: Ask;
   #changes: KeyChanges | undefined;
 
   /** @internal */
-  constructor(
-    keyring: Keyring | undefined,
-    rules: KeyRules | undefined,
-    ask: (name: string, payload: Uint8Array) => SerfQuery,
-  ) {
+  constructor(keyring: Keyring | undefined, rules: KeyRules | undefined, ask: Ask) {
     this.#keyring = keyring;
     this.#rules = rules;
     this.#ask = ask;
     this.#changes = keyring;
   }
 
-  /** Lets every member read a new key. @throws HearsayError `ERR_KEY`, `ERR_STATE` */
-  install(key: KeyInput): Promise<ClusterKeys> {
-    return this.#request("_serf_install-key", parseKey(key));
+  /**
+   * Gives every member a new key, which can then decrypt. @throws HearsayError `ERR_KEY`,
+   * `ERR_STATE`
+   */
+  install(key: KeyInput, options: AbortOptions = {}): Promise<ClusterKeys> {
+    return this.#request("_serf_install-key", parseKey(key), options);
   }
 
   /**
-   * Lets every member encrypt with a key.
-   * @throws HearsayError `ERR_KEY` unless all living members have it: the others could not read what is sent
+   * Makes every member encrypt with a key.
+   * @throws HearsayError `ERR_KEY` unless all living members have the key: the others could not
+   * read the packets
    */
-  async use(key: KeyInput): Promise<ClusterKeys> {
+  async use(key: KeyInput, options: AbortOptions = {}): Promise<ClusterKeys> {
     const bytes = parseKey(key);
-    const { members, answered, keys } = await this.list();
+    const { members, answered, keys } = await this.list(options);
     const having = keys.get(encodeBase64(bytes)) ?? 0;
     if (having < members) {
       const facts = `${having} of ${members} members have the key, ${answered} have answered`;
       throw new HearsayError("ERR_KEY", `use: ${facts}: install it on all of them first`);
     }
-    return this.#request("_serf_use-key", bytes);
+    return this.#request("_serf_use-key", bytes, options);
   }
 
-  /** Lets every member forget a key that is not in use. @throws HearsayError `ERR_KEY`, `ERR_STATE` */
-  remove(key: KeyInput): Promise<ClusterKeys> {
-    return this.#request("_serf_remove-key", parseKey(key));
+  /**
+   * Removes a key that is not in use from every member. @throws HearsayError `ERR_KEY`, `ERR_STATE`
+   */
+  remove(key: KeyInput, options: AbortOptions = {}): Promise<ClusterKeys> {
+    return this.#request("_serf_remove-key", parseKey(key), options);
   }
 
-  /** The keys of all members. They travel encrypted, to this node alone. @throws HearsayError `ERR_STATE` */
-  list(): Promise<ClusterKeys> {
-    return this.#request("_serf_list-keys", NO_KEY);
+  /**
+   * The keys of all members. They travel encrypted, and only to this node. @throws HearsayError
+   * `ERR_STATE`
+   */
+  list(options: AbortOptions = {}): Promise<ClusterKeys> {
+    return this.#request("_serf_list-keys", NO_KEY, options);
   }
 
-  /** Has changes that members ask for applied by `changes`, which may keep them in a file; what it throws is the answer. */
+  /**
+   * Lets `changes` apply the changes that members ask for, for example to store them in a file. If
+   * it throws, the member gets the error as the answer.
+   */
   applyWith(changes: KeyChanges): void {
     if (this.#keyring !== undefined) this.#changes = changes;
   }
@@ -121,7 +133,7 @@ export class SerfKeys {
       return encodeKeyAnswer(answer);
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
-      return encodeKeyAnswer({ ...answer, result: false, message: message.slice(0, 200) });
+      return encodeKeyAnswer({ ...answer, result: false, message: cutText(message, 200) });
     }
   }
 
@@ -144,8 +156,8 @@ export class SerfKeys {
     throw new HearsayError("ERR_KEY", message);
   }
 
-  async #request(name: string, key: Uint8Array): Promise<ClusterKeys> {
-    const query = this.#ask(name, encodeKeyRequest(key));
+  async #request(name: string, key: Uint8Array, options: AbortOptions): Promise<ClusterKeys> {
+    const query = this.#ask(name, encodeKeyRequest(key), options);
     const messages = new Map<string, string>();
     const keys = new Map<string, number>();
     let [answered, failed] = [0, 0];

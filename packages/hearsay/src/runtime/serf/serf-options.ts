@@ -7,19 +7,24 @@ import type { PatternMatcher, SerfConfig } from "../../serf/index.ts";
 
 /** Options of `node.serf`. */
 export interface SerfOptions {
-  /** Largest event, encoded, 64 to 9216 bytes; the same on every node. Events above 1,300 bytes reach other members late. @default 512 */
+  /**
+   * Bytes of the largest event, encoded, 64 to 9216; the same on every node. Events above 1,300
+   * bytes arrive late. @default 512
+   */
   readonly maxEventBytes?: number;
-  /** Largest query and answer, encoded, 64 to 9216 bytes. @default 1024 */
+  /** Bytes of the largest query and answer, encoded, 64 to 9216. @default 1024 */
   readonly maxQueryBytes?: number;
   /**
-   * Whether the node keeps network coordinates, as Serf agents do: `node.serf.rtt` estimates round-trip times from them. They
-   * add 134 bytes to each ack, and the node emits events `probed`. @default false
+   * Whether the node keeps network coordinates like Serf agents, from which `node.serf.rtt`
+   * estimates round-trip times. They add 134 bytes to each ack, and the node emits events `probed`.
+   * @default false
    */
   readonly coordinates?: boolean;
   /**
-   * Finds a regular expression of RE2's syntax in a text, for filters of queries by tag. Expressions come from the network: it
-   * must take linear time, as `re2js` does and `RegExp` does not. Without it, filters with more than plain text match no node, and
-   * are counted as `unreadableFilter`.
+   * Finds a regular expression of RE2 in a text, for filters of queries by tag. Expressions come
+   * from other members, so it must take linear time: use `re2js`, not `RegExp`. For what it does not
+   * understand it returns `undefined`, and such a query is refused. Without a matcher, only plain text
+   * matches; other filters match no node, and are counted as `unreadableFilter`.
    */
   readonly matchPattern?: PatternMatcher;
 }

@@ -1,15 +1,16 @@
 /**
- * What carries topics in a node: an overlay of links with the tree that grows on it, and what needs no links.
+ * The protocols that carry topics: an overlay with a tree on its links, and others that need no
+ * links.
  *
- *     tree     Ordered( Repaired( Plumtree ))    links of the overlay      everybody, in the end
- *     flood    Flood                             links of the overlay      everybody that is connected now
- *     rumor    RumorMongering                    datagrams                 nearly everybody
- *     mail     DirectMail                        datagrams from the origin whomever they reach
+ *     tree     Ordered( Repaired( Plumtree ))    links of the overlay      all nodes, eventually
+ *     flood    Flood                             links of the overlay      all nodes that are connected now
+ *     rumor    RumorMongering                    datagrams                 nearly all nodes
+ *     mail     DirectMail                        datagrams from the origin all members that they reach
  *
  *     overlay  randomLinks   chosen from the whole membership (some hundred nodes)
  *              hyparview     partial views that keep themselves (thousands)
  *
- * Nobody is sent anything who does not understand it.
+ * Messages go only to peers that understand them.
  * @module
  */
 import {
@@ -33,17 +34,17 @@ import { NO_PEER, optionError, registeredChannel } from "../../kernel/index.ts";
 import type { PeerId, PeerSampler, Rng, Tenant } from "../../kernel/index.ts";
 import { HYPARVIEW, HyParView, RANDOM_LINKS, RandomLinks, Speakers } from "../../overlay/index.ts";
 import type { HyParViewConfig, RandomLinksConfig } from "../../overlay/index.ts";
-import type { TenantContext } from "../tenant-context.ts";
+import type { TenantContext } from "../lifecycle/tenant-context.ts";
 
-/** How a topic's publications travel, and so what is promised: see docs/topics.md. */
+/** How a topic's publications travel, which decides the guarantees: see docs/topics.md. */
 export type Delivery = "tree" | "flood" | "rumor" | "mail";
 
 /** Options of all topics of a node. */
 export interface TopicsOptions {
   /**
-   * Which links carry topics, the same on every node: `randomLinks`, a few to members chosen uniformly, none as long as
-   * nobody uses a topic; or `hyparview`, partial views that keep themselves, for clusters of thousands.
-   * @default "randomLinks"
+   * Which links carry topics; the same on every node. `randomLinks`: a few links to random members,
+   * none while no node uses a topic. `hyparview`: partial views, for thousands of nodes. @default
+   * "randomLinks"
    */
   readonly overlay?: "randomLinks" | "hyparview";
   /** Options of the overlay `randomLinks`. */
@@ -53,14 +54,14 @@ export interface TopicsOptions {
   /** Options of the delivery `tree`. */
   readonly plumtree?: Partial<PlumtreeConfig>;
   /**
-   * The order of topics that are opened without the option `order`. `sender`: messages of one node are delivered in the order
-   * in which it published them. A missing one holds back those behind it for ten seconds at most, and is then reported by the
-   * event `skipped`. @default "none"
+   * Default of the option `order` of topics. With `sender`, messages of one node arrive in the
+   * order in which it published them. A missing message delays later ones for at most ten seconds;
+   * then the event `skipped` reports it. @default "none"
    */
   readonly order?: "none" | "sender";
   /** Options of `order: "sender"`. */
   readonly ordered?: Omit<OrderOptions, "topics">;
-  /** How what the tree has left out is found and mended. */
+  /** How messages that the tree has missed are found and repaired. */
   readonly repair?: Omit<RepairOptions, "sampler" | "overlay">;
   /** Options of the delivery `rumor`. */
   readonly rumor?: Partial<RumorConfig>;
@@ -72,7 +73,7 @@ export interface TopicsOptions {
  * What differs from Plumtree's own defaults: announcements of some messages travel together, and the tree reacts within
  * a blink on links that take milliseconds.
  */
-const PLUMTREE_ON_SOCKETS: Partial<PlumtreeConfig> = {
+export const PLUMTREE_ON_SOCKETS: Partial<PlumtreeConfig> = {
   trees: "each",
   announceEveryMs: 50,
   graftAfterMs: 250,
@@ -82,7 +83,7 @@ const PLUMTREE_ON_SOCKETS: Partial<PlumtreeConfig> = {
 };
 
 /** Clusters in which nodes meet by membership can form two overlays whose views are full. */
-const SWAPPING: Partial<HyParViewConfig> = { swapMs: 60_000 };
+export const SWAPPING: Partial<HyParViewConfig> = { swapMs: 60_000 };
 
 /** A link of an overlay, as an application sees it. */
 export interface NeighbourView {
@@ -199,7 +200,7 @@ export class BroadcastTenants {
     };
   }
 
-  /** Whether there is a link to another node, and that node has told what it has. */
+  /** Whether there is a link to another node, and that node has sent what it has. */
   get hasLink(): boolean {
     return this.#neighbours.size > 0 && this.#repaired.isGreeted;
   }
@@ -209,7 +210,7 @@ export class BroadcastTenants {
     return this.#company.sample(1, NO_PEER, rng).length > 0;
   }
 
-  /** @param backlogOf tells how many bytes wait on the link to a peer */
+  /** @param backlogOf returns how many bytes wait on the link to a peer */
   view(backlogOf: (peer: PeerId) => number): OverlayView {
     const overlay = this.#overlay;
     const lazy = new Set(this.plumtree.lazy);

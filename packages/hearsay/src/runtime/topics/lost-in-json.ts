@@ -10,7 +10,7 @@
 /** Built-in objects of which JSON keeps nothing, or nothing that could be read back. */
 const LOST = [Map, Set, WeakMap, WeakSet, Promise, RegExp, ArrayBuffer] as const;
 
-/** What is lost, and where; `undefined` if nothing is. */
+/** The lost value and its path; `undefined` if nothing is lost. */
 export function lostInJson(value: unknown, path = "value"): string | undefined {
   if (typeof value === "number" && !Number.isFinite(value)) return `${path} is ${value}`;
   if (typeof value === "bigint") return `${path} is a bigint`;

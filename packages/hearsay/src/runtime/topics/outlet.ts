@@ -39,8 +39,9 @@ interface Waiting {
 const LINK_WAIT_MS = 2000;
 /** How often congested links are looked at, ms. */
 const LOOK_MS = 200;
-/** Publications that wait, by count and by bytes: more are refused. */
+/** Publications that wait for links. More are refused with `ERR_QUEUE_FULL`. */
 const MAX_WAITING_PUBLICATIONS = 65_536;
+/** Bytes of the publications that wait for links. More are refused with `ERR_QUEUE_FULL`. */
 const MAX_WAITING_BYTES: number = 64 << 20;
 
 export class Outlet {
@@ -52,7 +53,7 @@ export class Outlet {
   #cancel: (() => void) | undefined;
   /** Cancels the next look at congested links: some are left behind without an event. */
   #lookAgain: (() => void) | undefined;
-  /** A subscriber that is told of a publication may publish, or see a link come up. */
+  /** A subscriber that gets a publication may publish, or cause a link to open. */
   #isReleasing = false;
 
   constructor(ports: OutletPorts) {

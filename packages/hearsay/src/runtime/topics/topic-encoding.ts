@@ -4,6 +4,7 @@
  */
 import { lostInJson } from "./lost-in-json.ts";
 import { decodeUtf8, encodeUtf8 } from "../../codec/index.ts";
+import { copyOf } from "../methods/payload.ts";
 
 /** Any schema library fits: `decode` may throw, and what it throws on is not delivered. */
 export interface TopicEncoding<T> {
@@ -24,9 +25,16 @@ function jsonOf(value: unknown): string | undefined {
   }
 }
 
+/**
+ * Reads a value. Bytes that the value may keep are copied first: they can be part of a larger buffer, which is not the application's.
+ */
+export function decodeWith<T>(encoding: TopicEncoding<T>, bytes: Uint8Array): T {
+  return encoding.decode(READERS.has(encoding) ? bytes : copyOf(bytes));
+}
+
 /** JSON, its values as `JSON.parse` gives them, unchecked. The default. */
 export function jsonEncoding<T>(): TopicEncoding<T> {
-  return {
+  const encoding: TopicEncoding<T> = {
     encode: (value) => {
       const text = jsonOf(value);
       const lost = lostInJson(value);
@@ -38,6 +46,8 @@ export function jsonEncoding<T>(): TopicEncoding<T> {
     },
     decode: (bytes) => JSON.parse(decodeUtf8(bytes)) as T,
   };
+  READERS.add(encoding);
+  return encoding;
 }
 
 /** Bytes as they are. */
@@ -48,3 +58,6 @@ export const bytesEncoding: TopicEncoding<Uint8Array> = {
 
 /** Text as UTF-8. */
 export const textEncoding: TopicEncoding<string> = { encode: encodeUtf8, decode: decodeUtf8 };
+
+/** Encodings whose values do not refer to the bytes that they were read from. */
+const READERS = /* @__PURE__ */ new WeakSet<object>([textEncoding]);

@@ -12,26 +12,27 @@ import type { TopicEncoding } from "./topic-encoding.ts";
 
 export interface TopicOptions<T> {
   /**
-   * How messages from this node travel; subscribers get them either way. `tree`: to all nodes, in the end. `flood`: to all that
-   * are connected now, at a copy for each link. `rumor`: to nearly all, in datagrams. `mail`: a datagram to each member,
-   * once. @default "tree"
+   * How messages of this node travel; subscribers need no setting. `tree`: to all nodes, with
+   * repair. `flood`: to all connected nodes, with a copy on each link. `rumor`: to nearly all, in
+   * datagrams. `mail`: one datagram to each member. @default "tree"
    */
   readonly delivery?: Delivery;
   /** Two functions between a value and its bytes; the same on every node. @default JSON */
   readonly encoding?: TopicEncoding<T>;
   /**
-   * `sender`: messages that one node published by the tree arrive here in the order in which it published them.
-   * @default the node's option `topics.order`, which is "none"
+   * `sender`: messages that a node published by the tree arrive here in the order in which it
+   * published them. @default the node's option `topics.order`, which is "none"
    */
   readonly order?: "none" | "sender";
   /**
-   * Whether subscribers also get messages that were published before the topic was opened here, as far as neighbours keep
-   * them. With `false`, a server that restarts does not give old messages to its clients again. @default true
+   * Whether subscribers also get messages that were published before the topic was opened here, if
+   * neighbours still have them. With `false`, a restarted node does not deliver old messages again.
+   * @default true
    */
   readonly history?: boolean;
   /**
-   * How long other nodes wait for a message of this node which has been announced, before they ask for it. Less means that a
-   * lost message is late by less, and that more are sent twice. Range 1..600,000 ms.
+   * Ms for which other nodes wait for an announced message of this node before they request it.
+   * With less, lost messages arrive earlier, and more messages are sent twice. Range 1..600,000.
    * @default the node's option `topics.plumtree.graftAfterMs`, which is 250
    */
   readonly askAfterMs?: number;
@@ -71,7 +72,7 @@ export function resolveTopicOptions<T>(
 }
 
 /**
- * A topic that is open already has the options that it was opened with. Who opens it again may leave them out or give the same.
+ * An open topic already has its options. Open it again without them, or with the same ones.
  * @throws HearsayError `ERR_OPTION`
  */
 export function checkSameOptions<T>(

@@ -1,5 +1,5 @@
 /**
- * A topic, as an application holds it: what one publishes on it, all who have subscribed to it get.
+ * A topic: every subscriber gets what any node publishes on it.
  *
  *     publish ── encoding ──▶ tree ──▶ every node ── encoding ──▶ subscribers
  *
@@ -7,13 +7,14 @@
  * @module
  */
 import type { Delivered } from "../../broadcast/index.ts";
-import { HearsayError, NEVER } from "../../kernel/index.ts";
-import type { Instant } from "../../kernel/index.ts";
-import { Emitter } from "../emitter.ts";
-import type { EventBuffer, MissedEvents, Unsubscribe } from "../emitter.ts";
+import { abortable, HearsayError, NEVER, untilAborted } from "../../kernel/index.ts";
+import type { AbortOptions, Instant } from "../../kernel/index.ts";
+import { Emitter } from "../events/emitter.ts";
+import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
+import { decodeWith } from "./topic-encoding.ts";
 import type { ResolvedTopicOptions } from "./topic-options.ts";
 
-/** What has been published by somebody, ourselves too. */
+/** A publication of any node, this one included. */
 export interface TopicMessage<T> {
   readonly type: "message";
   readonly topic: string;
@@ -45,7 +46,7 @@ export interface TopicPorts {
   readonly buffer: EventBuffer;
 }
 
-/** A topic that a node has opened or heard of, and what went over it. */
+/** A topic that a node has opened or knows of, with its counters. */
 export interface TopicView {
   readonly name: string;
   /** Whether this node's application has opened it. */
@@ -68,13 +69,14 @@ export class Topic<T = unknown> {
   readonly options: ResolvedTopicOptions<T>;
   readonly #ports: TopicPorts;
   readonly #emitter: Emitter<TopicMessage<T>>;
-  /** Encoded size of the message that is being told. */
+  /** Encoded size of the message that is being delivered. */
   #bytes = 0;
   #published = 0;
   #waiting = 0;
   /** When it was opened here, or the node started. */
   #since: Instant = NEVER;
-  #isClosed = false;
+  /** Why nothing can be published any more. */
+  #ended: string | undefined;
   #delivered = 0;
   #subscribers = 0;
 
@@ -86,46 +88,38 @@ export class Topic<T = unknown> {
   }
 
   /**
-   * Publishes a value to all. Resolves when the links have taken it: whoever awaits it publishes no faster than
-   * they carry. Everybody whom the overlay connects gets it in the end, our own subscribers at once.
-   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_OPTION` for what the encoding does not
-   *   take, `ERR_STATE`
+   * Publishes a value to all subscribers. Resolves when the links have taken it, so a program that
+   * awaits it publishes no faster than they can send. Own subscribers get it at once, and in the
+   * end all nodes that the overlay connects.
+   * @param options a `signal` ends the wait; the value may be published all the same, unless the signal was aborted before the call
+   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_OPTION` for what the
+   * encoding does not take, `ERR_STATE`
    */
-  async publish(value: T): Promise<void> {
-    if (this.#isClosed) {
-      throw new HearsayError("ERR_STATE", `topic ${this.name} was closed: open it again first`);
-    }
-    const sent = this.#ports.publish(this.name, this.#encode(value), this.options);
-    if (sent !== undefined) {
-      this.#waiting++;
-      try {
-        await sent;
-      } finally {
-        this.#waiting--;
-      }
-    }
-    this.#published++;
+  publish(value: T, options: AbortOptions = {}): Promise<void> {
+    return abortable(() => this.#publish(value), options);
   }
 
   /**
-   * Resolves when this node has a link to another node that uses topics: from then on subscribers get all that is published.
+   * Resolves when this node has a link to another node that uses topics. From then on its
+   * subscribers get everything that is published.
    * @throws HearsayError `ERR_STATE` when the node stops first
    */
-  ready(): Promise<void> {
-    return this.#ports.ready();
+  ready(options: AbortOptions = {}): Promise<void> {
+    return untilAborted(this.#ports.ready(), options);
   }
 
   /**
-   * Closes the topic at this node, for all who hold it here: iterators end, and handlers are not called any more. It no longer
-   * counts among the topics that a node can have open, and can be opened again with other options.
+   * Closes the topic at this node, for all users here: iterators end, and handlers are not called
+   * any more. It no longer counts among the open topics, and can be opened again with other
+   * options.
    */
   close(): void {
-    if (this.#isClosed) return;
-    this.end();
+    if (this.#ended !== undefined) return;
+    this.end(`topic ${this.name} was closed: open it again first`);
     this.#ports.close(this.name);
   }
 
-  /** Calls back for every message from now on, until the returned function is called. */
+  /** Calls `handler` for every message from now on, until you call the returned function. */
   subscribe(handler: (message: TopicMessage<T>) => void): Unsubscribe {
     this.#subscribers++;
     const off = this.#emitter.on("message", handler);
@@ -139,8 +133,8 @@ export class Topic<T = unknown> {
   }
 
   /**
-   * All messages from now on, for `for await`. A reader that lags by more than `buffer` holds misses the oldest, and is
-   * told how many by a `missed` item.
+   * All messages from now on, for `for await`. If the reader is slower than `buffer` allows, the
+   * oldest are dropped, and an item `missed` has their number.
    */
   messages(
     buffer: Partial<EventBuffer> = {},
@@ -176,7 +170,7 @@ export class Topic<T = unknown> {
     if (this.#subscribers === 0) return;
     let value: T;
     try {
-      value = this.options.encoding.decode(payload);
+      value = decodeWith(this.options.encoding, payload);
     } catch (error) {
       return this.#ports.undecodable(topic, origin, error);
     }
@@ -189,10 +183,24 @@ export class Topic<T = unknown> {
     this.#since = this.#ports.now();
   }
 
-  /** @internal Ends every iterator. */
-  end(): void {
-    this.#isClosed = true;
+  /** @internal Ends every iterator. Later publications are refused with the first reason. */
+  end(reason: string): void {
+    this.#ended ??= reason;
     this.#emitter.close();
+  }
+
+  async #publish(value: T): Promise<void> {
+    if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
+    const sent = this.#ports.publish(this.name, this.#encode(value), this.options);
+    if (sent !== undefined) {
+      this.#waiting++;
+      try {
+        await sent;
+      } finally {
+        this.#waiting--;
+      }
+    }
+    this.#published++;
   }
 
   #encode(value: T): Uint8Array {

@@ -1,14 +1,14 @@
 /**
- * The topics of a node: those that its application has opened, and those that it has heard of.
+ * The topics of a node: those that its application has opened, and known ones of others.
  * @module
  */
 import { MAX_PAYLOAD_BYTES } from "../../broadcast/index.ts";
 import type { Delivered, OrderCommand } from "../../broadcast/index.ts";
-import { HearsayError } from "../../kernel/index.ts";
+import { HearsayError, Slab } from "../../kernel/index.ts";
 import type { Instant, NodeEvent } from "../../kernel/index.ts";
-import type { EventBuffer } from "../emitter.ts";
+import type { EventBuffer } from "../events/emitter.ts";
 import type { Facet } from "../facets/facet.ts";
-import { checkPayload } from "../payload.ts";
+import { checkPayload } from "../methods/payload.ts";
 import type { Delivery } from "./broadcast-tenants.ts";
 import { Outlet } from "./outlet.ts";
 import type { TopicCarrier } from "./outlet.ts";
@@ -41,8 +41,14 @@ export interface TopicsPorts {
 /** How long a node that stops waits until its publications are on their way, and how often it looks. */
 const FLUSH_MS = 1000;
 const FLUSH_STEP_MS = 5;
-/** Topics that a node opens, and as many that it has merely heard of. */
+/**
+ * Open topics, and as many known ones of others. More are refused with `ERR_QUEUE_FULL`; those of
+ * others are not listed.
+ */
 const MAX_TOPICS = 1024;
+
+/** Copies of publications: nodes keep the latest for each other. */
+const PAYLOADS = /* @__PURE__ */ new Slab();
 
 /** Waits for a link. */
 interface Expectant {
@@ -59,8 +65,10 @@ export class Topics implements Facet {
   readonly #heard = new Map<string, number>();
   readonly #outlets = new Map<Delivery, Outlet>();
   readonly #portsOfTopics: TopicPorts;
-  /** Those who wait for a link. */
+  /** Publications that wait for a link. */
   readonly #expectant = new Set<Expectant>();
+  /** Why nothing more can be opened: the node was stopped. */
+  #ended: Error | undefined;
 
   constructor(ports: TopicsPorts) {
     this.#ports = ports;
@@ -92,12 +100,16 @@ export class Topics implements Facet {
     const topic = new Topic<T>(name, resolved, this.#portsOfTopics);
     this.#open.set(name, topic);
     this.#heard.delete(name);
+    if (this.#ended !== undefined) {
+      topic.end(this.#ended.message);
+      return topic;
+    }
     this.#begin(topic);
     this.#ports.wake();
     return topic;
   }
 
-  /** Those that are open, and those that have been heard of. */
+  /** Open topics, and known ones of others. */
   views(): TopicView[] {
     const open = [...this.#open.values()].map((topic) => topic.view());
     const heard = [...this.#heard].map(([name, count]) => {
@@ -139,15 +151,19 @@ export class Topics implements Facet {
   }
 
   async flush(): Promise<void> {
-    for (let ms = 0; ms < FLUSH_MS && !this.#isFlushed; ms += FLUSH_STEP_MS) {
+    // The last publications may wait for others, to travel with them.
+    let isDone = this.#outlets.size === 0;
+    for (let ms = 0; ms < FLUSH_MS && !isDone; ms += FLUSH_STEP_MS) {
       await new Promise<void>((resolve) => this.#ports.after(FLUSH_STEP_MS, resolve));
+      isDone = this.#isFlushed;
     }
   }
 
   close(error: Error): void {
+    this.#ended = error;
     for (const outlet of this.#outlets.values()) outlet.close(error);
     for (const { reject } of this.#expectant) reject(error);
-    for (const topic of this.#open.values()) topic.end();
+    for (const topic of this.#open.values()) topic.end(error.message);
   }
 
   get #isFlushed(): boolean {
@@ -193,6 +209,7 @@ export class Topics implements Facet {
   }
 
   #ready(): Promise<void> {
+    if (this.#ended !== undefined) return Promise.reject(this.#ended);
     if (this.#ports.hasLink()) return Promise.resolve();
     return new Promise((resolve, reject) => this.#expectant.add({ resolve, reject }));
   }
@@ -205,7 +222,7 @@ export class Topics implements Facet {
     const { maxPayloadBytes } = this.#ports.carrier(delivery);
     const limit = Math.min(MAX_PAYLOAD_BYTES, maxPayloadBytes);
     checkPayload(bytes, limit, "publish it in parts, or publish where it can be fetched");
-    const payload = bytes.slice();
+    const payload = PAYLOADS.copyOf(bytes);
     return this.#outlet(delivery).publish({ type: "publish", topic, payload, askAfterMs });
   }
 

@@ -1,5 +1,5 @@
 /**
- * One seed of a campaign: planned, run under all checkers, told in a report.
+ * One seed of a campaign: planned, run under all checkers, and summed up in a report.
  * @module
  */
 import { planOf } from "./plan.ts";
@@ -20,14 +20,14 @@ export interface CampaignOptions extends Pick<
 export interface SeedReport extends StoryReport {
   readonly seed: number;
   readonly nodes: number;
-  /** Classes of faults that were played. */
+  /** Classes of faults that happened. */
   readonly faults: readonly string[];
   readonly wire: StoryWire;
-  /** The scenario: run it again, and the same will happen. */
+  /** The scenario. Running it again gives the same result. */
   readonly scenario: string;
 }
 
-/** One seed in so many travels as bytes, through the codec. */
+/** One seed in so many encodes its packets as bytes. */
 const BYTES_EVERY = 8;
 
 /** A plan, and how its packets travel. */

@@ -1,18 +1,18 @@
 /**
- * What a class of faults is.
+ * The contract of a class of faults.
  * @module
  */
 import type { Rng } from "../../kernel/index.ts";
 import type { Stage } from "./stage.ts";
 
 export interface Fault {
-  /** Stable: of reports. */
+  /** The name in reports; it does not change. */
   readonly name: string;
-  /** Only where there are keys and labels. */
+  /** Whether the fault needs keys and labels. */
   readonly isOfSecrets?: boolean;
-  /** Nothing where it cannot be done now. */
+  /** The next commands, or nothing if the fault is not possible now. */
   commands(stage: Stage, rng: Rng): string[];
 }
 
-/** So many must be left for a story to go on. */
+/** Live nodes that must be left, so that the scenario can continue. */
 export const LEAST_LIVE = 2;

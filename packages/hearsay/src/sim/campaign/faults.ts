@@ -1,5 +1,5 @@
 /**
- * Classes of faults: each says what it does next to the nodes on stage, as commands of scenarios.
+ * Classes of faults. Each returns the next fault as commands of scenarios.
  * @module
  */
 import { LATEST_PROTOCOL } from "../../membership/index.ts";
@@ -7,9 +7,11 @@ import { LEAST_LIVE } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 import { SECRET_FAULTS } from "./secret-faults.ts";
 
-/** Older ones do not know how to answer half of what there is to ask. */
+/** The oldest version of memberlist's protocol. Older ones cannot answer half of the messages. */
 const OLDEST_PROTOCOL = 2;
-/** More than the largest plan begins with, so that a storm does not feed itself. */
+/**
+ * More nodes than the largest plan starts with, so that a storm of joins cannot grow without end.
+ */
 const MOST_RUNNING = 300;
 
 const crash: Fault = {
@@ -23,13 +25,13 @@ const crash: Fault = {
   },
 };
 
-/** What a restarted node finds of what its application has kept. */
+/** The memory with which a node restarts. */
 const MEMORIES = ["", "", " with memory", " with memory", " with old-memory", " with torn-memory"];
 
 const restart: Fault = {
   name: "restart",
   commands: (stage, rng) => {
-    // One that has been dead for a while, or one that runs and starts anew at once.
+    // A node that has been dead for a while, or a running one that restarts at once.
     const wasDead = stage.dead.length > 0;
     if (!wasDead && stage.live.length === 0) return [];
     const name = stage.one(wasDead ? stage.dead : stage.live);
@@ -53,7 +55,7 @@ const newcomer: Fault = {
   },
 };
 
-/** A node at the address of one that is dead, under a name of its own. */
+/** A new node takes the address of a dead one, with a name of its own. */
 const successor: Fault = {
   name: "successor",
   commands: (stage, rng) => {
@@ -62,7 +64,7 @@ const successor: Fault = {
     const previous = stage.one(vacant);
     const home = stage.home(previous);
     const name = stage.newcomer();
-    // Its predecessor has shown up elsewhere for a moment; or nobody has heard anything of it.
+    // The old node has moved for a moment, or no other node knew it.
     const isSeen = rng.below(2) === 0;
     const move = isSeen
       ? [`restart ${previous} at ${stage.move(previous)}`, `kill ${previous}`]
@@ -164,7 +166,7 @@ const firewall: Fault = {
   },
 };
 
-/** A fault of all links, of a share at random. */
+/** A fault of all links, with a random share. */
 function share(name: string, command: string, mostPercent: number): Fault {
   return { name, commands: (_, rng) => [`${command} ${rng.below(mostPercent + 1)}%`] };
 }
@@ -184,7 +186,10 @@ const jitter: Fault = {
   commands: (_, rng) => [`jitter ${rng.below(500)}ms`],
 };
 
-/** Little at a time, or small datagrams only: far below any real MTU, probes get through, and what carries some news does not. */
+/**
+ * Little bandwidth, or an MTU far below any real one: probes get through, but packets with some
+ * news do not.
+ */
 const narrow: Fault = {
   name: "narrow",
   commands: (stage, rng) => {
@@ -199,7 +204,7 @@ const translation: Fault = {
   commands: (stage) => (stage.live.length === 0 ? [] : [`nat ${stage.one(stage.live)}`]),
 };
 
-/** A program of another age: an upgrade, or its taking back. */
+/** A node runs an older or newer program: an upgrade, or a return to the old version. */
 const program: Fault = {
   name: "program",
   commands: (stage, rng) => {
@@ -210,7 +215,7 @@ const program: Fault = {
   },
 };
 
-/** All who are up are written out and read back. */
+/** Saves and restores all running nodes. */
 const renewal: Fault = { name: "renewal", commands: () => ["renew"] };
 
 const leave: Fault = {
@@ -224,7 +229,10 @@ const leave: Fault = {
   },
 };
 
-/** Whoever has left starts anew, perhaps elsewhere: what was said of it before must not be taken for news, nor news for that. */
+/**
+ * A node that has left starts again, perhaps at another address. Old news of it must not count as
+ * new, and new news must not count as old.
+ */
 const comeback: Fault = {
   name: "comeback",
   commands: (stage, rng) => {

@@ -1,9 +1,9 @@
 /**
- * What goes wrong in one seed: a scenario that a person can read.
+ * Plans the faults of one seed, as a scenario that a person can read.
  *
- *     swarm    half of all classes of faults are switched off, at random, so that rare mixtures come up
- *     acts     something goes wrong, some time passes, something else …
- *     end      all faults stop; the cluster has to agree within its bound, with no manual join
+ *     swarm    half of all classes of faults are off, at random, so that unusual mixtures happen
+ *     acts     a fault, some time, another fault …
+ *     end      all faults stop; the cluster must agree within its bound, without a manual join
  *
  * @see Groce and others 2012, Swarm testing
  * @module
@@ -25,26 +25,26 @@ export interface PlanOptions {
   readonly nodes?: readonly [least: number, most: number];
   /** Whether there are keys and labels. @default in one seed of eight */
   readonly sealed?: boolean | undefined;
-  /** Whether nodes carry topics, and publish. @default in one seed of eight */
+  /** Whether nodes have topics, and publish. @default in one seed of eight */
   readonly topics?: boolean | undefined;
-  /** Whether nodes share a map, and write into it. @default in one seed of eight */
+  /** Whether nodes share a map, and write to it. @default in one seed of eight */
   readonly maps?: boolean | undefined;
-  /** Whether nodes have state, and tell it. @default in one seed of eight */
+  /** Whether nodes have state, and change it. @default in one seed of eight */
   readonly state?: boolean | undefined;
-  /** Whether nodes have second opinions on members. @default in one seed of eight */
+  /** Whether nodes have a second failure detector. @default in one seed of eight */
   readonly detector?: boolean | undefined;
   /** Whether nodes have an aggregate. @default in one seed of eight */
   readonly aggregates?: boolean | undefined;
 }
 
 export interface Plan {
-  /** The scenario, with nothing expected of it. */
+  /** The scenario, without results. */
   readonly text: string;
   readonly nodes: number;
   readonly isSealed: boolean;
-  /** What nodes carry beside membership: names of options of the plan. */
+  /** Names of the options for what nodes have beside membership. */
   readonly carried: readonly string[];
-  /** Classes of faults that it plays, by name. */
+  /** Names of the classes of faults that can happen. */
   readonly faults: readonly string[];
 }
 
@@ -52,15 +52,20 @@ const MOST_NODES = 1024;
 const PRESETS: readonly MembershipPreset[] = ["local", "local", "local", "lan"];
 /** One seed of so many has keys and labels. */
 const SEALED_OF = 8;
-/** Where there are keys, one act of so many is about them at least: there are many classes of all the others. */
+/**
+ * With keys, at least one fault of so many is about them, because there are many other classes.
+ */
 const SECRETS_OF = 3;
 /** One seed of so many has topics. */
 const TOPICS_OF = 8;
-/** What leaves a node another past than the others know: it may count its publications anew, and publishes nothing. */
+/**
+ * Faults after which a node can number its publications from the beginning again. It then publishes
+ * nothing more.
+ */
 const UNSETTLES = /^(?:kill|restart|clock|drift|add|leave|renew|keys|label|version) /;
 /** One seed of so many has a map. */
 const MAPS_OF = 8;
-/** One of so many maps keeps what is set at once. */
+/** One of so many maps keeps both values of concurrent writes. */
 const KEPT_OF = 2;
 /** One seed of so many has state. */
 const STATE_OF = 8;
@@ -68,13 +73,19 @@ const STATE_OF = 8;
 const AGGREGATES_OF = 8;
 /** One seed of so many has each of the rare faults. */
 const RARE_OF = 8;
-/** Keys that are written again and again: few, so that writers meet. */
+/** Few keys, so that several nodes write the same ones. */
 const MAP_KEYS = 5;
-/** Whose clock jumps before it has heard of anybody writes into a future that nobody believes in. */
+/**
+ * Jumps of a clock before its node knows others. Such a node writes with times so far in the future
+ * that others refuse them.
+ */
 const MISDATES = /^(?:clock) /;
 /** One seed of so many has detectors beside SWIM. */
 const DETECTORS_OF = 8;
-/** From calm to everybody having what one has: where packets were lost, a stream may stand still for so long. */
+/**
+ * Time from the end of the faults until all nodes have the same data. After packet loss, a stream
+ * can stall this long.
+ */
 const TOPICS_MS = 200_000;
 const LEAST_ACTS = 4;
 const MORE_ACTS = 14;
@@ -93,7 +104,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const preset = PRESETS[rng.below(PRESETS.length)] as MembershipPreset;
   const isDrawn = rng.below(SEALED_OF) === 0;
   const isSealed = options.sealed ?? isDrawn;
-  // Of a source of its own: a seed tells the same story with topics as without.
+  // A random source of its own, so that a seed has the same faults with topics and without.
   const topicsRng = new Sfc32(seed, TOPICS_OF);
   const isTopical = topicsRng.below(TOPICS_OF) === 0;
   const overlay = topicsRng.below(2) === 0 ? "randomLinks" : "hyparview";
@@ -132,7 +143,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     const isOfSecrets = secretly.length > 0 && rng.below(SECRETS_OF) === 0;
     const choice = isOfSecrets ? secretly : swarm;
     const fault = choice[rng.below(choice.length)] as Fault;
-    // Before the fault is planned: who is on stage after it may not be there yet.
+    // Before the fault is planned: nodes that it adds do not exist yet.
     const writes = maps === "" ? [] : writing(stage, lines, mapsRng);
     const told = state === "" ? [] : telling(stage, stateRng);
     const commands = fault.commands(stage, rng);
@@ -143,7 +154,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     lines.push(...commands, `run ${PAUSES_MS[rng.below(PAUSES_MS.length)]}ms`);
   }
   lines.push(...finale(stage, preset, rng));
-  // Where a part stays broken, what it has the core may not have.
+  // If one part stays broken, the connected part may lack its data.
   const isWhole = !lines.some((line) => line.startsWith("run until agreed among"));
   if (parts !== "" && isWhole) lines.push(`run ${TOPICS_MS}ms`);
   if (aggregates !== "" && isWhole) lines.push("aggregates");
@@ -155,7 +166,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   return { text: `${lines.join("\n")}\n`, nodes, isSealed, carried, faults: [...played] };
 }
 
-/** Somebody to whom nothing has happened yet publishes, if there is such a one. */
+/** A node that no fault has affected publishes something, if there is one. */
 function publishing(stage: Stage, lines: readonly string[], rng: Rng): string[] {
   const unsettled = new Set(
     lines.filter((line) => UNSETTLES.test(line)).flatMap((line) => line.split(" ")),
@@ -164,7 +175,7 @@ function publishing(stage: Stage, lines: readonly string[], rng: Rng): string[] 
   return settled.length === 0 ? [] : [`publish ${settled[rng.below(settled.length)]}`];
 }
 
-/** Some of the living tell something of themselves. */
+/** Some live nodes change their state. */
 function telling({ live }: Stage, rng: Rng): string[] {
   if (live.length === 0) return [];
   const tellers = new Set(
@@ -173,7 +184,7 @@ function telling({ live }: Stage, rng: Rng): string[] {
   return tellers.size === 0 ? [] : [`tell ${[...tellers].join(" ")}`];
 }
 
-/** Whether so many clocks are right that the others can know that theirs are not. */
+/** Whether enough clocks are right for the other nodes to notice that theirs are wrong. */
 function canTellTime(stage: Stage, lines: readonly string[]): boolean {
   const wrong = stage.running.filter((name) => misdated(lines).has(name)).length;
   return wrong === 0 || stage.running.length - wrong >= wrong + 2;
@@ -183,7 +194,7 @@ function misdated(lines: readonly string[]): ReadonlySet<string> {
   return new Set(lines.filter((line) => MISDATES.test(line)).flatMap((line) => line.split(" ")));
 }
 
-/** Somebody whose clock is right sets a key or two, or deletes one. */
+/** A node with a correct clock sets one or two keys, or deletes one. */
 function writing(stage: Stage, lines: readonly string[], rng: Rng): string[] {
   const wrong = misdated(lines);
   const writers = stage.live.filter((name) => !wrong.has(name));
@@ -198,8 +209,9 @@ function writing(stage: Stage, lines: readonly string[], rng: Rng): string[] {
 }
 
 /**
- * All faults stop, and all agree; or some faults go on, and a connected core agrees all the same. Somebody whom
- * everybody can ask is there: without, parts that have never heard of each other could not meet.
+ * All faults stop and all nodes agree, or some faults go on and a connected part agrees all the
+ * same. One seed node always lives, because parts that never knew of each other could not meet
+ * without it.
  */
 function finale(stage: Stage, preset: MembershipPreset, rng: Rng): string[] {
   const lines: string[] = [];

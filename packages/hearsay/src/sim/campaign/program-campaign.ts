@@ -36,7 +36,9 @@ export interface ProgramCampaignReport {
 export class TrialError extends HearsayError {
   override readonly name = "TrialError";
   readonly seed: number;
-  /** The fewest faults that were found to fail in the same phase: `runTrial` runs them again. */
+  /**
+   * The fewest faults that still caused an error in the same phase. `runTrial` runs them again.
+   */
   readonly faults: string;
   readonly report: TrialReport;
 
@@ -102,7 +104,7 @@ async function smallest(
   return new TrialError(seed, step.value, report);
 }
 
-/** Nothing if the faults cannot be carried out without those that were left out. */
+/** Returns nothing if the remaining faults are not possible without those that were left out. */
 async function attempt(trial: Trial, faults: string): Promise<TrialReport | undefined> {
   try {
     return await runTrial(trial, faults);

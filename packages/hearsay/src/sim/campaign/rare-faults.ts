@@ -1,8 +1,9 @@
 /**
- * Classes of faults that few seeds have, by a source of their own: all other seeds tell the same story as without them.
+ * Classes of faults that happen in few seeds. They have a random source of their own, so all other
+ * seeds stay the same.
  *
  *     swizzle    clog a · clog b · clog c ─▶ unclog b · unclog c · unclog a      in another order, old news all at once
- *     namesake   n3 lives, and another one starts that says that it is n3
+ *     namesake   n3 lives, and another node starts with the name n3
  *
  * @see FoundationDB, Simulation and Testing: swizzle-clogging
  * @module
@@ -13,7 +14,10 @@ import type { Fault } from "./fault.ts";
 
 const MOST_SWIZZLED = 6;
 const MOST_NAMESAKES = 2;
-/** Between two clogs, and two unclogs: so that all take seconds, and some sooner than a probe gives up. */
+/**
+ * Time between two clogs and between two unclogs. All together take seconds, and some are shorter
+ * than a probe.
+ */
 const STEPS_MS = [100, 300, 1000, 2000] as const;
 
 const swizzle: Fault = {
@@ -28,7 +32,10 @@ const swizzle: Fault = {
   },
 };
 
-/** Two that claim one name, as when a machine is copied. It is there until the faults stop, like a stranger. */
+/**
+ * Two nodes with one name, as after a machine was copied. The second one stays until the faults
+ * stop.
+ */
 const namesake: Fault = {
   name: "namesake",
   commands: (stage) => {

@@ -1,5 +1,5 @@
 /**
- * Classes of faults of keys and labels: they are changed while nodes run, are wrong, or were never given.
+ * Classes of faults of keys and labels: changes while nodes run, wrong ones, and missing ones.
  * @module
  */
 import { LEAST_LIVE } from "./fault.ts";
@@ -13,7 +13,7 @@ const rotation: Fault = {
   commands: (stage) => stage.rotate(),
 };
 
-/** An operator gives a node a key that nobody else has, or none. */
+/** An operator gives a node a key that no other node has, or none. */
 const wrongKey: Fault = {
   name: "wrongKey",
   isOfSecrets: true,
@@ -36,7 +36,7 @@ const wrongLabel: Fault = {
   },
 };
 
-/** Somebody without the key, or of another cluster, who knows the address of one, and whose address one knows. */
+/** A node without the key, or of another cluster, which knows the address of a member. */
 const stranger: Fault = {
   name: "stranger",
   isOfSecrets: true,

@@ -1,16 +1,17 @@
 /**
- * Makes a failing scenario small: fewer commands, fewer nodes, shorter waits, as long as it still fails.
+ * Makes a failing scenario small: fewer commands, fewer nodes, shorter waits, as long as it still
+ * fails.
  *
  *     commands   halves, then quarters … then one by one are left out      (delta debugging)
  *     waits      halved
- *     nodes      whoever is in no command but the first is left out from the end
+ *     nodes      from the end, those that only the first command names are left out
  *
  * @see Zeller and Hildebrandt 2002, Simplifying and isolating failure-inducing input
  * @module
  */
 import { ScenarioError } from "../scenario/scenario-text.ts";
 
-/** Says whether a scenario still fails; what cannot be carried out does not. */
+/** Says whether a scenario still fails. A scenario that cannot be carried out does not. */
 export type StillFails = (text: string) => boolean;
 
 /** Options of `shrink`. */
@@ -47,7 +48,7 @@ export function* smallerScenarios(
   return shrinker.text;
 }
 
-/** One try: a scenario goes out, and whether it was taken comes back. */
+/** One try: yields a scenario, and receives whether it still fails. */
 type Tries<Outcome = void> = Generator<string, Outcome, boolean>;
 
 class Shrinker {
@@ -63,12 +64,15 @@ class Shrinker {
     return `${this.#lines.join("\n")}\n`;
   }
 
-  /** Where it fails before the faults stop, what comes after does not matter, nor whether it can be carried out. */
+  /** If the scenario fails before the faults stop, the commands after that do not matter. */
   *dropEnd(): Tries {
     if (this.#end < this.#lines.length) yield* this.#try(this.#lines.slice(0, this.#end));
   }
 
-  /** All but the first, which makes the cluster, and the end, in which all faults stop: without it anything fails. */
+  /**
+   * The commands that can be left out: not the first, which starts the cluster, and not the end, in
+   * which all faults stop. Without these, every scenario fails.
+   */
   *dropCommands(): Tries {
     for (let size = this.#end >> 1; size >= 1; size >>= 1) {
       for (let at = this.#end - size; at >= 1; at -= size) {
@@ -93,7 +97,10 @@ class Shrinker {
     }
   }
 
-  /** But for those after the faults: what is promised by then is not promised sooner. */
+  /**
+   * The waits that can be shorter: not those after the faults, because checkers allow for that
+   * time.
+   */
   *shortenWaits(): Tries {
     for (const [i, line] of this.#lines.slice(0, this.#end).entries()) {
       const [, ms] = /^run (\d+)ms$/.exec(line) ?? [];
@@ -102,7 +109,7 @@ class Shrinker {
     }
   }
 
-  /** Where the faults stop. */
+  /** Index of the command with which the faults stop. */
   get #end(): number {
     const calm = this.#lines.lastIndexOf("calm");
     return calm < 0 ? this.#lines.length : calm;

@@ -1,37 +1,39 @@
 /**
- * Who is on stage while a plan is made: which nodes there are, and what has been done to them.
+ * The nodes of a plan while it is made, and what was done to them.
  * @module
  */
 import type { Rng } from "../../kernel/index.ts";
 
-/** A stranger has no key, or another label: it runs, and never becomes one of the others. */
+/**
+ * `stranger`: a node without the key, or with another label. It runs, but never becomes a member.
+ */
 type Condition = "live" | "paused" | "dead" | "left" | "stranger";
 
-/** What everything is sealed with at first, and what is before it. */
+/** The first key and the label of all nodes. */
 export const FIRST_KEY = "k1";
 export const LABEL = "dc1";
-/** Between two halves of a cluster in a step of a rotation. */
+/** Time between the two halves of a cluster in a step of a key rotation. */
 const HALF_STEP = "run 300ms";
 
-/** As many of the first nodes are everybody's seeds. */
+/** This many of the first nodes are seeds of all nodes. */
 const SEEDS = 3;
 
 export class Stage {
-  /** All nodes of the beginning, as scenarios name them. */
+  /** All nodes of the beginning, as scenarios write them. */
   readonly range: string;
-  /** Those whom every node asks when it has lost somebody. They do not leave. */
+  /** The seeds of all nodes. They do not leave. */
   readonly seeds: readonly string[];
   readonly #conditions = new Map<string, Condition>();
-  /** Nodes that are not where the world has put them. */
+  /** Nodes with an address that the scenario has set. */
   readonly #moved = new Set<string>();
-  /** Nodes that are down and whose address another one has. */
+  /** Dead nodes whose address another node has. */
   readonly #evicted = new Set<string>();
   readonly #rng: Rng;
   /** Whether there are keys and labels. */
   readonly isSealed: boolean;
-  /** Nodes whose operator has made a mistake with their key or label. */
+  /** Nodes with a wrong key or label, by a mistake of their operator. */
   readonly #mistaken = new Set<string>();
-  /** Keys that everybody has who is not mistaken; the first seals. */
+  /** Keys of all nodes without such a mistake. The first one encrypts. */
   #ring: readonly string[] = [FIRST_KEY];
   #keys = 1;
   #added = 0;
@@ -62,12 +64,12 @@ export class Stage {
     return this.#in("left");
   }
 
-  /** Nodes whose process is there, and that have not left. */
+  /** Nodes that run and have not left. */
   get running(): readonly string[] {
     return [...this.live, ...this.paused];
   }
 
-  /** Everybody who has ever been. */
+  /** All nodes that ever existed. */
   get all(): readonly string[] {
     return [...this.#conditions.keys()];
   }
@@ -76,7 +78,7 @@ export class Stage {
     this.#conditions.set(name, condition);
   }
 
-  /** A name that nobody has had. */
+  /** A name that no node has had. */
   newcomer(): string {
     return `x${++this.#added}`;
   }
@@ -85,12 +87,15 @@ export class Stage {
     return this.#in("stranger");
   }
 
-  /** The name of one who does not belong. */
+  /** The name of a node that is not a member. */
   stranger(): string {
     return `s${++this.#strangers}`;
   }
 
-  /** The next step of a rotation of keys, on half of all nodes and then on the other half, up or down. */
+  /**
+   * The next step of a key rotation, forwards or backwards: first on half of all nodes, then on the
+   * other half.
+   */
   rotate(): string[] {
     const names = this.all.filter((name) => !this.#mistaken.has(name) && !this.#isStranger(name));
     if (names.length === 0) return [];
@@ -115,19 +120,19 @@ export class Stage {
       : [firstStep, HALF_STEP, `keys ${second.join(" ")} ${step}`];
   }
 
-  /** Somebody's key or label is not what it should be. */
+  /** Notes that the key or label of a node is wrong. */
   mistake(name: string): void {
     this.#mistaken.add(name);
   }
 
-  /** The keys of a node that has just been added. */
+  /** Gives a new node its keys. */
   keysOf(names: readonly string[]): string[] {
     const isFirst = this.#ring.length === 1 && this.#ring[0] === FIRST_KEY;
     if (!this.isSealed || isFirst) return [];
     return [`keys ${names.join(" ")} only ${this.#ring.join(" ")}`];
   }
 
-  /** Strangers go, and mistakes are put right. */
+  /** Ends nodes that are not members, and corrects mistakes with keys and labels. */
   putRight(): string[] {
     const { strangers } = this;
     for (const name of strangers) this.#conditions.delete(name);
@@ -143,14 +148,14 @@ export class Stage {
     return this.#conditions.get(name) === "stranger";
   }
 
-  /** Sends a node to an address of its own; its first one is free from then on. */
+  /** Moves a node to an address that the scenario sets. Its first address is then free. */
   move(name: string): string {
     this.#moved.add(name);
     this.#evicted.delete(name);
     return this.#address();
   }
 
-  /** Somebody else lives where this node has lived. */
+  /** Notes that another node has the address of this one. */
   evict(name: string): void {
     this.#moved.add(name);
     this.#evicted.add(name);
@@ -160,7 +165,7 @@ export class Stage {
     return this.#evicted.has(name);
   }
 
-  /** The address that a node has had from its beginning, if it was not given one and has not moved. */
+  /** The first address of a node, unless the scenario has set another. */
   home(name: string): string | undefined {
     if (this.#moved.has(name)) return undefined;
     const n = this.all.indexOf(name) + 1;
@@ -171,7 +176,7 @@ export class Stage {
     return names[this.#rng.below(names.length)] as string;
   }
 
-  /** Up to `most` of them, at least one, in their order. */
+  /** One to `most` of these nodes, in their order. */
   some(names: readonly string[], most: number): string[] {
     let left = names.length;
     let open = 1 + this.#rng.below(Math.min(most, names.length));
@@ -182,20 +187,20 @@ export class Stage {
     });
   }
 
-  /** From somebody to somebody else. */
+  /** A random direction between two nodes. */
   way(): string {
     const { all } = this;
     const from = this.one(all);
     return `${from} -> ${this.one(all.filter((name) => name !== from))}`;
   }
 
-  /** The join of a node that has just started, by one that lives. */
+  /** The join of a node that has just started, through a live one. */
   joinOf(name: string): string[] {
     const others = this.live.filter((other) => other !== name);
     return others.length === 0 ? [] : [`join ${name} ${this.one(others)}`];
   }
 
-  /** An address at which nobody has lived. */
+  /** An address that no node has had. */
   #address(): string {
     this.#addresses++;
     return `10.99.${this.#addresses >> 8}.${this.#addresses & 255}:7946`;

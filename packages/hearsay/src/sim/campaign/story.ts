@@ -1,5 +1,5 @@
 /**
- * A scenario, run under all checkers.
+ * Runs a scenario under all checkers.
  * @module
  */
 import { Codec } from "../checkers/codec.ts";
@@ -15,26 +15,26 @@ import type { StoryWire } from "../scenario/scenario-runner.ts";
 export interface StoryOptions {
   /** How packets travel. @default "objects" */
   readonly wire?: StoryWire;
-  /** What is checked at every step. @default all, fresh ones */
+  /** Checkers that watch every step. @default new ones of every kind */
   readonly checkers?: readonly Checker[];
 }
 
 /** The result of one run of a scenario under checkers. */
 export interface StoryReport {
-  /** What must not be, if it was. */
+  /** What a checker found wrong, if anything. */
   readonly violation?: Violation;
   readonly steps: number;
   readonly virtualMs: number;
-  /** What has gone wrong between nodes and with them, by counters: the faults that have fired. */
+  /** Counters of the faults that happened to nodes and between them. */
   readonly fired: Readonly<Record<string, number>>;
   /** How often each checker had something to compare. */
   readonly looks: Readonly<Record<string, number>>;
-  /** How long it took to agree after the last fault, where the story asks for that. */
+  /** Time from the last fault until all agreed, if the scenario waits for that. */
   readonly agreedAfterMs?: number;
 }
 
 /**
- * Runs a scenario text; its expected output is not looked at.
+ * Runs the text of a scenario. Its expected results are ignored.
  * @throws ScenarioError for a command that cannot be read or carried out
  */
 export function checkStory(text: string, options: StoryOptions = {}): StoryReport {
@@ -62,9 +62,9 @@ export function checkStory(text: string, options: StoryOptions = {}): StoryRepor
 }
 
 /**
- * A packet that was corrupted can say anything: of those that carry a checksum none gets through, but memberlist's
- * lone probes carry none, and only a key would tell. Then nobody can be held to who has had what incarnation. Where
- * packets are handed over as they are there is nothing to decode, and where nothing is sealed nobody lacks a key.
+ * Leaves out checkers that cannot judge this run. With corrupted packets, a lone probe of
+ * memberlist has no checksum and can name any incarnation. Without encoding there is nothing to
+ * decode, and without encryption no node lacks a key.
  */
 function checkersOf(text: string, wire: StoryWire): Checker[] {
   const [head = ""] = text.match(/^cluster .*/m) ?? [];
@@ -74,7 +74,7 @@ function checkersOf(text: string, wire: StoryWire): Checker[] {
   const isDamaged = !isSealed && /^corrupt (?!0%)/m.test(text);
   return allCheckers().filter((one) => {
     if (one instanceof Incarnations || one instanceof Metadata) return !isDamaged;
-    // Its reckoning knows of membership alone.
+    // This checker only knows the traffic of membership.
     if (one instanceof Traffic) return !isTopical;
     if (one instanceof Keys) return isSealed || / label=/.test(head);
     return isEncoded || !(one instanceof Codec);

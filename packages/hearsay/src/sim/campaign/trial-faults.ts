@@ -1,5 +1,5 @@
 /**
- * Faults for trials of programs. Those of the network are the ones that campaigns of protocols have.
+ * Faults for trials of programs. Faults of the network are those of campaigns of protocols.
  * @module
  */
 import { optionError } from "../../kernel/index.ts";
@@ -24,9 +24,24 @@ const OF_THE_NETWORK: ReadonlySet<string> = new Set([
   "swizzle",
 ]);
 
-const OF_PROCESSES: ReadonlySet<string> = new Set(["pause", "resume", "slow", "clock", "drift"]);
+const OF_PROCESSES: ReadonlySet<string> = new Set(["pause", "resume", "slow", "drift"]);
 
-/** One node at a time: the others have what it had. */
+/**
+ * Jumps of a wall clock. An hour is a wrong time zone. A day is more than nodes accept from each
+ * other, and a year longer than they remember most things.
+ */
+const CLOCK_STEPS = ["1h", "1h", "30h", "8760h"] as const;
+
+const clock: Fault = {
+  name: "clock",
+  commands: (stage, rng) => {
+    if (stage.live.length === 0) return [];
+    const step = CLOCK_STEPS[rng.below(CLOCK_STEPS.length)];
+    return [`clock ${stage.one(stage.live)} ${rng.below(2) === 0 ? "+" : "-"}${step}`];
+  },
+};
+
+/** One node at a time, because the others still have its data. */
 const crash: Fault = {
   name: "crash",
   commands: (stage) => {
@@ -77,10 +92,11 @@ function ofDisks(name: string, state: string): Fault {
 
 const MOST_RUNNING = 16;
 
-/** Faults that a trial has if it names none. */
+/** Faults of a trial that names none. */
 const USUAL: readonly Fault[] = [
   ...[...FAULTS, ...RARE_FAULTS].filter(({ name }) => OF_THE_NETWORK.has(name)),
   ...FAULTS.filter(({ name }) => OF_PROCESSES.has(name)),
+  clock,
   crash,
   restart,
   leave,
@@ -91,7 +107,7 @@ const USUAL: readonly Fault[] = [
   ofDisks("mendedDisk", "mended"),
 ];
 
-/** Faults that lose data for good: a program has to be made for them. */
+/** Faults that destroy data. A program must be made for them. */
 const DESTRUCTIVE: readonly Fault[] = [
   ofDisks("damagedFiles", "damaged"),
   ofDisks("powerFailure", "undone"),

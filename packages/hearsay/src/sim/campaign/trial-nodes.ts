@@ -8,7 +8,7 @@ import type { ScenarioCommand } from "../scenario/scenario-command.ts";
 import { ScenarioError } from "../scenario/scenario-text.ts";
 import type { DiskCommand, DiskState } from "./trial-command.ts";
 
-/** As a virtual disk of a busy machine. */
+/** Delay of a virtual disk on a busy machine, ms. */
 const SLOW_DISK_MS = 2000;
 const SEEDS = 3;
 
@@ -36,7 +36,7 @@ export class TrialNodes {
     await this.#cluster.form(names, (name) => this.#optionsOf(name), this.#program);
   }
 
-  /** @throws ScenarioError for what cannot be done to nodes that run programs */
+  /** @throws ScenarioError for commands that are not possible with nodes that run programs */
   async obey(command: ScenarioCommand | DiskCommand, line: number): Promise<void> {
     const cluster = this.#cluster;
     if (command.type !== "disk" && isLinkChange(command)) {
@@ -69,7 +69,7 @@ export class TrialNodes {
     }
   }
 
-  /** Starts all that are down. The faults are over. */
+  /** Starts all nodes that are down, after the faults. */
   async reviveAll(): Promise<void> {
     await Promise.all(this.#leaving);
     const running = new Set(this.#cluster.nodes.map(({ name }) => name));
@@ -93,7 +93,7 @@ export class TrialNodes {
       case "leave": {
         const node = cluster.node(name);
         if (!cluster.nodes.includes(node)) return;
-        // A paused node leaves when it goes on, so nothing waits for it here.
+        // A paused node leaves when it continues, so this does not wait for it.
         this.#leaving.push(node.leave().then(() => node.stop(), ignore));
         return;
       }
@@ -128,7 +128,7 @@ export class TrialNodes {
   }
 }
 
-/** A node that is killed while it leaves. */
+/** The leave of a node that is killed meanwhile rejects, as expected. */
 function ignore(): void {}
 
 type NodeFault =

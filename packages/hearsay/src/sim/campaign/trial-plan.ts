@@ -1,5 +1,5 @@
 /**
- * What goes wrong in one trial: a list of faults, drawn from a seed, that a person can read.
+ * Plans the faults of one trial: a list that a person can read, made from a seed.
  *
  *     cluster n1..n3 seed=7
  *     partition n1 | n2 n3
@@ -19,7 +19,10 @@ import { trialFaults } from "./trial-faults.ts";
 export interface TrialPlanOptions {
   /** Least and most nodes. @default [2, 5] */
   readonly nodes?: readonly [least: number, most: number];
-  /** Names of the faults that may happen, out of `TRIAL_FAULTS`. @default all that leave the disks' content as it is */
+  /**
+   * Names of the faults that may happen; `TRIAL_FAULTS` has all. Add `damagedFiles`, `powerFailure` and `corrupt` if your
+   * program must survive them. @default all that do not destroy data
+   */
   readonly faults?: readonly string[];
 }
 
@@ -51,10 +54,13 @@ export function planTrial(seed: number, options: TrialPlanOptions = {}): string 
   return `${lines.join("\n")}\n`;
 }
 
-/** Faults between nodes. */
+/** Faults between two nodes. */
 const NEEDS_TWO: ReadonlySet<string> = new Set(["partition", "cut", "clog", "delay", "narrow"]);
 
-/** Half of them, so that mixtures come up which a bit of everything would never make. A few are always all there. */
+/**
+ * Chooses half of the faults, so that unusual mixtures happen. If there are only a few, all can
+ * happen.
+ */
 function swarmOf(faults: readonly Fault[], rng: Rng): readonly Fault[] {
   const drawn = faults.filter(() => rng.below(2) === 0);
   return drawn.length === 0 ? faults : drawn;

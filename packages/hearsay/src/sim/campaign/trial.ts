@@ -1,15 +1,15 @@
 /**
- * One trial of a program: its nodes run, faults happen, and then everything has to be right.
+ * One trial of a program: its nodes run, faults happen, and afterwards everything must be right.
  *
- *     form ─▶ faults, one after the other ─▶ calm ─▶ all nodes run and see each other ─▶ check
- *             └──────────────── always, every 100 ms ──────────────────────────────────┘
+ *     form ─▶ faults, one after the other ─▶ the faults end ─▶ all nodes run and see each other ─▶ check
+ *             └──────────────── always, every 100 ms ────────────────────────────────────────────┘
  *
  * @module
  */
 import type { HearsayNode } from "../../runtime/index.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
 import { VirtualCluster } from "../programs/index.ts";
-import type { CommonOptions, Program } from "../programs/index.ts";
+import type { CommonOptions, MakeNode, Program } from "../programs/index.ts";
 import { parseCommand } from "../scenario/scenario-parser.ts";
 import { isCommand, ScenarioError } from "../scenario/scenario-text.ts";
 import type { ScenarioLine } from "../scenario/scenario-text.ts";
@@ -22,8 +22,11 @@ export interface Trial {
   readonly options?: CommonOptions | ((name: string) => CommonOptions);
   /** Runs beside every node, again after each restart. */
   readonly program?: Program;
+  /** Latency, loss and other properties of the network before the first fault. */
   readonly network?: NetworkOptions;
-  /** Throws if something is wrong now. Called every 100 ms, whatever has gone wrong. */
+  /** Makes nodes of other releases of hearsay. @default all are of this one */
+  readonly makeNode?: MakeNode;
+  /** Throws if something is wrong now. Called every 100 ms, also during faults. */
   readonly always?: (cluster: VirtualCluster) => void;
   /** Throws if something is wrong when the faults are over. It can wait: `await cluster.until(…)`. */
   readonly check?: (cluster: VirtualCluster) => unknown;
@@ -31,9 +34,9 @@ export interface Trial {
 
 /** The result of one trial. */
 export interface TrialReport {
-  /** What was thrown; nothing if all went well. */
+  /** The error that was thrown, if any. */
   readonly error?: unknown;
-  /** When it was thrown. */
+  /** The phase in which it was thrown. */
   readonly phase: TrialPhase;
   readonly virtualMs: number;
   /** What happened to the members, line by line. */
@@ -42,12 +45,12 @@ export interface TrialReport {
   readonly fingerprint: string;
 }
 
-/** `program`: also that the nodes cannot find each other. */
+/** `program` includes that the nodes cannot find each other. */
 export type TrialPhase = "program" | "always" | "reunion" | "check";
 
 const LOOK_MS = 100;
 const REUNION = "10m";
-/** Virtual time for all of it. */
+/** Virtual time for the whole trial. */
 const WITHIN = "24h";
 
 /**
@@ -56,8 +59,12 @@ const WITHIN = "24h";
  */
 export async function runTrial(trial: Trial, faults: string): Promise<TrialReport> {
   const { names, seed, lines } = readFaults(faults);
-  const { network } = trial;
-  const cluster = new VirtualCluster({ seed, ...(network !== undefined && { network }) });
+  const { network, makeNode } = trial;
+  const cluster = new VirtualCluster({
+    seed,
+    ...(network !== undefined && { network }),
+    ...(makeNode !== undefined && { makeNode }),
+  });
   const nodes = new TrialNodes(cluster, trial.options, trial.program);
   let phase: TrialPhase = "program";
   const look = (): void => {
@@ -74,6 +81,7 @@ export async function runTrial(trial: Trial, faults: string): Promise<TrialRepor
         await nodes.form(names);
         look();
         for (const line of lines) await nodes.obey(parseTrialCommand(line), line.number);
+        cluster.calm();
         await nodes.reviveAll();
         phase = "reunion";
         await cluster.until(() => haveMet(cluster.nodes), { within: REUNION });

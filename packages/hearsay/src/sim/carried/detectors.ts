@@ -1,5 +1,5 @@
 /**
- * Second opinions in a cluster of virtual time: the detector of every node, the same machine as on sockets.
+ * The second failure detector of each node in a simulated cluster: the same machine as on sockets.
  * @module
  */
 import { HEARTBEAT_CHANNEL, HeartbeatDetection } from "../../detection/index.ts";
@@ -13,7 +13,7 @@ export const DETECTORS: ReadonlySet<string> = new Set<DetectorName>(["heartbeat"
 
 export class Detectors {
   readonly detector: DetectorName;
-  /** Of each node's latest run. */
+  /** The detector of each node's latest run. */
   readonly #machines = new Map<string, HeartbeatDetection>();
 
   constructor(detector: DetectorName) {
@@ -29,7 +29,10 @@ export class Detectors {
     return machine;
   }
 
-  /** What the latest run of a node thinks of the others. Their silences are not to be read: its clock is its own. */
+  /**
+   * What the latest run of a node thinks of the others. Ignore the silences: they are by the clock
+   * of that node.
+   */
   judgementsOf(node: string): readonly Judgement[] {
     const machine = this.#machines.get(node);
     return machine?.judgements(machine.deadline) ?? [];

@@ -1,10 +1,11 @@
 /**
- * What the nodes of a scenario share: `maps=on`, `maps=observed-remove`, `maps=set`, `maps=counter`.
+ * The kind of the shared value in a scenario: `maps=on`, `maps=observed-remove`, `maps=set`,
+ * `maps=counter`.
  * @module
  */
 import type { KindLabel } from "../../replication/index.ts";
 
-/** By the word of a scenario. */
+/** The kind for a word of a scenario. */
 export const MAP_KINDS: ReadonlyMap<string, KindLabel> = new Map<string, KindLabel>([
   ["on", "last-writer-wins"],
   ["observed-remove", "observed-remove"],
@@ -12,7 +13,7 @@ export const MAP_KINDS: ReadonlyMap<string, KindLabel> = new Map<string, KindLab
   ["counter", "counter"],
 ]);
 
-/** The setting of a scenario. */
+/** The word for a kind. */
 export function mapsWord(kind: KindLabel): string {
   return `maps=${kind === "last-writer-wins" ? "on" : kind}`;
 }

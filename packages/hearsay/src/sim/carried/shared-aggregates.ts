@@ -1,5 +1,6 @@
 /**
- * An aggregate of the nodes of a cluster in virtual time: the same machine as a node on sockets, each with a number of its own.
+ * An aggregate in a simulated cluster: the same machine as on sockets. Each node has a number of
+ * its own.
  * @module
  */
 import { Averaging, AVERAGING_CHANNEL } from "../../aggregation/index.ts";
@@ -25,12 +26,12 @@ export const STORY_AVERAGING: Partial<AveragingConfig> = {
 };
 
 export class SharedAggregates {
-  /** Of each node's latest run. */
+  /** The machine of each node's latest run. */
   readonly #machines = new Map<string, Averaging>();
   readonly #values = new Map<string, number>();
   #world: World | undefined;
 
-  /** The world whose nodes these are, before the first of them starts. */
+  /** Sets the world of the nodes, before the first one starts. */
   began(world: World): void {
     this.#world = world;
   }
@@ -42,7 +43,7 @@ export class SharedAggregates {
     return machine;
   }
 
-  /** A run of a node begins: it brings its number from here on. */
+  /** A run of a node begins, and contributes its number from now on. */
   started(node: string): void {
     const value = this.valueOf(node);
     this.#values.set(node, value);
@@ -53,19 +54,19 @@ export class SharedAggregates {
     });
   }
 
-  /** Who leaves brings nothing any more, although its process runs on: as a node on sockets. */
+  /** A node that has left no longer contributes, although its process runs, as on sockets. */
   left(node: string): void {
     const world = this.#need();
     if (!world.isAlive(node)) return;
     world.command(node, "averaging", { type: "withdraw", aggregate: AGGREGATE } as Withdrawal);
   }
 
-  /** How many there were before it. */
+  /** The number that a node contributes: how many nodes were added before it. */
   valueOf(node: string): number {
     return this.#values.get(node) ?? this.#values.size;
   }
 
-  /** What the last epoch of a node has come to. */
+  /** The result of a node's last epoch. */
   resultOf(node: string): AggregateResult | undefined {
     const world = this.#need();
     const result = this.#machines.get(node)?.result(AGGREGATE, world.now);

@@ -1,5 +1,6 @@
 /**
- * A map that the nodes of a story share. It is hosted as on sockets, by `HostedMaps`; only the host is a virtual one.
+ * A shared map of the nodes in a scenario. `HostedMaps` hosts it, as on sockets; only the host is
+ * virtual.
  *
  *     start ──▶ HostedMaps ──▶ VirtualMapHost ──▶ world
  *     kill  ──▶ a snapshot, as it would be in a file
@@ -37,18 +38,18 @@ import type { NodeContext } from "../world/node-spec.ts";
 import { VirtualMapHost } from "./virtual-map-host.ts";
 import type { World } from "../world/world.ts";
 
-/** What looks whether a map keeps its promise. */
+/** Checks the guarantees of a map. */
 export interface MapChecker extends PartChecker {
   started(node: string): void;
-  /** What is wrong with what a node tells. */
+  /** What is wrong with an event of a node. */
   event(node: string, event: NodeEvent): string | undefined;
-  /** What is wrong with the maps of those that live, when faults are over. */
+  /** What is wrong with the maps of live nodes after the faults. */
   differences(live: readonly string[]): string[];
-  /** What one who lives has, in some words. */
+  /** The content of a live node's map, in short. */
   contents(live: readonly string[]): string;
 }
 
-/** The one map that all of them have open. */
+/** The one map that all nodes have open. */
 const MAP = "map";
 
 /** Time between two readings of a node's wall clock. */
@@ -58,9 +59,9 @@ const CONFIG: MapStoreConfig = { limits: {}, maxDriftMs: 60_000, forgetAfterMs: 
 
 export class SharedMaps {
   readonly #kind: MapKind;
-  /** What the map is called in the cluster. */
+  /** The name of the store in the cluster. */
   readonly #store: string;
-  /** Of each node's latest run. */
+  /** The map of each node's latest run. */
   readonly #machines = new Map<string, AntiEntropy>();
   readonly #runs = new Map<string, number>();
   readonly #hosts = new Map<string, VirtualMapHost>();
@@ -72,7 +73,7 @@ export class SharedMaps {
     this.#store = storeNameOf(this.#kind, MAP);
   }
 
-  /** The world whose nodes these are, before the first of them starts. */
+  /** Sets the world of the nodes, before the first one starts. */
   began(world: World): void {
     this.#world = world;
   }
@@ -85,7 +86,7 @@ export class SharedMaps {
     return machine;
   }
 
-  /** A run of a node begins; `kept` is what an earlier one has left. */
+  /** A run of a node begins. `kept` is the snapshot of an earlier run. */
   started(node: string, kept: Uint8Array | undefined): void {
     const run = (this.#runs.get(node) ?? 0) + 1;
     this.#runs.set(node, run);
@@ -103,20 +104,21 @@ export class SharedMaps {
       config: CONFIG,
       replica: () => `${node}.${run}`,
       everyMs: CLOCK_MS,
-      // Nodes that search begin more comparisons: a story with a known seed would take another course.
+      // Nodes that look for other holders begin more comparisons, which would change the course of
+      // known seeds.
       searches: false,
     });
     maps.open(MAP, this.#kind);
     host.after(0, () => maps.start());
   }
 
-  /** What a process that ends now leaves in its file. */
+  /** The snapshot that a process leaves when it ends now. */
   kept(node: string): Uint8Array | undefined {
     const store = this.storeOf(node);
     return store && concatenated([...writeMapSnapshot(store, 0)]);
   }
 
-  /** Of a set, `key` is the element; of a counter, `value` is how much more. */
+  /** For a set, `key` is the element. For a counter, `value` is the number to add. */
   set(node: string, key: string, value: string): void {
     if (this.#kind.label === "counter") {
       const amount = Number(value);
@@ -134,12 +136,12 @@ export class SharedMaps {
     this.#mutate(node, { type: "delete", key, awaited: undefined });
   }
 
-  /** The map as the latest run of a node has it. */
+  /** The map of a node's latest run. */
   storeOf(node: string): MapStore | undefined {
     return this.#machines.get(node)?.store(this.#store) as MapStore | undefined;
   }
 
-  /** Of this kind of map. */
+  /** The checker for this kind of map. */
   checker(): MapChecker {
     const storeOf = (node: string): unknown => this.storeOf(node);
     switch (this.#kind.label) {

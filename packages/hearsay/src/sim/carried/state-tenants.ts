@@ -1,5 +1,5 @@
 /**
- * What nodes of a cluster in virtual time keep state with: the same machine as a node on sockets.
+ * The machine for `node.state` in a simulated cluster: the same as on sockets.
  * @module
  */
 import type { Tenant } from "../../kernel/index.ts";
@@ -10,10 +10,10 @@ import type { StateConfig } from "../../state/index.ts";
 import type { Scuttlebutt } from "../checkers/scuttlebutt.ts";
 import type { NodeContext } from "../world/node-spec.ts";
 
-/** Faster than on sockets, and deletions are forgotten within a story. */
+/** Faster than on sockets. Deletions are forgotten within a scenario. */
 const CONFIG: Partial<StateConfig> = { intervalMs: 500, eagerMs: 100, graceMs: 20_000 };
 
-/** The same under a checker. */
+/** The same machine, watched by a checker. */
 export function watchedState(
   node: string,
   context: NodeContext,

@@ -1,5 +1,5 @@
 /**
- * What nodes of a cluster in virtual time carry topics with: the same machines as a node on sockets.
+ * The machines for topics in a simulated cluster: the same as on sockets.
  * @module
  */
 import { Plumtree, Repaired } from "../../broadcast/index.ts";
@@ -13,7 +13,7 @@ export type TopicOverlay = typeof RANDOM_LINKS | typeof HYPARVIEW;
 
 export const TOPIC_OVERLAYS: ReadonlySet<string> = new Set<TopicOverlay>([RANDOM_LINKS, HYPARVIEW]);
 
-/** On links that take some milliseconds. */
+/** Times for links with a latency of some milliseconds. */
 const PLUMTREE: Partial<PlumtreeConfig> = {
   trees: "each",
   announceEveryMs: 50,
@@ -21,7 +21,7 @@ const PLUMTREE: Partial<PlumtreeConfig> = {
   replaceParent: true,
 };
 
-/** The overlay, awake from the start, and the tree on it. */
+/** The overlay, active from the start, and the tree on it. */
 export function topicTenants(
   overlay: TopicOverlay,
   { name, address, peers, epochSeconds }: NodeContext,

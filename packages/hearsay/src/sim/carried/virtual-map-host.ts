@@ -1,5 +1,5 @@
 /**
- * A node in virtual time as the host of its maps, for one run of its process.
+ * Hosts the maps of a simulated node, for one run of its process.
  * @module
  */
 import type { Instant } from "../../kernel/index.ts";
@@ -10,12 +10,12 @@ import type { World } from "../world/world.ts";
 export interface VirtualMapHostOptions {
   readonly world: World;
   readonly node: string;
-  /** Whether the process of this run still lives. */
+  /** Whether the process of this run still runs. */
   readonly lives: () => boolean;
   readonly store: () => MapStore | undefined;
-  /** The snapshot that an earlier run has left. */
+  /** The snapshot of an earlier run. */
   readonly kept: Uint8Array | undefined;
-  /** Numbers of commands, over all nodes. */
+  /** Ids of commands, shared by all nodes. */
   readonly nextId: () => number;
 }
 

@@ -1,12 +1,12 @@
 /**
- * What must hold in every run, whatever goes wrong in it: the contract of a checker.
+ * The contract of a checker: what must hold in every run, whatever faults happen.
  *
  *     Watch ── began ──▶ event · event · step ── event · step … ──▶ ended
  *                            │           └ a machine has handled an input
- *                            └ in the middle of a step: a node has told its application something, or sends something
+ *                            └ during a step: a node reports an event to its application, or sends something
  *
- * A checker looks and says nothing while all is well. It draws no random numbers and commands nobody: a run with
- * checkers is the run without them.
+ * A checker only watches. It uses no random numbers and sends no commands, so a run is the same
+ * with checkers and without.
  * @module
  */
 import type { NodeInput } from "../../composition/index.ts";
@@ -14,34 +14,39 @@ import type { Instant } from "../../kernel/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { WorldEvent, WorldSend } from "../world/world-options.ts";
 
-/** Something that must not be. */
+/** A broken rule. */
 export interface Violation {
-  /** Name of the checker that saw it. */
+  /** Name of the checker that found it. */
   readonly checker: string;
   readonly at: Instant;
-  /** Whose doing it is. */
+  /** The node that broke it. */
   readonly node: string;
-  /** What was seen, and what was expected instead, in one sentence. */
+  /** What was found and what was expected, in one sentence. */
   readonly message: string;
 }
 
-/** What a report tells of every checker, also of those that only look at what some stories carry. */
+/** The part of a checker that reports need. */
 export interface PartChecker {
-  /** Stable: of reports and counts. */
+  /** The name in reports and counters; it does not change. */
   readonly name: string;
-  /** How often it had something to compare: a checker that never looked has proved nothing. */
+  /**
+   * How often it had something to compare. A checker that never compared anything has proved
+   * nothing.
+   */
   readonly looks: number;
 }
 
 export interface Checker extends PartChecker {
-  /** Before the first node starts. */
+  /** Called before the first node starts. */
   began?(cluster: Cluster): void;
-  /** A node starts, anew if it was there before: what it has said before binds it no more. */
+  /**
+   * Called when a node starts, also after a crash. Rules about its earlier run no longer apply.
+   */
   started?(node: string): void;
   /** What is wrong with this event, in a sentence. */
   event?(event: WorldEvent): string | undefined;
-  /** What is wrong with what a node sends, in the middle of a step. */
+  /** What is wrong with what a node sends, during a step. */
   sent?(sent: WorldSend): string | undefined;
-  /** What is wrong with this node after a step of its, in which it has handled an input of this type. */
+  /** What is wrong with this node after a step in which it has handled an input of this type. */
   step?(node: string, input: NodeInput["type"]): string | undefined;
 }

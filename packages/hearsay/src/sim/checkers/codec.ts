@@ -1,5 +1,6 @@
 /**
- * What is sent is what is read: every packet that a node makes, encoded, taken apart and decoded again.
+ * Checks that every packet is read as it was sent: it encodes the packet, unpacks it and decodes it
+ * again.
  *
  *     messages ── encode ──▶ bytes, exactly as many as announced ── decode ──▶ the same messages ── encode ──▶ the same bytes
  *
@@ -69,7 +70,9 @@ function differenceIn(
   return `sends a ${type} that is encoded differently when it was decoded`;
 }
 
-/** Whether these bytes stand at `start` of those; a loop, because every byte that is sent comes here. */
+/**
+ * Whether `those` has `bytes` at `start`. A loop, because this runs for every byte that is sent.
+ */
 function isEqual(bytes: ArrayLike<number>, those: Uint8Array, start: number): boolean {
   for (let i = 0; i < bytes.length; i++) {
     if (bytes[i] !== those[start + i]) return false;
@@ -77,7 +80,7 @@ function isEqual(bytes: ArrayLike<number>, those: Uint8Array, start: number): bo
   return true;
 }
 
-/** Whether two values of messages are the same; nothing and an empty list of bytes are. */
+/** Whether two values of messages are equal. `undefined` equals an empty list of bytes. */
 function isSame(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (isEmpty(a) && isEmpty(b)) return true;

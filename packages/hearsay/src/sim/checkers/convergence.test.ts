@@ -56,7 +56,7 @@ class Careless extends MapStore<LastWriterMap> {
   }
 }
 
-/** Tells nobody that it drops half of what it gets. */
+/** Silently drops half of what it gets. */
 class Lossy extends MapStore<LastWriterMap> {
   override merge(delta: Uint8Array, turn: StoreTurn): boolean {
     const whole = this.codec.readDelta(delta);

@@ -1,9 +1,9 @@
 /**
- * What shared maps promise: a node that has a write never goes back behind it; and in the end, when faults are over, all that
- * live have the same. So no write is lost that one of them has, and nothing that was deleted comes back.
+ * Checks shared maps. A node never loses a write that it had. After the faults, all live nodes have
+ * the same map, no write of a live node is lost, and no deleted key is back.
  *
- *     node's row of a key   stamp 3 ──▶ stamp 7 ──▶ stamp 9        greater and greater, run by run
- *                           gone again? only after a deletion that is at least as late
+ *     node's row of a key   stamp 3 ──▶ stamp 7 ──▶ stamp 9        stamps only grow within a run
+ *                           missing again? only after a deletion with the same stamp or a later one
  *
  * @module
  */
@@ -13,7 +13,7 @@ import type { LastWriterMap, MapEvent, MapStore } from "../../replication/index.
 
 type Changed = Extract<MapEvent, { readonly type: "mapChanged" }>;
 
-/** What one run of a node has had: of each key the latest stamp, and whether that was a deletion. */
+/** For one run of a node: the latest stamp of each key, and whether that was a deletion. */
 type Had = Map<string, { readonly stamp: number; readonly isDeleted: boolean }>;
 
 export class Convergence {
@@ -27,12 +27,12 @@ export class Convergence {
     this.#storeOf = storeOf;
   }
 
-  /** A node starts: what it has had before binds it no more. */
+  /** Called when a node starts. Its earlier run no longer counts. */
   started(node: string): void {
     this.#had.set(node, new Map());
   }
 
-  /** What is wrong with what a node tells. */
+  /** What is wrong with an event of a node. */
   event(node: string, event: NodeEvent): string | undefined {
     if (event.type !== "mapChanged") return undefined;
     const store = this.#storeOf(node);
@@ -50,7 +50,7 @@ export class Convergence {
     return undefined;
   }
 
-  /** What those that live do not have alike, and what one of them has had and none has any more. */
+  /** Keys on which live nodes differ, and writes that a live node had and none has now. */
   differences(live: readonly string[]): string[] {
     const [first, ...others] = live.filter((node) => this.#storeOf(node) !== undefined);
     if (first === undefined) return [];
@@ -61,7 +61,7 @@ export class Convergence {
     return [...differing, ...live.flatMap((node) => this.#lost(node))];
   }
 
-  /** What the stores hold, for a report of a failure. */
+  /** The contents of the stores, for a report. */
   contents([first]: readonly string[]): string {
     const keys = first === undefined ? 0 : contentsOf(this.#storeOf(first)).size;
     return `maps of ${keys} keys`;
@@ -71,7 +71,7 @@ export class Convergence {
     const store = this.#storeOf(node);
     return [...(this.#had.get(node) ?? [])].flatMap(([key, { stamp, isDeleted }]) => {
       const now = store?.map.stampOf(key);
-      // What is deleted is forgotten when all have seen that.
+      // A deletion is forgotten when all nodes have seen it.
       if ((now === undefined && isDeleted) || (now ?? 0) >= stamp) return [];
       return [`${node} has lost key ${key}, which it had at ${words(stamp)}`];
     });

@@ -8,7 +8,7 @@ import { Counts } from "./counts.ts";
 
 const OPTIONS = { limits: {}, maxDriftMs: 60_000, forgetAfterMs: 1000 };
 
-/** Two nodes with a counter each, under the eyes of the checker; `mangle` is what b makes of what it is told. */
+/** Two nodes with a counter each, watched by the checker. `mangle` changes what b receives. */
 function scene(mangle: (delta: Delta<number>) => Delta<number> = (delta) => delta) {
   const make = (replica: string) => new MapStore("map", kindOf("counter"), { replica, ...OPTIONS });
   const stores = new Map([

@@ -1,8 +1,9 @@
 /**
- * What shared counters promise: a node never goes back behind what it has heard of another's count; and in the end all that live have
- * of everybody the latest count that one of them has had. So nothing is counted twice, and nothing is lost that one of them has.
+ * Checks shared counters. A node never returns to an older sum of another node. After the faults,
+ * all live nodes have the latest sum of each node that any of them had. So nothing counts twice,
+ * and nothing is lost.
  *
- *     a counts 3, then 4      a, second: 7          nobody has anything else for "a, second", and nobody goes back to the first
+ *     a counts 3, then 4      a, second: 7          every node has 7 for "a, second", and none returns to "a, first"
  *
  * @module
  */
@@ -13,7 +14,7 @@ import type { MapEvent, MapStore } from "../../replication/index.ts";
 type Changed = Extract<MapEvent, { readonly type: "mapChanged" }>;
 type StoreOf = (node: string) => MapStore<PNCounter> | undefined;
 
-/** Of each who counts, the number of its latest sum. */
+/** For each node that counts, the number of its latest sum. */
 type Had = Map<string, number>;
 
 export class Counts {
@@ -22,19 +23,19 @@ export class Counts {
   looks = 0;
   readonly #storeOf: StoreOf;
   readonly #had = new Map<string, Had>();
-  /** What each has counted, as it told itself: its sum, by its name and number. */
+  /** The sums of each node, as the node itself reported them, by name and number. */
   readonly #counted = new Map<string, number>();
 
   constructor(storeOf: StoreOf) {
     this.#storeOf = storeOf;
   }
 
-  /** A node starts: what it has had before binds it no more. */
+  /** Called when a node starts. Its earlier run no longer counts. */
   started(node: string): void {
     this.#had.set(node, new Map());
   }
 
-  /** What is wrong with what a node tells. */
+  /** What is wrong with an event of a node. */
   event(node: string, event: NodeEvent): string | undefined {
     if (event.type !== "mapChanged") return undefined;
     const store = this.#storeOf(node);
@@ -54,7 +55,7 @@ export class Counts {
     return undefined;
   }
 
-  /** What those that live have of somebody that is not the latest that one of them has had. */
+  /** Sums that a live node has and that are not the latest one that any of them had. */
   differences(live: readonly string[]): string[] {
     const latest = new Map<string, number>();
     for (const node of live) {
@@ -75,7 +76,7 @@ export class Counts {
     });
   }
 
-  /** What the stores hold, for a report of a failure. */
+  /** The contents of the stores, for a report. */
   contents([first]: readonly string[]): string {
     const counter = first === undefined ? undefined : this.#storeOf(first)?.map;
     return `counters at ${counter?.value() ?? 0}`;

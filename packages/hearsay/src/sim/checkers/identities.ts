@@ -1,5 +1,6 @@
 /**
- * Who a node is, only the node itself says.
+ * Checks what nodes report about the identity of others: only a node itself decides its
+ * incarnation, address and tags.
  * @module
  */
 import type { MembershipEvent, MemberView } from "../../membership/index.ts";
@@ -7,12 +8,12 @@ import type { Cluster } from "../cluster/cluster.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 import type { Checker } from "./checker.ts";
 
-/** Nobody speaks of an incarnation that its owner has never had. */
+/** No node mentions an incarnation that its owner never had. */
 export class Incarnations implements Checker {
   readonly name = "incarnations";
   looks = 0;
   #cluster: Cluster | undefined;
-  /** The highest that each node has ever had, over all its runs. */
+  /** The highest incarnation of each node, over all its runs. */
   readonly #highest = new Map<string, number>();
 
   began(cluster: Cluster): void {
@@ -25,7 +26,7 @@ export class Incarnations implements Checker {
   }
 
   event({ node, event }: WorldEvent): string | undefined {
-    // In the middle of a step: the node itself may have a new incarnation already.
+    // During a step, the node itself may have a new incarnation already.
     this.#learn(node);
     const { type, member } = event as MembershipEvent;
     if (member === undefined || type === "conflict") return undefined;
@@ -45,16 +46,19 @@ export class Incarnations implements Checker {
   }
 }
 
-/** What a member is under one incarnation, its address and its tags, is the same to whoever hears of it. */
+/** For one incarnation, all nodes see the same address and the same tags. */
 export class Metadata implements Checker {
   readonly name = "metadata";
   looks = 0;
   #cluster: Cluster | undefined;
-  /** By name and incarnation: what the first said who heard of it. */
+  /** What the first node reported, by name and incarnation. */
   readonly #said = new Map<string, string>();
-  /** The highest incarnation of each name of which something was said. */
+  /** The highest reported incarnation of each name. */
   readonly #highest = new Map<string, number>();
-  /** By name: up to here a node has begun to count anew, as after a start in the same second or by a clock set back. */
+  /**
+   * By name: a node counts from here again, after a start in the same second or with a clock that
+   * was set back.
+   */
   readonly #twice = new Map<string, number>();
 
   began(cluster: Cluster): void {
@@ -63,7 +67,7 @@ export class Metadata implements Checker {
 
   event({ event }: WorldEvent): string | undefined {
     const { type, member, reason } = event as MembershipEvent;
-    // Whoever is accused may be so under an incarnation of which nothing else is known yet.
+    // A member can be accused under an incarnation of which nothing else is known yet.
     if (type !== "join" && type !== "alive" && type !== "update") return undefined;
     const { name, incarnation } = member;
     const highest = this.#highest.get(name) ?? -1;
@@ -78,14 +82,14 @@ export class Metadata implements Checker {
     return `knows ${name} under incarnation ${incarnation} ${is}, another one ${said}`;
   }
 
-  /** Two nodes of one name have each its own past. */
+  /** Two nodes with one name have different histories. */
   #isShared(name: string): boolean {
     const cluster = this.#cluster as Cluster;
     return cluster.world.names.filter((node) => cluster.memberNameOf(node) === name).length > 1;
   }
 }
 
-/** A node that runs holds itself for alive, or for left if it has said so; its incarnation never falls. */
+/** A running node sees itself alive, or left if it has left. Its incarnation never falls. */
 export class Selves implements Checker {
   readonly name = "selves";
   looks = 0;

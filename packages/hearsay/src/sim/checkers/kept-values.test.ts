@@ -52,7 +52,7 @@ function scene(Broken: StoreClass = MapStore) {
   return { checker, complaints, differences, tell, write };
 }
 
-/** Does with what it is told something else. */
+/** Changes what it receives before it merges it. */
 abstract class Careless extends MapStore<ObservedRemoveMap> {
   override merge(delta: Uint8Array, turn: StoreTurn): boolean {
     const whole = this.codec.readDelta(delta) as Delta<Sibling<Uint8Array>>;

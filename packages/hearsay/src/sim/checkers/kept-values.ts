@@ -1,13 +1,14 @@
 /**
- * What shared maps promise in which nothing is lost that was set without knowing of something else: in the end all that live
- * have every value that one of them has had, but those that somebody had seen who wrote later. A deletion takes no more than
- * that, and what it took never comes back.
+ * Checks maps that keep concurrent values. After the faults, all live nodes have every value that
+ * one of them had, except for those that a later writer had seen. A deletion removes only what its
+ * node had seen, and that never comes back.
  *
  *     a  sets x        a1
- *     b  deletes x     b1, has seen a1          what is right:  x = a2, for nobody had seen it
+ *     b  deletes x     b1, has seen a1          correct:  x = a2, because no later writer had seen it
  *     a  sets x        a2, has seen a1
  *
- * Who had seen what is learnt from the nodes themselves, when they write: what a map says of that is not asked.
+ * What a writer had seen is taken from its own node at the time of the write, not from the rows of
+ * the map.
  * @module
  */
 import type { Dot } from "../../crdt/index.ts";
@@ -20,11 +21,11 @@ type StoreOf = (node: string) => MapStore<ObservedRemoveMap> | undefined;
 interface Write {
   readonly key: string;
   readonly isDeletion: boolean;
-  /** What its writer had of that key. */
+  /** What the writer had of that key. */
   readonly over: readonly string[];
 }
 
-/** One run of a node: the writes of each key that it has, and all that it has ever had. */
+/** For one run of a node: the writes of each key that it has, and all that it ever had. */
 interface Run {
   readonly has: Map<string, ReadonlySet<string>>;
   readonly had: Set<string>;
@@ -37,19 +38,19 @@ export class KeptValues {
   readonly #storeOf: StoreOf;
   readonly #runs = new Map<string, Run>();
   readonly #writes = new Map<string, Write>();
-  /** Writes that somebody had seen who wrote later. */
+  /** Writes that a later writer had seen. */
   readonly #seenOver = new Set<string>();
 
   constructor(storeOf: StoreOf) {
     this.#storeOf = storeOf;
   }
 
-  /** A node starts: what it has had before binds it no more. */
+  /** Called when a node starts. Its earlier run no longer counts. */
   started(node: string): void {
     this.#runs.set(node, { has: new Map(), had: new Set() });
   }
 
-  /** What is wrong with what a node tells. */
+  /** What is wrong with an event of a node. */
   event(node: string, event: NodeEvent): string | undefined {
     if (event.type !== "mapChanged") return undefined;
     const { changes, isLocal } = event as Changed;
@@ -69,7 +70,7 @@ export class KeptValues {
     return undefined;
   }
 
-  /** What those that live lack of what they should have, or have too much. */
+  /** Values that live nodes lack, or should no longer have. */
   differences(live: readonly string[]): string[] {
     const there = live.filter((node) => this.#storeOf(node) !== undefined);
     const expected = this.#expected(there);
@@ -82,12 +83,12 @@ export class KeptValues {
     });
   }
 
-  /** What the stores hold, for a report of a failure. */
+  /** The contents of the stores, for a report. */
   contents([first]: readonly string[]): string {
     return `maps of ${(first === undefined ? undefined : this.#storeOf(first))?.size ?? 0} keys`;
   }
 
-  /** A write of a node's own stands alone: its writer had seen all that was there. */
+  /** A write of the node itself is the only value then, because its writer had seen all others. */
   #learn(store: MapStore<ObservedRemoveMap>, key: string, before: ReadonlySet<string>): void {
     const [row] = store.map.siblings(key);
     if (row === undefined) return;
@@ -104,7 +105,7 @@ export class KeptValues {
   ): string | undefined {
     for (const write of before) {
       if (now.has(write) || this.#seenOver.has(write)) continue;
-      // What was deleted is forgotten when all have seen that.
+      // A deletion is forgotten when all nodes have seen it.
       if (this.#writes.get(write)?.isDeletion === true) continue;
       return `has lost ${write} of key ${key}, which nobody had seen who wrote later`;
     }
@@ -114,7 +115,7 @@ export class KeptValues {
     return undefined;
   }
 
-  /** Of all that those who live have had, what nobody of them has seen written over. */
+  /** All writes that live nodes ever had, without those that a later writer had seen. */
   #expected(live: readonly string[]): ReadonlyMap<string, string> {
     const had = new Set(live.flatMap((node) => [...(this.#runs.get(node)?.had ?? [])]));
     const over = new Set<string>();

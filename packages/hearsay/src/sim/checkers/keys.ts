@@ -1,10 +1,11 @@
 /**
- * Who has not the key, or has it no more, changes nothing.
+ * Checks that a node without the key has no effect on others.
  *
- *     datagram ──▶ label ours? ──▶ sealed with a key that we hold? ──▶ opened      else refused, always
+ *     datagram ──▶ our label? ──▶ encrypted with a key that we have? ──▶ accepted      otherwise always refused
  *
- * Worked out once more from what each node was given, apart from envelopes and keyrings. And nobody speaks of a member
- * with whom it has never had anything in common, not even through others.
+ * The checker computes this from the keys that each node was given, without envelopes and keyrings.
+ * It also checks that no node knows of a member with which it never shared a key and a label, not
+ * even through others.
  * @module
  */
 import type { MembershipEvent } from "../../membership/index.ts";
@@ -19,11 +20,11 @@ export class Keys implements Checker {
   readonly name = "keys";
   looks = 0;
   #cluster: Cluster | undefined;
-  /** Of a packet that was taken or refused wrongly; told at the end of the step. */
+  /** A packet that was wrongly accepted or refused. Reported at the end of the step. */
   #seen: string | undefined;
-  /** By node: another one that it has, or has had, something in common with. */
+  /** For each node, another one with which it shares or shared a key and label. */
   readonly #kin = new Map<string, string>();
-  /** Changes and nodes when that was last worked out. */
+  /** Numbers of changes and of nodes when this was last computed. */
   #state = 0;
 
   began(cluster: Cluster): void {
@@ -59,7 +60,7 @@ export class Keys implements Checker {
     return this.#seen;
   }
 
-  /** Brings together all whose keys and labels meet now. */
+  /** Joins the groups of all nodes that share a key and label now. */
   #befriend(): void {
     const { secrets } = this.#cluster as Cluster;
     const state = secrets.changes + this.#kin.size;
@@ -87,7 +88,10 @@ export class Keys implements Checker {
   }
 }
 
-/** Whether a node with these may read a datagram; `undefined` for one without keys, which cannot tell. */
+/**
+ * Whether a node with these keys may read a datagram; `undefined` for a node without keys, which
+ * cannot tell.
+ */
 function mayOpen(datagram: Uint8Array, { keys, label }: HeldSecrets): boolean | undefined {
   const isLabelled = datagram[0] === TYPE_BYTE.label;
   if (isLabelled !== (label !== "")) return false;

@@ -1,5 +1,5 @@
 /**
- * What can grow has a limit, at every step.
+ * Checks that everything that can grow stays within its limit, at every step.
  * @see docs/limits.md
  * @module
  */
@@ -8,11 +8,13 @@ import type { Cluster } from "../cluster/cluster.ts";
 import type { Checker } from "./checker.ts";
 
 const { queue: QUEUE, maxLinks: MAX_LINKS, maxAcceptedStreams } = resolveCompositionConfig();
-/** Joins, exchanges of the healer and of the timer, pings over TCP: what a node dials at a time. */
+/**
+ * Streams that a node opens at the same time: joins, state exchanges, healing, and pings over TCP.
+ */
 const MOST_DIALED = 512;
 const MAX_STREAMS = maxAcceptedStreams + MAX_LINKS + MOST_DIALED;
 
-/** Queues, streams, links and what membership keeps are within their limits. */
+/** Queues, streams, links and the tables of membership are within their limits. */
 export class Limits implements Checker {
   readonly name = "limits";
   looks = 0;

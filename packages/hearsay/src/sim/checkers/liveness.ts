@@ -1,14 +1,14 @@
 /**
- * When faults stop, all live nodes agree within a bound that is known beforehand, with no manual join.
+ * Checks that all live nodes agree within a known bound after the faults, without a manual join.
  *
- *     detect = (2 n − 1) × probeInterval         the longest that one prober passes a member over (SWIM, 4.3)
+ *     detect = (2 n − 1) × probeInterval         the longest time between two probes of a member by one node (SWIM, 4.3)
  *     settle = 2 × longest suspicion             one that runs already, and one that it causes
  *     heal   = ceil(log2 n) × meeting + pushPullInterval × scale(n)
  *              meeting = ceil((g + 1) / reconnectNodes) × reconnectInterval + probeInterval + 10 × gossipInterval
  *
- * At worst each node stands alone when the faults stop, with g dead on its list who will never answer, and nodes
- * that have died unnoticed are still to be found out. Intervals of probes are taken as long as local health makes
- * them. What runs really take is far less; campaigns print it.
+ * In the worst case each node is alone when the faults stop, has g dead members on its list, and
+ * does not yet know which other nodes have died. Probe intervals are as long as local health can
+ * make them. Real runs take far less; campaigns print it.
  * @see docs/protocols/healing.md
  * @module
  */
@@ -19,7 +19,7 @@ import {
 } from "../../membership/index.ts";
 import type { MembershipOptions } from "../../membership/index.ts";
 
-/** Ms within which `n` live nodes agree, when `gone` more will never answer. */
+/** Ms within which `n` live nodes agree, if `gone` others will never answer. */
 export function agreementBoundMs(n: number, gone: number, options: MembershipOptions): number {
   const config = resolveMembershipConfig(options);
   const { probeIntervalMs, suspicionMult, suspicionMaxTimeoutMult, reconnectNodes } = config;

@@ -40,10 +40,10 @@ describe("the checker of promises sees", () => {
     get("b", delivered("a", 1));
     const all = () => true;
     expect(promises.missing(all)).toEqual(["c run 1 has not got publication 1 of a (epoch 1)"]);
-    // Who is gone owes nothing, nor is anything owed that is gone with all who had it.
+    // Nodes that are gone need no publications. Publications that only such nodes had are lost.
     expect(promises.missing((node) => node !== "c")).toEqual([]);
     expect(promises.missing((node) => node === "c")).toEqual([]);
-    // Whoever has come later is owed nothing, under an old name or a new one.
+    // Nodes that started later need no earlier publications, whether their name is old or new.
     promises.started("d");
     promises.started("c");
     expect(promises.missing(all)).toEqual([]);

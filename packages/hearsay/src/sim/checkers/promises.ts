@@ -1,6 +1,6 @@
 /**
- * What broadcast promises: nobody gets anything twice, or anything that nobody has published; and in the end, when faults
- * are over, what one has got all have that were there all the time.
+ * Checks broadcasts. No node gets a publication twice, or one that no node has published. After the
+ * faults, all nodes that were there all the time have the same publications.
  * @module
  */
 import type { Delivered, PublicationId } from "../../broadcast/index.ts";
@@ -9,16 +9,16 @@ import type { Checker } from "./checker.ts";
 
 interface Got {
   readonly payload: string;
-  /** Nodes that have it, in the run in which they got it. */
+  /** Nodes that have it, with the run in which they got it. */
   readonly runs: Set<string>;
-  /** Runs that had begun when the first of them got it. */
+  /** The runs of all nodes when the first one got it. */
   readonly witnesses: readonly string[];
 }
 
 export class Promises implements Checker {
   readonly name = "promises";
   looks = 0;
-  /** How often each node has started. */
+  /** Number of starts of each node. */
   readonly #starts = new Map<string, number>();
   readonly #got = new Map<string, Got>();
 
@@ -46,7 +46,10 @@ export class Promises implements Checker {
     return undefined;
   }
 
-  /** What somebody who is there has, and somebody who was there all the time has not. */
+  /**
+   * Publications that a live node has, and that another one lacks although it was there all the
+   * time.
+   */
   missing(isThere: (node: string) => boolean): string[] {
     const there = [...this.#starts.keys()].filter(isThere);
     const runs = new Set(there.map((name) => this.#runOf(name)));

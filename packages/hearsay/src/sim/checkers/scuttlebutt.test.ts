@@ -8,7 +8,7 @@ import { Scuttlebutt } from "./scuttlebutt.ts";
 
 const now = 0 as Instant;
 
-/** A node whose machine says what it is told to say. */
+/** A node with a machine that returns the given states. */
 function reader(states: Record<string, { version: number; rows: StateRow[] }>) {
   return {
     standing: (owner: string) => {

@@ -1,7 +1,7 @@
 /**
- * What the state of members promises: whatever key is current at its owner, a node has it as it is there, or has been told
- * less of the owner than that; nobody has been told more than the owner has written; and in the end, when faults are over,
- * all have the same.
+ * Checks the state of members. A node has the present value of each key of an owner, or knows that
+ * its copy is older. No node has a version that the owner never wrote. After the faults, all nodes
+ * have the same state.
  * @module
  */
 import type { Instant } from "../../kernel/index.ts";
@@ -9,7 +9,7 @@ import type { StateDigest, StateChanged, StateRow } from "../../state/index.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 import type { Checker } from "./checker.ts";
 
-/** What is asked of a node's machine. */
+/** What the checker reads from a node's machine. */
 export interface StateReader {
   standing(owner: string): StateDigest | undefined;
   of(owner: string, now: Instant): StateRow[];
@@ -21,7 +21,7 @@ interface Written extends StateDigest {
 }
 
 interface Home {
-  /** Its name among the others. */
+  /** The node's name in the cluster. */
   readonly member: string;
   readonly machine: StateReader;
 }
@@ -29,11 +29,11 @@ interface Home {
 export class Scuttlebutt implements Checker {
   readonly name = "scuttlebutt";
   looks = 0;
-  /** Of each node's latest run. */
+  /** The machine of each node's latest run. */
   readonly #homes = new Map<string, Home>();
-  /** What each owner has written, as of the last step in which it did. */
+  /** What each owner has written, after its latest step that changed it. */
   readonly #written = new Map<string, Written>();
-  /** Names that two nodes go by: what one of them writes the other has not. */
+  /** Names that two nodes have: what one of them writes, the other lacks. */
   readonly #contested = new Set<string>();
 
   /** A run of a node begins, with this machine. */
@@ -56,7 +56,7 @@ export class Scuttlebutt implements Checker {
     return this.#violation(home, owner, at);
   }
 
-  /** Where those who are there differ, although they have had time. */
+  /** Differences between live nodes after they had enough time. */
   missing(isThere: (node: string) => boolean, at: Instant): string[] {
     const there = [...this.#homes].filter(([node]) => isThere(node));
     const members = new Set(there.map(([, { member }]) => member));

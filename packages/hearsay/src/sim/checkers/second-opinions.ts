@@ -1,18 +1,19 @@
 /**
- * What detectors beside SWIM promise when faults are over: whoever lives is held for alive by all that live, and whoever does not
- * is not.
+ * Checks failure detectors beside SWIM. After the faults, they see live members alive, and dead
+ * ones not.
  *
- *     gems    who lives may be suspected for a while, by somebody who has heard little: not called dead
- *     phi     when the dead are given up depends on all that was heard of them: asked is only for the living
+ *     gems    a node that got few heartbeats may suspect a live member for a while, but not call it dead
+ *     phi     when it gives up dead members depends on all earlier heartbeats, so only live members are checked
  *
- * By chance a node hears of nobody for a while and errs: whoever asks asks again before it complains.
+ * By chance a node gets no heartbeats of a member for a while and is wrong. So the checker looks
+ * several times before it reports an error.
  * @module
  */
 import type { DetectorName, Judgement } from "../../detection/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { PartChecker } from "./checker.ts";
 
-/** Before a second opinion counts as wrong, it is asked so many times more, so far apart. */
+/** How often, and how far apart, a wrong judgement must be seen before it counts. */
 const SECOND_LOOKS = 6;
 const SECOND_LOOK_MS = 5000;
 
@@ -26,7 +27,7 @@ export class SecondOpinions implements PartChecker {
     this.#detector = detector;
   }
 
-  /** Who is wrong about whom, and stays so: time passes while it asks again. */
+  /** Wrong judgements that stay wrong. Time passes while the checker looks again. */
   wrong(cluster: Cluster, judgementsOf: (node: string) => readonly Judgement[]): string[] {
     let wrong = this.#errors(cluster, judgementsOf);
     for (let waited = 0; wrong.length > 0 && waited < SECOND_LOOKS; waited++) {
@@ -45,7 +46,7 @@ export class SecondOpinions implements PartChecker {
   }
 }
 
-/** Who is wrong about whom; `live` by the names that nodes go by among the others. */
+/** Wrong judgements now. `live` has the names of live nodes in the cluster. */
 export function wrongJudgements(
   detector: DetectorName,
   live: ReadonlyMap<string, readonly Judgement[]>,

@@ -1,5 +1,5 @@
 /**
- * What nodes tell of members must be a story that can be true.
+ * Checks that the events of a node about members fit together.
  *
  *     unknown ── join ──▶ alive ── suspect ──▶ suspect ── fail ──▶ gone ── join ──▶ alive
  *                           │ ◀── alive ───────── │                 ▲       (a higher incarnation)
@@ -12,18 +12,21 @@ import type { Cluster } from "../cluster/cluster.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 import type { Checker } from "./checker.ts";
 
-/** What the present run of an observer has last said of a member. */
+/** The last event of an observer's present run about a member. */
 interface Told {
   readonly state: MemberState;
   readonly incarnation: number;
 }
 
-/** Of whom something was told is compared at once; all others at the next news, so often at most. */
+/**
+ * A member is compared at once after an event about it. The whole table is compared at most this
+ * often.
+ */
 const WHOLE_TABLE_MS = 200;
 
 type MemberEventType = Exclude<MembershipEvent["type"], "conflict">;
 
-/** States from which each event may lead, and the one to which it leads. */
+/** States from which each event may lead, and the new state. */
 const TRANSITIONS: Readonly<
   Record<
     MemberEventType,
@@ -38,7 +41,10 @@ const TRANSITIONS: Readonly<
   fail: { from: ["alive", "suspect"], to: "dead" },
 };
 
-/** Each event follows from what the observer has said before, once, and none takes an incarnation back. */
+/**
+ * Each event follows from the earlier events of the observer, comes once, and never lowers an
+ * incarnation.
+ */
 export class Stories implements Checker {
   readonly name = "stories";
   looks = 0;
@@ -93,18 +99,19 @@ export class Stories implements Checker {
 }
 
 /**
- * Whoever applies the events of a node to an empty table has the node's table, but for the long gone, and for
- * incarnations that rose while all else stayed: of those nobody is told.
+ * The events of a node, applied to an empty table, give the node's own table. There are two
+ * exceptions without events: members that are long gone, and incarnations that rose while
+ * everything else stayed.
  */
 export class Replay implements Checker {
   readonly name = "replay";
   looks = 0;
   #cluster: Cluster | undefined;
-  /** By observer: what its events make of each member. */
+  /** By observer: each member as its events describe it. */
   readonly #tables = new Map<string, Map<string, string>>();
-  /** Observers with an event since they were last compared, and of whom it was. */
+  /** Observers with events since the last comparison, and the members in them. */
   readonly #changed = new Map<string, string[]>();
-  /** When each observer's whole table was last compared. */
+  /** Time of the last comparison of each observer's whole table. */
   readonly #comparedAt = new Map<string, number>();
 
   began(cluster: Cluster): void {

@@ -1,17 +1,17 @@
 /**
- * What aggregates promise: an epoch after the faults are over, every node that lives knows the mean, the count and the extrema of
- * all that live.
+ * Checks aggregates. One epoch after the faults, every live node knows the mean, the count and the
+ * extremes of all live nodes.
  *
- *     calm ── an epoch that loss and deaths were in ── an epoch without ──▶ result: within the error
+ *     calm ── an epoch with loss and deaths ── an epoch without ──▶ result: within the error
  *
  * @module
  */
 import type { Aggregated, AggregateResult } from "../../aggregation/index.ts";
 import type { NodeEvent } from "../../kernel/index.ts";
 
-/** How far a mean may be from the truth, relative to the range of values. */
+/** Allowed error of a mean, relative to the range of values. */
 export const MEAN_ERROR = 0.01;
-/** How far a count may be from the truth, relative to it. */
+/** Allowed relative error of a count. */
 export const COUNT_ERROR = 0.05;
 
 /** Where the checker finds values and results of aggregates. */
@@ -32,7 +32,10 @@ export class Totals {
     this.#subject = subject;
   }
 
-  /** What is wrong with what a node tells, at any time: whatever is lost, an aggregate is of values that there are. */
+  /**
+   * What is wrong with an event of a node, also during faults: a result is always within the range
+   * of real values.
+   */
   event(event: NodeEvent): string | undefined {
     if (event.type !== "aggregated") return undefined;
     this.looks++;
@@ -41,7 +44,7 @@ export class Totals {
     return isSound ? undefined : `tells mean ${mean}, min ${min}, max ${max}, count ${count}`;
   }
 
-  /** What those that live do not know right. */
+  /** Live nodes with a wrong result. */
   wrong(live: readonly string[]): string[] {
     const values = live.map((node) => this.#subject.valueOf(node));
     const [min, max] = [Math.min(...values), Math.max(...values)];

@@ -1,13 +1,14 @@
 /**
- * Nobody sends more than its configuration lets it.
+ * Checks that a node sends no more than its configuration allows.
  *
  *     budget  ──+ own rate × time ──▶ ┌────────┐
  *             ──+ answers to a packet▶│ tokens │── one each ──▶ datagrams, none larger than its limit
  *             ──+ work of a command ─▶└────────┘
  *
- * The own rate is what a node begins by itself: rounds of gossip, probes and their relays, looks for those whom it has
- * lost. Last calls to suspects have a bucket for each suspect, streams have one, too. What flows over after two seconds of
- * rest is gone; but whoever gossips and probes rarely may do all of it at once, once.
+ * The own rate is for what a node begins by itself: gossip, probes and their relays, and attempts
+ * to reach lost members. Each suspect has a budget of its own for last calls, and so have streams.
+ * A node can save two seconds of its rate, or one round of everything if its rounds are rarer than
+ * that.
  * @module
  */
 import { resolveCompositionConfig } from "../../composition/index.ts";
@@ -21,15 +22,18 @@ import type { Checker } from "./checker.ts";
 
 const { packetBytes: MAX_PACKET_BYTES } = resolveCompositionConfig();
 const MS_PER_SECOND = 1000;
-/** Clocks run fast by up to a half. */
+/** Clocks can be up to half too fast. */
 const FASTEST = 1.5;
-/** What a node may have saved up. */
+/** Ms of its rate that a node can save. */
 const MOST_SAVED_MS = 2000;
-/** Datagrams that one datagram may bring about: an ack, and answers to accusations; or a ping to pass on, and "no answer". */
+/**
+ * Datagrams that one datagram can cause: an ack and answers to accusations, or a forwarded ping and
+ * a nack.
+ */
 const ANSWERS = 3;
-/** Last calls to one suspect in an interval of probes. */
+/** Last calls to one suspect in a probe interval. */
 const LAST_CALLS = 10;
-/** Addresses of one join, in scenarios: as many as an application keeps, or names of a command. */
+/** Addresses of one join in a scenario: stored by the application, or named by a command. */
 const MOST_ADDRESSES = 8;
 
 export class Traffic implements Checker {
@@ -69,7 +73,7 @@ export class Traffic implements Checker {
   step(node: string, input: NodeInput["type"]): string | undefined {
     const account = this.#accounts.get(node);
     if (account === undefined) return undefined;
-    // What it was given counts when the step is over: what it has sent in it was on credit.
+    // The tokens of a step are added at its end. Until then, what the step sends is on credit.
     if (input === "datagram" || input === "packet") account.datagrams += ANSWERS;
     else if (input === "command") account.take();
     const { datagrams, streams, calls } = account;
@@ -82,11 +86,11 @@ export class Traffic implements Checker {
 
 interface Rates {
   readonly datagramsPerMs: number;
-  /** What may be saved up of them. */
+  /** How many of these tokens a node can save. */
   readonly mostDatagrams: number;
   readonly streamsPerMs: number;
   readonly callsPerMs: number;
-  /** Each address of a join is tried some times. */
+  /** Each address of a join is tried several times. */
   readonly streamsOfCommand: number;
 }
 
@@ -95,7 +99,7 @@ class Account {
   readonly #rates: Rates;
   datagrams: number;
   streams: number;
-  /** Of the suspect who was called last. */
+  /** The suspect that got the latest call. */
   calls = 0;
   readonly #calls = new Map<Address, { left: number; at: number }>();
   #at: number;
@@ -150,7 +154,7 @@ function ratesOf(config: MembershipConfig): Rates {
   };
 }
 
-/** A ping that tells a suspect of its suspicion. */
+/** A ping that carries the suspicion to the suspect. */
 function isCall({ parts: [first, second] }: Packet): boolean {
   return first?.wire.type === "suspect" && second?.wire.type === "ping";
 }

@@ -1,6 +1,6 @@
 /**
- * Lets checkers look at a cluster at every event and every step, and ends the run at the first thing that must
- * not be.
+ * Gives every event and every step of a cluster to the checkers, and ends the run at the first
+ * error.
  * @module
  */
 import type { NodeInput } from "../../composition/index.ts";
@@ -14,7 +14,7 @@ import { Limits } from "./limits.ts";
 import { Replay, Stories } from "./stories.ts";
 import { Traffic } from "./traffic.ts";
 
-/** One of each; they remember what they see, so that each run needs its own. */
+/** New checkers of every kind. They remember what they see, so each run needs its own. */
 export function allCheckers(): Checker[] {
   return [
     new Stories(),
@@ -29,10 +29,10 @@ export function allCheckers(): Checker[] {
   ];
 }
 
-/** The checker of waits for agreement. */
+/** The checker for waits until all agree. */
 export const LIVENESS = "liveness";
 
-/** Thrown out of the run in which a checker has seen something; not an error of the caller's. */
+/** Thrown to end a run in which a checker found an error. */
 export class Violated extends Error {
   override readonly name = "Violated";
   readonly violation: Violation;
@@ -47,7 +47,7 @@ export class Watch {
   readonly #checkers: readonly Checker[];
   #carried: readonly PartChecker[] = [];
   #cluster: Cluster | undefined;
-  /** Seen in the middle of a step; thrown at its end, when nobody is in the way. */
+  /** Found during a step, and thrown at its end, because no machine is at work then. */
   #violation: Violation | undefined;
   #agreedAfterMs: number | undefined;
 
@@ -55,12 +55,12 @@ export class Watch {
     this.#checkers = checkers;
   }
 
-  /** The cluster that it looks at, once it has begun. */
+  /** The watched cluster, once it has started. */
   get cluster(): Cluster | undefined {
     return this.#cluster;
   }
 
-  /** How long the last wait for agreement took. */
+  /** Duration of the latest wait until all agreed. */
   get agreedAfterMs(): number | undefined {
     return this.#agreedAfterMs;
   }
@@ -77,22 +77,22 @@ export class Watch {
     for (const checker of this.#checkers) checker.began?.(cluster);
   }
 
-  /** The nodes carry something with checkers of its own. */
+  /** Adds the checkers for what nodes have beside membership. */
   carries(checkers: readonly PartChecker[]): void {
     this.#carried = checkers;
   }
 
-  /** Informs the checkers that a node has started. */
+  /** Passes the start of a node to the checkers. */
   started(node: string): void {
     for (const checker of this.#checkers) checker.started?.(node);
   }
 
-  /** Informs the checkers of an event. */
+  /** Passes an event to the checkers. */
   event(event: WorldEvent): void {
     for (const checker of this.#checkers) this.#note(checker, event.node, checker.event?.(event));
   }
 
-  /** Informs the checkers of a packet. */
+  /** Passes a packet to the checkers. */
   sent(sent: WorldSend): void {
     for (const checker of this.#checkers) this.#note(checker, sent.node, checker.sent?.(sent));
   }

@@ -1,10 +1,11 @@
 /**
- * Whether nodes see each other alike, and as it is.
+ * Compares the members that live nodes see with each other, and with the truth.
  *
- *     live node ── members() ──▶ view: name → "alive at …, incarnation …"     kept until the node has handled another input
+ *     live node ── members() ──▶ view: name → "alive at …, incarnation …"     kept until the node handles another input
  *     views ──▶ agreed? · disagreements
  *
- * A cluster is asked every 10 ms of virtual time, and most nodes have slept since: what is kept is most of what is asked.
+ * The simulator asks every 10 ms of virtual time. Most nodes have handled no input since the last
+ * time, so most views are still valid.
  * @module
  */
 import type { Membership } from "../../membership/index.ts";
@@ -19,7 +20,7 @@ export interface Disagreement {
   }[];
 }
 
-/** What a node sees of each that it does not hold for gone. */
+/** What a node sees of each member that is not gone. */
 type View = ReadonlyMap<string, string>;
 
 interface KeptView {
@@ -28,23 +29,26 @@ interface KeptView {
   readonly view: View;
 }
 
-/** What a node sees of somebody whom it holds for gone, or has never heard of. */
+/** What a node sees of a member that is gone or unknown to it. */
 const GONE = "gone";
 
 export class Agreement {
   readonly #world: World;
   readonly #membershipOf: (node: string) => Membership;
   readonly #views = new Map<string, KeptView>();
-  /** Who disagreed when it was last asked: more often than not it will do so the next time. */
+  /**
+   * The nodes that disagreed last time. They are compared first, because they will probably
+   * disagree again.
+   */
   #dissenter: string | undefined;
 
-  /** @param membershipOf that of a node's latest run */
+  /** @param membershipOf returns the membership of a node's latest run */
   constructor(world: World, membershipOf: (node: string) => Membership) {
     this.#world = world;
     this.#membershipOf = membershipOf;
   }
 
-  /** Where these nodes see those members differently; the dead, the left and the forgotten count as gone. */
+  /** Members that these nodes see differently. Dead, left and forgotten ones count as gone. */
   disagreements(nodes: readonly string[], members: Iterable<string>): Disagreement[] {
     const views = nodes.map((node) => ({ node, view: this.#view(node) }));
     return [...new Set(members)].flatMap((about) => {
@@ -59,7 +63,8 @@ export class Agreement {
   }
 
   /**
-   * Whether each of these nodes sees all of `members` alive, alike, and nobody else but, perhaps, the `unclear`.
+   * Whether each of these nodes sees all of `members` alive and alike, and no others except for the
+   * `unclear` ones.
    */
   isWhole(
     nodes: readonly string[],
@@ -72,12 +77,15 @@ export class Agreement {
     });
   }
 
-  /** Whether each of these sees each of them alive, and all see them alike, whoever else is there. */
+  /** Whether all of these nodes see each other alive and alike, whatever else they see. */
   isAmong(nodes: readonly string[]): boolean {
     return this.#isShared(nodes, (first) => seesAlive(first, nodes), nodes);
   }
 
-  /** Whether the first sees what is wanted, and the others the same: of all, or of those that are asked for. */
+  /**
+   * Whether the first node sees what is wanted, and the others the same: of all members, or of the
+   * given ones.
+   */
   #isShared(
     nodes: readonly string[],
     isRight: (first: View) => boolean,

@@ -23,7 +23,7 @@ function clusterOf(who: readonly string[], options: Partial<ClusterWorldOptions>
   return cluster;
 }
 
-/** What was told of a member since an event count: `b fail`. */
+/** Events about a member since an event count: `b fail`. */
 function told(cluster: Cluster, about: string, since = 0): string[] {
   return cluster.world.events.slice(since).flatMap(({ node, event }) => {
     const { type, member } = event as MembershipEvent;
@@ -167,9 +167,9 @@ function partitioned(seed: number, ms: number): { agreed: boolean; types: string
 }
 
 /**
- * Nobody is suspected within an interval of the cut, a suspicion lasts for its formula at least, and shortly before
- * its end the suspect is told, again and again. So all is well if the cut is over by then, and not every call or
- * answer is lost: a cut that is shorter than the formula, less a round trip.
+ * No member is suspected within an interval of the cut, a suspicion takes at least its shortest
+ * timeout, and shortly before its end the suspect gets it again and again. So no member dies if the
+ * cut is shorter than that timeout, less a round trip, unless all these calls or answers are lost.
  */
 describe("a partition shorter than the suspicion timeout, for 20 seeds,", () => {
   const runs = Array.from({ length: 20 }, (_, i) => partitioned(i + 1, 3900));
@@ -334,4 +334,13 @@ describe("each safety check can fail", () => {
     });
     expect(() => new Safety(broken).check()).toThrow("a holds itself for dead");
   });
+});
+
+// With the preset `local`, a stream whose first packet is lost fails. Each of these seeds has one.
+test.each([2, 3, 4, 5, 6])("a cluster forms while packets are lost: seed %i", (seed) => {
+  const cluster = clusterOf(FIVE, { seed, network: { latencyMs: [1, 10], loss: 0.2 } });
+  const failed = cluster.world.events.filter(
+    ({ event }) => event.type === "joined" && "failed" in event && `${event.failed}` !== "",
+  );
+  expect(failed.length).toBeGreaterThan(0);
 });

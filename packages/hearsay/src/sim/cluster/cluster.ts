@@ -1,5 +1,5 @@
 /**
- * A world whose nodes are members of one cluster, and what can be asked of them as a whole.
+ * A world whose nodes are members of one cluster, with questions about the whole cluster.
  * @module
  */
 import { encodeUtf8 } from "../../codec/index.ts";
@@ -11,6 +11,7 @@ import type {
   MembershipCommand,
   MembershipConfig,
   MembershipOptions,
+  MembershipOutcome,
   MemberView,
   Tags,
 } from "../../membership/index.ts";
@@ -32,17 +33,22 @@ export interface ClusterWorldOptions extends WorldOptions {
     membership: Membership,
     node: string,
   ) => readonly Tenant[];
-  /** What nodes spend on packets, queues and streams; asked once for each. @default defaults for all */
+  /**
+   * Limits for packets, queues and streams; called once for each node. @default the defaults for
+   * all
+   */
   readonly composition?: (node: string) => Partial<CompositionConfig>;
-  /** Told of every start of a node, before the node says anything, with what an earlier run of it has kept. */
+  /**
+   * Called at every start of a node, before its first event, with what an earlier run has stored.
+   */
   readonly onStart?: (node: string, kept: unknown) => void;
-  /** What the application of a node that crashes has where a crash does not reach. @default nothing */
+  /** What the application of a node has stored when the node crashes. @default nothing */
   readonly keep?: (node: string) => unknown;
-  /** What is left of that when its writing was cut off. @default nothing */
+  /** What remains of that if the write was interrupted. @default nothing */
   readonly tear?: (kept: unknown) => unknown;
-  /** Names of nodes that every node asks when it has lost somebody, and now and then. @default none */
+  /** Names of the seeds of every node. @default none */
   readonly seeds?: readonly string[];
-  /** What the nodes put around what they send, where that can change; instead of `envelopes`. @default nothing */
+  /** Keys and labels that can change; replaces `envelopes`. @default nothing */
   readonly secrets?: Secrets;
 }
 
@@ -52,15 +58,19 @@ interface Memories {
   readonly kept: unknown;
 }
 
-/** Time between two looks at whether all agree. */
+type Joined = Extract<MembershipOutcome, { readonly type: "joined" }>;
+
+/** Ms between two checks whether all agree. */
 const AGREEMENT_STEP_MS = 10;
-/** How many others an application keeps the addresses of. */
+/** Ms after which a node that has not joined tries again, as applications do. */
+const JOIN_AGAIN_MS = 250;
+/** Number of addresses that an application stores. */
 const REMEMBERED_ADDRESSES = 8;
 
 export class Cluster {
   readonly world: World;
   readonly #options: MembershipOptions;
-  /** The same, resolved when the first node is added. */
+  /** The seeds, resolved when the first node is added. */
   #config: MembershipConfig | undefined;
   readonly #seeds: readonly string[];
   readonly #tenants: ClusterWorldOptions["tenants"];
@@ -68,14 +78,16 @@ export class Cluster {
   readonly #keep: ClusterWorldOptions["keep"];
   readonly #tear: ClusterWorldOptions["tear"];
   readonly #composition: ClusterWorldOptions["composition"];
-  /** Of each node's latest run. */
+  /** The membership of each node's latest run. */
   readonly #memberships = new Map<string, Membership>();
   readonly #left = new Set<string>();
-  /** The names that nodes go by among the others. */
+  /** The nodes through which others join until they have reached one. */
+  readonly #forming = new Map<string, string>();
+  /** The names of the nodes in the cluster. */
   readonly #memberNames = new Map<string, string>();
   readonly #startedAt = new Map<string, Instant>();
   readonly #secrets: Secrets | undefined;
-  /** Versions of memberlist's protocol: of the program that is there, and of the one that runs. */
+  /** Versions of memberlist's protocol: of the installed program, and of the running one. */
   readonly #installed = new Map<string, number>();
   readonly #running = new Map<string, number>();
   #oldStarts = 0;
@@ -92,6 +104,7 @@ export class Cluster {
       ...(secrets !== undefined && { envelopes: (name: string) => secrets.envelopesOf(name) }),
       onEvent: (event) => {
         if (event.event.type === "seedsWanted") this.#nameSeeds(event.node);
+        if (event.event.type === "joined") this.#formed(event.node, event.event as Joined);
         options.onEvent?.(event);
       },
     });
@@ -106,9 +119,9 @@ export class Cluster {
   }
 
   /**
-   * Adds a node that knows nobody yet. As what an application keeps on disk it has the addresses of those whom it saw
-   * alive, and when it is restarted with memory, it joins through them.
-   * @param as the name that it goes by among the others @default `name`
+   * Adds a node that has not joined. Its application stores the addresses of members that it saw
+   * alive. If the node is restarted with memory, it joins through them.
+   * @param as its name in the cluster @default `name`
    */
   add(
     name: string,
@@ -126,7 +139,7 @@ export class Cluster {
       },
       tenants: (context) => {
         const { peers, epochSeconds, now } = context;
-        // The same run in a machine that was read back has begun before, and has left if it had.
+        // A restored machine continues the same run, which may have left already.
         const isNew = this.#startedAt.get(name) !== now;
         const memories = context.memory as Memories | undefined;
         if (isNew) this.#begin(name, memories?.kept);
@@ -137,7 +150,7 @@ export class Cluster {
           tags,
           config: (this.#config ??= resolveMembershipConfig(this.#options)),
           hasSeeds: this.#seeds.length > 0,
-          // A clock may be set back behind the beginning of time; incarnations begin at 1.
+          // A clock can be set back before 1970, but incarnations begin at 1.
           firstIncarnation: Math.max(1, epochSeconds) as Incarnation,
           protocol: this.#running.get(name),
           now,
@@ -157,18 +170,21 @@ export class Cluster {
     return this.#options;
   }
 
-  /** Keys and labels of the nodes. @throws HearsayError `ERR_STATE` for a cluster whose envelopes are its maker's affair */
+  /**
+   * Keys and labels of the nodes. @throws HearsayError `ERR_STATE` if the cluster was made with
+   * `envelopes`
+   */
   get secrets(): Secrets {
     if (this.#secrets !== undefined) return this.#secrets;
     throw new HearsayError("ERR_STATE", "the keys and labels of this cluster cannot be changed");
   }
 
-  /** Whether there are keys or labels, which may differ from node to node. */
+  /** Whether nodes have keys or labels, which can differ. */
   get hasSecrets(): boolean {
     return this.#secrets?.isOn === true;
   }
 
-  /** What has gone wrong: between nodes, with nodes, with their keys and programs. */
+  /** Counters of all faults: between nodes, of nodes, and of their keys and programs. */
   get faultCounts(): Readonly<Record<string, number>> {
     const { datagrams: _, datagramBytes: __, ...network } = this.world.counts;
     const namesakes = [...this.#memberNames].filter(([node, name]) => node !== name).length;
@@ -176,17 +192,34 @@ export class Cluster {
     return { ...network, ...ofNodes, ...this.#secrets?.counts };
   }
 
-  /** Puts another program on the disk of a node: from its next start on it speaks this version of the protocol. */
+  /**
+   * Installs another program on a node. From its next start on, it has memberlist's protocol up to
+   * this version.
+   */
   setProgram(name: string, protocol: number): void {
     this.world.addressOf(name);
     this.#installed.set(name, protocol);
   }
 
-  /** Adds the nodes; all but the first join it. */
+  /** Adds the nodes. All join the first one, and try again if a stream is lost. */
   form(names: readonly string[]): void {
     for (const name of names) this.add(name);
     const [first, ...others] = names;
-    for (const name of others) this.join(name, [first as string]);
+    for (const name of others) {
+      this.#forming.set(name, first as string);
+      this.join(name, [first as string]);
+    }
+  }
+
+  #formed(name: string, { contacted }: Joined): void {
+    const via = this.#forming.get(name);
+    if (via === undefined) return;
+    if (contacted.length > 0) this.#forming.delete(name);
+    else {
+      this.world.after(JOIN_AGAIN_MS, () => {
+        if (this.world.isAlive(name)) this.join(name, [via]);
+      });
+    }
   }
 
   /** Makes a node join others. */
@@ -195,13 +228,13 @@ export class Cluster {
     this.#command(name, (id) => ({ type: "join", id, addresses }));
   }
 
-  /** Publishes something that no other publication is, by the tree that the node's tenants carry. */
+  /** Publishes a value that no other publication has, on the topic of the cluster. */
   publish(name: string): void {
     const payload = encodeUtf8(`${name} ${++this.#publications}`);
     this.world.command(name, "plumtree", { type: "publish", topic: "t", payload } as Command);
   }
 
-  /** Has a node set a key of its state, of four, or delete it; at times to what fits no packet. */
+  /** Makes a node set one of four keys of its state, or delete it. Some values fit no packet. */
   tell(name: string): void {
     const count = ++this.#tellings;
     const key = `k${count % 4}`;
@@ -211,7 +244,7 @@ export class Cluster {
     this.world.command(name, "state", command);
   }
 
-  /** From here on the node is no live member, although its process runs. */
+  /** Makes a node leave. It no longer counts as a live member, although its process runs. */
   leave(name: string): void {
     this.#command(name, (id) => ({ type: "leave", id }));
     this.#left.add(name);
@@ -229,17 +262,17 @@ export class Cluster {
     return membership;
   }
 
-  /** The name that a node goes by among the others. */
+  /** The name of a node in the cluster. */
   memberNameOf(node: string): string {
     return this.#memberNames.get(node) ?? node;
   }
 
-  /** Everybody whom a node knows, by name. */
+  /** All members that a node knows, by name. */
   members(name: string): readonly MemberView[] {
     return this.membership(name).members();
   }
 
-  /** Nodes whose process runs, is not paused, and has not left. */
+  /** Nodes that run, are not paused, and have not left. */
   get live(): readonly string[] {
     const { world } = this;
     return world.names.filter((name) => {
@@ -247,34 +280,34 @@ export class Cluster {
     });
   }
 
-  /** Nodes of whom it is open what the others should see: paused ones. */
+  /** Paused nodes: other nodes may see them alive or dead. */
   get unclear(): readonly string[] {
     return this.world.names.filter((name) => this.world.isPaused(name));
   }
 
   /**
-   * Where the views of live nodes differ: in who is there, and with what incarnation, state, address and
-   * tags. The dead, the left and the forgotten count as gone.
+   * Differences between the views of live nodes: members, incarnations, states, addresses and tags.
+   * Dead, left and forgotten members count as gone.
    */
   disagreements(): Disagreement[] {
     return this.#agreement.disagreements(this.live, this.#memberNamesOf(this.world.names));
   }
 
-  /** Whether every live node sees every live node alive, all others gone, and all see them alike. */
+  /** Whether every live node sees every live node alive and alike, and all others gone. */
   get agreed(): boolean {
     const { live } = this;
     const unclear = this.#memberNamesOf(this.unclear);
     return this.#agreement.isWhole(live, this.#memberNamesOf(live), unclear);
   }
 
-  /** Whether each of these sees each of them alive, and all see them alike. */
+  /** Whether all of these nodes see each other alive and alike. */
   agreedAmong(names: readonly string[]): boolean {
     return this.#agreement.isAmong(names);
   }
 
   /**
-   * Lets time pass until the cluster agrees, or these of it do, asked every 10 ms; false if they do not within
-   * `maxMs`.
+   * Lets time pass until the cluster, or these nodes, agree. Checks every 10 ms; returns false if
+   * they do not within `maxMs`.
    */
   runUntilAgreed(maxMs: number, among?: readonly string[]): boolean {
     const { world } = this;
@@ -303,7 +336,7 @@ export class Cluster {
     return others.slice(0, REMEMBERED_ADDRESSES).map((member) => member.address);
   }
 
-  /** As an application does that has found a list of members. */
+  /** Joins through stored addresses, as an application does. */
   #rejoin(name: string, addresses: readonly Address[]): void {
     if (addresses.length === 0) return;
     this.world.after(0, () => {
@@ -315,7 +348,7 @@ export class Cluster {
     return names.map((name) => this.memberNameOf(name));
   }
 
-  /** As a host does that resolves its seeds anew. */
+  /** Resolves the seeds again, as a host does. */
   #nameSeeds(node: string): void {
     this.world.after(0, () => {
       if (!this.world.isAlive(node)) return;
@@ -329,7 +362,9 @@ export class Cluster {
   }
 }
 
-/** A list of addresses that was being written when the machine stopped: half of it, and no port to the last. */
+/**
+ * A list of addresses whose write was interrupted: half of it, and the last one without a port.
+ */
 function torn(addresses: readonly Address[] = []): readonly Address[] {
   const half = addresses.slice(0, (addresses.length + 1) >> 1);
   const last = half.pop();

@@ -24,7 +24,7 @@ function clusterOf(seed: number): Cluster {
   return cluster;
 }
 
-/** A node tells a thousand messages of 300 bytes, which every node then has to pass on. */
+/** A node broadcasts a thousand messages of 300 bytes, which every node has to pass on. */
 function crowd(cluster: Cluster, name: string): void {
   for (let i = 0; i < MESSAGES; i++) {
     const command = { type: "broadcast", payload: new Uint8Array(300).fill(i) };
@@ -51,7 +51,8 @@ function failedWithin(cluster: Cluster, gone: string, since: number): number[] {
 describe("while a thousand user messages wait at every node,", () => {
   test("a crash is known everywhere within the bound that holds without them", () => {
     const n = WHO.length;
-    // Each is probed by somebody within an interval or two; all that is left is suspicion, at its longest.
+    // Each is probed within an interval or two. Then only the suspicion is left, with its longest
+    // time.
     const longest = LAN.suspicionMaxTimeoutMult * suspicionTimeout(LAN.suspicionMult, n, 1000);
     const boundMs = 2 * n * LAN.probeIntervalMs + longest;
     for (const isCrowded of [false, true]) {

@@ -127,7 +127,7 @@ describe("a sealed cluster", () => {
     first.use(NEW);
     it.world.run(2000);
     expect(it.world.stats("b").envelopeDropReasons["undecryptable"]).toBeGreaterThan(0);
-    // Nothing is lost for good: the others install it, and everybody meets again.
+    // When the others install the key, all nodes find each other again.
     for (const ring of rings()) ring.install(NEW);
     it.world.run(2000);
     it.join("a", ["b"]);
@@ -145,7 +145,9 @@ describe("who does not belong", () => {
   ];
 
   test.each(strangers)("with %s joins nobody and is joined by nobody", (_, setup, reason) => {
-    const { it, seen } = cluster((name) => (name === "x" ? setup : sealedAll()));
+    // Each join is tried once, so nothing may get lost.
+    const network = { latencyMs: [1, 20], loss: 0 } as const;
+    const { it, seen } = cluster((name) => (name === "x" ? setup : sealedAll()), { network });
     it.form(["a", "b", "c"]);
     it.add("x");
     expect(it.runUntilAgreed(10_000)).toBe(false);

@@ -69,7 +69,7 @@ describe("a diagnosis in virtual time", () => {
     const [finding] = diagnoseCluster(cluster, ["a"]);
     expect(finding?.cure).toMatch(/MTU/u);
     expect(cluster.world.counts.oversized).toBeGreaterThan(0);
-    // Within what the path takes, nobody notices.
+    // Packets that fit through the path show no problem.
     cluster.world.links.setMtu(1400, between(["a"], ["b"]));
     expect(found(cluster)).toEqual([]);
   });

@@ -1,5 +1,6 @@
 /**
- * A cluster in virtual time, diagnosed as a real one is: its nodes try their ways to each other, then the reports are judged.
+ * Diagnoses a simulated cluster as a real one: nodes try to reach each other, then the reports are
+ * compared.
  * @module
  */
 import { diagnose, reportOf } from "../../diagnosis/index.ts";
@@ -8,12 +9,14 @@ import type { Command } from "../../kernel/index.ts";
 import type { PathTried } from "../../membership/index.ts";
 import type { Cluster } from "./cluster.ts";
 
-/** No trial takes longer, whatever the preset. */
+/** The longest time of a trial, with any preset. */
 const TRIALS_MS = 15_000;
-/** Numbers of trials: far from those of a cluster's own commands. */
+/** First id of these commands, far from those of the cluster itself. */
 const FIRST_TRIAL = 1_000_000_000;
 
-/** What is wrong, as far as these nodes can tell. Time passes: some seconds. */
+/**
+ * Finds what is wrong, as far as these nodes can tell. This takes some seconds of virtual time.
+ */
 export function diagnoseCluster(cluster: Cluster, asked: readonly string[]): readonly Finding[] {
   const { world } = cluster;
   const since = world.events.length;

@@ -62,7 +62,7 @@ describe("ghosts", () => {
       for (const node of cluster.live) {
         for (const { name, state } of cluster.members(node)) {
           const diedMs = diedAt.get(name);
-          // Who has slept believes for a while what it knew before, and may tell it.
+          // A node that was paused has old knowledge for a while, and may pass it on.
           const quietMs = world.now - Math.max(diedMs ?? world.now, wokeAt);
           if (state !== "alive" || quietMs < 2 * MINUTE_MS) continue;
           sightings.push(`${world.now} ${node} sees ${name}, dead since ${diedMs}`);

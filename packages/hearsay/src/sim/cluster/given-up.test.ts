@@ -44,7 +44,7 @@ test("more origins than can be remembered have their broadcasts heard once or no
   broadcast("b");
   expect(heard()).toBe(5);
   broadcast("c");
-  // b alone has heard of nobody yet, and is told by c.
+  // Only b does not know of the others yet, and learns from c.
   expect(heard()).toBe(6);
   world.run(600_000);
   expect(heard()).toBe(6);

@@ -29,7 +29,7 @@ interface Story {
   readonly renews: (odds: number) => boolean;
 }
 
-/** A cluster in which everything happens that nodes can keep anything of; and all that was told in it. */
+/** A cluster in which everything happens that changes the state of nodes, and all its events. */
 function story({ seed, world: options = {}, renews }: Story) {
   const cluster = new Cluster({
     seed,

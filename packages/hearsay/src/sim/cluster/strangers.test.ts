@@ -4,7 +4,10 @@ import { parseAddress } from "../../kernel/index.ts";
 import type { Command } from "../../kernel/index.ts";
 import { Cluster } from "./cluster.ts";
 
-/** Who knows whom in the end, if the address changes hands so long after the crash, while there is always news. */
+/**
+ * The members that each node knows in the end, if another cluster gets the address this long after
+ * the crash, while there is always news.
+ */
 function meet(seed: number, afterMs: number): readonly string[] {
   const cluster = new Cluster({ seed, network: { latencyMs: [1, 10] } });
   for (const name of ["a", "b", "c", "x", "y"]) cluster.add(name);

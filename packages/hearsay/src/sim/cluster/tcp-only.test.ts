@@ -57,7 +57,7 @@ describe("a cluster that speaks TCP alone", () => {
     world.run(60_000);
     expect(cluster.agreed).toBe(true);
     expect(tells("suspect")).toEqual([]);
-    // Not one datagram was tried, so nobody finds them lost.
+    // No datagram was sent, so none can be missing.
     expect(world.counts.datagrams).toBe(0);
     expect(tells("udpBlocked")).toEqual([]);
   });

@@ -1,5 +1,5 @@
 /**
- * What nodes tell of membership, as the sentences of a story.
+ * Writes events of membership as lines of a scenario.
  * @module
  */
 import type { Address, NodeEvent } from "../../kernel/index.ts";
@@ -15,10 +15,10 @@ import type {
 } from "../../membership/index.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 
-/** Names of those who live at addresses, for outcomes that speak of addresses. */
+/** Names of the nodes at each address, for results that contain addresses. */
 export type NameOf = (address: Address) => string;
 
-/** What `node` says, or `undefined` for an event that is no news. */
+/** The line for an event of `node`, or `undefined` if the event is no news. */
 export function sentence({ node, event }: WorldEvent, nameOf: NameOf): string | undefined {
   const known = event as
     | MembershipEvent

@@ -121,7 +121,7 @@ describe("averaging", () => {
         pass(crowd, 3000);
         crowd.restart(0 as PeerId);
         crowd.kill(0 as PeerId);
-        // More than one of a node; and one that is gone leaves its row to whoever comes next.
+        // A node may contribute several values. The row of a node that is gone is reused.
         for (const node of crowd.live) lab.contribute(node, 2, { aggregate: "y" });
         pass(crowd, 300);
         for (const node of [...crowd.live].slice(0, 20)) {

@@ -1,17 +1,17 @@
 /**
- * What is on its way between the nodes of a crowd.
+ * Everything that is under way between the nodes of a crowd.
  * @module
  */
 import type { Address, Message, PeerId, StreamFailure, TenantInput } from "../../kernel/index.ts";
 import type { CrowdLinks, LinkEnd } from "./crowd-links.ts";
 import type { CrowdPeers } from "./crowd-peers.ts";
 
-/** Something on its way to a node. */
+/** A message or signal under way to a node. */
 export interface Arrival {
   arrive(place: ArrivalPlace): void;
 }
 
-/** Where it arrives. */
+/** The receiving node. */
 export interface ArrivalPlace {
   readonly links: CrowdLinks;
   readonly peers: CrowdPeers;
@@ -19,17 +19,20 @@ export interface ArrivalPlace {
   message(to: PeerId, tenant: number, input: TenantInput): void;
   missed(): void;
   linkUp(node: PeerId, peer: PeerId): void;
-  /** Takes the end away; tells the node if the link was up there, or somebody there waits for it. */
+  /**
+   * Removes an end of a link. The node gets `linkDown` if the link was up, or if a tenant waits for
+   * it.
+   */
   linkDown(node: PeerId, end: LinkEnd, reason: StreamFailure | "closed"): void;
-  /** Lets a node know, in its time, that `left` at the other side of its end has died. */
+  /** Later informs a node that `left`, the other end of its link, is gone. */
   broken(node: PeerId, end: LinkEnd, left: LinkEnd): void;
-  /** The same, unless that shows only to those who use the link. */
+  /** The same, unless peers notice a death only when they use the link. */
   mourn(node: PeerId, end: LinkEnd, left: LinkEnd): void;
-  /** Sends something back; what is sent on this end comes behind it. */
+  /** Sends something back. Later messages on this end arrive after it. */
   reply(arrival: Arrival, end?: LinkEnd): void;
 }
 
-/** A message outside of links, which is handed over as it is: one object on the way and at its end. */
+/** A datagram. The same object is sent and received. */
 export class DatagramArrival implements Arrival {
   readonly type = "message";
   readonly carrier = "datagram";
@@ -47,7 +50,7 @@ export class DatagramArrival implements Arrival {
     this.#peers = peers;
   }
 
-  /** Most tenants never ask where a message came from: the address is made for those that do. */
+  /** Creates the address only for tenants that ask for the origin of a message. */
   get from(): Address {
     return this.#peers.addressOf(this.peer);
   }
@@ -58,10 +61,10 @@ export class DatagramArrival implements Arrival {
   }
 }
 
-/** A message on a link: lost with the link, and only then. */
+/** A message on a link. It is lost only together with the link. */
 export class LinkedArrival implements Arrival {
   readonly #from: PeerId;
-  /** The sender's. */
+  /** The end of the sender. */
   readonly #end: LinkEnd;
   readonly #tenant: number;
   readonly #message: Message;
@@ -81,12 +84,12 @@ export class LinkedArrival implements Arrival {
     }
     place.missed();
     const { other } = end;
-    // The sender's own host answers for the dead process: nobody lives at this port.
+    // The sender's own host answers for the dead process: its port is closed.
     if (other?.died === true && !end.gone) place.broken(this.#from, end, other);
   }
 }
 
-/** A message that has come over a link, made when it is known at whose end. */
+/** A message from a link, created when its receiver is known. */
 class LinkedInput {
   readonly type = "message";
   readonly carrier = "link";
@@ -105,7 +108,7 @@ class LinkedInput {
   }
 }
 
-/** Somebody dials; nobody home is an answer, too. */
+/** A node dials. If the other one is dead, the dial is refused. */
 export class Dial implements Arrival {
   readonly #from: PeerId;
   readonly #end: LinkEnd;
@@ -123,7 +126,7 @@ export class Dial implements Arrival {
     const end = place.links.find(to, from) ?? place.links.add(to, from, false);
     end.other = dialer;
     end.meets = dialer.up;
-    // Dials that cross: the one that comes first makes the link, the other finds it made.
+    // Two dials cross: the first to arrive makes the link, and the second finds it.
     if (!end.up) {
       end.up = true;
       if (dialer.other === end) dialer.meets = true;
@@ -133,7 +136,7 @@ export class Dial implements Arrival {
   }
 }
 
-/** The one who was dialed has taken the call. */
+/** The dialed node has accepted. */
 class Answer implements Arrival {
   readonly #from: PeerId;
   readonly #end: LinkEnd;
@@ -148,7 +151,7 @@ class Answer implements Arrival {
   arrive(place: ArrivalPlace): void {
     const dialer = this.#dialer;
     const end = this.#end;
-    // Hung up meanwhile, or dead: the other side holds what nobody will close.
+    // The dialer has closed the link meanwhile, or is dead: the other side must close it.
     if (dialer.died) return place.mourn(this.#from, end, dialer);
     if (dialer.gone) return place.reply(new HangUp(this.#from, end, "closed", dialer));
     dialer.other = end;
@@ -160,7 +163,7 @@ class Answer implements Arrival {
   }
 }
 
-/** The other side of a link has ended it, or has died. */
+/** The other side of a link has closed it, or is dead. */
 export class HangUp implements Arrival {
   readonly #to: PeerId;
   readonly #end: LinkEnd;
@@ -168,8 +171,8 @@ export class HangUp implements Arrival {
   readonly #left: LinkEnd | undefined;
 
   /**
-   * @param end of the one who is told
-   * @param left the other side's that is gone, if there was one: by now there may be another
+   * @param end the end of the node that is informed
+   * @param left the other end, which is gone, if there was one. There may be a newer one by now
    */
   constructor(
     to: PeerId,

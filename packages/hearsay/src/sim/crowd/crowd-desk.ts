@@ -1,6 +1,6 @@
 /**
- * What the tenants of a crowd ask for: `TenantEffects`, bound to whoever has the turn. One object serves
- * all nodes.
+ * The effects of a crowd's tenants: `TenantEffects` for the node whose turn it is. One object
+ * serves all nodes.
  * @module
  */
 import { invariant } from "../../kernel/index.ts";
@@ -17,15 +17,15 @@ import { DatagramArrival } from "./crowd-arrivals.ts";
 import type { CrowdNetwork } from "./crowd-network.ts";
 import type { CrowdPeers } from "./crowd-peers.ts";
 
-/** What the desk asks of its crowd. */
+/** What these effects need of their crowd. */
 export interface DeskSurroundings {
-  /** For tenants of the node that has the turn, when the one at hand has returned. */
+  /** An input for other tenants of the same node, after the present one has returned. */
   pend(tenant: number, input: TenantInput): void;
   notify(node: PeerId, event: NodeEvent): void;
 }
 
 export class CrowdDesk implements TenantEffects {
-  /** Whoever has the turn, and how many tenants it has. */
+  /** The node whose turn it is, and its number of tenants. */
   node: PeerId = 0 as PeerId;
   tenant = 0;
   tenants = 0;
@@ -40,7 +40,7 @@ export class CrowdDesk implements TenantEffects {
     this.#around = around;
   }
 
-  /** What tenants have counted as not done, by reason. */
+  /** Counters of drops, by reason. */
   get drops(): Readonly<Record<string, number>> {
     return Object.fromEntries(this.#drops);
   }
@@ -110,6 +110,10 @@ export class CrowdDesk implements TenantEffects {
     unavailable("dial");
   }
 
+  awaitLink(): void {
+    unavailable("awaitLink");
+  }
+
   write(): void {
     unavailable("write");
   }
@@ -127,7 +131,7 @@ export class CrowdDesk implements TenantEffects {
   }
 }
 
-/** A crowd has neither packets that news could ride on nor streams of bytes. */
+/** A crowd has no streams of bytes, and no packets with room for news. */
 function unavailable(effect: string): never {
   invariant(false, `a tenant that asks for ${effect} is hosted by a World, not by a Crowd`);
 }

@@ -1,30 +1,30 @@
 /**
- * The ends of the links of a crowd: at each node a handful, found by looking at all of them.
+ * The ends of the links of a crowd. Each node has a handful of them, which are searched one by one.
  *
- *     node 7   peers [12, 3, 40]            what is looked at
+ *     node 7   peers [12, 3, 40]            searched
  *              ends  [  ■, ■,  ■]           each knows the end at the other side, once both sides are up
  *
- * A message on its way holds the end that it was sent from: where it arrives nothing is to be looked for.
+ * A message under way holds the end that sent it, so its receiver needs no search.
  * @module
  */
 import type { PeerId } from "../../kernel/index.ts";
 
 /** One side of a link. */
 export class LinkEnd {
-  /** Who is at the other side. */
+  /** The node at the other side. */
   readonly peer: PeerId;
-  /** Whether this side has dialed: it closes the link when nobody here holds it. */
+  /** Whether this side has dialed. It closes the link when no tenant here holds it. */
   readonly dialed: boolean;
   up = false;
-  /** Whether the other side's is: what is sent from here is taken there. */
+  /** Whether the other side is up and takes messages. */
   meets = false;
-  /** Taken away: closed here, or the node has died. */
+  /** Removed: closed here, or the node has died. */
   gone = false;
-  /** Its node has died, and nobody has told the other side. */
+  /** The node has died, and the other side does not know yet. */
   died = false;
   /** Tenants that hold it, one bit each. */
   holders = 0;
-  /** When the last message sent from here arrives: the next one may not overtake it. */
+  /** Arrival time of the last message from here. The next one may not overtake it. */
   arrivesAt = 0;
   /** The other side's end. */
   other: LinkEnd | undefined = undefined;
@@ -59,7 +59,9 @@ export class CrowdLinks {
     this.#ends[node]?.splice(index, 1);
   }
 
-  /** Forgets all ends at a node that dies; returns what there was, in the order in which it was made. */
+  /**
+   * Removes all ends of a node that dies, and returns them in the order in which they were made.
+   */
   bury(node: PeerId): readonly LinkEnd[] {
     const ends = this.#ends[node] ?? [];
     for (const end of ends) {

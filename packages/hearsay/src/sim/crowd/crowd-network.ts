@@ -1,12 +1,12 @@
 /**
- * What happens between the nodes of a crowd: latency, loss, and the links.
+ * The network of a crowd: latency, loss, and links.
  *
- *     dialer  ── dial ──▶  acceptor: linkUp       refused, if nobody lives there
+ *     dialer  ── dial ──▶  acceptor: linkUp       refused, if that node is dead
  *             ◀─ answer ─                         linkUp at the dialer
  *             ═══ messages, in order ═══
- *     whoever dialed and has no holder left closes; both sides hear `linkDown`
+ *     the dialer closes when no tenant holds the link; both sides get `linkDown`
  *
- * A link has an end at either node. Two dials that cross make one link, as they do in composition.
+ * A link has an end at each node. Two dials that cross make one link, as they do in composition.
  * @module
  */
 import { optionError } from "../../kernel/index.ts";
@@ -24,26 +24,27 @@ export interface CrowdNetworkOptions {
   /** Probability that a message sent outside of links is lost, in `0..1`. @default 0 */
   readonly loss?: number;
   /**
-   * When the peers of a node that dies hear of it: each at once by its link, or whoever sends on the link next.
+   * When the peers of a dead node notice: each at once by its link, or each when it next sends on
+   * the link.
    * @default "atOnce"
    */
   readonly brokenLinks?: "atOnce" | "whenUsed";
-  /** Ms from there until they are told, beside latency: what time-outs of hosts take. @default 0 */
+  /** Additional ms until they notice: the timeouts of real hosts. @default 0 */
   readonly brokenAfterMs?: number;
-  /** Told of every message as it is sent. */
+  /** Called for every message when it is sent. */
   readonly onMessage?: (from: PeerId, to: PeerId, message: Message) => void;
 }
 
-/** What the messages of a crowd came to, since it began. */
+/** Counters of messages since the crowd began. */
 export interface CrowdCounts {
   readonly sent: number;
   readonly delivered: number;
   readonly lost: number;
-  /** To nodes that were dead, or over links that were gone, when they came. */
+  /** Messages to dead nodes, or on closed links. */
   readonly missed: number;
 }
 
-/** What the network asks of its crowd. */
+/** What the network needs of its crowd. */
 export interface NetworkSurroundings {
   readonly peers: CrowdPeers;
   now(): number;
@@ -106,7 +107,18 @@ export class CrowdNetwork implements ArrivalPlace {
     return this.#around.isAlive(node);
   }
 
-  /** Sends a message outside of links: it may be lost. */
+  /** Whether nothing happens to a datagram in a round, except for its arrival. */
+  get isPlain(): boolean {
+    return this.#loss === 0 && this.#onMessage === undefined;
+  }
+
+  /** Counts a request and its answer that took place without messages. */
+  countExchange(): void {
+    this.#sent += 2;
+    this.#delivered += 2;
+  }
+
+  /** Sends a datagram, which can be lost. */
   datagram(from: PeerId, to: PeerId, message: Message, arrival: Arrival): void {
     this.#sent++;
     this.#onMessage?.(from, to, message);
@@ -115,7 +127,7 @@ export class CrowdNetwork implements ArrivalPlace {
     else this.#around.schedule(this.#around.now() + latency, arrival);
   }
 
-  /** Sends a message on a link: it overtakes none that was sent before. */
+  /** Sends a message on a link. Messages on a link keep their order. */
   linked(from: PeerId, end: LinkEnd, tenant: number, message: Message): void {
     this.#sent++;
     this.#onMessage?.(from, end.peer, message);
@@ -129,22 +141,25 @@ export class CrowdNetwork implements ArrivalPlace {
     return end;
   }
 
-  /** Takes our end away and tells the other side, behind all that was sent on it. */
+  /** Removes this end and informs the other side, after all messages that were sent on it. */
   hangUp(from: PeerId, end: LinkEnd): void {
     const { peer, other } = end;
     this.links.delete(from, end);
-    // Where the call has not been taken yet, whoever takes it finds us gone.
+    // If the dial has not arrived yet, the other node will find this end gone.
     if (other !== undefined) this.reply(new HangUp(peer, other, "closed", end), end);
   }
 
-  /** Takes the ends of a node that dies; its peers hear of it at once, or when they send the next message. */
+  /**
+   * Removes the ends of a node that dies. Its peers notice at once, or when they send the next
+   * message.
+   */
   kill(node: PeerId): void {
     for (const end of this.links.bury(node)) {
       if (end.other !== undefined) this.mourn(end.peer, end.other, end);
     }
   }
 
-  // What arrivals do.
+  // For arrivals.
 
   message(to: PeerId, tenant: number, input: TenantInput): void {
     this.#delivered++;

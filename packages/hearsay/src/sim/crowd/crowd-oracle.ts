@@ -1,14 +1,15 @@
 /**
- * The oracle: a sampler that knows every live node of a crowd, uniform and free of charge.
+ * A sampler that knows every live node of a crowd. Samples are uniform and cost no messages.
  *
- * What the papers assume of peer selection, and what the samplers that run in production are compared with.
+ * Papers assume this for the choice of peers. The samplers of production are compared with it.
  * @module
  */
 import type { PeerId, PeerSampler, Rng } from "../../kernel/index.ts";
 
 /**
- * All live nodes, in one array that both the crowd and its oracles use. Until one dies, each is at the place of its own number,
- * and nothing needs to be looked up: in a crowd of a million that is a wait for memory.
+ * All live nodes, in one array that the crowd and its oracles share. Until a node dies, each is at
+ * the index of its own number, so no search is needed. In a crowd of a million, a search would wait
+ * for memory.
  */
 export class LiveNodes {
   #isWhole = true;
@@ -29,7 +30,7 @@ export class LiveNodes {
 
   has(node: PeerId): boolean {
     if (this.#isWhole) return node >= 0 && node < this.#nodes.length;
-    // A look at place -1 would be a look at a property of that name.
+    // Reading index -1 would read a property of that name.
     return node >= 0 && (this.#places[node] ?? -1) >= 0;
   }
 
@@ -51,10 +52,10 @@ export class LiveNodes {
   }
 }
 
-/** Up to one in so many, drawing until all differ is cheaper than a shuffle. */
+/** Up to one in so many nodes, drawing until all differ is cheaper than a shuffle. */
 const SPARSE = 8;
 
-/** Uniform over the live nodes without one: `self`, or whoever has the turn. */
+/** Samples the live nodes without one: `self`, or the node whose turn it is. */
 export class CrowdOracle implements PeerSampler {
   readonly #live: LiveNodes;
   #self: PeerId;
@@ -64,7 +65,7 @@ export class CrowdOracle implements PeerSampler {
     this.#self = self;
   }
 
-  /** From here on it is that node's. */
+  /** Switches to this node. */
   at(self: PeerId): void {
     this.#self = self;
   }
@@ -94,7 +95,10 @@ export class CrowdOracle implements PeerSampler {
     return peer;
   }
 
-  /** A large part of all: shuffles as far as is wanted, where drawing until they differ would not end. */
+  /**
+   * For a large share of all nodes: a partial shuffle, where drawing until all differ would take
+   * too long.
+   */
   #many(wanted: number, except: PeerId, rng: Rng): PeerId[] {
     const pool = this.#live.all.filter((peer) => peer !== this.#self && peer !== except);
     for (let i = 0; i < wanted; i++) {

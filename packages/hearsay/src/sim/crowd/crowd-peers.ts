@@ -1,7 +1,7 @@
 /**
- * The peer table of a crowd: a peer is the index of a node, and every peer is known to all.
+ * The peer table of a crowd. A peer is the index of a node, and every node knows all peers.
  *
- * Names and addresses are made when somebody asks for them, so that a million nodes cost nothing here.
+ * Names and addresses are created when they are needed, so a million nodes cost nothing here.
  * @module
  */
 import { addressParts, invariant, NO_PEER } from "../../kernel/index.ts";
@@ -23,7 +23,7 @@ export class CrowdPeers implements Peers {
     return this.#size;
   }
 
-  /** One peer more; its `PeerId`. */
+  /** Adds a peer and returns its `PeerId`. */
   add(): PeerId {
     invariant(this.#size < MAX_CROWD, `more than ${MAX_CROWD} nodes in one crowd`);
     return this.#size++ as PeerId;
@@ -93,14 +93,14 @@ export class CrowdPeers implements Peers {
 
 const DIGIT_0 = 48;
 
-/** Of `n7` the 7; overlays ask for it with every peer in every message. */
+/** The 7 of `n7`. Overlays need it for every peer in every message. */
 function numberOf(name: string): PeerId {
   let number = 0;
   for (let i = 1; i < name.length; i++) number = 10 * number + (name.charCodeAt(i) - DIGIT_0);
   return number as PeerId;
 }
 
-/** 10.0.0.1:7946 and on, as in a world; canonical as written. */
+/** 10.0.0.1:7946 and so on, as in a world. */
 function addressOf(peer: PeerId): Address {
   const n = peer + 1;
   return `10.${(n >>> 16) & 255}.${(n >>> 8) & 255}.${n & 255}:${PORT}` as Address;

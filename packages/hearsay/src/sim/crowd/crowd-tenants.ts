@@ -1,11 +1,12 @@
 /**
- * The tenants of a crowd, their deadlines, and when each node's timer rings.
+ * The tenants of a crowd, their deadlines, and the timer of each node.
  *
  *     tenants   … | 7: HyParView | 7: Plumtree | 8: HyParView | …
- *     times     … | 7: rings at | HyParView's deadline | Plumtree's | 8: rings at | …
+ *     times     … | 7: timer | HyParView's deadline | Plumtree's | 8: timer | …
  *
- * Side by side, each in one array. A million nodes are more than any cache holds, and what an input costs is what
- * it touches: after one, nothing is read but the deadline of the tenant that has handled it.
+ * Each is one array for all nodes. A million nodes fit into no cache, so an input costs as much as
+ * the memory that it touches. After an input, only the deadline of the tenant that has handled it
+ * is read.
  * @module
  */
 import { invariant, NEVER } from "../../kernel/index.ts";
@@ -16,15 +17,15 @@ import type { CrowdOracle } from "./crowd-oracle.ts";
 const FIRST_NODES = 16;
 
 export class CrowdTenants {
-  /** Tenants of a node: known with the first. */
+  /** Tenants of a node; known after the first one was added. */
   #width = -1;
   readonly #tenants: Tenant[] = [];
-  /** Those that stand for every node, in place of such of its own. */
+  /** Machines that act for every node, in place of tenants. */
   readonly #machines: readonly CrowdMachine[] | undefined;
-  /** What the machines choose peers by. */
+  /** The samplers of the machines. */
   readonly #oracle: CrowdOracle;
   #times = new Float64Array(0);
-  /** What has come of it: engines leave out what nobody looks at. */
+  /** A result that is used nowhere else. Without it, engines would leave out the reads. */
   fetched = false;
 
   constructor(machines: readonly CrowdMachine[] | undefined, oracle: CrowdOracle) {
@@ -37,7 +38,7 @@ export class CrowdTenants {
     return this.#width;
   }
 
-  /** A node that begins: all its deadlines are `NEVER`. */
+  /** Adds a node. All its deadlines are `NEVER`. */
   put(node: PeerId, tenants: readonly Tenant[]): void {
     if (this.#width < 0) this.#width = tenants.length;
     const width = this.#width;
@@ -50,7 +51,10 @@ export class CrowdTenants {
     this.silence(node);
   }
 
-  /** A place of a node's list; undefined where there is none. A machine is that node's until the next look. */
+  /**
+   * The tenant at an index of a node's list, or `undefined`. A machine is set to that node until
+   * the next call.
+   */
   at(node: number, index: number): Tenant | undefined {
     const machine = this.#machines?.[index];
     if (machine !== undefined) {
@@ -61,19 +65,24 @@ export class CrowdTenants {
     return index < this.#width ? this.#tenants[node * this.#width + index] : undefined;
   }
 
-  /** The place of the node's tenant of that name, or -1. */
+  /** Index of the node's tenant with this name, or -1. */
   find(node: number, name: string): number {
     for (let i = 0; i < this.#width; i++) if (this.at(node, i)?.name === name) return i;
     return -1;
   }
 
-  /** Takes all its deadlines away. */
+  /** Removes all deadlines of a node. */
   silence(node: number): void {
     const first = node * (this.#width + 1);
     this.#times.fill(NEVER, first, first + this.#width + 1);
   }
 
-  /** Some nodes have their turns next: what machines have of them comes from memory side by side. */
+  /** Lets machines exchange without messages; see `CrowdMachine`. */
+  exchangeDirectly(reaches: (peer: PeerId) => boolean): void {
+    for (const machine of this.#machines ?? []) machine.exchangeDirectly?.(reaches);
+  }
+
+  /** Announces the nodes whose turns come next, so that machines can load their memory. */
   fetch(nodes: Uint32Array, from: number, to: number): void {
     if (this.#machines === undefined) return;
     for (const machine of this.#machines) machine.fetch?.(nodes, from, to);
@@ -84,7 +93,7 @@ export class CrowdTenants {
     this.fetched = read > 0;
   }
 
-  /** When the node's timer rings; what is set for another time rings for nothing. */
+  /** When the node's timer is due. A timer that comes at another time does nothing. */
   ringsAt(node: number): number {
     return this.#times[node * (this.#width + 1)] as number;
   }
@@ -97,12 +106,12 @@ export class CrowdTenants {
     return this.#times[node * (this.#width + 1) + index + 1] as number;
   }
 
-  /** What a tenant says after an input. */
+  /** Stores the deadline of a tenant after an input. */
   due(node: number, index: number, at: Instant): void {
     this.#times[node * (this.#width + 1) + index + 1] = at;
   }
 
-  /** The earliest of the node's tenants. */
+  /** The earliest deadline of the node's tenants. */
   earliest(node: number): Instant {
     const times = this.#times;
     const end = (node + 1) * (this.#width + 1);

@@ -33,7 +33,7 @@ interface Heard extends NodeEvent {
 
 const PERIOD_MS = 100;
 
-/** Once it has heard the word, it tells one node in each period. */
+/** Once it has received the word, it sends it to one node in each period. */
 class Gossip implements Tenant<Word, GossipCommand> {
   readonly name = "gossip";
   readonly wire: TenantWire<Word> = { messages: [] };

@@ -1,17 +1,17 @@
 /**
- * A crowd: as many nodes as memory holds, each no more than its tenants.
+ * A crowd: as many nodes as fit into memory, each only with its tenants.
  *
- *     World   machines, packets, streams, sockets' buffers      all that production does, some thousand nodes
- *     Crowd   tenants alone; messages are handed over           the same tenants, a million nodes
+ *     World   machines, packets, streams, sockets' buffers      everything of production, some thousand nodes
+ *     Crowd   only tenants; messages are passed on as objects   the same tenants, a million nodes
  *
- *     by events   run(ms)        deadlines and messages at their times, latencies drawn
- *     by rounds   round(ms)      every node whose deadline is due, in a fresh random order; what it sends is
- *                                delivered, and answered, before the next has its turn: the papers' cycles
+ *     by events   run(ms)        deadlines and messages at their times, with random latencies
+ *     by rounds   round(ms)      every node whose deadline is due, in a new random order; what it sends is
+ *                                delivered and answered before the next node's turn: the cycles of papers
  *
- * Both drive the same `handle`. Messages, links, signals and commands are here; piggybacked news and
- * exchanges need a node machine: tenants that want them are hosted by a `World`. All nodes draw from one
- * source, so that a node costs its tenants and a few integers. The same seed and the same calls give the
- * same messages, in every engine.
+ * Both call the same `handle`. A crowd has messages, links, signals and commands. Tenants that need
+ * piggybacked news or exchanges run in a `World`. All nodes share one random source, so a node
+ * costs only its tenants and a few integers. The same seed and the same calls give the same
+ * messages, in every engine.
  * @module
  */
 import {
@@ -35,6 +35,7 @@ import type {
   TenantInput,
 } from "../../kernel/index.ts";
 import { EventQueue } from "../time/event-queue.ts";
+import { Passing } from "../time/passage.ts";
 import type { Arrival } from "./crowd-arrivals.ts";
 import { CrowdDesk } from "./crowd-desk.ts";
 import type { CrowdMachine, CrowdMachineContext } from "./crowd-machine.ts";
@@ -44,12 +45,12 @@ import { CrowdOracle, LiveNodes } from "./crowd-oracle.ts";
 import { CrowdPeers, MAX_CROWD } from "./crowd-peers.ts";
 import { CrowdTenants } from "./crowd-tenants.ts";
 
-/** What the maker of a node's tenants is told. */
+/** What the maker of a node's tenants receives. */
 export interface CrowdContext {
   readonly self: PeerId;
   readonly name: string;
   readonly peers: Peers;
-  /** Knows every live node but this one. */
+  /** Samples all live nodes except for this one. */
   readonly oracle: PeerSampler;
   readonly now: Instant;
   readonly rng: Rng;
@@ -65,14 +66,17 @@ export interface CrowdOptions extends CrowdNetworkOptions {
   readonly tenants?: (context: CrowdContext) => readonly Tenant[];
   /** In place of `tenants`: makes the machines that stand for all nodes. */
   readonly machines?: (context: CrowdMachineContext) => readonly CrowdMachine[];
-  /** Told of every event of every node; a crowd keeps none. */
+  /** Called for every event of every node. A crowd stores none. */
   readonly onEvent?: (node: PeerId, event: NodeEvent) => void;
 }
 
 const TIMEOUT: TenantInput = { type: "timeout" };
-/** Inputs that one turn may cause: more means that tenants answer each other without end. */
+/** Inputs that one turn may cause. With more, tenants answer each other without end. */
 const MAX_CONSEQUENCES = 1 << 26;
-/** Turns of a round for which is fetched at once: about what a processor asks memory for at a time. */
+/**
+ * Turns of a round whose memory is loaded together: about as many requests as a processor has open
+ * at a time.
+ */
 const AHEAD = 16;
 
 export class Crowd {
@@ -84,16 +88,20 @@ export class Crowd {
   readonly #desk: CrowdDesk;
   readonly #tenantsRng: Rng;
   readonly #orderRng: Rng;
-  /** Nodes whose timer rings, by number; everything else by what it does. */
+  /**
+   * Events in the queue: for a timer, the number of its node; for everything else, an object that
+   * acts.
+   */
   readonly #queue = new EventQueue<number | Arrival>();
-  /** Once there are rounds, all that is sent waits here and takes no time. */
+  /** In rounds, messages wait here and take no time. */
   #round: Arrival[] | undefined;
-  /** How many wait: the list is written over, never emptied, for a turn is too short to make one. */
+  /** Number of waiting messages. The list is reused, because a turn is too short to create one. */
   #waiting = 0;
-  /** Who is due in a round. */
+  /** The nodes that are due in a round. */
   #due = new Uint32Array(0);
-  /** Inputs for tenants of the node at hand, when the tenant at hand has returned. */
+  /** Inputs for tenants of the present node, after the present tenant has returned. */
   readonly #pending: { readonly tenant: number; readonly input: TenantInput }[] = [];
+  readonly #passing = new Passing();
   #handling = false;
   #now = 0 as Instant;
   #events = 0;
@@ -135,17 +143,17 @@ export class Crowd {
     return this.#network.counts;
   }
 
-  /** What tenants have counted as not done, by reason. */
+  /** Counters of drops by tenants, by reason. */
   get drops(): Readonly<Record<string, number>> {
     return this.#desk.drops;
   }
 
-  /** Messages that came, deadlines that were due, links that went up and down. */
+  /** Numbers of received messages, due deadlines, and links that came up and went down. */
   get events(): number {
     return this.#events;
   }
 
-  /** The nodes that live, in an order that means nothing. */
+  /** The live nodes, in no particular order. */
   get live(): readonly PeerId[] {
     return this.#live.all;
   }
@@ -155,7 +163,7 @@ export class Crowd {
     return this.#live.has(node);
   }
 
-  /** The tenant at this place of a node's list; of a dead node, as it died. */
+  /** The tenant at this index of a node's list. For a dead node, its last state. */
   tenant(node: PeerId, index: number): Tenant {
     const tenant = this.#tenants.at(node, index);
     invariant(tenant !== undefined, `node ${node} has no tenant ${index}`);
@@ -169,7 +177,7 @@ export class Crowd {
     return node;
   }
 
-  /** Ends a node; what is on its way to it misses it. */
+  /** Ends a node. Messages under way to it are lost. */
   kill(node: PeerId): void {
     if (!this.isAlive(node)) throw optionError("node", "a node that lives", node);
     this.#live.delete(node);
@@ -177,13 +185,13 @@ export class Crowd {
     this.#network.kill(node);
   }
 
-  /** A node that was killed begins anew and remembers nothing. */
+  /** Starts a killed node again, without its earlier state. */
   restart(node: PeerId): void {
     if (this.isAlive(node)) throw optionError("node", "a node that is dead", node);
     this.#start(node);
   }
 
-  /** Hands a command to a node's tenant of that name. */
+  /** Sends a command to the node's tenant with this name. */
   command(node: PeerId, tenant: string, command: Command): void {
     const index = this.#tenants.find(node, tenant);
     if (!this.isAlive(node) || index < 0) {
@@ -197,13 +205,16 @@ export class Crowd {
     this.runUntil(() => false, ms);
   }
 
-  /** Lets time pass until `predicate` holds, asked after everything that happens, or `maxMs` are over. */
+  /**
+   * Lets time pass until `predicate` holds, checked after every event, or until `maxMs` are over.
+   */
   runUntil(predicate: () => boolean, maxMs: number): boolean {
     if (!(maxMs >= 0)) throw optionError("ms", "a time of 0 or more", maxMs);
     const end = later(this.#now, maxMs);
     if (predicate()) return true;
     while (this.#queue.size > 0 && this.#queue.nextAt <= end) {
       this.#step();
+      this.#passing.event(this.#now, this.#now);
       if (predicate()) return true;
     }
     if (end > this.#now) this.#now = end;
@@ -211,22 +222,38 @@ export class Crowd {
   }
 
   /**
-   * One synchronous round, `ms` after the last: each live node that is due has one turn, in a fresh random order
-   * (a fixed one ties how often a node speaks to its place), and all that it causes happens before the next.
+   * One synchronous round, `ms` after the last one. Each live node that is due has one turn, and
+   * all its effects happen before the next turn. The order is new and random each time, because
+   * with a fixed one a node's place would decide how often it is contacted.
    */
   round(ms: number): void {
-    this.#round ??= [];
+    if (this.#round === undefined) this.#beginRounds();
     this.#now = later(this.#now, ms);
     this.#settle();
     const due = this.#whoIsDue();
     shuffle(due, this.#orderRng);
     for (let i = 0; i < due.length; i++) {
-      if (i % AHEAD === 0) this.#tenants.fetch(due, i, Math.min(i + AHEAD, due.length));
+      if (i % AHEAD === 0) {
+        this.#tenants.fetch(due, i, Math.min(i + AHEAD, due.length));
+        this.#passing.turns(i, due.length);
+      }
       const node = due[i] as PeerId;
       if (!this.isAlive(node)) continue;
       this.#onTimeout(node);
       this.#settle();
     }
+    this.#passing.turns(due.length, due.length);
+  }
+
+  #beginRounds(): void {
+    this.#round = [];
+    if (!this.#network.isPlain) return;
+    this.#tenants.exchangeDirectly((peer) => {
+      if (!this.isAlive(peer)) return false;
+      this.#network.countExchange();
+      this.#events += 2;
+      return true;
+    });
   }
 
   #whoIsDue(): Uint32Array {
@@ -241,7 +268,7 @@ export class Crowd {
     return due.subarray(0, count);
   }
 
-  /** Delivers all that waits within a round, first come, first served. */
+  /** Delivers all messages that wait within a round, in their order. */
   #settle(): void {
     const waiting = this.#round as Arrival[];
     for (let i = 0; i < this.#waiting; i++) {
@@ -300,7 +327,7 @@ export class Crowd {
     this.#rearm(node);
   }
 
-  /** One tenant handles one input, then those of its node what came of it. */
+  /** One tenant handles an input, then the other tenants of its node handle what it caused. */
   #handle(node: PeerId, tenant: number, input: TenantInput): void {
     invariant(!this.#handling, "a crowd was called from inside an effect");
     const tenants = this.#tenants;
@@ -325,7 +352,7 @@ export class Crowd {
     this.#handling = false;
   }
 
-  /** Sets the node's timer; there is none within rounds, which ask everybody. */
+  /** Sets the node's timer. Rounds need none, because they check every node. */
   #rearm(node: PeerId): void {
     if (this.#round !== undefined) return;
     const tenants = this.#tenants;

@@ -1,5 +1,5 @@
 /**
- * Crowds: the tenants of a million nodes, without what is around them in production.
+ * Crowds: a million nodes that have only their tenants.
  * @module
  */
 export { Crowd } from "./crowd.ts";

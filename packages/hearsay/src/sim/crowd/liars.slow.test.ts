@@ -24,7 +24,10 @@ const MAX_MISSING = 256;
 
 type Lie = (neighbour: PeerId, effects: TenantEffects<never>, now: Instant, rng: Rng) => void;
 
-/** A machine that does what it should, and tells each of its neighbours lies ten times a second beside it. */
+/**
+ * A machine that works correctly, but also sends each of its neighbours false messages ten times a
+ * second.
+ */
 class Liar implements Tenant {
   readonly name: string;
   readonly wire: Tenant["wire"];
@@ -92,7 +95,7 @@ const PLUMTREE_LIES: Lie = (peer, effects, now, rng) => {
   if (now % 1000 < LIE_MS) send({ type: "prune", tree: "" });
 };
 
-/** Lies in the words of HyParView: views full of those who are dead. */
+/** False messages of HyParView: views full of dead nodes. */
 const hyparviewLies = (dead: readonly { name: string; address: Address }[]): Lie => {
   return (peer, effects, _now, rng) => {
     if (dead.length === 0) return;

@@ -1,4 +1,4 @@
-/** Plumtree on random links, in crowds that know everybody. */
+/** Plumtree on random links, in crowds in which each node knows all others. */
 import { expect, test } from "vitest";
 import { Plumtree } from "../../broadcast/index.ts";
 import type { PeerId } from "../../kernel/index.ts";

@@ -1,16 +1,16 @@
 /**
- * Who lives where, and where others see them.
+ * The address of each host, and the address at which others see it.
  *
- *     address          whose process listens there, or listened there last
- *     seen as          a second address, where it is rewritten on the way
+ *     address          of the host whose process listens there, or was the last to listen there
+ *     seen as          a second address, if NAT rewrites the first
  *
- * The address of a node that is down can be taken by another; one that lives keeps it.
+ * Another host can take the address of a dead one, but not that of a live one.
  * @module
  */
 import { HearsayError, parseAddress } from "../../kernel/index.ts";
 import type { Address } from "../../kernel/index.ts";
 
-/** Somebody with an address. */
+/** A host with an address. */
 export interface Inhabitant {
   readonly address: Address;
   readonly seenAs: Address;
@@ -25,7 +25,7 @@ export class AddressBook<T extends Inhabitant> {
   }
 
   /**
-   * Whether an address can be had, and if so, whether from somebody who is down.
+   * Whether an address is free, or was that of a dead host.
    * @throws HearsayError `ERR_ADDRESS_IN_USE`
    */
   check(address: Address): "free" | "takenOver" {
@@ -42,13 +42,13 @@ export class AddressBook<T extends Inhabitant> {
     this.#inhabitants.set(address, inhabitant);
   }
 
-  /** Strikes an address out, if it is still theirs. */
+  /** Removes an address, if the host still has it. */
   leave(address: Address, inhabitant: T): void {
     if (this.#inhabitants.get(address) === inhabitant) this.#inhabitants.delete(address);
   }
 }
 
-/** 10.0.0.1:7946 and on. */
+/** 10.0.0.1:7946 and so on. */
 export function addressOfIndex(index: number): Address {
   const n = index + 1;
   return parseAddress(`10.${(n >>> 16) & 255}.${(n >>> 8) & 255}.${n & 255}:7946`);

@@ -1,25 +1,26 @@
 /**
- * Distributions of latency, each as its quantile function: one draw in `[0, 1)` gives one value.
+ * Distributions of latency, each as its quantile function: one random number in `[0, 1)` gives one
+ * value.
  *
  *     constant      20            ─────┃─────
  *     uniform       [10, 30]      ──┏━━━━━┓──
  *     exponential   mean 20       ┗┓┗━━━┻━━━━──   queues on the way
- *     lognormal     median 20     ──▄█▆▄▂▁▁▁──    what round-trip times on the internet look like
+ *     lognormal     median 20     ──▄█▆▄▂▁▁▁──    round-trip times on the internet
  *
- * That a value takes exactly one draw keeps the draws of other decisions where they are when a distribution
- * is changed. All is made of exact operations, so that every engine has the same bits.
+ * Each value takes exactly one random number, so a change of the distribution does not change other
+ * random decisions. All operations are exact, so every engine computes the same bits.
  * @module
  */
 import { exp, ln, optionError } from "../../kernel/index.ts";
 
-/** How long things take from one host to another: a constant, a range, or a distribution. In ms. */
+/** Ms from one host to another: a constant, a range, or a distribution. */
 export type Latency =
   | number
   | readonly [least: number, most: number]
   | {
       readonly type: "exponential";
       readonly meanMs: number;
-      /** What it takes at least; part of the mean. @default 0 */
+      /** The smallest value; part of the mean. @default 0 */
       readonly leastMs?: number | undefined;
     }
   | {
@@ -36,7 +37,7 @@ const EXPECTED =
 
 /** A distribution of delays or sizes. */
 export interface Distribution {
-  /** The value below which `unit` of all are, for a `unit` in `[0, 1)`. */
+  /** The quantile: the share `unit` of all values is below it. `unit` is in `[0, 1)`. */
   at(unit: number): number;
 }
 
@@ -107,9 +108,9 @@ class LogNormal implements Distribution {
   }
 }
 
-/** No draw is nearer to 0 than half of the finest step of `Rng.unit`. */
+/** Half of the finest step of `Rng.unit`: no random number is nearer to 0. */
 const FINEST = 1 / 8_589_934_592;
-/** Below it, and above 1 less it, the tail's formula holds. */
+/** Below this, and above 1 minus this, the formula of the tail applies. */
 const TAIL = 0.02425;
 
 /* Coefficients of Acklam's rational approximations, highest power first. */
@@ -130,7 +131,8 @@ const TAIL_BELOW = [
 ];
 
 /**
- * The value below which the share `unit` of a standard normal distribution is; relative error below 1.2e-9.
+ * The value below which the share `unit` of a standard normal distribution lies; relative error
+ * below 1.2e-9.
  * @see Acklam 2003, An algorithm for computing the inverse normal cumulative distribution function
  */
 export function normalQuantile(unit: number): number {

@@ -1,10 +1,10 @@
 /**
- * Links of limited bandwidth: what comes faster than it can leave waits in front of the link.
+ * Links of limited bandwidth: data that comes too fast waits in a queue.
  *
  *     now          free at
  *      ├─ waiting ───┤◀─ own time on the link ─▶
  *
- * Each direction between two hosts is a link of its own. A queue that is full drops datagrams; streams slow
+ * Each direction between two hosts has its own queue. A full queue drops datagrams; streams slow
  * down by their windows.
  * @module
  */
@@ -14,12 +14,12 @@ import type { Way } from "./ways.ts";
 
 /** Bytes of headers below a payload: IPv4 and UDP. */
 const HEADER_BYTES = 28;
-/** What waits in front of a link at most; more is dropped. */
+/** Bytes that can wait for a link. More are dropped. */
 export const LINK_QUEUE_BYTES = 65_536;
 
 export class LinkQueues {
   readonly #bytesPerMs = new WayMap<number>();
-  /** When each link will have sent all that it has been given. */
+  /** For each link, when it will have sent everything in its queue. */
   readonly #freeAt = new Map<number, number>();
 
   get isEmpty(): boolean {
@@ -27,7 +27,7 @@ export class LinkQueues {
   }
 
   /**
-   * How much the ways carry; `undefined` lets them carry all.
+   * Sets the bandwidth of these ways; `undefined` removes the limit.
    * @throws HearsayError `ERR_OPTION`
    */
   limit(ways: readonly Way[], bitsPerSecond: number | undefined): void {
@@ -41,7 +41,10 @@ export class LinkQueues {
     if (this.isEmpty) this.#freeAt.clear();
   }
 
-  /** Ms until `bytes` that are sent now are through, the wait included; `undefined` if there is no room for them. */
+  /**
+   * Ms until `bytes` that are sent now are through, with the wait; `undefined` if the queue has no
+   * room for them.
+   */
   pass(
     from: number,
     to: number,

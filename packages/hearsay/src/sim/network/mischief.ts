@@ -1,11 +1,11 @@
 /**
- * What happens to datagrams beside delay and loss: they come twice, come again much later, come damaged.
+ * Duplicates, replays and damages datagrams.
  *
  *     sent ──▶ corrupt? ──▶ duplicate? ──▶ under way
  *                 │
  *                 └▶ memory of old ones ── replay? ──▶ under way once more
  *
- * What is decided of a datagram hangs on its number alone.
+ * Each decision about a datagram depends only on its number.
  * @module
  */
 import type { Packet } from "../../composition/index.ts";
@@ -14,7 +14,7 @@ import type { Address, Rng } from "../../kernel/index.ts";
 import { Lots } from "../time/lots.ts";
 import type { FirstCounts } from "./network-counts.ts";
 
-/** A datagram as it can be sent again. */
+/** A datagram that can be sent again. */
 export interface OldDatagram {
   readonly index: number;
   readonly from: Address;
@@ -25,14 +25,14 @@ export interface OldDatagram {
 
 export type MischiefKind = "duplicate" | "replay" | "corrupt";
 
-/** Old datagrams that can be replayed; the next one takes the place of any. */
+/** Number of stored datagrams. A new one replaces a random one. */
 export const REPLAY_DATAGRAMS = 256;
-/** One of so many is remembered once the memory is full, so that there are old ones in it. */
+/** When the memory is full, one datagram of so many is stored, so that some old ones remain. */
 const REMEMBERED_OF = 4;
-/** Bytes that are flipped in a damaged datagram at most. */
+/** Most bytes that are changed in a damaged datagram. */
 const MAX_FLIPS = 4;
 
-/** Questions about one datagram. */
+/** The random decisions about one datagram. */
 const HOW_MANY = 1;
 const WHICH = 2;
 const PLACE = 3;
@@ -63,12 +63,12 @@ export class Mischief {
     if (this.#shares.replay === 0) this.#old.length = 0;
   }
 
-  /** Whether the datagram of this number is damaged. */
+  /** Whether the datagram with this number is damaged. */
   corrupts(number: number): boolean {
     return this.#lots.corrupt.unit(number) < this.#shares.corrupt;
   }
 
-  /** Flips some of its bytes. */
+  /** Changes some of its bytes. */
   flip(bytes: Uint8Array, number: number): void {
     if (bytes.length === 0) return;
     this.#counts.corrupted++;
@@ -84,14 +84,14 @@ export class Mischief {
     return this.#lots.duplicate.unit(number) < this.#shares.duplicate;
   }
 
-  /** An old one that is sent again beside the one of this number. */
+  /** An old datagram to be sent again beside the one with this number. */
   replays(number: number): OldDatagram | undefined {
     const lots = this.#lots.replay;
     if (this.#old.length === 0 || lots.unit(number) >= this.#shares.replay) return undefined;
     return this.#old[lots.below(this.#old.length, number, WHICH)];
   }
 
-  /** Keeps the datagram of this number, perhaps, as one that can be replayed. */
+  /** Stores the datagram with this number for a replay, perhaps. */
   remember(number: number, datagram: () => OldDatagram): void {
     if (this.#shares.replay === 0) return;
     if (this.#old.length < REPLAY_DATAGRAMS) {
@@ -102,7 +102,7 @@ export class Mischief {
     if (place < REPLAY_DATAGRAMS) this.#old[place] = datagram();
   }
 
-  /** Counts one that has been sent on a second time. */
+  /** Counts a datagram that was sent a second time. */
   struck(kind: "duplicate" | "replay"): void {
     if (kind === "duplicate") this.#counts.duplicated++;
     else this.#counts.replayed++;

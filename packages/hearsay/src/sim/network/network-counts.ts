@@ -1,5 +1,6 @@
 /**
- * What a network has done since the world began: by this a campaign proves that its faults have struck.
+ * Counters of a network since the world began. Campaigns use them to prove that faults have
+ * happened.
  * @module
  */
 
@@ -10,17 +11,17 @@ export interface NetworkCounts {
   readonly lost: number;
   /** Datagrams that a partition or a cut stopped. */
   readonly cut: number;
-  /** Datagrams that a block of UDP stopped, and parts of streams that wait for the end of one of TCP. */
+  /** Datagrams that were blocked, and parts of streams that wait because TCP is blocked. */
   readonly blocked: number;
-  /** Datagrams that were larger than their way lets through. */
+  /** Datagrams larger than the MTU. */
   readonly oversized: number;
-  /** Datagrams and parts of streams that have waited in a clogged way. */
+  /** Datagrams and parts of streams that waited because their way was clogged. */
   readonly clogged: number;
-  /** Datagrams that found the queue of a slow link, or a clogged way, full. */
+  /** Datagrams that were lost because the queue of a slow link or a clogged way was full. */
   readonly overflowed: number;
-  /** Datagrams and parts of streams that a slow link has delayed. */
+  /** Datagrams and parts of streams that waited for a slow link. */
   readonly queued: number;
-  /** Datagrams and parts of streams that jitter has delayed. */
+  /** Datagrams and parts of streams that jitter delayed. */
   readonly jittered: number;
   /** Datagrams that arrived twice. */
   readonly duplicated: number;
@@ -28,11 +29,11 @@ export interface NetworkCounts {
   readonly replayed: number;
   /** Datagrams with flipped bytes. */
   readonly corrupted: number;
-  /** Datagrams and dials that were seen from another address than their sender's. */
+  /** Datagrams and dials that arrived from another address than that of their sender. */
   readonly rewritten: number;
   /** Parts of streams that had to be sent more than once. */
   readonly retransmitted: number;
-  /** Parts of streams that have waited for a way through. */
+  /** Parts of streams that waited because nothing got through. */
   readonly held: number;
 }
 

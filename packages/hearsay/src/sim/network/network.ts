@@ -1,14 +1,14 @@
 /**
- * What happens between two hosts: how long things take, what is lost, who cannot reach whom.
+ * The network between hosts: latency, loss, and what does not get through.
  *
  *     obstacles   partitions, bridges, rings, cuts, firewalls, MTUs, clogs    obstacles.ts
- *     loss        of datagrams; what streams lose is sent again and comes later
- *     latency     any distribution, jitter, the queue of a slow link    distributions.ts, link-queues.ts
- *     mischief    what else happens to datagrams: copies, replays, flipped bytes        mischief.ts
+ *     loss        of datagrams; streams send lost data again, later
+ *     latency     any distribution, jitter, the queue of a slow link          distributions.ts, link-queues.ts
+ *     mischief    duplicates, replays and damaged datagrams                   mischief.ts
  *
- * Hosts are indices here. Each kind of decision has its own source of randomness, and the decision about one thing
- * sent hangs on its number alone: switching one fault does not shift the decisions of another. Without faults all
- * of them are behind one check.
+ * Hosts are indices here. Each kind of decision has its own random source, and a decision about a
+ * datagram depends only on its number. So switching one fault on or off does not change other
+ * decisions. Without faults, all this is behind one check.
  * @module
  */
 import { checkInteger, optionError } from "../../kernel/index.ts";
@@ -25,21 +25,21 @@ import { Obstacles } from "./obstacles.ts";
 import { ANYBODY, WayMap } from "./ways.ts";
 import type { Way } from "./ways.ts";
 
-/** Fate of a datagram that does not arrive; otherwise its fate is its latency in ms. */
+/** Result for a datagram that does not arrive. Otherwise the result is its latency in ms. */
 export const LOST = -1;
-/** Fate of a datagram that waits in a clogged way. */
+/** Result for a datagram that waits in a clogged way. */
 export const CLOGGED = -2;
 
-/** From anybody to anybody. */
+/** All ways. */
 export const EVERY_WAY: readonly Way[] = [[ANYBODY, ANYBODY]];
 
-/** Linux' least retransmission timeout; each further one takes twice as long. */
+/** Linux' shortest retransmission timeout. Each further one is twice as long. */
 const RETRANSMIT_MS = 200;
-/** The first for a SYN. */
+/** The first one for a SYN. */
 const HANDSHAKE_RETRANSMIT_MS = 1000;
-/** A part that is lost as often as this gets through nevertheless. */
+/** After so many losses, a part gets through all the same. */
 const MAX_RETRANSMITS = 10;
-/** Lots of streams are other ones than those of datagrams. */
+/** Random numbers for streams, separate from those for datagrams. */
 const OF_STREAMS = 1;
 
 export class Network {
@@ -57,7 +57,7 @@ export class Network {
   readonly #losses = new WayMap<number>();
   readonly #queues = new LinkQueues();
   readonly #obstacles = new Obstacles();
-  /** Whether nothing but the same latency and loss for all is in force. */
+  /** Whether all links have the same latency and loss, without other faults. */
   #isPlain = true;
   readonly #counts = new FirstCounts();
   #segments = 0;
@@ -97,7 +97,8 @@ export class Network {
   }
 
   /**
-   * Everywhere, or on these ways. What is set everywhere replaces what was set of ways.
+   * Sets it for these ways. Without ways, it applies everywhere, and replaces settings for single
+   * ways.
    * @throws HearsayError `ERR_OPTION`
    */
   setLatency(latencyMs: Latency, ways: readonly Way[] = EVERY_WAY): void {
@@ -127,7 +128,7 @@ export class Network {
   }
 
   /**
-   * Bits a second that each direction of each way carries; `undefined` lets it carry all.
+   * Bits per second for each direction of these ways; `undefined` removes the limit.
    * @throws HearsayError `ERR_OPTION`
    */
   setBandwidth(bitsPerSecond: number | undefined, ways: readonly Way[] = EVERY_WAY): void {
@@ -136,7 +137,8 @@ export class Network {
   }
 
   /**
-   * Bytes of datagrams that get through these ways at most, without the headers of IP and UDP; `undefined` lets all through.
+   * Bytes of the largest datagram that gets through, without the headers of IP and UDP; `undefined`
+   * removes the limit.
    * @throws HearsayError `ERR_OPTION`
    */
   setMtu(bytes: number | undefined, ways: readonly Way[] = EVERY_WAY): void {
@@ -144,13 +146,13 @@ export class Network {
     this.obstruct((obstacles) => obstacles.narrow(bytes, ways));
   }
 
-  /** Lets `change` put obstacles into the way, or take them out of it. */
+  /** Lets `change` add or remove obstacles. */
   obstruct(change: (obstacles: Obstacles) => void): void {
     change(this.#obstacles);
     this.#settle();
   }
 
-  /** Ends all that goes wrong, and gives things the latency that they had at first. */
+  /** Ends all faults, and restores the first latency. */
   calm(): void {
     this.#obstacles.reach.repair();
     this.#obstacles.unclog(EVERY_WAY);
@@ -166,7 +168,7 @@ export class Network {
     this.mischief.set("corrupt", 0);
   }
 
-  /** Whether streams between two hosts stand still. */
+  /** Whether streams between two hosts are blocked. */
   isClogged(from: number, to: number): boolean {
     return this.#obstacles.clogs(from, to);
   }
@@ -190,19 +192,22 @@ export class Network {
   }
 
   /**
-   * Latency of a datagram that is sent on once more, or after it has waited; `LOST` if it gets nowhere. `aspect` tells
-   * why.
+   * Latency of a datagram that is sent again, or that has waited; `LOST` if it does not get
+   * through. `aspect` distinguishes several random decisions about one datagram.
    */
   again(from: number, to: number, number: number, aspect: number): number {
     if (!this.#obstacles.lets("udp", from, to)) return LOST;
     return this.#latencyOf(from, to).at(this.#againLots.unit(number, aspect));
   }
 
-  /** Sends a part of a stream along an open way: its latency in ms, with all that was lost under way. */
+  /**
+   * Sends a part of a stream on an open way. Returns its latency in ms, with the time for lost
+   * attempts.
+   */
   segment(from: number, to: number, bytes: number, isHandshake: boolean): number {
     this.#segments++;
     let latency = this.#latencyOf(from, to).at(this.#latencyRng.unit());
-    // One draw decides how often in a row it is lost: u < loss, u < loss², …
+    // One random number decides how often in a row it is lost: u < loss, u < loss², …
     const draw = this.#lossRng.unit();
     const loss = this.#losses.get(from, to) ?? this.#loss;
     let timeout = isHandshake ? HANDSHAKE_RETRANSMIT_MS : RETRANSMIT_MS;
@@ -218,7 +223,7 @@ export class Network {
     return latency + queued + this.#jitter(this.#segments, OF_STREAMS);
   }
 
-  /** Counts a part of a stream that finds no way through and waits. */
+  /** Counts a part of a stream that waits because nothing gets through. */
   hold(from: number, to: number): void {
     this.#counts.held++;
     if (!this.#obstacles.reach.reaches(from, to)) return;
@@ -226,12 +231,12 @@ export class Network {
     else if (this.#obstacles.clogs(from, to)) this.#counts.clogged++;
   }
 
-  /** Counts what had to wait in a clogged way that is full, and is lost. */
+  /** Counts a datagram that is lost because its clogged way is full. */
   overflow(): void {
     this.#counts.overflowed++;
   }
 
-  /** Counts what is seen from another address than the one that its sender has. */
+  /** Counts a datagram or dial that arrives from another address than that of its sender. */
   rewrite(): void {
     this.#counts.rewritten++;
   }

@@ -1,9 +1,9 @@
 /**
- * What does not let things through: the shape of the network and its cuts, firewalls, clogs.
+ * Obstacles in the network: its shape and cuts, firewalls, MTUs and clogs.
  *
- *     reach      nothing gets through, whatever it is        reach.ts
- *     block      nothing of UDP, or nothing of TCP
- *     mtu        no datagram that is larger: nobody cuts it up, and nobody is told
+ *     reach      nothing gets through         reach.ts
+ *     block      no UDP, or no TCP
+ *     mtu        no larger datagram: it is lost without a message
  *     clog       everything waits until the way is free
  *
  * @module
@@ -20,7 +20,7 @@ export class Obstacles {
     tcp: new WayMap<true>(),
   };
   readonly #clogged = new WayMap<true>();
-  /** Bytes of a datagram, at most. */
+  /** Bytes of the largest datagram. */
   readonly #mtu = new WayMap<number>();
 
   get areNone(): boolean {
@@ -33,7 +33,7 @@ export class Obstacles {
     for (const way of ways) this.#blocked[protocol].set(way, true);
   }
 
-  /** Takes back the blocks of these ways and of all within them. */
+  /** Ends the blocks of these ways, and of all ways within them. */
   unblock(protocol: Protocol, ways: readonly Way[]): void {
     for (const way of ways) this.#blocked[protocol].deleteWithin(way);
   }
@@ -42,17 +42,19 @@ export class Obstacles {
     for (const way of ways) this.#clogged.set(way, true);
   }
 
-  /** Frees these ways and all within them. */
+  /** Ends the clogs of these ways, and of all ways within them. */
   unclog(ways: readonly Way[]): void {
     for (const way of ways) this.#clogged.deleteWithin(way);
   }
 
-  /** Takes back a clog of exactly these ways. */
+  /** Ends a clog of exactly these ways. */
   endClog(ways: readonly Way[]): void {
     for (const way of ways) this.#clogged.delete(way);
   }
 
-  /** Datagrams have so many bytes here at most; any number for `undefined`, here and on all ways within. */
+  /**
+   * Sets the largest datagram for these ways and all within them; `undefined` removes the limit.
+   */
   narrow(bytes: number | undefined, ways: readonly Way[]): void {
     for (const way of ways) {
       this.#mtu.deleteWithin(way);

@@ -1,13 +1,13 @@
 /**
- * Where a fault of the network is.
+ * The place of a network fault.
  * @module
  */
 
 export type Place =
   | { readonly kind: "everywhere" }
-  /** All that these nodes send and all that is sent to them. */
+  /** Everything that these nodes send and receive. */
   | { readonly kind: "nodes"; readonly names: readonly string[] }
-  /** From each of some to each of others: `a b -> c`; with `both`, back as well: `a b <-> c`. */
+  /** From each of some nodes to each of others: `a b -> c`. With `both` also back: `a b <-> c`. */
   | {
       readonly kind: "way";
       readonly from: readonly string[];
@@ -15,7 +15,7 @@ export type Place =
       readonly both: boolean;
     };
 
-/** What a firewall tells apart. */
+/** The protocols that a firewall distinguishes. */
 export type Protocol = "udp" | "tcp";
 
 /** All links between all nodes. */
@@ -31,7 +31,7 @@ export function between(names: readonly string[], others: readonly string[]): Pl
   return { kind: "way", from: names, to: others, both: true };
 }
 
-/** All that these nodes send, and all that is sent to them. */
+/** Everything that these nodes send and receive. */
 export function around(...names: readonly string[]): Place {
   return { kind: "nodes", names };
 }

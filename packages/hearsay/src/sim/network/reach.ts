@@ -1,12 +1,12 @@
 /**
- * Who can reach whom, whatever the protocol.
+ * Decides which hosts can reach each other, with any protocol.
  *
- *     partition   a b │ c d          nobody reaches another group
+ *     partition   a b │ c d          no host reaches another group
  *     bridge      a b ─ c ─ d e      a group reaches those next to it
  *     ring        a ─ b ─ c ─ d ─ a  each reaches the two next to it
- *     cut         a ──✕──▶ b         one way, beside all that
+ *     cut         a ──✕──▶ b         one way, in addition to the shape
  *
- * Hosts are indices. One that has no place in the shape reaches all.
+ * Hosts are indices. A host without a place in the shape reaches all others.
  * @module
  */
 import { WayMap } from "./ways.ts";
@@ -20,12 +20,12 @@ export class Reach {
   #shape: Shape = "partition";
   readonly #cuts = new WayMap<true>();
 
-  /** Whether all reach all. */
+  /** Whether every host reaches every other. */
   get isWhole(): boolean {
     return this.#places.size === 0 && this.#cuts.size === 0;
   }
 
-  /** Puts hosts into a shape, group by group; replaces an earlier one. */
+  /** Sets the shape, group by group. It replaces an earlier one. */
   shape(shape: Shape, groups: readonly (readonly number[])[]): void {
     this.#places = new Map(groups.flatMap((hosts, place) => hosts.map((host) => [host, place])));
     this.#count = groups.length;
@@ -36,12 +36,12 @@ export class Reach {
     for (const way of ways) this.#cuts.set(way, true);
   }
 
-  /** Takes back the cuts of these ways. */
+  /** Ends the cuts of these ways. */
   mend(ways: readonly Way[]): void {
     for (const way of ways) this.#cuts.deleteWithin(way);
   }
 
-  /** Lifts the shape and all cuts. */
+  /** Ends the shape and all cuts. */
   repair(): void {
     this.#places.clear();
     this.#cuts.clear();

@@ -1,54 +1,58 @@
 /**
- * One end of a stream, as the system of its host keeps it.
+ * One end of a stream, as the operating system of its host sees it.
  * @module
  */
 import type { StreamInput } from "../../composition/index.ts";
 import type { Address, StreamId, StreamPart } from "../../kernel/index.ts";
 
-/** Bytes written that the other process has not yet read; more waits in the writing process. */
+/**
+ * Written bytes that the other process has not read yet. Further ones wait in the writing process.
+ */
 export const WINDOW_BYTES: number = 256 << 10;
 
 /** What streams need of a host. */
 export interface TcpHost {
   readonly index: number;
   readonly address: Address;
-  /** Where others see it: its own address, unless that is rewritten on the way. */
+  /** The address at which others see it: its own, unless NAT rewrites it. */
   readonly seenAs: Address;
-  /** Whether a process lives here, be it paused. */
+  /** Whether a process runs here. It can be paused. */
   readonly alive: boolean;
   /** Sockets of the process. */
   readonly sockets: Map<StreamId, Socket>;
-  /** A number for a stream that is being accepted. */
+  /** An id for a stream that is being accepted. */
   nextAccepted(): StreamId;
-  /** Hands an input to the process, at once or when it goes on. */
+  /** Gives an input to the process, now or when it continues. */
   hear(socket: Socket, input: StreamInput): void;
 }
 
-/** A run of bytes, perhaps never encoded, or a sign. */
+/** A part of a stream, either as bytes or as an object, or a signal. */
 export type Segment = Uint8Array | StreamPart | "syn" | "synAck" | "ack" | "refuse" | "fin" | "rst";
 
 /** One end of a stream: what it sends to the other end. */
 export class Socket {
   readonly host: TcpHost;
   readonly id: StreamId;
-  /** Where the stream leads; for a dialer, whoever lives there when the SYN arrives. */
+  /**
+   * The host at the other end. For a dialer, the host that has the address when the SYN arrives.
+   */
   readonly to: Address;
   other: Socket | undefined;
-  /** Index of the host at the other end, for the way there. */
+  /** Index of the host at the other end. */
   otherIndex = -1;
   connected = false;
-  /** The process hears no more of it: it has failed, was aborted, or is over. */
+  /** The process gets no more inputs of the stream: it has failed, was aborted, or is over. */
   deaf = false;
-  /** Our process has finished writing. */
+  /** This process has finished writing. */
   finishing = false;
-  /** Our process has heard that the other has. */
+  /** This process has received the end of the other side. */
   ended = false;
   finSent = false;
-  /** Written by the process, with no room in the window yet. */
+  /** Written by the process, but the window is full. */
   readonly unsent: (Uint8Array | StreamPart)[] = [];
   room: number = WINDOW_BYTES;
   wrote = false;
-  /** Sent by the system, with no way through yet. */
+  /** Sent by the system, but nothing gets through yet. */
   readonly held: Segment[] = [];
   heldSince = 0;
   lastArrival = 0;

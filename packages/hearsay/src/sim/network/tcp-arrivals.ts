@@ -1,5 +1,5 @@
 /**
- * What is to come for streams: segments under way, and what the systems of hosts have in mind.
+ * Events of streams: segments under way, and timeouts of the operating systems.
  * @module
  */
 import { ChunkOfPart } from "../../kernel/index.ts";
@@ -7,13 +7,13 @@ import type { StreamId, StreamPart } from "../../kernel/index.ts";
 import type { Segment, Socket } from "./socket.ts";
 import type { Due } from "../time/timeline.ts";
 
-/** Where it happens. */
+/** The network in which they happen. */
 export interface SegmentReceiver {
   arrive(socket: Socket, segment: Segment): void;
   giveUp(socket: Socket, since: number): void;
 }
 
-/** A chunk that is a part, never encoded. */
+/** A chunk of a part that was never encoded. */
 export class StreamPartChunk extends ChunkOfPart {
   readonly stream: StreamId;
 
@@ -46,7 +46,7 @@ export class SegmentArrival implements Due {
   }
 }
 
-/** All that was written has gone to the system. */
+/** All written data has gone to the system. */
 export class Drained implements Due {
   readonly #socket: Socket;
 
@@ -60,7 +60,7 @@ export class Drained implements Due {
   }
 }
 
-/** The system stops trying to get something through. */
+/** The system stops its attempts to send. */
 export class GiveUp implements Due {
   readonly #tcp: SegmentReceiver;
   readonly #socket: Socket;

@@ -1,18 +1,18 @@
 /**
- * Streams between hosts: ordered and reliable while there is a way, as TCP is.
+ * Streams between hosts, ordered and reliable like TCP.
  *
  *     dialer                      acceptor
- *       │ ── syn ──────────────────▶ │   nobody listens: ◀── refuse ──
+ *       │ ── syn ──────────────────▶ │   no process listens: ◀── refuse ──
  *       │ ◀────────────── synAck ──  │
  *     opened ── ack ──────────────▶ accepted
  *       │ ── data ─────────────────▶ chunk       up to 64 KiB each, at most a window under way
  *       │ ── fin ──────────────────▶ ended       the other way stays open
  *       │ ── rst ──────────────────▶ failed      an abort, or a process that was killed
  *
- * The system of a host does this, not its process: a paused process accepts and receives, and hears of it
- * when it goes on. What finds no way through waits, in order, and goes out when the way is repaired; after
- * minutes the system gives up (`timedOut`). A dial needs both ways. Room in the window returns at once,
- * acknowledgements are not simulated.
+ * The operating system of a host does this, not its process: a paused process accepts and receives,
+ * and gets the inputs when it continues. Data that does not get through waits in order until the
+ * network is repaired; after minutes the system gives up (`timedOut`). A dial needs both
+ * directions. Room in the window is known at once, because acknowledgements are not simulated.
  * @see RFC 9293; tcp(7), tcp_syn_retries and tcp_retries2
  * @module
  */
@@ -26,11 +26,11 @@ import { SegmentArrival, Drained, GiveUp, segmentSize, StreamPartChunk } from ".
 import type { SegmentReceiver } from "./tcp-arrivals.ts";
 import type { Timeline } from "../time/timeline.ts";
 
-/** The largest part that arrives at a time. */
+/** The largest part that arrives at once. */
 export const CHUNK_BYTES: number = 64 << 10;
-/** Ms until a dial into nowhere fails, as by Linux' six SYNs. */
+/** Ms until a dial without an answer fails, as after Linux' six SYNs. */
 export const DIAL_PATIENCE_MS = 127_000;
-/** Ms until a stream fails that cannot send, as by Linux' fifteen retransmissions. */
+/** Ms until a stream that cannot send fails, as after Linux' fifteen retransmissions. */
 export const SEND_PATIENCE_MS = 924_600;
 
 const FIRST_EPHEMERAL_PORT = 32_768;
@@ -40,7 +40,7 @@ export class VirtualTcp implements SegmentReceiver {
   readonly #timeline: Timeline;
   readonly #network: Network;
   readonly #hostAt: (address: Address) => TcpHost | undefined;
-  /** Sockets with something held, in the order in which they met the obstacle. */
+  /** Sockets with waiting data, in the order in which it began to wait. */
   readonly #held = new Set<Socket>();
   #dials = 0;
 
@@ -56,7 +56,7 @@ export class VirtualTcp implements SegmentReceiver {
 
   open(host: TcpHost, id: StreamId, to: Address): void {
     const socket = new Socket(host, id, to);
-    // An address where nobody ever was has no index: it is never reached.
+    // An address that no host ever had has no index, and is never reached.
     socket.otherIndex = this.#hostAt(to)?.index ?? -1;
     host.sockets.set(id, socket);
     this.#send(socket, "syn");
@@ -83,12 +83,12 @@ export class VirtualTcp implements SegmentReceiver {
     if (socket !== undefined) this.#reset(socket);
   }
 
-  /** The process of `host` has been killed: its system resets what it leaves behind. */
+  /** The process of `host` was killed: its system resets the streams. */
   kill(host: TcpHost): void {
     for (const socket of host.sockets.values()) this.#reset(socket);
   }
 
-  /** Ways may have been repaired: sends what waits and now gets through. */
+  /** Sends waiting data that gets through now, after a repair. */
   flush(): void {
     for (const socket of this.#held) {
       if (!this.#open(socket, socket.held[0] as Segment)) continue;
@@ -99,8 +99,8 @@ export class VirtualTcp implements SegmentReceiver {
   }
 
   /**
-   * The process of `socket` is about to hear `input`; false if it no longer listens. Keeps the books that
-   * hang on what a process has heard rather than on what its system has received.
+   * Called before the process of `socket` gets `input`; false if it no longer listens. Updates the
+   * state that depends on what the process has read, not on what its system has received.
    */
   heard(socket: Socket, input: StreamInput): boolean {
     if (socket.deaf) return false;
@@ -124,7 +124,7 @@ export class VirtualTcp implements SegmentReceiver {
   #reset(socket: Socket): void {
     this.#close(socket);
     socket.unsent.length = 0;
-    // A SYN that has not left yet never will.
+    // A SYN that still waits is never sent.
     if (socket.held[0] === "syn") this.#dropHeld(socket);
     else this.#send(socket, "rst");
   }
@@ -135,7 +135,7 @@ export class VirtualTcp implements SegmentReceiver {
     socket.unsent.length = 0;
   }
 
-  /** Sends what the window has room for; then FIN, or word that there is room again. */
+  /** Sends as much as the window takes; then FIN, or `writable`. */
   #pump(socket: Socket): void {
     if (!socket.connected) return;
     const { unsent } = socket;
@@ -148,7 +148,7 @@ export class VirtualTcp implements SegmentReceiver {
         this.#send(socket, next);
         continue;
       }
-      // A part that is cut up is bytes from here on.
+      // A part that is split continues as bytes.
       const bytes = next instanceof Uint8Array ? next : next.encode();
       const length = Math.min(bytes.length, most);
       if (length < bytes.length) unsent[0] = bytes.subarray(length);
@@ -224,7 +224,7 @@ export class VirtualTcp implements SegmentReceiver {
         return receiver.host.hear(receiver, { type: "ended", stream });
       case "rst":
         this.#dropHeld(receiver);
-        // Nobody has heard yet of a stream that is reset before it was accepted.
+        // The process does not know a stream that is reset before it was accepted.
         if (!receiver.connected) return this.#close(receiver);
         return receiver.host.hear(receiver, { type: "failed", stream, reason: "reset" });
       case "refuse":
@@ -256,7 +256,7 @@ export class VirtualTcp implements SegmentReceiver {
     this.#pump(dialer);
   }
 
-  /** Streams come from a port of their own, not from the one that the dialer listens on. */
+  /** Streams come from a port of their own, not from the one on which the dialer listens. */
   #ephemeral({ address, seenAs }: TcpHost): Address {
     if (seenAs !== address) this.#network.rewrite();
     const port = FIRST_EPHEMERAL_PORT + (this.#dials++ % EPHEMERAL_PORTS);
@@ -264,7 +264,7 @@ export class VirtualTcp implements SegmentReceiver {
     return parseAddress(host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`);
   }
 
-  /** @internal The system has retransmitted in vain for as long as it does. */
+  /** @internal The system gives up after its last retransmission. */
   giveUp(socket: Socket, since: number): void {
     if (!this.#held.has(socket) || socket.heldSince !== since) return;
     this.#dropHeld(socket);

@@ -1,10 +1,10 @@
 /**
  * Datagrams between hosts.
  *
- *     bytes     packet ─ encode, seal ─▶ bytes ─▶ open, decode        what a real node does
- *     objects   packet ─────────────────────────▶ packet              its exact size is counted
+ *     bytes     packet ─ encode, encrypt ─▶ bytes ─▶ decrypt, decode     as a real node does
+ *     objects   packet ──────────────────────────▶ packet                only its exact size is computed
  *
- * Both carry the same packets at the same times; `objects` saves the work where bytes prove nothing new.
+ * Both deliver the same packets at the same times. `objects` is faster.
  * @module
  */
 import type { Envelope } from "../../codec/index.ts";
@@ -20,9 +20,9 @@ import { wayKey } from "./ways.ts";
 /** How packets travel. */
 export type WireMode = "bytes" | "objects";
 
-/** What a node puts around packets. */
+/** The envelope of a node's packets. */
 export interface PacketEnvelope extends Envelope {
-  /** Whether the node's program drops packets with a checksum, because it is older than these. */
+  /** Whether the node's program drops packets with a checksum, because it is too old for them. */
   readonly refusesChecksums?: boolean;
 }
 
@@ -30,13 +30,13 @@ export interface PacketEnvelope extends Envelope {
 export interface UdpHost {
   readonly index: number;
   readonly address: Address;
-  /** Where others see it: its own address, unless that is rewritten on the way. */
+  /** The address at which others see it: its own, unless NAT rewrites it. */
   readonly seenAs: Address;
   /** A datagram has reached the host's socket. */
   receive(datagram: Datagram): void;
 }
 
-/** A host that leaves it to the network to encode and seal its packets. */
+/** A host whose packets the network encodes and encrypts. */
 export interface PacketHost extends UdpHost {
   readonly envelope: Envelope;
 }
@@ -44,7 +44,7 @@ export interface PacketHost extends UdpHost {
 /** One datagram on its way, or waiting in a socket's buffer. */
 export class Datagram implements Due {
   readonly from: Address;
-  /** Bytes of payload, envelope and all. */
+  /** Bytes of payload, with the envelope. */
   readonly size: number;
   readonly content: Uint8Array | Packet;
   readonly #target: UdpHost;
@@ -61,9 +61,9 @@ export class Datagram implements Due {
   }
 }
 
-/** Datagrams that one clogged way holds at most; more are lost. */
+/** Datagrams that can wait in one clogged way. More are lost. */
 const CLOGGED_DATAGRAMS = 1000;
-/** Lots of second latencies, by what makes them needed. */
+/** Random numbers for a second latency, by reason. */
 const OF_DUPLICATES = 1;
 const OF_REPLAYS = 2;
 const OF_UNCLOGGED = 3;
@@ -114,12 +114,12 @@ export class VirtualUdp {
     }
   }
 
-  /** Sends bytes that a node has sealed by itself. They are the network's from here on. */
+  /** Sends bytes that a node has encrypted itself. The caller must not use them afterwards. */
   sendBytes(from: UdpHost, to: Address, bytes: Uint8Array): void {
     this.#carry(from, to, bytes.length, bytes);
   }
 
-  /** @param sealed the bytes of a packet, for what happens to bytes alone */
+  /** @param sealed the bytes of a packet, for faults that need bytes */
   #carry(
     from: UdpHost,
     to: Address,
@@ -145,7 +145,7 @@ export class VirtualUdp {
     else this.#timeline.after(latency, datagram);
   }
 
-  /** Puts bytes on the wire that no node has made; `from` is what they claim. */
+  /** Sends bytes that no node has made. `from` is the address that they claim. */
   inject(from: Address, to: Address, bytes: Uint8Array): void {
     const target = this.#hostAt(to);
     if (target !== undefined) {
@@ -153,7 +153,7 @@ export class VirtualUdp {
     }
   }
 
-  /** Ways may be free again: what waits in them goes on, in its order. */
+  /** Sends waiting datagrams of ways that are free again, in their order. */
   flush(): void {
     for (const [way, stuck] of this.#clogged) {
       const { index, target } = stuck[0] as Stuck;
@@ -166,7 +166,7 @@ export class VirtualUdp {
     }
   }
 
-  /** Second copies of this datagram and of old ones. */
+  /** Sends duplicates of this datagram, and replays old ones. */
   #meddle(sent: OldDatagram, latency: number, target: UdpHost | undefined): void {
     const { mischief, datagrams: number } = this.#network;
     const old = mischief.replays(number);
@@ -200,13 +200,13 @@ export class VirtualUdp {
   }
 }
 
-/** Who reads bytes overwrites them: a second reader needs its own. */
+/** Opening a packet overwrites its bytes, so a second receiver needs a copy. */
 function copyOf(content: Uint8Array | Packet): Uint8Array | Packet {
   return content instanceof Uint8Array ? content.slice() : content;
 }
 
 /**
- * What the node at `envelope` reads in a datagram.
+ * Opens a datagram for the node with this `envelope`.
  * @throws DecodeError when the envelope cannot be opened
  */
 export function inputOf(datagram: Datagram, envelope: PacketEnvelope): NodeInput {
@@ -214,17 +214,17 @@ export function inputOf(datagram: Datagram, envelope: PacketEnvelope): NodeInput
   if (content instanceof Uint8Array) {
     return { type: "datagram", from, bytes: envelope.open(content) };
   }
-  // Objects travel only where nothing but a checksum can be around a packet.
+  // Packets travel as objects only if no envelope but a checksum is possible.
   if (envelope.refusesChecksums === true && size > content.size) throw refusedChecksum();
   return { type: "packet", from, packet: content };
 }
 
-/** How programs of before checksums see one. */
+/** The error of programs that do not know checksums. */
 export function refusedChecksum(): DecodeError {
   return new DecodeError("unsupported", "a checksum");
 }
 
-/** What the bytes of an input turn into once they are no longer valid. */
+/** Overwrites the bytes of an input that are no longer valid. */
 export function poison(bytes: Uint8Array): void {
   bytes.fill(0xdd);
 }

@@ -1,15 +1,15 @@
 /**
- * Something for the ways between hosts, where the most particular word holds:
+ * Values for the ways between hosts. The most specific one applies:
  *
- *     from a to b   ▸   from a to anybody   ▸   from anybody to b   ▸   from anybody to anybody
+ *     from a to b   ▸   from a to any host   ▸   from any host to b   ▸   everywhere
  *
  * @module
  */
 
-/** In the place of a host: whoever it is. */
+/** Stands for any host. */
 export const ANYBODY = -1;
 
-/** One way, from a host to a host or to anybody. */
+/** One way, from a host to a host, or to any. */
 export type Way = readonly [from: number, to: number];
 
 const STRIDE = 16_777_216;
@@ -36,12 +36,12 @@ export class WayMap<T> {
     );
   }
 
-  /** Takes back what was said of exactly this way. */
+  /** Removes the value of exactly this way. */
   delete([from, to]: Way): void {
     this.#values.delete(wayKey(from, to));
   }
 
-  /** The same; and if the way is one to or from anybody, of all ways of its host. */
+  /** The same; for a way to or from any host, also removes the values of all ways of its host. */
   deleteWithin([from, to]: Way): void {
     if (from === ANYBODY && to === ANYBODY) return this.clear();
     if (from !== ANYBODY && to !== ANYBODY) return this.delete([from, to]);
@@ -56,7 +56,7 @@ export class WayMap<T> {
   }
 }
 
-/** A number for a way, in which `ANYBODY` has its place. */
+/** A number for a way, which can include `ANYBODY`. */
 export function wayKey(from: number, to: number): number {
   return (from + 1) * STRIDE + to + 1;
 }

@@ -3,8 +3,8 @@
  *
  *     due timers ──▶ what the sockets have received ──▶ `afterIo`
  *
- * Each callback is a step of its own: promises settle before the next one runs. While the process is paused or busy,
- * callbacks wait in this order, as they do in a real process.
+ * Each callback is a step of its own: promises settle before the next one runs. While the process
+ * is paused or busy, callbacks wait in this order, as in a real process.
  * @module
  */
 import { later, NEVER } from "../../kernel/index.ts";
@@ -20,9 +20,9 @@ export interface LoopSurroundings {
   readonly clock: HostClock;
   /** Wall-clock ms of the virtual world since 1970. */
   readonly epochMs: () => number;
-  /** What the monotonic clock shows at the start: it has no fixed origin. */
+  /** What the monotonic clock shows at the start, because it has no fixed origin. */
   readonly startsAt: number;
-  /** A callback is about to run. */
+  /** Called before a callback runs. */
   readonly ran: () => void;
 }
 
@@ -30,7 +30,7 @@ type Task = () => void;
 
 export class EventLoop implements Clock {
   readonly #around: LoopSurroundings;
-  /** What the monotonic clock of the process is ahead of the machine's. */
+  /** How far the monotonic clock of the process is ahead of the machine's. */
   readonly #offset: number;
   readonly #timers = new Set<LoopTimer>();
   readonly #lateTimers: LoopTimer[] = [];
@@ -78,15 +78,15 @@ export class EventLoop implements Clock {
     return () => this.#forget(timer);
   }
 
-  /** What is due at the same time was received before. */
+  /** Data that is due at the same time as a timer was received before it. */
   afterIo(callback: () => void): void {
     if (this.isEnded) return void this.#bury(this.now(), callback);
     this.#around.timeline.after(0, { due: () => this.take(callback) });
   }
 
-  // What the machine brings.
+  // Called by the machine.
 
-  /** Runs a callback, now or in its turn. */
+  /** Runs a callback, now or after those that wait. */
   take(task: Task): void {
     if (this.isEnded) return;
     if (this.#isIdle) this.#run(task);
@@ -115,17 +115,17 @@ export class EventLoop implements Clock {
     this.#workOn();
   }
 
-  /** From here on each callback takes `ms`; 0 ends that. */
+  /** Makes each callback take `ms` from now on; 0 ends that. */
   slow(ms: number): void {
     this.#workMs = ms;
   }
 
-  /** The clock runs at another pace: timers are due at other times. */
+  /** The clock runs at another rate, so timers are due at other times. */
   rearm(): void {
     for (const timer of this.#timers) this.#schedule(timer);
   }
 
-  /** Nothing runs any more. */
+  /** Ends the process. No callback runs any more. */
   end(): void {
     this.#state = "ended";
     this.#timers.clear();
@@ -133,7 +133,7 @@ export class EventLoop implements Clock {
     this.#waiting.length = 0;
   }
 
-  /** @internal A timer rings. */
+  /** @internal A timer is due. */
   ring(timer: LoopTimer): void {
     if (!this.#timers.has(timer)) return;
     if (this.now() < timer.at) return this.#schedule(timer);
@@ -147,8 +147,8 @@ export class EventLoop implements Clock {
   }
 
   /**
-   * The process has ended, but the promises of its node are still open in the test: `stop` of the node settles them, and
-   * may wait meanwhile.
+   * After the end of a process, promises of its node are still open in the test. `stop` of the node
+   * settles them, and may need a timer for that.
    */
   #bury(at: Instant, callback: () => void): () => void {
     let isDue = true;
@@ -175,7 +175,8 @@ export class EventLoop implements Clock {
   #schedule(timer: LoopTimer): void {
     const { clock, timeline } = this.#around;
     let due = clock.whenShown((timer.at - this.#offset) as Instant);
-    // The sum of two numbers may lack the last bit: a timer that rings early would ring for ever.
+    // The sum of two numbers can lack the last bit. A timer that rings too early would ring again
+    // and again.
     while (this.#shown(due) < timer.at) {
       due = (due + Math.max(due, 1) * Number.EPSILON) as Instant;
     }
@@ -201,7 +202,7 @@ export class EventLoop implements Clock {
     this.#workOn();
   }
 
-  /** The next callback that waits runs as soon as the process is free. */
+  /** Runs the next waiting callback as soon as the process is free. */
   #workOn(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;

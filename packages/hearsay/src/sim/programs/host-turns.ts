@@ -1,10 +1,12 @@
 /**
- * Waits until the program has finished its present work: until its promises have settled as far as they can.
+ * Waits until a program can do nothing more at the present time: until all its promises have
+ * settled as far as possible.
  *
  *     step of virtual time ─▶ callbacks ─▶ microtasks, and theirs, … ─▶ message ─▶ next step
  *
- * Every host runs all microtasks before it delivers the next message of a channel. No real time passes. This is the
- * only file of the core that takes a global of the host: browsers, Node.js, Deno and Bun all have `MessageChannel`.
+ * Every JavaScript host runs all microtasks before it delivers the next message of a channel. No
+ * real time passes. This is the only file of the core that uses a global of the host: browsers,
+ * Node.js, Deno and Bun all have `MessageChannel`.
  * @module
  */
 

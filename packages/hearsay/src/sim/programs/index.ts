@@ -1,10 +1,11 @@
 /**
- * Ordinary programs in virtual time: nodes as `createNode` makes them, on virtual machines.
+ * Ordinary programs in virtual time: nodes of `createNode` on virtual machines.
  * @module
  */
 export { VirtualCluster } from "./virtual-cluster.ts";
 export type {
   CommonOptions,
+  MakeNode,
   NodeOrName,
   Program,
   VirtualClusterOptions,

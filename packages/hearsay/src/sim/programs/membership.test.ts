@@ -184,3 +184,28 @@ test("admitMerge keeps both sides apart, though only one of them asks", async ()
   expect([a, b, x].map((node) => node.members().length)).toEqual([2, 2, 2]);
   expect(asked).toContainEqual(["x", "y"]);
 });
+
+test("members that are replaced one after the other stay one cluster, however fast", async () => {
+  for (let seed = 1; seed <= 10; seed++) {
+    const cluster = new VirtualCluster({ seed });
+    let nodes: readonly HearsayNode[] = await cluster.form(["a0", "b0", "c0"], local);
+    for (let deployment = 1; deployment <= 3; deployment++) {
+      const next: HearsayNode[] = [];
+      for (const node of nodes) {
+        const name = `${node.name[0]}${deployment}`;
+        const fresh = await cluster.launch({ ...local, name, seeds: [node.name] });
+        await cluster.run(() => fresh.counter("requests").ready());
+        next.push(fresh);
+        await cluster.run(() => node.leave());
+        await cluster.run(() => node.stop());
+      }
+      nodes = next;
+      await cluster.sleep("3s");
+      const names = nodes.map(({ name }) => `${name} alive`);
+      for (const node of nodes) {
+        const living = rows(node, false).filter((row) => row.endsWith("alive"));
+        expect(living, `seed ${seed}`).toEqual(names);
+      }
+    }
+  }
+});

@@ -1,5 +1,5 @@
 /**
- * What a node takes from its platform, where the platform is a virtual machine.
+ * The platform of a node on a virtual machine.
  * @module
  */
 import { formatAddress, HearsayError, parseIp, splitHostPort } from "../../kernel/index.ts";
@@ -9,7 +9,7 @@ import { CountedNonces, virtualAead } from "../secrets/virtual-aead.ts";
 import type { EventLoop } from "./event-loop.ts";
 import type { VirtualMachine } from "./virtual-machine.ts";
 
-/** @param run a number that no other process has: nonces must not repeat under one key */
+/** @param run a number that no other process has, because nonces must not repeat under one key */
 export function virtualPorts(
   machine: VirtualMachine,
   loop: EventLoop,
@@ -29,7 +29,7 @@ export function virtualPorts(
   };
 }
 
-/** Machines go by the names of their nodes. */
+/** Machines have the names of their nodes. */
 function resolverOf(named: (name: string) => VirtualMachine | undefined): Resolver {
   return {
     async resolve(seed: string, defaultPort: number): Promise<readonly Address[]> {

@@ -1,9 +1,9 @@
 /**
- * Lets virtual time pass while programs wait for something.
+ * Lets virtual time pass while programs wait.
  *
- *     program ─ await ─▶ no microtask waits ─▶ one step of virtual time ─▶ its promises settle ─▶ program …
+ *     program ─ await ─▶ no microtask is left ─▶ one step of virtual time ─▶ its promises settle ─▶ program …
  *
- * Time stands still as long as any program can go on, and when none waits.
+ * Time stands still while a program can continue, and when no program waits.
  * @module
  */
 import { HearsayError, later } from "../../kernel/index.ts";
@@ -11,10 +11,10 @@ import type { Instant } from "../../kernel/index.ts";
 import type { Timeline } from "../time/timeline.ts";
 import { HostTurns } from "./host-turns.ts";
 
-/** More callbacks at one instant mean that time does not move. */
+/** With more callbacks at one moment, time does not move. */
 const MAX_AT_ONCE = 100_000;
 
-/** A program that waits. */
+/** A waiting program. */
 interface Run {
   readonly startedAt: Instant;
   readonly endsAt: Instant;
@@ -26,21 +26,22 @@ export class Runs {
   readonly #runs = new Set<Run>();
   #turns: HostTurns | undefined;
   #hasRun = false;
-  /** Callbacks at the present instant. */
+  /** Callbacks at the present moment. */
   #atOnce = 0;
 
   constructor(timeline: Timeline) {
     this.#timeline = timeline;
   }
 
-  /** A callback of a program is about to run. Its promises settle before time goes on. */
+  /** Called before a callback of a program runs. Its promises settle before time continues. */
   ran(): void {
     this.#hasRun = true;
   }
 
   /**
    * Runs a program until its promise settles.
-   * @throws HearsayError `ERR_STALLED` if it is still open after `withinMs`, or when nothing is left that could settle it
+   * @throws HearsayError `ERR_STALLED` if it is still open after `withinMs`, or if no event is left
+   * that could settle it
    */
   run<T>(program: () => T | Promise<T>, withinMs: number): Promise<T> {
     return new Promise<T>((resolve, reject) => {
@@ -60,13 +61,15 @@ export class Runs {
     for (const run of this.#runs) this.#end(run, error);
   }
 
-  /** All microtasks have run, so each program has gone as far as it can at the present time. */
+  /**
+   * All microtasks have run: each program has done everything that is possible at the present time.
+   */
   #turn(): void {
     try {
       this.#hasRun = false;
       while (!this.#hasRun && this.#runs.size > 0) this.#step();
     } catch (error) {
-      // A callback of a program has thrown, which ends a real process, too.
+      // A callback of a program has thrown. This would end a real process, too.
       this.fail(error);
     }
     if (this.#runs.size > 0) return this.#turns?.request();

@@ -29,6 +29,49 @@ describe("a map keeps what was written", () => {
     });
   });
 
+  test.each([
+    ["one holder", ["a"]],
+    ["two holders", ["a", "b"]],
+  ])("a map is complete when a very busy newcomer is ready: %s", async (_, names) => {
+    const cluster = new VirtualCluster({ seed: 4 });
+    await cluster.run(async () => {
+      const holders = await cluster.form(names);
+      const maps = holders.map((node) => node.map("docs"));
+      await Promise.all(maps.map((map) => map.ready()));
+      for (let i = 0; i < 3000; i++) await maps[0]?.set(`k${i}`, "x".repeat(500));
+      await cluster.until(() => maps.every((map) => map.size === 3000));
+      const c = await cluster.launch({ name: "c", seeds: ["a"] });
+      cluster.slow(c, 50);
+      await c.map("docs").ready();
+      expect(c.map("docs").size).toBe(3000);
+    });
+  });
+
+  test("nodes that start together are ready with all that another one has", async () => {
+    const cluster = new VirtualCluster({ seed: 5, network: { loss: 0.1 } });
+    await cluster.run(async () => {
+      const holder = await cluster.launch({ name: "holder" });
+      for (let i = 0; i < 500; i++) await holder.map("docs").set(`k${i}`, "x".repeat(500));
+      const names = ["a", "b", "c", "d", "e", "f"];
+      const sizes = names.map(async (name) => {
+        const node = await cluster.launch({ name, seeds: ["holder"] });
+        await node.map("docs").ready();
+        return node.map("docs").size;
+      });
+      expect(await Promise.all(sizes)).toEqual(names.map(() => 500));
+    });
+  });
+
+  test("nodes of a new cluster do not wait for each other", async () => {
+    const cluster = new VirtualCluster({ seed: 6 });
+    await cluster.run(async () => {
+      const nodes = await cluster.form(["a", "b", "c", "d"]);
+      const before = cluster.now();
+      await Promise.all(nodes.map((node) => node.map("docs").ready()));
+      expect(cluster.now() - before).toBeLessThan(1000);
+    });
+  });
+
   test("a map works however many runs have written to it", async () => {
     const cluster = new VirtualCluster({ seed: 2 });
     const options = { ...local, seeds: ["a"], maps: { limits: { maxReplicas: 8 } } };
@@ -51,6 +94,8 @@ describe("a map keeps what was written", () => {
     ["an hour behind", "late", (): number => -3_600_000],
     ["an hour ahead", "early", (): number => 3_600_000],
     ["never set, and shows the first hours of 1970", "late", (ms: number): number => 1e7 - ms],
+    ["never set, and shows the first second of 1970", "late", (ms: number): number => -ms],
+    ["far beyond the last stamp", "early", (): number => 3.15e12],
   ] as const)("a clock that is %s", (_, name, stepFrom) => {
     test("does not lose a write, nor a deletion, that was acknowledged", async () => {
       const cluster = new VirtualCluster({ seed: 3 });
@@ -95,6 +140,48 @@ describe("a map keeps what was written", () => {
     });
   });
 
+  test("writes at the same moment travel together, and each is confirmed", async () => {
+    const cluster = new VirtualCluster({ seed: 18 });
+    await cluster.run(async () => {
+      const nodes = await cluster.form(["a", "b", "c"]);
+      for (const node of nodes) await node.map("m").ready();
+      const map = nodes[0].map("m");
+      const before = nodes[0].stats().packetsSent;
+      const keys = Array.from({ length: 200 }, (_, i) => `key ${i}`);
+      await Promise.all(keys.map((key) => map.set(key, "x".repeat(20), { copies: 2 })));
+      expect(nodes[0].stats().packetsSent - before).toBeLessThan(60);
+      expect(nodes.map((node) => node.map("m").size)).toEqual([200, 200, 200]);
+    });
+  });
+
+  test("bursts of writes take links that end when there are no more of them", async () => {
+    const cluster = new VirtualCluster({ seed: 3 });
+    await cluster.run(async () => {
+      const nodes = await cluster.form(["a", "b", "c"], local);
+      const maps = nodes.map((node) => node.map<number>("figures"));
+      await Promise.all(maps.map((map) => map.ready()));
+      const burst = (value: number): Promise<unknown> => {
+        const keys = Array.from({ length: 90 }, (_, i) => `${i}`);
+        return Promise.all(
+          keys.map((key) => nodes[0].map("figures").set(key, value, { copies: 1 })),
+        );
+      };
+      await burst(1);
+      await cluster.sleep(100);
+      expect(nodes[0].stats().links).toBe(2);
+      const before = nodes[0].stats().packetsSent;
+      const startedAt = cluster.now();
+      await burst(2);
+      expect(cluster.now() - startedAt).toBeLessThan(5);
+      expect(nodes[0].stats().packetsSent - before).toBeLessThan(5);
+      await cluster.until(() => maps.every((map) => map.get("89") === 2));
+      await cluster.sleep("70s");
+      expect(nodes.map((node) => node.stats().links)).toEqual([0, 0, 0]);
+      await burst(3);
+      await cluster.until(() => maps.every((map) => map.get("89") === 3));
+    });
+  });
+
   test("two nodes go on when the clock of one is set back", async () => {
     const cluster = new VirtualCluster({ seed: 7 });
     await cluster.run(async () => {
@@ -110,6 +197,53 @@ describe("a map keeps what was written", () => {
       await cluster.sleep("5s");
       expect(a.map("m").get("k")).toBe(2);
     });
+  });
+});
+
+test("maps are equal, and writes are kept, while most clocks are wrong by an hour or by years", async () => {
+  const cluster = new VirtualCluster({ seed: 16 });
+  await cluster.run(async () => {
+    const nodes = await cluster.form(["a", "b", "c"], local);
+    const open = (node: HearsayNode) => [
+      node.map("m"),
+      node.map("both", { conflict: "observed-remove" }),
+    ];
+    for (const map of nodes.flatMap(open)) await map.ready();
+    const [a, b, c] = nodes;
+    for (const step of ["+1h", "+87600h"] as const) {
+      for (const name of ["a", "c"]) cluster.stepClock(name, step);
+      for (const map of open(a)) for (const key of ["k", "gone"]) await map.set(key, step);
+      await cluster.sleep("2s");
+      // The clock of c stays wrong, and is now the only one.
+      cluster.stepClock("a", step === "+1h" ? "-1h" : "-87600h");
+      await cluster.sleep("2s");
+      for (const map of open(b)) {
+        await map.set("k", `${step}, later`);
+        await map.delete("gone");
+      }
+      await cluster.sleep("2s");
+      for (const map of [a, b, c].flatMap(open)) {
+        expect([...map.entries()]).toEqual([["k", `${step}, later`]]);
+      }
+    }
+  });
+});
+
+test("members have state that all can read, whatever their clocks show when they start again", async () => {
+  const cluster = new VirtualCluster({ seed: 17 });
+  await cluster.run(async () => {
+    await cluster.form(["a", "b", "c"], local);
+    for (const step of ["-1h", "+30h", "-8760h", "+87600h"]) {
+      await cluster.kill("a");
+      cluster.stepClock("a", step);
+      await cluster.restart("a");
+      for (const { name, state } of cluster.nodes) state.set("clock", `${name} ${step}`);
+      await cluster.sleep("10s");
+      for (const { state } of cluster.nodes) {
+        for (const name of ["a", "b", "c"])
+          expect(state.get(name, "clock")).toBe(`${name} ${step}`);
+      }
+    }
   });
 });
 
@@ -189,10 +323,38 @@ test("values with a time to live end on all nodes, and not before", async () => 
       ]);
     }
     expect(nodes[0].set("tags").size).toBe(0);
-    expect(seen).toEqual(["set short", "set long", "set kept", "set kept", "delete short"]);
+    // The two writes of "kept" come together, as one change.
+    expect(seen).toEqual(["set short", "set long", "set kept", "delete short"]);
     await cluster.sleep("20s");
     expect([...nodes, late].flatMap(open).map((map) => map.size)).toEqual([1, 1, 1, 1, 1, 1]);
     await expect(nodes[0].map("m").set("k", 1, { ttlMs: 0 })).rejects.toThrow("ttlMs");
+  });
+});
+
+test("a closed map leaves no snapshot, unless this node alone has it", async () => {
+  const cluster = new VirtualCluster({ seed: 15 });
+  await cluster.run(async () => {
+    const [a, b] = await cluster.form(["a", "b"], { ...local, maps: { snapshots: "data" } });
+    const files = (): string[] => cluster.disk("a").files.filter((file) => file.startsWith("data"));
+    for (const name of ["shared", "kept", "alone"]) {
+      if (name !== "alone") await b.map(name).ready();
+      await a.map(name).ready();
+      await a.map(name).set("k", 1);
+    }
+    await cluster.sleep("1s");
+    expect(files()).toEqual(["data/shared", "data/kept", "data/alone"]);
+    await a.map("shared").set("k", 2);
+    await a.map("shared").close();
+    await a.map("kept").close({ keepSnapshot: true });
+    await a.map("alone").close();
+    await cluster.sleep("10s");
+    expect(files()).toEqual(["data/kept", "data/alone"]);
+    await a.map("alone").ready();
+    expect(a.map("alone").get("k")).toBe(1);
+    await a.map("alone").close({ keepSnapshot: false });
+    expect(files()).toEqual(["data/kept"]);
+    const wrong = { keep: true } as object;
+    await expect(a.map("alone").close(wrong)).rejects.toThrow("keepSnapshot");
   });
 });
 
@@ -213,5 +375,37 @@ test("what was closed can be opened again, and has what others kept", async () =
     const again = a.map("m");
     await again.ready();
     expect(again.get("k")).toBe(1);
+  });
+});
+
+test.each(["last-writer-wins", "observed-remove"] as const)(
+  "a value that has expired in a snapshot does not come back: %s",
+  async (conflict) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const node = await cluster.launch({ name: "a", maps: { snapshots: "data" } });
+      await node.map("sessions", { conflict }).set("ann", 1, { ttlMs: 20_000 });
+      await node.map("sessions").set("bob", 2, { ttlMs: 200_000 });
+      await cluster.sleep("10s");
+      await cluster.kill("a");
+      await cluster.sleep("30s");
+      const sessions = (await cluster.restart("a")).map("sessions", { conflict });
+      await sessions.ready();
+      expect([...sessions.entries()]).toEqual([["bob", 2]]);
+    });
+  },
+);
+
+test("expired keys of the state make room, also while the node's timers are late", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const { state } = await cluster.launch({ name: "a", state: { maxKeys: 2 } });
+    state.set("first", 1, { ttlMs: 100 });
+    state.set("stays", 2);
+    cluster.pause("a");
+    await cluster.sleep("1s");
+    state.set("next", 3);
+    expect([...state.of("a").keys()]).toEqual(["stays", "next"]);
+    expect(() => state.set("more", 4)).toThrow("limit of 2 keys");
   });
 });

@@ -1,5 +1,5 @@
 /**
- * What has happened in a virtual cluster, for people to read and for runs to be compared.
+ * The history of a virtual cluster: lines for people, and a checksum to compare runs.
  *
  *      1204ms  test  partition a | b c
  *      2911ms  b     suspects a: no ack
@@ -12,9 +12,9 @@ import type { Address, Instant } from "../../kernel/index.ts";
 import type { HearsayEvent, HearsayNode } from "../../runtime/index.ts";
 import { sentence } from "../cluster/transcript.ts";
 
-/** News of members; the rest is the application's affair. */
+/** Events about members. Others are for the application. */
 const TOLD = ["join", "suspect", "alive", "update", "leave", "fail", "conflict"] as const;
-/** Lines that are kept; the oldest are left out. */
+/** Lines that are kept. Older ones are removed. */
 const MAX_LINES = 10_000;
 const TIME_WIDTH = 7;
 const NAME_WIDTH = 6;
@@ -40,7 +40,7 @@ export class Story {
     return this.#lines.map((line) => `${line}\n`).join("");
   }
 
-  /** A sum of everything that has reached a node, and when. */
+  /** A checksum of everything that nodes have received, and when. */
   get fingerprint(): string {
     return (this.#hash >>> 0).toString(16).padStart(8, "0");
   }
@@ -53,7 +53,7 @@ export class Story {
 
   follow(node: HearsayNode): void {
     const nameOf = (address: Address): string => {
-      // By host alone: streams come from ports that nothing listens on.
+      // Only by host, because streams come from ports on which no process listens.
       const host = addressHost(address);
       return this.#machines().find((one) => addressHost(one.address) === host)?.name ?? address;
     };

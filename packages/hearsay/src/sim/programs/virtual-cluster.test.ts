@@ -77,6 +77,16 @@ describe("programs", () => {
     });
   });
 
+  test("a process that is replaced at once has streams of its own", async () => {
+    const cluster = new VirtualCluster({ seed: 3 });
+    await cluster.run(async () => {
+      await cluster.form(["a", "b", "c"]);
+      const node = await cluster.restart("c");
+      await cluster.sleep("100ms");
+      expect(node.members()).toHaveLength(3);
+    });
+  });
+
   test("a program runs beside its node, with timers of its own, and again after a restart", async () => {
     const cluster = new VirtualCluster({ seed: 4 });
     const beats: string[] = [];
@@ -308,14 +318,16 @@ describe("machines", () => {
       const a = cluster.createNode({ name: "a", bind: "127.0.0.1:7001" });
       const b = cluster.createNode({ name: "b", bind: "127.0.0.1:0", seeds: ["127.0.0.1:7001"] });
       const c = cluster.createNode({ name: "c", seeds: ["b"] });
-      for (const node of [a, b, c]) await node.start();
-      expect([a, b, c].map(({ address }) => address)).toEqual([
+      const d = cluster.createNode({ name: "d", bind: "127.0.0.1:0", seeds: ["b"] });
+      for (const node of [a, b, c, d]) await node.start();
+      expect([a, b, c, d].map(({ address }) => address)).toEqual([
         "127.0.0.1:7001",
         "127.0.0.1:49152",
         "10.0.0.3:7946",
+        "127.0.0.1:49153",
       ]);
-      await cluster.until(() => c.members().length === 3);
-      const taken = cluster.createNode({ name: "d", bind: "127.0.0.1:7001" });
+      await cluster.until(() => c.members().length === 4);
+      const taken = cluster.createNode({ name: "e", bind: "127.0.0.1:7001" });
       await expect(taken.start()).rejects.toMatchObject({ code: "ERR_ADDRESS_IN_USE" });
       await expect(a.join("nowhere")).rejects.toMatchObject({ code: "ERR_JOIN" });
     });
@@ -409,6 +421,26 @@ describe("time", () => {
       }, "1s");
     });
     await expect(cluster.sleep("5s")).rejects.toThrow("in a timer");
+  });
+
+  test("so does what a handler throws, unless the program listens for it", async () => {
+    const cluster = new VirtualCluster();
+    const [a, b] = await cluster.form(["a", "b"], local);
+    const broken = (): void => {
+      throw new Error("in a watcher");
+    };
+    a.map("flags").watch(broken);
+    await expect(
+      cluster.run(async () => {
+        await a.map("flags").set("dark", true);
+        await cluster.sleep("1s");
+      }),
+    ).rejects.toThrow("in a watcher");
+    const troubles: string[] = [];
+    b.on("trouble", ({ error }) => troubles.push(error.message));
+    b.map("flags").watch(broken);
+    await cluster.until(() => troubles.length > 0);
+    expect(troubles[0]).toContain("in a watcher");
   });
 });
 

@@ -18,7 +18,7 @@
  */
 import { HearsayError, optionError, Sfc32 } from "../../kernel/index.ts";
 import { HearsayNode, resolveNodeOptions } from "../../runtime/index.ts";
-import type { NodeOptions } from "../../runtime/index.ts";
+import type { NodeOptions, Ports } from "../../runtime/index.ts";
 import { HostClock } from "../world/host-clock.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
 import { Timeline } from "../time/timeline.ts";
@@ -41,7 +41,18 @@ export interface VirtualClusterOptions {
   readonly network?: NetworkOptions;
   /** Ms since 1970 that wall clocks show at the beginning. @default 1700000000000 */
   readonly wallMs?: number;
+  /**
+   * Makes each node on its virtual platform, such as one of another release of hearsay.
+   * @default a node of this release
+   */
+  readonly makeNode?: MakeNode;
 }
+
+/**
+ * Makes a node from its options, and from the platform on which it will run. Returns `undefined`
+ * for a node of this release.
+ */
+export type MakeNode = (options: NodeOptions, ports: Ports) => HearsayNode | undefined;
 
 /** A node, or its name. */
 export type NodeOrName = string | { readonly name: string };
@@ -82,13 +93,16 @@ export class VirtualCluster {
   readonly #story: Story;
   /** The test's own clock and timers, which no fault changes. */
   readonly #test: VirtualPlatform;
+  readonly #makeNode: MakeNode | undefined;
   #processes = 0;
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor({ seed = 1, network, wallMs = FIRST_WALL_MS }: VirtualClusterOptions = {}) {
+  constructor(options: VirtualClusterOptions = {}) {
+    const { seed = 1, network, wallMs = FIRST_WALL_MS, makeNode } = options;
     if (!Number.isInteger(seed) || seed < 0 || seed > 0xffff_ffff) {
       throw optionError("seed", "a whole number in 0..2**32-1", seed);
     }
+    this.#makeNode = makeNode;
     const timeline = this.#timeline;
     const epochMs = (): number => wallMs + timeline.now;
     const ran = (): void => this.#runs.ran();
@@ -126,14 +140,17 @@ export class VirtualCluster {
     const named = (other: string): VirtualMachine | undefined => this.#machines.get(other);
     const run = ++this.#processes;
     const ports = virtualPorts(machine, machine.boot(), this.#rng.fork(), run, named);
-    const node = new HearsayNode<Metadata>(resolved, ports);
+    // What a handler throws ends the test, unless the application listens for it.
+    const unheard = ({ cause }: HearsayError): void => this.#runs.fail(cause);
+    const made = this.#makeNode?.(options as NodeOptions, { ...ports, unheard });
+    const node = made ?? new HearsayNode<Metadata>(resolved, { ...ports, unheard });
     this.#tenancies.set(name, {
       node: node as HearsayNode,
       options: options as NodeOptions,
       program: undefined,
     });
     this.#story.follow(node as HearsayNode);
-    return node;
+    return node as HearsayNode<Metadata>;
   }
 
   /** Creates and starts a node, and runs a program beside it. If the program throws, the test's `run` rejects. */

@@ -24,12 +24,12 @@ interface DiskUser {
 export class VirtualDisk {
   /** Whether writes fail because there is no room. */
   isFull = false;
-  /** Whether reads and writes fail because they are not allowed. */
+  /** Whether reads and writes fail because of missing rights. */
   isDenied = false;
   /** Ms that each access takes. */
   delayMs = 1;
   readonly #files = new Map<string, Uint8Array>();
-  /** What each file held before its last write; `undefined` if there was no file. */
+  /** The content of each file before its last write; `undefined` if there was no file. */
   readonly #former = new Map<string, Uint8Array | undefined>();
   /** Accesses under way: what ends each, and its process. */
   readonly #open = new Map<() => void, DiskUser>();
@@ -57,7 +57,9 @@ export class VirtualDisk {
     }
   }
 
-  /** Puts back what a file held before its last write. @param path @default every file */
+  /**
+   * Restores the content that a file had before its last write. @param path @default every file
+   */
   undo(path?: string): void {
     for (const file of path === undefined ? this.files : [path]) {
       if (!this.#former.has(file)) continue;
@@ -87,7 +89,10 @@ export class VirtualDisk {
     this.delayMs = 1;
   }
 
-  /** @internal A process has ended: its accesses end without an effect, so that nothing waits for them. */
+  /**
+   * @internal A process has ended. Its accesses end without an effect, so that no promise stays
+   * open.
+   */
   release(user: DiskUser): void {
     for (const [end, owner] of this.#open) if (owner === user) end();
   }
@@ -116,6 +121,14 @@ export class VirtualDisk {
           const previous = this.#files.get(prefix + map);
           if (previous !== undefined) this.#files.set(previousOf(prefix + map), previous);
           this.#put(prefix + map, bytes);
+        });
+      },
+      delete: (map) => {
+        return this.#access(user, undefined, () => {
+          for (const path of [prefix + map, previousOf(prefix + map)]) {
+            this.#files.delete(path);
+            this.#former.delete(path);
+          }
         });
       },
       setAside: (map) => {

@@ -1,7 +1,7 @@
 /**
  * A virtual machine: its address, clocks and disk, and the process that runs there.
  *
- *     createNode ─▶ process ─ kill ─▶ nothing runs ─ createNode ─▶ process …
+ *     createNode ─▶ process ─ kill ─▶ no process ─ createNode ─▶ process …
  *                     the address, the clocks and the disk stay
  *
  * @module
@@ -21,7 +21,7 @@ import { EventLoop } from "./event-loop.ts";
 import { VirtualDisk } from "./virtual-disk.ts";
 import { VirtualTransport } from "./virtual-transport.ts";
 
-/** What a machine takes from its cluster. */
+/** What a machine needs of its cluster. */
 export interface VirtualMachineSurroundings {
   readonly timeline: Timeline;
   readonly udp: VirtualUdp;
@@ -29,16 +29,19 @@ export interface VirtualMachineSurroundings {
   readonly addresses: AddressBook<VirtualMachine>;
   /** Wall-clock ms of the virtual world since 1970. */
   readonly epochMs: () => number;
-  /** A callback of a process is about to run. */
+  /** Called before a callback of a process runs. */
   readonly ran: () => void;
-  /** Something has reached the socket of a process. */
+  /** Called when the socket of a process receives something. */
   readonly received: (machine: VirtualMachine, content: Uint8Array | string) => void;
 }
 
 const FIRST_FREE_PORT = 49_152;
-/** A process has run for so long at least when it creates its node. */
+/** Least age of a process when it creates its node. */
 const STARTUP_MS = 100;
-/** Some have run for up to two days, so that a protocol which counts from 0 fails here as on sockets. */
+/**
+ * Some processes have run for up to two days, so that a protocol which counts from 0 fails here as
+ * on sockets.
+ */
 const MAX_DOUBLINGS = 20;
 
 export class VirtualMachine implements UdpHost, TcpHost {
@@ -73,7 +76,7 @@ export class VirtualMachine implements UdpHost, TcpHost {
     return this.#address;
   }
 
-  /** Whether a process listens here, be it paused. */
+  /** Whether a process runs here. It can be paused. */
   get alive(): boolean {
     return this.#transport !== undefined;
   }
@@ -82,7 +85,7 @@ export class VirtualMachine implements UdpHost, TcpHost {
     return this.#loop;
   }
 
-  /** Starts a process; another one has ended before. */
+  /** Starts a process after the earlier one has ended. */
   boot(): EventLoop {
     const { timeline, epochMs, ran } = this.#around;
     const startsAt =
@@ -101,7 +104,7 @@ export class VirtualMachine implements UdpHost, TcpHost {
     this.disk.release(loop);
   }
 
-  /** From here on the clocks are fast by this share. */
+  /** Makes the clocks fast by this share from now on. */
   drift(share: number): void {
     this.clock.drift(share, this.#around.timeline.now);
     this.#loop?.rearm();
@@ -128,7 +131,7 @@ export class VirtualMachine implements UdpHost, TcpHost {
     return transport;
   }
 
-  // What the network brings.
+  // Called by the network.
 
   receive(datagram: Datagram): void {
     if (this.#transport === undefined) return;
@@ -146,12 +149,21 @@ export class VirtualMachine implements UdpHost, TcpHost {
     this.#transport.hear(socket, input);
   }
 
-  /** `0.0.0.0` is the machine's own address, and port 0 a free one. Every other address is taken as it is. */
+  /**
+   * `0.0.0.0` means the machine's own address, and port 0 a free one. Every other address is used
+   * as it is.
+   */
   #wanted(host: string, port: number): Address {
     const own = addressBytes(addressOfIndex(this.index));
     const asked = parseIp(host);
     const ip = asked === undefined || asked.every((byte) => byte === 0) ? own : asked;
-    return formatAddress(ip, port === 0 ? this.#nextPort++ : port) as Address;
+    if (port !== 0) return formatAddress(ip, port) as Address;
+    const { addresses } = this.#around;
+    // Several machines may share an address, such as 127.0.0.1.
+    let free: Address;
+    do free = formatAddress(ip, this.#nextPort++) as Address;
+    while (addresses.at(free) !== undefined);
+    return free;
   }
 
   #move(address: Address): void {

@@ -54,7 +54,7 @@ export class VirtualMachines {
     return this.#machines.get(name);
   }
 
-  /** The machine of this name, new if there was none. */
+  /** The machine with this name. Creates it if there is none. */
   need(name: string): VirtualMachine {
     const known = this.#machines.get(name);
     if (known !== undefined) return known;

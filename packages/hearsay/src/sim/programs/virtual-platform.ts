@@ -1,5 +1,5 @@
 /**
- * What a program takes from its platform in virtual time: clocks, timers and randomness.
+ * The platform of a program in virtual time: clocks, timers and random numbers.
  * @module
  */
 import { later } from "../../kernel/index.ts";

@@ -29,7 +29,7 @@ export interface TransportSurroundings {
   readonly tcp: VirtualTcp;
   /** Whether there is no UDP socket. */
   readonly tcpOnly: boolean;
-  /** Takes the address that the process asks for. @throws HearsayError `ERR_ADDRESS_IN_USE` */
+  /** Opens the address that the process wants. @throws HearsayError `ERR_ADDRESS_IN_USE` */
   bind(transport: VirtualTransport): Address;
   released(): void;
 }
@@ -74,10 +74,11 @@ export class VirtualTransport implements Transport {
   }
 
   async close(): Promise<void> {
-    if (this.#state === "bound") {
-      const { host, tcp, released } = this.#around;
+    const { host, loop, tcp, released } = this.#around;
+    // The sockets of a process that was killed are gone already: those at hand belong to the next one.
+    if (this.#state === "bound" && !loop.isEnded) {
       for (const socket of host.sockets.values()) {
-        // What has ended on our side stays ended; the rest breaks.
+        // A direction that this side has ended stays ended; the other one breaks.
         if (socket.finishing) socket.deaf = true;
         else tcp.abort(host, socket.id);
       }
@@ -89,18 +90,18 @@ export class VirtualTransport implements Transport {
     this.#streams.clear();
   }
 
-  /** A datagram has reached the machine; false if there is no room for it. */
+  /** The machine has received a datagram; false if there is no room for it. */
   receive({ from, content, size }: Datagram): boolean {
     if (this.#around.tcpOnly) return true;
     const bytes = content as Uint8Array;
     return this.#around.loop.takeDatagram(size, () => {
       this.#listener?.datagram(from, bytes);
-      // Bytes are lent for the call: whatever keeps them finds that out here.
+      // Bytes are only valid during the call. This shows if a handler keeps them.
       poison(bytes);
     });
   }
 
-  /** A stream has reached the machine, or something on it. */
+  /** The machine has received a stream, or data on it. */
   hear(socket: Socket, input: StreamInput): void {
     this.#around.loop.take(() => {
       if (this.#listener !== undefined && this.#around.tcp.heard(socket, input)) {
@@ -122,7 +123,7 @@ export class VirtualTransport implements Transport {
       case "writable":
         return listener?.writable();
       case "chunk": {
-        // The writer's bytes may be shared.
+        // The caller may change its bytes afterwards.
         const lent = input.bytes.slice();
         listener?.chunk(lent);
         return poison(lent);

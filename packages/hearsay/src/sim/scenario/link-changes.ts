@@ -6,7 +6,7 @@ import { assertNever } from "../../kernel/index.ts";
 import type { WorldLinks } from "../world/world-links.ts";
 import type { LinkCommand, ScenarioCommand, ShapeCommand } from "./scenario-command.ts";
 
-/** A command that needs the links between nodes, and nothing else. */
+/** A command that only needs the links between nodes. */
 export type LinkChange = ShapeCommand | Exclude<LinkCommand, { type: "calm" | "renew" }>;
 
 const LINK_CHANGES: ReadonlySet<ScenarioCommand["type"]> = new Set<LinkChange["type"]>([

@@ -1,5 +1,5 @@
 /**
- * Scenarios written as code: the commands of the text files as methods.
+ * Scenarios written as code: the commands of scenario files as methods.
  *
  *     const { text, cluster } = scenario()
  *       .cluster("a b c d e", { preset: "local", seed: 7 })
@@ -9,8 +9,9 @@
  *       .runUntilAgreed("30s")
  *       .play();
  *
- * Names, places, times and shares may be written as in the files (`"n1..n8"`, `"a -> b"`, `"2s"`, `"5%"`); times may
- * be numbers of ms, and shares numbers in `0..1`. `String(scenario)` is the file's text, what happened left out.
+ * Names, places, times and shares can be written as in the files (`"n1..n8"`, `"a -> b"`, `"2s"`,
+ * `"5%"`). Times can also be numbers of ms, and shares numbers in `0..1`. `String(scenario)` is the
+ * file's text without results.
  * @module
  */
 import type { Address } from "../../kernel/index.ts";
@@ -39,7 +40,7 @@ export type Time = number | string;
 /** In `0..1`, or `"5%"`. */
 export type Share = number | string;
 
-/** What `cluster` takes beside names: what is not named here is an option of membership. */
+/** Options of `cluster`. Names that are not listed here are options of membership. */
 export interface ClusterSettings {
   readonly seed?: number;
   readonly latency?: Latency;
@@ -48,11 +49,11 @@ export interface ClusterSettings {
   readonly [option: string]: unknown;
 }
 
-/** What came of a scenario. */
+/** The result of a scenario. */
 export interface ScenarioStory {
-  /** The scenario with what happened below its commands, as a file has it. */
+  /** The scenario with its results below the commands, as in a file. */
   readonly text: string;
-  /** What happened alone. */
+  /** Only the results. */
   readonly said: readonly string[];
   readonly cluster: Cluster;
 }
@@ -72,7 +73,7 @@ export class Scenario {
     return this.#commands;
   }
 
-  /** A remark that the text shows. */
+  /** Adds a comment to the text. */
   note(remark: string): this {
     const texts = remark.split("\n").map((line) => `# ${line}`);
     for (const text of texts) this.#lines.push({ number: this.#lines.length + 1, text });
@@ -88,7 +89,7 @@ export class Scenario {
     return this;
   }
 
-  /** Starts nodes that know each other. */
+  /** Starts nodes that are members of one cluster. */
   cluster(names: Names, settings: ClusterSettings = {}): this {
     const { latency, loss, seeds, ...rest } = settings;
     return this.#say("cluster", namesText(names), [
@@ -99,7 +100,9 @@ export class Scenario {
     ]);
   }
 
-  /** Nodes that know nobody yet; one of them may live at an address, or go by the name of another. */
+  /**
+   * Adds nodes that have not joined. One of them can have an address, or the name of another node.
+   */
   add(
     names: Names,
     { at, as }: { readonly at?: Address | string; readonly as?: string } = {},
@@ -123,12 +126,12 @@ export class Scenario {
     return this.#say("tags", name, settings);
   }
 
-  /** Ends nodes without a word. */
+  /** Kills nodes. */
   kill(names: Names): this {
     return this.#say("kill", namesText(names));
   }
 
-  /** Starts killed nodes again, with what they remember or without. */
+  /** Starts killed nodes again, with the memory of their application or without. */
   restart(
     names: Names,
     {
@@ -140,22 +143,25 @@ export class Scenario {
     return this.#say("restart", namesText(names), at && `at ${at}`, kept);
   }
 
-  /** A step of a rotation, or all keys that the nodes are to have: `keys("a b", "install", "k2")`. */
+  /**
+   * A step of a key rotation, or all keys that the nodes have from now on: `keys("a b", "install",
+   * "k2")`.
+   */
   keys(names: Names, act: "install" | "use" | "remove" | "only", keys: Names): this {
     return this.#say("keys", namesText(names), act, namesText(keys) || "none");
   }
 
-  /** `""` is none. */
+  /** Sets the label; `""` is none. */
   label(names: Names, label: string): this {
     return this.#say("label", namesText(names), label || "none");
   }
 
-  /** What the nodes speak of memberlist's protocol from their next start on. */
+  /** Sets the version of memberlist's protocol that the nodes have from their next start on. */
   version(names: Names, protocol: number): this {
     return this.#say("version", namesText(names), String(protocol));
   }
 
-  /** Until `resume`, or for a time. */
+  /** Pauses nodes until `resume`, or for a time. */
   pause(names: Names, time?: Time): this {
     return this.#say("pause", namesText(names), forTime(time));
   }
@@ -165,12 +171,12 @@ export class Scenario {
     return this.#say("resume", namesText(names));
   }
 
-  /** Each input takes so long; 0 ends that. */
+  /** Makes each input take this long; 0 ends that. */
   slow(names: Names, time: Time): this {
     return this.#say("slow", namesText(names), timeText(time));
   }
 
-  /** The wall clock jumps, by ms or as in `"+1h"`. */
+  /** Moves the wall clock, by ms or as in `"+1h"`. */
   clock(names: Names, jump: Time): this {
     const text = typeof jump === "string" ? jump : signed(jump, durationText(Math.abs(jump)));
     return this.#say("clock", namesText(names), text);
@@ -196,7 +202,7 @@ export class Scenario {
     return this.#say("partition", groups.map(namesText).join(" | "));
   }
 
-  /** Cuts the network into groups that share a node. */
+  /** Arranges groups in a line: each reaches only its neighbours. */
   bridge(...groups: readonly Names[]): this {
     return this.#say("bridge", groups.map(namesText).join(" | "));
   }
@@ -211,7 +217,7 @@ export class Scenario {
     return this.#say("isolate", namesText(names));
   }
 
-  /** `"a -> b"` or `"a <-> b"`. */
+  /** Cuts a way: `"a -> b"` or `"a <-> b"`. */
   cut(way: string): this {
     return this.#say("cut", way);
   }
@@ -236,12 +242,12 @@ export class Scenario {
     return this.#say("jitter", timeText(time));
   }
 
-  /** Bits a second, or `"1mbit"`; `"off"` ends the limit. */
+  /** Bits per second, or `"1mbit"`; `"off"` removes the limit. */
   bandwidth(bits: number | string, place?: string): this {
     return this.#say("bandwidth", place, typeof bits === "string" ? bits : bandwidthText(bits));
   }
 
-  /** Bytes of a datagram, at most; `"off"` ends the limit. */
+  /** Bytes of the largest datagram; `"off"` removes the limit. */
   mtu(bytes: number | "off", place?: string): this {
     return this.#say("mtu", place, mtuText(bytes === "off" ? undefined : bytes));
   }
@@ -261,12 +267,12 @@ export class Scenario {
     return this.#say("corrupt", share(damaged));
   }
 
-  /** Until `unclog`, or for a time. */
+  /** Makes everything wait until `unclog`, or for a time. */
   clog(place?: string, time?: Time): this {
     return this.#say("clog", place, forTime(time));
   }
 
-  /** Lets streams go on. */
+  /** Ends a clog: everything that waits continues. */
   unclog(place?: string): this {
     return this.#say("unclog", place);
   }
@@ -281,7 +287,7 @@ export class Scenario {
     return this.#say("unblock", protocol, place);
   }
 
-  /** All nodes that are up are written out, and read back. */
+  /** Saves and restores all running nodes. */
   renew(): this {
     return this.#say("renew");
   }
@@ -356,7 +362,7 @@ export class Scenario {
     return this.#say("state");
   }
 
-  /** Checks the second opinions on members: `detector=phi`. */
+  /** Checks the second failure detector: `detector=phi`. */
   judgements(): this {
     return this.#say("judgements");
   }
@@ -366,7 +372,7 @@ export class Scenario {
     return this.#say("aggregates");
   }
 
-  /** Lets it happen. @throws ScenarioError for what cannot be carried out */
+  /** Runs the scenario. @throws ScenarioError for a command that cannot be carried out */
   play(options: ScenarioOptions = {}): ScenarioStory {
     const runner = new ScenarioRunner(options);
     const blocks = this.#blocks();
@@ -386,7 +392,7 @@ export class Scenario {
     return this.command(texts.join(" "));
   }
 
-  /** A block ends with what lets time pass, or looks. */
+  /** Commands that end a block: time passes, or something is shown. */
   #blocks(): ScenarioBlock[] {
     const blocks: ScenarioLine[][] = [[]];
     for (const line of this.#lines) {

@@ -1,11 +1,11 @@
 /**
- * The commands of scenarios, as data: what text files, the builder and campaigns have in common.
+ * The commands of scenarios as data, for text files, the builder and campaigns.
  *
  *     text ── parseCommand ──▶ ScenarioCommand ── ScenarioRunner ──▶ cluster
  *          ◀── commandText ──
  *
- * Times are in ms and shares in `0..1`. What is signed says so.
- * @see docs/simulator.md, the table of commands
+ * Times are in ms, and shares in `0..1`. Values that can be negative say so.
+ * @see docs/scenarios.md
  * @module
  */
 import type { DetectorName } from "../../detection/index.ts";
@@ -24,69 +24,69 @@ export type ScenarioCommand =
   | TimeCommand
   | LookCommand;
 
-/** Begins a story: nodes that have found each other. */
+/** Begins a scenario, with nodes that are members of one cluster. */
 export interface ClusterCommand {
   readonly type: "cluster";
   readonly names: readonly string[];
   readonly seed: number;
   readonly latencyMs: Latency;
   readonly loss: number;
-  /** Names of those whom every node asks when it has lost somebody. */
+  /** Names of the seeds of every node. */
   readonly seeds: readonly string[];
-  /** What everything that the nodes send is sealed with at first, by its name; none if there is none. */
+  /** Name of the first key of all nodes, if they encrypt. */
   readonly key?: string;
-  /** What is before everything that the nodes send. */
+  /** The label of all nodes. */
   readonly label?: string;
-  /** What carries topics; nothing where nodes have none. */
+  /** The overlay for topics, if nodes have them. */
   readonly topics?: TopicOverlay;
-  /** What kind of map all have open; nothing where there is none. */
+  /** The kind of the shared map, if there is one. */
   readonly maps?: KindLabel;
-  /** Whether nodes have state of their own for all to read. */
+  /** Whether nodes have state. */
   readonly state?: boolean;
-  /** What gives all of them a second opinion on members; nothing where they have none. */
+  /** The second failure detector, if there is one. */
   readonly detector?: DetectorName;
-  /** Whether all have a number that is aggregated. */
+  /** Whether nodes have an aggregate. */
   readonly aggregates?: boolean;
-  /** The rest, as written: options of membership. */
+  /** Options of membership, as written. */
   readonly options: ReadonlyMap<string, string>;
 }
 
-/** What somebody does with nodes, or what happens to them. */
+/** Changes of nodes, and faults. */
 export type NodeCommand =
   | { readonly type: "leave" | "kill" | "resume"; readonly names: readonly string[] }
   /** Sets keys of the map. */
   | { readonly type: "set"; readonly name: string; readonly entries: ReadonlyMap<string, string> }
   /** Deletes keys of the map. */
   | { readonly type: "delete"; readonly name: string; readonly keys: readonly string[] }
-  /** Each of them publishes something on a topic. */
+  /** Each node publishes something on a topic. */
   | { readonly type: "publish"; readonly names: readonly string[] }
-  /** Each of them sets or deletes a key of its state. */
+  /** Each node sets or deletes a key of its state. */
   | { readonly type: "tell"; readonly names: readonly string[] }
   | {
       readonly type: "add";
       readonly names: readonly string[];
-      /** Of one node alone. */
+      /** Only for a single node. */
       readonly at?: Address | undefined;
-      /** The name that it goes by among the others, if it is another: two nodes of one name. */
+      /** The node's name in the cluster, if another node has the same. */
       readonly as?: string | undefined;
     }
   | {
       readonly type: "restart";
       readonly names: readonly string[];
-      /** Of one node alone. @default where it lived */
+      /** Only for a single node. @default its earlier address */
       readonly at?: Address | undefined;
-      /** What it finds of what an application keeps on disk. */
+      /** What the application finds on its disk. */
       readonly memory: Memory;
     }
   | { readonly type: "join"; readonly names: readonly string[]; readonly via: readonly string[] }
-  /** Steps of a rotation of keys: to read with one more, to seal with it, to forget one. */
+  /** Steps of a key rotation: read one more key, encrypt with it, remove a key. */
   | {
       readonly type: "keys";
       readonly act: "install" | "use" | "remove";
       readonly names: readonly string[];
       readonly keys: readonly [key: string];
     }
-  /** These keys and no others, the first of which seals; or none. */
+  /** Exactly these keys, of which the first encrypts; or none. */
   | {
       readonly type: "keys";
       readonly act: "only";
@@ -95,7 +95,7 @@ export type NodeCommand =
     }
   /** Another label, or none. */
   | { readonly type: "label"; readonly names: readonly string[]; readonly label: string }
-  /** From its next start on a node runs a program that speaks memberlist's protocol up to this version. */
+  /** From its next start on, a node has memberlist's protocol up to this version. */
   | { readonly type: "version"; readonly names: readonly string[]; readonly protocol: number }
   | { readonly type: "tags"; readonly name: string; readonly tags: ReadonlyMap<string, string> }
   | {
@@ -104,44 +104,46 @@ export type NodeCommand =
       /** @default until `resume` */
       readonly forMs?: number | undefined;
     }
-  /** Each input takes `ms` of work; 0 ends that. */
+  /** Each input takes `ms`; 0 ends that. */
   | { readonly type: "slow"; readonly names: readonly string[]; readonly ms: number }
-  /** The wall clock jumps by `ms`, signed. */
+  /** The wall clock jumps by `ms`, which can be negative. */
   | { readonly type: "clock"; readonly names: readonly string[]; readonly ms: number }
-  /** The node's own clock is fast by this share, signed. */
+  /** The monotonic clock is fast by this share, or slow if it is negative. */
   | { readonly type: "drift"; readonly names: readonly string[]; readonly share: number }
   | {
       readonly type: "nat";
       readonly names: readonly string[];
-      /** Where one node is seen. @default one of 203.0.113.0/24 */
+      /** Others see the node at this address. @default one of 203.0.113.0/24 */
       readonly at?: Address | undefined;
       readonly on: boolean;
     };
 
-/** Who can reach whom. */
+/** The shape of the network. */
 export type ShapeCommand =
-  /** `partition`: nobody reaches another group; `bridge`: a group reaches those written next to it. */
+  /**
+   * `partition`: no group reaches another; `bridge`: a group reaches its neighbours in the list.
+   */
   | { readonly type: "partition" | "bridge"; readonly groups: readonly (readonly string[])[] }
-  /** Each reaches the two next to it. */
+  /** `ring`: each node reaches only its two neighbours. `isolate`: no node reaches these. */
   | { readonly type: "ring" | "isolate"; readonly names: readonly string[] }
   | { readonly type: "cut"; readonly place: Place }
-  /** Everywhere: the partition and all cuts; else the cuts of this place. */
+  /** Everywhere: ends the shape and all cuts; otherwise the cuts of this place. */
   | { readonly type: "repair"; readonly place: Place };
 
-/** What happens to what is under way. */
+/** Faults of datagrams and streams under way. */
 export type LinkCommand =
   | { readonly type: "loss"; readonly loss: number; readonly place: Place }
   | { readonly type: "latency"; readonly latencyMs: Latency; readonly place: Place }
   | { readonly type: "jitter"; readonly ms: number }
   | {
       readonly type: "bandwidth";
-      /** `undefined`: as much as one likes. */
+      /** `undefined`: no limit. */
       readonly bitsPerSecond: number | undefined;
       readonly place: Place;
     }
   | {
       readonly type: "mtu";
-      /** Of a datagram, at most; `undefined`: any number. */
+      /** Of the largest datagram; `undefined`: no limit. */
       readonly bytes: number | undefined;
       readonly place: Place;
     }
@@ -154,15 +156,15 @@ export type LinkCommand =
     }
   | { readonly type: "unclog"; readonly place: Place }
   | { readonly type: "block"; readonly protocol: Protocol; readonly place: Place }
-  /** Without a protocol, both. */
+  /** Without a protocol: both. */
   | {
       readonly type: "unblock";
       readonly protocol?: Protocol | undefined;
       readonly place: Place;
     }
-  /** All nodes that are up are written out and read back. */
+  /** Saves and restores all running nodes. */
   | { readonly type: "renew" }
-  /** Ends every fault but crashes: of the network, and of the nodes that run or are paused. */
+  /** Ends all faults except for crashes. */
   | { readonly type: "calm" };
 
 /** A command of a scenario that lets time pass. */
@@ -171,21 +173,21 @@ export type TimeCommand =
   | {
       readonly type: "runUntilAgreed";
       readonly maxMs: number;
-      /** Those who have to agree on each other, whatever they think of others. @default all that live */
+      /** Only these nodes have to agree about each other. @default all live nodes */
       readonly among?: readonly string[] | undefined;
     };
 
-/** What a story shows of its cluster. */
+/** A command that shows or checks something. */
 export type LookCommand =
   | { readonly type: "members"; readonly name: string }
   | { readonly type: "agree" | "counts" }
-  /** Whether all that were there all the time have what one of them has. */
+  /** Checks that all nodes that were there all the time have the same publications. */
   | { readonly type: "topics" }
-  /** Whether the maps of all that live are the same, and nothing is lost. */
+  /** Checks that the maps of all live nodes are equal, and that no write is lost. */
   | { readonly type: "maps" }
-  /** Whether all that live read the same state of all. */
+  /** Checks that all live nodes read the same state. */
   | { readonly type: "state" }
-  /** Whether the second opinions of all that live are right. */
+  /** Checks the second failure detector of all live nodes. */
   | { readonly type: "judgements" }
-  /** Whether all that live know what their numbers come to. */
+  /** Checks that all live nodes have the right aggregate. */
   | { readonly type: "aggregates" };

@@ -1,20 +1,20 @@
 /**
- * What commands of scenarios do to nodes.
+ * Carries out the commands of scenarios that change nodes.
  * @module
  */
-import { assertNever, HearsayError } from "../../kernel/index.ts";
+import { assertNever } from "../../kernel/index.ts";
 import type { Saved } from "../../kernel/index.ts";
 import { readPlain, writePlain } from "../../recording/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import type { SharedMaps } from "../carried/shared-maps.ts";
 import { changeLinks, isLinkChange } from "./link-changes.ts";
 import type { LinkCommand, NodeCommand, ShapeCommand } from "./scenario-command.ts";
+import type { StoryParts } from "./story-parts.ts";
 
 /** Carries out a command that changes the cluster or its world. */
 export function obey(
   command: NodeCommand | ShapeCommand | LinkCommand,
   cluster: Cluster,
-  maps: SharedMaps | undefined,
+  parts: StoryParts,
 ): void {
   if (isLinkChange(command)) return changeLinks(command, cluster.world.links);
   switch (command.type) {
@@ -25,17 +25,19 @@ export function obey(
     case "tags":
       return cluster.setTags(command.name, command.tags);
     case "set":
-      for (const [key, value] of command.entries) need(maps).set(command.name, key, value);
-      return;
     case "delete":
-      for (const key of command.keys) need(maps).delete(command.name, key);
-      return;
+      parts.need("maps");
+      // The world reports unknown names.
+      cluster.world.addressOf(command.name);
+      return write(command, parts);
     default:
+      if (command.type === "publish") parts.need("topics");
+      if (command.type === "tell") parts.need("state");
       for (const name of command.names) befall(name, command, cluster);
   }
 }
 
-/** What happens to one of the nodes that a command names. */
+/** Carries out a command for one of its nodes. */
 function befall(
   name: string,
   command: Exclude<NodeCommand, { type: "tags" | "set" | "delete" }>,
@@ -100,12 +102,16 @@ function changeKeys(
   }
 }
 
-function need(maps: SharedMaps | undefined): SharedMaps {
-  if (maps !== undefined) return maps;
-  throw new HearsayError("ERR_STATE", "the nodes share no map: cluster a b maps=on");
+function write(
+  command: Extract<NodeCommand, { type: "set" | "delete" }>,
+  { maps }: StoryParts,
+): void {
+  const { name } = command;
+  if (command.type === "delete") for (const key of command.keys) maps?.delete(name, key);
+  else for (const [key, value] of command.entries) maps?.set(name, key, value);
 }
 
-/** As through a file. */
+/** Writes the data as text and reads it again, as through a file. */
 function filed<T extends Saved>(saved: T): T {
   return readPlain(writePlain(saved)) as T;
 }

@@ -33,9 +33,9 @@ import { TOPIC_OVERLAYS } from "../carried/topic-tenants.ts";
 import type { TopicOverlay } from "../carried/topic-tenants.ts";
 
 const DEFAULT_LATENCY = "1..10ms";
-/** How fast or slow the clock of a node may be: by a half. */
+/** How fast or slow the clock of a node can be. */
 export const MAX_DRIFT = 0.5;
-/** How long each input may take at most. */
+/** The longest time for an input. */
 const MAX_WORK_MS = 60_000;
 
 const MEMORIES: ReadonlyMap<string | undefined, Memory> = new Map([
@@ -44,7 +44,7 @@ const MEMORIES: ReadonlyMap<string | undefined, Memory> = new Map([
   ["old-memory", "old"],
   ["torn-memory", "torn"],
 ]);
-/** What can be said of a node's keys. */
+/** Words after the names in `keys`. */
 const KEY_ACTS: ReadonlySet<string> = new Set(["install", "use", "remove", "only"]);
 
 /** The first words of all commands. */
@@ -94,6 +94,10 @@ export function parseCommand(line: ScenarioLine): ScenarioCommand {
     case "renew":
       words.expect(all.length === 0, `${verb} alone`);
       return { type: verb };
+    case "crowd":
+      throw words.error(
+        "a crowd is a scenario of its own, from its first line on; run it with hearsay sim run",
+      );
     default: {
       const command = nodeCommand(words) ?? linkCommand(words);
       if (command !== undefined) return command;

@@ -9,10 +9,10 @@ import type { Memory } from "../world/node-spec.ts";
 import type { Place } from "../network/place.ts";
 import type { ClusterCommand, ScenarioCommand } from "./scenario-command.ts";
 
-/** From so many on, names that count up are written as a range. */
+/** From this many on, numbered names are written as a range. */
 const LEAST_RANGE = 3;
 
-/** One line that `parseCommand` reads as the same command. */
+/** The line that `parseCommand` reads as this command. */
 export function commandText(command: ScenarioCommand): string {
   return words(command)
     .filter((word) => word !== "")
@@ -151,7 +151,7 @@ function settingsWords(settings: ReadonlyMap<string, string>): string[] {
   return [...settings].map(([key, value]) => `${key}=${value}`);
 }
 
-/** Names, runs of them that count up as ranges. */
+/** Names, with ranges for numbered ones. */
 function namesText(names: readonly string[]): string {
   const texts: string[] = [];
   for (let at = 0; at < names.length;) {
@@ -164,7 +164,7 @@ function namesText(names: readonly string[]): string {
   return texts.join(" ");
 }
 
-/** Who joins is one word, or all before `via`. */
+/** The joining nodes: one name, or all names before `via`. */
 function joinersText(names: readonly string[]): string {
   const text = namesText(names);
   return text.includes(" ") ? `${text} via` : text;

@@ -3,12 +3,12 @@
  *
  *     const runner = new ScenarioRunner();
  *     runner.run({ number: 1, text: "cluster a b c preset=local seed=7" });
- *     runner.run({ number: 2, text: "run 5s" });      what the nodes said, line by line
- *     runner.cluster                                  to look at whatever else there is
+ *     runner.run({ number: 2, text: "run 5s" });      returns the events of the nodes, line by line
+ *     runner.cluster                                  for everything else
  *
- * `cluster` lets its nodes find each other before the story begins: time is counted from there, and what
- * they said until then is left out. Incarnations are small numbers here, because the wall clock of
- * scenarios begins at second 1.
+ * `cluster` forms the cluster before the scenario begins: times count from there, and earlier
+ * events are left out. Incarnations are small numbers here, because the wall clock of scenarios
+ * begins at second 1.
  * @module
  */
 import { addressHost, assertNever, HearsayError } from "../../kernel/index.ts";
@@ -30,71 +30,71 @@ import type { WireMode } from "../network/udp.ts";
 import type { TraceOptions } from "../world/trace.ts";
 import type { WorldEvent, WorldOptions, WorldSend } from "../world/world-options.ts";
 
-/** As `WireMode`; or as bytes that are sealed with a key, whether or not the story has one. */
+/** A `WireMode`, or `sealed`: bytes that are encrypted, even if the scenario has no key. */
 export type StoryWire = WireMode | "sealed";
 
 /** Options of a scenario's run. */
 export interface ScenarioOptions {
-  /** How packets travel, if they are not sealed by the story itself. @default "bytes" */
+  /** How packets travel, unless the scenario encrypts them. @default "bytes" */
   readonly wire?: StoryWire;
-  /** What is around a node's packets and streams, as in `WorldOptions`. */
+  /** Envelopes of packets and streams, as in `WorldOptions`. */
   readonly envelopes?: (node: string) => NodeEnvelopes;
-  /** As in `WorldOptions`; each node has a table of peers of its own where it is asked for. */
+  /** As in `WorldOptions`. If it is set, each node has a peer table of its own. */
   readonly trace?: TraceOptions;
   /** One table of peers for all nodes, or one for each. */
   readonly peers?: Exclude<WorldOptions["peers"], undefined>;
-  /** Looks at all that happens, from before the first node starts. @default nobody */
+  /** Watches everything from before the first node starts. @default no observer */
   readonly watch?: ScenarioWatch;
 }
 
-/** Whoever looks on: see `Watch`. What it throws ends the scenario. */
+/** An observer, such as `Watch`. An error that it throws ends the scenario. */
 export interface ScenarioWatch {
   began(cluster: Cluster): void;
   started(node: string): void;
   event(event: WorldEvent): void;
   step(node: string, input: NodeInput["type"]): void;
-  /** All that nodes send by themselves. */
+  /** Called for everything that nodes send on their own. */
   sent?(sent: WorldSend): void;
-  /** What the nodes carry beside membership is looked at by these, too. */
+  /** Adds checkers for what nodes have beside membership. */
   carries?(checkers: readonly PartChecker[]): void;
-  /** What a part promises is broken: by whom, in a sentence, and who saw it. */
+  /** Reports a broken guarantee: the node, a sentence, and the checker. */
   broken?(node: string, message: string, checker: string): void;
-  /** The scenario has waited for agreement, of all or of these. */
+  /** Called after a wait until all nodes, or these, agreed. */
   waited(agreed: boolean, ms: number, among: readonly string[] | undefined): void;
 }
 
-/** Name of the key that seals a story which has none of its own. */
+/** Name of the key for scenarios that have none of their own. */
 const FIRST_KEY = "k1";
-/** Most time that the nodes of `cluster` get to find each other. */
+/** Longest time in which the nodes of `cluster` must find each other. */
 const FORMATION_MS = 60_000;
-/** Width of the times in front of lines. */
+/** Width of the times at the beginning of lines. */
 const TIME_WIDTH = 6;
 
 export class ScenarioRunner {
   readonly #options: ScenarioOptions;
   #cluster: Cluster | undefined;
-  /** What the nodes carry beside membership. */
+  /** What the nodes have beside membership. */
   #parts: StoryParts | undefined;
   #startedAt = 0;
-  /** Events told so far. */
+  /** Number of events that were already returned. */
   #told = 0;
 
   constructor(options: ScenarioOptions = {}) {
     this.#options = options;
   }
 
-  /** The cluster of the story; `undefined` before the command `cluster`. */
+  /** The cluster; `undefined` before the command `cluster`. */
   get cluster(): Cluster | undefined {
     return this.#cluster;
   }
 
-  /** When the story began, by the clock of the world. */
+  /** When the scenario began, by the clock of the world. */
   get startedAt(): number {
     return this.#startedAt;
   }
 
   /**
-   * Carries out one line; returns what the nodes said, then what the command has to say.
+   * Carries out one line. Returns the events of the nodes, then the result of the command.
    * @throws ScenarioError
    */
   run(line: ScenarioLine): string[] {
@@ -102,7 +102,7 @@ export class ScenarioRunner {
   }
 
   /**
-   * Carries out one command; `line` is named if that cannot be done.
+   * Carries out one command. An error names `line`.
    * @throws ScenarioError
    */
   obey(command: ScenarioCommand, line: number): string[] {
@@ -196,7 +196,7 @@ export class ScenarioRunner {
       case "aggregates":
         return this.#ask(command.type, cluster);
       default:
-        obey(command, cluster, this.#parts?.maps);
+        obey(command, cluster, this.#parts as StoryParts);
         if (command.type === "leave") for (const name of command.names) this.#parts?.left(name);
         return [];
     }
@@ -208,9 +208,9 @@ export class ScenarioRunner {
     return this.#parts?.ask(question, cluster, complain) ?? [];
   }
 
-  /** What the nodes have said since the last look. */
+  /** The events of the nodes since the last call. */
   #news({ world }: Cluster): string[] {
-    // By host alone: streams come from ports that nobody listens on.
+    // Only by host, because streams come from ports on which no process listens.
     const names = new Map(
       world.names.flatMap((name) => [
         [addressHost(world.addressOf(name)), name],
@@ -234,13 +234,16 @@ export class ScenarioRunner {
   }
 }
 
-/** A file that was being written when the machine stopped. */
+/** A file whose write was interrupted. */
 function torn(kept: Uint8Array | undefined): Uint8Array | undefined {
   return kept?.subarray(0, kept.length >> 1);
 }
 
-/** Carries out blocks of commands; returns what happened in each. */
-export function runBlocks(blocks: readonly ScenarioBlock[], runner: ScenarioRunner): string[][] {
+/** Carries out single lines of a scenario, and returns the text for below them. */
+export type LineRunner = Pick<ScenarioRunner, "run">;
+
+/** Carries out blocks of commands, and returns the results of each. */
+export function runBlocks(blocks: readonly ScenarioBlock[], runner: LineRunner): string[][] {
   if (!blocks.some(({ lines }) => lines.some(isCommand))) {
     throw new ScenarioError(1, "begin with a cluster, such as cluster a b c seed=7");
   }
@@ -264,7 +267,7 @@ function look(command: Exclude<LookCommand, { type: StoryQuestion }>, cluster: C
 }
 
 function members(cluster: Cluster, name: string): string[] {
-  // Asks the world first: it knows which names there are.
+  // The world reports unknown names first.
   cluster.world.machine(name);
   const views = cluster.members(name);
   const width = Math.max(...views.map((view) => view.name.length));
@@ -284,7 +287,7 @@ function agreement(cluster: Cluster): string[] {
   return lines.length === 0 ? [`${live.length} live nodes agree: ${live.join(" ")}`] : lines;
 }
 
-/** Which faults have struck, and how often. */
+/** The faults that have happened, with their numbers. */
 function counts({ faultCounts }: Cluster): string[] {
   const struck = Object.entries(faultCounts).filter(([, count]) => count > 0);
   return [struck.map(([fault, count]) => `${fault} ${count}`).join("  ")];

@@ -1,22 +1,22 @@
 /**
- * Scenario files: a story of a cluster as text.
+ * Scenario files: commands for a cluster, with their results, as text.
  *
  *     # A partition heals without a false "dead".        comments stay where they are
  *     cluster a b c   preset=local seed=7                commands, one a line
  *     ----
- *     ok                                                 what the cluster did
+ *     ok                                                 the results
  *                                                        an empty line ends a block
  *     partition a b | c
  *     run 1500ms
  *     ----
  *        912ms  c  suspects a
  *
- * The form is that of etcd raft's data-driven tests.
+ * The format is that of etcd raft's data-driven tests.
  * @module
  */
 import { HearsayError } from "../../kernel/index.ts";
 
-/** A scenario asks for something that does not exist, or that its cluster cannot do. */
+/** A command does not exist, or its cluster cannot do it. */
 export class ScenarioError extends HearsayError {
   override readonly name = "ScenarioError";
   /** Counted from 1. */
@@ -35,7 +35,7 @@ export interface ScenarioLine {
   readonly text: string;
 }
 
-/** Commands and comments, and what they are expected to bring about. */
+/** Commands and comments, and their expected results. */
 export interface ScenarioBlock {
   readonly lines: readonly ScenarioLine[];
   readonly expected: readonly string[];
@@ -64,7 +64,7 @@ export function parseScenario(text: string): ScenarioBlock[] {
   return blocks;
 }
 
-/** The text of a scenario with what really happened; `outputs` has one entry for each block. */
+/** The text of a scenario with its actual results; `outputs` has one entry for each block. */
 export function formatScenario(
   blocks: readonly ScenarioBlock[],
   outputs: readonly (readonly string[])[],

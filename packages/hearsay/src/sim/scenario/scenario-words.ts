@@ -1,10 +1,10 @@
 /**
- * The words of one command, and what they can mean: names, times, shares, places.
+ * Reads the words of one command: names, times, shares, places.
  *
  *     latency   a b -> c   lognormal 20ms
  *       verb     place         value
  *
- * Every reader refuses what it cannot read, with the line and what was expected.
+ * If a word is invalid, the error names the line and what was expected.
  * @module
  */
 import { HearsayError, parseAddress } from "../../kernel/index.ts";
@@ -17,7 +17,7 @@ import { ScenarioError } from "./scenario-text.ts";
 import type { ScenarioLine } from "./scenario-text.ts";
 
 const MAX_NAMES = 1024;
-/** Words that stand between names, and can be none. */
+/** Words with a meaning between names. No node can have such a name. */
 const RESERVED: ReadonlySet<string> = new Set([
   "->",
   "<->",
@@ -43,7 +43,7 @@ const BITS_OF_UNIT: ReadonlyMap<string, number> = new Map([
 
 export class Words {
   readonly verb: string;
-  /** All that follows the verb. */
+  /** All words after the verb. */
   readonly all: readonly string[];
   readonly #line: number;
 
@@ -54,7 +54,10 @@ export class Words {
     this.all = words;
   }
 
-  /** The words before `keyword` and the one after it, which must be the last; `undefined` if it is not there. */
+  /**
+   * The words before `keyword` and the one after it, which must be the last; `undefined` if the
+   * keyword is missing.
+   */
   clause(words: readonly string[], keyword: string): [readonly string[], string | undefined] {
     const at = words.indexOf(keyword);
     if (at < 0) return [words, undefined];
@@ -84,7 +87,7 @@ export class Words {
     return this.names(words)[0] as string;
   }
 
-  /** Groups of names between bars, at least two; nobody in two of them. */
+  /** At least two groups of names, separated by bars. No node can be in two of them. */
   groups(usage: string): string[][] {
     const texts = this.all.join(" ").split("|");
     this.expect(texts.length > 1, usage);
@@ -141,7 +144,7 @@ export class Words {
     return share;
   }
 
-  /** A share that may be negative, of at most `most` to either side. */
+  /** A share between -`most` and `most`. */
   signedShare(text: string, most: number): number {
     const [, sign, rest] = /^([+-]?)(.*)$/.exec(text) ?? [];
     const share = percent(rest ?? "");
@@ -152,7 +155,7 @@ export class Words {
     return sign === "-" ? -share : share;
   }
 
-  /** Bits a second, `undefined` for `off`. */
+  /** Bits per second; `undefined` for `off`. */
   bandwidth(text = ""): number | undefined {
     if (text === "off") return undefined;
     const bits = quantity(text, BITS_OF_UNIT);
@@ -162,7 +165,7 @@ export class Words {
     return bits;
   }
 
-  /** Bytes of a datagram, `undefined` for `off`. */
+  /** Bytes of a datagram; `undefined` for `off`. */
   mtu(text = ""): number | undefined {
     if (text === "off") return undefined;
     const bytes = /^\d{1,5}$/.test(text) ? Number(text) : 0;
@@ -183,7 +186,7 @@ export class Words {
     return latency;
   }
 
-  /** How many of the last of these words make a latency. */
+  /** How many of the last words form a latency. */
   latencyWords(words: readonly string[]): number {
     const isKind = (word: string | undefined): boolean => {
       return word === "exponential" || word === "lognormal";
@@ -226,7 +229,7 @@ export class Words {
   }
 }
 
-/** The ms of `1500ms`, `2s`, `5m` or `1h`; `undefined` for anything else. */
+/** The ms of `1500ms`, `2s`, `5m` or `1h`; `undefined` for other texts. */
 export function durationOf(text: string): number | undefined {
   return quantity(text, MS_OF_UNIT);
 }

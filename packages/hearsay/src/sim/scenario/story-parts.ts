@@ -1,8 +1,8 @@
 /**
- * What the nodes of a story carry beside membership, each part with the checker that looks at it.
+ * The parts that nodes of a scenario have beside membership, each with its checker.
  *
- *     cluster a b maps=on  ──▶  part "maps"    tenants of every node; its checker hears every event
- *     maps                 ──▶  the part is asked what is wrong, now that the faults are over
+ *     cluster a b maps=on  ──▶  part "maps"    tenants of every node; its checker gets every event
+ *     maps                 ──▶  the part reports what is wrong, after the faults
  *
  * @module
  */
@@ -25,22 +25,22 @@ import { topicTenants } from "../carried/topic-tenants.ts";
 import type { World } from "../world/world.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 
-/** Commands that ask a part. */
+/** Commands that check a part. */
 export type StoryQuestion = "topics" | "maps" | "state" | "judgements" | "aggregates";
 
 interface StoryPart {
   readonly checker: PartChecker;
   tenants(node: string, context: NodeContext, own: Membership): readonly Tenant[];
-  /** Before the first node starts. */
+  /** Called before the first node starts. */
   began?(world: World): void;
-  /** A run of a node begins; `kept` is what its application has left on disk. */
+  /** Called when a run of a node begins. `kept` is what its application had stored. */
   started?(node: string, kept: Uint8Array | undefined): void;
-  /** What is wrong with what a node tells. */
+  /** What is wrong with an event of a node. */
   event?(event: WorldEvent): string | undefined;
   left?(node: string): void;
-  /** What is wrong when faults are over, in sentences. */
+  /** What is wrong after the faults, in sentences. */
   wrong(cluster: Cluster): string[];
-  /** What is told where nothing is. */
+  /** The result of the command if nothing is wrong. */
   fine(cluster: Cluster): string;
 }
 
@@ -54,10 +54,10 @@ const HOW: Readonly<Record<StoryQuestion, string>> = {
 
 export class StoryParts {
   readonly #parts: ReadonlyMap<StoryQuestion, StoryPart>;
-  /** The map, where there is one: commands write into it. */
+  /** The map, if there is one. Commands write to it. */
   readonly maps: SharedMaps | undefined;
 
-  /** The parts that a story begins with. */
+  /** The parts of a new scenario. */
   constructor({ topics, maps, state, detector, aggregates }: ClusterCommand) {
     this.maps = maps && new SharedMaps(maps);
     const parts = new Map<StoryQuestion, StoryPart>();
@@ -94,7 +94,7 @@ export class StoryParts {
     for (const part of this.#parts.values()) part.left?.(node);
   }
 
-  /** Lets every part hear an event; each that has something to complain of says so. */
+  /** Gives an event to every part, and reports what is wrong with it. */
   event(event: WorldEvent, complain: (message: string, checker: string) => void): void {
     for (const part of this.#parts.values()) {
       const complaint = part.event?.(event);
@@ -103,16 +103,25 @@ export class StoryParts {
   }
 
   /**
-   * What a part finds wrong, or that it finds nothing.
-   * @throws HearsayError `ERR_STATE` if the nodes do not carry it
+   * The part that a command is about.
+   * @throws HearsayError `ERR_STATE` if the nodes do not have this part
+   */
+  need(question: StoryQuestion): StoryPart {
+    const part = this.#parts.get(question);
+    if (part === undefined) throw new HearsayError("ERR_STATE", HOW[question]);
+    return part;
+  }
+
+  /**
+   * The result of a command that checks a part.
+   * @throws HearsayError `ERR_STATE` if the nodes do not have this part
    */
   ask(
     question: StoryQuestion,
     cluster: Cluster,
     complain: (message: string, checker: string) => void,
   ): string[] {
-    const part = this.#parts.get(question);
-    if (part === undefined) throw new HearsayError("ERR_STATE", HOW[question]);
+    const part = this.need(question);
     const wrong = part.wrong(cluster);
     const [first] = wrong;
     if (first === undefined) return [part.fine(cluster)];

@@ -1,7 +1,8 @@
 /**
- * What one node puts around its packets and streams, and can change while they are under way.
+ * The envelope of one node's packets and streams. Its key, label and version can change while the
+ * node runs.
  *
- *     label [ sealed [ checksum [ packet ] ] ]        each of them or not, as it is just now
+ *     label [ encryption [ checksum [ packet ] ] ]        each is optional
  *
  * @module
  */
@@ -24,15 +25,15 @@ import { refusedChecksum } from "../network/udp.ts";
 import type { PacketEnvelope } from "../network/udp.ts";
 import { CountedNonces, virtualAead } from "./virtual-aead.ts";
 
-/** What one node holds, by the names of the keys. */
+/** The keys of one node, by name, and its label. */
 export interface HeldSecrets {
-  /** None: it seals nothing, and reads what is not sealed. */
+  /** With none, the node does not encrypt, and reads only plain packets. */
   readonly keys: ReadonlySet<string>;
   /** Empty for none. */
   readonly label: string;
 }
 
-/** Told of every datagram whose envelope was tried, and whether it could be opened. */
+/** Called for every datagram that a node has tried to open, with the result. */
 export type Report = (datagram: Uint8Array, isOpened: boolean) => void;
 
 const KEY_BYTES = 32;
@@ -115,7 +116,7 @@ export class NodeSecrets implements HeldSecrets {
   }
 }
 
-/** What a program of before checksums does with one. */
+/** The envelope of a program that does not know checksums, and drops packets with one. */
 class OldEnvelope extends PlainEnvelope {
   constructor() {
     super(crc32);
@@ -127,14 +128,14 @@ class OldEnvelope extends PlainEnvelope {
   }
 }
 
-/** The envelope of a node, whatever it is just now. */
+/** The present envelope of a node. */
 class SwitchedEnvelope implements PacketEnvelope {
   readonly headroomBytes: number;
   readonly overheadBytes: number;
   readonly #report: Report;
   #inner: Envelope = new PlainEnvelope(crc32);
 
-  /** Where things change there must be room for the largest. */
+  /** If keys and labels can change, there must be room for the largest envelope. */
   constructor(isOn: boolean, report: Report) {
     const largest = isOn ? largestEnvelope() : this.#inner;
     this.headroomBytes = largest.headroomBytes;
@@ -170,7 +171,7 @@ class SwitchedEnvelope implements PacketEnvelope {
   }
 }
 
-/** The same for streams: each has the envelope of the time at which it began. */
+/** The same for streams. Each stream keeps the envelope with which it began. */
 class SwitchedStreams extends StreamEnvelope {
   readonly #isOn: boolean;
   #inner: StreamEnvelope = new StreamEnvelope();
@@ -206,7 +207,7 @@ function ringOf(keys: readonly string[]): Keyring | undefined {
   return keys.length === 0 ? undefined : new Keyring(virtualAead, keys.map(keyNamed));
 }
 
-/** The bytes of the key that goes by this name. @throws HearsayError `ERR_OPTION` */
+/** The bytes of the key with this name. @throws HearsayError `ERR_OPTION` */
 export function keyNamed(name: string): Uint8Array {
   if (!/^[\w-]{1,32}$/.test(name)) {
     throw optionError("key", "a name of 1 to 32 letters, digits, - and _", name);
@@ -216,7 +217,7 @@ export function keyNamed(name: string): Uint8Array {
   return bytes;
 }
 
-/** Whether a payload was sealed with the key of this name. */
+/** Whether a payload was encrypted with the key of this name. */
 export function sealedWith(key: string, payload: Uint8Array, label: string): boolean {
   const from = PAYLOAD_HEAD_BYTES;
   const end = payload.length - TAG_BYTES;

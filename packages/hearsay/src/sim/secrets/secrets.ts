@@ -1,12 +1,12 @@
 /**
- * What the nodes of a world put around their packets and streams: keys, labels, programs of another age.
+ * The keys, labels and program versions of the nodes of a world.
  *
- *     cluster … key=k1 label=dc1     everybody has this key and this label
- *     install, use, remove           a rotation, node by node, as an operator does it; the production's keyring
- *     only, label                    another key, another label, none: a node that does not belong, or an operator's mistake
+ *     cluster … key=k1 label=dc1     all nodes have this key and this label
+ *     install, use, remove           a key rotation, node by node, with the keyring of production
+ *     only, label                    another key or label, or none: a foreign node, or a mistake of an operator
  *
- * What a node holds outlives a restart, as a file with keys does. Packets of a world with keys or labels always travel
- * as bytes.
+ * Keys and labels survive a restart, as in a file. Packets of a world with keys or labels always
+ * travel as bytes.
  * @module
  */
 import { HearsayError, optionError } from "../../kernel/index.ts";
@@ -18,13 +18,13 @@ export type { HeldSecrets } from "./node-secrets.ts";
 
 /** Counters of changes to keys and labels. */
 export interface SecretCounts {
-  /** Times that a node's keys have changed. */
+  /** Changes of a node's keys. */
   readonly rekeyed: number;
-  /** Times that a node's label has changed. */
+  /** Changes of a node's label. */
   readonly relabelled: number;
 }
 
-/** Told of every datagram whose envelope a node has tried to open, and whether it could. */
+/** Called for every datagram that a node has tried to open, with the result. */
 export type OnOpened = (node: string, datagram: Uint8Array, isOpened: boolean) => void;
 
 export class Secrets {
@@ -39,12 +39,12 @@ export class Secrets {
     this.#first = { keys: new Set(key === "" ? [] : [key]), label: checkLabel(label) };
   }
 
-  /** Whether there is anything around packets and streams but a checksum. */
+  /** Whether nodes can have keys or labels. */
   get isOn(): boolean {
     return this.#first.keys.size > 0 || this.#first.label !== "";
   }
 
-  /** Times that a node's keys or label have changed. */
+  /** Number of changes of keys and labels. */
   get changes(): number {
     return this.#counts.rekeyed + this.#counts.relabelled;
   }
@@ -54,7 +54,7 @@ export class Secrets {
     return { ...this.#counts };
   }
 
-  /** Seals and opens the packets of a node. */
+  /** The envelopes for the packets and streams of a node. */
   envelopesOf(node: string): NodeEnvelopes {
     const report = (datagram: Uint8Array, isOpened: boolean): void => {
       this.onOpened?.(node, datagram, isOpened);
@@ -69,32 +69,35 @@ export class Secrets {
     return this.#of(node);
   }
 
-  /** The node starts with a program that speaks this version of memberlist's protocol. */
+  /** The node starts with a program that has this version of memberlist's protocol. */
   started(node: string, protocol: number): void {
     this.#of(node).speak(protocol);
   }
 
-  /** Adds a key to read with. */
+  /** Adds a key for reading. */
   install(node: string, key: string): void {
     this.#change(node, (held) => held.install(key));
   }
 
-  /** From here on this key seals. @throws HearsayError `ERR_KEY` unless it is installed */
+  /** Encrypts with this key from now on. @throws HearsayError `ERR_KEY` unless it is installed */
   use(node: string, key: string): void {
     this.#change(node, (held) => held.use(key));
   }
 
-  /** @throws HearsayError `ERR_KEY` for the one that seals */
+  /** Removes a key. @throws HearsayError `ERR_KEY` for the key that encrypts */
   remove(node: string, key: string): void {
     this.#change(node, (held) => held.remove(key));
   }
 
-  /** These keys and no others; the first seals. Without any nothing is sealed, and nothing sealed is read. */
+  /**
+   * Sets exactly these keys; the first encrypts. Without keys, the node does not encrypt, and reads
+   * only plain packets.
+   */
   only(node: string, keys: readonly string[]): void {
     this.#change(node, (held) => held.only(keys));
   }
 
-  /** Another label, or none. */
+  /** Sets the label; an empty text is none. */
   label(node: string, label: string): void {
     this.#demand();
     this.#of(node).relabel(checkLabel(label));

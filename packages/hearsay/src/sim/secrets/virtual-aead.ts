@@ -1,10 +1,11 @@
 /**
- * A cipher for virtual time: it tells keys apart and finds flipped bytes as the real one does, and keeps no secret.
+ * A cipher for the simulator. It distinguishes keys and detects changed bytes like a real one, but
+ * protects nothing.
  *
  *     ciphertext = plaintext ⊕ stream(key, nonce)         tag = sum(key, nonce, aad, ciphertext), four times 32 bits
  *
- * The core has no ciphers of its own: hosts bring theirs, and this is the simulator's. It takes a fraction of the time,
- * and gives the same bytes in every engine.
+ * The core has no ciphers, because hosts provide them. This one is much faster, and gives the same
+ * bytes in every engine.
  * @module
  */
 import { NONCE_BYTES, TAG_BYTES } from "../../codec/index.ts";
@@ -15,7 +16,7 @@ const OTHER_PRIME = 0x85eb_ca6b;
 const GOLDEN = 0x9e37_79b9;
 const WORD_BYTES = 4;
 
-/** Never to be used where a secret is to be kept. */
+/** Never use this to protect data. */
 export const virtualAead: Aead = { importKey: (bytes) => new VirtualKey(bytes) };
 
 class VirtualKey implements AeadKey {
@@ -45,7 +46,7 @@ class VirtualKey implements AeadKey {
     return plain;
   }
 
-  /** Puts `from[start, end)`, plain or sealed, into `to` as the other of the two. */
+  /** Encrypts or decrypts `from[start, end)` into `to`. */
   #stream(from: Uint8Array, start: number, end: number, to: Uint8Array, at: number): void {
     const state = sum(from, start - NONCE_BYTES, start, this.#first, PRIME);
     let word = 0;
@@ -56,7 +57,9 @@ class VirtualKey implements AeadKey {
     }
   }
 
-  /** Shows each byte of the tag until `visit` wants no more; returns whether it has wanted all. */
+  /**
+   * Gives each byte of the tag to `visit` until it returns false. Returns whether it never did.
+   */
   #tag(
     bytes: Uint8Array,
     start: number,
@@ -77,7 +80,7 @@ class VirtualKey implements AeadKey {
   }
 }
 
-/** Nonces that count up, those of each node apart from those of all others. */
+/** Nonces that count up. Those of each node differ from those of all others. */
 export class CountedNonces implements NonceSource {
   readonly #owner: number;
   #count = 0;
@@ -94,7 +97,7 @@ export class CountedNonces implements NonceSource {
   }
 }
 
-/** Fowler, Noll and Vo's sum of `bytes[start, end)`, from `first` on. */
+/** The FNV checksum of `bytes[start, end)`, continued from `first`. */
 function sum(bytes: Uint8Array, start: number, end: number, first: number, prime: number): number {
   let total = first;
   for (let i = start; i < end; i++) total = Math.imul(total ^ (bytes[i] as number), prime);

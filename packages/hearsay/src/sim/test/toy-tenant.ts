@@ -1,5 +1,6 @@
 /**
- * A tenant that does as it is told and tells all that it hears: what the simulator's own tests host.
+ * A tenant that does what its commands say and reports all that it receives, for the simulator's
+ * own tests.
  */
 import { channel, later, NEVER } from "../../kernel/index.ts";
 import type {
@@ -41,7 +42,7 @@ const NOTE: MessageType<Note> = {
 
 export type ToyCommand =
   | { readonly type: "tell"; readonly to: Address; readonly n: number }
-  /** Tells everybody in turn a random number, one each `ms` on average. */
+  /** Sends a random number to each of these in turn, one every `ms` on average. */
   | { readonly type: "chat"; readonly with: readonly Address[]; readonly ms: number }
   /** Asks for a timeout in `ms`. */
   | { readonly type: "alarm"; readonly ms: number }

@@ -1,8 +1,8 @@
 /**
- * Times in order: a heap of four children a node, whose keys lie in typed arrays, so that sifting moves numbers and
- * nothing else.
+ * Orders events by time: a heap with four children for each node. The keys are in typed arrays, so
+ * sorting only moves numbers.
  *
- *     (time, order, slot)      least time first, and of equal times least order first
+ *     (time, order, slot)      earliest time first, and for equal times lowest order first
  *
  * @see LaMarca and Ladner 1996, d-ary heaps and caches
  * @module
@@ -16,12 +16,12 @@ export class EventHeap {
   #slots = new Uint32Array(FIRST_CAPACITY);
   size = 0;
 
-  /** The least time, or `Infinity`. */
+  /** The earliest time, or `Infinity`. */
   get nextAt(): number {
     return this.size === 0 ? Infinity : (this.#times[0] as number);
   }
 
-  /** The order of the first, of a heap that is not empty. */
+  /** The order of the first entry. The heap must not be empty. */
   get nextOrder(): number {
     return this.#orders[0] as number;
   }
@@ -38,7 +38,7 @@ export class EventHeap {
     this.#put(at, time, order, slot);
   }
 
-  /** Takes the first out of a heap that is not empty; returns its slot. */
+  /** Removes the first entry and returns its slot. The heap must not be empty. */
   pop(): number {
     const slot = this.#slots[0] as number;
     const last = --this.size;
@@ -52,7 +52,7 @@ export class EventHeap {
     return slot;
   }
 
-  /** Puts an entry into the root's place and down from there. */
+  /** Puts an entry at the root, and moves it down to its place. */
   #sink(time: number, order: number, slot: number): void {
     let at = 0;
     for (;;) {
@@ -97,7 +97,7 @@ export class EventHeap {
   }
 }
 
-/** The same numbers in an array with more room. */
+/** A larger array with the same numbers. */
 export function widened<A extends Float64Array | Uint32Array | Int32Array>(from: A, to: A): A {
   to.set(from);
   return to;

@@ -1,12 +1,13 @@
 /**
- * What is to come, earliest first; of two things due at the same time, the one that was added first.
+ * Future events, earliest first. Of two events at the same time, the one that was added first comes
+ * first.
  *
  *     ready        heap: of the present millisecond and before       nearly always one to five
- *     wheel        a list for each of the next 1024 milliseconds     where nearly everything goes first
- *     far          heap: all that is later
+ *     wheel        a list for each of the next 1024 milliseconds     nearly all events start here
+ *     far          heap: all later ones
  *
- * To add something is to put it at the head of a list; it is put in order among the few of its millisecond when that
- * comes. Thousands of pending things cost hardly more than one.
+ * Adding an event puts it at the head of a list. It is sorted with the few others of its
+ * millisecond when that begins. So thousands of waiting events cost hardly more than one.
  * @see Varghese and Lauck 1987, timing wheels; Brown 1988, calendar queues
  * @module
  */
@@ -21,17 +22,17 @@ const NONE = -1;
 export class EventQueue<T> {
   readonly #ready = new EventHeap();
   readonly #far = new EventHeap();
-  /** The first entry of each spoke's list. */
+  /** The first entry of each list of the wheel. */
   readonly #heads = new Int32Array(SPOKES).fill(NONE);
-  /** One bit a spoke: whether its list has entries. */
+  /** One bit for each list: whether it has entries. */
   readonly #used = new Uint32Array(SPOKES / 32);
   #onWheel = 0;
-  /** The millisecond up to which all is ready. */
+  /** All events before this millisecond are in `ready`. */
   #present = -1;
-  // Entries, by slot; a freed slot is used again.
+  // Entries, by slot. Free slots are used again.
   #times = new Float64Array(FIRST_CAPACITY);
   #orders = new Float64Array(FIRST_CAPACITY);
-  /** The next one in the same list, or among the free ones. */
+  /** The next entry in the same list, or the next free slot. */
   #next = new Int32Array(FIRST_CAPACITY);
   readonly #payloads: (T | undefined)[] = [];
   #free = NONE;
@@ -42,7 +43,7 @@ export class EventQueue<T> {
     return this.#size;
   }
 
-  /** When the first is due, or `Infinity`. */
+  /** Time of the first event, or `Infinity`. */
   get nextAt(): number {
     if (this.#ready.size === 0) this.#advance();
     return this.#ready.nextAt;
@@ -65,7 +66,7 @@ export class EventQueue<T> {
     this.#onWheel++;
   }
 
-  /** Takes the first out; `undefined` when there is none. */
+  /** Removes the first event; `undefined` if there is none. */
   pop(): T | undefined {
     if (this.#size === 0) return undefined;
     if (this.#ready.size === 0) this.#advance();
@@ -78,7 +79,7 @@ export class EventQueue<T> {
     return payload;
   }
 
-  /** Moves on to the next millisecond in which anything is due, and makes that ready. */
+  /** Moves to the next millisecond with events, and puts these into `ready`. */
   #advance(): void {
     if (this.#size === 0) return;
     const onWheel = this.#onWheel === 0 ? Infinity : this.#nextOnWheel();
@@ -91,7 +92,7 @@ export class EventQueue<T> {
     }
   }
 
-  /** The next millisecond with a list; there is one. */
+  /** The next millisecond with events on the wheel, which must not be empty. */
   #nextOnWheel(): number {
     const first = this.#present + 1;
     const spoke = first & (SPOKES - 1);
@@ -122,7 +123,7 @@ export class EventQueue<T> {
       this.#free = this.#next[reused] as number;
       return reused;
     }
-    // Without a freed slot, the slots in use are exactly those below `size`.
+    // If there is no free slot, exactly the slots below `size` are in use.
     if (this.#size === this.#times.length) this.#grow();
     return this.#size;
   }

@@ -1,10 +1,10 @@
 /**
- * Random numbers by number: the same question gets the same answer, whoever was asked before.
+ * Random numbers by index: the same index gives the same number, whichever others were used before.
  *
- *     lots.unit(17)      the lot of the seventeenth datagram, whether or not the other sixteen were cast
+ *     lots.unit(17)      the number for the seventeenth datagram, whether or not the other sixteen needed one
  *
- * With a source that is drawn from in turn, a fault that is switched off would have to draw all the same, or
- * else shift what it draws when it is on. Lots cost nothing where nobody asks.
+ * With a sequential source, switching a fault off would change all later decisions. These numbers
+ * cost nothing where none is needed.
  * @see Salmon et al. 2011, Parallel random numbers: as easy as 1, 2, 3
  * @module
  */
@@ -21,7 +21,7 @@ export class Lots {
     this.#second = rng.below(TWO_32);
   }
 
-  /** Uniform in `[0, 1)`; `aspect` tells several questions about the same thing apart. */
+  /** Uniform in `[0, 1)`. `aspect` distinguishes several decisions about the same thing. */
   unit(number: number, aspect = 0): number {
     const low = mix((number | 0) ^ this.#first);
     const high = Math.floor(number / TWO_32);
@@ -34,7 +34,7 @@ export class Lots {
   }
 }
 
-/** Stirs 32 bits so that each of them hangs on all; the constants are those of Wellons' search. */
+/** Mixes 32 bits so that each of them depends on all. The constants are from Wellons' search. */
 function mix(bits: number): number {
   let x = bits;
   x = Math.imul(x ^ (x >>> 16), 0x7feb_352d);

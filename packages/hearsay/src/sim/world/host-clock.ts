@@ -1,10 +1,10 @@
 /**
  * The clocks of one host.
  *
- *     monotonic   what its machine is told as `now`; runs at `1 + drift` of the world's time
- *     wall        looked at when a process starts, and by its application; it can jump
+ *     monotonic   the `now` of its machine; runs at `1 + drift` of the world's time
+ *     wall        read by its application, and when a process starts; it can jump
  *
- * Without drift the monotonic clock is the world's.
+ * Without drift, the monotonic clock shows the world's time.
  * @module
  */
 import { NEVER } from "../../kernel/index.ts";
@@ -27,7 +27,7 @@ export class HostClock {
     return this.#rate !== 1;
   }
 
-  /** What the monotonic clock shows at a time of the world. */
+  /** What the monotonic clock shows at this time of the world. */
   read(at: Instant): Instant {
     return this.#isTrue ? at : this.#skewed(at);
   }
@@ -43,12 +43,13 @@ export class HostClock {
 
   #whenSkewed(instant: Instant): Instant {
     let at = this.#since + (instant - this.#shown) / this.#rate;
-    // A last bit may be missing; a timer that rings before its time would be set again for the same time.
+    // The last bit can be missing. A timer that rings too early would be set again for the same
+    // time.
     while (this.read(at as Instant) < instant) at += Math.max(at, 1) * Number.EPSILON;
     return at as Instant;
   }
 
-  /** From `at` on the clock is fast by this share, or slow if it is negative. */
+  /** Makes the clock fast by this share from `at` on, or slow if it is negative. */
   drift(share: number, at: Instant): void {
     this.#shown = this.read(at);
     this.#since = at;
@@ -56,7 +57,7 @@ export class HostClock {
     this.#isTrue = this.#rate === 1 && this.#shown === at;
   }
 
-  /** The wall clock jumps. */
+  /** Moves the wall clock. */
   jump(ms: number): void {
     this.#wallMs += ms;
   }

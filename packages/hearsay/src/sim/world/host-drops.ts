@@ -1,5 +1,5 @@
 /**
- * What a host has refused or lost before its machine could count it.
+ * Counts what a host has dropped before its machine could count it.
  * @module
  */
 import type { DecodeError } from "../../kernel/index.ts";
@@ -15,7 +15,7 @@ export class HostDrops {
     return { bufferDrops: this.#buffer, envelopeDrops, envelopeDropReasons };
   }
 
-  /** A datagram has found the socket's buffer full. */
+  /** A datagram was dropped because the socket's buffer was full. */
   overflow(): void {
     this.#buffer++;
   }
@@ -25,7 +25,7 @@ export class HostDrops {
     this.#byReason.set(reason, (this.#byReason.get(reason) ?? 0) + 1);
   }
 
-  /** A new run counts from nothing. */
+  /** Resets the counters for a new run. */
   clear(): void {
     this.#buffer = 0;
     this.#byReason.clear();

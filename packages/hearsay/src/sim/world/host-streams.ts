@@ -1,10 +1,10 @@
 /**
- * The streams of one host: between its machine, which speaks plain bytes, and the network.
+ * The streams of one host, between its machine, which uses plain bytes, and the network.
  *
- *     machine ── write ──▶ seal ──▶ tcp
- *             ◀─ chunk ─── open ◀──
+ *     machine ── write ──▶ encrypt ──▶ tcp
+ *             ◀─ chunk ─── decrypt ◀──
  *
- * What cannot be opened ends the stream, as in the driver of the real world.
+ * A stream that cannot be decrypted ends, as in the driver of real nodes.
  * @module
  */
 import type { StreamEnvelope, StreamRole, WrappedStream } from "../../codec/index.ts";
@@ -18,11 +18,11 @@ import type { WireMode } from "../network/udp.ts";
 
 /** What the streams need of their host's process. */
 export interface StreamProcess extends TcpHost {
-  /** Hands an input to the machine. */
+  /** Gives an input to the machine. */
   handle(input: NodeInput): void;
-  /** Hands an input to the machine when the present one is over. */
+  /** Gives an input to the machine after the present one. */
   handleLater(input: StreamInput): void;
-  /** Counts what could not be opened. */
+  /** Counts data that could not be decrypted. */
   refused(error: DecodeError, from: Address): void;
 }
 
@@ -30,7 +30,7 @@ export class HostStreams {
   readonly #host: StreamProcess;
   readonly #tcp: VirtualTcp;
   readonly #envelope: StreamEnvelope;
-  /** Whether parts of streams can be handed over without being encoded. */
+  /** Whether parts of streams can be passed on without being encoded. */
   readonly #carriesParts: boolean;
   readonly #wrapped = new Map<StreamId, WrappedStream>();
 
@@ -73,14 +73,14 @@ export class HostStreams {
     this.#tcp.abort(this.#host, stream);
   }
 
-  /** The process is killed. */
+  /** The process was killed. */
   kill(): void {
     this.#tcp.kill(this.#host);
     for (const wrapped of this.#wrapped.values()) wrapped.close();
     this.#wrapped.clear();
   }
 
-  /** The process hears of a stream. */
+  /** The process gets an input of a stream. */
   deliver(socket: Socket, input: StreamInput): void {
     if (!this.#tcp.heard(socket, input)) return;
     const host = this.#host;
@@ -98,7 +98,7 @@ export class HostStreams {
       const farewell = wrapped.refuse(error);
       if (farewell.length > 0) this.#tcp.write(host, stream, farewell);
       this.#tcp.finish(host, stream);
-      // What else comes is the rest of what was refused, and no beginning.
+      // Later data belongs to the refused stream, and does not begin a new one.
       wrapped.close();
       host.handle({ type: "failed", stream, reason: "undecryptable" });
     }
@@ -108,11 +108,11 @@ export class HostStreams {
   #deliverChunk(input: Extract<StreamInput, { type: "chunk" }>, wrapped: WrappedStream): void {
     const { stream, part } = input;
     if (part !== undefined && this.#envelope.isPlain) {
-      // The first byte of a stream alone tells the envelope what is being said.
+      // The first byte of a stream selects the envelope.
       wrapped.open(Uint8Array.of(part.opener));
       return this.#host.handle(input);
     }
-    // The writer's bytes may be shared and are not ours to poison: lend a copy.
+    // The caller's bytes may be shared, so they must not be overwritten: pass a copy.
     const lent = input.bytes.slice();
     const plain = wrapped.open(lent);
     if (plain.length > 0) this.#host.handle({ type: "chunk", stream, bytes: plain });
@@ -120,7 +120,7 @@ export class HostStreams {
     poison(lent);
   }
 
-  /** What is around a stream; accepted ones get theirs when they are first heard of. */
+  /** The envelope of a stream. An accepted stream gets one with its first data. */
   #wrap(stream: StreamId, role: StreamRole): WrappedStream {
     let wrapped = this.#wrapped.get(stream);
     if (wrapped === undefined) {

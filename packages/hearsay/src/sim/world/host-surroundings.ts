@@ -1,5 +1,5 @@
 /**
- * What a host takes from its world: the same for all hosts.
+ * What a host needs of its world; the same for all hosts.
  * @module
  */
 import type { NodeInput, PeerTable } from "../../composition/index.ts";
@@ -17,20 +17,20 @@ export interface HostSurroundings {
   readonly udp: VirtualUdp;
   readonly tcp: VirtualTcp;
   readonly nodeCounts: FirstNodeCounts;
-  /** What is around all that a node sends; asked once for each. */
+  /** The envelopes of a node; called once for each. */
   envelopes(node: string): NodeEnvelopes;
-  /** The table for a run that starts now. */
+  /** The peer table for a run that starts now. */
   peers(): PeerTable;
   /** Wall-clock ms of the world since 1970. */
   epochMs(): number;
-  /** Writes down what passes, if somebody wants to read it. */
+  /** Writes a trace, if the world has one. */
   readonly trace: Trace | undefined;
-  /** Whether each run has a table of peers of its own. */
+  /** Whether each run has a peer table of its own. */
   readonly ownPeers: boolean;
-  /** The machine has been handed an input. */
+  /** Called when the machine has handled an input. */
   stepped(node: string, input: NodeInput["type"]): void;
-  /** The machine sends a packet, or dials, if somebody wants to know. */
+  /** Called when the machine sends a packet or dials, if the world has an observer. */
   readonly sent: ((sent: WorldSend) => void) | undefined;
-  /** A tenant has told its application something. */
+  /** Called when a tenant reports an event. */
   record(node: string, event: NodeEvent): void;
 }

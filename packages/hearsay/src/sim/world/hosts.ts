@@ -49,18 +49,18 @@ export class Hosts {
     return this.#book.at(address);
   }
 
-  /** Makes sure that an address can be had. @throws HearsayError `ERR_ADDRESS_IN_USE` */
+  /** Checks that an address is free. @throws HearsayError `ERR_ADDRESS_IN_USE` */
   claim(address: Address): void {
     if (this.#book.check(address) === "takenOver") this.#counts.takenOver++;
   }
 
-  /** A new host, at an address that was claimed. */
+  /** Adds a host, at an address that was checked. */
   enter(host: VirtualHost): void {
     this.#byName.set(host.name, host);
     this.#book.enter(host.address, host);
   }
 
-  /** From here on a host that is down lives elsewhere. @throws HearsayError `ERR_ADDRESS_IN_USE` */
+  /** Moves a host that is down to another address. @throws HearsayError `ERR_ADDRESS_IN_USE` */
   move(host: VirtualHost, home: Address): void {
     if (this.#book.at(home) === host) return;
     this.claim(home);
@@ -68,7 +68,7 @@ export class Hosts {
     this.#book.enter(home, host);
   }
 
-  /** From here on others see a host elsewhere, or at its own address. @throws HearsayError `ERR_ADDRESS_IN_USE` */
+  /** Sets the address at which others see a host. @throws HearsayError `ERR_ADDRESS_IN_USE` */
   rewrite(host: VirtualHost, seenAs: Address = host.address): void {
     const isOwn = seenAs === host.address;
     if (!isOwn && this.#book.at(seenAs) !== host) this.claim(seenAs);
@@ -77,7 +77,7 @@ export class Hosts {
     if (!isOwn) this.#book.enter(seenAs, host);
   }
 
-  /** Lets fresh machines go on in the place of those that are up: see `World.renew`. */
+  /** Replaces the machines of all running hosts by restored ones: see `World.renew`. */
   renew(through: <T extends Saved>(saved: T) => T, shared: PeerTable | undefined): void {
     const tables = new Map<PeerTable, PeerTable>();
     const up = this.all.filter(({ alive }) => alive);

@@ -9,14 +9,16 @@ const notes = (lines: readonly string[]): number[] => {
   return lines.filter((line) => line.includes(" note ")).map((line) => Number(line.split(" ")[3]));
 };
 
-/** A world in which a has told b `count` notes at once, and what b has heard of them after a second. */
+/**
+ * A world in which a sends b `count` notes at once, and those that b has received after a second.
+ */
 function told(count: number, options: Partial<WorldOptions> = {}): [number[], NetworkCounts] {
   const toys = new ToyWorld("a b", options);
   for (let n = 0; n < count; n++) toys.tell("a", "b", n);
   return [notes(toys.after(1000)), toys.world.counts];
 }
 
-/** Who hears whom, of all pairs: `ab ba …`. */
+/** The pairs of which one receives messages of the other: `ab ba …`. */
 function heard(toys: ToyWorld): string {
   const { names } = toys.world;
   const pairs = names.flatMap((from) => {

@@ -1,5 +1,6 @@
 /**
- * What has befallen the nodes since the world began: by this a campaign proves that its faults have struck.
+ * Counters of node faults since the world began. Campaigns use them to prove that faults have
+ * happened.
  * @module
  */
 import type { Memory } from "./node-spec.ts";
@@ -7,29 +8,29 @@ import type { Memory } from "./node-spec.ts";
 export interface NodeCounts {
   readonly crashes: number;
   readonly restarts: number;
-  /** Restarts that found what the application had kept. */
+  /** Restarts with the application's memory. */
   readonly remembered: number;
-  /** Restarts that found what it had kept long ago, and ones that found it cut off. */
+  /** Restarts with an old memory, and with a damaged one. */
   readonly oldMemories: number;
   readonly tornMemories: number;
   /** Restarts at another address. */
   readonly moved: number;
-  /** Nodes that have come to live at the address of one that was down. */
+  /** Nodes that took the address of a dead one. */
   readonly takenOver: number;
   readonly pauses: number;
-  /** Inputs that have waited for a paused or a busy process. */
+  /** Inputs that waited for a paused or busy process. */
   readonly waited: number;
-  /** Inputs that a slow process took its time for. */
+  /** Inputs of slow processes. */
   readonly slowed: number;
   /** Jumps of wall clocks. */
   readonly jumps: number;
-  /** Starts by a wall clock that had jumped. */
+  /** Starts with a wall clock that had jumped. */
   readonly startsAfterJump: number;
-  /** Times that a clock has begun to run fast or slow. */
+  /** Changes of a clock's rate. */
   readonly drifts: number;
-  /** Machines that were written out and read back. */
+  /** Machines that were saved and restored. */
   readonly renewed: number;
-  /** Datagrams and streams whose envelope a node could not open. */
+  /** Datagrams and streams that a node could not decrypt. */
   readonly refused: number;
 }
 
@@ -51,7 +52,7 @@ export class FirstNodeCounts implements NodeCounts {
   renewed = 0;
   refused = 0;
 
-  /** A process starts: again, elsewhere, with what it has kept, by a clock that has jumped. */
+  /** Counts the start of a process: a restart, a move, its memory, a clock that has jumped. */
   start(again: boolean, moved: boolean, memory: Memory, jumped: boolean): void {
     if (jumped) this.startsAfterJump++;
     if (again) this.restarts++;

@@ -1,5 +1,5 @@
 /**
- * A node as a world is told to host it.
+ * Describes a node for a world.
  * @module
  */
 import type { StreamEnvelope } from "../../codec/index.ts";
@@ -7,59 +7,62 @@ import type { PacketEnvelope } from "../network/udp.ts";
 import type { CompositionConfig, NodeMachine, PeerTable } from "../../composition/index.ts";
 import type { Address, Instant, Tenant } from "../../kernel/index.ts";
 
-/** What a tenant's maker is told of the node that it is made for, at every start of the node. */
+/** What the maker of tenants receives at every start of the node. */
 export interface NodeContext {
-  /** The name that it goes by among the others. */
+  /** The node's name in the cluster. */
   readonly name: string;
   readonly address: Address;
   readonly peers: PeerTable;
-  /** Seconds since 1970 at this start, by the wall clock: the first incarnation. */
+  /** Seconds since 1970 at this start, by the wall clock. It is the first incarnation. */
   readonly epoch: number;
-  /** @deprecated the same: `epoch`, as in the `TenantContext` of nodes on sockets */
+  /** @deprecated Use `epoch`, as in the `TenantContext` of nodes on sockets. */
   readonly epochSeconds: number;
-  /** What the node's own clock shows, as in `TenantContext`: count from here, not from 0. */
+  /**
+   * What the node's monotonic clock shows, as in `TenantContext`. Times count from here, not from
+   * 0.
+   */
   readonly now: Instant;
-  /** What `NodeSpec.remember` gave before the crash, at a restart with memory. */
+  /** The result of `NodeSpec.remember` before the crash, at a restart with memory. */
   readonly memory?: unknown;
 }
 
 /**
- * What a restarted node's application finds of what it had kept: nothing, all, all of a long time ago (of its first
- * crash), or a file that was cut off in the middle.
+ * What the application finds after a restart: nothing, everything, the data of its first crash, or
+ * a damaged file.
  */
 export type Memory = "none" | "whole" | "old" | "torn";
 
-/** What is around everything that a node sends. */
+/** The envelopes of a node's packets and streams. */
 export interface NodeEnvelopes {
   readonly packets: PacketEnvelope;
   readonly streams: StreamEnvelope;
 }
 
-/** A node as a world is told to host it. */
+/** Describes a node for a world. */
 export interface NodeSpec {
   /** Makes the tenants; called at every start, so that nothing survives a crash. */
   readonly tenants: (context: NodeContext) => readonly Tenant[];
   /**
-   * What the application has where a crash does not reach, such as in a file; asked at every crash, and given to
-   * `tenants` at a restart with memory. @default the node cannot be restarted with memory
+   * Returns what the application has stored. Called at every crash; `tenants` gets the result at a
+   * restart with memory. @default the node cannot be restarted with memory
    */
   readonly remember?: (machine: NodeMachine) => unknown;
-  /** What is left of a memory whose writing was cut off. @default nothing */
+  /** Returns what remains of this data if its write was interrupted. @default nothing */
   readonly tear?: (memory: unknown) => unknown;
-  /** The name that it goes by among the others: two nodes may have the same. @default its name in the world */
+  /** The node's name in the cluster, which two nodes can share. @default its name in the world */
   readonly name?: string;
-  /** Where it lives. @default the next free one of 10.0.0.1:7946, 10.0.0.2:7946, … */
+  /** The node's address. @default the next free one of 10.0.0.1:7946, 10.0.0.2:7946, … */
   readonly address?: Address;
   readonly config?: Partial<CompositionConfig>;
-  /** What waits at most for a paused process, as Linux counts it. @default 212992 */
+  /** Bytes that can wait for a paused process, as Linux counts them. @default 212992 */
   readonly socketBufferBytes?: number;
 }
 
-/** What a host has refused or lost before its machine could count it. Since the last start. */
+/** What a host has dropped before its machine could count it, since the last start. */
 export interface HostCounts {
-  /** Datagrams that found the socket's buffer full. */
+  /** Datagrams that were dropped because the socket's buffer was full. */
   readonly bufferDrops: number;
-  /** Datagrams and streams whose envelope could not be opened. */
+  /** Datagrams and streams that could not be decrypted. */
   readonly envelopeDrops: number;
   /** The same, by reason. */
   readonly envelopeDropReasons: Readonly<Record<string, number>>;

@@ -1,9 +1,9 @@
 /**
- * The process of a host: when its machine gets to work.
+ * The process of a host. It decides when the machine handles its inputs.
  *
- *     idle      works at what comes, when it comes
- *     busy      a slow process works at each input for a while; what comes meanwhile waits its turn
- *     paused    all waits, the timer among it
+ *     idle      handles inputs at once
+ *     busy      a slow process takes some time for each input; others wait
+ *     paused    everything waits, also the timer
  *
  * There is one timer, for the machine's deadline.
  * @module
@@ -16,18 +16,18 @@ import type { Datagram } from "../network/udp.ts";
 import { WaitingRoom } from "./waiting-room.ts";
 import type { Waiting } from "./waiting-room.ts";
 
-/** What a process works with. */
+/** What a process needs of its host. */
 export interface Worker {
   readonly name: string;
   readonly alive: boolean;
-  /** By the world's time. */
+  /** The machine's deadline, by the world's time. */
   readonly deadline: Instant;
   deliver(waiting: Waiting): void;
   /** The deadline has come. */
   timeout(): void;
 }
 
-/** Timeouts in a row at one instant: more means that a deadline does not move. */
+/** With more timeouts at one moment, a deadline does not move. */
 const MAX_IDLE_TIMEOUTS = 1000;
 
 export class Process implements Due {
@@ -36,12 +36,12 @@ export class Process implements Due {
   readonly #counts: FirstNodeCounts;
   readonly #room: WaitingRoom;
   #isPaused = false;
-  /** Ms of work at each input. */
+  /** Ms for each input. */
   #workMs = 0;
   #busyUntil: Instant = 0 as Instant;
-  /** The machine's, by the world's time, as far as it was told. */
+  /** The machine's last known deadline, by the world's time. */
   #deadline: Instant = NEVER;
-  /** When the timer rings; an older one that rings at another time is ignored. */
+  /** When the timer is due. An older one that rings at another time is ignored. */
   #wakeAt: Instant = NEVER;
   #timeoutsAt: Instant = NEVER;
   #timeouts = 0;
@@ -62,7 +62,7 @@ export class Process implements Due {
     return this.#isPaused;
   }
 
-  /** Whether it works at what comes now at once. */
+  /** Whether inputs are handled at once now. */
   get isIdle(): boolean {
     return !this.#isPaused && this.#busyUntil <= this.#timeline.now;
   }
@@ -72,18 +72,18 @@ export class Process implements Due {
     this.#isPaused = true;
   }
 
-  /** As SIGCONT: first what has waited, then the timer. */
+  /** As SIGCONT: first the inputs that have waited, then the timer. */
   resume(): void {
     this.#isPaused = false;
     this.#workOn();
   }
 
-  /** From here on each input takes `ms` of work; 0 ends that. */
+  /** Makes each input take `ms` from now on; 0 ends that. */
   slow(ms: number): void {
     this.#workMs = ms;
   }
 
-  /** It ends: nothing waits any more. */
+  /** Ends the process, and removes everything that waits. */
   end(): void {
     this.#isPaused = false;
     this.#busyUntil = this.#timeline.now;
@@ -92,7 +92,7 @@ export class Process implements Due {
     this.#wakeAt = NEVER;
   }
 
-  /** Works at an input, now or when its turn comes. */
+  /** Handles an input, now or after those that wait. */
   take(waiting: Waiting): void {
     if (this.isIdle) {
       this.#worker.deliver(waiting);
@@ -102,13 +102,13 @@ export class Process implements Due {
     this.#room.add(waiting);
   }
 
-  /** Keeps a datagram for later; false if the socket's buffer is full. */
+  /** Stores a datagram for later; false if the socket's buffer is full. */
   keep(datagram: Datagram): boolean {
     this.#counts.waited++;
     return this.#room.addDatagram(datagram);
   }
 
-  /** The input that has just been handled takes its time. */
+  /** Begins the time that the last input takes. */
   tire(): void {
     if (this.#workMs === 0) return;
     this.#counts.slowed++;
@@ -116,7 +116,7 @@ export class Process implements Due {
     this.#timeline.schedule(this.#busyUntil, { due: () => this.#workOn() });
   }
 
-  /** The timer rings. */
+  /** The timer is due. */
   due(): void {
     const { now } = this.#timeline;
     if (now !== this.#wakeAt) return;
@@ -138,7 +138,7 @@ export class Process implements Due {
     this.arm(this.#worker.deadline);
   }
 
-  /** The same for whoever knows the deadline. A timer that is set for an earlier time rings for nothing. */
+  /** The same with a known deadline. A timer that rings too early does nothing. */
   arm(deadline: Instant): void {
     this.#deadline = deadline;
     if (deadline >= this.#wakeAt || deadline === NEVER) return;
@@ -147,7 +147,7 @@ export class Process implements Due {
     this.#timeline.schedule(this.#wakeAt, this);
   }
 
-  /** One piece of work is done, or a pause over: what has waited, until one of it takes time. */
+  /** An input is done, or a pause is over. Handles waiting inputs until one of them takes time. */
   #workOn(): void {
     while (this.#worker.alive && this.isIdle) {
       const next = this.#room.next();

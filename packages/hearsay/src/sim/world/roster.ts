@@ -1,8 +1,9 @@
 /**
- * Membership that never changes: everybody is there from the start, and nobody finds out who is not.
+ * A membership that never changes: all nodes are members from the start, and no node notices a dead
+ * one.
  *
- * For tenants that stand on a membership and are to be watched without one: it tells them of all, once, and lets
- * them choose from all, the dead among them.
+ * For tests of tenants that need a membership. It reports all members once, and samples all, also
+ * dead ones.
  * @module
  */
 import { NEVER } from "../../kernel/index.ts";
@@ -22,7 +23,7 @@ export class Roster implements Tenant, PeerSampler {
   readonly deadline: Instant = NEVER;
   readonly #others: readonly PeerId[];
 
-  /** @param others everybody but the node itself */
+  /** @param others all other nodes */
   constructor(others: readonly PeerId[]) {
     this.#others = others;
   }

@@ -52,7 +52,7 @@ test.each(["bytes", "objects"] as const)("a third tenant runs in a virtual world
       expect.arrayContaining(["answer", "greeting", "linkUp", "wave", "waveBack"]),
     );
   }
-  // Everybody whispers, but to the one that it has linked to: not everybody hears one.
+  // All nodes whisper, but only to the one that they are linked to, so some receive nothing.
   expect(NAMES.filter((name) => heard(world, name).has("whisper")).length).toBeGreaterThan(0);
 });
 

@@ -1,12 +1,12 @@
 /**
- * A trace: every input of every node of a world, and what came of it, in the file format of recordings.
+ * A trace: every input of every node of a world and its effects, in the format of recordings.
  *
  *     5c1d8e02 {"record":"head","version":1,"kind":"world","config":{"seed":7}, …}
- *     9b60aa17 {"record":"state","at":0,"name":"a", …}            where each node has its own table of peers
+ *     9b60aa17 {"record":"state","at":0,"name":"a", …}            if each node has its own peer table
  *     c2f4001d {"record":"input","at":0,"name":"a","input":{"type":"start"},"out":[ … ]}
  *
- * Changes of members stand among the outputs, as events with their reasons. A node that has a state in the trace can be
- * run again from it, alone.
+ * Changes of members are among the outputs, as events with their reasons. A node with a state in
+ * the trace can be run again alone.
  * @see recording/format.ts, docs/recording.md
  * @module
  */
@@ -17,18 +17,18 @@ import { Answers, handled, headOf, lineOf, Outputs, stateOf } from "../../record
 
 /** Options of a trace. */
 export interface TraceOptions {
-  /** Takes whole lines of text. */
+  /** Receives whole lines of text. */
   readonly write: (text: string) => void;
-  /** Whether outputs are kept in full beside their lengths and hashes. @default false */
+  /** Whether outputs are stored in full, not only their lengths and hashes. @default false */
   readonly payloads?: boolean;
-  /** Facts for whoever reads it. @default none */
+  /** Facts for readers. @default none */
   readonly about?: Readonly<Record<string, string>>;
 }
 
 export class Trace {
   readonly #write: (text: string) => void;
   readonly #outputs: Outputs;
-  /** Nobody is asked anything that is not a matter of the spec. */
+  /** A world has no functions that decide about members. */
   readonly #answers = new Answers();
 
   constructor(options: TraceOptions, config: Saved) {
@@ -37,7 +37,7 @@ export class Trace {
     this.#write(lineOf(headOf("world", config, options.about)));
   }
 
-  /** A run of a node begins; to be called only if the table of peers is its own. */
+  /** A run of a node begins. Only call this if the run has its own peer table. */
   start(name: string, machine: NodeMachine, peers: PeerTable, now: Instant, rng: Rng): void {
     if (!(rng instanceof Sfc32) || !machine.isSavable) return;
     this.#write(lineOf({ ...stateOf({ machine, peers, rng }, now), name }));

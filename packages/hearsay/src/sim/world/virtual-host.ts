@@ -1,13 +1,13 @@
 /**
- * One node of a world: a machine, run after run, in a process that can be paused and killed.
+ * One node of a world: its machine, in a process that can be paused, killed and started again.
  *
  *              start                    pause
  *     down ────────────▶ running ◀──────────────▶ paused
  *      ▲                    │          resume        │
  *      └──────── kill ──────┴──────── kill ──────────┘
  *
- * When its machine gets to work is the process's affair, what time it sees the clock's, and what is around its
- * streams theirs. What is left is the machine's life.
+ * `Process` decides when the machine works, `HostClock` which time it sees, and `HostStreams` how
+ * its streams are encrypted.
  * @module
  */
 import { NodeMachine } from "../../composition/index.ts";
@@ -55,17 +55,20 @@ export class VirtualHost implements NodeEffects, PacketHost, StreamProcess, Work
   readonly #streams: HostStreams;
   readonly #spec: NodeSpec;
   readonly #around: HostSurroundings;
-  /** Gives each run a source of its own, so that a restart shifts nobody else's draws. */
+  /**
+   * Gives each run its own random source, so that a restart does not change the random numbers of
+   * others.
+   */
   readonly #runs: Rng;
   readonly #process: Process;
   #address: Address;
   #seenAs: Address;
   #rng: Rng;
   #machine: NodeMachine | undefined;
-  /** What its tenants were made with, and how many runs there have been. */
+  /** The context of the present tenants, and the number of runs. */
   #context: NodeContext | undefined;
   #run = 0;
-  /** What the application has kept where a crash does not reach, and what it had kept at the first crash. */
+  /** What the application had stored at the last crash, and at the first one. */
   #memory: unknown;
   #oldMemory: unknown;
   #pauses = 0;
@@ -114,22 +117,22 @@ export class VirtualHost implements NodeEffects, PacketHost, StreamProcess, Work
     return this.#process.isPaused;
   }
 
-  /** Times that it has been paused. */
+  /** Number of pauses. */
   get pauses(): number {
     return this.#pauses;
   }
 
-  /** Inputs handled, by all of its runs. */
+  /** Number of inputs, over all runs. */
   get inputs(): number {
     return this.#inputs;
   }
 
-  /** Whom the present run has refused lately, and when it stood still. */
+  /** Senders that the present run has refused recently, and its pauses. */
   get troubles(): RecentTroubles {
     return this.#troubles;
   }
 
-  /** What the node's own clock shows. */
+  /** What the node's monotonic clock shows. */
   get now(): Instant {
     return this.clock.read(this.#around.timeline.now);
   }
@@ -138,13 +141,16 @@ export class VirtualHost implements NodeEffects, PacketHost, StreamProcess, Work
     return this.#drops.counts;
   }
 
-  /** @throws HearsayError `ERR_STATE` when the node is down */
+  /** @throws HearsayError `ERR_STATE` if the node is down */
   get machine(): NodeMachine {
     if (this.#machine === undefined) throw this.#stateError("running", "down");
     return this.#machine;
   }
 
-  /** @throws HearsayError `ERR_STATE` when the node is running already, or keeps nothing that `memory` wants */
+  /**
+   * @throws HearsayError `ERR_STATE` if the node runs already, or stores nothing although `memory`
+   * needs it
+   */
   checkStart(memory: Memory): void {
     if (this.#machine !== undefined) throw this.#stateError("down", "running");
     if (memory !== "none" && this.#spec.remember === undefined) {
@@ -153,8 +159,8 @@ export class VirtualHost implements NodeEffects, PacketHost, StreamProcess, Work
   }
 
   /**
-   * To be called after `checkStart`.
-   * @param memory what the application finds of what it has kept
+   * Starts a run, after `checkStart`.
+   * @param memory what the application finds on its disk
    */
   start(address: Address, memory: Memory = "none"): void {
     const name = this.#spec.name ?? this.name;
@@ -182,8 +188,8 @@ export class VirtualHost implements NodeEffects, PacketHost, StreamProcess, Work
   }
 
   /**
-   * Writes the machine out and puts a fresh one in its place, on another table of peers; what is returned reads it
-   * back, when the table has been.
+   * Saves the machine and replaces it by a new one with another peer table. The returned function
+   * restores the state, after the table was restored.
    */
   renew(peers: PeerTable, through: <T extends Saved>(saved: T) => T): () => void {
     const saved = through(this.machine.save());
@@ -193,12 +199,12 @@ export class VirtualHost implements NodeEffects, PacketHost, StreamProcess, Work
     return () => machine.restore(saved);
   }
 
-  /** The table of the present run. */
+  /** The peer table of the present run. */
   get peers(): PeerTable | undefined {
     return this.#context?.peers;
   }
 
-  /** As `kill -9`: no farewell. */
+  /** As `kill -9`. */
   kill(): void {
     this.#memory = this.#spec.remember?.(this.machine);
     this.#oldMemory ??= this.#memory;
@@ -217,36 +223,36 @@ export class VirtualHost implements NodeEffects, PacketHost, StreamProcess, Work
     this.#process.pause();
   }
 
-  /** As SIGCONT: first what has waited, then the timer. */
+  /** As SIGCONT: first the inputs that have waited, then the timer. */
   resume(): void {
     if (!this.paused) throw this.#stateError("paused", this.alive ? "running" : "down");
     this.#troubles.wokeLate(this.now - this.#pausedAt, this.now);
     this.#process.resume();
   }
 
-  /** From here on each input takes `ms` of work; 0 ends that. */
+  /** Makes each input take `ms` from now on; 0 ends that. */
   slow(ms: number): void {
     this.#process.slow(ms);
   }
 
-  /** From here on the node's clock is fast by this share. */
+  /** Makes the node's clock fast by this share from now on. */
   drift(share: number): void {
     this.clock.drift(share, this.#around.timeline.now);
     if (this.alive) this.#process.rearm();
   }
 
-  /** From here on others see the node at another address. */
+  /** Sets the address at which others see the node. */
   rewrite(seenAs: Address): void {
     this.#seenAs = seenAs;
   }
 
-  /** Reaches the process when it goes on, if it is paused. */
+  /** If the process is paused, it gets this when it continues. */
   command(tenant: string, command: Command): void {
     if (this.#machine === undefined) throw this.#stateError("running", "down");
     this.#process.take({ command: { type: "command", tenant, command } });
   }
 
-  // What the network brings.
+  // Called by the network.
 
   receive(datagram: Datagram): void {
     if (this.#machine === undefined) return;
@@ -264,7 +270,7 @@ export class VirtualHost implements NodeEffects, PacketHost, StreamProcess, Work
     if (this.#machine !== undefined) this.#process.take({ socket, input });
   }
 
-  // What the machine asks for.
+  // Called by the machine.
 
   datagram(to: Address, _peer: PeerId, packet: Packet, checksum: boolean): void {
     this.#around.sent?.({ node: this.name, to, packet });
@@ -296,7 +302,7 @@ export class VirtualHost implements NodeEffects, PacketHost, StreamProcess, Work
     this.#around.record(this.name, event);
   }
 
-  // What streams ask for.
+  // Called by streams.
 
   handle(input: NodeInput): void {
     const { clock, machine } = this;
@@ -309,7 +315,7 @@ export class VirtualHost implements NodeEffects, PacketHost, StreamProcess, Work
     around.stepped(this.name, input.type);
   }
 
-  /** What the network cannot say of a stream, because nothing was sent. */
+  /** Called for a failure that the network does not report, because nothing was sent. */
   handleLater(input: StreamInput): void {
     const run = this.#run;
     const due = (): void => {
@@ -324,7 +330,7 @@ export class VirtualHost implements NodeEffects, PacketHost, StreamProcess, Work
     this.#drops.refuse(error);
   }
 
-  // What the process asks for.
+  // Called by the process.
 
   get deadline(): Instant {
     return this.clock.whenShown(this.machine.deadline);
@@ -352,7 +358,7 @@ export class VirtualHost implements NodeEffects, PacketHost, StreamProcess, Work
       return this.refused(error, datagram.from);
     }
     this.handle(input);
-    // Bytes are lent for the call: a machine that kept them finds that out here.
+    // Bytes are only valid during the call. This shows if a machine keeps them.
     if (datagram.content instanceof Uint8Array) poison(datagram.content);
   }
 
@@ -364,7 +370,7 @@ export class VirtualHost implements NodeEffects, PacketHost, StreamProcess, Work
     return new NodeMachine({ name, address, peers, tenants, envelopeBytes, config });
   }
 
-  /** What is left of what the application has kept. */
+  /** What remains of the application's stored data. */
   #recalled(memory: Memory): unknown {
     if (memory === "old") return this.#oldMemory;
     return memory === "torn" ? this.#spec.tear?.(this.#memory) : this.#memory;

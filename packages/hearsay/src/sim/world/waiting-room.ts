@@ -1,8 +1,8 @@
 /**
- * What waits for a process that is paused or busy, in the order in which it came.
+ * Inputs that wait for a paused or busy process, in their order.
  *
  *     datagrams     as many as the socket's buffer holds; more are lost
- *     streams       as much as their windows let through
+ *     streams       as much as their windows allow
  *     the timer     once
  *
  * @module
@@ -11,9 +11,12 @@ import type { NodeInput, StreamInput } from "../../composition/index.ts";
 import type { Socket } from "../network/socket.ts";
 import type { Datagram } from "../network/udp.ts";
 
-/** Linux' default receive buffer. */
+/** Linux' default receive buffer, in bytes. */
 export const SOCKET_BUFFER_BYTES = 212_992;
-/** What Linux charges for a datagram beside its payload: 92 packets of 1400 bytes fit the default. */
+/**
+ * Bytes that Linux counts for a datagram beside its payload: 92 packets of 1400 bytes fit into the
+ * default buffer.
+ */
 export const DATAGRAM_CHARGE_BYTES = 900;
 
 export type Waiting =
@@ -52,7 +55,7 @@ export class WaitingRoom {
     this.#hasTimer = true;
   }
 
-  /** The one that has waited longest. */
+  /** Removes the input that has waited longest. */
   next(): Waiting | undefined {
     const next = this.#waiting.shift();
     if (next === TIMER) this.#hasTimer = false;
@@ -62,7 +65,7 @@ export class WaitingRoom {
     return next;
   }
 
-  /** All of them, oldest first. */
+  /** All waiting inputs, oldest first. */
   empty(): readonly Waiting[] {
     const waiting = this.#waiting;
     this.#waiting = [];

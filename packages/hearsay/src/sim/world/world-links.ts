@@ -1,12 +1,12 @@
 /**
- * All that can go wrong between the nodes of a world, by their names.
+ * Faults of the network between the nodes of a world, by their names.
  *
  *     world.links.clog(way(["a"], ["b"]), 2000);
  *     world.links.block("udp", around("c"));
  *     world.links.bridge([["a", "b"], ["c"], ["d", "e"]]);
  *     world.links.calm();
  *
- * @see network.ts for what each of it means
+ * @see network.ts
  * @module
  */
 import { optionError } from "../../kernel/index.ts";
@@ -20,19 +20,19 @@ import type { Shape } from "../network/reach.ts";
 import { ANYBODY } from "../network/ways.ts";
 import type { Way } from "../network/ways.ts";
 
-/** What the links take from their world. */
+/** What the links need of their world. */
 export interface LinkSurroundings {
-  /** @throws HearsayError when there is no such node */
+  /** @throws HearsayError if there is no such node */
   indexOf(name: string): number;
   after(ms: number, act: () => void): void;
-  /** Something may get through that could not before. */
+  /** Called when something may get through again. */
   freed(): void;
 }
 
 export class WorldLinks {
   readonly #network: Network;
   readonly #around: LinkSurroundings;
-  /** The latest clog of a place: only it is ended by its time. */
+  /** The latest clog of each place. An earlier one with a time limit must not end it. */
   readonly #clogs = new Map<string, number>();
   #clogCount = 0;
 
@@ -41,30 +41,42 @@ export class WorldLinks {
     this.#around = surroundings;
   }
 
-  /** What is set everywhere replaces what was set of ways. @throws HearsayError `ERR_OPTION` */
+  /**
+   * Sets the latency: a number of ms, a range `[least, most]`, `{ type: "exponential", meanMs,
+   * leastMs }`, or `{ type: "lognormal", medianMs, sigma }`. @throws HearsayError `ERR_OPTION`
+   */
   setLatency(latencyMs: Latency, place: Place = EVERYWHERE): void {
     this.#network.setLatency(latencyMs, this.#ways(place));
   }
 
-  /** As `setLatency`. @throws HearsayError `ERR_OPTION` */
+  /**
+   * Share of datagrams that are lost. Streams deliver lost data later. @throws HearsayError
+   * `ERR_OPTION`
+   */
   setLoss(loss: number, place: Place = EVERYWHERE): void {
     this.#network.setLoss(loss, this.#ways(place));
   }
 
-  /** As `setLatency`; `undefined` lets links carry all. @throws HearsayError `ERR_OPTION` */
+  /**
+   * Bits per second for each direction, with a queue of 64 KiB; `undefined` removes the limit.
+   * @throws HearsayError `ERR_OPTION`
+   */
   setBandwidth(bitsPerSecond: number | undefined, place: Place = EVERYWHERE): void {
     this.#network.setBandwidth(bitsPerSecond, this.#ways(place));
   }
 
   /**
-   * Datagrams of more than so many bytes do not get through here; `undefined` lets all through. As where an MTU is less than
-   * the nodes believe, and nobody tells them. @throws HearsayError `ERR_OPTION`
+   * Larger datagrams are lost without a message; `undefined` removes the limit. @throws
+   * HearsayError `ERR_OPTION`
    */
   setMtu(bytes: number | undefined, place: Place = EVERYWHERE): void {
     this.#network.setMtu(bytes, this.#ways(place));
   }
 
-  /** Ms on top of every latency, uniform from 0. @throws HearsayError `ERR_OPTION` */
+  /**
+   * Additional ms, uniform from 0, so that datagrams overtake each other. @throws HearsayError
+   * `ERR_OPTION`
+   */
   setJitter(ms: number): void {
     this.#network.setJitter(ms);
   }
@@ -74,27 +86,36 @@ export class WorldLinks {
     this.#network.mischief.set("duplicate", share);
   }
 
-  /** Share of datagrams that bring an old one along. @throws HearsayError `ERR_OPTION` */
+  /**
+   * Share of datagrams after which one of the last 256 arrives again. @throws HearsayError
+   * `ERR_OPTION`
+   */
   setReplay(share: number): void {
     this.#network.mischief.set("replay", share);
   }
 
-  /** Share of datagrams with flipped bytes. @throws HearsayError `ERR_OPTION` */
+  /**
+   * Share of datagrams with one to four changed bytes. The checksum of UDP is off. @throws
+   * HearsayError `ERR_OPTION`
+   */
   setCorruption(share: number): void {
     this.#network.mischief.set("corrupt", share);
   }
 
-  /** Nodes of different groups cannot reach each other; a node in no group reaches all. Replaces an earlier shape. */
+  /** Groups cannot reach each other. A node in no group reaches all. Replaces an earlier shape. */
   partition(groups: readonly (readonly string[])[]): void {
     this.#shape("partition", groups);
   }
 
-  /** Nodes reach their own group and those next to it. Replaces an earlier shape. */
+  /** A group reaches only itself and its neighbours in the list. Replaces an earlier shape. */
   bridge(groups: readonly (readonly string[])[]): void {
     this.#shape("bridge", groups);
   }
 
-  /** Each node reaches the two next to it, the last and the first among them. Replaces an earlier shape. */
+  /**
+   * Each node reaches only its two neighbours in the list; the last one is next to the first.
+   * Replaces an earlier shape.
+   */
   ring(names: readonly string[]): void {
     if (names.length < 3) throw optionError("names", "three nodes or more", names.join(" "));
     this.#shape(
@@ -103,7 +124,7 @@ export class WorldLinks {
     );
   }
 
-  /** Nobody reaches these nodes, and they reach nobody. */
+  /** Cuts these nodes off from all others. */
   isolate(names: readonly string[]): void {
     this.cut(around(...names));
   }
@@ -114,7 +135,7 @@ export class WorldLinks {
     this.#network.obstruct(({ reach }) => reach.cut(ways));
   }
 
-  /** Takes back cuts; everywhere, the shape as well. What streams have held back goes out. */
+  /** Ends cuts; without a place, also the shape. Waiting data of streams is then sent. */
   repair(place: Place = EVERYWHERE): void {
     const ways = this.#ways(place);
     this.#free(({ reach }) => {
@@ -123,7 +144,10 @@ export class WorldLinks {
     });
   }
 
-  /** What is sent here waits, in its order: until it is unclogged, or for `forMs`. */
+  /**
+   * Packets wait here, up to 1000 in each direction, until `unclog` or for `forMs`. Then they
+   * arrive together.
+   */
   clog(place: Place = EVERYWHERE, forMs?: number): void {
     const ways = this.#ways(place);
     this.#network.obstruct((obstacles) => obstacles.clog(ways));
@@ -137,19 +161,19 @@ export class WorldLinks {
     });
   }
 
-  /** Lets streams go on. */
+  /** Ends clogs: everything that waits continues. */
   unclog(place: Place = EVERYWHERE): void {
     const ways = this.#ways(place);
     this.#free((obstacles) => obstacles.unclog(ways));
   }
 
-  /** Lets nothing of this protocol through here, as a firewall does. */
+  /** Blocks a protocol (`udp` or `tcp`), as a firewall does. */
   block(protocol: Protocol, place: Place = EVERYWHERE): void {
     const ways = this.#ways(place);
     this.#network.obstruct((obstacles) => obstacles.block(protocol, ways));
   }
 
-  /** Of both protocols, if none is given. */
+  /** Ends such blocks; without a protocol, for both. */
   unblock(protocol?: Protocol, place: Place = EVERYWHERE): void {
     const ways = this.#ways(place);
     this.#free((obstacles) => {
@@ -158,7 +182,7 @@ export class WorldLinks {
     });
   }
 
-  /** Ends all of it; things take again as long as they did at first. */
+  /** Ends all faults, and restores the first latency. */
   calm(): void {
     this.#network.calm();
     this.#around.freed();
@@ -169,7 +193,7 @@ export class WorldLinks {
     this.#free(({ reach }) => reach.shape(shape, hosts));
   }
 
-  /** A change after which something may get through that could not before. */
+  /** Makes a change after which something may get through again. */
   #free(change: (obstacles: Obstacles) => void): void {
     this.#network.obstruct(change);
     this.#around.freed();

@@ -1,15 +1,15 @@
 /**
- * A virtual cluster: hosts, a network and a clock, all of it a pure function of a seed.
+ * A virtual cluster: hosts, a network and a clock. Everything follows from a seed.
  *
  *     const world = new World({ seed: 7, network: { latencyMs: [1, 10], loss: 0.05 } });
  *     world.add("a", { tenants: (context) => [ … ] });
  *     world.command("a", "membership", { … });
  *     world.run(1500);
- *     world.events        what the nodes have told their applications, and when
+ *     world.events        the events of the nodes, with times
  *
- * A world knows no tenant by name. The same seed and the same calls give the same events, in every engine.
- * An input handed to a machine is a step: a datagram, a stream input, a due deadline, a command; a timer
- * that rings early is none.
+ * A world works with any tenants. The same seed and the same calls give the same events, in every
+ * engine. A step is one input of a machine: a datagram, an input of a stream, a due deadline, a
+ * command.
  * @module
  */
 import { crc32, PlainEnvelope, StreamEnvelope } from "../../codec/index.ts";
@@ -35,18 +35,18 @@ import { WorldLinks } from "./world-links.ts";
 import type { WorldEvent, WorldOptions } from "./world-options.ts";
 import { way } from "../network/place.ts";
 
-/** What one node has counted since its last start. */
+/** Counters of one node since its last start. */
 export interface WorldNodeStats extends NodeStats, HostCounts {}
 
-/** How fast or slow the clock of a node may be: by a half. */
+/** How fast or slow the clock of a node can be. */
 const MAX_DRIFT = 0.5;
 const FIRST_EPOCH_SECONDS = 1_700_000_000;
 
 export class World {
-  /** All that the nodes have told their applications, oldest first. */
+  /** The events that nodes have reported, oldest first. */
   readonly events: WorldEvent[] = [];
   readonly network: Network;
-  /** All that can go wrong between nodes, by their names. */
+  /** Faults of the network, by the names of nodes. */
   readonly links: WorldLinks;
   readonly #timeline = new Timeline();
   readonly #root: Sfc32;
@@ -105,17 +105,20 @@ export class World {
     };
   }
 
-  /** Ms since the world began. */
+  /** Virtual ms since the world began. */
   get now(): Instant {
     return this.#timeline.now;
   }
 
-  /** Inputs handed to machines. */
+  /** Number of inputs of all machines. */
   get steps(): number {
     return this.#steps;
   }
 
-  /** Inputs that the machines of a node have handled, those of earlier runs included: while it stays, nothing in the node has changed. */
+  /**
+   * Number of inputs of a node, over all its runs. While it stays the same, nothing in the node has
+   * changed.
+   */
   inputsOf(name: string): number {
     return this.#hosts.get(name).inputs;
   }
@@ -137,20 +140,22 @@ export class World {
     host.start(address);
   }
 
-  /** @throws HearsayError `ERR_STATE` when the node is down */
+  /**
+   * Sends a command to a tenant of a node. @throws HearsayError `ERR_STATE` if the node is down
+   */
   command(name: string, tenant: string, command: Command): void {
     this.#hosts.get(name).command(tenant, command);
   }
 
-  /** Ends a node's process as `kill -9` does: no farewell, its streams are reset, its host lives on. */
+  /** Ends a node's process as `kill -9` does. Its streams are reset. */
   crash(name: string): void {
     this.#hosts.get(name).kill();
   }
 
   /**
-   * Starts a node that has crashed: a new machine with a new epoch, elsewhere if an address is given, and with as much
-   * of what its application has kept as `memory` says.
-   * @throws HearsayError `ERR_STATE` when it is running, or keeps nothing; `ERR_ADDRESS_IN_USE`
+   * Starts a crashed node again, as a new process, at another address if one is given. `memory`
+   * says what its application finds on its disk: `"none"`, `"whole"`, `"old"` or `"torn"`.
+   * @throws HearsayError `ERR_STATE` if it runs, or stores nothing; `ERR_ADDRESS_IN_USE`
    */
   restart(name: string, address?: Address, memory: Memory = "none"): void {
     const host = this.#hosts.get(name);
@@ -161,9 +166,9 @@ export class World {
   }
 
   /**
-   * Writes out every node that is up, and lets fresh ones go on that have read it. Nothing changes by it: who writes
-   * tenants proves so that theirs save all that they keep.
-   * @param through what happens to the data on the way, such as a file @default nothing
+   * Saves every running node and continues with restored ones. This must change nothing: use it to
+   * test `save` and `restore` of your own tenants.
+   * @param through changes the data on the way, such as through a file @default nothing
    * @throws HearsayError `ERR_STATE` if a tenant cannot be saved
    */
   renew(through: <T extends Saved>(saved: T) => T = (saved) => saved): void {
@@ -172,19 +177,22 @@ export class World {
     this.#peers = shared;
   }
 
-  /** What the wall clock of a node shows, in ms since 1970; never before that. */
+  /** What the wall clock of a node shows, in ms since 1970; never less than 0. */
   wallMsOf(name: string): number {
     return Math.max(0, 1000 * this.#epochSeconds + this.now + this.#hosts.get(name).clock.wallMs);
   }
 
-  /** Lets the wall clock of a node jump: its application looks at it, and the machine when it starts. */
+  /**
+   * Moves the wall clock of a node. Its application sees that at once, its machine at the next
+   * start.
+   */
   jumpClock(name: string, ms: number): void {
     if (!Number.isFinite(ms)) throw optionError("ms", "a time", ms);
     this.#hosts.get(name).clock.jump(ms);
     this.#nodeCounts.jumps++;
   }
 
-  /** From here on a node's own clock is fast by a share of up to a half, or slow if the share is negative. */
+  /** Makes a node's monotonic clock fast by a share of up to 0.5, or slow if it is negative. */
   drift(name: string, share: number): void {
     if (!(Math.abs(share) <= MAX_DRIFT)) throw optionError("share", "-0.5..0.5", share);
     this.#hosts.get(name).drift(share);
@@ -192,38 +200,38 @@ export class World {
   }
 
   /**
-   * Lets others see a node at another address, as behind a NAT: what it sends comes from there, and what is sent there
-   * reaches it, as does what is sent to its own. Without an address they see it at its own again.
+   * Makes others see a node at another address, as behind NAT. It is then reachable at both.
+   * Without an address, this ends.
    * @throws HearsayError `ERR_ADDRESS_IN_USE`
    */
   rewrite(name: string, seenAs?: Address): void {
     this.#hosts.rewrite(this.#hosts.get(name), seenAs);
   }
 
-  /** An address behind which a node can be hidden: 203.0.113.1:7946 and on. */
+  /** An outside address for a node: 203.0.113.1:7946 and so on. */
   outsideOf(name: string): Address {
     const { index } = this.#hosts.get(name);
     return parseAddress(`203.0.${113 + Math.floor(index / 254)}.${1 + (index % 254)}:7946`);
   }
 
-  /** Where others see a node: its own address, unless that is rewritten. */
+  /** The address at which others see a node. */
   seenAs(name: string): Address {
     return this.#hosts.get(name).seenAs;
   }
 
-  /** Sets the wall clock, which nodes look at only when they start, so that it shows `seconds` now. */
+  /** Sets the wall clock of the world to `seconds` since 1970. Nodes read it when they start. */
   setEpoch(seconds: number): void {
     this.#epochSeconds = seconds - Math.floor(this.now / 1000);
   }
 
-  /** Does something at a later time, as whoever runs the nodes would; 0 is as soon as what happens now is over. */
+  /** Calls `act` in `ms`; with 0, after the present event. */
   after(ms: number, act: () => void): void {
     this.#timeline.schedule(later(this.now, ms), { due: act });
   }
 
   /**
-   * Stops a node's process as SIGSTOP does: what comes for it waits, as far as its socket's buffer reaches. With
-   * `forMs` it goes on by itself.
+   * Stops a node's process as SIGSTOP does, until `resume` or for `forMs`. Inputs wait, as far as
+   * the socket's buffer has room.
    */
   pause(name: string, forMs?: number): void {
     const host = this.#hosts.get(name);
@@ -236,36 +244,35 @@ export class World {
     });
   }
 
-  /** As SIGCONT: what has waited is delivered, then the late timer. */
+  /**
+   * Continues a paused process, as SIGCONT does: first the waiting inputs, then the late timer.
+   */
   resume(name: string): void {
     this.#hosts.get(name).resume();
   }
 
-  /** Makes a node work for `ms` at each input, as an overloaded one does; 0 ends that. */
+  /** Makes each input of a node take `ms`, as on an overloaded machine; 0 ends that. */
   slow(name: string, ms: number): void {
     if (!(ms >= 0 && ms < Infinity)) throw optionError("ms", "a time of 0 or more", ms);
     this.#hosts.get(name).slow(ms);
   }
 
-  /** Nodes of different groups cannot reach each other; a node in no group reaches all. */
+  /** The same as `links.partition`. */
   partition(groups: readonly (readonly string[])[]): void {
     this.links.partition(groups);
   }
 
-  /** Nothing from `from` reaches `to` any more; the other way stays as it is. */
+  /** Cuts the way from `from` to `to`, but not back. */
   cut(from: string, to: string): void {
     this.links.cut(way([from], [to]));
   }
 
-  /** Lifts the partition and all cuts; what streams have held back goes out. */
+  /** The same as `links.repair`. */
   repair(): void {
     this.links.repair();
   }
 
-  /**
-   * Ends all that goes wrong but crashes: of the network, which has its first latency again, and of the nodes, which go
-   * on, at their own pace, by clocks that run as the world's.
-   */
+  /** Ends all faults of the network and the nodes, except for crashes. */
   calm(): void {
     this.links.calm();
     for (const host of this.#hosts.all) {
@@ -281,18 +288,20 @@ export class World {
     this.#udp.inject(from, this.#hosts.get(to).address, bytes);
   }
 
-  /** Lets the next thing happen; false if nothing is to come. */
+  /** Runs the next event; false if there is none. */
   step(): boolean {
     return this.#timeline.step();
   }
 
-  /** Lets `ms` pass. */
+  /** Lets `ms` of virtual time pass. */
   run(ms: number): void {
     if (!(ms >= 0)) throw optionError("ms", "a time of 0 or more", ms);
     this.#timeline.run(later(this.now, ms));
   }
 
-  /** Lets time pass until `predicate` holds, asked after everything that happens, or `maxMs` are over. */
+  /**
+   * Lets time pass until `predicate` holds, checked after every event, or until `maxMs` are over.
+   */
   runUntil(predicate: () => boolean, maxMs: number): boolean {
     if (!(maxMs >= 0)) throw optionError("ms", "a time of 0 or more", maxMs);
     const end = later(this.now, maxMs);
@@ -305,7 +314,7 @@ export class World {
     return false;
   }
 
-  /** Whether the node's process lives, be it paused. */
+  /** Whether the node's process runs. It can be paused. */
   isAlive(name: string): boolean {
     return this.#hosts.get(name).alive;
   }
@@ -315,38 +324,38 @@ export class World {
     return this.#hosts.get(name).paused;
   }
 
-  /** Where a node lives, or lived last. */
+  /** The address of a node, or its last one. */
   addressOf(name: string): Address {
     return this.#hosts.get(name).address;
   }
 
-  /** @throws HearsayError `ERR_STATE` when the node is down */
+  /** The machine of a node. @throws HearsayError `ERR_STATE` if the node is down */
   machine(name: string): NodeMachine {
     return this.#hosts.get(name).machine;
   }
 
-  /** Whom a node has refused lately, and when it stood still. */
+  /** Senders that a node has refused recently, and its pauses. */
   troubles(name: string): RecentTroubles {
     return this.#hosts.get(name).troubles;
   }
 
-  /** What a node's own clock shows. */
+  /** What a node's monotonic clock shows. */
   clockOf(name: string): Instant {
     return this.#hosts.get(name).now;
   }
 
-  /** @throws HearsayError `ERR_STATE` when the node is down */
+  /** Counters of a node. @throws HearsayError `ERR_STATE` if the node is down */
   stats(name: string): WorldNodeStats {
     const host = this.#hosts.get(name);
     return { ...host.machine.stats(), ...host.counts };
   }
 
-  /** What the network has done since the world began. */
+  /** Counters of the network since the world began. */
   get counts(): NetworkCounts {
     return this.network.counts;
   }
 
-  /** What has befallen the nodes since the world began. */
+  /** Counters of node faults since the world began. */
   get nodeCounts(): NodeCounts {
     return { ...this.#nodeCounts };
   }
@@ -357,7 +366,7 @@ export class World {
   }
 }
 
-/** It keeps nothing: one serves all nodes. */
+/** It has no state, so one serves all nodes. */
 const PLAIN_PACKETS = /* @__PURE__ */ new PlainEnvelope(crc32);
 
 function plainEnvelopes(): NodeEnvelopes {

@@ -114,7 +114,7 @@ export class Handful {
     this.signal(at, { type: "peerDown", peer: this.peer(at, name), reason });
   }
 
-  /** Gone, and nobody has noticed. */
+  /** The node is gone, and no other has noticed. */
   remove(name: string): void {
     this.#nodes.delete(name);
   }

@@ -1,0 +1,87 @@
+/**
+ * The message that carries a payload, its body written out by hand: a busy topic sends and reads little else.
+ *
+ * The table of its fields says the same; a test compares both.
+ * @module
+ */
+import { optional, text, uint32 } from "../../codec/index.ts";
+import type { FastBody, Field, Reader, RecordTable, Writer } from "../../codec/index.ts";
+import { MAX_NAME_BYTES } from "../../kernel/index.ts";
+import type { Message } from "../../kernel/index.ts";
+import { PUBLICATION_FIELDS } from "../publication.ts";
+import type { Publication } from "../publication.ts";
+
+export interface Gossip extends Message, Publication {
+  readonly type: "gossip";
+  /** Links that it has crossed when it arrives; the paper's round. */
+  readonly hops: number;
+  /** The publisher whose tree it uses; empty for its origin's. */
+  readonly tree: string;
+  /** How long a node to which it is announced waits for it, ms; 0 for the node's own option. */
+  readonly askAfterMs: number;
+  /** How long ago it was published, about, if it answers a graft. */
+  readonly ageMs: number | undefined;
+}
+
+/** The name of the node whose tree is meant. */
+export const TREE: Field<string> = text(MAX_NAME_BYTES);
+
+/** The table that `gossipBody` writes out. */
+export const GOSSIP_FIELDS: RecordTable<Gossip> = {
+  ...PUBLICATION_FIELDS,
+  tree: TREE,
+  askAfterMs: uint32(),
+  ageMs: optional(uint32()),
+};
+
+/** msgpack's header of an array of nine. */
+const NINE = 0x99;
+
+/** @param table reads what has fewer or more fields: from nodes of other versions */
+export function gossipBody(fields: RecordTable<Gossip>, table: Field<Gossip>): FastBody<Gossip> {
+  const { origin, epoch, number, topic, hops, payload, tree, askAfterMs, ageMs } = fields;
+  return {
+    read(reader: Reader): Gossip {
+      if (reader.left === 0 || reader.bytes[reader.at] !== NINE) return table.read(reader);
+      reader.at++;
+      return {
+        type: "gossip",
+        origin: origin.read(reader),
+        epoch: epoch.read(reader),
+        number: number.read(reader),
+        topic: topic.read(reader),
+        hops: hops.read(reader),
+        payload: payload.read(reader),
+        tree: tree.read(reader),
+        askAfterMs: askAfterMs.read(reader),
+        ageMs: ageMs.read(reader),
+      };
+    },
+    write(writer: Writer, gossip: Gossip): void {
+      writer.uint8(NINE);
+      origin.write(writer, gossip.origin);
+      epoch.write(writer, gossip.epoch);
+      number.write(writer, gossip.number);
+      topic.write(writer, gossip.topic);
+      hops.write(writer, gossip.hops);
+      payload.write(writer, gossip.payload);
+      tree.write(writer, gossip.tree);
+      askAfterMs.write(writer, gossip.askAfterMs);
+      ageMs.write(writer, gossip.ageMs);
+    },
+    sizeOf(gossip: Gossip): number {
+      return (
+        1 +
+        origin.sizeOf(gossip.origin) +
+        epoch.sizeOf(gossip.epoch) +
+        number.sizeOf(gossip.number) +
+        topic.sizeOf(gossip.topic) +
+        hops.sizeOf(gossip.hops) +
+        payload.sizeOf(gossip.payload) +
+        tree.sizeOf(gossip.tree) +
+        askAfterMs.sizeOf(gossip.askAfterMs) +
+        ageMs.sizeOf(gossip.ageMs)
+      );
+    },
+  };
+}

@@ -1,0 +1,110 @@
+/**
+ * Own publications on their way out. In a burst, many travel as one message.
+ *
+ *     now and then    each leaves at once
+ *     in a burst      each waits for others, until the node has done what it is doing now
+ *
+ * That takes no time: sockets send when the node has done what it is doing, too.
+ * @module
+ */
+import { later, NEVER } from "../../kernel/index.ts";
+import type { Instant, TenantEffects } from "../../kernel/index.ts";
+import { singlesOf } from "./payloads.ts";
+import type { Batch, Gossip, PlumtreeMessage } from "./wire.ts";
+
+type Effects = TenantEffects<PlumtreeMessage>;
+type Send = (message: Gossip | Batch, now: Instant, effects: Effects) => void;
+
+/** A publication is part of a burst if another one was made within this time before, ms, */
+const BURST_MS = 1;
+/** and within this time after several have left together. */
+const NEXT_BURST_MS = 20;
+/** Bytes of publications that leave as one message. A larger one leaves alone. */
+const MAX_BATCH_BYTES: number = 32 << 10;
+/** Publications that leave as one message. Others follow in the next. */
+const MAX_BURST = 64;
+
+type Growing = Batch & { readonly payloads: (Uint8Array | undefined)[] };
+
+export interface SavedOutgoingBatch {
+  readonly batch: Batch | undefined;
+  readonly deadline: Instant;
+  readonly burstUntil: Instant;
+}
+
+export class OutgoingBatch {
+  /** When what waits leaves. */
+  deadline: Instant = NEVER;
+  readonly #send: Send;
+  #batch: Growing | undefined;
+  #bytes = 0;
+  #burstUntil = 0 as Instant;
+
+  constructor(send: Send) {
+    this.#send = send;
+  }
+
+  add(gossip: Gossip, now: Instant, effects: Effects): void {
+    const isBurst = now < this.#burstUntil;
+    if (!isBurst) this.#burstUntil = later(now, BURST_MS);
+    const size = gossip.payload?.length ?? 0;
+    if (this.#batch !== undefined && !this.#fits(this.#batch, gossip, size)) {
+      this.release(now, effects);
+    }
+    if (this.#batch !== undefined) this.#batch.payloads.push(gossip.payload);
+    else if (isBurst && size <= MAX_BATCH_BYTES) this.#begin(gossip, now);
+    else return this.#send(gossip, now, effects);
+    this.#bytes += size;
+  }
+
+  /** Sends what waits. */
+  release(now: Instant, effects: Effects): void {
+    const batch = this.#batch;
+    if (batch === undefined) return;
+    this.#batch = undefined;
+    this.#bytes = 0;
+    this.deadline = NEVER;
+    const isOne = batch.payloads.length === 1;
+    this.#burstUntil = later(now, isOne ? BURST_MS : NEXT_BURST_MS);
+    const [first] = isOne ? singlesOf(batch) : [];
+    this.#send(first ?? batch, now, effects);
+  }
+
+  save(): SavedOutgoingBatch {
+    return { batch: copyOf(this.#batch), deadline: this.deadline, burstUntil: this.#burstUntil };
+  }
+
+  restore({ batch, deadline, burstUntil }: SavedOutgoingBatch): void {
+    this.#batch = copyOf(batch);
+    for (const payload of batch?.payloads ?? []) this.#bytes += payload?.length ?? 0;
+    this.deadline = deadline;
+    this.#burstUntil = burstUntil;
+  }
+
+  #begin(gossip: Gossip, now: Instant): void {
+    const { origin, epoch, number, topic, hops, tree, askAfterMs, payload } = gossip;
+    const payloads = [payload];
+    this.#batch = { type: "batch", origin, epoch, number, topic, hops, tree, askAfterMs, payloads };
+    this.deadline = now;
+  }
+
+  #fits(
+    { epoch, number, topic, tree, askAfterMs, payloads }: Batch,
+    gossip: Gossip,
+    size: number,
+  ): boolean {
+    return (
+      payloads.length < MAX_BURST &&
+      this.#bytes + size <= MAX_BATCH_BYTES &&
+      number + payloads.length === gossip.number &&
+      epoch === gossip.epoch &&
+      topic === gossip.topic &&
+      tree === gossip.tree &&
+      askAfterMs === gossip.askAfterMs
+    );
+  }
+}
+
+function copyOf(batch: Batch | undefined): Growing | undefined {
+  return batch && { ...batch, payloads: [...batch.payloads] };
+}

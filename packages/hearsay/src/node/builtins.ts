@@ -1,0 +1,34 @@
+/**
+ * Node's own modules that only a running node needs, each loaded when it is first used.
+ *
+ * To load them all takes Node about as long as to load hearsay, and many programs that import hearsay open no socket.
+ * @module
+ */
+// webpack would replace `createRequire` if it were imported by its name.
+import * as modules from "node:module";
+
+type Crypto = typeof import("node:crypto");
+type Dgram = typeof import("node:dgram");
+type Disk = typeof import("node:fs/promises");
+type Dns = typeof import("node:dns/promises");
+type Fs = typeof import("node:fs");
+type Net = typeof import("node:net");
+type Os = typeof import("node:os");
+type Timers = typeof import("node:timers/promises");
+type Zlib = typeof import("node:zlib");
+
+export const crypto: () => Crypto = builtin("node:crypto");
+export const dgram: () => Dgram = builtin("node:dgram");
+export const disk: () => Disk = builtin("node:fs/promises");
+export const dns: () => Dns = builtin("node:dns/promises");
+export const fs: () => Fs = builtin("node:fs");
+export const net: () => Net = builtin("node:net");
+export const os: () => Os = builtin("node:os");
+export const timers: () => Timers = builtin("node:timers/promises");
+export const zlib: () => Zlib = builtin("node:zlib");
+
+function builtin<T>(name: string): () => T {
+  let loaded: T | undefined;
+  // Any absolute path will do: Node's own modules are the same from everywhere.
+  return () => (loaded ??= modules.createRequire("/")(name) as T);
+}

@@ -1,0 +1,188 @@
+/**
+ * What this node itself writes to a shared map, and which of its writes wait for copies on other nodes.
+ *
+ *     set ──▶ stamp ──▶ map ──▶ delta ──▶ other nodes ──▶ confirmed ──▶ mapKept
+ *
+ * @module
+ */
+import type { StoreCopies, StoreTurn } from "../anti-entropy/index.ts";
+import { DotSet } from "../crdt/index.ts";
+import type { DotRuns, Row } from "../crdt/index.ts";
+import { optionError } from "../kernel/index.ts";
+import { AwaitedWrites } from "./awaited-writes.ts";
+import type { SavedAwaitedWrites } from "./awaited-writes.ts";
+import { GatheredWrites } from "./gathered-writes.ts";
+import type { SavedGatheredWrites } from "./gathered-writes.ts";
+import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
+import type { MapEvent, MapMutation, MapWrite } from "./map-events.ts";
+import type { MapCodec } from "./map-words.ts";
+
+/** The map, as its writes see it. */
+export interface WrittenMap<C extends SharedCrdt> {
+  readonly name: string;
+  readonly kind: MapKind<unknown, C>;
+  readonly map: C;
+  readonly codec: MapCodec<unknown>;
+  /** The time of the cluster, in whole ms since 1970. */
+  clusterMs(turn: StoreTurn): number;
+  /** Reports changed keys, if there are any, and counts the change. */
+  changed(keys: readonly string[], turn: StoreTurn): void;
+}
+
+export interface SavedOwnWrites {
+  readonly copies: SavedAwaitedWrites;
+  readonly gathered: SavedGatheredWrites;
+}
+
+/** So many writes at once go out on links, if these are up. */
+export const MANY_WRITES = 16;
+
+/** All mutations but those of snapshots. */
+export type OwnMutation = Exclude<MapMutation, { readonly type: "load" | "takeUp" }>;
+
+export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
+  wanted: StoreCopies["wanted"];
+  readonly #store: WrittenMap<C>;
+  readonly #holder: string;
+  readonly #awaited = new AwaitedWrites();
+  readonly #gathered = new GatheredWrites();
+
+  /** `holder` is the name of this node. */
+  constructor(store: WrittenMap<C>, holder: string) {
+    this.#store = store;
+    this.#holder = holder;
+  }
+
+  /** Whether there are writes that wait for copies. */
+  get areAwaited(): boolean {
+    return this.#awaited.size > 0;
+  }
+
+  /**
+   * Returns the delta for other nodes, if there is one.
+   * @throws HearsayError `ERR_QUEUE_FULL`, or `ERR_OPTION` for another type
+   */
+  mutate(asked: OwnMutation, turn: StoreTurn): Uint8Array | undefined {
+    this.wanted = undefined;
+    switch (asked.type) {
+      case "set":
+      case "delete":
+      case "add":
+        return this.#write(asked, turn);
+      case "spread":
+        this.#spread(turn, asked.isMany);
+        return undefined;
+      case "offer":
+        this.#offer(asked.tickets, turn);
+        return undefined;
+      case "handOver":
+        return this.#handOver(asked.ticket, turn);
+      case "unawait":
+        this.#awaited.delete(asked.ticket);
+        return undefined;
+      default:
+        throw optionError(
+          "mutation",
+          "set, delete, add, load, takeUp, spread, offer, handOver or unawait",
+          (asked as MapMutation).type,
+        );
+    }
+  }
+
+  confirm(delta: Uint8Array, turn: StoreTurn): string | undefined {
+    const { codec, map } = this.#store;
+    const { rows } = codec.readDelta(delta);
+    if (!rows.every((row) => map.covers(row))) return undefined;
+    const taken = map.takeOver(rows, this.#store.clusterMs(turn));
+    if (taken !== undefined) {
+      this.#store.changed([], turn);
+      turn.spread(codec.writeDelta(taken));
+    }
+    return this.#holder;
+  }
+
+  confirmed(ticket: number, holder: string, turn: StoreTurn): void {
+    for (const kept of this.#awaited.confirmed(ticket, holder)) this.#tellKept(kept, turn);
+  }
+
+  /** A holder has seen these writes. */
+  report(holder: string, context: DotRuns, turn: StoreTurn): void {
+    for (const kept of this.#awaited.report(holder, context)) this.#tellKept(kept, turn);
+  }
+
+  save(): SavedOwnWrites {
+    return { copies: this.#awaited.save(), gathered: this.#gathered.save() };
+  }
+
+  restore({ copies, gathered }: SavedOwnWrites): void {
+    this.#awaited.restore(copies);
+    this.#gathered.restore(gathered);
+  }
+
+  /** Returns no delta if nothing changes, as when a missing key is deleted. */
+  #write(asked: MapWrite, turn: StoreTurn): Uint8Array | undefined {
+    const { kind, map, codec } = this.#store;
+    const { awaited } = asked;
+    if (awaited !== undefined) this.#awaited.checkRoom();
+    const delta = kind.write(map, asked, this.#store.clusterMs(turn));
+    const [row] = delta.rows;
+    if (row === undefined) {
+      if (awaited !== undefined) this.#tellKept(awaited.ticket, turn);
+      return undefined;
+    }
+    const { key, replica, number } = row;
+    if (awaited !== undefined) this.#awaited.add({ ...awaited, key, dot: { replica, number } });
+    this.#store.changed([key], turn);
+    if (asked.pace === "gathered") {
+      this.#gathered.add(key, awaited?.ticket);
+      return undefined;
+    }
+    const bytes = codec.writeDelta(delta);
+    if (asked.pace === undefined) {
+      this.wanted = awaited;
+      return bytes;
+    }
+    turn.spread(bytes, awaited);
+    return undefined;
+  }
+
+  #spread(turn: StoreTurn, isMany: boolean | undefined): void {
+    const { map, codec } = this.#store;
+    for (const { rows, tickets } of this.#gathered.take(map, codec.rows, turn.packetBytes)) {
+      if (rows.length === 0) continue;
+      turn.spread(this.#deltaOf(rows), this.#awaited.group(tickets), isMany);
+    }
+  }
+
+  /** Sends what there is of the keys of writes that wait: perhaps later writes have taken their place. */
+  #offer(tickets: readonly number[], turn: StoreTurn): void {
+    for (const ticket of tickets) {
+      const key = this.#awaited.keyOf(ticket);
+      if (key !== undefined) this.#gathered.add(key, ticket);
+    }
+    this.#spread(turn, tickets.length >= MANY_WRITES);
+  }
+
+  #deltaOf(rows: readonly Row<unknown>[]): Uint8Array {
+    return this.#store.codec.writeDelta({ context: DotSet.of(rows).toRuns(), rows, floor: 0 });
+  }
+
+  /** Gives what this node has added to one other node, which goes on with it. */
+  #handOver(ticket: number, turn: StoreTurn): Uint8Array | undefined {
+    const delta = this.#store.map.handOver(this.#store.clusterMs(turn));
+    const [row] = delta?.rows ?? [];
+    if (delta === undefined || row === undefined) {
+      this.#tellKept(ticket, turn);
+      return undefined;
+    }
+    const { key, replica, number } = row;
+    this.#awaited.add({ ticket, copies: 1, key, dot: { replica, number } });
+    this.wanted = { ticket, copies: 1, toOne: true };
+    this.#store.changed([], turn);
+    return this.#store.codec.writeDelta(delta);
+  }
+
+  #tellKept(ticket: number, turn: StoreTurn): void {
+    turn.notify<MapEvent>({ type: "mapKept", map: this.#store.name, ticket });
+  }
+}

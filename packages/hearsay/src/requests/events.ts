@@ -1,0 +1,82 @@
+/**
+ * Commands and events of requests.
+ * @module
+ */
+import type { ErrorCode } from "../kernel/index.ts";
+import type { EncodedValue } from "./wire.ts";
+
+/** A request, as the asking node describes it. */
+export interface RequestCommand extends EncodedValue {
+  readonly type: "request";
+  /** The id, which every event about the request repeats. Never use it twice. */
+  readonly id: number;
+  /** Name of the member, which can be this node. */
+  readonly to: string;
+  readonly handler: string;
+  readonly key: string | undefined;
+  readonly isStream: boolean;
+  readonly isRetry: boolean;
+  /** Ms that the answer may take. For an answer in parts: ms for each part. */
+  readonly timeoutMs: number;
+}
+
+/** What an application asks of `Requests`. */
+export type RequestsCommand =
+  | RequestCommand
+  /** Cancels the request. No event follows. */
+  | { readonly type: "cancel"; readonly id: number }
+  /** The application has read a part of so many bytes, so there is room for more. */
+  | { readonly type: "take"; readonly id: number; readonly bytes: number }
+  /** Answers the request that `handling` names. */
+  | (EncodedValue & { readonly type: "answer"; readonly handling: number })
+  /** Sends a part of the answer. `requestPartWanted` follows when there is room for the next. */
+  | (EncodedValue & { readonly type: "part"; readonly handling: number })
+  | { readonly type: "end"; readonly handling: number }
+  | {
+      readonly type: "refuse";
+      readonly handling: number;
+      readonly code: ErrorCode;
+      readonly words: string;
+      readonly hasRun: boolean;
+    };
+
+/** A request of another member, or of this node itself. */
+export interface RequestReceived extends EncodedValue {
+  readonly type: "requestReceived";
+  /** The id for the commands that answer it. */
+  readonly handling: number;
+  readonly from: string;
+  readonly handler: string;
+  readonly key: string | undefined;
+  readonly isStream: boolean;
+  readonly isRetry: boolean;
+}
+
+/** An event of `Requests`. */
+export type RequestsEvent =
+  | RequestReceived
+  /** The answer is no longer needed. */
+  | { readonly type: "requestCancelled"; readonly handling: number }
+  | { readonly type: "requestPartWanted"; readonly handling: number }
+  | (EncodedValue & { readonly type: "requestAnswered"; readonly id: number })
+  | RequestPart
+  | { readonly type: "requestEnded"; readonly id: number }
+  | RequestFailed;
+
+/** A part of an answer. */
+export interface RequestPart extends EncodedValue {
+  readonly type: "requestPart";
+  readonly id: number;
+  /** The number of bytes for the command `take`. */
+  readonly bytes: number;
+}
+
+/** The request has failed. */
+export interface RequestFailed {
+  readonly type: "requestFailed";
+  readonly id: number;
+  readonly code: ErrorCode;
+  readonly message: string;
+  /** Whether the handler may have run, or may still run. */
+  readonly mayHaveRun: boolean;
+}

@@ -1,0 +1,34 @@
+/**
+ * Requests from one member to another, and their answers.
+ * @module
+ */
+export { resolveRequestsConfig } from "./config.ts";
+export type { RequestsConfig } from "./config.ts";
+export type {
+  RequestCommand,
+  RequestFailed,
+  RequestPart,
+  RequestReceived,
+  RequestsCommand,
+  RequestsEvent,
+} from "./events.ts";
+export { Requests } from "./requests.ts";
+export type { RequestsOptions } from "./requests.ts";
+export {
+  MAX_HANDLER_BYTES,
+  MAX_REQUEST_BYTES,
+  MAX_REQUEST_KEY_BYTES,
+  MAX_WORDS_BYTES,
+  REQUESTS_CHANNEL,
+} from "./wire.ts";
+export type {
+  AnswerEnd,
+  AnswerMessage,
+  AnswerPart,
+  CancelMessage,
+  EncodedValue,
+  MoreMessage,
+  RefusalMessage,
+  RequestMessage,
+  RequestsMessage,
+} from "./wire.ts";

@@ -1,0 +1,159 @@
+/**
+ * Messages of requests on links, each `08 6a kind [fields]`.
+ *
+ *     asker    request ──────────────▶            handler
+ *                      ◀────────────── answer     or refusal
+ *
+ *     asker    request (isStream) ───▶            handler
+ *                      ◀── part, part, … ── end   or refusal
+ *              more ─────────────────▶            room for further parts
+ *
+ *     asker    cancel ───────────────▶            the answer is no longer needed
+ *
+ * @module
+ */
+import { bool, bytes, channelMessage, int, optional, text, uint32 } from "../codec/index.ts";
+import type { WireMessage } from "../codec/index.ts";
+import { MAX_NAME_BYTES, registeredChannel } from "../kernel/index.ts";
+import type { Channel, MessageType } from "../kernel/index.ts";
+
+export const REQUESTS_CHANNEL: Channel = registeredChannel("requests");
+
+/** Bytes of a handler's name. Longer ones are refused with `ERR_OPTION`. */
+export const MAX_HANDLER_BYTES = 128;
+/** Bytes of a request's key. Longer ones are refused with `ERR_OPTION`. */
+export const MAX_REQUEST_KEY_BYTES = 1024;
+/** Bytes of a request or an answer, with 2 KiB for names and numbers. Larger ones are refused with `ERR_MESSAGE_TOO_LARGE`. */
+export const MAX_REQUEST_BYTES: number = 1 << 20;
+/** Bytes of a handler's error message that the asking member gets. The rest is cut off. */
+export const MAX_WORDS_BYTES = 4096;
+
+/** An encoded value: `undefined` has no bytes. */
+export interface EncodedValue {
+  readonly payload: Uint8Array | undefined;
+  /** Whether the bytes are JSON. Otherwise they are the value. */
+  readonly isJson: boolean;
+}
+
+/** Asks a handler of another member. */
+export interface RequestMessage extends EncodedValue {
+  readonly type: "request";
+  /** Counts the requests of the asker. */
+  readonly id: number;
+  /** Name of the handler. */
+  readonly handler: string;
+  /** The key of a request to its owner. */
+  readonly key: string | undefined;
+  /** Whether the asking node reads the answer in parts. */
+  readonly isStream: boolean;
+  /** Whether a handler may have run for this request before. */
+  readonly isRetry: boolean;
+}
+
+/** The whole answer. */
+export interface AnswerMessage extends EncodedValue {
+  readonly type: "answer";
+  readonly id: number;
+}
+
+/** One value of an answer in parts. */
+export interface AnswerPart extends EncodedValue {
+  readonly type: "part";
+  readonly id: number;
+}
+
+/** The answer in parts is complete. */
+export interface AnswerEnd {
+  readonly type: "end";
+  readonly id: number;
+}
+
+/** There is no answer, or no further part. */
+export interface RefusalMessage {
+  readonly type: "refusal";
+  readonly id: number;
+  /** A code of `HearsayError`. */
+  readonly code: string;
+  readonly words: string;
+  /** Whether the handler has begun to run. */
+  readonly hasRun: boolean;
+}
+
+/** The asking node has room for so many more bytes. */
+export interface MoreMessage {
+  readonly type: "more";
+  readonly id: number;
+  readonly bytes: number;
+}
+
+/** The asking node has cancelled the request. */
+export interface CancelMessage {
+  readonly type: "cancel";
+  readonly id: number;
+}
+
+/** A message of `Requests`. */
+export type RequestsMessage =
+  | RequestMessage
+  | AnswerMessage
+  | AnswerPart
+  | AnswerEnd
+  | RefusalMessage
+  | MoreMessage
+  | CancelMessage;
+
+const id = int(0);
+const value = { payload: bytes(MAX_REQUEST_BYTES), isJson: bool() };
+
+const REQUEST: WireMessage<RequestMessage> = channelMessage<RequestMessage>(
+  REQUESTS_CHANNEL,
+  1,
+  "request",
+  {
+    id,
+    handler: text(MAX_HANDLER_BYTES),
+    key: optional(text(MAX_REQUEST_KEY_BYTES)),
+    ...value,
+    isStream: bool(),
+    isRetry: bool(),
+  },
+);
+
+const ANSWER: WireMessage<AnswerMessage> = channelMessage<AnswerMessage>(
+  REQUESTS_CHANNEL,
+  2,
+  "answer",
+  { id, ...value },
+);
+
+const PART = /* @__PURE__ */ channelMessage<AnswerPart>(REQUESTS_CHANNEL, 3, "part", {
+  id,
+  ...value,
+});
+
+const END = /* @__PURE__ */ channelMessage<AnswerEnd>(REQUESTS_CHANNEL, 4, "end", { id });
+
+const REFUSAL = /* @__PURE__ */ channelMessage<RefusalMessage>(REQUESTS_CHANNEL, 5, "refusal", {
+  id,
+  code: text(MAX_NAME_BYTES),
+  words: text(MAX_WORDS_BYTES),
+  hasRun: bool(),
+});
+
+const MORE = /* @__PURE__ */ channelMessage<MoreMessage>(REQUESTS_CHANNEL, 6, "more", {
+  id,
+  bytes: uint32(),
+});
+
+const CANCEL = /* @__PURE__ */ channelMessage<CancelMessage>(REQUESTS_CHANNEL, 7, "cancel", { id });
+
+/** The messages of `Requests`. */
+export const REQUESTS_MESSAGES: readonly MessageType<RequestsMessage>[] = [
+  REQUEST,
+  ANSWER,
+  PART,
+  END,
+  REFUSAL,
+  MORE,
+  CANCEL,
+];

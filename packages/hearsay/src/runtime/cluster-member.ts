@@ -1,0 +1,349 @@
+/**
+ * A node as a member of a cluster: its life, the other members, messages to them, and events.
+ *
+ * This class is the interface and its documentation. The work is done in
+ *
+ *     Lifecycle        start, stop; commands to the machine and events from it
+ *     NodeMembers      join, leave, tags, pings, explanations
+ *     NodeMessages     send, broadcast
+ *
+ * @module
+ */
+import type { NodeStats } from "../composition/index.ts";
+import type { Judgement } from "../detection/index.ts";
+import type { NodeReport } from "../diagnosis/index.ts";
+import { optionError, abortable } from "../kernel/index.ts";
+import type { AbortOptions, Address, Command } from "../kernel/index.ts";
+import type { Explanation, MemberView } from "../membership/index.ts";
+import type { Ports } from "./host/clock.ts";
+import type { DriverStats } from "./host/driver.ts";
+import type { EventBuffer, MissedEvents, Unsubscribe } from "./events/emitter.ts";
+import type { Lifecycle } from "./lifecycle/lifecycle.ts";
+import type { SnapshotStats } from "./maps/index.ts";
+import { NO_SNAPSHOTS } from "./maps/index.ts";
+import type { HearsayEvent, ReadyBy } from "./events/node-events.ts";
+import { NodeKeys } from "./methods/node-keys.ts";
+import { NodeMembers } from "./methods/node-members.ts";
+import type { PingResult } from "./methods/node-members.ts";
+import { NodeMessages } from "./methods/node-messages.ts";
+import type { SendOptions } from "./methods/node-messages.ts";
+import { checkEventBuffer } from "./options/resolve-options.ts";
+import type { ResolvedNodeOptions } from "./options/resolve-options.ts";
+import type { JoinResult } from "./lifecycle/seeds.ts";
+
+/** Counters of a node since its start. */
+export interface HearsayStats extends NodeStats, DriverStats {
+  /** Members by state, this node included. */
+  readonly members: Readonly<Record<MemberView["state"], number>>;
+  /** Members that are no longer among those, and have died or left in the last 24 hours: see `members({ gone: true })`. */
+  readonly gone: Readonly<Record<"dead" | "left", number>>;
+  /** Events that readers of `events()` were too slow for. */
+  readonly missedEvents: number;
+  /** Messages on topics that their encoding did not read. */
+  readonly undecodable: number;
+  /** Snapshots of maps. */
+  readonly snapshots: SnapshotStats;
+}
+
+/** What `HearsayNode` can do without the data that members share. */
+export class ClusterMember<Metadata> {
+  /** The keys of this node. They can change while it runs. */
+  readonly keys: NodeKeys;
+  readonly #options: ResolvedNodeOptions<Metadata>;
+  readonly #clock: Ports["clock"];
+  readonly #life: Lifecycle;
+  readonly #members: NodeMembers<Metadata>;
+  readonly #messages: NodeMessages;
+
+  constructor(options: ResolvedNodeOptions<Metadata>, ports: Ports, life: Lifecycle) {
+    this.#options = options;
+    this.#clock = ports.clock;
+    this.#life = life;
+    this.#members = new NodeMembers(life, ports, options.metadataCodec);
+    this.#messages = new NodeMessages(life);
+    this.keys = new NodeKeys(life.wire.keyring);
+  }
+
+  /** The name of this node. */
+  get name(): string {
+    return this.#options.name;
+  }
+
+  /** The address at which others reach this node. */
+  get address(): Address {
+    return this.#life.need().machine.address;
+  }
+
+  /** This node as the others see it. */
+  get local(): MemberView {
+    return this.#members.local;
+  }
+
+  /**
+   * Opens the sockets, and then contacts the seeds in the background until one answers.
+   * @throws HearsayError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_UNAVAILABLE`, `ERR_SOCKET`,
+   * `ERR_STATE`, or `ERR_TENANT` if two protocols of the node want the same name or letter
+   */
+  start(): Promise<void> {
+    return this.#life.start();
+  }
+
+  /**
+   * Contacts members of a cluster and exchanges state with each; both clusters become one.
+   * @param targets `host[:port]`, names resolved to all their addresses
+   * @param options a `signal` ends the wait; members may join all the same
+   * @returns the members that answered, and those that did not
+   * @throws HearsayError `ERR_JOIN` if no member answered, `ERR_STATE`
+   */
+  join(targets: readonly string[] | string, options: AbortOptions = {}): Promise<JoinResult> {
+    return abortable(() => this.#members.join(targets), options);
+  }
+
+  /**
+   * Leaves the cluster: other nodes see `leave`, not `fail`. Resolves when the news was sent often
+   * enough, and the requests of others that this node handles are answered, or after a limit of
+   * time; `false` if no other member got the news. The sockets stay open until `stop`.
+   * @param options a `signal` ends the wait; the node leaves all the same
+   */
+  leave(options: AbortOptions = {}): Promise<boolean> {
+    return abortable(async () => {
+      await this.#life.facets.leaving();
+      const isKnown = await this.#members.leave();
+      await this.#life.facets.left();
+      return isKnown;
+    }, options);
+  }
+
+  /**
+   * Closes everything. Without `leave` before it, the others notice by themselves. Idempotent.
+   * @param options a `signal` ends the wait, such as for a job that takes long to end; the node stops all the same
+   */
+  stop(options: AbortOptions = {}): Promise<void> {
+    return abortable(() => this.#life.stop(), options);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  /**
+   * All known members with this node: alive, suspect, and for half a minute dead and left ones.
+   * With `gone`, members that died or left are listed for 24 hours (the option
+   * `membership.goneMs`). Ordered by name.
+   */
+  members({ gone = false }: { readonly gone?: boolean } = {}): MemberView[] {
+    return this.#members.all(gone);
+  }
+
+  /** The member with this name. */
+  member(name: string): MemberView | undefined {
+    return this.#life.need().membership.member(name);
+  }
+
+  /**
+   * Removes a dead member that will not come back: all nodes list it as `left`, and stop trying to
+   * reach it. If it is alive after all, it refutes that and stays. Resolves when the news is on its
+   * way.
+   * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_STATE` if the member is alive
+   */
+  forceLeave(name: string, options: AbortOptions = {}): Promise<void> {
+    return abortable(() => this.#members.forceLeave(name), options);
+  }
+
+  /**
+   * Why a member has its state: its latest changes with reasons, a running suspicion, and whether
+   * this node still tries to reach it. `undefined` for an unknown member.
+   */
+  explain(name: string): Explanation | undefined {
+    return this.#members.explain(name);
+  }
+
+  /** The same in plain sentences; an empty list for an unknown member. */
+  explainInWords(name: string): string[] {
+    return this.#members.explainInWords(name);
+  }
+
+  /**
+   * Pings a member once, now. The result never changes the member's state.
+   * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_TIMEOUT` if no answer comes within
+   * `probeTimeoutMs`, `ERR_QUEUE_FULL`, `ERR_OPTION` for the node's own name, `ERR_STATE`
+   */
+  ping(name: string, options: AbortOptions = {}): Promise<PingResult> {
+    return abortable(() => this.#members.ping(name), options);
+  }
+
+  /**
+   * Puts up to 512 bytes on each answer to pings of members, as memberlist's ping delegates do.
+   * `undefined` removes them. Members get them within about one probe; with the option `membership:
+   * { probeEvents: true }` they arrive as events `probed`. Serf's agents log a warning about
+   * payloads that are not their coordinates.
+   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
+   */
+  setAckPayload(payload: Uint8Array | undefined): void {
+    this.#members.setAckPayload(payload);
+  }
+
+  /**
+   * Replaces the tags of this node, which all others see. Resolves when the news has been passed
+   * on.
+   * @throws HearsayError `ERR_META_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
+   */
+  setTags(tags: Readonly<Record<string, string>>, options: AbortOptions = {}): Promise<void> {
+    return abortable(() => this.#members.setTags(tags), options);
+  }
+
+  /**
+   * Replaces the metadata of this node, which all others see. Tags stay. Resolves when the news has
+   * been passed on.
+   * @throws HearsayError `ERR_META_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
+   */
+  setMetadata(value: Metadata, options: AbortOptions = {}): Promise<void> {
+    return abortable(() => this.#members.setMetadata(value), options);
+  }
+
+  /** A member's metadata; `undefined` if it has none, or none that the codec understands. */
+  metadataOf(member: Pick<MemberView, "tags">): Metadata | undefined {
+    return this.#members.metadataOf(member);
+  }
+
+  /**
+   * Sends bytes to one member: best effort in one datagram, or reliably over a stream.
+   * @param options a `signal` ends the wait; the message may arrive all the same
+   * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_PEER_INCAPABLE`, `ERR_MESSAGE_TOO_LARGE`,
+   *   `ERR_QUEUE_FULL`, `ERR_SEND`, `ERR_STATE`
+   */
+  send(to: string, payload: Uint8Array, options: SendOptions = {}): Promise<void> {
+    return abortable(() => this.#messages.send(to, payload, options), options);
+  }
+
+  /**
+   * Sends a message to all members, best effort: it travels with gossip, and each member passes it
+   * on once.
+   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
+   */
+  broadcast(payload: Uint8Array): void {
+    this.#messages.broadcast(payload);
+  }
+
+  /**
+   * Resolves when this node knows its cluster, and says how: it has `joined` others, or is the `first` node, because it has no seeds or
+   * is the only one of them, or is `alone`, because no seed has answered within the option `aloneAfterMs`.
+   * @throws HearsayError `ERR_STATE` if the node stops before; the signal's reason if it is aborted
+   */
+  ready(options: AbortOptions = {}): Promise<ReadyBy> {
+    return this.#life.facets.readiness.ready(options);
+  }
+
+  /**
+   * The verdicts of the second failure detector (option `detection`). They can differ from the
+   * states of members.
+   * @throws HearsayError `ERR_STATE` without the option
+   */
+  judgements(): Judgement[] {
+    return this.#members.detection().judgements(this.#clock.now());
+  }
+
+  /** The verdict about one member; `undefined` if it is not watched. */
+  judgement(name: string): Judgement | undefined {
+    return this.#members.detection().judgement(name, this.#clock.now());
+  }
+
+  /**
+   * Gives a command to a protocol of your own, one of the option `tenants`: its `handle` gets the input `command`.
+   * @param tenant the protocol's `name`
+   * @param command plain data, so that it can be recorded
+   * @throws HearsayError `ERR_OPTION` if no protocol of your own has this name, `ERR_STATE`
+   */
+  command<C extends Command>(tenant: string, command: C): void {
+    const { driver, ownTenants } = this.#life.need();
+    if (!ownTenants.includes(tenant)) {
+      const names = ownTenants.join(", ") || "none";
+      throw optionError("tenant", `the name of a protocol of your own (${names})`, tenant);
+    }
+    driver.command(tenant, command);
+  }
+
+  /** Calls `listener` for every event of a type, until you call the returned function. */
+  on<T extends HearsayEvent["type"]>(
+    type: T,
+    listener: (event: Extract<HearsayEvent, { type: T }>) => void,
+  ): Unsubscribe {
+    return this.#life.emitter.on(type, listener);
+  }
+
+  /** Calls back for the next event of a type alone. `events.once` and `events.on` of Node.js take a node, too. */
+  once<T extends HearsayEvent["type"]>(
+    type: T,
+    listener: (event: Extract<HearsayEvent, { type: T }>) => void,
+  ): Unsubscribe {
+    return this.#life.emitter.once(type, listener);
+  }
+
+  /** Removes a listener. */
+  off<T extends HearsayEvent["type"]>(
+    type: T,
+    listener: (event: Extract<HearsayEvent, { type: T }>) => void,
+  ): void {
+    this.#life.emitter.off(type, listener);
+  }
+
+  /** The same as `off`, under the name by which `events.once` of Node.js calls it. */
+  removeListener<T extends HearsayEvent["type"]>(
+    type: T,
+    listener: (event: Extract<HearsayEvent, { type: T }>) => void,
+  ): void {
+    this.off(type, listener);
+  }
+
+  /** The same as `on`, for functions that take an `EventTarget`, such as `events.once` of Node.js. `on` knows the types of events. */
+  addEventListener(type: string, listener: any, options?: any): void {
+    const isOnce = options?.once === true;
+    this.#life.emitter[isOnce ? "once" : "on"](type as HearsayEvent["type"], listener);
+  }
+
+  /** The same as `off`, for functions that take an `EventTarget`. */
+  removeEventListener(type: string, listener: any): void {
+    this.#life.emitter.off(type as HearsayEvent["type"], listener);
+  }
+
+  /** Gives listeners and readers an event that has not happened: for tests of your program. */
+  dispatchEvent(event: any): boolean {
+    this.#life.emitter.emit(event);
+    return true;
+  }
+
+  /**
+   * All events from now on, for `for await`. Ends with `stop`. If the reader is slower than
+   * `buffer` allows, the oldest are dropped, and an event `missed` has their number, which also
+   * counts in `stats().missedEvents`.
+   * @param buffer what differs from the option `eventBuffer`
+   * @throws HearsayError `ERR_OPTION`
+   */
+  events(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<HearsayEvent | MissedEvents> {
+    return this.#life.emitter.events(checkEventBuffer({ ...this.#options.eventBuffer, ...buffer }));
+  }
+
+  /**
+   * Tests the connections to other members, and returns a report for `diagnose`, with the packets
+   * that this node has refused. Takes some seconds.
+   * @throws HearsayError `ERR_STATE`, `ERR_QUEUE_FULL`
+   */
+  examine(options: AbortOptions = {}): Promise<NodeReport> {
+    return abortable(() => this.#members.examine(), options);
+  }
+
+  /** Counters since `start`. */
+  stats(): HearsayStats {
+    const { machine, driver, membership } = this.#life.need();
+    const members = { alive: 0, suspect: 0, dead: 0, left: 0 };
+    for (const { state } of membership.members()) members[state]++;
+    const gone = { dead: 0, left: 0 };
+    for (const { state } of membership.gone(this.#clock.now()))
+      gone[state === "dead" ? state : "left"]++;
+    const missedEvents = this.#life.emitter.missed;
+    const { undecodable, maps } = this.#life.facets;
+    const snapshots = maps?.snapshots?.stats ?? NO_SNAPSHOTS;
+    const own = { members, gone, missedEvents, undecodable, snapshots };
+    return { ...machine.stats(), ...driver.stats(), ...own };
+  }
+}

@@ -1,0 +1,69 @@
+/**
+ * Reports problems that belong to no call of the application, so that none is silent.
+ *
+ *     a handler of the application throws ─┐            ┌─▶ event `trouble`
+ *     no seed answers, a foreign node ─────┼─▶ Troubles ┼─▶ logger
+ *     a socket, a disk, a bug in hearsay ──┘            └─▶ the host, if a handler threw and the others have no listener
+ *
+ * Reports repeated troubles once a minute.
+ * @module
+ */
+import { HearsayError, Throttle } from "../../kernel/index.ts";
+import type { Emitter } from "./emitter.ts";
+import { SILENT } from "../host/clock.ts";
+import type { Logger, Ports } from "../host/clock.ts";
+import type { HearsayEvent } from "./node-events.ts";
+
+/** At most one report of the same in this time. */
+const REPEAT_MS = 60_000;
+/** Kinds of `trouble` reported in one minute. Others are not reported. */
+const MAX_KINDS = 64;
+
+export class Troubles {
+  readonly #emitter: Pick<Emitter<HearsayEvent>, "emit" | "hears">;
+  readonly #logger: Logger;
+  readonly #ports: Pick<Ports, "clock" | "unheard">;
+  readonly #seldom = new Throttle(REPEAT_MS, MAX_KINDS);
+
+  constructor(
+    emitter: Pick<Emitter<HearsayEvent>, "emit" | "hears">,
+    logger: Logger,
+    ports: Pick<Ports, "clock" | "unheard">,
+  ) {
+    this.#emitter = emitter;
+    this.#logger = logger;
+    this.#ports = ports;
+  }
+
+  tell(error: Error): void {
+    this.#logger.warn({ err: error }, error.message);
+    this.#emitter.emit({ type: "trouble", error });
+  }
+
+  /** The same for a trouble that goes on; `key` identifies it. */
+  tellSeldom(key: string, describe: () => Error): void {
+    if (this.#seldom.passes(key, this.#ports.clock.now())) this.tell(describe());
+  }
+
+  /** A function of the application's has thrown; `what` names it: `a listener`. */
+  threw(what: string, error: unknown): void {
+    this.#logger.error({ err: error }, `${what} threw`);
+    const said = error instanceof Error ? error.message : String(error);
+    const wrapped = new HearsayError("ERR_HANDLER", `${what} threw: ${said}`, { cause: error });
+    const isHeard = this.#logger !== SILENT || this.#emitter.hears("trouble");
+    this.#emitter.emit({ type: "trouble", error: wrapped });
+    if (!isHeard) this.#giveToHost(wrapped);
+  }
+
+  /** A listener of `trouble` has thrown an exception, which another `trouble` must not report. */
+  listenerThrew(error: unknown): void {
+    this.#logger.error({ err: error }, "a listener of trouble threw");
+    const said = error instanceof Error ? error.message : String(error);
+    const message = `a listener of trouble threw: ${said}`;
+    this.#giveToHost(new HearsayError("ERR_HANDLER", message, { cause: error }));
+  }
+
+  #giveToHost(error: HearsayError): void {
+    if (this.#seldom.passes(error.message, this.#ports.clock.now())) this.#ports.unheard?.(error);
+  }
+}

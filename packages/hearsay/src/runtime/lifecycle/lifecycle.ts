@@ -1,0 +1,276 @@
+/**
+ * The life of a node: its sockets, its machine, and the commands and events that go between them and the application.
+ *
+ *     new ──start──▶ starting ──▶ running ──stop──▶ stopped
+ *      │                 └─ a socket is refused, or stop ─▶ stopped
+ *      └──────────────────stop────────────────────────────▶ stopped
+ *
+ * Whichever way a node comes to be stopped, nothing of it is left open.
+ *
+ * @module
+ */
+import { refusalWords } from "../../diagnosis/index.ts";
+import { HearsayError, splitHostPort } from "../../kernel/index.ts";
+import type { Address, Command, NodeEvent } from "../../kernel/index.ts";
+import type { ConflictEvent } from "../../membership/index.ts";
+import type { Ports } from "../host/clock.ts";
+import { Driver } from "../host/driver.ts";
+import { Emitter } from "../events/emitter.ts";
+import type { FacetHost } from "../facets/facet-host.ts";
+import { Facets } from "../facets/facets.ts";
+import { asHearsayEvent, payloadBytes } from "../events/node-events.ts";
+import type { HearsayEvent } from "../events/node-events.ts";
+import { composeWire } from "./node-wire.ts";
+import type { NodeWire } from "./node-wire.ts";
+import { OpenCommands } from "../events/open-commands.ts";
+import { settle } from "../events/outcomes.ts";
+import type { Outcome } from "../events/outcomes.ts";
+import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
+import { checkComposition, compose } from "./running-node.ts";
+import type { RunningNode } from "./running-node.ts";
+import { noSeedAnswered } from "./seeds.ts";
+import type { JoinResult } from "./seeds.ts";
+import { Troubles } from "../events/troubles.ts";
+
+type State = "new" | "starting" | "running" | "stopped";
+
+type Options = Omit<ResolvedNodeOptions, "metadataCodec">;
+
+export class Lifecycle implements FacetHost {
+  readonly wire: NodeWire;
+  readonly emitter: Emitter<HearsayEvent>;
+  readonly facets: Facets;
+  readonly #options: Options;
+  readonly #ports: Ports;
+  readonly #troubles: Troubles;
+  readonly #commands = new OpenCommands();
+  #state: State = "new";
+  #running: RunningNode | undefined;
+  #driver: Driver | undefined;
+  #starting: Promise<void> | undefined;
+  #stopping: Promise<void> | undefined;
+
+  constructor(options: Options, ports: Ports) {
+    this.#options = options;
+    this.#ports = ports;
+    this.wire = composeWire(options.wire, ports);
+    checkComposition(options, this.wire);
+    this.emitter = new Emitter<HearsayEvent>((error, { type }) => {
+      if (type === "trouble") this.#troubles.listenerThrew(error);
+      else this.threw(`a listener of ${type}`, error);
+    }, payloadBytes);
+    this.#troubles = new Troubles(this.emitter, options.logger, ports);
+    this.facets = new Facets(options, ports, this);
+  }
+
+  get running(): RunningNode | undefined {
+    return this.#running;
+  }
+
+  need(): RunningNode {
+    if (this.#running === undefined) throw this.#notRunning();
+    return this.#running;
+  }
+
+  #notRunning(): HearsayError {
+    const advice = this.#state === "stopped" ? "it was stopped" : "call start() first";
+    return new HearsayError("ERR_STATE", `the node is not running: ${advice}`);
+  }
+
+  async start(): Promise<void> {
+    if (this.#state !== "new") {
+      throw new HearsayError(
+        "ERR_STATE",
+        `start() on a node that is ${this.#state}: make a new one`,
+      );
+    }
+    this.#state = "starting";
+    this.#starting = this.#start();
+    return this.#starting;
+  }
+
+  stop(): Promise<void> {
+    this.#stopping ??= this.#stop();
+    return this.#stopping;
+  }
+
+  async request<T>(
+    tenant: string,
+    command: (id: number) => Command & { readonly id: number },
+  ): Promise<T> {
+    const { driver } = this.need();
+    return this.#commands.start<T>((id) => driver.command(tenant, command(id)));
+  }
+
+  ask(
+    tenant: string,
+    command: (id: number) => Command & { readonly id: number },
+    done: (error?: Error) => void,
+  ): void {
+    const driver = this.#running?.driver;
+    if (driver === undefined) return done(this.#notRunning());
+    this.#commands.ask((id) => driver.command(tenant, command(id)), done);
+  }
+
+  /** Exchanges state with the nodes at these addresses. */
+  async joinAddresses(addresses: readonly Address[]): Promise<JoinResult> {
+    if (addresses.length === 0) return { contacted: [], failed: [] };
+    const command = { type: "join", addresses } as const;
+    const result = await this.request<JoinResult>("membership", (id) => ({ ...command, id }));
+    if (result.contacted.length > 0 && this.#hasOthers()) this.facets.readiness.joined();
+    return result;
+  }
+
+  #hasOthers(): boolean {
+    const { name } = this.#options;
+    const members = this.#running?.membership.members() ?? [];
+    return members.some((member) => {
+      return member.name !== name && (member.state === "alive" || member.state === "suspect");
+    });
+  }
+
+  trouble(error: Error): void {
+    this.#troubles.tell(error);
+  }
+
+  threw(what: string, error: unknown): void {
+    this.#troubles.threw(what, error);
+  }
+
+  tell(event: HearsayEvent): void {
+    this.emitter.emit(event);
+  }
+
+  async #start(): Promise<void> {
+    try {
+      this.#driver = this.#makeDriver();
+      const driver = this.#driver;
+      const bound = await driver.bind();
+      if (this.#isStopped()) throw stopped();
+      const join = (addresses: readonly Address[]): Promise<JoinResult> => {
+        return this.joinAddresses(addresses);
+      };
+      const host = {
+        join,
+        hasOthers: () => this.#hasOthers(),
+        isFirst: () => this.facets.readiness.first(),
+        unanswered: (failed: JoinResult["failed"], retryMs: number) => {
+          this.#troubles.tellSeldom("seeds", () => noSeedAnswered(failed, retryMs));
+        },
+        threw: (what: string, error: unknown) => this.threw(what, error),
+      };
+      this.#running = compose(this.#options, this.#ports, this.wire, driver, bound, host);
+      this.#state = "running";
+      this.#begin(this.#running, bound);
+    } catch (error) {
+      const wasStopped = this.#isStopped();
+      this.#state = "stopped";
+      await this.#end();
+      throw wasStopped ? stopped() : error;
+    }
+  }
+
+  #begin({ driver, machine, handler, seeds, warnings }: RunningNode, bound: Address): void {
+    driver.start(machine, handler);
+    const { name, address } = machine;
+    this.#options.logger.info({ name, bound, address }, "node started");
+    this.#tellChoice(bound, address);
+    for (const warning of warnings) this.trouble(warning);
+    seeds.start();
+    this.facets.start();
+  }
+
+  /** An address that was chosen may be the wrong one, and then the others lose this node again and again. */
+  #tellChoice(bound: Address, address: Address): void {
+    const { advertise, logger } = this.#options;
+    if (advertise !== undefined || address === bound) return;
+    const others = this.#ports.otherAddresses?.(bound) ?? [];
+    const words = "announced the address that seems right; `advertise` sets another";
+    logger.info({ address, others }, words);
+  }
+
+  #makeDriver(): Driver {
+    const { bind, transport, tcpOnly, wire } = this.#options;
+    const { clock, rng } = this.#ports;
+    const { envelope, streams } = this.wire;
+    return new Driver({
+      transport: transport ?? this.#ports.transport(bind.host, bind.port, tcpOnly),
+      clock,
+      rng,
+      envelope,
+      streams,
+      allows: wire.allows,
+      onEvent: (event) => this.#onEvent(event),
+      onTrouble: (error) => this.trouble(error),
+      onRefused: (reason, from) => this.#onRefused(reason, from),
+      onCaughtUp: () => this.facets.caughtUp(),
+    });
+  }
+
+  /** Called after an `await`, where the compiler assumes that nothing has changed. */
+  #isStopped(): boolean {
+    return this.#state === "stopped";
+  }
+
+  async #stop(): Promise<void> {
+    const wasRunning = this.#running !== undefined;
+    this.#state = "stopped";
+    try {
+      if (wasRunning) await this.facets.flush();
+    } finally {
+      await this.#end();
+    }
+    // It rejects, and the caller handles that.
+    await this.#starting?.catch(() => {});
+    const { name, logger } = this.#options;
+    if (wasRunning) logger.info({ name }, "node stopped");
+  }
+
+  /** Closes all that is open, and ends whatever waits. */
+  async #end(): Promise<void> {
+    const running = this.#running;
+    this.#running = undefined;
+    running?.seeds.stop();
+    // Before the sockets close: a timer of a facet would find no node.
+    this.facets.close(stopped());
+    await this.#driver?.stop();
+    this.#commands.rejectAll(stopped());
+    this.emitter.close();
+  }
+
+  /**
+   * A sender with another key or label may be a member with a wrong configuration, which gets no
+   * answer.
+   */
+  #onRefused(reason: string, from: Address): void {
+    const words = refusalWords(reason);
+    if (words === undefined) return;
+    const host = splitHostPort(from)?.host ?? from;
+    this.#troubles.tellSeldom(`${reason} ${host}`, () => {
+      const message = `refused what ${host} sends: ${words.why}. ${words.cure}`;
+      return new HearsayError("ERR_STRANGER", message, { received: host });
+    });
+  }
+
+  #onConflict({ member, claimed }: ConflictEvent): void {
+    const { name, address } = member;
+    this.#troubles.tellSeldom(`conflict ${name}`, () => {
+      const cure = "Give one of them another name and start it again";
+      const message = `two nodes have the name ${name}: one at ${address}, one at ${claimed}. ${cure}`;
+      return new HearsayError("ERR_NAME_TAKEN", message, { received: name });
+    });
+  }
+
+  #onEvent(event: NodeEvent): void {
+    if (settle(event as Outcome, this.#commands)) return;
+    if (event.type === "seedsWanted") return void this.#running?.seeds.wanted();
+    if (this.facets.deliver(event)) return;
+    const told = asHearsayEvent(event);
+    this.emitter.emit(told);
+    if (told.type === "conflict") this.#onConflict(told);
+  }
+}
+
+function stopped(): HearsayError {
+  return new HearsayError("ERR_STATE", "the node was stopped");
+}

@@ -1,0 +1,218 @@
+/**
+ * A node's machine and what belongs to it, made when its address is known.
+ * @module
+ */
+import type { Averaging } from "../../aggregation/index.ts";
+import type { AntiEntropy } from "../../anti-entropy/index.ts";
+import type { NodeMachine } from "../../composition/index.ts";
+import type { HeartbeatDetection } from "../../detection/index.ts";
+import { Sfc32 } from "../../kernel/index.ts";
+import type { Address, Instant, Rng } from "../../kernel/index.ts";
+import type { Membership, MembershipCommand } from "../../membership/index.ts";
+import type { Messaging } from "../../messaging/index.ts";
+import { Answers, Recorder } from "../../recording/index.ts";
+import type { RecordingOptions } from "../../recording/index.ts";
+import type { Requests } from "../../requests/index.ts";
+import type { SerfLayer } from "../../serf/index.ts";
+import type { StateCommand, ThreeWayExchange } from "../../state/index.ts";
+import { makeNode } from "./blueprint.ts";
+import type { Blueprint, NodeHooks, MadeNode } from "./blueprint.ts";
+import type { BroadcastTenants } from "../topics/broadcast-tenants.ts";
+import type { Ports } from "../host/clock.ts";
+import type { Driver, InputHandler } from "../host/driver.ts";
+import { configOf } from "../methods/node-state.ts";
+import type { NodeWire } from "./node-wire.ts";
+import { advertisedAddress } from "../options/resolve-options.ts";
+import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
+import { Seeds } from "./seeds.ts";
+import type { JoinResult } from "./seeds.ts";
+
+export interface RunningNode {
+  readonly driver: Driver;
+  readonly machine: NodeMachine;
+  /** What takes the machine's inputs: itself, or a recorder in front of it. */
+  readonly handler: InputHandler;
+  readonly membership: Membership;
+  readonly messaging: Messaging;
+  readonly broadcast: BroadcastTenants | undefined;
+  readonly averaging: Averaging | undefined;
+  readonly exchange: ThreeWayExchange | undefined;
+  readonly antiEntropy: AntiEntropy | undefined;
+  readonly requests: Requests | undefined;
+  readonly detection: HeartbeatDetection | undefined;
+  readonly serf: SerfLayer | undefined;
+  readonly seeds: Seeds;
+  /** Names of the application's own tenants. */
+  readonly ownTenants: readonly string[];
+  /** To be reported as trouble when it starts. */
+  readonly warnings: readonly Error[];
+}
+
+/** What a running node asks of the one that holds it. */
+export interface NodeHost {
+  join(addresses: readonly Address[]): Promise<JoinResult>;
+  /** Whether this node knows another living member. */
+  hasOthers(): boolean;
+  /** The only seed is this node itself. */
+  isFirst(): void;
+  /** No seed has answered; they are tried again after `retryMs`. */
+  unanswered(failed: JoinResult["failed"], retryMs: number): void;
+  threw(what: string, error: unknown): void;
+}
+
+type Options = Omit<ResolvedNodeOptions, "metadataCodec">;
+
+/** Placeholder for values that are known when the sockets are open. */
+const ANY_BOOT = { address: "192.0.2.1:1" as Address, epoch: 1, now: 0 as Instant };
+
+/**
+ * Makes a machine of the options and drops it: some rules are between options, and only a machine knows them.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function checkComposition(options: Options, wire: NodeWire): void {
+  makeNode(blueprintOf(options, wire, ANY_BOOT), {}, () => []);
+}
+
+function blueprintOf(
+  options: Options,
+  wire: NodeWire,
+  boot: Pick<Blueprint, "address" | "epoch" | "now">,
+): Blueprint {
+  return {
+    ...boot,
+    name: options.name,
+    cluster: options.cluster,
+    tags: options.tags,
+    membership: options.membership,
+    messaging: options.messaging,
+    composition: options.composition,
+    topics: options.topics,
+    aggregates: options.aggregates,
+    state: options.state && configOf(options.state),
+    maps: options.maps?.config,
+    requests: options.requests,
+    detection: options.detection,
+    applicationVersions: options.applicationVersions,
+    serf: options.serf.config,
+    hasSeeds: options.seeds.length > 0,
+    envelopeBytes: wire.envelope.overheadBytes,
+    asks: {
+      admit: options.admit !== undefined,
+      admitMerge: options.admitMerge !== undefined,
+      allows: options.wire.allows !== undefined,
+      matchPattern: options.serf.matchPattern !== undefined,
+    },
+  };
+}
+
+function judgementOf({ admit, admitMerge, wire, serf }: Options, host: NodeHost): NodeHooks {
+  return {
+    admit: guarded("admit", admit, host),
+    admitMerge: guarded("admitMerge", admitMerge, host),
+    allows: wire.allows,
+    matchPattern: guarded("serf.matchPattern", serf.matchPattern, host),
+  };
+}
+
+/** A hook that throws has not said yes. */
+function guarded<Args extends readonly unknown[]>(
+  name: string,
+  hook: ((...args: Args) => boolean | undefined) | undefined,
+  host: NodeHost,
+): ((...args: Args) => boolean) | undefined {
+  if (hook === undefined) return undefined;
+  return (...args) => {
+    try {
+      return hook(...args) ?? false;
+    } catch (error) {
+      host.threw(`the hook ${name}`, error);
+      return false;
+    }
+  };
+}
+
+/** Seconds since 1970 begin the numbers of a run, which have 32 bits. Clocks that were never set can show less than 1. */
+const LAST_EPOCH = 0xffff_ffff;
+
+export function compose(
+  options: Options,
+  ports: Ports,
+  wire: NodeWire,
+  driver: Driver,
+  bound: Address,
+  host: NodeHost,
+): RunningNode {
+  const { clock, resolver } = ports;
+  const address = advertisedAddress(options.advertise, bound, ports.advertisable);
+  const judgement = judgementOf(options, host);
+  const epoch = Math.min(Math.max(1, clock.epochSeconds()), LAST_EPOCH);
+  const boot = { address, epoch, now: clock.now() };
+  const blueprint = blueprintOf(options, wire, boot);
+  const { recording, tenants } = options;
+  const { made, handler } =
+    recording === undefined
+      ? { made: makeNode(blueprint, judgement, tenants), handler: undefined }
+      : recordedNode(blueprint, judgement, tenants, recording, ports.rng);
+  const { machine, membership, messaging, ...others } = made;
+  const { exchange } = others;
+  // State is gossiped to seeds as well, at times.
+  const tellState = (addresses: readonly Address[]): void => {
+    const command: StateCommand = { type: "seeds", addresses };
+    if (exchange !== undefined) driver.command(exchange.name, command);
+  };
+  const seeds = new Seeds({
+    seeds: options.seeds,
+    retryMs: options.seedRetryMs,
+    clock,
+    resolver,
+    logger: options.logger,
+    unanswered: (failed, retryMs) => host.unanswered(failed, retryMs),
+    hasOthers: () => host.hasOthers(),
+    isFirst: () => host.isFirst(),
+    self: address,
+    join: (addresses) => {
+      tellState(addresses);
+      return host.join(addresses);
+    },
+    ask: (addresses) => {
+      tellState(addresses);
+      const command: MembershipCommand = { type: "askSeeds", addresses };
+      driver.command(membership.name, command);
+    },
+    rng: ports.rng,
+  });
+  return {
+    driver,
+    machine,
+    handler: handler ?? machine,
+    membership,
+    messaging,
+    ...others,
+    seeds,
+  };
+}
+
+const SEED_BOUND = 0x1_0000_0000;
+
+/** The same node with a recorder in front, and a random source of its own. */
+function recordedNode(
+  blueprint: Blueprint,
+  { admit, admitMerge, allows, matchPattern }: NodeHooks,
+  tenants: ResolvedNodeOptions["tenants"],
+  recording: RecordingOptions,
+  entropy: Rng,
+): { readonly made: MadeNode; readonly handler: Recorder } {
+  const answers = new Answers();
+  const judgement = {
+    admit: answers.heard(admit),
+    admitMerge: answers.heard(admitMerge),
+    allows: answers.heard(allows),
+    matchPattern: answers.heard(matchPattern),
+  };
+  const made = makeNode(blueprint, judgement, tenants);
+  const draw = (): number => entropy.below(SEED_BOUND);
+  const rng = new Sfc32(draw(), draw(), draw());
+  const { machine, peers } = made;
+  const handler = new Recorder({ machine, peers, rng, answers, config: blueprint }, recording);
+  return { made, handler };
+}

@@ -1,0 +1,153 @@
+/**
+ * What an application does with members: joins them, reads and tests them, and describes its own node to them.
+ *
+ * `HearsayNode` documents each method.
+ * @module
+ */
+import type { HeartbeatDetection } from "../../detection/index.ts";
+import type { NodeReport } from "../../diagnosis/index.ts";
+import { HearsayError } from "../../kernel/index.ts";
+import { explainInWords, MAX_OWN_ACK_PAYLOAD_BYTES } from "../../membership/index.ts";
+import type { Explanation, MembershipCommand, MemberView } from "../../membership/index.ts";
+import type { Ports } from "../host/clock.ts";
+import { examine } from "./examination.ts";
+import type { Lifecycle } from "../lifecycle/lifecycle.ts";
+import { decodeMetadata, encodeMetadata, METADATA_TAG } from "../options/metadata.ts";
+import type { MetadataCodec } from "../options/metadata.ts";
+import { checkPayload, copyOf } from "./payload.ts";
+import { checkTags } from "../options/resolve-options.ts";
+import { failureWords, resolveAll } from "../lifecycle/seeds.ts";
+import type { JoinResult } from "../lifecycle/seeds.ts";
+
+/** The answer to a ping. */
+export interface PingResult {
+  /** From our ping to its ack. */
+  readonly rttMs: number;
+  /** What the member's application has put on its acks; `undefined` for nothing. */
+  readonly payload: Uint8Array | undefined;
+}
+
+export class NodeMembers<Metadata> {
+  readonly #life: Lifecycle;
+  readonly #ports: Pick<Ports, "clock" | "resolver">;
+  readonly #metadataCodec: MetadataCodec<Metadata>;
+
+  constructor(
+    life: Lifecycle,
+    ports: Pick<Ports, "clock" | "resolver">,
+    metadataCodec: MetadataCodec<Metadata>,
+  ) {
+    this.#life = life;
+    this.#ports = ports;
+    this.#metadataCodec = metadataCodec;
+  }
+
+  get local(): MemberView {
+    return this.#life.need().membership.local;
+  }
+
+  /** By name; with `gone` also members that the member table has forgotten. */
+  all(gone: boolean): MemberView[] {
+    const { membership } = this.#life.need();
+    const members = membership.members();
+    if (!gone) return members;
+    members.push(...membership.gone(this.#ports.clock.now()));
+    return members.sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  async join(targets: readonly string[] | string): Promise<JoinResult> {
+    this.#life.need();
+    const texts = typeof targets === "string" ? [targets] : targets;
+    const { addresses, unresolved } = await resolveAll(texts, this.#ports.resolver);
+    const result = await this.#life.joinAddresses(addresses);
+    const failed = [...unresolved, ...result.failed];
+    if (result.contacted.length > 0) return { contacted: result.contacted, failed };
+    const reasons = failed.map(failureWords).join("; ");
+    throw new HearsayError("ERR_JOIN", `no member answered (${reasons || "no address given"})`, {
+      expected: "an address of a running member",
+      received: texts,
+    });
+  }
+
+  async leave(): Promise<boolean> {
+    if (this.#life.running !== undefined) this.#life.facets.aggregates?.leave();
+    // Serf agents consider a member failed if its leave was not announced before.
+    if (this.#life.need().serf !== undefined) {
+      await this.#life.request("serf", (id) => ({ type: "announceLeave", id }));
+    }
+    return this.#life.request<boolean>("membership", (id) => ({ type: "leave", id }));
+  }
+
+  async forceLeave(name: string): Promise<void> {
+    await this.#life.request("membership", (id) => ({ type: "forceLeave", id, name }));
+    if (this.#life.need().serf === undefined) return;
+    const command = { type: "announceGone", name, prune: false } as const;
+    await this.#life.request("serf", (id) => ({ ...command, id }));
+  }
+
+  explain(name: string): Explanation | undefined {
+    return this.#life.need().membership.explain(name, this.#ports.clock.now());
+  }
+
+  explainInWords(name: string): string[] {
+    const now = this.#ports.clock.now();
+    const explanation = this.#life.need().membership.explain(name, now);
+    return explanation === undefined ? [] : explainInWords(explanation, now);
+  }
+
+  ping(name: string): Promise<PingResult> {
+    return this.#life.request<PingResult>("membership", (id) => ({ type: "ping", id, name }));
+  }
+
+  setAckPayload(payload: Uint8Array | undefined): void {
+    const { driver } = this.#life.need();
+    if (payload !== undefined) {
+      checkPayload(payload, MAX_OWN_ACK_PAYLOAD_BYTES, "it rides on every answer to a ping");
+    }
+    const copy = payload && copyOf(payload);
+    const command: MembershipCommand = { type: "setAckPayload", payload: copy };
+    driver.command("membership", command);
+  }
+
+  async setTags(tags: Readonly<Record<string, string>>): Promise<void> {
+    const kept = this.local.tags.get(METADATA_TAG);
+    await this.#setAllTags({ ...tags, ...(kept !== undefined && { [METADATA_TAG]: kept }) });
+  }
+
+  async setMetadata(value: Metadata): Promise<void> {
+    const text = encodeMetadata(this.#metadataCodec, value);
+    await this.#setAllTags({ ...Object.fromEntries(this.local.tags), [METADATA_TAG]: text });
+  }
+
+  metadataOf(member: Pick<MemberView, "tags">): Metadata | undefined {
+    return decodeMetadata(this.#metadataCodec, member.tags);
+  }
+
+  /** The detector that the node has beside membership's. */
+  detection(): HeartbeatDetection {
+    const { detection } = this.#life.need();
+    if (detection !== undefined) return detection;
+    throw new HearsayError(
+      "ERR_STATE",
+      "this node has no detector: give it the option `detection`",
+    );
+  }
+
+  async examine(): Promise<NodeReport> {
+    const { membership, driver } = this.#life.need();
+    const report = await examine({
+      membership,
+      troubles: driver.troubles,
+      tryPath: (name) => {
+        return this.#life.request("membership", (id) => ({ type: "tryPath", id, name }));
+      },
+      now: () => this.#ports.clock.now(),
+    });
+    return { ...report, snapshots: this.#life.facets.maps?.snapshots?.troubles ?? [] };
+  }
+
+  async #setAllTags(tags: Readonly<Record<string, string>>): Promise<void> {
+    const checked = checkTags(tags);
+    await this.#life.request("membership", (id) => ({ type: "setTags", id, tags: checked }));
+  }
+}

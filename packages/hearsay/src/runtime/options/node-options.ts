@@ -1,0 +1,152 @@
+/**
+ * Options of a node. `resolve-options.ts` fills in the defaults and checks every rule.
+ * @module
+ */
+import type { CompositionConfig } from "../../composition/index.ts";
+import type { DetectionOptions } from "../../detection/index.ts";
+import type { Tenant } from "../../kernel/index.ts";
+import type {
+  ApplicationVersions,
+  MembershipConfig,
+  MembershipHooks,
+  MembershipPreset,
+} from "../../membership/index.ts";
+import type { MessagingConfig } from "../../messaging/index.ts";
+import type { RequestsConfig } from "../../requests/index.ts";
+import type { RecordingOptions } from "../../recording/index.ts";
+import type { AggregatesOptions } from "../aggregates/aggregates.ts";
+import type { SerfOptions } from "../serf/serf-options.ts";
+import type { TopicsOptions } from "../topics/broadcast-tenants.ts";
+import type { Logger } from "../host/clock.ts";
+import type { EventBuffer } from "../events/emitter.ts";
+import type { WireOptions } from "./encryption-options.ts";
+import type { MapsOptions } from "../maps/index.ts";
+import type { MetadataCodec } from "./metadata.ts";
+import type { StateOptions } from "../methods/node-state.ts";
+import type { TenantContext } from "../lifecycle/tenant-context.ts";
+import type { Transport } from "../host/transport.ts";
+
+/** Port of memberlist and Serf. */
+export const DEFAULT_PORT = 7946;
+
+/** Options of `createNode`. Only `name` is required. */
+export interface NodeOptions<Metadata = unknown> extends WireOptions, MembershipHooks {
+  /** Name of the node, unique in the cluster; 1 to 128 bytes. */
+  readonly name: string;
+  /** `host:port` for UDP and TCP. Port 0 takes a free one. @default "0.0.0.0:7946" */
+  readonly bind?: string;
+  /**
+   * `ip:port` at which others reach this node, if that is not `bind`; port 0 stands for the bound
+   * one. @default the bound address; for 0.0.0.0 or :: the
+   * address of this machine on its default route, which the log names
+   */
+  readonly advertise?: string;
+  /**
+   * `host[:port]` of members to join at the start. The node tries them until one answers, and
+   * resolves names again each time. @default []
+   */
+  readonly seeds?: readonly string[];
+  /**
+   * Name of the cluster, 1 to 64 bytes. Nodes with different names never join each other. Nodes
+   * without a name join any cluster, so you can name a running cluster node by node. It is not a
+   * secret. @default none
+   */
+  readonly cluster?: string;
+  /**
+   * Small facts about this node that all members see; 512 bytes encoded, 30 of them for hearsay.
+   * @default {}
+   */
+  readonly tags?: Readonly<Record<string, string>>;
+  /**
+   * A value of your own type about this node that all members see. It shares the 512 bytes of the
+   * tags. @default none
+   */
+  readonly metadata?: Metadata;
+  /** Two functions between metadata and text; the same on every node. @default JSON */
+  readonly metadataCodec?: MetadataCodec<Metadata>;
+  /** Timing for a network; the same on every node. @default "lan" */
+  readonly preset?: MembershipPreset;
+  /** Options of membership that differ from the preset. */
+  readonly membership?: Partial<MembershipConfig>;
+  /** Limits of `send` and `broadcast`. */
+  readonly messaging?: Partial<MessagingConfig>;
+  /** Limits of packets, queues, streams and links. */
+  readonly composition?: Partial<CompositionConfig>;
+  /**
+   * Options of topics (`node.topic`); `false` switches them off. @default random links, none until
+   * a topic is used
+   */
+  readonly topics?: TopicsOptions | false;
+  /**
+   * Options of aggregates (`node.aggregate`); `false` switches them off. Nothing is sent until one
+   * is defined. @default a result every 4 seconds, with quantiles
+   */
+  readonly aggregates?: AggregatesOptions | false;
+  /**
+   * Options of the state of members (`node.state`); `false` switches it off. Nothing is sent until
+   * a member has some. @default an exchange every second, five a second while there is news
+   */
+  readonly state?: StateOptions | false;
+  /**
+   * Options of maps, sets and counters (`node.map`); `false` switches them off. Nothing is sent
+   * until one is opened. @default compared every second, kept nowhere
+   */
+  readonly maps?: MapsOptions | false;
+  /**
+   * Limits of requests between members (`node.request`, `node.handle`); `false` switches them off.
+   * Nothing is sent until one is made.
+   */
+  readonly requests?: Partial<RequestsConfig> | false;
+  /**
+   * A second failure detector (`node.judgements`): phi accrual, heartbeats or GEMS. It never
+   * changes the list of members. The same on every node. @default false: none
+   */
+  readonly detection?: DetectionOptions | false;
+  /**
+   * Versions of the application that all nodes agree on; the same on every node. In clusters of
+   * plain memberlist use `{ least: 0, most: 0, current: 0 }`, or their `DelegateProtocolMin`, `Max`
+   * and `Version`. @default a Serf agent's, `{ least: 2, most: 5, current: 4 }`
+   */
+  readonly applicationVersions?: ApplicationVersions;
+  /**
+   * Options of Serf's events and queries (`node.serf`). Nodes pass these on in any case, unless
+   * `applicationVersions` are not Serf's.
+   */
+  readonly serf?: SerfOptions;
+  /**
+   * Protocols of your own. The function is called when the node's address is known. @default none
+   */
+  readonly tenants?: (context: TenantContext) => readonly Tenant[];
+  /**
+   * Whether the node uses TCP only, for networks without UDP. Other hearsay nodes adapt. For
+   * memberlist see docs/tcp-only.md. @default false
+   */
+  readonly tcpOnly?: boolean;
+  /**
+   * Sockets of your own in place of UDP and TCP. @default UDP and TCP at `bind`, or TCP with
+   * `tcpOnly`
+   */
+  readonly transport?: Transport;
+  /** Receives the log. A pino instance fits. @default silent */
+  readonly logger?: Logger;
+  /**
+   * Limits of the events that wait for a slow reader of `events()`. Beyond them, the oldest are
+   * dropped and an event `missed` counts them. @default 1024 events, 16 MiB
+   */
+  readonly eventBuffer?: Partial<EventBuffer>;
+  /**
+   * Writes all inputs and outputs of the node, for `replayNode`. A recording has no keys, but all
+   * messages. @default nothing is recorded
+   */
+  readonly recording?: RecordingOptions;
+  /**
+   * Ms between two attempts to reach seeds that do not answer; it doubles up to 32 times this.
+   * @default 1000
+   */
+  readonly seedRetryMs?: number;
+  /**
+   * Ms after which a node whose seeds do not answer is `ready` as the only one. `Infinity` for
+   * never. @default 30000
+   */
+  readonly aloneAfterMs?: number;
+}

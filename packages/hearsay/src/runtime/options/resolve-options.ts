@@ -1,0 +1,341 @@
+/**
+ * The options of a node, with all defaults filled in and every rule checked, before anything is opened.
+ * @module
+ */
+import { resolveAveragingConfig } from "../../aggregation/index.ts";
+import { utf8Size } from "../../codec/index.ts";
+import type { CompositionConfig } from "../../composition/index.ts";
+import { resolveDetectionConfig } from "../../detection/index.ts";
+import type { DetectionOptions } from "../../detection/index.ts";
+import {
+  checkInteger,
+  HearsayError,
+  optionError,
+  parseAddress,
+  parseIp,
+  addressBytes,
+  addressPort,
+  splitHostPort,
+} from "../../kernel/index.ts";
+import type { Address, Tenant } from "../../kernel/index.ts";
+import {
+  CAPABILITY_TAG,
+  CLUSTER_TAG,
+  encodeTags,
+  MAX_CLUSTER_BYTES,
+  MAX_NAME_BYTES,
+  ownVersions,
+  resolveMembershipConfig,
+} from "../../membership/index.ts";
+import type {
+  ApplicationVersions,
+  MembershipHooks,
+  MembershipOptions,
+} from "../../membership/index.ts";
+import type { MessagingConfig } from "../../messaging/index.ts";
+import { DEFAULT_RECORDING_BYTES } from "../../recording/index.ts";
+import { resolveRequestsConfig } from "../../requests/index.ts";
+import type { RequestsConfig } from "../../requests/index.ts";
+import type { RecordingOptions } from "../../recording/index.ts";
+import type { AggregatesOptions } from "../aggregates/aggregates.ts";
+import { checkTopics } from "../topics/broadcast-tenants.ts";
+import type { TopicsOptions } from "../topics/broadcast-tenants.ts";
+import { SILENT } from "../host/clock.ts";
+import type { Logger } from "../host/clock.ts";
+import type { EventBuffer } from "../events/emitter.ts";
+import { resolveWireOptions } from "./encryption-options.ts";
+import type { ResolvedWireOptions } from "./encryption-options.ts";
+import { resolveMaps } from "../maps/index.ts";
+import type { ResolvedMaps } from "../maps/index.ts";
+import { encodeMetadata, jsonCodec, METADATA_TAG } from "./metadata.ts";
+import type { MetadataCodec } from "./metadata.ts";
+import { DEFAULT_PORT } from "./node-options.ts";
+import type { NodeOptions } from "./node-options.ts";
+import { checkOptionNames } from "./option-names.ts";
+import { checkStateOptions } from "../methods/node-state.ts";
+import type { StateOptions } from "../methods/node-state.ts";
+import { resolveSerfOptions } from "../serf/serf-options.ts";
+import type { ResolvedSerfOptions } from "../serf/serf-options.ts";
+import type { TenantContext } from "../lifecycle/tenant-context.ts";
+import type { Transport } from "../host/transport.ts";
+
+/** Room is kept for the capabilities of every tenant that there can be: it is not known which will come. */
+const ALL_CHANNELS = "abcdefghijklmnopqrstuvwxyz";
+
+/**
+ * Every option, filled and checked.
+ * @internal
+ */
+export interface ResolvedNodeOptions<Metadata = unknown> {
+  readonly name: string;
+  readonly bind: { readonly host: string; readonly port: number };
+  readonly advertise: Address | undefined;
+  readonly seeds: readonly string[];
+  readonly cluster: string | undefined;
+  readonly tags: ReadonlyMap<string, string>;
+  readonly metadataCodec: MetadataCodec<Metadata>;
+  /** Envelopes of packets and streams, and allowed addresses. */
+  readonly wire: ResolvedWireOptions;
+  readonly membership: MembershipOptions;
+  readonly messaging: Partial<MessagingConfig>;
+  readonly composition: Partial<CompositionConfig>;
+  readonly topics: TopicsOptions | undefined;
+  readonly aggregates: AggregatesOptions | undefined;
+  readonly state: StateOptions | undefined;
+  readonly maps: ResolvedMaps | undefined;
+  readonly requests: RequestsConfig | undefined;
+  readonly detection: DetectionOptions | undefined;
+  readonly applicationVersions: ApplicationVersions | undefined;
+  readonly serf: ResolvedSerfOptions;
+  readonly tenants: (context: TenantContext) => readonly Tenant[];
+  readonly tcpOnly: boolean;
+  readonly transport: Transport | undefined;
+  readonly logger: Logger;
+  readonly admit: MembershipHooks["admit"];
+  readonly admitMerge: MembershipHooks["admitMerge"];
+  readonly eventBuffer: EventBuffer;
+  readonly recording: RecordingOptions | undefined;
+  readonly seedRetryMs: number;
+  readonly aloneAfterMs: number;
+}
+
+/** The default of the option `eventBuffer`. */
+export const DEFAULT_EVENT_BUFFER: EventBuffer = { maxEvents: 1024, maxBytes: 16 << 20 };
+
+/**
+ * Fills defaults and checks every rule, before anything is opened.
+ * @throws HearsayError `ERR_OPTION`, `ERR_KEY`, `ERR_ADDRESS` or `ERR_META_TOO_LARGE`
+ */
+export function resolveNodeOptions<Metadata = unknown>(
+  options: NodeOptions<Metadata>,
+): ResolvedNodeOptions<Metadata> {
+  if (typeof options !== "object" || options === null) {
+    throw optionError("options", "an object with at least a name", options);
+  }
+  checkOptionNames(options);
+  const membership = { ...options.membership, ...(options.preset && { preset: options.preset }) };
+  resolveMembershipConfig(membership);
+  const { tcpOnly = options.composition?.streamsOnly ?? false } = options;
+  if (typeof tcpOnly !== "boolean") throw optionError("tcpOnly", "true or false", tcpOnly);
+  const codec = checkCodec(options.metadataCodec ?? jsonCodec<Metadata>());
+  const metadata = metadataTag(options, codec);
+  const cluster = options.cluster === undefined ? undefined : checkCluster(options.cluster);
+  return {
+    name: checkName(options.name),
+    bind: checkBind(options.bind ?? `0.0.0.0:${DEFAULT_PORT}`, options.transport === undefined),
+    advertise: options.advertise === undefined ? undefined : checkAdvertise(options.advertise),
+    seeds: checkSeeds(options.seeds ?? []),
+    cluster,
+    tags: checkTags({ ...options.tags, ...metadata }, cluster),
+    metadataCodec: codec,
+    wire: resolveWireOptions(options),
+    membership,
+    messaging: options.messaging ?? {},
+    composition: { ...options.composition, ...(tcpOnly && { streamsOnly: true }) },
+    topics: checkTopics(options.topics ?? {}),
+    detection: checkDetection(options.detection ?? false),
+    aggregates: checkAggregates(options.aggregates ?? {}),
+    state: checkStateOptions(options.state ?? {}),
+    maps: resolveMaps(options.maps ?? {}),
+    requests: checkRequests(options.requests ?? {}),
+    applicationVersions: checkVersions(options.applicationVersions),
+    serf: resolveSerfOptions(options.serf ?? {}),
+    tenants: checkHook("tenants", options.tenants) ?? (() => []),
+    tcpOnly,
+    transport: checkTransport(options.transport),
+    logger: checkLogger(options.logger ?? SILENT),
+    admit: checkHook("admit", options.admit),
+    admitMerge: checkHook("admitMerge", options.admitMerge),
+    eventBuffer: checkEventBuffer({ ...DEFAULT_EVENT_BUFFER, ...options.eventBuffer }),
+    recording: options.recording === undefined ? undefined : checkRecording(options.recording),
+    seedRetryMs: checkSeedRetry(options.seedRetryMs ?? 1000),
+    aloneAfterMs: checkAloneAfter(options.aloneAfterMs ?? 30_000),
+  };
+}
+
+/**
+ * Tags as they go on the wire.
+ * @throws HearsayError `ERR_OPTION` or `ERR_META_TOO_LARGE`
+ */
+export function checkTags(
+  tags: Readonly<Record<string, string>>,
+  cluster?: string,
+): ReadonlyMap<string, string> {
+  if (typeof tags !== "object" || tags === null) throw optionError("tags", "an object", tags);
+  for (const [key, value] of Object.entries(tags)) {
+    if (typeof value !== "string") throw optionError(`tags.${key}`, "a string", value);
+    if (key === CAPABILITY_TAG || key === CLUSTER_TAG) {
+      throw optionError(`tags.${key}`, `another name: ${key} is hearsay's own`, value);
+    }
+  }
+  const map = new Map(Object.entries(tags));
+  const own = new Map([...map, [CAPABILITY_TAG, ALL_CHANNELS]]);
+  encodeTags(cluster === undefined ? own : own.set(CLUSTER_TAG, cluster));
+  return map;
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+export function checkEventBuffer(buffer: EventBuffer): EventBuffer {
+  checkInteger("eventBuffer.maxEvents", buffer.maxEvents, 1, 1 << 20);
+  checkInteger("eventBuffer.maxBytes", buffer.maxBytes, 1024, 1 << 30);
+  return buffer;
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+function checkDetection(detection: DetectionOptions | false): DetectionOptions | undefined {
+  if (detection === false) return undefined;
+  if (typeof detection !== "object" || detection === null) {
+    throw optionError("detection", "an object, or false for none", detection);
+  }
+  resolveDetectionConfig(detection);
+  return detection;
+}
+
+function checkAggregates(aggregates: AggregatesOptions | false): AggregatesOptions | undefined {
+  if (aggregates === false) return undefined;
+  if (typeof aggregates !== "object" || aggregates === null) {
+    throw optionError("aggregates", "an object, or false for none", aggregates);
+  }
+  resolveAveragingConfig(aggregates);
+  return aggregates;
+}
+
+function checkRequests(requests: Partial<RequestsConfig> | false): RequestsConfig | undefined {
+  if (requests === false) return undefined;
+  if (typeof requests !== "object" || requests === null) {
+    throw optionError("requests", "an object, or false for none", requests);
+  }
+  return resolveRequestsConfig(requests);
+}
+
+function checkVersions(versions: ApplicationVersions | undefined): ApplicationVersions | undefined {
+  ownVersions(versions);
+  return versions;
+}
+
+function checkCodec<Metadata>(codec: MetadataCodec<Metadata>): MetadataCodec<Metadata> {
+  if (typeof codec?.encode !== "function" || typeof codec.decode !== "function") {
+    throw optionError("metadataCodec", "an object with functions encode and decode", codec);
+  }
+  return codec;
+}
+
+function metadataTag<Metadata>(
+  { metadata, tags }: NodeOptions<Metadata>,
+  codec: MetadataCodec<Metadata>,
+): Record<string, string> {
+  if (metadata === undefined) return {};
+  if (tags?.[METADATA_TAG] !== undefined) {
+    const expected = `another name: ${METADATA_TAG} carries the metadata`;
+    throw optionError(`tags.${METADATA_TAG}`, expected, tags[METADATA_TAG]);
+  }
+  return { [METADATA_TAG]: encodeMetadata(codec, metadata) };
+}
+
+function checkName(name: unknown): string {
+  const expected = `text of 1 to ${MAX_NAME_BYTES} bytes`;
+  if (typeof name !== "string" || name === "") throw optionError("name", expected, name);
+  if (utf8Size(name) > MAX_NAME_BYTES) throw optionError("name", expected, name);
+  return name;
+}
+
+function checkCluster(cluster: unknown): string {
+  const isText = typeof cluster === "string" && cluster !== "";
+  if (isText && utf8Size(cluster) <= MAX_CLUSTER_BYTES) return cluster;
+  throw optionError("cluster", `text of 1 to ${MAX_CLUSTER_BYTES} bytes`, cluster);
+}
+
+/** A transport of the application's own may have hosts of other kinds. */
+function checkBind(bind: unknown, isOurs: boolean): ResolvedNodeOptions["bind"] {
+  const split = typeof bind === "string" ? splitHostPort(bind) : undefined;
+  if (split === undefined || (isOurs && parseIp(split.host) === undefined)) {
+    throw optionError("bind", "ip:port of this machine, such as 0.0.0.0:7946", bind);
+  }
+  return { host: split.host, port: split.port ?? DEFAULT_PORT };
+}
+
+function checkAdvertise(advertise: string): Address {
+  const expected = "an IP address that others reach, with a port, such as 10.0.0.7:7946";
+  try {
+    const address = parseAddress(advertise);
+    if (isOneHost(addressBytes(address))) return address;
+  } catch (error) {
+    if (!(error instanceof HearsayError)) throw error;
+  }
+  throw optionError("advertise", expected, advertise);
+}
+
+/** Neither a wildcard, which stands for all of a machine, nor a group of hosts. */
+function isOneHost(ip: Uint8Array): boolean {
+  const first = ip[0] as number;
+  return ip.some((byte) => byte !== 0) && (ip.length === 4 ? first < 224 : first !== 0xff);
+}
+
+function checkSeeds(seeds: readonly string[]): readonly string[] {
+  if (!Array.isArray(seeds)) throw optionError("seeds", "an array of host[:port]", seeds);
+  for (const [i, seed] of seeds.entries()) {
+    if (typeof seed !== "string" || splitHostPort(seed) === undefined) {
+      throw optionError(`seeds[${i}]`, "host[:port], such as node1.example:7946", seed);
+    }
+    const port = splitHostPort(seed)?.port;
+    if (port === 0) throw optionError(`seeds[${i}]`, "a port other than 0", seed);
+  }
+  return [...seeds];
+}
+
+function checkHook<T>(option: string, hook: T): T {
+  if (hook === undefined || typeof hook === "function") return hook;
+  throw optionError(option, "a function", hook);
+}
+
+function checkTransport(transport: Transport | undefined): Transport | undefined {
+  if (transport === undefined) return undefined;
+  for (const method of ["bind", "send", "open", "close"] as const) {
+    if (typeof transport?.[method] === "function") continue;
+    throw optionError("transport", `an object with a method ${method}`, transport);
+  }
+  return transport;
+}
+
+function checkLogger(logger: Logger): Logger {
+  for (const level of ["debug", "info", "warn", "error"] as const) {
+    if (typeof logger?.[level] !== "function") {
+      throw optionError("logger", `an object with a method ${level}`, logger);
+    }
+  }
+  return logger;
+}
+
+function checkRecording(recording: RecordingOptions): RecordingOptions {
+  const { sink, maxBytes = DEFAULT_RECORDING_BYTES } = recording;
+  if (typeof sink?.begin !== "function" || typeof sink.write !== "function") {
+    throw optionError("recording.sink", "an object with methods begin and write", sink);
+  }
+  checkInteger("recording.maxBytes", maxBytes, 0x1_0000, 0x4000_0000);
+  return recording;
+}
+
+function checkSeedRetry(ms: number): number {
+  if (!Number.isInteger(ms) || ms < 10 || ms > 3_600_000) {
+    throw optionError("seedRetryMs", "a whole number in 10..3600000", ms);
+  }
+  return ms;
+}
+
+function checkAloneAfter(ms: number): number {
+  if (ms !== Infinity) checkInteger("aloneAfterMs", ms, 0, 86_400_000);
+  return ms;
+}
+
+/**
+ * The address to announce: the option `advertise` with its port filled in, or the bound address.
+ */
+export function advertisedAddress(
+  advertise: Address | undefined,
+  bound: Address,
+  advertisable: (bound: Address) => Address,
+): Address {
+  if (advertise === undefined) return advertisable(bound);
+  if (addressPort(advertise) !== 0) return advertise;
+  return `${advertise.slice(0, advertise.lastIndexOf(":"))}:${addressPort(bound)}` as Address;
+}

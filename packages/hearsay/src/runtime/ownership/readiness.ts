@@ -1,0 +1,90 @@
+/**
+ * When a node knows its cluster well enough to say who owns what.
+ *
+ *     start ──▶ waiting ──state of another member──▶ ready by "joined"
+ *                 ├── no seeds, or none but this node ──▶ ready by "first"
+ *                 └── seeds are silent for aloneAfterMs ──▶ ready by "alone" ──▶ by "joined", in the end
+ *
+ * @module
+ */
+import { later, untilAborted } from "../../kernel/index.ts";
+import type { AbortOptions, NodeEvent } from "../../kernel/index.ts";
+import type { MemberEvent } from "../../membership/index.ts";
+import type { Facet } from "../facets/facet.ts";
+import type { Clock } from "../host/clock.ts";
+import type { ReadyBy, ReadyEvent } from "../events/node-events.ts";
+import { Gate } from "./gate.ts";
+
+export interface ReadinessPorts {
+  readonly clock: Clock;
+  readonly hasSeeds: boolean;
+  readonly aloneAfterMs: number;
+  readonly tell: (event: ReadyEvent) => void;
+  /** The node is ready, or is no longer alone. */
+  readonly changed: () => void;
+}
+
+export class Readiness implements Facet {
+  readonly #ports: ReadinessPorts;
+  readonly #gate = new Gate();
+  #by: ReadyBy | undefined;
+  #cancel: () => void = () => {};
+
+  constructor(ports: ReadinessPorts) {
+    this.#ports = ports;
+  }
+
+  /** How the node became ready; `undefined` before. */
+  get by(): ReadyBy | undefined {
+    return this.#by;
+  }
+
+  async ready(options: AbortOptions): Promise<ReadyBy> {
+    await untilAborted(this.#gate.opened(), options);
+    return this.#by as ReadyBy;
+  }
+
+  start(): void {
+    const { clock, hasSeeds, aloneAfterMs } = this.#ports;
+    if (!hasSeeds) return this.first();
+    if (aloneAfterMs === Infinity) return;
+    const at = later(clock.now(), aloneAfterMs);
+    this.#cancel = clock.wake(at, () => this.#become("alone"));
+  }
+
+  /** There is no other seed that could know more. */
+  first(): void {
+    this.#become("first");
+  }
+
+  /** The state of another member is here, and all members with it. */
+  joined(): void {
+    this.#become("joined");
+  }
+
+  deliver(event: NodeEvent): boolean {
+    if (event.type === "join" && isFromState(event as MemberEvent)) this.joined();
+    return false;
+  }
+
+  close(error: Error): void {
+    this.#cancel();
+    this.#gate.close(error);
+  }
+
+  #become(by: ReadyBy): void {
+    const before = this.#by;
+    if (before !== undefined && (before !== "alone" || by !== "joined")) return;
+    this.#by = by;
+    this.#cancel();
+    this.#ports.changed();
+    if (before !== undefined) return;
+    this.#gate.open();
+    this.#ports.tell({ type: "ready", by });
+  }
+}
+
+/** Whether another node has joined this one and sent its whole state. Gossip names only single members. */
+function isFromState({ reason, isSelf }: MemberEvent): boolean {
+  return isSelf !== true && reason.type === "heardAlive" && reason.from.via === "pushPull";
+}

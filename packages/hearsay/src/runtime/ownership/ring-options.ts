@@ -1,0 +1,94 @@
+/**
+ * The options of a ring.
+ * @module
+ */
+import { utf8Size } from "../../codec/index.ts";
+import { checkInteger, checkNames, HearsayError, optionError } from "../../kernel/index.ts";
+import type { OwnerRules, RingPolicy } from "../../ownership/index.ts";
+
+/** Options of one ring. Nodes with other options name other owners, so they must be the same on every node. */
+export interface RingOptions {
+  /**
+   * Only members with these tags own keys, such as `{ role: "worker" }`. Set it if some members do
+   * not run your program, for example agents. @default all members
+   */
+  readonly tags?: Readonly<Record<string, string>>;
+  /**
+   * Name of the tag with a member's weight. With `cores: "8"` a member owns twice as many keys as
+   * with `cores: "4"`, and with `"0"` none. Members without the tag have weight 1. @default all
+   * members have the same weight
+   */
+  readonly weightTag?: string;
+  /**
+   * Which sides of a cut network name owners and act: `all`; the one with the `majority` of the members on which all had agreed before;
+   * the one with the `oldest` member; `none`; or each side with `{ quorum: 3 }` members. See docs/ownership.md. @default "all"
+   */
+  readonly policy?: RingPolicy;
+}
+
+/** @internal */
+export interface ResolvedRingOptions extends OwnerRules {
+  /** The same text for the same options. */
+  readonly fingerprint: string;
+}
+
+const POLICIES: ReadonlySet<unknown> = new Set<RingPolicy>(["all", "majority", "oldest", "none"]);
+const MOST_QUORUM = 65_536;
+
+/** Bytes of a ring's name. Longer ones are refused with `ERR_OPTION`. */
+const MAX_RING_BYTES = 128;
+
+const NAMES: Readonly<Record<keyof RingOptions, true>> = {
+  tags: true,
+  weightTag: true,
+  policy: true,
+};
+
+/** @throws HearsayError `ERR_OPTION` */
+export function resolveRingOptions(options: RingOptions): ResolvedRingOptions {
+  if (typeof options !== "object" || options === null) {
+    throw optionError("options", "an object", options);
+  }
+  checkNames(options, NAMES, "ring");
+  const { tags = {}, weightTag, policy = "all" } = options;
+  if (typeof tags !== "object" || tags === null) throw optionError("tags", "an object", tags);
+  for (const [tag, value] of Object.entries(tags)) {
+    if (typeof value !== "string") throw optionError(`tags.${tag}`, "text", value);
+  }
+  if (weightTag !== undefined && (typeof weightTag !== "string" || weightTag === "")) {
+    throw optionError("weightTag", "the name of a tag", weightTag);
+  }
+  const sorted = Object.entries(tags).sort(([a], [b]) => (a < b ? -1 : 1));
+  const fingerprint = JSON.stringify([sorted, weightTag, policy]);
+  return { tags: new Map(sorted), weightTag, policy: checkPolicy(policy), fingerprint };
+}
+
+function checkPolicy(policy: RingPolicy): RingPolicy {
+  if (typeof policy === "object" && policy !== null) {
+    checkNames(policy, { quorum: true }, "policy");
+    checkInteger("policy.quorum", policy.quorum, 1, MOST_QUORUM);
+    return { quorum: policy.quorum };
+  }
+  if (POLICIES.has(policy)) return policy;
+  const expected = `${[...POLICIES].join(", ")} or { quorum: number }`;
+  throw optionError("policy", expected, policy);
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+export function checkRingName(name: unknown): void {
+  const expected = `text of 1 to ${MAX_RING_BYTES} bytes`;
+  if (typeof name !== "string" || name === "") throw optionError("ring", expected, name);
+  if (utf8Size(name) > MAX_RING_BYTES) throw optionError("ring", expected, name);
+}
+
+/**
+ * A ring that is open already keeps its options. Who opens it again may leave them out or give the same.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function checkSameRing(name: string, open: ResolvedRingOptions, asked: RingOptions): void {
+  const { fingerprint } = resolveRingOptions(asked);
+  if (Object.keys(asked).length === 0 || fingerprint === open.fingerprint) return;
+  const message = `ring ${name} is open already with other options: use the same, or another name`;
+  const details = { option: "options", expected: open.fingerprint, received: fingerprint };
+  throw new HearsayError("ERR_OPTION", message, details);
+}

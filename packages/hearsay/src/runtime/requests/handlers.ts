@@ -1,0 +1,211 @@
+/**
+ * The functions of an application that answer requests, and the requests that they are at work on.
+ *
+ *     requestReceived ──▶ is there a handler, and ──▶ it runs ──┬─ a value ─────▶ answer
+ *                         is the key ours? else refuse          ├─ a generator ─▶ part, wait for room, part, … end
+ *                                                               └─ it throws ───▶ refuse
+ *     requestCancelled ─▶ its signal aborts, its answer is dropped
+ *
+ * @module
+ */
+import { cutText, optionError } from "../../kernel/index.ts";
+import type { ErrorCode } from "../../kernel/index.ts";
+import { MAX_HANDLER_BYTES, MAX_WORDS_BYTES } from "../../requests/index.ts";
+import type { RequestReceived, RequestsCommand } from "../../requests/index.ts";
+import type { Unsubscribe } from "../events/emitter.ts";
+import { checkShortText } from "./request-options.ts";
+import type { ReceivedRequest, RequestHandler } from "./request-options.ts";
+import { decodeValue, encodeValue } from "./request-value.ts";
+
+export interface HandlerPorts {
+  /** Calls back at once, or when all has been read that came while this process stood still. */
+  whenCaughtUp(callback: () => void): void;
+  command(command: RequestsCommand): void;
+  /** Whether this node owns a key of the requests of a name. */
+  isMine(name: string, key: string): boolean;
+  /** Largest value of an answer, encoded. */
+  maxValueBytes(): number;
+}
+
+/** Handlers of a node. More are refused with `ERR_OPTION`. */
+const MAX_HANDLERS = 1024;
+
+export class Handlers {
+  readonly #ports: HandlerPorts;
+  readonly #byName = new Map<string, RequestHandler>();
+  readonly #running = new Map<number, RunningRequest>();
+  /** Callbacks for the moment when none is running. */
+  #idle: (() => void)[] = [];
+
+  constructor(ports: HandlerPorts) {
+    this.#ports = ports;
+  }
+
+  /** @throws HearsayError `ERR_OPTION` */
+  add(name: string, handler: RequestHandler): Unsubscribe {
+    checkShortText("name", name, MAX_HANDLER_BYTES);
+    if (typeof handler !== "function") throw optionError("handler", "a function", handler);
+    if (this.#byName.has(name)) throw optionError("name", "one that has no handler yet", name);
+    if (this.#byName.size >= MAX_HANDLERS) {
+      throw optionError("name", `at most ${MAX_HANDLERS} handlers`, name);
+    }
+    this.#byName.set(name, handler);
+    return () => {
+      if (this.#byName.get(name) === handler) this.#byName.delete(name);
+    };
+  }
+
+  receive(event: RequestReceived): void {
+    const running = new RunningRequest(event);
+    this.#running.set(event.handling, running);
+    // What was cancelled while this process stood still comes with its cancellation behind it, and must not begin.
+    this.#ports.whenCaughtUp(() => void this.#run(event, running));
+  }
+
+  cancel(handling: number): void {
+    this.#running.get(handling)?.cancel();
+    this.#end(handling);
+  }
+
+  /** Resolves when no request is running. */
+  idle(): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#running.size === 0) resolve();
+      else this.#idle.push(resolve);
+    });
+  }
+
+  /** There is room for another part of an answer. */
+  makeRoom(handling: number): void {
+    this.#running.get(handling)?.makeRoom();
+  }
+
+  cancelAll(): void {
+    for (const handling of this.#running.keys()) this.cancel(handling);
+  }
+
+  /** Returns false for one that has ended already, or was cancelled. */
+  #end(handling: number): boolean {
+    const wasRunning = this.#running.delete(handling);
+    if (this.#running.size === 0) for (const resolve of this.#idle.splice(0)) resolve();
+    return wasRunning;
+  }
+
+  async #run(event: RequestReceived, running: RunningRequest): Promise<void> {
+    if (running.isCancelled) return;
+    const { handling, handler: name, key } = event;
+    const handler = this.#byName.get(name);
+    if (handler === undefined) {
+      const words = `no handler for ${JSON.stringify(name)}: call node.handle there`;
+      return this.#refuse(handling, "ERR_NO_HANDLER", words, false);
+    }
+    if (key !== undefined && !this.#ports.isMine(name, key)) {
+      const words = `${JSON.stringify(key)} belongs to another member: do all nodes open the ring with the same options?`;
+      return this.#refuse(handling, "ERR_NO_OWNER", words, false);
+    }
+    try {
+      const answer = handler(decodeValue(event), running);
+      if (isStream(answer)) await this.#sendParts(event, answer, running);
+      else this.#answer(event, await answer);
+    } catch (error) {
+      this.#refuse(handling, "ERR_HANDLER", wordsOf(error), true);
+    }
+  }
+
+  #answer({ handling }: RequestReceived, answer: unknown): void {
+    const value = encodeValue(answer);
+    const refusal = this.#tooLarge(value.payload);
+    if (refusal !== undefined)
+      return this.#refuse(handling, "ERR_MESSAGE_TOO_LARGE", refusal, true);
+    if (this.#end(handling)) this.#ports.command({ type: "answer", handling, ...value });
+  }
+
+  async #sendParts(
+    { handling, isStream: isWanted }: RequestReceived,
+    answers: AsyncIterable<unknown>,
+    running: RunningRequest,
+  ): Promise<void> {
+    if (!isWanted) {
+      const words = "the handler answers with a stream: ask by node.stream or node.streamFrom";
+      return this.#refuse(handling, "ERR_OPTION", words, true);
+    }
+    for await (const answer of answers) {
+      if (running.isCancelled) return;
+      const value = encodeValue(answer);
+      const refusal = this.#tooLarge(value.payload);
+      if (refusal !== undefined) {
+        return this.#refuse(handling, "ERR_MESSAGE_TOO_LARGE", refusal, true);
+      }
+      const room = running.awaitRoom();
+      this.#ports.command({ type: "part", handling, ...value });
+      await room;
+      if (running.isCancelled) return;
+    }
+    if (this.#end(handling)) this.#ports.command({ type: "end", handling });
+  }
+
+  #tooLarge(payload: Uint8Array | undefined): string | undefined {
+    const limit = this.#ports.maxValueBytes();
+    if (payload === undefined || payload.length <= limit) return undefined;
+    const what = `an answer of ${payload.length} bytes does not fit into ${limit}`;
+    return `${what}: answer in parts, by an async generator`;
+  }
+
+  #refuse(handling: number, code: ErrorCode, words: string, hasRun: boolean): void {
+    if (!this.#end(handling)) return;
+    this.#ports.command({ type: "refuse", handling, code, words, hasRun });
+  }
+}
+
+/** One request that a handler is at work on, as the handler sees it. */
+class RunningRequest implements ReceivedRequest {
+  readonly from: string;
+  readonly key: string | undefined;
+  readonly isRetry: boolean;
+  isCancelled = false;
+  /** Made when it is asked for: most handlers never look at it, and it costs more than all else. */
+  #controller: AbortController | undefined;
+  #hasRoom: (() => void) | undefined;
+
+  constructor({ from, key, isRetry }: RequestReceived) {
+    this.from = from;
+    this.key = key;
+    this.isRetry = isRetry;
+  }
+
+  get signal(): AbortSignal {
+    if (this.#controller === undefined) {
+      this.#controller = new AbortController();
+      if (this.isCancelled) this.#controller.abort();
+    }
+    return this.#controller.signal;
+  }
+
+  cancel(): void {
+    this.isCancelled = true;
+    this.#controller?.abort();
+    this.makeRoom();
+  }
+
+  /** Resolves when the next part may be sent, or none any more. */
+  awaitRoom(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#hasRoom = resolve;
+    });
+  }
+
+  makeRoom(): void {
+    this.#hasRoom?.();
+  }
+}
+
+function isStream(answer: unknown): answer is AsyncIterable<unknown> {
+  return typeof answer === "object" && answer !== null && Symbol.asyncIterator in answer;
+}
+
+/** What a handler has thrown, short enough to be sent. */
+function wordsOf(error: unknown): string {
+  const words = error instanceof Error ? error.message : String(error);
+  // A character has three bytes at most for each unit of its length.
+  return cutText(words, Math.floor(MAX_WORDS_BYTES / 3));
+}

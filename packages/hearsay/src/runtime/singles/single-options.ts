@@ -1,0 +1,54 @@
+/**
+ * The options of a job that runs on one member, and what its function gets.
+ * @module
+ */
+import { checkInteger, checkNames, optionError } from "../../kernel/index.ts";
+import type { RingOptions } from "../ownership/ring-options.ts";
+
+/** Options of `node.single`. `tags` and `policy` must be the same on every node. */
+export interface SingleOptions extends Pick<RingOptions, "tags" | "policy"> {
+  /**
+   * Ms for which the job may go on after its signal was aborted, before the node reports it and another member starts the job.
+   * @default 10000
+   */
+  readonly stopWithinMs?: number;
+}
+
+/** One run of a job. */
+export interface SingleRun {
+  /** Aborts when the job must end here: the node stops or leaves, another member runs it, or this side of a cut network must not act. */
+  readonly signal: AbortSignal;
+  /**
+   * Unique, and greater than that of every run that the members on this side of the network know of. Hand it to what the job
+   * changes, which can refuse a smaller one.
+   */
+  readonly token: number;
+}
+
+/** The function of a job. When it returns, the job is done as long as this member lives. When it throws, it runs again after a while. */
+export type SingleFunction = (run: SingleRun) => unknown;
+
+/** @internal */
+export interface ResolvedSingleOptions {
+  readonly ring: RingOptions;
+  readonly stopWithinMs: number;
+}
+
+const NAMES: Readonly<Record<keyof SingleOptions, true>> = {
+  tags: true,
+  policy: true,
+  stopWithinMs: true,
+};
+const LONGEST_STOP_MS = 3_600_000;
+
+/** @throws HearsayError `ERR_OPTION` */
+export function resolveSingleOptions(options: SingleOptions): ResolvedSingleOptions {
+  if (typeof options !== "object" || options === null) {
+    throw optionError("options", "an object", options);
+  }
+  checkNames(options, NAMES, "single");
+  const { tags, policy, stopWithinMs = 10_000 } = options;
+  checkInteger("stopWithinMs", stopWithinMs, 0, LONGEST_STOP_MS);
+  const ring = { ...(tags !== undefined && { tags }), ...(policy !== undefined && { policy }) };
+  return { ring, stopWithinMs };
+}

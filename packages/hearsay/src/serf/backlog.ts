@@ -1,0 +1,56 @@
+/**
+ * Fetches events that wait in the queue of a Serf agent.
+ *
+ *     agent ── a packet full of new events ─▶ node
+ *     agent ◀── ping ──────────────────────── node     and so on, until a packet brings little new
+ *     agent ── ack, and further events ─────▶ node
+ *
+ * An agent gossips a few packets a second, and events that wait too long are too old for the others. But
+ * it fills its acks with events as well.
+ * @see docs/wire/serf.md
+ * @module
+ */
+import { NO_PEER } from "../kernel/index.ts";
+import type { Instant, PeerId, TenantEffects } from "../kernel/index.ts";
+import type { LayerMessage } from "./multicast-wire.ts";
+import type { MulticastTree } from "./multicast-tree.ts";
+
+/** Bytes of new events, about half a packet, that are worth a ping. */
+const WORTH_BYTES = 700;
+
+/** @internal */
+export interface SavedBacklog {
+  readonly bytes: number;
+  readonly at: Instant;
+}
+
+export class Backlog {
+  readonly #tree: MulticastTree;
+  /** Of the new events that have come at the moment `#at`. */
+  #bytes = 0;
+  #at = 0 as Instant;
+
+  constructor(tree: MulticastTree) {
+    this.#tree = tree;
+  }
+
+  /** A member has gossiped an event that is new here. */
+  learn(bytes: number, peer: PeerId, now: Instant, effects: TenantEffects<LayerMessage>): void {
+    if (peer === NO_PEER || this.#tree.reads(peer)) return;
+    if (now !== this.#at) this.#bytes = 0;
+    this.#at = now;
+    this.#bytes += bytes;
+    if (this.#bytes < WORTH_BYTES) return;
+    this.#bytes = 0;
+    effects.signal({ type: "backlog", peer });
+  }
+
+  save(): SavedBacklog {
+    return { bytes: this.#bytes, at: this.#at };
+  }
+
+  restore({ bytes, at }: SavedBacklog): void {
+    this.#bytes = bytes;
+    this.#at = at;
+  }
+}

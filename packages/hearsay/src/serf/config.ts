@@ -1,0 +1,52 @@
+/**
+ * Options of Serf's layer.
+ * @module
+ */
+import type { Address, Peers, PeerSampler } from "../kernel/index.ts";
+import type { PatternMatcher } from "./filters.ts";
+import type { SerfMembers } from "./intents.ts";
+
+/** Options of `SerfLayer`. */
+export interface SerfLayerOptions {
+  /** The name of this node. */
+  readonly name: string;
+  /** The address of this node, as others see it. */
+  readonly address: Address;
+  readonly peers: Peers;
+  /** The living members except for this node. */
+  readonly sampler: PeerSampler;
+  readonly members: SerfMembers;
+  /** Matches regular expressions in filters; see `filters.ts`. */
+  readonly matchPattern?: PatternMatcher | undefined;
+  readonly config?: Partial<SerfConfig>;
+}
+
+/** Options that differ from Serf's defaults. */
+export interface SerfConfig {
+  /** Largest event, encoded. At most 9216, as in Serf; events above 1,300 reach no member by gossip. @default 512 */
+  readonly maxEventBytes: number;
+  /** Largest query and answer, encoded. @default 1024 */
+  readonly maxQueryBytes: number;
+  /** Largest message that fits into a datagram. @default 1384 */
+  readonly datagramBytes: number;
+  /**
+   * Each node sends a message `retransmitMult * ceil(log10(n + 1))` times; at least 4. @default 4
+   */
+  readonly retransmitMult: number;
+  /** Queries wait 16 times as long, and longer in large clusters. @default 200 */
+  readonly gossipIntervalMs: number;
+  /** Ms that a leave waits for its announcement to spread. @default 5000 */
+  readonly announceTimeoutMs: number;
+  /** Whether acks carry network coordinates; membership must have `probeEvents`. @default false */
+  readonly coordinates: boolean;
+}
+
+export const SERF_DEFAULTS: SerfConfig = {
+  maxEventBytes: 512,
+  maxQueryBytes: 1024,
+  datagramBytes: 1384,
+  retransmitMult: 4,
+  gossipIntervalMs: 200,
+  announceTimeoutMs: 5000,
+  coordinates: false,
+};

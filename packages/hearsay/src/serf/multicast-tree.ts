@@ -1,0 +1,141 @@
+/**
+ * The way of a message to all members: a tree that nobody has to build or repair.
+ *
+ *     members by name    a  b  c  d  e  f  g  h  i  j
+ *     a sends to               ●        ●        ●       each passes it on, up to the next one
+ *     they send to          ●     ●  ●     ●  ●     ●
+ *
+ * A message comes with a limit. Its receiver passes it on to the members between its own name and
+ * the limit, which are fewer each time. So each member gets it once, if all know the same members.
+ * @see El-Ansary et al. 2003, "Efficient Broadcast in Structured P2P Networks"
+ * @module
+ */
+import { NO_PEER, Sfc32 } from "../kernel/index.ts";
+import type { NodeSignal, PeerId, Rng } from "../kernel/index.ts";
+import type { SerfLayerOptions } from "./config.ts";
+import { SERF_MULTICAST } from "./multicast-wire.ts";
+
+/** Members to which a node sends a message, if each passes it on. */
+const FANOUT = 12;
+
+/** Serf agents that get a message directly; gossip reaches the others. */
+const MAX_PLAIN = 64;
+
+/** Members tried to find one that reads digests. */
+const MAX_TRIED = 64;
+
+/** Its multiples are spread evenly between whole numbers. */
+const GOLDEN_RATIO = 0.618_033_988_75;
+
+/** A receiver. */
+export interface Receiver {
+  readonly peer: PeerId;
+  /** Whether it reads multicasts. */
+  readonly isPlain: boolean;
+  /** It passes the message on to the members between its name and this one. */
+  readonly until: string;
+}
+
+interface Ring {
+  /** In order. */
+  readonly names: readonly string[];
+  readonly peers: readonly PeerId[];
+  readonly hasPlain: boolean;
+}
+
+export class MulticastTree {
+  readonly #options: Pick<SerfLayerOptions, "name" | "peers" | "sampler" | "members">;
+  /** The other living members, from the first message after a change on. */
+  #ring: Ring | undefined;
+
+  constructor(options: Pick<SerfLayerOptions, "name" | "peers" | "sampler" | "members">) {
+    this.#options = options;
+  }
+
+  handleSignal({ type }: NodeSignal): void {
+    const isChange = type === "peerUp" || type === "peerDown" || type === "channelsLearnt";
+    if (isChange) this.#ring = undefined;
+  }
+
+  /** Whether there are members that do not read multicasts: they get news by gossip. */
+  get hasPlain(): boolean {
+    return this.#members().hasPlain;
+  }
+
+  /** Whether a member reads multicasts. */
+  reads(peer: PeerId): boolean {
+    return this.#options.peers.understands(peer, SERF_MULTICAST);
+  }
+
+  /** To whom this node sends what has to reach the members before `until`; its own name stands for all. */
+  receivers(until: string, rng: Rng): Receiver[] {
+    const { name: self, members } = this.#options;
+    const ring = this.#members();
+    const count = ring.names.length;
+    const first = position(ring.names, self);
+    const end = position(ring.names, until) + (until > self ? 0 : count);
+    const nameAt = (at: number): string => (at < end ? (ring.names[at % count] as string) : until);
+    const size = Math.ceil((end - first) / FANOUT);
+    const receivers: Receiver[] = [];
+    let plainLeft = MAX_PLAIN;
+    let at = first;
+    // The first part is cut off anywhere, so that each message is passed on by other members.
+    for (let next = at + 1 + rng.below(Math.max(1, size)); at < end; next += size) {
+      for (; at < Math.min(next, end); at++) {
+        const peer = ring.peers[at % count] as PeerId;
+        if (!this.reads(peer)) {
+          if (plainLeft-- > 0) receivers.push({ peer, isPlain: true, until });
+          continue;
+        }
+        // A suspect may be gone, so nobody depends on it.
+        const isTrusted = members.stateOf(nameAt(at)) === "alive";
+        receivers.push({ peer, isPlain: false, until: nameAt(isTrusted ? next : at + 1) });
+        if (isTrusted) at = next - 1;
+      }
+    }
+    return receivers;
+  }
+
+  /**
+   * With whom this node compares what it knows. In one round no two nodes choose the same member, and the members
+   * of successive rounds are far apart: one lost packet can have been for several neighbours.
+   */
+  partner(round: number): PeerId | undefined {
+    const { names, peers } = this.#members();
+    const count = names.length;
+    const distance = Math.floor(count * ((round * GOLDEN_RATIO) % 1));
+    const first = position(names, this.#options.name) + distance;
+    for (let i = 0; i < Math.min(count, MAX_TRIED); i++) {
+      const peer = peers[(first + i) % count] as PeerId;
+      if (this.reads(peer)) return peer;
+    }
+    return undefined;
+  }
+
+  #members(): Ring {
+    if (this.#ring !== undefined) return this.#ring;
+    const { peers, sampler } = this.#options;
+    // All of them, so it does not matter which random numbers there are.
+    const others = sampler.sample(sampler.size, NO_PEER, new Sfc32(1));
+    const rows = others.map((peer) => ({ peer, name: peers.nameOf(peer) }));
+    rows.sort((a, b) => (a.name < b.name ? -1 : 1));
+    this.#ring = {
+      names: rows.map(({ name }) => name),
+      peers: rows.map(({ peer }) => peer),
+      hasPlain: !others.every((peer) => this.reads(peer)),
+    };
+    return this.#ring;
+  }
+}
+
+/** How many names come before this one. */
+function position(names: readonly string[], name: string): number {
+  let low = 0;
+  let high = names.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((names[middle] as string) < name) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

@@ -1,0 +1,240 @@
+/**
+ * Queries of this node, and those that it answers and passes on.
+ *
+ *     ask ─▶ OwnQueries ─────────────────────────────▶ answers, until all have answered
+ *      └──▶ take ─▶ passed on once ─▶ is it for us? ─▶ OpenQueries ─▶ respond ─▶ AnswerRoutes
+ *
+ * @module
+ */
+import { decodeUtf8 } from "../codec/index.ts";
+import {
+  addressBytes,
+  addressPort,
+  DecodeError,
+  earlier,
+  formatAddress,
+  later,
+} from "../kernel/index.ts";
+import type { Address, Instant, Rng, TenantEffects } from "../kernel/index.ts";
+import { AnswerRoutes } from "./answer-routes.ts";
+import type { SerfCommand } from "./commands.ts";
+import type { SerfLayerOptions } from "./config.ts";
+import { encodeConflictAnswer } from "./conflict.ts";
+import { encodeFilters, matchFilters } from "./filters.ts";
+import { LamportClock } from "./lamport-clock.ts";
+import type { LayerMessage } from "./multicast-wire.ts";
+import { OpenQueries } from "./open-queries.ts";
+import type { SavedOpenQueries } from "./open-queries.ts";
+import { done, fits, refuse } from "./outcomes.ts";
+import { MAX_OWN_QUERIES, OwnQueries, PING_QUERY } from "./own-queries.ts";
+import type { SavedOwnQueries } from "./own-queries.ts";
+import { SeenBuffer } from "./seen-buffer.ts";
+import type { SavedSeenBuffer } from "./seen-buffer.ts";
+import type { Spreader } from "./spreader.ts";
+import { ANSWER, ANSWER_IS_ACK, payloadOf, QUERY, QUERY_FLAG } from "./wire.ts";
+import type { Query, QueryAnswer, Relayed } from "./wire.ts";
+
+/** Prefix of Serf's own queries. */
+export const INTERNAL_PREFIX = "_serf_";
+
+/** The query for the address of a member. */
+export const CONFLICT_QUERY: string = `${INTERNAL_PREFIX}conflict`;
+
+/** Longest time of a query. */
+const DAY_MS = 24 * 3_600_000;
+
+const QUERY_IDS = 0x8000_0000;
+
+/** The part of a query that is remembered after it has passed. */
+interface SeenQuery {
+  readonly ltime: number;
+  readonly id: number;
+}
+
+/** @internal */
+export interface SavedQueries {
+  readonly queries: SavedSeenBuffer<SeenQuery>;
+  readonly open: SavedOpenQueries;
+  readonly own: SavedOwnQueries;
+}
+
+type Effects = TenantEffects<LayerMessage>;
+
+export class Queries {
+  readonly clock: LamportClock = new LamportClock();
+  readonly #options: SerfLayerOptions;
+  readonly #maxBytes: number;
+  readonly #spreader: Spreader;
+  readonly #seen = new SeenBuffer<SeenQuery>(this.clock, { isSame: isSameQuery });
+  readonly #open = new OpenQueries();
+  readonly #own = new OwnQueries();
+  readonly #routes: AnswerRoutes;
+
+  constructor(options: SerfLayerOptions, maxBytes: number, spreader: Spreader) {
+    this.#options = options;
+    this.#maxBytes = maxBytes;
+    this.#spreader = spreader;
+    this.#routes = new AnswerRoutes(options, this.#own, spreader);
+  }
+
+  get deadline(): Instant {
+    return earlier(this.#own.deadline, this.#open.deadline);
+  }
+
+  ask(
+    command: Extract<SerfCommand, { type: "query" }>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    const { id, name, payload, filter, acks, relayFactor } = command;
+    const { address, members, matchPattern } = this.#options;
+    if (this.#own.size >= MAX_OWN_QUERIES) {
+      return refuse(id, "ERR_QUEUE_FULL", `query: ${MAX_OWN_QUERIES} are under way`, effects);
+    }
+    const timeoutMs = command.timeoutMs || this.#spreader.queryTimeoutMs;
+    const query: Query = {
+      type: "query",
+      ltime: this.clock.time,
+      id: rng.below(QUERY_IDS),
+      addr: addressBytes(address),
+      port: addressPort(address),
+      sourceNode: this.#options.name,
+      filters: encodeFilters(filter),
+      flags: acks ? QUERY_FLAG.ack : 0,
+      relayFactor,
+      timeoutNs: timeoutMs * 1_000_000,
+      name,
+      payload: payload.length === 0 ? undefined : payload,
+    };
+    if (!fits("query", QUERY.sizeOf(query), this.#maxBytes, id, effects)) return;
+    const asked = members.living().filter((member) => {
+      return matchFilters(query.filters, member, matchPattern) !== "differs";
+    });
+    const names = asked.map((member) => member.name);
+    this.#own.start(id, query, names, now, timeoutMs);
+    this.take(query, false, now, rng, effects);
+  }
+
+  /**
+   * Handles a query of another member or of this node.
+   * @param isSpread whether other nodes bring it to all members already
+   */
+  take(query: Query, isSpread: boolean, now: Instant, rng: Rng, effects: Effects): void {
+    const { ltime, id, name, flags, timeoutNs } = query;
+    if (isHarmful(query)) return effects.drop("malformed");
+    this.clock.witness(ltime);
+    const sighting = this.#seen.see({ ltime, id });
+    if (sighting === "old") effects.drop("oldQuery");
+    if (sighting !== "new") return;
+    if ((flags & QUERY_FLAG.noBroadcast) === 0) {
+      if (isSpread) this.#spreader.support(query, effects);
+      else this.#spreader.launch(query, now, rng, effects);
+    }
+    const { members, matchPattern } = this.#options;
+    const result = matchFilters(query.filters, members.self(), matchPattern);
+    if (result === "unknown") effects.drop("unreadableFilter");
+    if (result !== "matches") return;
+    const address = formatAddress(query.addr, query.port);
+    if (address === undefined) return effects.drop("badAddress");
+    const deadline = later(now, Math.min(Math.max(timeoutNs, 0) / 1_000_000, DAY_MS));
+    const key = this.#open.add(query, address, deadline);
+    if ((flags & QUERY_FLAG.ack) !== 0) {
+      const ack = this.#answerTo(query, undefined, ANSWER_IS_ACK);
+      this.#routes.send(ack, address, query.relayFactor, rng, effects);
+    }
+    if (name === PING_QUERY) return;
+    if (name === CONFLICT_QUERY) return this.#describe(query, address, rng, effects);
+    const from = query.sourceNode;
+    const asked = { name, payload: payloadOf(query), ltime, from, address, deadline, at: now };
+    effects.notify({ type: "serfQuery", key, ...asked });
+  }
+
+  respond(
+    { id, query: key, payload }: Extract<SerfCommand, { type: "respond" }>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    this.#open.handleTimeout(now);
+    const query = this.#open.get(key);
+    if (query === undefined) {
+      const message = "respond: the query was answered already, or its time is up";
+      return refuse(id, "ERR_TIMEOUT", message, effects);
+    }
+    const answer = this.#answerTo(query, payload, 0);
+    if (!fits("respond", ANSWER.sizeOf(answer), this.#maxBytes, id, effects)) return;
+    this.#open.take(key);
+    this.#routes.send(answer, query.asker, query.relayFactor, rng, effects);
+    done(id, effects);
+  }
+
+  /** What was asked up to this time was heard before this node was started. */
+  resume(ltime: number): void {
+    this.clock.witness(ltime);
+    this.#seen.ignoreBefore(ltime + 1);
+  }
+
+  handleAnswer(answer: QueryAnswer, effects: Effects): void {
+    this.#routes.take(answer, effects);
+  }
+
+  passOn(message: Relayed, effects: Effects): void {
+    this.#routes.passOn(message, effects);
+  }
+
+  handleTimeout(now: Instant, effects: Effects): void {
+    this.#routes.handleTimeout(now, effects);
+    this.#open.handleTimeout(now);
+  }
+
+  save(): SavedQueries {
+    return { queries: this.#seen.save(), open: this.#open.save(), own: this.#own.save() };
+  }
+
+  /** Called after the clock was restored. */
+  restore({ queries, open, own }: SavedQueries): void {
+    this.#seen.restore(queries);
+    this.#open.restore(open);
+    this.#own.restore(own);
+  }
+
+  /** Answers with the address of a name. The node with that name does not answer about itself. */
+  #describe(query: Query, address: Address, rng: Rng, effects: Effects): void {
+    const name = textOf(payloadOf(query));
+    if (name === undefined) return effects.drop("notUtf8");
+    if (name === this.#options.name) return;
+    const payload = encodeConflictAnswer(this.#options.members.describe(name));
+    this.#routes.send(this.#answerTo(query, payload, 0), address, query.relayFactor, rng, effects);
+  }
+
+  #answerTo(
+    { ltime, id }: Pick<Query, "ltime" | "id">,
+    payload: Uint8Array | undefined,
+    flags: number,
+  ): QueryAnswer {
+    return { type: "answer", ltime, id, from: this.#options.name, flags, payload };
+  }
+}
+
+/** Queries that crash Serf agents. They are not passed on. */
+function isHarmful({ name, filters = [], payload }: Query): boolean {
+  const isKeyQuery = name.startsWith(INTERNAL_PREFIX) && name.endsWith("-key");
+  const isEmpty = payload === undefined || payload.length === 0;
+  return filters.some((filter = NOTHING) => filter.length === 0) || (isKeyQuery && isEmpty);
+}
+
+const NOTHING = new Uint8Array(0);
+
+function textOf(bytes: Uint8Array): string | undefined {
+  try {
+    return decodeUtf8(bytes);
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}
+
+function isSameQuery({ id }: SeenQuery, other: SeenQuery): boolean {
+  return id === other.id;
+}
