@@ -1,4 +1,4 @@
-# What hearsay-alerts.yaml says of seven days in the life of a cluster: a value every 15 seconds, asked after seven minutes.
+# What hearsay-alerts.yaml says of days in the life of a cluster.
 rule_files:
   - hearsay-alerts.yaml
 evaluation_interval: 15s
@@ -55,6 +55,27 @@ tests:
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"}) * 0 + 1
         eval_time: 7m
+        exp_samples:
+          - labels: '{alertname="HearsayMemberDead"}'
+            value: 1
+  - name: an old death does not hide the next one
+    interval: 1m
+    input_series:
+      - series: 'hearsay_members{job="hearsay", instance="a", state="alive"}'
+        values: "5+0x9 4+0x169 3+0x20"
+      - series: 'hearsay_members{job="hearsay", instance="a", state="dead"}'
+        values: "0+0x9 1+0x169 2+0x20"
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"}) * 0 + 1
+        eval_time: 15m
+        exp_samples:
+          - labels: '{alertname="HearsayMemberDead"}'
+            value: 1
+      - expr: count by (alertname) (ALERTS{alertstate="firing"}) * 0 + 1
+        eval_time: 2h
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"}) * 0 + 1
+        eval_time: 185m
         exp_samples:
           - labels: '{alertname="HearsayMemberDead"}'
             value: 1

@@ -4,13 +4,14 @@ groups:
   - name: hearsay
     rules:
       - alert: HearsayMemberDead
-        expr: max by (job) (hearsay_members{state="dead"}) > 0
+        # For an hour after each death, so that an old one does not hide the next.
+        expr: max by (job) (hearsay_members{state="dead"} - min_over_time(hearsay_members{state="dead"}[1h])) > 0
         for: 30s
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} member(s) died without leaving"
-          description: "See who and why: hearsay doctor. The alert ends when they are back, or after hearsay force-leave NAME."
+          summary: "{{ $value }} member(s) died without leaving in the last hour"
+          description: "See who and why: hearsay doctor. The alert ends when they are back, after hearsay force-leave NAME, or after an hour."
       - alert: HearsayClusterSplit
         expr: max by (job) (hearsay_members{state="alive"}) != min by (job) (hearsay_members{state="alive"})
         for: 2m

@@ -1,7 +1,6 @@
 #!/usr/bin/env node
 // The command's stable place: npm links it before the first build has made dist.
-import { isatty } from "node:tty";
-import { setFlagsFromString } from "node:v8";
+"use strict";
 
 /**
  * An agent runs beside what matters, for months: memory is dearer than its speed. What is said here is what V8 does with
@@ -24,9 +23,14 @@ const FLAGS_OF_V8_11 = [
 // On SIGUSR1 Node opens its debugger, and through it other users of this machine could run code as this process.
 process.on("SIGUSR1", () => {});
 if (process.argv[2] === "agent") {
+  // Until the agent listens itself, there is nothing to leave. Without a listener, the first process of a container ignores these.
+  for (const signal of ["SIGINT", "SIGTERM"]) {
+    process.on(signal, () => process.listenerCount(signal) > 1 || process.exit(0));
+  }
   // SIGHUP asks a service to read its options again, and this one has not read them yet. In a terminal that closes, it ends.
-  if (!isatty(0)) process.on("SIGHUP", () => {});
+  if (!require("node:tty").isatty(0)) process.on("SIGHUP", () => {});
   const more = process.versions.v8.startsWith("11.") ? FLAGS_OF_V8_11 : [];
+  const { setFlagsFromString } = require("node:v8");
   for (const flag of [...FLAGS, ...more]) setFlagsFromString(flag);
 }
-await import("../dist/hearsay.js");
+require("../dist/hearsay.js");

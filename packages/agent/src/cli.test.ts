@@ -11,7 +11,7 @@ import { AgentKeys } from "./http/agent-keys.ts";
 import { fingerprintOf } from "./secrets/key-text.ts";
 import { serveHttp } from "./http/server.ts";
 import type { HttpServer } from "./http/server.ts";
-import { AGENT_OPTIONS } from "./configuration/options.ts";
+import { AGENT_OPTIONS } from "./configuration/agent-options.ts";
 import { FAKE_KEY, FakeNode, memberView } from "./test/fake-node.ts";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 
@@ -110,7 +110,7 @@ describe("commands to an agent", () => {
     const { status, stdout, stderr } = await run("members", env);
     expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
     // The width of this column depends on how long the test process has been running.
-    const table = stdout.replaceAll(/\b\d+[smhd]\b +/gu, "#s   ");
+    const table = stdout.replaceAll(/\b\d+[smhd]\b +/gu, "#s   ").replace(/FOR +/u, "FOR  ");
     expect(table).toBe(
       [
         "NAME  ADDRESS         STATE  FOR  TAGS      REASON",
@@ -162,7 +162,7 @@ describe("commands to an agent", () => {
       status: 0,
       stdout: "joined 10.0.0.7:1\n",
     });
-    const failure = { status: 1, stdout: "", stderr: "hearsay: nobody answered\n" };
+    const failure = { status: 1, stdout: "", stderr: "hearsay: no member answered\n" };
     expect(await run("join 127.0.0.1:1", env)).toEqual(failure);
   });
 

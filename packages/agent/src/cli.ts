@@ -11,6 +11,7 @@ import { EXIT_HELP } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { runProgram } from "@hearsay/terminal/program";
 import { CommandContext } from "./commands/command.ts";
+import { takeSerfFlags } from "./configuration/serf-flags.ts";
 import { loadCommands, withoutHelp } from "./commands/index.ts";
 import { PACKAGE_FOLDER } from "./package-folder.ts";
 
@@ -20,14 +21,16 @@ import { PACKAGE_FOLDER } from "./package-folder.ts";
  * @returns the exit status; never rejects for what a user did
  */
 export async function runCommand(args: readonly string[], terminal: Terminal): Promise<number> {
-  const line = withoutHelp(args);
+  const given = withoutHelp(args);
+  const { ours: line, serf } =
+    given[0] === "agent" ? takeSerfFlags(given) : { ours: given, serf: [] };
   const commands = await loadCommands(line);
   return runProgram(line, terminal, (program, end) => {
     program
       .description("Run, watch and debug a gossip cluster.")
       .version(packageVersion(), "-V, --version")
       .addHelpText("after", EXIT_HELP);
-    const context = new CommandContext(terminal, end);
+    const context = new CommandContext(terminal, end, serf);
     for (const add of commands) add(program, context);
   });
 }

@@ -1,6 +1,6 @@
 /**
- * Where this package is installed. The file stands at the top of `src/`, so that this holds for the sources, for what the
- * compiler makes of them, and for the bundle, whose files all stand in `dist/`.
+ * The folder of the installed package. This file is at the top of `src/`, so that the path is right
+ * for the sources, for the compiled files, and for the bundle, whose files are all in `dist/`.
  * @module
  */
 

@@ -4,7 +4,7 @@
  */
 import { stripVTControlCharacters } from "node:util";
 
-/** East Asian letters and signs, full-width forms, and what is shown as a picture. */
+/** East Asian letters and signs, full-width forms, and emoji. */
 const WIDE =
   /^(?:[\u1100-\u115F\u2E80-\u303E\u3041-\uA4CF\uA960-\uA97F\uAC00-\uD7A3\uF900-\uFAFF\uFE30-\uFE6F\uFF01-\uFF60\uFFE0-\uFFE6\u{1B000}-\u{1B2FF}\u{20000}-\u{3FFFD}]|\p{Emoji_Presentation}|\p{Emoji}\uFE0F|\p{RI}{2})/u;
 /** What stands alone and shows nothing. */

@@ -11,7 +11,7 @@ export const LAB_COMMANDS = {
   },
   papers: {
     usage: "papers [options] [paper] [cases...]",
-    description: "compare values of papers with ours",
+    description: "compare the results of hearsay with those of papers",
   },
   experiment: {
     usage: "experiment [args...]",
@@ -19,6 +19,6 @@ export const LAB_COMMANDS = {
   },
   replay: {
     usage: "replay [options] <file>",
-    description: "run a recorded node again, and compare what it does",
+    description: "run a recorded node again, and compare the results",
   },
 } as const;

@@ -9,6 +9,16 @@ import { LEAST_COLUMNS, wrapLines } from "./wrapping.ts";
 
 export { Command, Option };
 
+/** An option that takes one of some values. Shells offer them. */
+export class ValuedOption extends Option {
+  readonly values: readonly string[];
+
+  constructor(flags: string, description: string, values: readonly string[]) {
+    super(flags, description);
+    this.values = values;
+  }
+}
+
 /** Where the output is no terminal. */
 const USUAL_COLUMNS = 80;
 
@@ -61,7 +71,7 @@ function createProgram(terminal: Terminal): Command {
     });
 }
 
-/** commander's errors may have a second line with a guess at what was meant; where it has none, help does. */
+/** commander's errors may have a second line with a suggestion; otherwise, help is suggested. */
 function oneLine(text: string): string {
   const line = text
     .replace(/^error: /u, "")

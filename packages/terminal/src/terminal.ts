@@ -12,7 +12,7 @@ export interface Terminal {
   readonly stderr: Output;
 }
 
-/** What comes in is text or bytes, in pieces of any size. */
+/** Input is text or bytes, in pieces of any size. */
 export interface Input extends AsyncIterable<string | Uint8Array> {
   readonly isTTY?: boolean;
 }
@@ -25,16 +25,18 @@ export interface Output {
   readonly columns?: number | undefined;
 }
 
-/** What a process of ours ends with; the last is what a shell says of a command that Ctrl-C has ended. */
+/** The exit statuses; the last is what a shell reports for a command that Ctrl-C has ended. */
 export const EXIT = { ok: 0, failed: 1, usage: 2, found: 3, interrupted: 130 } as const;
 
 /** The same for people, below what a command's help says. */
 export const EXIT_HELP = `
 Exit status:
   0  done
-  1  the operation failed: nobody answered, an address is in use, no agent runs, a packet does not decode
+  1  the operation failed: no member answered, an address is in use, no agent runs, a packet does not decode,
+     or a scenario, campaign or replay found a difference
   2  the command line, the environment or a file that was given is wrong
   3  hearsay doctor has found something
+  130  Ctrl-C stopped a campaign
 
 A flag wins over its environment variable; lists in variables are separated by commas.
 NO_COLOR turns colours off.`;

@@ -1,53 +1,12 @@
 import { networkInterfaces } from "node:os";
-import { afterEach, describe, expect, it } from "vitest";
-import { Command, memberStates, PROCESS_TEST_MS, until } from "@hearsay/terminal/test/processes";
-
-interface Ready {
-  readonly ready: true;
-  readonly name: string;
-  readonly address: string;
-  readonly http: string;
-  readonly pid: number;
-}
+import { describe, expect, it } from "vitest";
+import { Command, PROCESS_TEST_MS } from "@hearsay/terminal/test/processes";
+import { sees, startAgent } from "../test/agent-process.ts";
 
 const hasIpv6 = Object.values(networkInterfaces())
   .flat()
   .some((face) => face?.address === "::1");
 if (!hasIpv6) console.warn("skipped: this machine has no ::1, so no agent is tried over IPv6");
-
-const commands: Command[] = [];
-
-afterEach(async () => {
-  for (const command of commands.splice(0)) {
-    command.child.kill("SIGKILL");
-    await command.ended;
-  }
-});
-
-async function startAgent(
-  name: string,
-  ...more: string[]
-): Promise<{ agent: Command; ready: Ready }> {
-  const own = [
-    "--name",
-    name,
-    "--bind",
-    "127.0.0.1:0",
-    "--http",
-    "127.0.0.1:0",
-    "--preset",
-    "local",
-  ];
-  const agent = new Command(["agent", ...own, "--ready-json", ...more]);
-  commands.push(agent);
-  await agent.shows(/\n/u);
-  return { agent, ready: JSON.parse(agent.stdout) };
-}
-
-/** Waits until the agent sees a member in this state. */
-function sees({ http }: Ready, name: string, state: string): Promise<void> {
-  return until(async () => expect((await memberStates(http))[name]).toBe(state));
-}
 
 describe("the agent as a process", () => {
   it("joins, is listed, and leaves on SIGTERM", { timeout: PROCESS_TEST_MS }, async () => {
@@ -88,29 +47,6 @@ describe("the agent as a process", () => {
     await sees(a.ready, "b", "left");
   });
 
-  it("an event stream shows the death of a member", { timeout: PROCESS_TEST_MS }, async () => {
-    const a = await startAgent("a");
-    const b = await startAgent("b", "--join", a.ready.address);
-    const answer = await fetch(`http://${a.ready.http}/v1/events`);
-    const body = answer.body as unknown as AsyncIterable<Uint8Array>;
-    await sees(a.ready, "b", "alive");
-    b.agent.child.kill("SIGKILL");
-    let text = "";
-    for await (const chunk of body) {
-      text += Buffer.from(chunk).toString();
-      if (text.includes("event: fail\n")) break;
-    }
-    expect(text).toContain("event: suspect\n");
-    expect(text).toContain("no answer to probe");
-    const explain = new Command(["explain", "b", "--http", a.ready.http]);
-    expect((await explain.ended).status, explain.stderr).toBe(0);
-    expect(explain.stdout).toMatch(/^b has been dead for /u);
-    expect(explain.stdout).toMatch(/ s ago this node suspected b: no answer to probe /u);
-    const forceLeave = new Command(["force-leave", "b", "--http", a.ready.http]);
-    expect((await forceLeave.ended).status, forceLeave.stderr).toBe(0);
-    expect(await memberStates(a.ready.http)).toMatchObject({ b: "left" });
-  });
-
   it.skipIf(!hasIpv6)("speaks IPv6 throughout", { timeout: PROCESS_TEST_MS }, async () => {
     const v6 = ["--bind", "[::1]:0", "--http", "[::1]:0", "--allow", "::1/128"];
     const a = await startAgent("a", ...v6);
@@ -133,7 +69,6 @@ describe("the agent as a process", () => {
   it("says that a port is in use and ends with 1", { timeout: PROCESS_TEST_MS }, async () => {
     const a = await startAgent("a");
     const second = new Command(["agent", "--bind", a.ready.address, "--http", "127.0.0.1:0"]);
-    commands.push(second);
     expect(await second.ended).toEqual({ status: 1, signal: null });
     expect(second.stderr).toMatch(/^hearsay: .*port/mu);
     expect(second.stdout).toBe("");
@@ -143,7 +78,7 @@ describe("the agent as a process", () => {
     const a = await startAgent("a");
     const b = await startAgent("b", "--join", a.ready.address);
     await sees(a.ready, "b", "alive");
-    // The goodbye takes some rounds of gossip; nobody waits for them.
+    // A leave takes some rounds of gossip; the test does not wait for them.
     b.agent.child.kill("SIGTERM");
     b.agent.child.kill("SIGINT");
     expect(await b.agent.ended).toEqual({ status: 1, signal: null });

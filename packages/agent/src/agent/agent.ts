@@ -3,41 +3,51 @@
  *
  *     start ──▶ running ──▶ leaving ──▶ ended       first signal, or POST /v1/leave
  *                 ▲  │         └──────▶ ended       second signal: at once
- *                 └──┘ SIGHUP: reads tags and log level again
+ *                 └──┘ SIGHUP: reads tags, log level and event handlers again
  *
  * @module
  */
 import { createNode, HearsayError } from "hearsay";
 import type { HearsayNode, KeyChanges, Logger } from "hearsay";
+import { areSerfs } from "hearsay/membership";
 import type { Transport } from "hearsay/runtime";
 import type { RecordingOptions, RecordingSink } from "hearsay/recording";
 import { defineAggregates } from "./aggregates.ts";
 import { createApi } from "../http/api.ts";
 import type { Access } from "../http/guard.ts";
 import { MemberViews } from "../http/member-views.ts";
-import { serveHttp } from "../http/server.ts";
 import type { HttpServer } from "../http/server.ts";
 import { pageRoutes } from "../page/page-routes.ts";
 import { readToken } from "../secrets/token.ts";
 import { AgentKeys } from "../http/agent-keys.ts";
 import { fingerprintOf } from "../secrets/key-text.ts";
 import { readKeys } from "../secrets/key-source.ts";
-import { followWith, parseEventHandler } from "../serf/event-handlers.ts";
+import { ClusterEvents } from "../serf/cluster-events.ts";
+import { EventHandlers, parseEventHandler } from "../serf/event-handlers.ts";
 import { LogRing } from "../serf/log-ring.ts";
 import { matchPattern } from "../serf/match-pattern.ts";
+import { yieldName } from "../serf/name-vote.ts";
+import { Takeover } from "./takeover.ts";
 import { serveRpc } from "../serf/rpc-server.ts";
 import type { RpcServer } from "../serf/rpc-server.ts";
+import { EventLog } from "./event-log.ts";
 import { createLogger } from "./logs.ts";
+import { openApi } from "./open-api.ts";
+import { MemberLog } from "./member-log.ts";
 import { RecordingFile } from "./recording-file.ts";
-import { givenValue } from "../configuration/option-sources.ts";
 import type { ConfigFile, Flags } from "../configuration/option-sources.ts";
-import { CONFIG_OPTION } from "../configuration/options.ts";
 import { reportReady } from "./readiness.ts";
 import { Reloading } from "./reloading.ts";
 import { Signals } from "./signals.ts";
 import { formatHostPort, isLoopback } from "../configuration/host-port.ts";
-import { agentConfig, agentSettings, optionMessage } from "../configuration/agent-settings.ts";
-import type { AgentSettings } from "../configuration/agent-settings.ts";
+import {
+  agentConfig,
+  agentSettings,
+  hasConfigFile,
+  hasOption,
+  optionMessage,
+} from "../configuration/agent-settings.ts";
+import type { AgentConfig, AgentSettings } from "../configuration/agent-settings.ts";
 import { exposure } from "../files/small-file.ts";
 import { CommandError, EXIT } from "@hearsay/terminal";
 import type { Environment, Terminal } from "@hearsay/terminal";
@@ -64,24 +74,26 @@ export interface ReadyLine {
  */
 export async function runAgent(flags: Flags, terminal: Terminal): Promise<number> {
   // First of all: a service manager may ask for a reload while the agent starts.
-  const hasFile = givenValue(CONFIG_OPTION, { flags, env: terminal.env }) !== undefined;
+  const hasFile = hasConfigFile(flags, terminal.env);
   const signals = new Signals(terminal.stdin.isTTY === true && !hasFile);
   try {
-    await run(flags, terminal, signals);
+    return await run(flags, terminal, signals);
   } finally {
     signals.close();
   }
-  return EXIT.ok;
 }
 
-async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<void> {
+async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<number> {
   const { env } = terminal;
   const file = agentConfig(flags, env);
   const settings = agentSettings(flags, env, file);
   const logs = new LogRing();
-  const logger = createLogger(settings, terminal, logs);
+  const shown = { level: settings.logLevel };
+  const logger = createLogger(settings.name, shown, terminal, logs);
   const handlers = settings.eventHandler.map(parseEventHandler);
   const { keys, token } = readSecrets(settings, file, logger);
+  for (const notice of file?.notices ?? []) logger.warn(notice);
+  const takeover = new Takeover(settings, logger);
   const tape = openRecording(settings, logger);
   const views = new MemberViews();
   let node: HearsayNode;
@@ -89,16 +101,38 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     const recording = tape === undefined ? {} : { recording: recordingOptions(settings, tape) };
     const transport = await demoTransport(settings, env);
     const { admitMerge } = views;
-    const options = { ...nodeOptions(settings, keys), ...recording, ...transport };
+    const options = {
+      ...nodeOptions(settings, keys, file, takeover.tags),
+      ...recording,
+      ...transport,
+    };
     node = createNode({ ...options, admitMerge, logger });
   } catch (error) {
     tape?.close();
     throw optionMessage(error, { flags, env, file }) ?? error;
   }
+  const memberLog = new MemberLog(logger);
+  memberLog.follow(node);
+  takeover.follow(node);
   defineAggregates(node);
-  if (handlers.length > 0) followWith(handlers, node, logger);
+  const events = new ClusterEvents();
+  const handlerMs = 1000 * settings.eventHandlerTimeout;
+  const eventHandlers = new EventHandlers(node, events, logger, handlerMs);
+  eventHandlers.use(handlers);
+  let nameLost: string | undefined;
+  if (settings.yieldName) {
+    yieldName(node, logger, (why) => {
+      nameLost = why;
+      signals.end("nameLost");
+    });
+  }
   const agentKeys = new AgentKeys(node.keys, keys, settings.keyring);
-  if (settings.applicationVersions === undefined) node.serf.keys.applyWith(keyChanges(agentKeys));
+  const eventLog = new EventLog(logger);
+  if (areSerfs(settings.applicationVersions)) {
+    node.serf.keys.applyWith(keyChanges(agentKeys));
+    events.follow(node);
+    eventLog.follow(node);
+  }
   if (keys.length > 0) confirmKeys(node, agentKeys, settings, logger);
   const api = createApi(node, {
     onLeft: () => signals.end("left"),
@@ -109,28 +143,50 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     views,
     routes: pageRoutes(),
   });
-  const http = await serveHttp(api, settings.http);
+  const isSerfs = file?.node !== undefined;
+  const mayMove = isSerfs && !hasOption("http", { flags, env, file });
+  const http = await openApi(api, settings.http, mayMove, logger);
   let rpc: RpcServer | undefined;
-  const reloading = new Reloading(settings, () => rereadSettings(flags, env), node, logger);
+  let hasLeft = false;
+  const applied = { node, logger, shown, eventHandlers };
+  const reloading = new Reloading(settings, () => rereadSettings(flags, env), applied);
   try {
     await start(node);
+    await takeover.resume(node);
+    if (settings.replay) await node.serf.replay();
+    await takeover.joinOthers(node);
     const { rpcAddr, rpcAuth: authKey } = settings;
     const onLeft = (): void => signals.end("left");
-    if (rpcAddr !== undefined) rpc = await serveRpc({ node, authKey, logs, onLeft }, rpcAddr);
+    const rpcHost = { node, authKey, logs, events, eventHandlers, onLeft };
+    if (rpcAddr !== undefined) rpc = await serveRpc(rpcHost, rpcAddr);
     signals.onReload(() => {
       if (file !== undefined) reloading.ask();
-      else logger.warn("SIGHUP reads the file of --config again, and this agent has none");
+      else logger.warn("SIGHUP reads --config and --serf-config again, and this agent has neither");
     });
     terminal.stdout.write(readyLine(settings, node, http));
     await reportReady(env, `${printable(node.name)} is up at ${node.address}`, logger);
     const why = await signals.ended;
     logger.info({ why }, "ending");
-    if (why !== "left" && !(await leave(node))) {
-      logger.warn({ boundMs: LEAVE_BOUND_MS }, "could not tell anybody that this node leaves");
+    const { leaveOnInterrupt: SIGINT, leaveOnTerminate: SIGTERM } = reloading.settings;
+    // A goodbye would be taken for the other agent's.
+    hasLeft = { left: true, nameLost: false, SIGHUP: true, SIGINT, SIGTERM }[why];
+    if (why !== "left" && hasLeft && !(await leave(node))) {
+      logger.warn(
+        { boundMs: LEAVE_BOUND_MS },
+        "no other member has confirmed that this node leaves",
+      );
     }
+    if (nameLost !== undefined) throw new CommandError(`${nameLost}; choose another with --name`);
+    // A service that is to be restarted when it fails counts on this status of Serf's agent.
+    return isSerfs && !hasLeft ? EXIT.failed : EXIT.ok;
   } finally {
     await rpc?.close();
+    events.close();
+    eventHandlers.close();
+    takeover.close(hasLeft);
     await node.stop();
+    memberLog.close();
+    eventLog.close();
     tape?.close();
     await http.close(HTTP_GRACE_MS);
   }
@@ -186,7 +242,7 @@ function confirmKeys(
     try {
       keys.confirm();
     } catch (error) {
-      logger.error({ err: error }, "cannot note beside the keyring that its keys are right");
+      logger.error({ err: error }, "cannot write beside the keyring that its keys are confirmed");
     }
   });
 }
@@ -233,6 +289,8 @@ function recordingOptions(
 function nodeOptions(
   settings: AgentSettings,
   keys: readonly string[],
+  file: AgentConfig | undefined,
+  savedTags: Readonly<Record<string, string>> | undefined,
 ): Parameters<typeof createNode>[0] {
   const { name, bind, advertise, join, tag, preset, cluster, label, allow, compress, tcpOnly } =
     settings;
@@ -242,7 +300,7 @@ function nodeOptions(
     bind: formatHostPort(bind),
     ...(advertise !== undefined && { advertise }),
     seeds: join,
-    tags: tag,
+    tags: savedTags ?? tag,
     preset,
     compression: compress,
     // All agents hold all maps: none is lost as long as one of them lives.
@@ -253,7 +311,12 @@ function nodeOptions(
     },
     tcpOnly,
     ...(applicationVersions !== undefined && { applicationVersions }),
-    serf: { matchPattern, coordinates: settings.rpcAddr !== undefined },
+    serf: {
+      ...file?.node?.serf,
+      matchPattern,
+      coordinates: settings.coordinates || settings.rpcAddr !== undefined,
+    },
+    membership: file?.node?.membership ?? {},
     ...(keys.length > 0 && { encryption: { keys, verifyIncoming, verifyOutgoing } }),
     ...(cluster !== undefined && { cluster }),
     ...(label !== undefined && { label }),

@@ -1,5 +1,6 @@
 /**
- * The aggregates that every agent defines. They are on demand: until somebody asks for one it costs nothing.
+ * The aggregates that every agent defines. They are on demand: they cost nothing until a node reads
+ * one.
  * @module
  */
 import { loadavg } from "node:os";

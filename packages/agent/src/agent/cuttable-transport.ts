@@ -33,7 +33,7 @@ export class CuttableTransport implements Transport {
     return transport;
   }
 
-  /** Nothing gets to these addresses any more; what was cut before is whole again. */
+  /** Blocks these addresses; earlier blocks end. */
   cut(addresses: readonly string[]): void {
     this.#cut = new Set(addresses);
     for (const [stream, to] of this.#streams) if (this.#cut.has(to)) stream.abort();

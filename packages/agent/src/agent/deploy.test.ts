@@ -3,12 +3,15 @@
  * @module
  */
 import { execFileSync, spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { createApi } from "../http/api.ts";
-import { AGENT_OPTIONS, DEFAULT_HTTP } from "../configuration/options.ts";
-import { agentSettings } from "../configuration/agent-settings.ts";
+import { AGENT_OPTIONS } from "../configuration/agent-options.ts";
+import { DEFAULT_HTTP } from "../configuration/options.ts";
+import { agentConfig, agentSettings } from "../configuration/agent-settings.ts";
 import { EXIT } from "@hearsay/terminal";
 import { FakeNode } from "../test/fake-node.ts";
 
@@ -63,10 +66,28 @@ describe("the systemd unit", () => {
   const text = readFileSync(UNIT, "utf8");
 
   it("does not start again what is configured wrongly, and reloads by SIGHUP", () => {
-    expect(text).toContain(`RestartPreventExitStatus=${EXIT.usage}`);
+    expect(text).toContain(`RestartPreventExitStatus=${EXIT.usage} 243\n`);
     expect(text).toContain("ExecReload=/bin/kill -HUP $MAINPID");
     // systemd-notify is another process than the agent.
     expect(text).toContain("Type=notify\nNotifyAccess=all\n");
+  });
+
+  it("hands over the key, and runs with the configuration of docs/operating.md", () => {
+    const docs = readFileSync(new URL("../docs/operating.md", DEPLOY), "utf8");
+    const [, json = ""] = /```json\n(.*?)```/su.exec(docs) ?? [];
+    const config = join(mkdtempSync(join(tmpdir(), "hearsay-unit-")), "hearsay.json");
+    writeFileSync(config, json);
+    const set = [...text.matchAll(/^#?Environment=(\w+)=%d\/(\S+)$/gmu)];
+    expect(set.map(([, variable]) => variable)).toHaveLength(2);
+    for (const [, , file] of set) expect(text).toContain(`LoadCredential=${file}:/etc/hearsay/`);
+    const env = Object.fromEntries(set.map(([, variable, file]) => [variable, `/run/x/${file}`]));
+    expect(agentSettings({ config }, env, agentConfig({ config }, env))).toMatchObject({
+      encryptFile: "/run/x/hearsay.key",
+      httpTokenFile: "/run/x/hearsay.token",
+      keyring: "/var/lib/hearsay/keyring.json",
+      cluster: "production",
+    });
+    rmSync(dirname(config), { recursive: true });
   });
 
   it.skipIf(spawnSync("systemd-analyze", ["--version"]).error !== undefined)(

@@ -1,10 +1,13 @@
+import { HearsayError } from "hearsay";
 import { expect, it } from "vitest";
+import { parseLogLine } from "../serf/log-line.ts";
 import { createLogger, readable } from "./logs.ts";
+import { LogRing } from "../serf/log-ring.ts";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 
 it("writes one line of JSON each, from the level on", () => {
   const terminal = new MemoryTerminal();
-  const logger = createLogger({ logLevel: "warn", name: "a" }, terminal);
+  const logger = createLogger("a", { level: "warn" }, terminal);
   logger.info({ a: 1 }, "not this");
   logger.warn({ err: new Error("broken"), a: 1 }, "this");
   const lines = terminal.stderr.text.trimEnd().split("\n");
@@ -12,7 +15,46 @@ it("writes one line of JSON each, from the level on", () => {
   expect(JSON.parse(lines[0] as string)).toMatchObject({ level: 40, msg: "this", a: 1 });
 });
 
+it("gives the stack of an error only where no code says what to do", () => {
+  const terminal = new MemoryTerminal();
+  const logger = createLogger("a", { level: "warn" }, terminal);
+  for (const err of [new HearsayError("ERR_JOIN", "no seed answered"), new TypeError("a bug")]) {
+    logger.warn({ err }, err.message);
+  }
+  const lines = terminal.stderr.text.trimEnd().split("\n");
+  const [known, unknown] = lines.map((line) => (JSON.parse(line) as { err: object }).err);
+  expect(known).toEqual({ type: "HearsayError", message: "no seed answered", code: "ERR_JOIN" });
+  expect(unknown).toMatchObject({ type: "TypeError", stack: expect.stringContaining("a bug") });
+  expect(readable(parseLogLine(lines[0] as string), false)).toMatch(/WARN  no seed answered\n$/u);
+});
+
 it("is readable at a terminal", () => {
   const line = JSON.stringify({ level: 40, time: 0, msg: "no seed answered", retryInMs: 1000 });
-  expect(readable(line, false)).toBe("00:00:00.000 WARN  no seed answered  retryInMs=1000\n");
+  expect(readable(parseLogLine(line), false)).toBe(
+    "00:00:00.000 WARN  no seed answered  retryInMs=1000\n",
+  );
+  // A member's name is what its sender chose.
+  const name = JSON.stringify({
+    level: 30,
+    time: 0,
+    msg: "\u001b[2Jb joined",
+    member: "\u001b[2J",
+  });
+  expect(readable(parseLogLine(name), false)).not.toContain("\u001b");
+});
+
+it("gives followers all lines, whatever is shown", () => {
+  const terminal = new MemoryTerminal();
+  const logs = new LogRing();
+  const lines: string[] = [];
+  const logger = createLogger("a", { level: "warn" }, terminal, logs);
+  logger.debug({ script: "./deploy.sh", output: "done\n" }, "an event handler has run");
+  logs.follow("DEBUG", (line) => void lines.push(line));
+  logs.follow("INFO", () => expect.unreachable());
+  expect(lines).toEqual([
+    expect.stringMatching(
+      /^[\d/]+ [\d:]+ \[DEBUG\] agent: an event handler has run \(script=.*done/u,
+    ),
+  ]);
+  expect(terminal.stderr.text).toBe("");
 });

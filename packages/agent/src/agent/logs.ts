@@ -2,51 +2,55 @@
  * The agent's log: pino's JSON lines on stderr, or a line for people when stderr is a terminal.
  * @module
  */
+import { HearsayError } from "hearsay";
 import { pino } from "pino";
 import type { DestinationStream, Logger } from "pino";
 import picocolors from "picocolors";
-import type { AgentSettings } from "../configuration/agent-settings.ts";
 import type { LogRing } from "../serf/log-ring.ts";
 import { hasColour } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
+import { parseLogLine } from "../serf/log-line.ts";
+import type { LogLine } from "../serf/log-line.ts";
 
-/** Each line has the node's name, so that those of many agents can be told apart where they are collected. */
+/** From which level on lines go to stderr. Clients of `serf monitor` can follow all. */
+export interface ShownLevel {
+  level: string;
+}
+
+/** Each line has the node's name, to distinguish agents whose logs are collected in one place. */
 export function createLogger(
-  { logLevel, name }: Pick<AgentSettings, "logLevel" | "name">,
+  name: string,
+  shown: ShownLevel,
   { stderr, env }: Terminal,
   logs?: LogRing,
 ): Logger {
   const paint = hasColour(env, stderr);
   const destination: DestinationStream = {
-    write: (line) => {
+    write: (json) => {
+      const line = parseLogLine(json);
       logs?.push(line);
-      stderr.write(stderr.isTTY === true ? readable(line, paint) : line);
+      if (line.level < (pino.levels.values[shown.level] ?? Infinity)) return;
+      stderr.write(stderr.isTTY === true ? readable(line, paint) : json);
     },
   };
-  return pino({ level: logLevel, base: { node: name } }, destination);
+  const options = { level: "trace", base: { node: name }, serializers: { err: errorFields } };
+  return pino(options, destination);
+}
+
+/** An error with a code says what to do. Only one of another kind needs the place in the code. */
+function errorFields(error: Error): object {
+  const fields = pino.stdSerializers.err(error);
+  if (!(error instanceof HearsayError)) return fields;
+  const { type, message, code } = fields;
+  return { type, message, code };
 }
 
 /** `12:34:56.789 WARN  no seed answered  retryInMs=1000` */
-export function readable(line: string, paint: boolean): string {
+export function readable({ level, time, message, facts }: LogLine, paint: boolean): string {
   const colour = picocolors.createColors(paint);
-  const {
-    level,
-    time,
-    msg,
-    err,
-    node: _node,
-    ...details
-  } = JSON.parse(line) as Record<string, unknown>;
-  const label = pino.levels.labels[level as number] ?? String(level);
+  const label = pino.levels.labels[level] ?? String(level);
   const tint = { warn: colour.yellow, error: colour.red, fatal: colour.red }[label] ?? colour.cyan;
-  const facts = Object.entries(details).map(([key, value]) => `${key}=${fact(value)}`);
-  const trouble = (err as { message?: string } | undefined)?.message;
-  if (trouble !== undefined) facts.unshift(trouble);
-  const clock = new Date(time as number).toISOString().slice(11, 23);
-  const tail = facts.length === 0 ? "" : `  ${colour.dim(facts.join(" "))}`;
-  return `${colour.dim(clock)} ${tint(label.toUpperCase().padEnd(5))} ${String(msg)}${tail}\n`;
-}
-
-function fact(value: unknown): string {
-  return typeof value === "string" ? value : JSON.stringify(value);
+  const clock = new Date(time).toISOString().slice(11, 23);
+  const tail = facts === "" ? "" : `  ${colour.dim(facts)}`;
+  return `${colour.dim(clock)} ${tint(label.toUpperCase().padEnd(5))} ${message}${tail}\n`;
 }

@@ -1,6 +1,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { Command, PROCESS_TEST_MS, until } from "@hearsay/terminal/test/processes";
 
@@ -55,7 +56,7 @@ it(
     await until(async () => expect((await tags()).stdout).toBe("role=db\n"));
     write({ logLevel: "loud" });
     agent.child.kill("SIGHUP");
-    await until(() => expect(agent.stderr).toContain("options were not read anew"));
+    await until(() => expect(agent.stderr).toContain("options were not reloaded"));
     expect((await tags()).stdout).toBe("role=db\n");
 
     agent.child.kill("SIGTERM");
@@ -85,12 +86,28 @@ it.runIf(existsSync("/proc/self/status"))(
     const storm = setInterval(() => agent.child.kill("SIGHUP"), 5);
     try {
       await agent.shows(/\n/u);
-      await until(() => expect(agent.stderr).toContain("this agent has none"));
+      await until(() => expect(agent.stderr).toContain("this agent has neither"));
     } finally {
       clearInterval(storm);
     }
     agent.child.kill("SIGTERM");
     expect(await agent.ended).toEqual({ status: 0, signal: null });
+  },
+);
+
+it.runIf(existsSync("/proc/self/status"))(
+  "SIGTERM ends an agent in order, at whatever moment of its start it comes",
+  { timeout: PROCESS_TEST_MS },
+  async () => {
+    for (const waitMs of [0, 50, 100, 150, 200, 300, 400]) {
+      const agent = new Command(["agent", ...QUIET]);
+      commands.push(agent);
+      // Node itself always has a handler for SIGTERM. The agent's is there before that for SIGHUP.
+      await until(() => expect(handles(agent.child.pid as number, 1)).toBe(true));
+      await setTimeout(waitMs);
+      agent.child.kill("SIGTERM");
+      expect(await agent.ended, `after ${waitMs} ms`).toEqual({ status: 0, signal: null });
+    }
   },
 );
 

@@ -12,7 +12,7 @@
 import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from "node:fs";
 import type { RecordingSink } from "hearsay/recording";
 
-/** What waits to be written at most; more is written at once. */
+/** Characters of a recording that wait to be written. With more, the file is written at once. */
 const MAX_WAITING_CHARS = 1 << 20;
 
 /** Readable by the agent's user alone: it holds what the cluster's members say. */
@@ -30,7 +30,7 @@ export class RecordingFile implements RecordingSink {
   #timer: NodeJS.Immediate | undefined;
 
   /**
-   * @param onTrouble told once, when the recording ends because it cannot be written
+   * @param onTrouble called once, when the recording ends because it cannot be written
    * @throws the system's error when no file can be made there
    */
   constructor(path: string, onTrouble: (error: Error) => void) {

@@ -15,12 +15,20 @@ function setUp(first: Record<string, string | string[]>) {
     (level: string) =>
     (...line: unknown[]) =>
       void logged.push([level, ...line]);
-  const logger = { level: "info", info: log("info"), warn: log("warn"), error: log("error") };
+  const shown = { level: "info" };
+  const logger = { info: log("info"), warn: log("warn"), error: log("error") };
+  let scripts: string[] = [];
   let next: () => AgentSettings = () => settings(first);
-  const reloading = new Reloading(settings(first), () => next(), node, logger);
-  return {
+  const reloading = new Reloading(settings(first), () => next(), {
     node,
     logger,
+    shown,
+    eventHandlers: { use: (handlers) => (scripts = handlers.map(({ script }) => script)) },
+  });
+  return {
+    scripts: () => scripts,
+    node,
+    shown,
     logged,
     async reload(flags: Record<string, string | string[]> | Error) {
       next = () => {
@@ -54,10 +62,18 @@ describe("reading options anew", () => {
     expect(tags()).toEqual({ role: "canary" });
   });
 
+  it("replaces the event handlers, unless one is wrong", async () => {
+    const { reload, scripts } = setUp({ eventHandler: ["old.sh"] });
+    await reload({ eventHandler: ["user:deploy=new.sh"] });
+    expect(scripts()).toEqual(["new.sh"]);
+    await reload({ eventHandler: ["member-jion=x"] });
+    expect(scripts()).toEqual(["new.sh"]);
+  });
+
   it("changes the level of the log", async () => {
-    const { logger, reload } = setUp({});
+    const { shown, reload } = setUp({});
     await reload({ logLevel: "debug" });
-    expect(logger.level).toBe("debug");
+    expect(shown.level).toBe("debug");
   });
 
   it("says what needs a restart", async () => {
@@ -68,10 +84,10 @@ describe("reading options anew", () => {
   });
 
   it("changes nothing where an option is wrong, and says so", async () => {
-    const { logger, reload, logged, tags } = setUp({ tag: ["role=web"] });
+    const { shown, reload, logged, tags } = setUp({ tag: ["role=web"] });
     const before = tags();
     await reload(new UsageError("hearsay.json: logLevel: expected one of trace"));
-    expect([logger.level, tags()]).toEqual(["info", before]);
+    expect([shown.level, tags()]).toEqual(["info", before]);
     expect(logged.map(([level]) => level)).toEqual(["error"]);
     await reload({ tag: ["hs=x"] });
     expect(tags()).toEqual(before);

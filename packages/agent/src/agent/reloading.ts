@@ -1,45 +1,46 @@
 /**
- * What a running agent takes from its options anew: tags and log level.
+ * What a running agent takes from its options anew: tags, log level, event handlers, and when it leaves.
  *
  * What has changed since they were last read is changed, and nothing else: a tag that was set over the API stays
  * as it is unless the file says something new of it. Options that are wrong change nothing.
  * @module
  */
-import type { HearsayNode } from "hearsay";
+import type { HearsayNode, Logger } from "hearsay";
 import type { AgentSettings } from "../configuration/agent-settings.ts";
 import { changeTags } from "../http/tag-changes.ts";
+import { parseEventHandler } from "../serf/event-handlers.ts";
+import type { EventHandlers } from "../serf/event-handlers.ts";
+import type { ShownLevel } from "./logs.ts";
 
-/** What the log needs to be, for its level to change. */
-export interface LevelLogger {
-  level: string;
-  info(details: object, message: string): void;
-  warn(details: object, message: string): void;
-  error(details: object, message: string): void;
+/** What the settings are applied to. */
+export interface Applied {
+  readonly node: Pick<HearsayNode, "local" | "setTags">;
+  readonly logger: Pick<Logger, "info" | "warn" | "error">;
+  readonly shown: ShownLevel;
+  readonly eventHandlers: Pick<EventHandlers, "use">;
 }
 
 export class Reloading {
   readonly #read: () => AgentSettings;
-  readonly #node: Pick<HearsayNode, "local" | "setTags">;
-  readonly #logger: LevelLogger;
+  readonly #applied: Applied;
   #settings: AgentSettings;
   /** One after the other, in the order of the signals. */
   #done: Promise<void> = Promise.resolve();
 
   /** @param read throws where options are wrong, and is asked once for each `ask` */
-  constructor(
-    settings: AgentSettings,
-    read: () => AgentSettings,
-    node: Pick<HearsayNode, "local" | "setTags">,
-    logger: LevelLogger,
-  ) {
+  constructor(settings: AgentSettings, read: () => AgentSettings, applied: Applied) {
     this.#settings = settings;
     this.#read = read;
-    this.#node = node;
-    this.#logger = logger;
+    this.#applied = applied;
   }
 
   ask(): void {
     this.#done = this.#done.then(() => this.#reload());
+  }
+
+  /** Those in force: what needs a restart is as it was last read. */
+  get settings(): AgentSettings {
+    return this.#settings;
   }
 
   /** When all that was asked for is done. */
@@ -48,21 +49,24 @@ export class Reloading {
   }
 
   async #reload(): Promise<void> {
+    const { node, logger, shown, eventHandlers } = this.#applied;
     try {
       const [old, fresh] = [this.#settings, this.#read()];
+      const handlers = fresh.eventHandler.map(parseEventHandler);
       const { set, remove } = tagChanges(old.tag, fresh.tag);
       if (Object.keys(set).length > 0 || remove.length > 0) {
-        await changeTags(this.#node, set, remove);
+        await changeTags(node, set, remove);
       }
-      this.#logger.level = fresh.logLevel;
+      eventHandlers.use(handlers);
+      shown.level = fresh.logLevel;
       this.#settings = fresh;
-      this.#logger.info({ set, removed: remove, logLevel: fresh.logLevel }, "options read anew");
+      logger.info({ set, removed: remove, logLevel: fresh.logLevel }, "options reloaded");
       const waiting = needsRestart(old, fresh);
       if (waiting.length > 0) {
-        this.#logger.warn({ options: waiting }, "these have changed, and need a restart");
+        logger.warn({ options: waiting }, "changed options that need a restart");
       }
     } catch (error) {
-      this.#logger.error({ err: error }, "options were not read anew, all stays as it was");
+      logger.error({ err: error }, "options were not reloaded; the present ones stay in force");
     }
   }
 }
@@ -76,9 +80,17 @@ function tagChanges(
   return { set: Object.fromEntries(set), remove };
 }
 
+const APPLIED: ReadonlySet<string> = new Set([
+  "tag",
+  "logLevel",
+  "eventHandler",
+  "leaveOnInterrupt",
+  "leaveOnTerminate",
+]);
+
 function needsRestart(old: AgentSettings, fresh: AgentSettings): string[] {
   const keys = Object.keys({ ...old, ...fresh }) as (keyof AgentSettings)[];
   return keys
-    .filter((key) => key !== "tag" && key !== "logLevel")
+    .filter((key) => !APPLIED.has(key))
     .filter((key) => JSON.stringify(old[key]) !== JSON.stringify(fresh[key]));
 }

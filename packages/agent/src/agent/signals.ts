@@ -1,6 +1,6 @@
 /**
- * The signals of a running agent. The first SIGINT or SIGTERM ends it in order, the second at once. SIGHUP asks for a reload, or
- * ends an agent whose terminal closes.
+ * The signals of a running agent. The first SIGINT or SIGTERM ends it in order, the second at once.
+ * SIGHUP asks for a reload, or ends an agent whose terminal closes.
  * @module
  */
 import { EXIT } from "@hearsay/terminal";
@@ -9,12 +9,15 @@ const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 type Signal = (typeof SIGNALS)[number];
 
+/** Why an agent ends; `left` if it was asked to leave by another way than a signal. */
+type EndReason = Signal | "left" | "nameLost";
+
 export class Signals {
   /** Resolves when the agent is to end, with the reason. */
-  readonly ended: Promise<Signal | "left">;
+  readonly ended: Promise<EndReason>;
   readonly #endsOnHangUp: boolean;
   readonly #listener = (signal: Signal): void => this.#receive(signal);
-  #resolve: (why: Signal | "left") => void = () => {};
+  #resolve: (why: EndReason) => void = () => {};
   #isEnding = false;
   #reload: (() => void) | undefined;
   #isReloadWanted = false;
@@ -28,7 +31,7 @@ export class Signals {
     for (const signal of SIGNALS) process.on(signal, this.#listener);
   }
 
-  end(why: Signal | "left"): void {
+  end(why: EndReason): void {
     this.#isEnding = true;
     this.#resolve(why);
   }

@@ -45,6 +45,7 @@ export const isEvent = tagged<EventJson>({
   failed: object(opinion),
   restored: object(opinion),
   mapReady: object({ at, map: text, from: nullable(text) }),
+  ready: object({ at, by: oneOf("joined", "first", "alone") }),
   trouble: object({ at, message: text }),
   tenant: object({ at, event: text }),
   missed: object({ at, count: nullable(number) }),

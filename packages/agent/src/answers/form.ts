@@ -9,7 +9,7 @@
  */
 export type Form<T> = (value: unknown) => value is T;
 
-/** The value of a JSON text; `undefined` for what is none or has another form. */
+/** The value of a JSON text; `undefined` if it is invalid or has another form. */
 export function parsed<T>(json: string, form: Form<T>): T | undefined {
   try {
     const value: unknown = JSON.parse(json);
@@ -57,7 +57,7 @@ export function object<T extends object>(fields: {
   return (value): value is T => isObject(value) && forms.every(([key, form]) => form(value[key]));
 }
 
-/** One of several objects, which their `type` tells apart. */
+/** One of several objects, distinguished by their `type`. */
 export function tagged<T extends { type: string }>(forms: {
   readonly [K in T["type"]]: Form<Of<T, K>>;
 }): Form<T> {

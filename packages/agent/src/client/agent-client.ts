@@ -28,11 +28,13 @@ import {
   isStats,
 } from "../answers/members.ts";
 import { isReport, reportFrom } from "../answers/report.ts";
+import { isDistances, isSerfAnswers, isSerfEvent } from "../answers/serf.ts";
 import { isMemberState, isState, isStateKey, isStateWritten } from "../answers/state.ts";
 import { isOverlay, isPublished, isTopics } from "../answers/topics.ts";
 import type { AggregateJson } from "../http/aggregate-routes.ts";
 import type { KeysJson } from "../http/key-routes.ts";
 import type { MemberJson } from "../http/member-json.ts";
+import type { SerfQueryBody } from "../http/serf-routes.ts";
 import type { OverlayJson, TopicJson } from "../http/topic-routes.ts";
 import { jsonOf, request } from "./request.ts";
 import type { AgentAnswer } from "./request.ts";
@@ -119,7 +121,26 @@ export class AgentClient {
     return this.#call("POST", path, isPublished, payload);
   }
 
-  /** The stream of what is published, until `stop`. */
+  sendSerfEvent(
+    name: string,
+    payload: Uint8Array,
+    coalesce: boolean,
+  ): Promise<Of<typeof isSerfEvent>> {
+    const path = `/v1/serf/events/${segment(name)}?coalesce=${coalesce}`;
+    return this.#call("POST", path, isSerfEvent, payload);
+  }
+
+  askSerfQuery(name: string, query: SerfQueryBody): Promise<Of<typeof isSerfAnswers>> {
+    const path = `/v1/serf/queries/${segment(name)}`;
+    const signal = AbortSignal.timeout((query.timeoutMs ?? 0) + TIMEOUT_MS);
+    return this.#call("POST", path, isSerfAnswers, query, signal);
+  }
+
+  distances(from?: string, to?: string): Promise<Of<typeof isDistances>> {
+    return this.#call("GET", `/v1/serf/rtt${queryOf({ from, to })}`, isDistances);
+  }
+
+  /** The publications as a stream, until `stop`. */
   messages(topic: string, stop: AbortSignal): Promise<AgentAnswer> {
     return this.#follow(`/v1/topics/${segment(topic)}/messages`, stop);
   }
@@ -177,11 +198,11 @@ export class AgentClient {
     verb: "add" | "delete",
     set: string,
     element: string,
-    copies: number,
+    how: Pick<WriteQuery, "copies" | "ttlMs">,
   ): Promise<Of<typeof isElement>> {
     const where = `/v1/sets/${segment(set)}/elements/${segment(element)}`;
     const method = verb === "add" ? "PUT" : "DELETE";
-    return this.#call(method, `${where}${queryOf({ copies })}`, isElement);
+    return this.#call(method, `${where}${queryOf(how)}`, isElement);
   }
 
   aggregates(): Promise<Of<typeof isAggregates>> {
@@ -190,7 +211,7 @@ export class AgentClient {
 
   /** The next result: some seconds. */
   aggregate(name: string): Promise<AggregateJson> {
-    return this.#call("GET", `/v1/aggregates/${segment(name)}`, isAggregate);
+    return this.#call("POST", `/v1/aggregates/${segment(name)}`, isAggregate);
   }
 
   /** The stream of results, until `stop`. */
@@ -317,6 +338,8 @@ type Of<F> = F extends Form<infer T> ? T : never;
 export interface WriteQuery {
   readonly copies: number;
   readonly conflict: string | undefined;
+  /** Ms after which it is gone. */
+  readonly ttlMs?: number | undefined;
 }
 
 /** A name as a part of a path. @throws UsageError for one that no path can have: dots are taken for folders on the way */
@@ -325,7 +348,7 @@ function segment(name: string): string {
   throw new UsageError(`expected a name that is not empty, "." or "..", got "${name}"`);
 }
 
-/** What is given of it, behind a `?`. */
+/** The given parameters, after a `?`. */
 function queryOf(values: object): string {
   const query = new URLSearchParams();
   for (const [key, value] of Object.entries(values)) {

@@ -5,7 +5,7 @@
 import { readLines } from "@hearsay/terminal/lines";
 import type { AgentAnswer } from "./request.ts";
 
-/** The longest event is the list of all members, which can be many. */
+/** Characters of one event. The longest is the list of all members. */
 const MAX_LINE_CHARS = 64 * 1024 * 1024;
 
 export interface SourceEvent {

@@ -1,5 +1,5 @@
 /**
- * What an agent tells as it comes, a line for each thing, until Ctrl-C; over an agent that goes and comes back.
+ * Prints a line for each event of an agent until Ctrl-C, and connects again after an interruption.
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
@@ -8,7 +8,10 @@ import type { AgentAnswer } from "./request.ts";
 import { written } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 
-/** What is printed for an event's data; nothing for what is not shown. `counts` says whether it is one of `count`. */
+/**
+ * The line for an event's data; nothing for events that are not shown. `counts` says whether it is
+ * one of `count`.
+ */
 export type Readable = (
   data: string,
 ) => { readonly line: string; readonly counts: boolean } | undefined;
@@ -27,7 +30,7 @@ export interface Followed {
 const RETRY_MS = 1000;
 
 /**
- * Ends when `stop` says so, after `count` things, or when nobody reads what it prints.
+ * Ends with `stop`, after `count` events, or when the reader of the output has ended.
  * @throws CommandError if no agent answers at the first try
  */
 export async function follow(

@@ -1,8 +1,8 @@
 /**
- * What an agent sees happen, a line an event, until it is told to stop.
+ * Prints a line for each event of an agent, until it is stopped.
  *
  *     connect ──▶ follow ──▶ the stream ends: wait, connect again and go on after the last event, ...
- *        └──▶ nobody answers the first time: an error
+ *        └──▶ no answer the first time: an error
  *
  * @module
  */
@@ -19,7 +19,7 @@ import { readEvents } from "./event-source.ts";
 const RETRY_MS = 1000;
 
 /**
- * Ends when `stop` says so, or when nobody reads what it prints.
+ * Ends with `stop`, or when the reader of the output has ended.
  * @throws CommandError if no agent answers at the first try
  */
 export async function runMonitor(
@@ -50,7 +50,7 @@ export async function runMonitor(
   }
 }
 
-/** Nothing for what is no event: a newer agent may send types that this version does not know. */
+/** Nothing for unknown events: a newer agent may send types that this version does not know. */
 function readable(data: string): string | undefined {
   const event = parsed(data, isEvent);
   return event && hasLine(event) ? eventLine(event) : undefined;

@@ -5,7 +5,7 @@
 import { request as httpRequest } from "node:http";
 import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
 
-/** The longest answer is the list of all members, which can be many. */
+/** Bytes of one answer. The longest is the list of all members. */
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 
 export interface Request {
@@ -50,7 +50,7 @@ function answerOf(message: IncomingMessage): AgentAnswer {
   return { status: message.statusCode ?? 0, type, body: message };
 }
 
-/** What an answer has in JSON; `undefined` for what is none, is too long or breaks off. */
+/** The JSON of an answer; `undefined` if it is invalid, too long or incomplete. */
 export async function jsonOf({ body }: AgentAnswer): Promise<unknown> {
   const pieces: Uint8Array[] = [];
   let bytes = 0;

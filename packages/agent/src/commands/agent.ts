@@ -4,7 +4,7 @@
  */
 import { EXIT_HELP } from "@hearsay/terminal";
 import type { Flags } from "../configuration/option-sources.ts";
-import { AGENT_OPTIONS } from "../configuration/options.ts";
+import { AGENT_OPTIONS } from "../configuration/agent-options.ts";
 import { addOptions } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
@@ -15,6 +15,8 @@ export const addAgent: AddCommand = (program, context) => {
     .addHelpText("after", EXIT_HELP);
   addOptions(command, AGENT_OPTIONS).action(async (flags: Flags) => {
     const { runAgent } = await import("../agent/agent.ts");
-    context.end(await runAgent(flags, context.terminal));
+    const { serfFlags, terminal } = context;
+    const all = serfFlags.length > 0 ? { ...flags, serfFlags } : flags;
+    context.end(await runAgent(all, terminal));
   });
 };

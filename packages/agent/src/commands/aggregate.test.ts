@@ -1,7 +1,7 @@
 /** `hearsay aggregate` and its routes, between two agents' nodes on real sockets. */
 import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { defineAggregates } from "../agent/aggregates.ts";
 import { runCommand } from "../cli.ts";
 import { createApi } from "../http/api.ts";
@@ -37,6 +37,21 @@ async function run(agent: 0 | 1, ...line: string[]) {
 }
 
 describe("hearsay aggregate", () => {
+  it("is not woken by a GET, which says how to", async () => {
+    const ask = async (method: string) => {
+      const url = `http://${servers[0]!.address}/v1/aggregates/load`;
+      const answer = await fetch(url, { method });
+      return { status: answer.status, body: await answer.text() };
+    };
+    const want = vi.spyOn(nodes[0]!.aggregates()[0]!, "next");
+    const asleep = await ask("GET");
+    expect(asleep).toMatchObject({ status: 504, body: expect.stringContaining("as POST") });
+    expect(want).not.toHaveBeenCalled();
+    const { body } = await ask("POST");
+    expect(JSON.parse(body)).toMatchObject({ aggregate: "load" });
+    expect((await ask("GET")).status).toBe(200);
+  });
+
   it("wakes an aggregate of the agents up, and tells what it comes to", async () => {
     const { stdout } = await run(0, "rss", "--json");
     const result = JSON.parse(stdout);

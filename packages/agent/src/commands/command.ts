@@ -9,7 +9,7 @@
  */
 import { UsageError } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
-import { Option } from "@hearsay/terminal/program";
+import { Option, ValuedOption } from "@hearsay/terminal/program";
 import type { Command, End } from "@hearsay/terminal/program";
 import type { AgentClient } from "../client/agent-client.ts";
 import type { Readable } from "../client/follow.ts";
@@ -25,10 +25,13 @@ export class CommandContext {
   readonly terminal: Terminal;
   /** Sets the exit status, where it is not 0. */
   readonly end: End;
+  /** Flags of `serf agent`, as `name=value`. */
+  readonly serfFlags: readonly string[];
 
-  constructor(terminal: Terminal, end: End) {
+  constructor(terminal: Terminal, end: End, serfFlags: readonly string[] = []) {
     this.terminal = terminal;
     this.end = end;
+    this.serfFlags = serfFlags;
   }
 
   /**
@@ -71,7 +74,7 @@ export class CommandContext {
         if (flags["json"] !== true) this.print(text);
       }
     } finally {
-      // Also what was done before a failure.
+      // Also the work done before a failure.
       const isDone = results.length > 0 && flags["json"] === true;
       if (isDone) this.printJson(values.length === 1 ? results[0] : results);
     }
@@ -88,9 +91,10 @@ export class CommandContext {
   }
 
   /**
-   * Shows what an agent streams, a line for each thing, until Ctrl-C or after as many as `--count` says.
+   * Shows what an agent streams, a line for each thing, until Ctrl-C or after as many as `--count`
+   * says.
    * @param open opens the stream
-   * @param readable what is shown without `--json`
+   * @param readable the text without `--json`
    */
   async follow(
     flags: Flags,
@@ -121,9 +125,10 @@ export function askingCommand(
 }
 
 export function addOptions(command: Command, options: readonly OptionSpelling[]): Command {
-  for (const { flags, description, variable, list } of options) {
+  for (const { flags, description, variable, list, values } of options) {
     const hint = variable === undefined ? "" : ` [${variable}]`;
-    const option = new Option(flags, `${description}${hint}`);
+    const words = `${description}${hint}`;
+    const option = values ? new ValuedOption(flags, words, values) : new Option(flags, words);
     if (list === true) {
       option.argParser((text: string, previous: string[] = []) => [...previous, text]);
     }

@@ -1,5 +1,5 @@
 /**
- * `--copies`, of the commands that write what the cluster shares.
+ * `--copies` and `--ttl-ms`, of the commands that write what the cluster shares.
  * @module
  */
 import type { Flags } from "../configuration/option-sources.ts";
@@ -10,6 +10,14 @@ export const COPIES = ["--copies <nodes>", "wait until this many other nodes hav
 /** @throws UsageError */
 export function copiesOf(flags: Flags): number {
   return wholeNumberFlag(flags, "copies", 0) ?? 0;
+}
+
+/** For how long a value or an element stays. */
+export const TTL = ["--ttl-ms <ms>", "time in ms after which it is gone, on all nodes"] as const;
+
+/** @throws UsageError */
+export function ttlOf(flags: Flags): number | undefined {
+  return wholeNumberFlag(flags, "ttlMs", 1);
 }
 
 /** What follows the news that something is written. */

@@ -9,7 +9,11 @@ import type { AddCommand } from "./command.ts";
 
 const HELP = `
 Packets are arguments, lines of a file, or lines on standard input; "#" begins a comment. Each gives one line of
-JSON; what does not decode gives {"error":{"code","message"}}, and the exit status at the end is 1.
+JSON. Every layer is an object with a type; it has the next layer as "inner", or several as "parts". Bytes are
+{"$hex":"..."}. A packet that cannot be decoded gives {"error":{"code","message"}}, and exit status 1.
+
+--stream: the side that answers does not repeat the label of the cluster; give it with --label.
+--key: the output has keyUsed and plaintextHex, which are as secret as the key.
 
 Example:
   hearsay decode 0082a44e6f6465a26e31a55365714e6f01`;

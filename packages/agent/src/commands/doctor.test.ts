@@ -44,7 +44,7 @@ describe("hearsay doctor", () => {
     node.report = { ...node.report, paths: [WELL] };
     expect(await doctor()).toEqual({
       status: 0,
-      stdout: "Nothing is wrong that can be seen from here: 1 agent asked, 1 member tried.\n",
+      stdout: "No problem found: 1 agent asked, 1 member tried.\n",
       stderr: "",
     });
   });
@@ -63,6 +63,22 @@ describe("hearsay doctor", () => {
       findings: [{ code: "udp-blocked", about: ["a", "b"] }],
       reports: [{ name: "a", paths: [{ name: "b", packets }] }],
       silent: [],
+    });
+  });
+
+  it("ends with 0 when there are only notes: an old death is no new alarm", async () => {
+    const member = (name: string, state: "alive" | "dead", agoMs: number) => {
+      return { name, address: `10.0.0.2:${name.charCodeAt(0)}` as Path["address"], state, agoMs };
+    };
+    const living = ["a", "b", "d"].map((name) => member(name, "alive", 1));
+    node.report = { ...node.report, members: [...living, member("c", "dead", 2 * 3_600_000)] };
+    const { status, stdout } = await doctor();
+    expect(status).toBe(0);
+    expect(stdout).toMatch(/^note, member-dead: c at 10\.0\.0\.2:99 has been dead for 2 hours/u);
+    expect(stdout).toMatch(/\nNothing new is wrong, 1 note: 1 agent asked, 0 members tried\.\n$/u);
+    expect(await doctor("--recent", "180")).toMatchObject({
+      status: 3,
+      stdout: expect.stringMatching(/^member-dead: /u),
     });
   });
 

@@ -21,6 +21,9 @@ const COMMANDS: Readonly<Record<string, Load>> = {
   info: async () => (await import("./info.ts")).addInfo,
   publish: async () => (await import("./publish.ts")).addPublish,
   subscribe: async () => (await import("./subscribe.ts")).addSubscribe,
+  event: async () => (await import("./event.ts")).addEvent,
+  query: async () => (await import("./query.ts")).addQuery,
+  rtt: async () => (await import("./rtt.ts")).addRtt,
   topics: async () => (await import("./topics.ts")).addTopics,
   overlay: async () => (await import("./overlay.ts")).addOverlay,
   aggregate: async () => (await import("./aggregate.ts")).addAggregate,
@@ -35,6 +38,7 @@ const COMMANDS: Readonly<Record<string, Load>> = {
   // All of these are in one file.
   ...Object.fromEntries(Object.keys(LAB_COMMANDS).map((name) => [name, loadLab])),
   demo: async () => (await import("./demo.ts")).addDemo,
+  completion: async () => (await import("./completion.ts")).addCompletion,
 };
 
 /** `hearsay help sim` is `hearsay sim --help`: only what carries a command out can explain it. */
@@ -43,10 +47,14 @@ export function withoutHelp(args: readonly string[]): readonly string[] {
   return first === "help" && Object.hasOwn(COMMANDS, name) ? [name, "--help"] : args;
 }
 
+/** Commands that need to know all others. */
+const ALL_KNOWING = new Set(["completion"]);
+
 /** What a command line needs: the command that it names, or all of them for the help and for a name that is none. */
 export function loadCommands([name = ""]: readonly string[]): Promise<AddCommand[]> {
   if (name === "-V" || name === "--version") return Promise.resolve([]);
-  const named = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
+  const isAlone = Object.hasOwn(COMMANDS, name) && !ALL_KNOWING.has(name);
+  const named = isAlone ? COMMANDS[name] : undefined;
   const loads = named === undefined ? Object.values(COMMANDS) : [named];
   return Promise.all([...new Set(loads)].map((load) => load()));
 }

@@ -53,7 +53,10 @@ async function fingerprints(agent: Agent): Promise<string[]> {
   return keysSchema.parse(JSON.parse(stdout)).keys.map(({ fingerprint }) => fingerprint);
 }
 
-/** A busy machine may make a suspect of anybody for a moment; the monitor sees whether one was given up. */
+/**
+ * On a busy machine any member may be suspected for a moment. The monitor shows whether one was
+ * declared dead.
+ */
 function agree(agent: Agent): Promise<void> {
   return until(async () =>
     expect(await memberStates(agent.http)).toEqual({ a: "alive", b: "alive" }),
@@ -87,7 +90,8 @@ describe("two encrypted agents", () => {
       await step("remove", OLD);
       for (const agent of [a, b]) expect(await fingerprints(agent)).toEqual([fingerprintOf(NEW)]);
 
-      // Some probes later they still hear each other, and whoever has the old key alone hears nothing.
+      // After some more probes they still see each other. A node with only the old key receives
+      // nothing.
       await new Promise((resolve) => setTimeout(resolve, 3000));
       for (const agent of [a, b]) await agree(agent);
       const stranger = await startAgent("c", OLD);
@@ -114,7 +118,8 @@ describe("two encrypted agents", () => {
     const strict = await startAgent("s", NEW);
     const refused = new Command(["join", a.address, "--http", strict.http]);
     expect((await refused.ended).status).toBe(1);
-    // Round 1: reads both, still writes plain. Round 2 writes encrypted: who is not there yet cannot read it.
+    // Round 1 reads encrypted packets and still sends plain ones. Round 2 sends encrypted ones,
+    // which nodes before round 1 cannot read.
     const lenient = ["--verify-incoming", "false", "--verify-outgoing", "false"];
     const b = await startAgent("b", NEW, ...lenient, "--join", a.address);
     for (const agent of [a, b]) await agree(agent);

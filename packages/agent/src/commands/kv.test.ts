@@ -66,6 +66,18 @@ describe("hearsay kv", () => {
     expect(stderr).toContain('expected a name that is not empty, "." or ".."');
   });
 
+  it("sets a value and an element for some time", async () => {
+    await kv(0, "set", "leases", "job", "ann", "--ttl-ms", "200", "--copies", "1");
+    await command(0, "set", "add", "online", "ann", "--ttl-ms", "200", "--copies", "1");
+    expect(await kv(1, "get", "leases", "job")).toEqual(said("ann\n"));
+    await until(async () => {
+      expect(await kv(1, "get", "leases", "job")).toMatchObject({ status: 1 });
+      expect(await command(1, "set", "list", "online")).toEqual(said("\n"));
+    });
+    const refused = await kv(0, "set", "leases", "job", "ann", "--ttl-ms", "0");
+    expect(refused).toMatchObject({ status: 2 });
+  });
+
   it("deletes, and what is gone is not found", async () => {
     await kv(0, "set", "more", "x", '{"on":[1]}');
     expect(JSON.parse((await kv(0, "get", "more", "x", "--json")).stdout)).toEqual({

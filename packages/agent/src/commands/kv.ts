@@ -3,16 +3,20 @@
  * @module
  */
 import { expected } from "@hearsay/terminal";
+import { ValuedOption } from "@hearsay/terminal/program";
 import { printable, printableValue } from "@hearsay/terminal/printable";
 import type { WriteQuery } from "../client/agent-client.ts";
 import type { Flags } from "../configuration/option-sources.ts";
 import { askingCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
-import { COPIES, copiesOf, copiesWords } from "./copies.ts";
+import { COPIES, copiesOf, copiesWords, TTL, ttlOf } from "./copies.ts";
 import { valueOf } from "./value.ts";
 
-const CONFLICT =
-  "last-writer-wins (default) or observed-remove: the kind of the map; a new map becomes this kind";
+const CONFLICT = new ValuedOption(
+  "--conflict <kind>",
+  "last-writer-wins (default) or observed-remove: the kind of the map; a new map becomes this kind",
+  ["last-writer-wins", "observed-remove"],
+);
 const MAPS_HEAD = ["MAP", "KIND", "KEYS", "CONFLICTS", "DELETED", "ALSO AT"] as const;
 
 export const addKv: AddCommand = (program, context) => {
@@ -22,7 +26,7 @@ export const addKv: AddCommand = (program, context) => {
     .argument("<map>", "name of the map")
     .argument("<key>")
     .option("--all", "print all concurrent values, one per line, the latest first")
-    .option("--conflict <kind>", CONFLICT)
+    .addOption(CONFLICT)
     .option("--json", "print JSON")
     .action(async (map: string, key: string, flags: Flags) => {
       const agent = await context.client(flags);
@@ -37,7 +41,8 @@ export const addKv: AddCommand = (program, context) => {
     .argument("<key>")
     .argument("<value>", "JSON, or a text that is none")
     .option(...COPIES)
-    .option("--conflict <kind>", CONFLICT)
+    .option(...TTL)
+    .addOption(CONFLICT)
     .option("--json", "print JSON")
     .action(async (map: string, key: string, value: string, flags: Flags) => {
       const agent = await context.client(flags);
@@ -50,7 +55,7 @@ export const addKv: AddCommand = (program, context) => {
     .argument("<map>", "name of the map")
     .argument("<key...>")
     .option(...COPIES)
-    .option("--conflict <kind>", CONFLICT)
+    .addOption(CONFLICT)
     .option("--json", "print JSON")
     .action(async (map: string, keys: string[], flags: Flags) => {
       const agent = await context.client(flags);
@@ -64,7 +69,7 @@ export const addKv: AddCommand = (program, context) => {
 
   askingCommand(kv, "list", "list the keys and values of a map, or all maps")
     .argument("[map]", "name of the map")
-    .option("--conflict <kind>", CONFLICT)
+    .addOption(CONFLICT)
     .option("--json", "print JSON")
     .action(async (map: string | undefined, flags: Flags) => {
       const agent = await context.client(flags);
@@ -85,7 +90,7 @@ export const addKv: AddCommand = (program, context) => {
 
   askingCommand(kv, "watch", "print changes of a map, one per line, until Ctrl-C")
     .argument("<map>", "name of the map")
-    .option("--conflict <kind>", CONFLICT)
+    .addOption(CONFLICT)
     .option("--count <changes>", "end after this many")
     .option("--json", "print JSON, an object a line, as the API sends it")
     .action(async (map: string, flags: Flags) => {
@@ -101,7 +106,7 @@ export const addKv: AddCommand = (program, context) => {
 
 /** @throws UsageError */
 function howOf(flags: Flags): WriteQuery {
-  return { copies: copiesOf(flags), conflict: conflictOf(flags) };
+  return { copies: copiesOf(flags), conflict: conflictOf(flags), ttlMs: ttlOf(flags) };
 }
 
 /** @throws UsageError */

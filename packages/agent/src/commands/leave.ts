@@ -17,7 +17,7 @@ export const addLeave: AddCommand = (program, context) => {
       if (told || flags["json"] === true) context.show(flags, { name, told }, `${name} has left`);
       if (told) return;
       throw new CommandError(
-        `${name} has ended, but could not tell anybody in time that it leaves`,
+        `${name} has ended, but no other member learned in time that it leaves`,
       );
     });
 };

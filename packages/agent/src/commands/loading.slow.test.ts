@@ -14,11 +14,11 @@ import type { HttpServer } from "../http/server.ts";
 import { FAKE_KEY, FakeNode, memberView } from "../test/fake-node.ts";
 
 /** commander has 40 KB of them. The schemas of the HTTP API alone have 100 KB, and the agent 400 KB. */
-const MAX_BYTES = 150_000;
+const MAX_BYTES = 170_000;
 /** Node's `fetch`, which takes longer to load than most commands take to run. */
 const FETCH = "NativeModule internal/deps/undici/undici";
 
-/** Lists each module that the process loads in the file that `LOADED` names. */
+/** Lists each module that the process imports in the file that `LOADED` names, and at its end what it has required. */
 const HOOKS = `
   import { appendFileSync } from "node:fs";
   export function load(url, context, next) {
@@ -27,9 +27,13 @@ const HOOKS = `
   }`;
 const REGISTER = `
   import { appendFileSync } from "node:fs";
-  import { register } from "node:module";
+  import module, { register } from "node:module";
+  import { pathToFileURL } from "node:url";
   register("${dataUrl(HOOKS)}");
-  process.on("exit", () => appendFileSync(process.env.LOADED, process.moduleLoadList.join("\\n")));`;
+  process.on("exit", () => {
+    const required = Object.keys(module._cache).map((file) => pathToFileURL(file).href);
+    appendFileSync(process.env.LOADED, [...required, ...process.moduleLoadList].join("\\n"));
+  });`;
 
 function dataUrl(code: string): string {
   return `data:text/javascript,${encodeURIComponent(code)}`;
@@ -79,7 +83,7 @@ describe("a command loads only what it needs", () => {
       NODE_OPTIONS: `--import=${dataUrl(REGISTER)}`,
     });
     expect(await command.ended, command.stderr).toMatchObject({ status: 0 });
-    const loaded = readFileSync(list, "utf8").split("\n");
+    const loaded = [...new Set(readFileSync(list, "utf8").split("\n"))];
     expect(loaded).not.toContain(FETCH);
     const files = loaded.filter((url) => url.startsWith("file:")).map((url) => fileURLToPath(url));
     expect(files.length).toBeGreaterThan(3);

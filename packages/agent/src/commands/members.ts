@@ -3,14 +3,19 @@
  * @module
  */
 import { hasColour } from "@hearsay/terminal";
+import { ValuedOption } from "@hearsay/terminal/program";
 import type { Flags } from "../configuration/option-sources.ts";
 import { askingCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
+const STATES = ["alive", "suspect", "dead", "left"];
+
 export const addMembers: AddCommand = (program, context) => {
   const { env, stdout } = context.terminal;
   askingCommand(program, "members", "list the members, with the reason for each state")
-    .option("--state <state...>", "only alive, suspect, dead or left ones")
+    .addOption(
+      new ValuedOption("--state <state...>", "only alive, suspect, dead or left ones", STATES),
+    )
     .option("--tag <key=value...>", "only those with all of these tags; * stands for any text")
     .option("--name <name...>", "only those with one of these names; * stands for any text")
     .option("--json", "print JSON")

@@ -6,7 +6,7 @@ import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
 import { askingCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
-import { COPIES, copiesOf, copiesWords } from "./copies.ts";
+import { COPIES, copiesOf, copiesWords, TTL, ttlOf } from "./copies.ts";
 
 export const addSet: AddCommand = (program, context) => {
   const set = program.command("set").description("read and write the sets that the cluster shares");
@@ -28,16 +28,18 @@ export const addSet: AddCommand = (program, context) => {
       "is removed",
     ],
   ] as const) {
-    askingCommand(set, verb, words)
+    const command = askingCommand(set, verb, words)
       .argument("<set>", "name of the set")
       .argument("<element...>")
-      .option(...COPIES)
+      .option(...COPIES);
+    if (verb === "add") command.option(...TTL);
+    command
       .option("--json", "print JSON")
       .action(async (name: string, elements: string[], flags: Flags) => {
         const agent = await context.client(flags);
-        const copies = copiesOf(flags);
+        const how = { copies: copiesOf(flags), ttlMs: ttlOf(flags) };
         await context.showEach(flags, elements, async (element) => {
-          const result = await agent.element(verb, name, element, copies);
+          const result = await agent.element(verb, name, element, how);
           const what = `${printable(name)} ${printable(element)} ${done}`;
           return [result, `${what}${copiesWords(result.copies)}`];
         });

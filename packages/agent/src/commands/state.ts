@@ -1,5 +1,5 @@
 /**
- * `hearsay state`: what each member has told of itself.
+ * `hearsay state`: the state of each member.
  * @module
  */
 import { printable, printableValue } from "@hearsay/terminal/printable";
@@ -13,7 +13,7 @@ const MEMBERS_HEAD = ["MEMBER", "KEYS", "BYTES", "VERSION"] as const;
 export const addState: AddCommand = (program, context) => {
   const state = program
     .command("state")
-    .description("read what each member has told of itself, and tell of this agent's node");
+    .description("read the state of members, and change that of this agent's node");
 
   askingCommand(state, "get", "print the value of a member's key")
     .argument("<member>", "name of the member")

@@ -10,7 +10,11 @@ import type { AddCommand } from "./command.ts";
 const HEAD = ["TOPIC", "STATE", "PUBLISHED", "DELIVERED", "SUBSCRIBERS", "MISSED"] as const;
 
 export const addTopics: AddCommand = (program, context) => {
-  askingCommand(program, "topics", "list the topics that the agent has open or knows of")
+  askingCommand(
+    program,
+    "topics",
+    "list the topics that the agent has open, and those of other members",
+  )
     .option("--json", "print JSON")
     .action(async (flags: Flags) => {
       const agent = await context.client(flags);

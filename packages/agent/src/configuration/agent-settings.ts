@@ -1,17 +1,29 @@
 /**
- * What an agent can be told, by flag, by environment or from a file.
+ * The options of an agent, by flag, environment or file.
  * @module
  */
 import { hostname } from "node:os";
 import { HearsayError } from "hearsay";
 import { splitHostPort } from "hearsay/kernel";
+import { areSerfs } from "hearsay/membership";
 import type { Environment, UsageError } from "@hearsay/terminal";
 import { API_ADDRESS, TOKEN_FIELDS, USUAL_API } from "./api-rules.ts";
 import { isLoopback } from "./host-port.ts";
 import { readConfigFile } from "./config-file.ts";
+import { readSerfConfig } from "./serf-config.ts";
+import { readSerfFlags } from "./serf-flags.ts";
+import type { SerfConfig } from "./serf-config.ts";
 import { complaint, givenValue, parseOptions } from "./option-sources.ts";
 import type { ConfigFile, Flags, OptionSources, Settings } from "./option-sources.ts";
-import { AGENT_OPTIONS, CONFIG_OPTION, DEFAULT_HTTP_RATE, LOG_LEVELS, PRESETS } from "./options.ts";
+import {
+  AGENT_OPTIONS,
+  CONFIG_OPTION,
+  DEFAULT_HANDLER_SECONDS,
+  DEFAULT_HTTP_RATE,
+  LOG_LEVELS,
+  PRESETS,
+  SERF_CONFIG_OPTION,
+} from "./agent-options.ts";
 import type { OptionSpelling } from "./options.ts";
 import {
   ANY_TEXT,
@@ -29,6 +41,7 @@ import type { Rule } from "./rules.ts";
 import { CLUSTER, keyTexts, LABEL } from "./wire-rules.ts";
 
 const RECORD_BYTES = { least: 0x1_0000, most: 0x4000_0000 } as const;
+const HANDLER_SECONDS = { least: 1, most: 86_400 } as const;
 const SNAPSHOT_SECONDS = { least: 1, most: 3600 } as const;
 const HTTP_RATE = { least: 1, most: 1_000_000 } as const;
 const READY_MEMBERS = { least: 1, most: 1_000_000 } as const;
@@ -51,15 +64,22 @@ const VERSIONS: Rule<{ least: number; most: number; current: number }> = {
   },
 };
 
+/** One label of a DNS name, with what Serf puts around it. */
+function isServiceName(text: string): boolean {
+  return /^[^.]+$/u.test(text) && Buffer.byteLength(text) <= 57;
+}
+
 const off = one(ON_OFF, false);
 
 const AGENT_FIELDS = {
   config: atMostOne(ANY_TEXT),
+  serfConfig: atMostOne(ANY_TEXT),
   name: one(ANY_TEXT, hostname()),
-  bind: one(hostPort("0.0.0.0:7946"), { host: "0.0.0.0", port: 7946 }),
+  bind: one(hostPort("0.0.0.0:7946", 7946), { host: "0.0.0.0", port: 7946 }),
   advertise: atMostOne(ANY_TEXT),
   join: several(SEED),
   tag: tags,
+  tagsFile: atMostOne(textThat("the path of a file", NOT_EMPTY)),
   preset: one(choice(PRESETS), "lan"),
   applicationVersions: atMostOne(VERSIONS),
   encrypt: keyTexts,
@@ -80,7 +100,18 @@ const AGENT_FIELDS = {
   httpRate: one(wholeNumber(HTTP_RATE), DEFAULT_HTTP_RATE),
   rpcAddr: atMostOne(hostPort("127.0.0.1:7373")),
   rpcAuth: atMostOne(textThat("a key that is not empty", NOT_EMPTY)),
+  rpcOpen: off,
+  coordinates: off,
+  serfSnapshot: atMostOne(textThat("the path of a file", NOT_EMPTY)),
+  rejoin: off,
+  replay: off,
+  discover: atMostOne(textThat("the name of a cluster, without dots", isServiceName)),
+  discoverInterface: atMostOne(textThat("the name of a network interface", NOT_EMPTY)),
+  leaveOnInterrupt: one(ON_OFF, true),
+  leaveOnTerminate: one(ON_OFF, true),
+  yieldName: off,
   eventHandler: several(textThat("a script, with its events before it", NOT_EMPTY)),
+  eventHandlerTimeout: one(wholeNumber(HANDLER_SECONDS), DEFAULT_HANDLER_SECONDS),
   readyMembers: one(wholeNumber(READY_MEMBERS), 1),
   record: atMostOne(textThat("the path of a file", NOT_EMPTY)),
   recordBytes: atMostOne(wholeNumber(RECORD_BYTES)),
@@ -91,7 +122,13 @@ const AGENT_FIELDS = {
   readyJson: off,
 };
 
+/** Where the flags of `serf agent` are among ours, as `name=value`. */
+export const SERF_FLAGS = "serfFlags";
+
 export type AgentSettings = Settings<typeof AGENT_FIELDS>;
+
+/** What files say: options, and with `--serf-config` also what has no option. */
+export type AgentConfig = ConfigFile & Partial<Pick<SerfConfig, "node" | "notices">>;
 
 /** @throws UsageError */
 export function agentSettings(
@@ -111,6 +148,19 @@ const LOOPBACK_RULE =
   "a loopback address such as 127.0.0.1:7980, or a token beside it, by --http-token-file or HEARSAY_HTTP_TOKEN";
 const KEYS_RULE = "keys beside it, by --encrypt, --encrypt-file or --keyring";
 
+/** What only members of a cluster of Serf can do. */
+const SERF_ONLY: readonly {
+  readonly flag: string;
+  isGiven(settings: AgentSettings): boolean;
+}[] = [
+  { flag: "--event-handler", isGiven: ({ eventHandler }) => eventHandler.length > 0 },
+  { flag: "--rpc-addr", isGiven: ({ rpcAddr }) => rpcAddr !== undefined },
+  { flag: "--serf-snapshot", isGiven: ({ serfSnapshot }) => serfSnapshot !== undefined },
+  { flag: "--replay", isGiven: ({ replay }) => replay },
+  { flag: "--coordinates", isGiven: ({ coordinates }) => coordinates },
+  { flag: "--yield-name", isGiven: ({ yieldName }) => yieldName },
+];
+
 /** An option that needs another one beside it, which is not there. */
 function misfitOf(
   settings: AgentSettings,
@@ -119,8 +169,9 @@ function misfitOf(
   if (!isLoopback(http.host) && httpToken === undefined && httpTokenFile === undefined) {
     return { key: "http", rule: LOOPBACK_RULE };
   }
-  const { rpcAddr, rpcAuth } = settings;
-  if (rpcAddr !== undefined && !isLoopback(rpcAddr.host) && rpcAuth === undefined) {
+  const { rpcAddr, rpcAuth, rpcOpen } = settings;
+  const hasKey = rpcAuth !== undefined || rpcOpen;
+  if (rpcAddr !== undefined && !isLoopback(rpcAddr.host) && !hasKey) {
     return {
       key: "rpcAddr",
       rule: "a loopback address such as 127.0.0.1:7373, or --rpc-auth beside it",
@@ -128,6 +179,16 @@ function misfitOf(
   }
   if (rpcAuth !== undefined && rpcAddr === undefined) {
     return { key: "rpcAuth", rule: "an address beside it, by --rpc-addr" };
+  }
+  const ofSerf = SERF_ONLY.find(({ isGiven }) => isGiven(settings));
+  if (!areSerfs(settings.applicationVersions) && ofSerf !== undefined) {
+    return { key: "applicationVersions", rule: `Serf's, such as 2,5,4, beside ${ofSerf.flag}` };
+  }
+  if (settings.rejoin && settings.serfSnapshot === undefined) {
+    return { key: "rejoin", rule: "a file beside it, by --serf-snapshot" };
+  }
+  if (settings.discoverInterface !== undefined && settings.discover === undefined) {
+    return { key: "discoverInterface", rule: "a name beside it, by --discover" };
   }
   if (settings.snapshotEvery !== undefined && settings.snapshots === undefined) {
     return { key: "snapshotEvery", rule: "a directory beside it, by --snapshots" };
@@ -139,14 +200,53 @@ function misfitOf(
   return lonely && { key: lonely, rule: KEYS_RULE };
 }
 
+/** The paths of `--config`, and of all that has Serf's configuration. @throws UsageError */
+function configPaths(flags: Flags, env: Environment) {
+  const [own, serf] = [CONFIG_OPTION, SERF_CONFIG_OPTION].map((option) => {
+    const value = givenValue(option, { flags, env });
+    return typeof value === "string" ? [value] : [];
+  }) as [string[], string[]];
+  const ofSerf = Array.isArray(flags[SERF_FLAGS]) ? readSerfFlags(flags[SERF_FLAGS]) : undefined;
+  return { own, serf: [...serf, ...(ofSerf?.files ?? [])], serfFields: ofSerf?.fields };
+}
+
+/** Whether an option was given at all. */
+export function hasOption(key: keyof AgentSettings, sources: OptionSources): boolean {
+  const option = AGENT_OPTIONS.find((spelling) => spelling.key === key) as OptionSpelling;
+  return givenValue(option, sources) !== undefined;
+}
+
+/** Whether there is a file that SIGHUP can read again. @throws UsageError */
+export function hasConfigFile(flags: Flags, env: Environment): boolean {
+  const { own, serf } = configPaths(flags, env);
+  return own.length + serf.length > 0;
+}
+
 /**
- * The file of `--config`, if there is to be one.
+ * The files of `--config` and `--serf-config` as one; the first wins.
  * @throws UsageError
  */
-export function agentConfig(flags: Flags, env: Environment): ConfigFile | undefined {
-  const path = givenValue(CONFIG_OPTION, { flags, env });
-  const others = AGENT_OPTIONS.filter((option) => option !== CONFIG_OPTION);
-  return typeof path === "string" ? readConfigFile(path, others) : undefined;
+export function agentConfig(flags: Flags, env: Environment): AgentConfig | undefined {
+  const {
+    own: [path],
+    serf: serfPaths,
+    serfFields,
+  } = configPaths(flags, env);
+  const others = AGENT_OPTIONS.filter((option) => {
+    return option !== CONFIG_OPTION && option !== SERF_CONFIG_OPTION;
+  });
+  const own = path === undefined ? undefined : readConfigFile(path, others);
+  const isSerf = serfPaths.length > 0 || serfFields !== undefined;
+  const serf = isSerf ? readSerfConfig(serfPaths, serfFields) : undefined;
+  if (own === undefined || serf === undefined) return own ?? serf;
+  const ownPlaces = Object.keys(own.values).map((key) => [key, `${own.path}: ${key}`]);
+  return {
+    ...serf,
+    path: serf.isExposed ? serf.path : own.path,
+    isExposed: serf.isExposed || own.isExposed,
+    values: { ...serf.values, ...own.values },
+    places: { ...serf.places, ...Object.fromEntries(ownPlaces) },
+  };
 }
 
 /** Where the command line has another word than the library. */

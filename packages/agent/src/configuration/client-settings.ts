@@ -1,5 +1,5 @@
 /**
- * What commands that ask an agent can be told, by flag or by environment.
+ * The options of commands that use an agent, by flag or environment.
  * @module
  */
 import type { Environment } from "@hearsay/terminal";

@@ -3,6 +3,7 @@
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
+import { nearestName } from "hearsay/kernel";
 import { parseJsonText } from "../files/json-text.ts";
 import { readSmallFile } from "../files/small-file.ts";
 import type { ConfigFile } from "./option-sources.ts";
@@ -26,10 +27,11 @@ export function readConfigFile(path: string, options: readonly OptionSpelling[])
 }
 
 function unknownKey(key: string, options: readonly OptionSpelling[]): string {
-  const simple = (name: string): string => name.replaceAll(/[-_]/gu, "").toLowerCase();
-  const meant = options.find((option) => simple(option.key) === simple(key));
+  if (key === "config") return "a configuration file cannot name another one (config)";
+  const names = options.map((option) => option.key);
+  const meant = nearestName(key.replaceAll(/[-_]/gu, ""), names);
   const advice =
-    meant === undefined ? "hearsay agent --help has them all" : `did you mean ${meant.key}?`;
+    meant === undefined ? "hearsay agent --help has them all" : `did you mean ${meant}?`;
   return `no option is called ${JSON.stringify(key)}; ${advice}`;
 }
 

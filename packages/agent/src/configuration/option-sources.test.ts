@@ -66,7 +66,9 @@ describe("a configuration file", () => {
     [{ httpRate: 1.5 }, 'httpRate: expected a whole number in 1..1000000, got "1.5"'],
     [{ http: "0.0.0.0:80" }, "http: expected a loopback address"],
     [{ "log-level": "warn" }, 'no option is called "log-level"; did you mean logLevel?'],
-    [{ config: "other" }, 'no option is called "config"; hearsay agent --help has them all'],
+    [{ nmae: "a" }, 'no option is called "nmae"; did you mean name?'],
+    [{ nonsense: "a" }, 'no option is called "nonsense"; hearsay agent --help has them all'],
+    [{ config: "other" }, "a configuration file cannot name another one (config)"],
     [[], "expected a JSON object with options as its keys"],
     ["\n", "expected JSON, got an empty file"],
   ])("%j is refused with file, key and rule", (json, message) => {

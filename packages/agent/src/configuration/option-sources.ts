@@ -28,6 +28,8 @@ export interface ConfigFile {
   readonly path: string;
   readonly isExposed: boolean;
   readonly values: Readonly<Record<string, string | readonly string[]>>;
+  /** Where an option is, for messages, if not under its own name in this file. */
+  readonly places?: Readonly<Record<string, string>>;
 }
 
 /** What the fields make of the options with their names. */
@@ -57,7 +59,7 @@ export function parseOptions<F extends Readonly<Record<string, Field<unknown>>>>
   return settings as Settings<F>;
 }
 
-/** What is wrong with an option, under the name by which it was given. */
+/** An invalid option, with the name by which it was given. */
 export function complaint(
   option: OptionSpelling,
   sources: OptionSources,
@@ -94,5 +96,5 @@ function spelled(option: OptionSpelling, { flags, env, file }: OptionSources): s
   const { key, variable } = option;
   if (flags[key] !== undefined) return flag;
   if (variable !== undefined && env[variable]) return variable;
-  return file?.values[key] === undefined ? flag : `${file.path}: ${key}`;
+  return file?.values[key] === undefined ? flag : (file.places?.[key] ?? `${file.path}: ${key}`);
 }

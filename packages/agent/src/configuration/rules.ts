@@ -7,6 +7,7 @@
  * Commands that ask an agent start with these, so they load next to nothing.
  * @module
  */
+import { isIP } from "node:net";
 import { splitHostPort } from "hearsay/kernel";
 import type { HostPort } from "./host-port.ts";
 
@@ -16,10 +17,10 @@ export interface Rule<T> {
   read(text: string): T | undefined;
 }
 
-/** What was given for an option, by flag, variable or file. */
+/** The value given for an option, by flag, variable or file. */
 export type Given = string | readonly string[] | undefined;
 
-/** Makes a setting of what was given for its option. @throws BrokenRule */
+/** Converts the value of an option to a setting. @throws BrokenRule */
 export type Field<T> = (given: Given) => T;
 
 export class BrokenRule extends Error {
@@ -65,7 +66,7 @@ export const ANY_TEXT: Rule<string> = textThat("a text", () => true);
 export function choice<const T extends string>(values: readonly T[]): Rule<T> {
   return {
     expected: `one of ${values.join(", ")}`,
-    read: (text) => values.find((value) => value === text),
+    read: (text) => values.find((value) => value === text.toLowerCase()),
   };
 }
 
@@ -96,13 +97,14 @@ export function wholeNumber(bounds: {
   };
 }
 
-/** `host:port`, with a port. */
-export function hostPort(example: string): Rule<HostPort> {
+/** `host:port`. Behind an IP address, the port may be missing where there is a usual one. */
+export function hostPort(example: string, usualPort?: number): Rule<HostPort> {
   return {
     expected: `host:port, such as ${example}`,
     read: (text) => {
-      const { host, port } = splitHostPort(text) ?? {};
-      return host === undefined || port === undefined ? undefined : { host, port };
+      const { host = "", port = isIP(host) === 0 ? undefined : usualPort } =
+        splitHostPort(text) ?? {};
+      return port === undefined ? undefined : { host, port };
     },
   };
 }

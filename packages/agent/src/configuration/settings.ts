@@ -1,5 +1,5 @@
 /**
- * What commands that need no agent can be told, by flag or by environment.
+ * The options of commands that need no agent, by flag or environment.
  * @module
  */
 import type { Environment } from "@hearsay/terminal";

@@ -3,10 +3,12 @@
  * @module
  */
 
-/** The longest UDP datagram there is. */
+/** Bytes of the largest UDP datagram. */
 export const MAX_PACKET_BYTES = 0xffff;
 
-/** Label, header and the largest user state, each with room to spare; memberlist's own limit is half of it. */
+/**
+ * Bytes of a stream: a label, a header and the largest user state, twice memberlist's own limit.
+ */
 export const MAX_STREAM_BYTES: number = 48 * 1024 * 1024;
 
 /** Spaces, a prefix and a comment may take as much again. */
@@ -14,7 +16,7 @@ export function maxLineChars(maxBytes: number): number {
   return 4 * maxBytes + 1024;
 }
 
-/** What is wrong with a line, in words. */
+/** The fault of a line, in words. */
 export class HexError extends Error {
   override readonly name = "HexError";
 }

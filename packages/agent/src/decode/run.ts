@@ -1,5 +1,5 @@
 /**
- * `hearsay decode`: packets as hex in, what is in them as JSON out, a line for a line.
+ * `hearsay decode`: reads packets as hex and prints their contents as JSON, one line for each.
  * @module
  */
 import { createReadStream } from "node:fs";

@@ -59,7 +59,7 @@ export class AgentProcess {
     });
     this.ended = this.#watchEnd();
     this.ready = this.#watchReady();
-    // Whoever cares awaits it; a process that is ended on purpose before it was up is no mishap.
+    // The caller may await it; a process that is ended on purpose before it was up is no error.
     this.ready.catch(() => {});
   }
 

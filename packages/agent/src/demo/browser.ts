@@ -1,5 +1,5 @@
 /**
- * Opens a page where somebody sits at a desktop.
+ * Opens a page if there is a desktop.
  * @module
  */
 import { spawn } from "node:child_process";

@@ -36,7 +36,7 @@ interface Running {
 
 /** Processes that start at one time: enough to be quick, few enough for two cores. */
 const STARTING_TOGETHER = 4;
-/** Members that a newcomer is told to join. */
+/** Members that a new node joins. */
 const SEEDS = 3;
 /** A leave takes at most this long before the process is killed. */
 const LEAVE_BOUND_MS = 12_000;
@@ -153,7 +153,7 @@ export class Cluster {
     if (node.process !== "running" || node.http === undefined) return false;
     const { text } = this.greetings.begin(node.name);
     const client = new AgentClient(node.http);
-    // Who cannot publish any more is shown as gone, and nobody has heard it.
+    // A node that cannot publish any more is shown as gone, and its message counts as not received.
     client.publish(DEMO_TOPIC, Buffer.from(text)).catch(() => {});
     return true;
   }
@@ -166,14 +166,14 @@ export class Cluster {
       this.map.acknowledge(node.name, value);
       this.#options.onUpdate();
     };
-    // What is not acknowledged was never promised.
+    // A write without acknowledgement was never promised.
     new AgentClient(node.http)
       .setKey(DEMO_MAP, node.name, value, { copies: 1, conflict: undefined })
       .then(done, () => {});
     return value;
   }
 
-  /** Asks it to leave. A paused node could not hear that. */
+  /** Asks it to leave. A paused node could not receive that. */
   leave(node: DemoNode): boolean {
     if (node.process !== "running" || !this.#signal(node, "SIGTERM")) return false;
     this.#set(node, "leaving");
@@ -261,7 +261,7 @@ export class Cluster {
         this.#options.onUpdate();
       },
     });
-    // Who is gone before it has told of itself tells nothing.
+    // A node that ended before it set its state has none.
     new AgentClient(http).setStateKey(DEMO_KEY, agent.pid).catch(() => {});
     this.#set(node, "running");
   }

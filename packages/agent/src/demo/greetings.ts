@@ -1,5 +1,5 @@
 /**
- * The topic of the demo: who has said hello last, and who has heard it.
+ * The topic of the demo: the latest greeting, and which nodes have received it.
  * @module
  */
 /** The topic that every agent of the demo has open. */
@@ -8,9 +8,9 @@ export const DEMO_TOPIC = "demo";
 export interface Greeting {
   readonly origin: string;
   readonly text: string;
-  /** Ms since 1970. */
+  /** When it was published, by the monotonic clock, in ms. */
   readonly at: number;
-  /** Who has heard it, and how many ms later. */
+  /** The nodes that have received it, and after how many ms. */
   readonly heard: Map<string, number>;
 }
 
@@ -25,15 +25,15 @@ export class Greetings {
   /** A new one, to be published by `origin`. */
   begin(origin: string): Greeting {
     const text = `hello ${++this.#count} from ${origin}`;
-    this.#latest = { origin, text, at: Date.now(), heard: new Map() };
+    this.#latest = { origin, text, at: performance.now(), heard: new Map() };
     return this.#latest;
   }
 
-  /** Somebody has heard something: an older greeting is of no interest. */
+  /** A node has received something: an older greeting is ignored. */
   hear(observer: string, text: string): void {
     const greeting = this.#latest;
     if (greeting?.text !== text || greeting.heard.has(observer)) return;
-    greeting.heard.set(observer, Date.now() - greeting.at);
+    greeting.heard.set(observer, Math.round(performance.now() - greeting.at));
   }
 }
 

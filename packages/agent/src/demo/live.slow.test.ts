@@ -5,7 +5,10 @@ import { isRunning, PROCESS_TEST_MS, PROGRAM, until } from "@hearsay/terminal/te
 const hasTmux = spawnSync("tmux", ["-V"]).status === 0;
 if (!hasTmux) console.warn("SKIPPED: the live demo is tested with tmux, and there is none here");
 
-/** A tmux server of each test's own: nobody's sessions are touched, and the one before may still be ending. */
+/**
+ * Each test has a tmux server of its own, so no other sessions are touched, and the previous one
+ * may still be ending.
+ */
 let server = 0;
 
 function tmux(...args: string[]): string {

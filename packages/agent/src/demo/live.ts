@@ -41,7 +41,7 @@ export async function runLive(nodes: number, terminal: LiveTerminal): Promise<nu
 
 class LiveDemo {
   readonly #terminal: LiveTerminal;
-  readonly #startedAt = Date.now();
+  readonly #startedAt = performance.now();
   readonly #model: DemoModel;
   readonly #cluster: Cluster;
   #draw: ReturnType<typeof createLogUpdate>;
@@ -57,7 +57,7 @@ class LiveDemo {
   constructor(terminal: LiveTerminal) {
     this.#terminal = terminal;
     this.#draw = createLogUpdate(terminal.stdout);
-    this.#model = new DemoModel(this.#startedAt);
+    this.#model = new DemoModel(Date.now());
     this.#cluster = new Cluster({
       model: this.#model,
       env: terminal.env,
@@ -122,7 +122,7 @@ class LiveDemo {
       await this.#cluster.form(nodes);
       this.#say("Select a node, press k, and see how the others find out.");
     } catch (error) {
-      this.#say(`Could not start everybody: ${(error as Error).message}`);
+      this.#say(`Could not start all nodes: ${(error as Error).message}`);
     }
   }
 
@@ -155,7 +155,7 @@ class LiveDemo {
 
   /** `1` then `2` in quick succession is 12, where there are so many. */
   #selectDigit(digit: number): void {
-    const now = Date.now();
+    const now = performance.now();
     const isSecond = now - this.#lastDigit.at < DIGITS_MS;
     const both = this.#lastDigit.digit * 10 + digit;
     const number = isSecond && both <= this.#model.nodes.length ? both : digit;
@@ -176,7 +176,7 @@ class LiveDemo {
 
   #greet(): void {
     const node = this.#model.nodes[this.#selected];
-    if (node === undefined) return this.#say("Nobody is selected.");
+    if (node === undefined) return this.#say("No node is selected.");
     if (!this.#cluster.greet(node)) return this.#say(`${node.name} is ${node.process}.`);
     this.#say(() => {
       const { latest } = this.#cluster.greetings;
@@ -186,19 +186,19 @@ class LiveDemo {
 
   #write(): void {
     const node = this.#model.nodes[this.#selected];
-    if (node === undefined) return this.#say("Nobody is selected.");
+    if (node === undefined) return this.#say("No node is selected.");
     const value = this.#cluster.write(node);
     if (value === undefined) return this.#say(`${node.name} is ${node.process}.`);
     this.#say(() => {
       return this.#cluster.map.isAcknowledged(node.name, value)
-        ? `${node.name} has set ${node.name}=${value}, and another node has it: kill whom you like.`
+        ? `${node.name} has set ${node.name}=${value}, and another node has it: you can kill any node.`
         : `${node.name} sets ${node.name}=${value} in the map that all share …`;
     });
   }
 
   #break(what: "kill" | "pause" | "resume" | "leave"): string {
     const node = this.#model.nodes[this.#selected];
-    if (node === undefined) return "Nobody is selected.";
+    if (node === undefined) return "No node is selected.";
     const pid = node.pid;
     const done = this.#cluster[what](node);
     if (!done) return `${node.name} ${refusal(what, node)}`;
@@ -211,7 +211,7 @@ class LiveDemo {
     return told[what];
   }
 
-  /** A message that is a function is told as it is at the time. */
+  /** A message that is a function is called when it is shown. */
   #say(message: string | (() => string)): void {
     this.#message = message;
     this.#soon();
@@ -233,7 +233,7 @@ class LiveDemo {
         model: this.#model,
         selected: this.#selected,
         message: failed === undefined ? message : `${failed.name}: ${failed.complaint}`,
-        elapsedMs: Date.now() - this.#startedAt,
+        elapsedMs: performance.now() - this.#startedAt,
         help: this.#help,
         shared: [`this cluster as a page: ${this.#page?.url}`, ...this.#cluster.shared],
       },
@@ -250,8 +250,7 @@ class LiveDemo {
 }
 
 function refusal(what: "kill" | "pause" | "resume" | "leave", { process }: DemoNode): string {
-  if (process === "paused" && what === "leave")
-    return "is paused and hears nothing: resume it first.";
+  if (process === "paused" && what === "leave") return "is paused: resume it first.";
   if (process === "running" && what === "resume") return "is not paused.";
   if (process === "paused") return "is paused already.";
   return `is ${process}: press s to start it again.`;

@@ -1,5 +1,6 @@
 /**
- * The matrix of the live view: who believes whom to be what, and how each process is.
+ * The matrix of the live view: which state each node sees of each other, and the state of each
+ * process.
  * @module
  */
 import { BELIEF_TINT } from "./line.ts";
@@ -112,7 +113,7 @@ export class Matrix {
   }
 
   #cell({ process, beliefs }: DemoNode, subject: string): Piece {
-    // Who does not run believes nothing; who is paused still believes what it did.
+    // A stopped process sees nothing; a paused one still sees what it did.
     const isObserver = process === "running" || process === "paused" || process === "leaving";
     if (!isObserver) return { text: " ".repeat(this.#cellWidth) };
     const belief = beliefs.get(subject)?.state ?? "unknown";

@@ -1,8 +1,8 @@
 /**
- * What the demo knows: its processes, what each node believes of each, and what has changed.
+ * The data of the demo: its processes, what each node sees of each other, and the latest changes.
  *
- * Nothing here starts a process or writes to a terminal. Beliefs come from the agents' own API, so an
- * observer's row is what that agent would answer, with the reason that it gives.
+ * Nothing here starts a process or writes to a terminal. Beliefs come from the agents' own API, so
+ * an observer's row is what that agent would answer, with the reason that it gives.
  * @module
  */
 import type { MemberJson } from "../http/member-json.ts";
@@ -34,11 +34,11 @@ export interface DemoNode {
   http: string | undefined;
   /** The last words of a process that failed. */
   complaint: string;
-  /** By subject; what is missing is not known. */
+  /** By subject; missing ones are unknown. */
   readonly beliefs: Map<string, { readonly state: Belief; readonly since: number }>;
 }
 
-/** One change of one subject, with everybody who has seen it. */
+/** One change of one subject, with all nodes that have seen it. */
 export interface Change {
   /** Ms since the demo began, when the first observer saw it. */
   readonly at: number;
@@ -52,10 +52,10 @@ export interface Change {
 
 /** Whether the running nodes are of one mind, and whether they are right. */
 export type Verdict =
-  /** Some still start, or nobody runs. */
+  /** Some processes still start, or none runs. */
   | { readonly type: "forming" }
   | { readonly type: "differ"; readonly about: readonly string[] }
-  /** They agree, and somebody among those that they agree on is suspect. */
+  /** All nodes agree, and one of the members is suspect. */
   | { readonly type: "suspicion"; readonly about: readonly string[] }
   /** They agree on something that is no longer so. */
   | { readonly type: "unnoticed"; readonly about: readonly string[] }
@@ -70,9 +70,9 @@ export interface Observation {
   readonly at: number;
 }
 
-/** Changes kept to be shown. */
+/** Changes that the demo remembers. */
 const MAX_CHANGES = 100;
-/** Observers of one change hear of it within this time; later, it is another change. */
+/** Observers see one change within this time; later, it is another change. */
 const SAME_CHANGE_MS = 20_000;
 /** `since` is reckoned anew in every answer and may differ by so much. */
 const SINCE_SLACK_MS = 5;
@@ -112,7 +112,7 @@ export class DemoModel {
     return now - this.#startedAt;
   }
 
-  /** Nodes that somebody believes something of: ours first, then guests that have joined. */
+  /** Nodes in any member list: those of the demo first, then guests that have joined. */
   get subjects(): readonly string[] {
     const names = this.nodes.map(({ name }) => name);
     const known = new Set(names);
@@ -146,7 +146,7 @@ export class DemoModel {
     });
   }
 
-  /** Everybody that an observer knows; whom it has forgotten since is known no more. */
+  /** All members that an observer lists, without those that it has forgotten. */
   observeAll(observer: string, members: readonly MemberJson[]): void {
     for (const member of members) this.observe(observer, member);
     const names = new Set(members.map(({ name }) => name));
@@ -200,8 +200,8 @@ export class DemoModel {
 }
 
 /**
- * The different views of one subject. Not to know of somebody who is gone is no other view: newcomers are
- * not told, and everybody forgets in time.
+ * The different views of one subject. A node that does not list a dead member has no different
+ * view: newcomers do not learn of it, and all nodes forget it in time.
  */
 function viewsOf(subject: string, observers: readonly DemoNode[]): Set<Belief | undefined> {
   const views = new Set(observers.map(({ beliefs }) => beliefs.get(subject)?.state));

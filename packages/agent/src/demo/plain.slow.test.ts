@@ -68,6 +68,25 @@ describe("the demo without a terminal", () => {
     await allGone(toldPids(demo.stdout));
   });
 
+  it(
+    "ends with 0 on Ctrl-C if only its page is still open",
+    { timeout: PROCESS_TEST_MS },
+    async () => {
+      const demo = new Command(["demo", "--nodes", "2"]);
+      await demo.shows(/in a browser: \S+\n/u);
+      const [, url = ""] = /in a browser: (\S+)/u.exec(demo.stdout) ?? [];
+      const page = new AbortController();
+      await until(async () => {
+        const { status } = await fetch(`${url}v1/events`, { signal: page.signal });
+        expect(status).toBe(200);
+      });
+      await demo.shows(/That was the story/u);
+      demo.child.kill("SIGINT");
+      expect((await demo.ended).status, demo.stderr).toBe(0);
+      page.abort();
+    },
+  );
+
   it("killed with -9, takes a paused agent with it", { timeout: PROCESS_TEST_MS }, async () => {
     const demo = new Command(["demo", "--nodes", "3"]);
     await demo.shows(/all 3 agree/u);

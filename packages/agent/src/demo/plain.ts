@@ -1,5 +1,5 @@
 /**
- * The demo without a terminal: the same real cluster, told as a story in lines.
+ * The demo without a terminal: the same real cluster, described in lines.
  *
  *     forming ──▶ all agree ──▶ all hear a hello ──▶ all share a map ──▶ kill -9 ──▶ nothing is lost
  *             ──▶ suspect, dead ──▶ all agree ──▶ leave ──▶ left ──▶ all agree
@@ -27,7 +27,7 @@ export interface PlainTerminal {
 /** Bounds of the steps; detection takes some seconds by design, and busy machines are slow. */
 const FORM_BOUND_MS = 45_000;
 const STEP_BOUND_MS = 45_000;
-/** A page that is loaded anew, or whose agent has ended, is back within this time. */
+/** A page that is loaded again, or whose agent has ended, is back within this time. */
 const RELOAD_MS = 8000;
 
 /** @throws CommandError that says what did not happen */
@@ -40,13 +40,13 @@ class Story {
   readonly #stdout: Output;
   readonly #model: DemoModel;
   readonly #cluster: Cluster;
-  readonly #startedAt = Date.now();
-  /** Node whose changes are told at present. */
+  readonly #startedAt = performance.now();
+  /** The node whose changes are printed at present. */
   #about: DemoNode | undefined;
   /** States of it that each observer has seen. */
   #seen = new Map<string, Set<Belief>>();
   #check: () => void = () => {};
-  #interrupt: (error: Error) => void = () => {};
+  #onSignal: (signal: NodeJS.Signals) => void = () => {};
 
   constructor({ stdout, env }: PlainTerminal) {
     this.#stdout = stdout;
@@ -56,11 +56,11 @@ class Story {
 
   async tell(nodes: number): Promise<number> {
     const interrupted = new Promise<never>((_resolve, reject) => {
-      this.#interrupt = reject;
+      this.#onSignal = (signal) => {
+        reject(new CommandError(`${signal} before the story was at its end`));
+      };
     });
-    const onSignal = (signal: NodeJS.Signals): void => {
-      this.#interrupt(new CommandError(`${signal} before the story was at its end`));
-    };
+    const onSignal = (signal: NodeJS.Signals): void => this.#onSignal(signal);
     const onExit = (): void => this.#cluster.endNow();
     const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
     for (const signal of signals) process.on(signal, onSignal);
@@ -95,6 +95,7 @@ class Story {
       "\nThat was the story. The page is still open: close it, or press Ctrl-C, to end the demo.",
     );
     await new Promise<void>((resolve) => {
+      this.#onSignal = () => resolve();
       page.onUnwatched = () => setTimeout(() => page.watchers === 0 && resolve(), RELOAD_MS);
     });
   }
@@ -154,7 +155,7 @@ class Story {
     this.#line(words());
   }
 
-  /** Of all that run, and of nobody who is gone. */
+  /** Of all running nodes, without dead ones. */
   async #readByAll(): Promise<void> {
     const words = (): string => stateWords(this.#cluster.state, this.#cluster.processes);
     const isSame = (): boolean => this.#cluster.state.behind(this.#cluster.processes).length === 0;
@@ -250,7 +251,7 @@ class Story {
   }
 
   #seconds(): string {
-    return ((Date.now() - this.#startedAt) / 1000).toFixed(2);
+    return ((performance.now() - this.#startedAt) / 1000).toFixed(2);
   }
 }
 

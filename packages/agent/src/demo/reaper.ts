@@ -1,7 +1,7 @@
 /**
  * Ends the demo's agents when the demo itself has no chance to: after a kill -9, or a crash.
  *
- *     demo ── "+4711", "-4711" ──▶ reaper        end of input: SIGKILL for everybody still listed
+ *     demo ── "+4711", "-4711" ──▶ reaper        end of input: SIGKILL for all agents still listed
  *
  * A process of its own, in a session of its own, because a paused agent can do nothing for itself.
  * @module

@@ -1,5 +1,5 @@
 /**
- * The map of the demo: what was set in it and acknowledged, and what each agent has of it.
+ * The map of the demo: acknowledged writes, and the copy of each agent.
  * @module
  */
 import type { MapChangeJson } from "../http/map-json.ts";
@@ -13,7 +13,7 @@ export class SharedMap {
   readonly #acknowledged = new Map<string, number>();
   readonly #copies = new Map<string, Map<string, unknown>>();
 
-  /** The next value that somebody sets. */
+  /** The next value for a write. */
   next(): number {
     return ++this.#count;
   }

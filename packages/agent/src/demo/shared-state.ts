@@ -1,5 +1,6 @@
 /**
- * What each agent of the demo tells of itself, and what every other one reads of it: a key that dies with its process.
+ * The state that each agent of the demo sets, and that all others read: a key that ends with its
+ * process.
  * @module
  */
 import type { StateChangeJson } from "../http/state-routes.ts";
@@ -10,7 +11,7 @@ export const DEMO_KEY = "pid";
 /** So many are named; of more it is said how many there are. */
 const MOST_NAMED = 5;
 
-/** Who runs, by name, and who has ended; who stands still is neither. */
+/** Running processes by name, and ended ones; paused ones are neither. */
 export interface Processes {
   readonly running: ReadonlyMap<string, number | undefined>;
   readonly gone: readonly string[];
@@ -41,7 +42,9 @@ export class SharedState {
     }
   }
 
-  /** Those who do not read of every process that runs what it is, or read of one that is gone. */
+  /**
+   * Agents that do not have the state of every running process, or still have that of a dead one.
+   */
   behind({ running, gone }: Processes): string[] {
     return [...running.keys()].filter((observer) => {
       const copy = this.#copies.get(observer);

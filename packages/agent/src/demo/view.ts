@@ -43,6 +43,7 @@ const VERDICT_TINT: Readonly<Record<Verdict["type"], Tint>> = {
 /** Lines that are neither rows of the matrix nor changes: title, headings, legend, keys and space. */
 const FRAME_LINES = 8;
 const MIN_CHANGES = 3;
+/** Changes that the demo shows. */
 const MAX_CHANGES = 12;
 const MIN_NODES = 3;
 /** Narrower terminals get the keys without their meanings. */
@@ -119,7 +120,7 @@ function changeLines(
   return [heading, ...lines, ...blank];
 }
 
-/** Who has seen it too stays readable; the reason gives way. */
+/** The observers stay readable; the reason is shortened. */
 function changeLine(change: Change, names: number, columns: number, symbols: Symbols): Line {
   const { at, subject, state, observers, reason } = change;
   const time = ` ${(at / 1000).toFixed(1).padStart(6)}s  `;
@@ -141,7 +142,7 @@ function helpLines({ model }: ViewState, room: number): Line[] {
   const door = model.running[0];
   const lines =
     door === undefined
-      ? ["Nobody runs: press s to start somebody."]
+      ? ["No node runs: press s to start one."]
       : invitation(door.address ?? "", door.http ?? "");
   const shown = lines.length > room ? lines.filter((line) => line !== "") : lines;
   const padded = Array.from({ length: Math.max(room, 1) }, (_, i) => shown[i] ?? "");

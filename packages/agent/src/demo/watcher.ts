@@ -1,6 +1,6 @@
 /**
- * What one agent believes and hears, read from its API: its events and the demo's topic as they come, and now and
- * then everything.
+ * The view of one agent, read from its API: its events and the demo's topic as they come, and
+ * everything from time to time.
  *
  * Events bring every change at once; the list brings what has no event, which is that a member long
  * gone has been forgotten.
@@ -28,11 +28,11 @@ export interface WatcherListener {
   members(members: readonly MemberJson[]): void;
   /** What the memory of all processes comes to. */
   memory(result: AggregateJson): void;
-  /** Somebody has published this text on the demo's topic. */
+  /** A node has published this text on the demo's topic. */
   greeting(text: string): void;
   /** The demo's map has changed there, or this is all of it. */
   change(change: MapChangeJson): void;
-  /** Somebody has told of itself there, or is gone; or this is all of it. */
+  /** A node has set its state there, or is gone; or this is the complete state. */
   told(change: StateChangeJson): void;
 }
 
@@ -71,7 +71,7 @@ export class Watcher {
         const answer = await request(this.#http, { method: "GET", path: `/v1/${path}`, signal });
         for await (const { data } of readEvents(answer)) take(data);
       } catch {
-        // The agent is gone or going; whoever started it knows and stops us.
+        // The agent is gone or ends; the code that started it knows and stops the watcher.
       }
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }
@@ -114,7 +114,7 @@ export class Watcher {
       const list = await jsonOf(answer);
       if (isMembers(list) && !this.#stop.signal.aborted) this.#listener.members(list.members);
     } catch {
-      // Paused, or gone: the next list will tell.
+      // Paused, or gone: the next list will show it.
     }
     if (this.#stop.signal.aborted) return;
     this.#timer = setTimeout(() => void this.#list(), LIST_INTERVAL_MS);

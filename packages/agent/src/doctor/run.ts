@@ -1,5 +1,5 @@
 /**
- * `hearsay doctor`: asks agents what they see and try, and says what is wrong, with the cure.
+ * `hearsay doctor`: collects the reports of agents, and prints the problems with their cures.
  *
  *     --http a --http b ─▶ awake? ─▶ examination ─▶ reports ─┐
  *                            └─ no answer ─▶ silent ─────────┴─▶ diagnose ─▶ sentences, or JSON
@@ -8,7 +8,7 @@
  * @module
  */
 import { diagnose } from "hearsay";
-import type { Finding, NodeReport, Observations } from "hearsay";
+import type { DiagnoseOptions, Finding, NodeReport, Observations } from "hearsay";
 import { EXIT } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
@@ -18,18 +18,22 @@ import { doctorSettings } from "../configuration/client-settings.ts";
 import { readToken } from "../secrets/token.ts";
 
 /**
- * @returns the exit status: 3 if there is a finding
+ * @returns the exit status: 3 if there is a finding that is more than a note
  * @throws UsageError, CommandError
  */
-export async function runDoctor(flags: Flags, { env, stdout }: Terminal): Promise<number> {
+export async function runDoctor(
+  flags: Flags,
+  { env, stdout }: Terminal,
+  options: DiagnoseOptions = {},
+): Promise<number> {
   const settings = doctorSettings(flags, env);
   const { token } = readToken(settings);
   const clients = settings.http.map((at) => new AgentClient(at, token));
   const observations = await observe(clients);
-  const findings = diagnose(observations);
+  const findings = diagnose(observations, options);
   const isJson = flags["json"] === true;
   stdout.write(isJson ? json(observations, findings) : words(observations, findings));
-  return findings.length === 0 ? EXIT.ok : EXIT.found;
+  return findings.every(({ isNote }) => isNote) ? EXIT.ok : EXIT.found;
 }
 
 /** @throws CommandError when no agent is there at all */
@@ -54,11 +58,14 @@ function json(observations: Observations, findings: readonly Finding[]): string 
 function words({ reports, silent }: Observations, findings: readonly Finding[]): string {
   const tried = new Set(reports.flatMap(({ paths }) => paths.map(({ name }) => name))).size;
   const asked = `${count(reports.length + silent.length, "agent")} asked, ${count(tried, "member")} tried`;
-  if (findings.length === 0) return `Nothing is wrong that can be seen from here: ${asked}.\n`;
-  const told = findings.map(({ code, sentence, cure }) => {
-    return `${code}: ${printable(sentence)}\n  ${printable(cure)}`;
+  if (findings.length === 0) return `No problem found: ${asked}.\n`;
+  const told = findings.map(({ code, sentence, cure, isNote }) => {
+    return `${isNote ? "note, " : ""}${code}: ${printable(sentence)}\n  ${printable(cure)}`;
   });
-  return `${told.join("\n\n")}\n\n${count(findings.length, "finding")}: ${asked}.\n`;
+  const notes = findings.filter(({ isNote }) => isNote).length;
+  const sum =
+    notes === findings.length ? "Nothing new is wrong" : count(findings.length - notes, "finding");
+  return `${told.join("\n\n")}\n\n${sum}${notes === 0 ? "" : `, ${count(notes, "note")}`}: ${asked}.\n`;
 }
 
 function count(n: number, what: string): string {

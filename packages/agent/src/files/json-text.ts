@@ -1,6 +1,7 @@
 /**
- * JSON as people write it: with comments, and with a comma after the last value. What is ambiguous or wrong is refused with its
- * place and cause; no message quotes the text, because it may hold a key.
+ * JSON as people write it: with comments, and with a comma after the last value. Ambiguous or
+ * invalid text is refused with its place and cause; no message quotes the text, because it may
+ * contain a key.
  * @module
  */
 import { parseTree, printParseErrorCode } from "jsonc-parser";

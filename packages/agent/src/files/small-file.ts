@@ -1,21 +1,28 @@
 /**
- * Files that an operator gives: read whole, of bounded size, with a look at who else may read them.
+ * Reads small files of an operator completely, and checks which other users can read them.
  *
- * Nothing that is thrown here shows what is in the file.
+ * Errors never contain text of the file.
  * @module
  */
 import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
 import { UsageError } from "@hearsay/terminal";
 import { fileText } from "@hearsay/terminal/file-text";
 
-const GROUP_AND_OTHERS = 0o077;
+const GROUP = 0o070;
+const OTHERS = 0o007;
 
-/** Far more than the largest keyring or configuration. */
+/**
+ * Largest configuration, key or token file. A command that is given a larger one ends with status
+ * 2.
+ */
 const MAX_FILE_BYTES = 64 * 1024;
 
 export interface SmallFile {
   readonly text: string;
-  /** Whether others than its owner may read it; never on Windows, whose modes say nothing. */
+  /**
+   * Whether other users than its owner and this process can read it; never on Windows, whose modes
+   * do not show that.
+   */
   readonly isExposed: boolean;
 }
 
@@ -28,21 +35,31 @@ export function readSmallFile(option: string, file: string): SmallFile | undefin
   let descriptor: number | undefined;
   try {
     descriptor = openSync(file, "r");
-    const { mode, size } = fstatSync(descriptor);
+    const { mode, size, uid } = fstatSync(descriptor);
     refuseLarge(option, file, size);
     const bytes = readFileSync(descriptor);
     // A pipe has no size before it is read.
     refuseLarge(option, file, bytes.length);
-    const isExposed = process.platform !== "win32" && (mode & GROUP_AND_OTHERS) !== 0;
-    return { text: fileText(file, bytes), isExposed };
+    return { text: fileText(file, bytes), isExposed: isOpenToOthers(mode, uid) };
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === "ENOENT") return undefined;
     if (code === undefined) throw error;
-    throw new UsageError(`${option}: cannot read ${file}: ${message}`);
+    const cure = code === "EACCES" ? `. The agent runs as user ${userId()}: chown the file` : "";
+    throw new UsageError(`${option}: cannot read ${file}: ${message}${cure}`);
   } finally {
     if (descriptor !== undefined) closeSync(descriptor);
   }
+}
+
+/** A file of another user that this process may read was given to it, by its group or by systemd's credentials. */
+function isOpenToOthers(mode: number, owner: number): boolean {
+  if (process.platform === "win32") return false;
+  return (mode & (owner === userId() ? GROUP | OTHERS : OTHERS)) !== 0;
+}
+
+function userId(): number | undefined {
+  return process.geteuid?.();
 }
 
 function refuseLarge(option: string, file: string, bytes: number): void {
@@ -51,13 +68,15 @@ function refuseLarge(option: string, file: string, bytes: number): void {
   throw new UsageError(`${option}: expected ${rule}, ${file} has ${bytes}`);
 }
 
-/** What to tell whoever runs the agent of a file with secrets in it that others may read. */
+/** The warning about a file with secrets that other users can read. */
 export function exposure(
   file: string,
   what: string,
   { isExposed }: Pick<SmallFile, "isExposed">,
 ): string[] {
   return isExposed
-    ? [`others than its owner may read ${file}, which has ${what} in it: chmod 600`]
+    ? [
+        `other users can read ${file}, which has ${what} in it: chmod 600, and chown it to the agent's user`,
+      ]
     : [];
 }

@@ -1,8 +1,9 @@
 /**
  * The keys of a running agent: the node's, and the keyring file that outlives it.
  *
- * The node tells fingerprints and never a key, so the texts are held here, to be written to the file. Outside
- * nothing but fingerprints is seen, and changes are asked for by them, except for the one key that is new.
+ * The node returns fingerprints and never a key, so the texts are kept here, to write them to the
+ * file. All other code sees only fingerprints, and uses them to request changes, except for a new
+ * key.
  * @module
  */
 import { HearsayError } from "hearsay";

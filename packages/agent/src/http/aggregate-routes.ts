@@ -1,10 +1,13 @@
 /**
  * Aggregates over HTTP: what numbers of all nodes come to.
  *
- *     GET /v1/aggregates                    those that are defined here, with their latest results
- *     GET /v1/aggregates/:aggregate         the next result: some seconds
- *     GET /v1/aggregates/:aggregate/results results as they come, as server-sent events
+ *     GET  /v1/aggregates                    those that are defined here, with their latest results
+ *     GET  /v1/aggregates/:aggregate         the latest result
+ *     POST /v1/aggregates/:aggregate         asks all nodes, and answers with the next result: some seconds
+ *     GET  /v1/aggregates/:aggregate/results results as they come, as server-sent events
  *
+ * An aggregate on demand sleeps until a node needs it. Reading the latest result wakes no node; a
+ * stream keeps the aggregate awake while it is open.
  * @module
  */
 import { HearsayError, quantileOf } from "hearsay";
@@ -13,19 +16,19 @@ import * as z from "zod";
 import { ApiError } from "./errors.ts";
 import { EventStream, frame } from "./event-stream.ts";
 import { mapped } from "./mapped.ts";
-import { eventsRoute, readingRoute } from "./route.ts";
+import { actionRoute, eventsRoute, readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
 
 /** What aggregates need of a node. */
 export type AggregateNode = Pick<HearsayNode, "aggregates">;
 
-/** Two epochs of four seconds for one that wakes up, and some more. */
+/** Two epochs of four seconds for one that wakes up, and some more. An older result is history. */
 const RESULT_BOUND_MS = 13_000;
 /** Results that wait for a slow reader of one stream. */
 const RESULT_BUFFER = 16;
 
-/** Numbers that cannot be told yet are left out. */
+/** Numbers that are not known yet are left out. */
 const resultSchema = z.object({
   aggregate: z.string(),
   epoch: z.number(),
@@ -77,7 +80,16 @@ export function aggregateRoutes(node: AggregateNode, slots: StreamSlots): readon
       method: "GET",
       path: "/v1/aggregates/{aggregate}",
       operation: "getAggregate",
-      summary: "the next result of an aggregate",
+      summary: "the latest result of an aggregate",
+      answer: aggregateSchema,
+      errors: ["ERR_NOT_FOUND", "ERR_TIMEOUT"],
+      handle: ({ params: { aggregate } }) => jsonOf(latestOf(find(node, aggregate))),
+    }),
+    actionRoute({
+      method: "POST",
+      path: "/v1/aggregates/{aggregate}",
+      operation: "computeAggregate",
+      summary: "ask all nodes for their values, and answer with the next result",
       answer: aggregateSchema,
       errors: ["ERR_NOT_FOUND", "ERR_TIMEOUT"],
       handle: async ({ params: { aggregate } }) => jsonOf(await nextOf(find(node, aggregate))),
@@ -113,14 +125,24 @@ function viewOf(aggregate: Aggregate): z.output<typeof aggregatesSchema>["aggreg
   return { name: aggregate.name, ...(result && { result: jsonOf(result) }) };
 }
 
+/** @throws HearsayError `ERR_TIMEOUT` if there is none, or only an old one */
+function latestOf(aggregate: Aggregate): AggregateResult {
+  const result = aggregate.result();
+  if (result !== undefined && result.ageMs <= RESULT_BOUND_MS) return result;
+  const [message, cure] = [noResult(aggregate), "send the same request as POST to ask all nodes"];
+  throw new HearsayError("ERR_TIMEOUT", `${message}; ${cure}`);
+}
+
+function noResult({ name }: Aggregate): string {
+  return `no result of ${name} within ${RESULT_BOUND_MS / 1000} s`;
+}
+
 /** @throws HearsayError `ERR_TIMEOUT` */
 async function nextOf(aggregate: Aggregate): Promise<AggregateResult> {
   let timer: NodeJS.Timeout | undefined;
   const bound = new Promise<never>((_resolve, reject) => {
-    timer = setTimeout(() => {
-      const message = `no result of ${aggregate.name} within ${RESULT_BOUND_MS / 1000} s`;
-      reject(new HearsayError("ERR_TIMEOUT", message));
-    }, RESULT_BOUND_MS);
+    const late = (): void => reject(new HearsayError("ERR_TIMEOUT", noResult(aggregate)));
+    timer = setTimeout(late, RESULT_BOUND_MS);
   });
   try {
     return await Promise.race([aggregate.next(), bound]);
@@ -136,7 +158,7 @@ function jsonOf(result: AggregateResult): AggregateJson {
     p90: quantileOf(sketch, 0.9, result),
     p99: quantileOf(sketch, 0.99, result),
   };
-  // What is `undefined` JSON leaves out; it has no word for the infinite.
+  // JSON leaves out `undefined`, and has no infinite numbers.
   const error = Number.isFinite(meanError) ? { meanError } : {};
   return { ...numbers, ...error, ...quantiles };
 }

@@ -4,7 +4,7 @@
  *     request ──▶ guard ──▶ router ──▶ route ──▶ answer
  *                   └─────────┴──────────┴─────▶ {"error": {"code", "message"}}
  *
- * Which routes there are is told by `/openapi.json`, which is made of their schemas, and in docs/http-api.md.
+ * `/openapi.json`, which is made from the schemas, and docs/agent-reference.md list the routes.
  * @module
  */
 import type { HearsayNode, Logger } from "hearsay";
@@ -25,6 +25,8 @@ import { Guard } from "./guard.ts";
 import type { Access } from "./guard.ts";
 import { historyRoutes } from "./history-routes.ts";
 import { keyRoutes } from "./key-routes.ts";
+import { serfRoutes } from "./serf-routes.ts";
+import type { SerfNode } from "./serf-routes.ts";
 import { setRoutes } from "./set-routes.ts";
 import type { SetNode } from "./set-routes.ts";
 import { stateRoutes } from "./state-routes.ts";
@@ -49,14 +51,18 @@ export type ApiNode = MemberNode &
   MapNode &
   SetNode &
   StateNode &
+  SerfNode &
   Pick<HearsayNode, "events" | "name"> & { readonly keys: NodeKeyring };
 
 export interface ApiOptions {
   /** Called when a leave that came over HTTP has been said; the answer is sent after it. */
   readonly onLeft?: () => void;
-  /** @default the node's own, which nobody knows the texts of, so that none of them can be used or removed */
+  /**
+   * @default the node's own keys, whose texts are unknown, so that none of them can be used or
+   * removed
+   */
   readonly keys?: AgentKeys;
-  readonly logger?: Pick<Logger, "error">;
+  readonly logger?: Pick<Logger, "error"> & Partial<Pick<Logger, "info">>;
   /** @default programs of this machine */
   readonly access?: Access;
   /** Members that must have been alive at one time before `/ready` says so. @default 1, the node itself */
@@ -71,11 +77,11 @@ export interface Api {
   readonly routes: readonly Route[];
   /** Never rejects. */
   handle(request: ApiRequest): Promise<Answer> | Answer;
-  /** The same for whoever has a `Request`. */
+  /** The same for callers with a `Request`. */
   fetch(request: Request): Promise<Response>;
 }
 
-/** Event streams at one time. */
+/** Event streams open at the same time. More are refused with `ERR_TOO_MANY_STREAMS`. */
 export const MAX_EVENT_STREAMS = 64;
 
 export function createApi(node: ApiNode, options: ApiOptions = {}): Api {
@@ -83,18 +89,19 @@ export function createApi(node: ApiNode, options: ApiOptions = {}): Api {
   const requests = new Map<number, number>();
   const ring = new EventRing();
   void ring.fill(node.events({ maxEvents: EVENT_RING }));
-  const history = new DayHistory(node.name);
+  const history = new DayHistory(node.name, performance.now());
   void history.fill(node.events({ maxEvents: EVENT_RING }));
   const { readyMembers = 1 } = options;
   const routes: Route[] = [
     ...agentRoutes(node, { ring, slots, requests, readyMembers }),
-    ...memberRoutes(node, () => options.onLeft?.()),
+    ...memberRoutes(node, () => options.onLeft?.(), options.logger),
     ...historyRoutes(history),
     ...viewRoutes(node, options.views ?? new MemberViews()),
     ...examinationRoutes(node),
     ...topicRoutes(node, slots),
     ...mapRoutes(node, slots),
     ...setRoutes(node),
+    ...serfRoutes(node),
     ...aggregateRoutes(node, slots),
     ...stateRoutes(node, slots),
     ...keyRoutes(options.keys ?? new AgentKeys(node.keys)),
@@ -151,7 +158,7 @@ function headersOf(status: number): Answer["headers"] {
   return status === 429 ? { ...type, "retry-after": "1" } : type;
 }
 
-/** The document is made when somebody asks for it, and what makes it is loaded then. */
+/** The document and the code that makes it are loaded on request. */
 function openApiRoute(routes: readonly Route[]): Route {
   return readingRoute({
     method: "GET",

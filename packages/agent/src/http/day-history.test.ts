@@ -12,8 +12,8 @@ function event(type: "join" | "fail" | "leave" | "suspect", name: string): Hears
 
 describe("the history of a day", () => {
   it("counts who came and went, some seconds at a time", () => {
-    const history = new DayHistory("a");
-    const t = Date.now();
+    const t = 1000;
+    const history = new DayHistory("a", t);
     for (const name of ["a", "b", "c"]) history.note(event("join", name), t);
     history.note(event("suspect", "b"), t + 1);
     history.note(event("fail", "b"), t + 5 * MINUTE);
@@ -28,8 +28,8 @@ describe("the history of a day", () => {
   });
 
   it("keeps a day, and the state at its beginning", () => {
-    const history = new DayHistory("a");
-    const t = Date.now();
+    const t = 1000;
+    const history = new DayHistory("a", t);
     for (let i = 0; i < 3 * 1440; i++) {
       history.note(event(i % 2 === 0 ? "join" : "fail", "b"), t + i * MINUTE);
     }
@@ -39,13 +39,5 @@ describe("the history of a day", () => {
     expect(history.changes(now + 10 * DAY_MS)).toHaveLength(1);
     expect(history.since(now)).toBe(now - DAY_MS);
     expect(history.latest).toHaveLength(LATEST_EVENTS);
-  });
-
-  it("bears a clock that is set back", () => {
-    const history = new DayHistory("a");
-    const t = Date.now();
-    history.note(event("join", "b"), t);
-    history.note(event("fail", "b"), t - DAY_MS);
-    expect(history.changes(t)).toEqual([{ at: t, members: 1, joined: 1, died: 1, left: 0 }]);
   });
 });

@@ -1,10 +1,11 @@
 /**
- * The last 24 hours of the cluster as this node has seen them: how many members there were, who came and went.
+ * The last 24 hours of the cluster as this node has seen them: the number of members, and those
+ * that came and went.
  *
  *     events ──▶ changes   [ 13:58  12 members, 1 died ] [ 14:03  13 members, 1 joined ]    those of some seconds together
  *           └──▶ latest    the last events about members
  *
- * Both are bounded, however much happens.
+ * Both are bounded, however much happens. Times are those of the node's clock, in ms: a wall clock may be set.
  * @module
  */
 import type { HearsayEvent } from "hearsay";
@@ -14,13 +15,13 @@ const FINE_MS = 5000;
 /** and where there are this many already, within this time. */
 const FINE_CHANGES = 500;
 const COARSE_MS = 60_000;
-/** What is older is forgotten. */
+/** Older data is removed. */
 export const DAY_MS: number = 24 * 60 * COARSE_MS;
 /** The newest events about members. */
 export const LATEST_EVENTS = 50;
 
 export interface HistoryChange {
-  /** When it begins, with the first change, in ms of the wall clock. */
+  /** When it begins, with the first change. */
   readonly at: number;
   /** Members alive or suspect after it, this node included. */
   members: number;
@@ -31,7 +32,7 @@ export interface HistoryChange {
 
 export interface LatestEvent {
   readonly event: HearsayEvent;
-  readonly seenAt: string;
+  readonly seenAt: number;
 }
 
 /** Changes of tags and messages of programs are no news for an operator. */
@@ -49,18 +50,19 @@ const TOLD: ReadonlySet<HearsayEvent["type"]> = new Set([
 
 export class DayHistory {
   readonly #name: string;
-  readonly #startedAt = Date.now();
+  readonly #startedAt: number;
   /** The others that are alive or suspect: one that is declared gone after its death does not go twice. */
   readonly #present = new Set<string>();
   readonly #changes: HistoryChange[] = [];
   readonly #latest: LatestEvent[] = [];
 
   /** @param name of this node, which is always there */
-  constructor(name: string) {
+  constructor(name: string, now: number) {
     this.#name = name;
+    this.#startedAt = now;
   }
 
-  /** From when on the history is whole, in ms of the wall clock. */
+  /** From when on the history is whole. */
   since(now: number): number {
     return Math.max(this.#startedAt, now - DAY_MS);
   }
@@ -78,12 +80,14 @@ export class DayHistory {
 
   /** Takes in all events, to their end. */
   async fill(events: AsyncIterable<HearsayEvent | { readonly type: "missed" }>): Promise<void> {
-    for await (const event of events) if (event.type !== "missed") this.note(event, Date.now());
+    for await (const event of events) {
+      if (event.type !== "missed") this.note(event, performance.now());
+    }
   }
 
   note(event: HearsayEvent, now: number): void {
     if (!TOLD.has(event.type)) return;
-    this.#latest.push({ event, seenAt: new Date(now).toISOString() });
+    this.#latest.push({ event, seenAt: now });
     if (this.#latest.length > LATEST_EVENTS) this.#latest.shift();
     if (event.type !== "join" && event.type !== "fail" && event.type !== "leave") return;
     const { name } = event.member;
@@ -103,7 +107,6 @@ export class DayHistory {
 
   #change(now: number): HistoryChange {
     const last = this.#changes.at(-1);
-    // A clock that was set back does not turn the order round.
     const width = this.#changes.length < FINE_CHANGES ? FINE_MS : COARSE_MS;
     if (last !== undefined && now < last.at + width) return last;
     this.#forget(now);

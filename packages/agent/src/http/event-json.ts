@@ -8,7 +8,10 @@ import { memberJson, memberSchema, reasonJson, reasonSchema, wallClock } from ".
 
 const at = z.iso.datetime();
 
-/** What came of a member: `member` as it was after the event, and the reason of the event itself. */
+/**
+ * A change of a member: `member` is its state after the event, and `reason` that of the event
+ * itself.
+ */
 const memberEventSchema = z.object({
   type: z.enum(["join", "suspect", "alive", "update", "leave", "fail"]),
   at,
@@ -92,12 +95,14 @@ export const eventSchema = z.discriminatedUnion("type", [
     map: z.string(),
     from: z.string().nullable(),
   }),
+  /** The agent knows its cluster: it has joined others, is the first of them, or no seed has answered for a while. */
+  z.object({ type: z.literal("ready"), at, by: z.enum(["joined", "first", "alone"]) }),
   z.object({ type: z.literal("trouble"), at, message: z.string() }),
   /** An event of a protocol that this API does not know. */
   z.object({ type: z.literal("tenant"), at, event: z.string() }),
   /**
-   * So many events are lost to the reader, who was too slow or away for too long; `null` where nobody knows how many, since
-   * the agent has restarted. The members as they are come next.
+   * The number of events that a slow or absent reader has lost; `null` if it is unknown, because
+   * the agent has restarted. The present members follow.
    */
   z.object({ type: z.literal("missed"), at, count: z.number().nullable() }),
 ]);
@@ -121,6 +126,8 @@ export function eventJson(
       return { type: "trouble", at: seenAt, message: event.error.message };
     case "mapReady":
       return { type: "mapReady", at: seenAt, map: event.map, from: event.from ?? null };
+    case "ready":
+      return { type: "ready", at: seenAt, by: event.by };
     case "tenant":
       return { type: "tenant", at: seenAt, event: event.event.type };
     case "neighbourUp":

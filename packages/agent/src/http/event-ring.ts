@@ -5,8 +5,9 @@
  *              oldest       newest   ──▶ one that comes back with 18 (Last-Event-ID): 19, 20, …
  *                                    ──▶ one that comes back with 3: missed, the members as they are, 23, …
  *
- * The ring is bounded, and nothing is kept for a reader: one that is too slow for it is told so, and begins anew with
- * the members as they are. An id is `run-number`; the run tells ids of this agent from those before its restart.
+ * The ring has a limit, and no reader has a buffer of its own: a reader that is too slow gets
+ * `missed`, and continues with the present members. An id is `run-number`; the run distinguishes
+ * ids of this agent from those before its restart.
  * @module
  */
 import type { HearsayEvent } from "hearsay";
@@ -14,9 +15,9 @@ import { eventJson } from "./event-json.ts";
 import type { EventJson } from "./event-json.ts";
 import { frame } from "./event-stream.ts";
 
-/** Events that are kept for readers who lag or come back. */
+/** Events kept for readers that are slow or return. */
 export const EVENT_RING = 1024;
-/** Bytes of those, roughly: payloads, and 512 for what is around each. */
+/** Approximate bytes of these: payloads, and 512 for each event. */
 export const EVENT_RING_BYTES = 4 << 20;
 
 const EVENT_BYTES = 512;
@@ -62,7 +63,7 @@ export class EventRing {
   }
 
   /**
-   * The frames of a stream: what came after `lastId`, or the members as they are, and then what happens.
+   * The frames of a stream: the events after `lastId`, or the present members, and then new events.
    * @param members made anew whenever a reader begins with it
    */
   read(lastId: string | undefined, members: () => EventJson): AsyncIterator<string, void> {
@@ -129,7 +130,7 @@ class RingReader implements AsyncIterator<string, void> {
   readonly #members: () => EventJson;
   /** The newest event that the reader has; none before it has the members. */
   #last: number | undefined;
-  /** What it is told before the members: how many events are lost to it, `null` where nobody knows. */
+  /** The frame before the members: the number of lost events, or `null` if it is unknown. */
   #lost: number | null | undefined;
   #hasEnded = false;
   #wake = (): void => {};

@@ -4,8 +4,8 @@
  *     frames ──next──▶ EventStream ──▶ socket
  *                        return, when the client goes, ends the frames, too
  *
- * Whoever writes to the socket asks for the next frame when there is room for it. What comes meanwhile waits where
- * the events come from, which is bounded and says how much it had to drop.
+ * The socket's writer asks for the next frame when there is room for it. New events wait at their
+ * source, which has a limit and counts what it had to drop.
  * @module
  */
 

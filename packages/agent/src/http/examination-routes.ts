@@ -23,16 +23,16 @@ export const reportSchema = z.object({
       name: z.string(),
       address: z.string(),
       state: z.enum(["alive", "suspect", "dead", "left"]),
-      /** Since it is so. Agents of earlier versions do not tell. */
+      /** Since this time. Agents of earlier versions do not report it. */
       agoMs: z.number().optional(),
     }),
   ),
-  /** What came of the trials. */
+  /** The results of the trials. */
   paths: z.array(
     z.object({
       name: z.string(),
       address: z.string(),
-      /** Small pings by UDP. None are sent where one of the two speaks TCP alone. */
+      /** Small pings by UDP. None are sent if one of the two uses TCP only. */
       packets: pingsSchema,
       /** The same in packets as large as the node ever sends. */
       largePackets: pingsSchema,
@@ -65,7 +65,7 @@ export const reportSchema = z.object({
     z.object({ reason: z.string(), from: z.string(), count: z.number(), agoMs: z.number() }),
   ),
   pauses: z.array(z.object({ ms: z.number(), agoMs: z.number() })),
-  /** Maps whose snapshots cannot be read or written now. */
+  /** Maps whose snapshots cannot be read or written at present. */
   snapshots: z
     .array(z.object({ map: z.string(), act: z.enum(["read", "write"]), reason: z.string() }))
     .optional(),

@@ -4,6 +4,7 @@
  */
 import type { Explanation, HistoryEntry } from "hearsay";
 import * as z from "zod";
+import { stepSchema, stepsTo } from "./explain-steps.ts";
 import { memberJson, memberSchema, reasonJson, reasonSchema, wallClock } from "./member-json.ts";
 
 const at = z.iso.datetime();
@@ -17,6 +18,8 @@ const changeSchema = z.object({
   incarnation: z.number(),
   address: z.string(),
   reason: reasonSchema,
+  /** What led to it, oldest first. */
+  steps: z.array(stepSchema),
 });
 
 export const explanationSchema = z.object({
@@ -74,7 +77,15 @@ export function explanationJson(
 
 function changeJson(entry: HistoryEntry): ExplanationJson["history"][number] {
   const { type, state, incarnation, address, reason } = entry;
-  return { type, at: wallClock(entry.at), state, incarnation, address, reason: reasonJson(reason) };
+  return {
+    type,
+    at: wallClock(entry.at),
+    state,
+    incarnation,
+    address,
+    reason: reasonJson(reason),
+    steps: stepsTo(reason),
+  };
 }
 
 function suspicionJson(suspicion: Explanation["suspicion"]): ExplanationJson["suspicion"] {

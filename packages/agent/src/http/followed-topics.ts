@@ -29,7 +29,7 @@ export class FollowedTopics {
     };
   }
 
-  /** Somebody has published on the topic: it stays open. */
+  /** A publication came on the topic: it stays open. */
   keep(name: string): void {
     this.#streams.delete(name);
   }

@@ -1,18 +1,19 @@
 /**
- * Who may use the API.
+ * Access to the API.
  *
  *     on loopback, no token     programs of this machine; pages in its browsers are kept out
- *     with a token              whoever has it: Authorization: Bearer …
+ *     with a token              clients that send it: Authorization: Bearer …
  *
- * A browser runs pages of other sites on this machine, and each can send requests to a loopback address, by an image or a form.
- * The browser says so in `Sec-Fetch-Site`, and mostly in `Origin`. A page whose host name is made to resolve to 127.0.0.1 after it was
- * loaded (DNS rebinding) looks like one of ours, but for the name in `Host`. Neither kind has the token, so with one these headers do
- * not matter.
+ * A browser runs pages of other sites on this machine, and each can send requests to a loopback
+ * address, by an image or a form. The browser reports that in `Sec-Fetch-Site`, and mostly in
+ * `Origin`. A page whose host name is made to resolve to 127.0.0.1 after it was loaded (DNS
+ * rebinding) looks like the agent's own, except for the name in `Host`. Neither kind has the token,
+ * so with one these headers do not matter.
  * @module
  */
 import { createHash, timingSafeEqual } from "node:crypto";
 import { isIP } from "node:net";
-import { DEFAULT_HTTP_RATE } from "../configuration/options.ts";
+import { DEFAULT_HTTP_RATE } from "../configuration/agent-options.ts";
 import { isLoopback } from "../configuration/host-port.ts";
 import { ApiError } from "./errors.ts";
 import type { ApiRequest } from "./exchange.ts";
@@ -20,11 +21,16 @@ import { RateBound } from "./rate-bound.ts";
 import type { Route } from "./route.ts";
 
 export interface Access {
-  /** What a request must bring; without one, whoever can reach the API may use it. */
+  /**
+   * The token that a request must have; without one, every process that reaches the API may use it.
+   */
   readonly token?: string | undefined;
   /** Names under which the API may be called, beside those of loopback. */
   readonly hosts?: readonly string[];
-  /** Whether other machines reach it: then any IP address is a name of ours, which no page can make its own. */
+  /**
+   * Whether other machines can reach it: then any IP address is an accepted host name, because no
+   * page can have one as its name.
+   */
   readonly isPublic?: boolean;
   /** Whether `/metrics` is answered without the token. @default false */
   readonly openMetrics?: boolean;

@@ -8,6 +8,7 @@
 import * as z from "zod";
 import type { DayHistory } from "./day-history.ts";
 import { eventJson, eventSchema } from "./event-json.ts";
+import { wallClock } from "./member-json.ts";
 import { readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 
@@ -40,13 +41,13 @@ export function historyRoutes(history: DayHistory): readonly Route[] {
       summary: "how many members there were in the last 24 hours, and the latest events",
       answer: historySchema,
       handle: () => {
-        const now = Date.now();
+        const now = performance.now();
         return {
-          since: new Date(history.since(now)).toISOString(),
+          since: wallClock(history.since(now)),
           changes: history.changes(now).map(({ at, members, joined, died, left }) => {
-            return { at: new Date(at).toISOString(), members, joined, died, left };
+            return { at: wallClock(at), members, joined, died, left };
           }),
-          events: history.latest.map(({ event, seenAt }) => eventJson(event, seenAt)),
+          events: history.latest.map(({ event, seenAt }) => eventJson(event, wallClock(seenAt))),
         };
       },
     }),

@@ -14,7 +14,7 @@ export const keysSchema = z.object({
 
 export type KeysJson = z.output<typeof keysSchema>;
 
-/** More than any key. */
+/** Characters of a key in base64, or of a fingerprint. All keys are shorter. */
 const MAX_KEY_CHARS = 64;
 
 const installBody = z.strictObject({ key: z.string().max(MAX_KEY_CHARS) });

@@ -1,6 +1,6 @@
 /**
- * The changes of a map as frames of an event stream. The stream does not open the map: it begins with what is there, and if that is
- * nothing, waits until a member writes to the map.
+ * The changes of a map as frames of an event stream. The stream does not open the map: it begins
+ * with the present entries, and if there is no map, waits until a member writes to it.
  * @module
  */
 import type { MapChange, ReplicatedMap } from "hearsay";
@@ -64,7 +64,7 @@ export class MapChanges implements AsyncIterator<string, void> {
     }
   }
 
-  /** Follows the map from now on, and returns what is in it. */
+  /** Follows the map from now on, and returns its entries. */
   #attach(): EntryJson[] {
     const map = this.#find();
     if (map === undefined) return [];

@@ -46,7 +46,7 @@ export const writtenSchema = z.object({ map: z.string(), key: z.string(), copies
 const change = { at: z.iso.datetime(), map: z.string(), key: z.string() };
 
 export const mapChangeSchema = z.discriminatedUnion("type", [
-  /** First on every stream: what is there. */
+  /** First on every stream: the present entries. */
   z.object({ type: z.literal("open"), map: z.string(), entries: z.array(entrySchema) }),
   /** `local` says that it was set at this agent. */
   z.object({ type: z.literal("set"), ...change, value: z.unknown(), values, local: z.boolean() }),

@@ -5,10 +5,11 @@
  *     GET    /v1/maps/:map                all keys with their values
  *     GET    /v1/maps/:map/changes        what is there, then what changes, as server-sent events
  *     GET    /v1/maps/:map/keys/:key      one value
- *     PUT    /v1/maps/:map/keys/:key      the body is the value; ?copies=1 waits until another node has it
- *     DELETE /v1/maps/:map/keys/:key      the same
+ *     PUT    /v1/maps/:map/keys/:key      the body is the value; ?copies=1 waits until another node has it; ?ttlMs= for a while
+ *     DELETE /v1/maps/:map/keys/:key      ?copies= as above
  *
- * A write opens a map that is not open yet: as one whose last writer wins, or with ?conflict=observed-remove. Reading opens nothing.
+ * A write opens a map that is not open yet: with last-writer-wins, or with
+ * ?conflict=observed-remove. Reading opens nothing.
  *
  * @module
  */
@@ -38,7 +39,7 @@ import type { StreamSlots } from "./stream-slots.ts";
 /** What maps need of a node. */
 export type MapNode = Pick<HearsayNode, "map"> & OpenedNode;
 
-/** Bytes of one value, in JSON. */
+/** Bytes of one value of a map, in JSON. */
 export const MAX_VALUE_BYTES = 65_536;
 
 /** What becomes of writes at once in a map that this request opens; of one that is open, what it must be. */
@@ -46,6 +47,9 @@ const kindQuery = { conflict: z.enum(["last-writer-wins", "observed-remove"]).op
 
 /** Other nodes that are to have it before the answer comes. */
 export const copiesQuery = { copies: z.coerce.number("a whole number").int().min(0).default(0) };
+
+/** Time after which the value is deleted. */
+export const ttlQuery = { ttlMs: z.coerce.number("a number of milliseconds").optional() };
 
 const writeQuery = { ...kindQuery, ...copiesQuery };
 
@@ -136,15 +140,16 @@ function writingRoutes(node: MapNode): readonly Route[] {
       method: "PUT",
       path: "/v1/maps/{map}/keys/{key}",
       operation: "setKey",
-      summary: "set a key to the JSON body; with copies, wait until this many other nodes have it",
+      summary:
+        "set a key to the JSON body; with copies, wait until this many other nodes have it; with ttlMs, for this time",
       bytes: "the value, in JSON",
       maxBytes: MAX_VALUE_BYTES,
       answer: writtenSchema,
       errors: ["ERR_BODY", ...WRITE_ERRORS],
-      query: writeQuery,
-      handle: async ({ params: { map, key }, body, query: { conflict, copies } }) => {
-        await mapOf(node, map, conflict).set(key, jsonValue(body), { copies });
-        return { map, key, copies };
+      query: { ...writeQuery, ...ttlQuery },
+      handle: async ({ params: { map, key }, body, query: { conflict, ...how } }) => {
+        await mapOf(node, map, conflict).set(key, jsonValue(body), how);
+        return { map, key, copies: how.copies };
       },
     }),
     actionRoute({

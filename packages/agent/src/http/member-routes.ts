@@ -1,15 +1,15 @@
 /**
- * Members over HTTP: who there is and why, and what an operator does about it.
+ * Members over HTTP: their states with reasons, and the actions of an operator.
  *
- *     GET  /v1/self            this node                 GET  /v1/members                      everybody it knows
+ *     GET  /v1/self            this node                 GET  /v1/members                      all members that it knows
  *     GET  /v1/stats           counters                  GET  /v1/members/{name}               one of them
- *     POST /v1/join            {"addresses": [...]}      GET  /v1/members/{name}/explain       why it is what it is
+ *     POST /v1/join            {"addresses": [...]}      GET  /v1/members/{name}/explain       why it has its state
  *     PUT  /v1/tags            {"tags": {...}}           POST /v1/members/{name}/force-leave   declare it gone
- *     PATCH /v1/tags           {"set", "delete"}         POST /v1/leave                        say goodbye and end
+ *     PATCH /v1/tags           {"set", "delete"}         POST /v1/leave                        leave and end
  *
  * @module
  */
-import type { HearsayNode } from "hearsay";
+import type { HearsayNode, Logger } from "hearsay";
 import * as z from "zod";
 import { changeTags } from "./tag-changes.ts";
 import { ApiError } from "./errors.ts";
@@ -33,11 +33,14 @@ export type MemberNode = Pick<
   | "stats"
 >;
 
+type InfoLogger = Partial<Pick<Logger, "info">>;
+
+/** Addresses of one join over HTTP. More are refused with `ERR_BODY`. */
 const MAX_ADDRESSES = 64;
 
 export const membersSchema = z.object({ members: z.array(memberSchema) });
 
-/** Counters since the start; groups of them by name. Which there are is told in docs/http-api.md. */
+/** Counters since the start, and groups of them by name. */
 export const statsSchema = z.record(z.string(), z.unknown());
 
 export const joinedSchema = z.object({
@@ -49,7 +52,7 @@ export const joinedSchema = z.object({
 
 export const goneSchema = z.object({ name: z.string(), member: memberSchema.nullable() });
 
-/** `told` is false when the time for the goodbye was over before it was told often enough. */
+/** `told` is false if the time for the leave was over before its news was sent often enough. */
 export const leftSchema = z.object({ told: z.boolean() });
 
 const joinBody = z.strictObject({
@@ -65,7 +68,7 @@ const tagChangesBody = z.strictObject({
   delete: z.array(z.string().min(1)).default([]),
 });
 
-/** By name; with `gone` those included who have died or left in the last 24 hours. */
+/** By name; with `gone`, members that died or left in the last 24 hours are included. */
 export function membersJson(
   node: Pick<MemberNode, "members">,
   gone = false,
@@ -75,8 +78,12 @@ export function membersJson(
 }
 
 /** `onLeft` is called when the goodbye has been said. */
-export function memberRoutes(node: MemberNode, onLeft: () => void): readonly Route[] {
-  return [...readingRoutes(node), ...tagRoutes(node), ...commandRoutes(node, onLeft)];
+export function memberRoutes(
+  node: MemberNode,
+  onLeft: () => void,
+  logger: InfoLogger | undefined,
+): readonly Route[] {
+  return [...readingRoutes(node), ...tagRoutes(node), ...commandRoutes(node, onLeft, logger)];
 }
 
 function readingRoutes(node: MemberNode): readonly Route[] {
@@ -167,7 +174,11 @@ function tagRoutes(node: MemberNode): readonly Route[] {
   ];
 }
 
-function commandRoutes(node: MemberNode, onLeft: () => void): readonly Route[] {
+function commandRoutes(
+  node: MemberNode,
+  onLeft: () => void,
+  logger: InfoLogger | undefined,
+): readonly Route[] {
   return [
     writingRoute({
       method: "POST",
@@ -194,7 +205,10 @@ function commandRoutes(node: MemberNode, onLeft: () => void): readonly Route[] {
           const advice = "it would refute; stop it, and wait until it is suspected";
           throw new ApiError("ERR_MEMBER_ALIVE", `${JSON.stringify(name)} is alive: ${advice}`);
         }
+        const isForgotten = node.member(name) === undefined;
         await node.forceLeave(name);
+        // Of others there is an event, which is logged.
+        if (isForgotten) logger?.info?.({ member: name }, `${name} left: an operator removed it`);
         const member = node.member(name);
         return { name, member: member === undefined ? null : memberJson(member) };
       },

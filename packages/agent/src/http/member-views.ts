@@ -1,9 +1,10 @@
 /**
- * Whom another member holds for alive, by its own word.
+ * The members that another member reports as alive.
  *
  *     POST /v1/members/{name}/view     one exchange of member lists, as at a join
  *
- * Members of memberlist and Serf answer as well. The exchange also teaches this node what it did not know, as regular ones do.
+ * Members of memberlist and Serf answer as well. The exchange also teaches this node what it did
+ * not know, as regular ones do.
  * @module
  */
 import type { HearsayNode } from "hearsay";
@@ -53,7 +54,7 @@ export function viewRoutes(
       method: "POST",
       path: "/v1/members/{name}/view",
       operation: "askView",
-      summary: "ask another member whom it holds for alive",
+      summary: "ask another member for its list of members",
       answer: viewSchema,
       errors: ["ERR_NOT_FOUND", "ERR_JOIN"],
       handle: async ({ params: { name } }) => {

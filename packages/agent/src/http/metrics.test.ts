@@ -27,6 +27,10 @@ it("metrics have conventional names, units and types", () => {
     'hearsay_members{state="alive"} 5',
     'hearsay_members{state="dead"} 2',
     'hearsay_drops_total{reason="malformed"} 1',
+    // Prometheus sees no increase from nothing to 1.
+    'hearsay_drops_total{reason="tooManyMembers"} 0',
+    'hearsay_events_total{type="conflict"} 0',
+    'hearsay_http_requests_total{code="500"} 0',
     'hearsay_queue_bytes{tenant="membership"} 74',
     "hearsay_worst_lateness_seconds 0.0125",
     'hearsay_events_total{type="join"} 4',

@@ -20,7 +20,26 @@ export interface AgentFigures {
 }
 
 /** Counters that alerts watch stand there with 0 from the start: Prometheus sees no increase from nothing to 1. */
-const NO_EVENTS = zeros("join", "alive", "suspect", "fail", "leave", "trouble");
+const NO_EVENTS = zeros(
+  "join",
+  "alive",
+  "update",
+  "suspect",
+  "fail",
+  "leave",
+  "conflict",
+  "udpBlocked",
+  "trouble",
+);
+const NO_DROPS = zeros(
+  "tooManyMembers",
+  "tooManyStreams",
+  "tooManyExchanges",
+  "sendsInFlight",
+  "linkBacklogFull",
+  "nameConflict",
+);
+const NO_ANSWERS = zeros("200", "401", "403", "429", "500");
 const NO_ENVELOPE_DROPS = zeros(
   "undecryptable",
   "encrypted",
@@ -59,12 +78,10 @@ function trafficOf({ stats }: AgentFigures): readonly Family[] {
     counter("hearsay_sent_bytes_total", "Bytes of packets sent.", stats.bytesSent),
     counter("hearsay_received_bytes_total", "Bytes of packets received.", stats.bytesReceived),
     counter("hearsay_messages_received_total", "Messages in packets.", stats.messagesReceived),
-    counters(
-      "hearsay_drops_total",
-      "What exceeded a limit or was refused, by reason.",
-      "reason",
-      stats.drops,
-    ),
+    counters("hearsay_drops_total", "What exceeded a limit or was refused, by reason.", "reason", {
+      ...NO_DROPS,
+      ...stats.drops,
+    }),
     counters(
       "hearsay_envelope_drops_total",
       "Packets and streams that were refused before decoding, by reason.",
@@ -117,7 +134,7 @@ function membershipOf({ stats, localHealth, name, events }: AgentFigures): reado
     ),
     gauge(
       "hearsay_snapshots_failing",
-      "Maps whose snapshot cannot be read or written now.",
+      "Maps whose snapshot cannot be read or written at present.",
       stats.snapshots.failing,
     ),
     counter(
@@ -129,20 +146,25 @@ function membershipOf({ stats, localHealth, name, events }: AgentFigures): reado
   ];
 }
 
+/** Read once: the wall clock may be set later, which must not look like a new process. */
+const STARTED_AT: number = Math.round(Date.now() / 1000 - process.uptime());
+
 function processOf({ requests, eventStreams }: AgentFigures): readonly Family[] {
   const { user, system } = process.cpuUsage();
   const { rss, heapUsed } = process.memoryUsage();
-  const started = (Date.now() - process.uptime() * 1000) / 1000;
   const byStatus = Object.fromEntries(
     [...requests].map(([status, count]) => [String(status), count]),
   );
   return [
-    counters("hearsay_http_requests_total", "Requests to the API, by status.", "code", byStatus),
+    counters("hearsay_http_requests_total", "Requests to the API, by status.", "code", {
+      ...NO_ANSWERS,
+      ...byStatus,
+    }),
     gauge("hearsay_http_event_streams", "Open event streams.", eventStreams),
     counter("process_cpu_seconds_total", "CPU time, user and system.", (user + system) / 1e6),
     gauge("process_resident_memory_bytes", "Resident memory.", rss),
     gauge("process_heap_bytes", "JavaScript heap in use.", heapUsed),
-    gauge("process_start_time_seconds", "Unix time of the start.", Math.round(started)),
+    gauge("process_start_time_seconds", "Unix time of the start.", STARTED_AT),
   ];
 }
 

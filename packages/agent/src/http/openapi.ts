@@ -33,7 +33,7 @@ const HERE = "here";
 /** What any request can be refused with. */
 const COMMON_ERRORS: readonly RouteErrorCode[] = ["ERR_HOST", "ERR_INTERNAL"];
 
-/** And what those that are not for everybody, too. */
+/** Routes that need a token have these responses, too. */
 const GUARD_ERRORS: readonly RouteErrorCode[] = [
   "ERR_ORIGIN",
   "ERR_TOKEN",
@@ -41,7 +41,7 @@ const GUARD_ERRORS: readonly RouteErrorCode[] = [
 ];
 
 const DESCRIPTION =
-  "A member of a gossip cluster: who is there and why, its tags, keys and topics, and what happens, as it happens. " +
+  "A member of a gossip cluster: members and their states, tags, keys, topics, and events. " +
   "Codes of errors are stable, messages are not. Answers may get new fields.";
 
 export function openApiDocument(routes: readonly Route[]): Json {
@@ -173,7 +173,7 @@ function bare(schema: object): Json {
   return rest;
 }
 
-/** What else `override` is told of a schema is of no use here. */
+/** The other fields that `override` gets of a schema are not needed. */
 interface Written {
   readonly jsonSchema: { format?: string; pattern?: string; additionalProperties?: unknown };
 }

@@ -1,8 +1,8 @@
 /**
- * Reading maps, sets and counters without opening them: what is open stays open on every agent for good.
+ * Reads maps, sets and counters without opening them: an open one stays open on every agent.
  *
- * An agent opens each map that any member has, as soon as it receives news of it. So a name that is not open has no content, or its
- * news is still on the way.
+ * An agent opens each map that any member has, as soon as it receives news of it. So a name that is
+ * not open has no content, or its news is still on the way.
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";

@@ -1,5 +1,5 @@
 /**
- * What a route is: where it is, what it takes and answers as schemas, and who answers.
+ * A route: its path, schemas for its input and answer, and its handler.
  *
  *     schemas ──▶ types of the handler ──▶ a body that is checked, an answer that fits
  *        └──────▶ /openapi.json
@@ -14,7 +14,7 @@ import type { EdgeCode } from "./errors.ts";
 import { jsonAnswer } from "./exchange.ts";
 import type { Answer, ApiRequest } from "./exchange.ts";
 
-/** Bytes of a request's body in JSON. */
+/** Bytes of the body of a request. More are refused with `ERR_BODY_TOO_LARGE`. */
 export const MAX_BODY_BYTES = 16 * 1024;
 
 /** What a route can be refused with, beside what any request can. */
@@ -27,7 +27,7 @@ export interface Route extends RouteHead<string> {
   serve(request: ApiRequest, params: Readonly<Record<string, string>>): Promise<Answer> | Answer;
 }
 
-/** A body in JSON, or bytes that are nobody's business here. */
+/** A body in JSON, or bytes that are not interpreted. */
 export type BodyKind =
   | { readonly schema: z.ZodType; readonly maxBytes: number }
   | { readonly bytes: string; readonly maxBytes: number };
@@ -47,7 +47,7 @@ interface RouteHead<P extends string> {
   readonly operation: string;
   readonly summary: string;
   readonly errors?: readonly RouteErrorCode[];
-  /** Whether it is for everybody who can reach it, without a token and at any rate. */
+  /** Whether it needs no token and has no limit on requests. */
   readonly isOpen?: boolean;
   /** What may come behind the `?`: each a text, or absent. */
   readonly query?: QuerySchemas;
@@ -146,7 +146,7 @@ export function writingRoute<
   };
 }
 
-/** A route whose body is bytes of any type, `bytes` says of what. */
+/** A route whose body is bytes of any type; `bytes` describes them. */
 export function bytesRoute<
   P extends string,
   A extends z.ZodType,
@@ -207,7 +207,7 @@ export function eventsRoute<P extends string, Q extends QuerySchemas = Record<ne
     params: paramsOf(head.path),
     answer: { kind: "events", schema: events },
     serve: (request, params) => {
-      // A HEAD is answered by the route of GET, and nobody would ever end its stream.
+      // The route of GET answers HEAD, and no client would ever end its stream.
       if (request.method === "HEAD") return { status: 200, headers, body: "" };
       const body = handle(callOf(head, request, params, undefined));
       return { status: 200, headers, body };

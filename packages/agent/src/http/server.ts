@@ -19,9 +19,9 @@ export interface HttpServer {
   close(graceMs: number): Promise<void>;
 }
 
-/** Connections at one time; further ones are closed. */
+/** Connections to the API at the same time. Further ones are closed. */
 export const MAX_CONNECTIONS = 512;
-/** Bytes of a request's head. */
+/** Bytes of the head of a request. Beyond them, the connection ends. */
 export const MAX_HEAD_BYTES = 8 * 1024;
 /** A head that is not complete after this time ends its connection. */
 const HEAD_BOUND_MS = 10_000;
@@ -59,7 +59,7 @@ async function respond(
   const result = api.handle(requestOf(incoming));
   const answer = result instanceof Promise ? await result : result;
   const { status, headers, body } = answer;
-  // What is left of a body that was refused is not read: there is no telling how long it is.
+  // The rest of a refused body is not read: its length is unknown.
   if (hasBody(incoming) && !incoming.complete) outgoing.shouldKeepAlive = false;
   if (typeof body !== "string") return stream(answer, body, outgoing);
   const bytes = Buffer.byteLength(body);
@@ -75,7 +75,8 @@ function requestOf(incoming: IncomingMessage): ApiRequest {
       const value = incoming.headers[name];
       return Array.isArray(value) ? value[0] : value;
     },
-    // Who sends too much is to read why, so the socket stays until the answer has gone.
+    // A client that sends too much should be able to read why, so the socket stays open until the
+    // answer is sent.
     body: (maxBytes) => gathered(incoming.iterator({ destroyOnReturn: false }), maxBytes),
   };
 }
@@ -110,7 +111,8 @@ function listen(server: Server, at: HostPort): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once("error", (error: NodeJS.ErrnoException) => {
       const why = error.code === "EADDRINUSE" ? "it is in use; choose another" : error.message;
-      reject(new CommandError(`--http: cannot listen on ${formatHostPort(at)}: ${why}`));
+      const message = `--http: cannot listen on ${formatHostPort(at)}: ${why}`;
+      reject(new CommandError(message, { cause: error }));
     });
     // A half-sent request is the client's matter and no reason to end.
     server.on("clientError", (_error, socket) => (socket as Socket).destroy());

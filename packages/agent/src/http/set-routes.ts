@@ -4,15 +4,16 @@
  *     GET    /v1/counters/:counter                 what it stands at
  *     POST   /v1/counters/:counter                 {"amount": 5} more; ?copies=1 waits until another node has it
  *     GET    /v1/sets/:set                         its elements
- *     PUT    /v1/sets/:set/elements/:element       adds one; ?copies= as above
+ *     PUT    /v1/sets/:set/elements/:element       adds one; ?copies= as above; ?ttlMs= for a while
  *     DELETE /v1/sets/:set/elements/:element       removes one
  *
- * A write opens what is not open yet. Reading opens nothing. What is open as something else is refused.
+ * A write opens a set that is not open yet. Reading opens nothing. A name that is open as another
+ * kind is refused.
  * @module
  */
 import type { HearsayNode } from "hearsay";
 import * as z from "zod";
-import { copiesQuery, OPEN_ERRORS, WRITE_ERRORS } from "./map-routes.ts";
+import { copiesQuery, OPEN_ERRORS, ttlQuery, WRITE_ERRORS } from "./map-routes.ts";
 import { isOpenSoon } from "./opened-maps.ts";
 import type { OpenedNode } from "./opened-maps.ts";
 import { actionRoute, readingRoute, writingRoute } from "./route.ts";
@@ -82,13 +83,13 @@ export function setRoutes(node: SetNode): readonly Route[] {
       method: "PUT",
       path: "/v1/sets/{set}/elements/{element}",
       operation: "addElement",
-      summary: "add an element; copies as for a key",
+      summary: "add an element; copies and ttlMs as for a key",
       answer: elementSchema,
       errors: WRITE_ERRORS,
-      query: copiesQuery,
-      handle: async ({ params: { set, element }, query: { copies } }) => {
-        await node.set(set).add(element, { copies });
-        return { set, element, copies };
+      query: { ...copiesQuery, ...ttlQuery },
+      handle: async ({ params: { set, element }, query: how }) => {
+        await node.set(set).add(element, how);
+        return { set, element, copies: how.copies };
       },
     }),
     actionRoute({

@@ -23,7 +23,7 @@ import type { StreamSlots } from "./stream-slots.ts";
 /** What the state needs of a node. */
 export type StateNode = Pick<HearsayNode, "state" | "name">;
 
-/** Bytes of one value, in JSON. */
+/** Bytes of one value of `node.state`, in JSON. */
 const MAX_STATE_VALUE_BYTES = 65_536;
 /** Changes that wait for a slow reader of one stream. */
 const CHANGE_BUFFER = 1024;
@@ -58,7 +58,7 @@ const change = { at: z.iso.datetime(), member: z.string(), key: z.string() };
 
 export const stateChangeSchema = z.discriminatedUnion("type", [
   /** First on every stream: from here on. */
-  /** What there is now, of what is followed. */
+  /** The present entries that match. */
   z.object({ type: z.literal("open"), members: z.array(memberStateSchema) }),
   z.object({ type: z.literal("set"), ...change, value: z.unknown() }),
   z.object({

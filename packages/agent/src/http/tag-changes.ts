@@ -2,12 +2,17 @@
  * Some tags of a node changed, and the others left as they are.
  * @module
  */
-import type { HearsayNode } from "hearsay";
+import type { HearsayNode, MemberView } from "hearsay";
 import { CAPABILITY_TAG } from "hearsay/membership";
 import { METADATA_TAG } from "hearsay/runtime";
 
 /** Tags that the node looks after by itself. */
 const OUR_TAGS: ReadonlySet<string> = new Set([CAPABILITY_TAG, METADATA_TAG]);
+
+/** The tags that were given to a member, without those that a node looks after. */
+export function givenTags({ tags }: Pick<MemberView, "tags">): Record<string, string> {
+  return Object.fromEntries([...tags].filter(([key]) => !OUR_TAGS.has(key)));
+}
 
 /** @throws HearsayError `ERR_OPTION`, `ERR_META_TOO_LARGE` */
 export async function changeTags(
@@ -15,8 +20,7 @@ export async function changeTags(
   set: Readonly<Record<string, string>>,
   remove: readonly string[],
 ): Promise<void> {
-  const kept = [...node.local.tags].filter(([key]) => !OUR_TAGS.has(key));
-  const tags = new Map([...kept, ...Object.entries(set)]);
+  const tags = new Map([...Object.entries(givenTags(node.local)), ...Object.entries(set)]);
   for (const key of remove) tags.delete(key);
   await node.setTags(Object.fromEntries(tags));
 }

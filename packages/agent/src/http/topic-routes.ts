@@ -1,8 +1,8 @@
 /**
  * Topics over HTTP: bytes in, server-sent messages out, and the links that carry them.
  *
- *     GET  /v1/topics                    what is open or has been heard of
- *     POST /v1/topics/:topic             the body, as it is, to everybody
+ *     GET  /v1/topics                    open and known topics
+ *     POST /v1/topics/:topic             publishes the body unchanged
  *     GET  /v1/topics/:topic/messages    what is published, as server-sent events
  *     GET  /v1/overlay                   links, eager and lazy, and spares
  *
@@ -22,7 +22,10 @@ import type { StreamSlots } from "./stream-slots.ts";
 /** What topics need of a node. */
 export type TopicNode = Pick<HearsayNode, "topic" | "topics" | "overlay">;
 
-/** Bytes of one publication: what a link takes in a frame, with room for names. */
+/**
+ * Bytes of one publication over HTTP: what a frame of a link holds, with room for names. More are
+ * refused with `ERR_BODY_TOO_LARGE`.
+ */
 export const MAX_PUBLICATION_BYTES = 1_048_064;
 /** Messages that wait for a slow reader of one stream. */
 const MESSAGE_BUFFER = 1024;

@@ -1,5 +1,5 @@
 /**
- * One event as one line for people: when, what, who, why.
+ * One event as one line for people: time, event, member, reason.
  * @module
  */
 import type { EventJson } from "../http/event-json.ts";
@@ -7,6 +7,12 @@ import { printable } from "@hearsay/terminal/printable";
 
 /** Events that follow another one, which says the same. */
 type Repeated = Extract<EventJson, { type: "suspected" | "failed" | "restored" }>;
+
+const READY_WORDS: Readonly<Record<Extract<EventJson, { type: "ready" }>["by"], string>> = {
+  joined: "this agent has joined its cluster",
+  first: "this agent is the first of its cluster",
+  alone: "no seed has answered: this agent goes on alone",
+};
 
 /** Whether the event has a line. */
 export function hasLine(event: EventJson): event is Exclude<EventJson, Repeated> {
@@ -36,6 +42,8 @@ function facts(event: Exclude<EventJson, Repeated>): string[] {
           ? "no other node has answered"
           : `all of it is here, from ${event.from}`,
       ];
+    case "ready":
+      return [READY_WORDS[event.by]];
     case "tenant":
       return [event.event];
     case "neighbourUp":

@@ -13,7 +13,7 @@ export function mapChangeLine(data: string): { line: string; counts: boolean } |
     case "missed":
       return { line: `${change.count} changes came too fast to be shown`, counts: false };
     case "set": {
-      // What was set at once stands side by side.
+      // Concurrent values are listed side by side.
       const { key, value, values = [value] } = change;
       return { line: `${printable(key)}  ${values.map(printableValue).join(" | ")}`, counts: true };
     }

@@ -1,7 +1,7 @@
 /**
  * The dashboard's files: a page at `/`, and its script and styles in `/page/`.
  *
- *     GET /                 open to whoever reaches the agent: there is no data in it
+ *     GET /                 needs no token: it contains no data
  *     GET /page/{file}      the same
  *     GET /v1/…             all data, behind the guard of the API
  *

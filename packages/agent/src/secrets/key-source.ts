@@ -24,7 +24,7 @@ import type { KeyFile } from "./keyring-file.ts";
 export interface KeySource {
   /** The primary first; none for an agent that does not encrypt. */
   readonly keys: readonly string[];
-  /** What to tell whoever runs the agent; never with a key in it. */
+  /** A warning for the operator; never contains a key. */
   readonly warnings: readonly string[];
 }
 

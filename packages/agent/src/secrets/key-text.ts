@@ -21,7 +21,7 @@ export function isKey(text: string): boolean {
   }
 }
 
-/** As the library tells them: the first 16 hex digits of the SHA-256 of the key's bytes. */
+/** As in the library: the first 16 hex digits of the SHA-256 of the key's bytes. */
 export function fingerprintOf(key: string): string {
   return createHash("sha256").update(parseKey(key)).digest("hex").slice(0, FINGERPRINT_DIGITS);
 }

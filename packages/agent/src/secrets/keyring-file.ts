@@ -1,27 +1,20 @@
 /**
- * Keys in files: the keyring, which the agent keeps up to date, and plain lists of keys, which it only reads.
+ * Keys in files: the keyring, which the agent keeps up to date, and plain lists of keys, which it
+ * only reads.
  *
  *     ["bmV3…", "b2xk…"]      a keyring, as Serf writes it: the primary first
  *     bmV3…                   a list: one key a line, the primary first, "#" begins a comment
  *     b2xk…
  *
- * Nothing that is thrown here shows what is in the file.
+ * Errors never contain text of the file.
  * @module
  */
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  openSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { MAX_KEYS } from "hearsay/codec";
 import * as z from "zod";
 import { parseJsonText } from "../files/json-text.ts";
+import { replaceFile } from "../files/replace-file.ts";
 import { readSmallFile } from "../files/small-file.ts";
 import { UsageError } from "@hearsay/terminal";
 import { isKey, KEY_RULE } from "./key-text.ts";
@@ -32,7 +25,9 @@ const keyringSchema = z.array(z.string().refine(isKey)).min(1).max(MAX_KEYS);
 
 export interface KeyFile {
   readonly keys: readonly string[];
-  /** Whether others than its owner may read it; never on Windows, whose modes say nothing. */
+  /**
+   * Whether other users than its owner can read it; never on Windows, whose modes do not show that.
+   */
   readonly isExposed: boolean;
 }
 
@@ -63,8 +58,8 @@ export function readKeyList(file: string): KeyFile {
 }
 
 /**
- * An empty file beside a keyring whose keys come from options and have not opened a packet yet. They may be wrong, so the next start
- * prefers keys that are given by options then.
+ * An empty file beside a keyring whose keys come from options and have not decrypted a packet yet.
+ * They may be wrong, so at the next start, keys in the options replace them.
  */
 export function isUntried(file: string): boolean {
   return existsSync(untriedMark(file));
@@ -98,20 +93,5 @@ export function removeDrafts(file: string): void {
  * @throws what the file system says
  */
 export function writeKeyring(file: string, keys: readonly string[]): void {
-  const draft = `${file}.${process.pid}.tmp`;
-  // One that a crash has left behind would keep its mode.
-  rmSync(draft, { force: true });
-  try {
-    const descriptor = openSync(draft, "wx", OWNER_ALONE);
-    try {
-      writeFileSync(descriptor, `${JSON.stringify(keys, undefined, 2)}\n`);
-      fsyncSync(descriptor);
-    } finally {
-      closeSync(descriptor);
-    }
-    renameSync(draft, file);
-  } catch (error) {
-    rmSync(draft, { force: true });
-    throw error;
-  }
+  replaceFile(file, `${JSON.stringify(keys, undefined, 2)}\n`);
 }

@@ -1,5 +1,6 @@
 import {
   chmodSync,
+  chownSync,
   existsSync,
   mkdtempSync,
   readdirSync,
@@ -94,6 +95,15 @@ describe("keys at the start", () => {
     expect(readKeys({ ...NOTHING, keyring }).warnings).toEqual([
       expect.stringContaining("chmod 600"),
     ]);
+  });
+
+  it.runIf(process.geteuid?.() === 0)("may be in a file of root that the agent was given", () => {
+    const encryptFile = file("keys", ONE, 0o440);
+    expect(readKeys({ ...NOTHING, encryptFile }).warnings).toHaveLength(1);
+    chownSync(encryptFile, 1, 1);
+    expect(readKeys({ ...NOTHING, encryptFile }).warnings).toEqual([]);
+    chmodSync(encryptFile, 0o444);
+    expect(readKeys({ ...NOTHING, encryptFile }).warnings).toHaveLength(1);
   });
 
   it.each([

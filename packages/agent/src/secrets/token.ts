@@ -1,5 +1,5 @@
 /**
- * The secret of an API that not everybody on the network is to use.
+ * The secret of an API on a network with untrusted users.
  * @module
  */
 import { exposure, readSmallFile } from "../files/small-file.ts";
@@ -15,7 +15,7 @@ export interface TokenSettings {
 
 export interface TokenSource {
   readonly token: string | undefined;
-  /** What to tell whoever runs the agent; never with a token in it. */
+  /** A warning for the operator; never contains a token. */
   readonly warnings: readonly string[];
 }
 

@@ -3,8 +3,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
-import { afterAll, afterEach, expect, test } from "vitest";
-import { followWith, parseEventHandler } from "./event-handlers.ts";
+import { afterAll, afterEach, expect, test, vi } from "vitest";
+import { ClusterEvents } from "./cluster-events.ts";
+import type { EventKind } from "./event-filter.ts";
+import { EventHandlers, parseEventHandler } from "./event-handlers.ts";
+
+const LIMIT_MS = 60_000;
 
 let node: HearsayNode | undefined;
 const folder = mkdtempSync(join(tmpdir(), "hearsay-handlers-"));
@@ -15,9 +19,15 @@ afterEach(async () => {
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
+function followed(of: HearsayNode): ClusterEvents {
+  const events = new ClusterEvents();
+  events.follow(of);
+  return events;
+}
+
 test("handlers are spelled as Serf spells them", () => {
-  const wanted = (text: string, kind: string, name?: string) => {
-    return parseEventHandler(text).wants(kind, name);
+  const wanted = (text: string, kind: EventKind, name?: string) => {
+    return parseEventHandler(text).filter.wants(kind, name);
   };
   expect(parseEventHandler("user:deploy=a=b c").script).toBe("a=b c");
   expect(parseEventHandler("./all.sh --x").script).toBe("./all.sh --x");
@@ -25,6 +35,10 @@ test("handlers are spelled as Serf spells them", () => {
   expect(wanted("user:deploy=x", "user", "deploy")).toBe(true);
   expect(wanted("user:deploy=x", "user", "other")).toBe(false);
   expect(wanted("member-join,query=x", "query", "any")).toBe(true);
+  expect(parseEventHandler("./all.sh --to=x").script).toBe("./all.sh --to=x");
+  expect(wanted("user:two words=x", "user", "two words")).toBe(true);
+  expect(wanted("user:two words=x", "user", "two")).toBe(false);
+  expect(wanted("user:=x", "user", "any")).toBe(true);
   expect(() => parseEventHandler("member-jion=x")).toThrow(/--event-handler/);
   expect(() => parseEventHandler("member-join")).toThrow(/--event-handler/);
 });
@@ -37,14 +51,40 @@ test("scripts run in order, get users' text as text, and answer queries", async 
   const handlers = [
     `user=(printf '%s %s ' "$SERF_USER_EVENT" "$SERF_SELF_ROLE"; cat) >> ${file}`,
     "query:load=echo $SERF_SELF_NAME; cat",
-    "user:bad=exit 3",
+    "user:bad=echo 'disk is full' >&2; exit 3",
   ];
-  followWith(handlers.map(parseEventHandler), node, logger);
+  new EventHandlers(node, followed(node), logger, LIMIT_MS).use(handlers.map(parseEventHandler));
   await node.start();
   await node.serf.event("$(touch x)`id`", "first");
   await node.serf.event("bad", "second\n");
   const answers = await node.serf.query("load", "now").all();
   expect(answers.map(({ text }) => text)).toEqual(["a\nnow\n"]);
   expect(readFileSync(file, "utf8")).toBe("$(touch x)`id` web first\nbad web second\n");
-  expect(warnings).toMatchObject([{ name: "bad", failure: "status 3" }]);
+  expect(warnings).toMatchObject([{ name: "bad", failure: "status 3", output: "disk is full\n" }]);
+});
+
+test("a script that hangs is ended, and what waits at the end is counted", async () => {
+  node = createNode({ name: "a", bind: "127.0.0.1:0" });
+  const warnings: unknown[] = [];
+  const debug = vi.fn<() => void>();
+  const logger = { debug, warn: (...line: unknown[]) => void warnings.push(line) };
+  const file = join(folder, "hanging");
+  const handlers = new EventHandlers(node, followed(node), logger, 300);
+  const script = `trap 'echo cleaned up >> ${file}; exit 1' TERM; sleep 60 & wait`;
+  handlers.use([`user:hang=${script}`, `user:next=echo next >> ${file}`].map(parseEventHandler));
+  expect([...handlers.scripts.keys()]).toEqual(["user:hang", "user:next"]);
+  await node.start();
+  await node.serf.event("hang");
+  await node.serf.event("next");
+  await vi.waitFor(() => expect(debug).toHaveBeenCalledTimes(1), 5000);
+  expect(readFileSync(file, "utf8")).toBe("cleaned up\nnext\n");
+  expect(warnings).toMatchObject([[{ name: "hang", failure: "ended after 0.3 s" }, {}]]);
+  await node.serf.event("hang", "1");
+  await node.serf.event("next", "2");
+  await node.serf.event("next", "3");
+  handlers.close();
+  expect(warnings.at(-1)).toEqual([
+    { count: 2 },
+    "event handlers were not run: the agent has ended",
+  ]);
 });

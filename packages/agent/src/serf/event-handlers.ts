@@ -10,22 +10,23 @@
  * part of the command.
  * @module
  */
-import { spawn } from "node:child_process";
 import { UsageError } from "@hearsay/terminal";
 import type { HearsayNode, Logger, MemberView, SerfQuestion } from "hearsay";
 import { addressHost } from "hearsay/kernel";
-import { eventFilter } from "./event-stream.ts";
-import type { EventFilter } from "./event-stream.ts";
+import type { ClusterEvent, ClusterEvents } from "./cluster-events.ts";
+import { EventFilter } from "./event-filter.ts";
+import type { EventKind } from "./event-filter.ts";
+import { runScript } from "./run-script.ts";
 
 /** A script, and what it is for. */
 export interface EventHandler {
-  readonly wants: EventFilter;
+  readonly filter: EventFilter;
   readonly script: string;
 }
 
 /** What a script gets. */
 interface Occasion {
-  readonly kind: string;
+  readonly kind: EventKind;
   readonly name?: string;
   readonly environment: Readonly<Record<string, string>>;
   readonly input: string | Uint8Array;
@@ -37,83 +38,82 @@ interface Run {
   readonly occasion: Occasion;
 }
 
-/** Scripts that wait for their turn; of more, the newest are dropped and logged. */
+/** Scripts that wait for their turn. Further ones are not run, and logged. */
 const MAX_WAITING = 1024;
 
-/** After this time a script is ended. */
-const TIME_LIMIT_MS = 60_000;
+/** After this time the log says that a script holds up the others. */
+const SLOW_MS = 10_000;
 
-/** Of the output this much is kept, the end of it, as at Serf's agent. */
-const MAX_OUTPUT_BYTES = 8192;
+/** Bytes of a script's output in the log, from its end. */
+const LOGGED_BYTES = 1024;
 
 /** @throws UsageError */
 export function parseEventHandler(text: string): EventHandler {
-  const [, kinds = "*", script = ""] = /^(?:([\w:,*.-]+)=)?(.+)$/su.exec(text) ?? [];
-  const wants = eventFilter(kinds);
+  const [, kinds = "", script = ""] = /^(?:([^=]*)=)?(.*)$/su.exec(text) ?? [];
+  const filter = EventFilter.parse(kinds);
   // Kinds without a script: half of a text that was cut at a comma, as variables are.
-  const isCut = eventFilter(script) !== undefined;
-  if (wants !== undefined && script !== "" && !isCut) return { wants, script };
+  const isCut = EventFilter.parse(script) !== undefined;
+  if (filter !== undefined && !isCut && !text.includes("\0")) return { filter, script };
+  // A command for all events, with "=" among its arguments.
+  const all = EventFilter.parse("*");
+  if (all !== undefined && /[\s/]/u.test(kinds)) return { filter: all, script: text };
   const expected =
     "a script, or kinds of events before it, such as member-join,user:deploy=notify.sh";
   throw new UsageError(`--event-handler: expected ${expected}, got ${JSON.stringify(text)}`);
 }
 
-/** Runs the handlers for all that happens from now on. */
-export function followWith(
-  handlers: readonly EventHandler[],
-  node: HearsayNode,
-  logger: Pick<Logger, "debug" | "warn">,
-): void {
-  new EventHandlers(node, handlers, logger).follow();
-}
-
-class EventHandlers {
-  readonly #node: HearsayNode;
-  readonly #handlers: readonly EventHandler[];
+/** Runs scripts for all that happens, until `close`. */
+export class EventHandlers {
+  readonly #node: Pick<HearsayNode, "local">;
   readonly #logger: Pick<Logger, "debug" | "warn">;
+  readonly #limitMs: number;
   readonly #waiting: Run[] = [];
+  #handlers: readonly EventHandler[] = [];
   #isRunning = false;
+  /** Runs that were given up since the queue was last empty. */
+  #dropped = 0;
 
+  /** @param limitMs after which a script is ended */
   constructor(
-    node: HearsayNode,
-    handlers: readonly EventHandler[],
+    node: Pick<HearsayNode, "local">,
+    events: Pick<ClusterEvents, "on">,
     logger: Pick<Logger, "debug" | "warn">,
+    limitMs: number,
   ) {
     this.#node = node;
-    this.#handlers = handlers;
     this.#logger = logger;
+    this.#limitMs = limitMs;
+    events.on((event) => this.#happen(occasionOf(event)));
   }
 
-  follow(): void {
-    const kinds = {
-      join: "member-join",
-      leave: "member-leave",
-      fail: "member-failed",
-      update: "member-update",
-    } as const;
-    for (const type of ["join", "leave", "fail", "update"] as const) {
-      this.#node.on(type, ({ member }) => {
-        this.#happen({ kind: kinds[type], environment: {}, input: memberLine(member) });
-      });
-    }
-    this.#node.serf.on("event", ({ name, payload, ltime }) => {
-      const environment = { SERF_USER_EVENT: name, SERF_USER_LTIME: `${ltime}` };
-      this.#happen({ kind: "user", name, environment, input: lineOf(payload) });
+  /** Scripts by the events that they are for, such as `user:deploy`. */
+  get scripts(): ReadonlyMap<string, string> {
+    const rows = this.#handlers.flatMap(({ filter, script }) => {
+      return filter.parts.map(({ kind, name }) => [`${kind}:${name}`, script] as const);
     });
-    this.#node.serf.on("query", (question) => {
-      const { name, payload, ltime } = question;
-      const environment = { SERF_QUERY_NAME: name, SERF_QUERY_LTIME: `${ltime}` };
-      this.#happen({ kind: "query", name, environment, input: lineOf(payload), question });
-    });
+    return new Map(rows);
+  }
+
+  /** In the place of those before. What waits already still runs. */
+  use(handlers: readonly EventHandler[]): void {
+    this.#handlers = handlers;
+  }
+
+  /** What waits is not run any more. A script that runs goes on, as with Serf's agent. */
+  close(): void {
+    this.#handlers = [];
+    this.#dropped += this.#waiting.splice(0).length;
+    this.#reportDropped("the agent has ended");
   }
 
   #happen(occasion: Occasion): void {
     for (const handler of this.#handlers) {
-      if (!handler.wants(occasion.kind, occasion.name)) continue;
-      if (this.#waiting.length >= MAX_WAITING) {
+      if (!handler.filter.wants(occasion.kind, occasion.name)) continue;
+      if (this.#waiting.length < MAX_WAITING) this.#waiting.push({ handler, occasion });
+      else if (this.#dropped++ === 0) {
         const { kind, name } = occasion;
-        this.#logger.warn({ kind, name }, "an event handler was not run: too many wait");
-      } else this.#waiting.push({ handler, occasion });
+        this.#logger.warn({ kind, name }, "an event handler was not run: too many are waiting");
+      }
     }
     void this.#work();
   }
@@ -127,26 +127,36 @@ class EventHandlers {
       await this.#run(next);
     }
     this.#isRunning = false;
+    this.#reportDropped("too many were waiting");
+  }
+
+  #reportDropped(reason: string): void {
+    if (this.#dropped > 0) {
+      this.#logger.warn({ count: this.#dropped }, `event handlers were not run: ${reason}`);
+    }
+    this.#dropped = 0;
   }
 
   async #run({ handler: { script }, occasion }: Run): Promise<void> {
-    const { kind, name, question } = occasion;
-    const { output, failure } = await runScript(
-      script,
-      this.#environment(occasion),
-      occasion.input,
-    );
+    const { kind, name, question, input } = occasion;
+    const about = { script, kind, name };
+    const slow = setTimeout(() => {
+      const facts = { ...about, waiting: this.#waiting.length };
+      this.#logger.warn(facts, `an event handler takes longer than ${SLOW_MS / 1000} s`);
+    }, SLOW_MS);
+    const environment = this.#environment(occasion);
+    const call = { environment, input, limitMs: this.#limitMs };
+    const { output, failure } = await runScript(script, call);
+    clearTimeout(slow);
+    const facts = { ...about, output: output.subarray(-LOGGED_BYTES).toString() };
     if (failure !== undefined) {
-      this.#logger.warn({ script, kind, name, failure }, "an event handler has failed");
+      this.#logger.warn({ ...facts, failure }, "an event handler has failed");
       return;
     }
-    this.#logger.debug({ script, kind, name }, "an event handler has run");
+    this.#logger.debug(facts, "an event handler has run");
     if (question === undefined || output.length === 0) return;
     await question.respond(output).catch((error: unknown) => {
-      this.#logger.warn(
-        { script, name, err: error },
-        "the answer of an event handler was not sent",
-      );
+      this.#logger.warn({ ...about, err: error }, "the answer of an event handler was not sent");
     });
   }
 
@@ -169,42 +179,20 @@ class EventHandlers {
   }
 }
 
-interface ScriptResult {
-  readonly output: Buffer;
-  readonly failure?: string;
-}
-
-function runScript(
-  script: string,
-  env: Record<string, string | undefined>,
-  input: string | Uint8Array,
-): Promise<ScriptResult> {
-  return new Promise((resolve) => {
-    // A group of its own, so that what the script has started ends with it.
-    const child = spawn("/bin/sh", ["-c", script], { env, detached: true });
-    let output = Buffer.alloc(0);
-    const take = (chunk: Buffer): void => {
-      output = Buffer.concat([output, chunk]).subarray(-MAX_OUTPUT_BYTES);
-    };
-    const limit = setTimeout(() => {
-      if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
-    }, TIME_LIMIT_MS);
-    child.stdout.on("data", take);
-    child.stderr.on("data", take);
-    // Scripts need not read what they get.
-    child.stdin.on("error", () => {});
-    child.stdin.end(input);
-    child.on("error", ({ message }) => {
-      clearTimeout(limit);
-      resolve({ output, failure: message });
-    });
-    child.on("close", (status, signal) => {
-      clearTimeout(limit);
-      if (status === 0) resolve({ output });
-      else
-        resolve({ output, failure: signal === null ? `status ${status}` : `ended by ${signal}` });
-    });
-  });
+function occasionOf(happening: ClusterEvent): Occasion {
+  if (happening.kind === "user") {
+    const { name, payload, ltime } = happening.event;
+    const environment = { SERF_USER_EVENT: name, SERF_USER_LTIME: `${ltime}` };
+    return { kind: "user", name, environment, input: lineOf(payload) };
+  }
+  if (happening.kind === "query") {
+    const { question } = happening;
+    const { name, payload, ltime } = question;
+    const environment = { SERF_QUERY_NAME: name, SERF_QUERY_LTIME: `${ltime}` };
+    return { kind: "query", name, environment, input: lineOf(payload), question };
+  }
+  const { kind, members } = happening;
+  return { kind, environment: {}, input: members.map(memberLine).join("") };
 }
 
 /** `name TAB address TAB role TAB tag=value,tag=value`, as Serf writes it. */

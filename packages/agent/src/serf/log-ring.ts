@@ -1,12 +1,13 @@
 /**
  * The last lines of the agent's log, for `serf monitor`.
  *
- *     2026/11/21 00:01:42 [INFO] agent: node started
+ *     2026/11/21 00:01:42 [INFO] agent: node started (name=web-1)
  *
  * @module
  */
+import type { LogLine } from "./log-line.ts";
 
-/** Lines that a new monitor gets first. */
+/** Log lines that a new monitor gets first. */
 const MAX_LINES = 512;
 
 /** Serf's names of levels, by the least number that pino gives them. */
@@ -18,21 +19,20 @@ const LEVELS: Readonly<Record<string, number>> = {
   ERR: 50,
 };
 
-interface LogLine {
+interface KeptLine {
   readonly level: number;
   readonly text: string;
 }
 
 export class LogRing {
-  readonly #lines: LogLine[] = [];
-  readonly #followers = new Set<(line: LogLine) => void>();
+  readonly #lines: KeptLine[] = [];
+  readonly #followers = new Set<(line: KeptLine) => void>();
 
-  /** Takes a line as pino writes it. */
-  push(json: string): void {
-    const { level, time, msg } = JSON.parse(json) as { level: number; time: number; msg?: string };
+  push({ level, time, message, facts }: LogLine): void {
     const [name] = Object.entries(LEVELS).findLast(([, least]) => level >= least) ?? ["TRACE"];
     const clock = new Date(time).toISOString().slice(0, 19).replaceAll("-", "/").replace("T", " ");
-    const line = { level, text: `${clock} [${name}] agent: ${msg ?? ""}` };
+    const text = `${clock} [${name}] agent: ${message}${facts === "" ? "" : ` (${facts})`}`;
+    const line = { level, text };
     this.#lines.push(line);
     if (this.#lines.length > MAX_LINES) this.#lines.shift();
     for (const follower of this.#followers) follower(line);
@@ -45,7 +45,7 @@ export class LogRing {
   /** Gives the lines that are kept, then each new one. @returns what ends it */
   follow(level: string, tell: (text: string) => void): () => void {
     const least = LEVELS[level] ?? 0;
-    const follower = (line: LogLine): void => {
+    const follower = (line: KeptLine): void => {
       if (line.level >= least) tell(line.text);
     };
     for (const line of this.#lines) follower(line);

@@ -4,14 +4,16 @@
  * Names, texts and records are those of Serf 0.9.4, because scripts and its own command line read them.
  * @module
  */
-import { arch, availableParallelism, platform } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import { HearsayError } from "hearsay";
 import type { ClusterKeys, HearsayNode, MemberView, SerfKeys, SerfQuery } from "hearsay";
 import { addressBytes, addressPort } from "hearsay/kernel";
 import * as z from "zod";
-import { eventFilter, followEvents } from "./event-stream.ts";
-import type { AskedQuery } from "./event-stream.ts";
+import { agentInfo } from "./agent-info.ts";
+import type { ClusterEvents } from "./cluster-events.ts";
+import { EventFilter } from "./event-filter.ts";
+import type { EventHandlers } from "./event-handlers.ts";
+import { AskedQueries, followEvents } from "./event-stream.ts";
 import type { LogRing } from "./log-ring.ts";
 import { wholePattern } from "./match-pattern.ts";
 
@@ -21,6 +23,8 @@ export interface RpcHost {
   /** `undefined` if all clients may do everything. */
   readonly authKey: string | undefined;
   readonly logs: LogRing;
+  readonly events: Pick<ClusterEvents, "on">;
+  readonly eventHandlers: Pick<EventHandlers, "scripts">;
   /** The node has left, as a client has asked. */
   onLeft(): void;
 }
@@ -59,7 +63,7 @@ interface RpcCommand<Body> {
   run(call: Call<Body>): Answer | Promise<Answer>;
 }
 
-/** Go sends nil for what is empty. */
+/** Go sends nil for empty values. */
 const text = z
   .string()
   .nullish()
@@ -109,7 +113,10 @@ const commands = {
   event: command(
     z.object({ Name: text, Payload: bytes, Coalesce: flag }),
     async ({ body: { Name, Payload, Coalesce }, host }) => {
-      const tooLarge = "user event exceeds configured limit of 512 bytes before encoding";
+      const tooLarge =
+        Buffer.byteLength(Name) + Buffer.byteLength(Payload) > 512
+          ? "user event exceeds configured limit of 512 bytes before encoding"
+          : "encoded user event exceeds configured limit of 512 bytes after encoding";
       await inWords(tooLarge, host.node.serf.event(Name, Payload, { coalesce: Coalesce }));
       return undefined;
     },
@@ -133,7 +140,7 @@ const commands = {
         ...(ms > 0 && { timeoutMs: ms }),
       };
       const { serf } = host.node;
-      const isPing = Name === "_serf_ping";
+      const isPing = Name === "_serf_ping" && Payload.length === 0;
       if (Name.startsWith("_serf_") && !isPing) {
         throw new RpcError("Queries cannot contain the '_serf_' prefix");
       }
@@ -152,15 +159,20 @@ const commands = {
       if (asked.isAnswered) {
         throw new RpcError("failed to respond to key query: response already sent");
       }
-      await inWords("response exceeds limit of 1024 bytes", asked.question.respond(Payload));
+      const answer = asked.question.respond(Payload).catch((error: unknown) => {
+        const isOver = error instanceof HearsayError && error.code === "ERR_TIMEOUT";
+        throw isOver ? new RpcError("No pending queries matching ID") : error;
+      });
+      await inWords("response exceeds limit of 1024 bytes", answer);
       asked.isAnswered = true;
       return undefined;
     },
   ),
   join: command(
     z.object({ Existing: names, Replay: flag }),
-    async ({ body: { Existing }, host }) => {
+    async ({ body: { Existing, Replay }, host }) => {
       if (Existing.length === 0) return { Num: 0 };
+      if (Replay) await host.node.serf.replay();
       try {
         const { contacted } = await host.node.join(Existing);
         return { Num: contacted.length };
@@ -183,8 +195,8 @@ const commands = {
   ),
   "force-leave": command(
     z.object({ Node: text, Prune: flag }),
-    async ({ body: { Node }, host }) => {
-      await host.node.serf.forceLeave(Node);
+    async ({ body: { Node, Prune }, host }) => {
+      await host.node.serf.forceLeave(Node, { prune: Prune });
       return undefined;
     },
   ),
@@ -195,12 +207,12 @@ const commands = {
     return "sent";
   }),
   stream: command(z.object({ Type: text }), ({ body: { Type }, seq, client, host }) => {
-    const filter = eventFilter(Type);
+    const filter = EventFilter.parse(Type);
     if (filter === undefined) throw new RpcError("Invalid event filter");
     const asked = askedOf(client);
     client.keep(
       seq,
-      followEvents(host.node, filter, asked, {
+      followEvents(host.events, filter, asked, {
         record: (member) => record(member, host),
         send: (event) => client.send(seq, "", event),
       }),
@@ -228,7 +240,9 @@ const commands = {
   "use-key": keyCommand((keys, key) => keys.use(key)),
   "remove-key": keyCommand((keys, key) => keys.remove(key)),
   "list-keys": command(undefined, async ({ host }) => keyAnswer(await host.node.serf.keys.list())),
-  stats: command(undefined, ({ host }) => statsOf(host)),
+  stats: command(undefined, ({ host }) => {
+    return agentInfo(host.node, host.eventHandlers.scripts);
+  }),
   "get-coordinate": command(z.object({ Node: text }), ({ body: { Node }, host }) => {
     const coordinate = host.node.serf.coordinateOf(Node);
     const { vec = null, error = 0, adjustment = 0, height = 0 } = coordinate ?? {};
@@ -281,11 +295,10 @@ function keyAnswer({ members, answered, failed, messages, keys }: ClusterKeys): 
 /** Connections with a monitor: each may have one. */
 const monitors = new WeakSet<RpcClient>();
 
-/** Queries that a client may answer, by the numbers that it knows them by. */
-const asked = new WeakMap<RpcClient, Map<number, AskedQuery>>();
+const asked = new WeakMap<RpcClient, AskedQueries>();
 
-function askedOf(client: RpcClient): Map<number, AskedQuery> {
-  const known = asked.get(client) ?? new Map<number, AskedQuery>();
+function askedOf(client: RpcClient): AskedQueries {
+  const known = asked.get(client) ?? new AskedQueries();
   asked.set(client, known);
   return known;
 }
@@ -353,37 +366,4 @@ async function tellAnswers(query: SerfQuery, seq: number, client: RpcClient): Pr
     const isSize = error instanceof HearsayError && error.code === "ERR_MESSAGE_TOO_LARGE";
     client.send(seq, isSize ? "query exceeds limit of 1024 bytes" : String(error));
   }
-}
-
-function statsOf({ node }: RpcHost): object {
-  const stats = node.stats();
-  const { members, events, queries } = node.serf.clocks;
-  const all = node.members({ gone: true });
-  const inState = (state: string): string => `${all.filter((one) => one.state === state).length}`;
-  const queued = `${stats.queues["serf"]?.messages ?? 0}`;
-  return {
-    agent: { name: node.name },
-    runtime: {
-      os: platform(),
-      arch: arch(),
-      version: `node ${process.version}`,
-      cpu_count: `${availableParallelism()}`,
-    },
-    serf: {
-      members: `${all.length}`,
-      failed: inState("dead"),
-      left: inState("left"),
-      member_time: `${members}`,
-      event_time: `${events}`,
-      query_time: `${queries}`,
-      intent_queue: queued,
-      event_queue: queued,
-      query_queue: queued,
-      encrypted: `${node.keys.list().length > 0}`,
-      health_score: "0",
-      coordinate_resets: "0",
-    },
-    tags: Object.fromEntries(node.local.tags),
-    event_handlers: {},
-  };
 }

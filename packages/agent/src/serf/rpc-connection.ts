@@ -1,29 +1,27 @@
 /**
  * One client of Serf's command line protocol.
  *
- * Requests are read one after the other, as Serf's agent does: a client may send the next before the answer to the last. Nonsense, and a
- * client that does not read what it has asked for, end the connection.
+ * Requests are read one after the other, as Serf's agent does: a client may send the next before the answer to the last, and gets the
+ * next answer once it has read the last. Nonsense ends the connection, and so do events that a client follows but does not read.
  * @module
  */
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { Socket } from "node:net";
-import { decodeMultiStream, encode } from "@msgpack/msgpack";
+import { Encoder } from "@msgpack/msgpack";
 import { HearsayError } from "hearsay";
 import * as z from "zod";
 import { RpcError, RPC_COMMANDS } from "./rpc-commands.ts";
 import type { RpcClient, RpcHost } from "./rpc-commands.ts";
+import { valuesOf } from "./rpc-values.ts";
 
-/** What a client may leave unread. */
+/** Bytes of events that a client has not read yet. Beyond them, the connection ends. */
 const MAX_UNREAD_BYTES = 8 << 20;
 
-const LIMITS = {
-  context: undefined,
-  maxStrLength: 65_536,
-  maxBinLength: 65_536,
-  maxArrayLength: 65_536,
-  maxMapLength: 65_536,
-  maxExtLength: 0,
-};
+/** A client that says nothing for so long, and has not greeted or given the key, loses its connection. */
+const GREETING_MS = 10_000;
+
+/** One for all: each takes memory of its own. */
+const encoder = new Encoder();
 
 const headerSchema = z.object({ Command: z.string().optional(), Seq: z.number().optional() });
 const handshakeSchema = z.object({ Version: z.number().default(0) });
@@ -39,16 +37,26 @@ export class RpcConnection implements RpcClient {
   readonly #values: AsyncGenerator<unknown, void, unknown>;
   #isGreeted = false;
   #isTrusted: boolean;
-  /** Serf reads each header into the last one: what is left out stays. */
+  /** Serf decodes each header into the previous one: missing fields keep their values. */
   #command = "";
   #seq = 0;
+  /** Set while the client is to read first. */
+  #resume: (() => void) | undefined;
 
   constructor(socket: Socket, host: RpcHost) {
     this.#socket = socket;
     this.#host = host;
     this.#isTrusted = host.authKey === undefined;
-    this.#values = decodeMultiStream(socket, LIMITS);
+    this.#values = valuesOf(socket);
+    socket.on("drain", () => this.#resume?.());
     socket.on("close", () => this.#end());
+    socket.setTimeout(GREETING_MS, () => socket.destroy());
+  }
+
+  /** How much it would lose: nothing yet, its connection, or also what it follows. */
+  get stake(): 0 | 1 | 2 {
+    if (!this.#isGreeted || !this.#isTrusted) return 0;
+    return this.#closers.size === 0 ? 1 : 2;
   }
 
   async run(): Promise<void> {
@@ -57,18 +65,29 @@ export class RpcConnection implements RpcClient {
         const { done, value } = await this.#values.next();
         if (done === true) break;
         await this.#handle(value);
+        if (this.#socket.writableNeedDrain) {
+          await new Promise<void>((resolve) => (this.#resume = resolve));
+        }
       }
     } catch {
-      // Not msgpack, no request, or gone: there is nobody to tell.
+      // Invalid msgpack, no request, or a closed connection: there is no client to answer.
     }
+    this.close();
+  }
+
+  /** Ends the connection, behind what was said last. */
+  close(): void {
+    this.#socket.uncork();
     this.#socket.destroy();
   }
 
   send(seq: number, error: string, body?: unknown): void {
     if (this.#socket.destroyed) return;
-    this.#socket.write(encode({ Seq: seq, Error: error }));
-    if (body !== undefined) this.#socket.write(encode(body));
-    if (this.#socket.writableLength > MAX_UNREAD_BYTES) this.#socket.destroy();
+    // One answer may be longer than this by itself: the members of a large cluster.
+    if (this.#socket.writableLength > MAX_UNREAD_BYTES) return void this.#socket.destroy();
+    this.#gather();
+    this.#socket.write(encoder.encode({ Seq: seq, Error: error }));
+    if (body !== undefined) this.#socket.write(encoder.encode(body));
   }
 
   keep(seq: number, close: () => void): void {
@@ -77,11 +96,20 @@ export class RpcConnection implements RpcClient {
       throw new RpcError("Stream with given sequence exists");
     }
     this.#closers.set(seq, close);
+    // Its last requests are still handled when a client has gone.
+    if (this.#socket.destroyed) this.#end();
   }
 
   stop(seq: number): void {
     this.#closers.get(seq)?.();
     this.#closers.delete(seq);
+  }
+
+  /** Everything that happens in one turn of the loop leaves in one piece: each costs as much as many events. */
+  #gather(): void {
+    if (this.#socket.writableCorked > 0) return;
+    this.#socket.cork();
+    setImmediate(() => this.#socket.uncork());
   }
 
   async #handle(value: unknown): Promise<void> {
@@ -118,6 +146,7 @@ export class RpcConnection implements RpcClient {
     if (this.#isGreeted) return this.send(seq, "Handshake already performed");
     if (Version !== 1) return this.send(seq, "Unsupported IPC version");
     this.#isGreeted = true;
+    if (this.#isTrusted) this.#socket.setTimeout(0);
     this.send(seq, "");
   }
 
@@ -128,6 +157,7 @@ export class RpcConnection implements RpcClient {
       return this.send(seq, "Invalid authentication token");
     }
     this.#isTrusted = true;
+    this.#socket.setTimeout(0);
     this.send(seq, "");
   }
 
@@ -138,6 +168,7 @@ export class RpcConnection implements RpcClient {
   }
 
   #end(): void {
+    this.#resume?.();
     for (const close of this.#closers.values()) close();
     this.#closers.clear();
   }

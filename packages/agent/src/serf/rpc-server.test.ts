@@ -3,27 +3,48 @@ import type { Socket } from "node:net";
 import { decodeMultiStream, encode } from "@msgpack/msgpack";
 import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
+import { ClusterEvents } from "./cluster-events.ts";
+import type { LogLine } from "./log-line.ts";
 import { LogRing } from "./log-ring.ts";
 import { serveRpc } from "./rpc-server.ts";
 import type { RpcServer } from "./rpc-server.ts";
 
 let node: HearsayNode;
 let server: RpcServer;
+const logs = new LogRing();
 const sockets: Socket[] = [];
 
 beforeAll(async () => {
   node = createNode({ name: "a", bind: "127.0.0.1:0" });
   await node.start();
-  const host = { node, authKey: "secret", logs: new LogRing(), onLeft: () => {} };
+  const eventHandlers = { scripts: new Map([["user:deploy", "./deploy.sh"]]) };
+  const host = {
+    node,
+    authKey: "secret",
+    logs,
+    events: new ClusterEvents(),
+    eventHandlers,
+    onLeft: () => {},
+  };
   server = await serveRpc(host, { host: "127.0.0.1", port: 0 });
 });
+
+afterEach(() => void vi.restoreAllMocks());
 
 afterAll(async () => {
   for (const socket of sockets) socket.destroy();
   await server.close();
   await node.stop();
 });
+
+/** The handshake and the key. */
+const GREETING = [
+  { Command: "handshake", Seq: 1 },
+  { Version: 1 },
+  { Command: "auth", Seq: 2 },
+  { AuthKey: "secret" },
+];
 
 function client(): { send(...values: unknown[]): void; next(): Promise<unknown>; socket: Socket } {
   const socket = connect(Number(server.address.split(":")[1]), "127.0.0.1");
@@ -49,17 +70,107 @@ test("a client greets, gives the key, and is answered", async () => {
   expect(await next()).toMatchObject({ Members: [{ Name: "a", Status: "alive" }] });
 });
 
-test("nonsense ends the connection that it came on, and no other", async () => {
+async function isStillServed(): Promise<void> {
+  const { send, next } = client();
+  send(...GREETING, { Command: "members", Seq: 3 });
+  expect([await next(), await next(), await next()]).toMatchObject([{}, {}, { Error: "" }]);
+  const Members = expect.arrayContaining([expect.objectContaining({ Name: "a" })]) as unknown;
+  expect(await next()).toMatchObject({ Members });
+}
+
+test.each([
+  ["another protocol", "GET / HTTP/1.1\r\n\r\n"],
+  ["no msgpack", "\xc1"],
+  ["a text of gigabytes", "\xdb\x7f\xff\xff\xff"],
+  ["arrays in arrays, each with 65,535 places", "\xdc\xff\xff".repeat(30_000)],
+  ["a number", "\x05"],
+])("a client that sends %s loses its connection, and no other does", async (_, bytes) => {
   const good = client();
-  good.send({ Command: "handshake", Seq: 1 }, { Version: 1 });
+  good.send(...GREETING);
   expect(await good.next()).toEqual({ Seq: 1, Error: "" });
-  for (const bytes of ["GET / HTTP/1.1\r\n\r\n", "\xc1", "\xdb\x7f\xff\xff\xff"]) {
-    const { socket } = client();
-    const closed = new Promise((resolve) => socket.once("close", resolve));
-    socket.resume();
-    socket.write(bytes, "latin1");
-    await closed;
-  }
-  good.send({ Command: "auth", Seq: 2 }, { AuthKey: "secret" });
+  const { socket } = client();
+  const closed = new Promise((resolve) => socket.once("close", resolve));
+  socket.on("error", () => {});
+  socket.resume();
+  socket.write(bytes, "latin1");
+  await closed;
   expect(await good.next()).toEqual({ Seq: 2, Error: "" });
+  await isStillServed();
+});
+
+test.each([
+  ["nothing", []],
+  ["only who they are", GREETING],
+])("hundreds of clients that say %s do not keep others out", async (_, words) => {
+  const follower = client();
+  follower.send(...GREETING, { Command: "monitor", Seq: 3 }, { LogLevel: "INFO" });
+  for (let i = 0; i < 3; i++) await follower.next();
+  for (let i = 0; i < 300; i++) {
+    const { socket, send } = client();
+    socket.on("error", () => {});
+    send(...words);
+  }
+  await isStillServed();
+  logs.push(logLine("still here"));
+  expect(await follower.next()).toEqual({ Seq: 3, Error: "" });
+  expect(await follower.next()).toMatchObject({ Log: expect.stringContaining("still here") });
+});
+
+test("a client that follows the log and does not read it loses its connection", async () => {
+  const { socket, send } = client();
+  const closed = new Promise((resolve) => socket.once("close", resolve));
+  socket.on("error", () => {});
+  send(...GREETING, { Command: "monitor", Seq: 3 }, { LogLevel: "INFO" });
+  const follow = vi.spyOn(logs, "follow");
+  await vi.waitFor(() => expect(follow).toHaveBeenCalled());
+  for (let i = 0; i < 24; i++) logs.push(logLine("x".repeat(1 << 20)));
+  socket.resume();
+  await closed;
+  await isStillServed();
+});
+
+test("what a client follows ends with it, even if it went before it was answered", async () => {
+  const other = createNode({ name: "b", bind: "127.0.0.1:0" });
+  await other.start();
+  const unfollow = vi.fn<() => void>();
+  const follow = vi.spyOn(logs, "follow").mockReturnValue(unfollow);
+  const { socket, send } = client();
+  const join = [{ Command: "join", Seq: 3 }, { Existing: [other.address] }];
+  send(...GREETING, ...join, { Command: "monitor", Seq: 4 }, { LogLevel: "INFO" });
+  socket.resume();
+  socket.end(() => socket.destroy());
+  await vi.waitFor(() => expect(follow).toHaveBeenCalled());
+  await vi.waitFor(() => expect(unfollow).toHaveBeenCalled());
+  await other.stop();
+});
+
+test("a client that reads late gets all answers, however large", async () => {
+  const tags = new Map([["a", "x".repeat(1 << 20)]]);
+  vi.spyOn(node, "members").mockReturnValue([{ ...node.local, tags }]);
+  const { socket, send, next } = client();
+  const count = 24;
+  send(...GREETING);
+  for (let i = 0; i < count; i++) send({ Command: "members", Seq: i });
+  socket.pause();
+  await new Promise((resolve) => setTimeout(resolve, 100));
+  for (let i = 0; i < 2; i++) await next();
+  for (let Seq = 0; Seq < count; Seq++) {
+    expect(await next()).toEqual({ Seq, Error: "" });
+    expect(await next()).toMatchObject({ Members: [{ Name: "a" }] });
+  }
+});
+
+function logLine(message: string): LogLine {
+  return { level: 30, time: 0, message, facts: "" };
+}
+
+test("serf info has the names and event handlers that scripts look for", async () => {
+  const { send, next } = client();
+  send(...GREETING, { Command: "stats", Seq: 3 });
+  expect([await next(), await next(), await next()]).toMatchObject([{}, {}, { Error: "" }]);
+  expect(await next()).toMatchObject({
+    agent: { name: "a" },
+    serf: { members: expect.any(String), health_score: expect.any(String), encrypted: "false" },
+    event_handlers: { "user:deploy": "./deploy.sh" },
+  });
 });

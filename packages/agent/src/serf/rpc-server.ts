@@ -8,14 +8,14 @@
  * @module
  */
 import { createServer } from "node:net";
-import type { Server, Socket } from "node:net";
+import type { Server } from "node:net";
 import { CommandError } from "@hearsay/terminal";
 import type { HostPort } from "../configuration/host-port.ts";
 import { formatHostPort } from "../configuration/host-port.ts";
 import { RpcConnection } from "./rpc-connection.ts";
 import type { RpcHost } from "./rpc-commands.ts";
 
-/** Clients at a time; more are closed at once. */
+/** Clients at the same time. A further one takes the place of one that keeps silent. */
 const MAX_CLIENTS = 256;
 
 export interface RpcServer {
@@ -25,14 +25,15 @@ export interface RpcServer {
 
 /** @throws CommandError when the port cannot be opened */
 export async function serveRpc(host: RpcHost, at: HostPort): Promise<RpcServer> {
-  const sockets = new Set<Socket>();
-  const server = createServer((socket) => {
-    if (sockets.size >= MAX_CLIENTS) return void socket.destroy();
-    sockets.add(socket);
-    socket.on("close", () => sockets.delete(socket));
+  const connections = new Set<RpcConnection>();
+  const server = createServer({ noDelay: true }, (socket) => {
+    if (connections.size >= MAX_CLIENTS && !makeRoom(connections)) return void socket.destroy();
+    const connection = new RpcConnection(socket, host);
+    connections.add(connection);
+    socket.on("close", () => connections.delete(connection));
     // A client that goes away loses its connection only.
     socket.on("error", () => socket.destroy());
-    void new RpcConnection(socket, host).run();
+    void connection.run();
   });
   await listen(server, at);
   const bound = server.address();
@@ -41,10 +42,19 @@ export async function serveRpc(host: RpcHost, at: HostPort): Promise<RpcServer> 
     address: formatHostPort({ host: at.host, port }),
     close: async () => {
       const closed = new Promise((resolve) => server.close(resolve));
-      for (const socket of sockets) socket.destroy();
+      for (const connection of connections) connection.close();
       await closed;
     },
   };
+}
+
+/** Ends the oldest of the connections that lose least, unless all follow something. */
+function makeRoom(connections: Set<RpcConnection>): boolean {
+  const [least] = [...connections].toSorted((a, b) => a.stake - b.stake);
+  if (least === undefined || least.stake === 2) return false;
+  connections.delete(least);
+  least.close();
+  return true;
 }
 
 function listen(server: Server, { host, port }: HostPort): Promise<void> {

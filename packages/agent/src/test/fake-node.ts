@@ -93,6 +93,10 @@ export class FakeNode implements ApiNode {
     throw new Error("a fake node has no state");
   }
 
+  get serf(): never {
+    throw new Error("a fake node has nothing of Serf");
+  }
+
   map(): never {
     throw new Error("a fake node has no maps");
   }
@@ -151,7 +155,7 @@ export class FakeNode implements ApiNode {
 
   async join(targets: readonly string[] | string): Promise<JoinResult> {
     const [first] = targets;
-    if (first === "127.0.0.1:1") throw new HearsayError("ERR_JOIN", "nobody answered");
+    if (first === "127.0.0.1:1") throw new HearsayError("ERR_JOIN", "no member answered");
     return { contacted: [first as Address], failed: [] };
   }
 
@@ -161,7 +165,7 @@ export class FakeNode implements ApiNode {
     this.others[at] = { ...(this.others[at] as MemberView), state: "left" };
   }
 
-  /** What `examine` tells; a test changes it. */
+  /** The result of `examine`, which a test can change. */
   report: NodeReport = {
     name: "a",
     address: "127.0.0.1:7946" as Address,

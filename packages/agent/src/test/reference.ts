@@ -2,12 +2,14 @@
  * The page of all commands, options, routes and metrics, made from what the program itself is made from.
  * @module
  */
+import { EXIT_HELP } from "@hearsay/terminal";
 import { LAB_COMMANDS } from "@hearsay/terminal/lab-commands";
 import { Command } from "@hearsay/terminal/program";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import { CommandContext } from "../commands/command.ts";
 import { loadCommands } from "../commands/index.ts";
-import { AGENT_OPTIONS, CLIENT_OPTIONS } from "../configuration/options.ts";
+import { AGENT_OPTIONS } from "../configuration/agent-options.ts";
+import { CLIENT_OPTIONS } from "../configuration/options.ts";
 import { createApi } from "../http/api.ts";
 import { statusOf } from "../http/errors.ts";
 import { metricsText } from "../http/metrics.ts";
@@ -22,6 +24,8 @@ export async function referencePage(): Promise<string> {
     "## Commands",
     "Commands that ask an agent also take `--http`, `--http-token` and `--http-token-file`, which select the agent. `--json` prints JSON; only `agent`, `demo` and `decode` do not have it.",
     ...(await commandSections()),
+    "## Exit status",
+    fence(EXIT_HELP),
     "## Options of the agent",
     "A flag overrides its variable, and a variable overrides the file that `--config` names. A variable takes a list separated by commas.",
     table(
@@ -77,7 +81,21 @@ function commandSection(command: Command, parent: string): string[] {
     `### ${name}`,
     `\`${name}${words.join("")}\`: ${command.description()}.`,
     ...(options.length === 0 ? [] : [table(["Option", "Meaning"], options)]),
+    ...helpTexts(command).map(fence),
   ];
+}
+
+/** What `--help` shows below the options, except for the exit statuses that all commands share. */
+function helpTexts(command: Command): string[] {
+  const written: string[] = [];
+  command.configureOutput({ writeOut: (text) => void written.push(text) });
+  command.outputHelp();
+  const [, after = ""] = written.join("").split(command.helpInformation());
+  return after.trim() === "" || after.trim() === EXIT_HELP.trim() ? [] : [after];
+}
+
+function fence(text: string): string {
+  return `\`\`\`text\n${text.trim()}\n\`\`\``;
 }
 
 function routeSections(): string[] {

@@ -1,0 +1,80 @@
+import type { HearsayEvent, Reason } from "hearsay";
+import type { Instant } from "hearsay/kernel";
+import { Emitter } from "hearsay/runtime";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { memberView } from "../test/fake-node.ts";
+import { MemberLog } from "./member-log.ts";
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const LEFT: Reason = { type: "forcedOut" };
+const DEAD: Reason = {
+  type: "suspicionExpired",
+  startedAt: 0 as Instant,
+  by: "a",
+  confirmedBy: [],
+  confirmationsNeeded: 0,
+  timeoutMs: 3000,
+  excusedMs: 0,
+};
+
+function scene() {
+  const lines: string[] = [];
+  const write = (level: string) => (_: object, text: string) => void lines.push(`${level} ${text}`);
+  const log = new MemberLog({ info: write("info"), warn: write("warn") });
+  const emitter = new Emitter<HearsayEvent>((error) => {
+    throw error;
+  });
+  log.follow(emitter as never);
+  const change = (type: "join" | "leave" | "fail", name = "b", isSelf?: true): void => {
+    const reason = { join: memberView(name).reason, leave: LEFT, fail: DEAD }[type];
+    const self = isSelf && { isSelf };
+    emitter.emit({ type, member: memberView(name), reason, at: 0 as Instant, ...self });
+  };
+  return { lines, log, change };
+}
+
+it("logs each change of another member, a death with what to do", () => {
+  const { lines, change } = scene();
+  change("join", "a", true);
+  change("join");
+  change("fail");
+  change("join");
+  change("leave");
+  expect(lines).toEqual([
+    "info b joined: started here",
+    "warn b died: suspected by a, not refuted within 3.0 s. If it should run, start it again. " +
+      "If it is gone for good, remove it with hearsay force-leave.",
+    "info b joined: started here",
+    "info b left: an operator removed it",
+  ]);
+});
+
+it("logs a member that comes and goes once a minute, with its latest state", () => {
+  const { lines, change } = scene();
+  for (let i = 0; i < 10; i++) {
+    change("join");
+    change("fail");
+  }
+  expect(lines).toHaveLength(3);
+  vi.advanceTimersByTime(60_000);
+  expect(lines.slice(3)).toEqual([
+    expect.stringMatching(/^warn b died, after 17 changes in the last minute: suspected by a/u),
+  ]);
+  change("join");
+  change("leave", "c");
+  expect(lines.at(-1)).toContain("c left");
+  vi.advanceTimersByTime(60_000);
+  expect(lines.at(-1)).toMatch(/^info b joined, after 1 change/u);
+  vi.advanceTimersByTime(120_000);
+  expect(vi.getTimerCount()).toBe(0);
+  expect(lines).toHaveLength(6);
+});
+
+it("leaves no timer behind", () => {
+  const { log, change } = scene();
+  change("join");
+  log.close();
+  expect(vi.getTimerCount()).toBe(0);
+});

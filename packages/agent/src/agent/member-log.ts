@@ -1,0 +1,97 @@
+/**
+ * Joins, leaves and deaths of members in the agent's log.
+ *
+ *     join, leave, fail ─┬─ first of its kind within a minute ─▶ a line at once
+ *                        └─ the same again ─▶ counted ─▶ one line at the end of the minute, with the latest state
+ *
+ * @module
+ */
+import type { HearsayEvent, HearsayNode, Logger } from "hearsay";
+import { reasonWords } from "hearsay/membership";
+
+/** A member that comes and goes gets one line in this time, after the first ones. */
+const REPEAT_MS = 60_000;
+
+const CHANGES = ["join", "leave", "fail"] as const;
+
+type Change = Extract<HearsayEvent, { type: (typeof CHANGES)[number] }>;
+
+/** The last minute of a member. */
+interface Recent {
+  /** Each change with the one before it: a member that is back is news, one that is back again is not. */
+  readonly logged: Set<string>;
+  last: Change;
+  /** Changes since the last line. */
+  held: number;
+  timer: NodeJS.Timeout;
+}
+
+export class MemberLog {
+  readonly #logger: Pick<Logger, "info" | "warn">;
+  readonly #recent = new Map<string, Recent>();
+
+  constructor(logger: Pick<Logger, "info" | "warn">) {
+    this.#logger = logger;
+  }
+
+  /** Logs what happens to the other members from now on, until `close`. */
+  follow(node: Pick<HearsayNode, "on">): void {
+    for (const type of CHANGES) {
+      node.on(type, (change) => {
+        if (change.isSelf !== true) this.#take(change);
+      });
+    }
+  }
+
+  close(): void {
+    for (const { timer } of this.#recent.values()) clearTimeout(timer);
+    this.#recent.clear();
+  }
+
+  #take(change: Change): void {
+    const { name } = change.member;
+    const recent = this.#recent.get(name);
+    const step = `${recent?.last.type} ${change.type}`;
+    if (recent === undefined) {
+      const timer = this.#sumUpLater(name);
+      this.#recent.set(name, { logged: new Set([step]), last: change, held: 0, timer });
+      return this.#write(change);
+    }
+    recent.last = change;
+    if (recent.logged.has(step)) {
+      recent.held++;
+      return;
+    }
+    recent.logged.add(step);
+    recent.held = 0;
+    this.#write(change);
+  }
+
+  #sumUpLater(name: string): NodeJS.Timeout {
+    return setTimeout(() => this.#sumUp(name), REPEAT_MS).unref();
+  }
+
+  #sumUp(name: string): void {
+    const recent = this.#recent.get(name);
+    if (recent === undefined) return;
+    const { held, last } = recent;
+    if (held === 0) {
+      this.#recent.delete(name);
+      return;
+    }
+    this.#write(last, `, after ${held} change${held === 1 ? "" : "s"} in the last minute`);
+    recent.held = 0;
+    recent.timer = this.#sumUpLater(name);
+  }
+
+  #write({ type, member, reason }: Change, more = ""): void {
+    const { name, address } = member;
+    const about = { member: name, address };
+    const why = reason.type === "left" ? "" : `: ${reasonWords(reason)}`;
+    if (type === "fail") this.#logger.warn(about, `${name} died${more}${why}. ${CURE}`);
+    else this.#logger.info(about, `${name} ${type === "join" ? "joined" : "left"}${more}${why}`);
+  }
+}
+
+const CURE =
+  "If it should run, start it again. If it is gone for good, remove it with hearsay force-leave.";

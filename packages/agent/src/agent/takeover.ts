@@ -1,0 +1,55 @@
+/**
+ * What an agent keeps and does so that it and Serf's agent can take each other's place: snapshot, file of tags, and discovery.
+ * @module
+ */
+import type { HearsayNode, Logger } from "hearsay";
+import type { AgentSettings } from "../configuration/agent-settings.ts";
+import type { Discovery } from "../serf/discovery.ts";
+import { SerfSnapshot } from "../serf/snapshot-file.ts";
+import { keepTags, readTagsFile } from "./tags-file.ts";
+
+export class Takeover {
+  /** As the file has them; `undefined` without a file. */
+  readonly tags: Readonly<Record<string, string>> | undefined;
+  readonly #settings: AgentSettings;
+  readonly #logger: Logger;
+  readonly #snapshot: SerfSnapshot | undefined;
+  #discovery: Discovery | undefined;
+
+  /** @throws UsageError, CommandError */
+  constructor(settings: AgentSettings, logger: Logger) {
+    const { serfSnapshot, rejoin, tagsFile } = settings;
+    this.#settings = settings;
+    this.#logger = logger;
+    this.tags = tagsFile === undefined ? undefined : readTagsFile(tagsFile);
+    if (serfSnapshot !== undefined) this.#snapshot = new SerfSnapshot(serfSnapshot, rejoin, logger);
+  }
+
+  /** Before the node starts. */
+  follow(node: HearsayNode): void {
+    const { tagsFile } = this.#settings;
+    if (tagsFile !== undefined) keepTags(tagsFile, node, this.#logger);
+    this.#snapshot?.follow(node);
+  }
+
+  /** Once the node has started, before it joins others. */
+  async resume(node: HearsayNode): Promise<void> {
+    // As with Serf's agent: a join that the options ask for leaves out what happened before it.
+    await this.#snapshot?.resume(node, this.#settings.join.length === 0);
+  }
+
+  /** After `resume`. @throws UsageError */
+  async joinOthers(node: HearsayNode): Promise<void> {
+    void this.#snapshot?.rejoin(node);
+    const { discover: cluster, discoverInterface } = this.#settings;
+    if (cluster === undefined) return;
+    // Few agents use it, and it takes its time to load.
+    const { discover } = await import("../serf/discovery.ts");
+    this.#discovery = discover(cluster, discoverInterface, node, this.#logger);
+  }
+
+  close(hasLeft: boolean): void {
+    this.#discovery?.close();
+    this.#snapshot?.close(hasLeft);
+  }
+}

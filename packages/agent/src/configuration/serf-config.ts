@@ -1,0 +1,316 @@
+/**
+ * The configuration of Serf's agent, as its files have it: `--serf-config`.
+ *
+ *     {"node_name": "web-1", "start_join": ["10.0.0.1"], "event_handlers": ["deploy.sh"]}
+ *        └─▶ options of this agent, as in a file of --config
+ *        └─▶ options of the node that have no flag
+ *        └─▶ notices: what is not supported, and what to use instead
+ *
+ * In a folder, all files that end with `.json` count, in the order of their names. Later ones win, and lists are joined.
+ * @see https://github.com/hashicorp/serf, cmd/serf/command/agent/config.go
+ * @module
+ */
+import { readdirSync, statSync } from "node:fs";
+import { networkInterfaces } from "node:os";
+import { join } from "node:path";
+import { UsageError } from "@hearsay/terminal";
+import type { NodeOptions } from "hearsay";
+import { splitHostPort } from "hearsay/kernel";
+import * as z from "zod";
+import { parseJsonText } from "../files/json-text.ts";
+import { readSmallFile } from "../files/small-file.ts";
+import { isLoopback } from "./host-port.ts";
+import type { ConfigFile } from "./option-sources.ts";
+
+export interface SerfConfig extends ConfigFile {
+  readonly node: Pick<NodeOptions, "serf" | "membership">;
+  /** One line for each thing that is not done as it says. */
+  readonly notices: readonly string[];
+}
+
+const OPTION = "--serf-config";
+
+/** Where a field is, for messages, that no file has. */
+const FLAGS = "Serf's flags";
+
+/** Ports that Serf adds to addresses without one. */
+const GOSSIP_PORT = 7946;
+const RPC_ADDRESS = "127.0.0.1:7373";
+const ANY_HOST = "0.0.0.0";
+
+const UNITS: Readonly<Record<string, number>> = {
+  ns: 1e-6,
+  us: 1e-3,
+  µs: 1e-3,
+  ms: 1,
+  s: 1000,
+  m: 60_000,
+  h: 3_600_000,
+};
+
+/** As Go writes it, such as `1h30m`, in milliseconds. */
+const duration = z.string().transform((text, context) => {
+  const parts = [...text.matchAll(/(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)/gu)];
+  if (text !== "" && text !== "0" && parts.map(([part]) => part).join("") !== text) {
+    context.addIssue({ code: "custom", message: "expected a duration such as 30s or 1h30m" });
+    return z.NEVER;
+  }
+  const total = parts.reduce((sum, [, count, unit]) => {
+    return sum + Number(count) * (UNITS[unit as string] as number);
+  }, 0);
+  return Math.round(total);
+});
+
+const texts = z.array(z.string());
+
+/** `5.0` too, which comes as it was typed. */
+const count = z.preprocess((value) => (typeof value === "string" ? Number(value) : value), z.int());
+
+const schema = z
+  .strictObject({
+    node_name: z.string(),
+    role: z.string(),
+    tags: z.record(z.string(), z.string()),
+    tags_file: z.string(),
+    bind: z.string(),
+    interface: z.string(),
+    advertise: z.string(),
+    encrypt_key: z.string(),
+    keyring_file: z.string(),
+    log_level: z.string(),
+    rpc_addr: z.string(),
+    rpc_auth: z.string(),
+    protocol: count,
+    profile: z.string(),
+    start_join: texts,
+    retry_join: texts,
+    event_handlers: texts,
+    snapshot_path: z.string(),
+    rejoin_after_leave: z.boolean(),
+    leave_on_terminate: z.boolean(),
+    skip_leave_on_interrupt: z.boolean(),
+    discover: z.string(),
+    mdns: z.strictObject({
+      interface: z.string().optional(),
+      disable_ipv4: z.boolean().optional(),
+      disable_ipv6: z.boolean().optional(),
+    }),
+    reconnect_interval: duration,
+    reconnect_timeout: duration,
+    tombstone_timeout: duration,
+    user_event_size_limit: count,
+    query_size_limit: count,
+    query_response_size_limit: count,
+    disable_coordinates: z.boolean(),
+    disable_name_resolution: z.boolean(),
+    replay_on_join: z.boolean(),
+    enable_syslog: z.boolean(),
+    syslog_facility: z.string(),
+    retry_max_attempts: count,
+    retry_interval: duration,
+    enable_compression: z.boolean(),
+    statsite_addr: z.string(),
+    statsd_addr: z.string(),
+    broadcast_timeout: duration,
+    validate_node_names: z.boolean(),
+    msgpackusenewtimeformat: z.boolean(),
+  })
+  .partial();
+
+type SerfFields = z.output<typeof schema>;
+
+/** What these ask for is not done, or is done in another way. */
+const NOTICES: { readonly [K in keyof SerfFields]?: string } = {
+  disable_coordinates: "coordinates stay on, for serf rtt",
+  enable_syslog: "the log goes to standard error, which systemd keeps",
+  retry_interval: "seeds are tried after 1, 2, 4 and more seconds",
+  retry_max_attempts: "seeds are tried until one answers",
+  statsite_addr: "Prometheus reads /metrics of the HTTP API",
+  statsd_addr: "Prometheus reads /metrics of the HTTP API",
+  validate_node_names: "names are not checked",
+};
+
+/**
+ * @param paths files and folders, later ones win
+ * @param flags what the flags of `serf agent` say, which win over all files
+ * @throws UsageError
+ */
+export function readSerfConfig(
+  paths: readonly string[],
+  flags: Readonly<Record<string, unknown>> = {},
+): SerfConfig {
+  const contents = paths.flatMap(filesOf).map((file) => {
+    const content = readSmallFile(OPTION, file);
+    if (content === undefined) throw new UsageError(`${OPTION}: there is no ${file}`);
+    return { fields: parse(file, parseJsonText(file, content.text)), content };
+  });
+  const ofFlags = parse(FLAGS, flags);
+  const fields = [...contents.map((one) => one.fields), ofFlags].reduce(merge, {});
+  const path = paths.join(", ") || FLAGS;
+  const place = (key: string): string => (Object.hasOwn(flags, key) ? FLAGS : path);
+  const notices = Object.entries(NOTICES).flatMap(([key, notice]) => {
+    const isAsked = fields[key as keyof SerfFields];
+    return isAsked ? [`${key} of ${place(key)} is not supported: ${notice}`] : [];
+  });
+  if (fields.mdns?.disable_ipv4 === true) {
+    notices.push(`mdns of ${place("mdns")}: disable_ipv4 is not supported: discovery needs IPv4`);
+  }
+  if (fields.rejoin_after_leave === true && !fields.snapshot_path) {
+    notices.push(`rejoin_after_leave of ${place("rejoin_after_leave")} needs snapshot_path`);
+  }
+  if (isOpen(fields)) {
+    const cure = "set rpc_auth, or a loopback address";
+    notices.push(`rpc_addr of ${place("rpc_addr")} lets everybody in who reaches it: ${cure}`);
+  }
+  const options = translate(fields, place);
+  return {
+    path,
+    isExposed: contents.some(({ content }) => content.isExposed),
+    values: Object.fromEntries(options.map(([key, , value]) => [key, value ?? ""])),
+    places: Object.fromEntries(options.map(([key, field]) => [key, `${place(field)}: ${field}`])),
+    node: nodeOf(fields),
+    notices,
+  };
+}
+
+/** @throws UsageError */
+function filesOf(path: string): readonly string[] {
+  if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return [path];
+  const names = readdirSync(path).filter((name) => name.endsWith(".json"));
+  return names.toSorted().map((name) => join(path, name));
+}
+
+/** @throws UsageError */
+function parse(file: string, json: unknown): SerfFields {
+  if (typeof json !== "object" || json === null || Array.isArray(json)) {
+    throw new UsageError(`${file}: expected a JSON object, as Serf's agent reads it`);
+  }
+  // Serf does not mind the case of names, and null counts as missing.
+  const entries = Object.entries(json)
+    .filter(([, value]) => value !== null)
+    .map(([key, value]) => [key.toLowerCase(), value]);
+  const result = schema.safeParse(Object.fromEntries(entries));
+  if (result.success) return result.data;
+  const { path = [], message = "", code } = result.error.issues[0] ?? {};
+  const rule = code === "unrecognized_keys" ? `${message}; Serf has no such option` : message;
+  throw new UsageError(`${file}: ${[...path, rule].join(": ")}`);
+}
+
+function merge(all: SerfFields, next: SerfFields): SerfFields {
+  const joined = (["start_join", "retry_join", "event_handlers"] as const).map((key) => {
+    return [key, [...(all[key] ?? []), ...(next[key] ?? [])]];
+  });
+  const tags = { ...all.tags, ...next.tags };
+  const mdns = { ...all.mdns, ...next.mdns };
+  // In Serf's files, empty and zero values count as missing.
+  const given = Object.entries(next).filter(([, value]) => Boolean(value));
+  return { ...all, ...Object.fromEntries(given), ...Object.fromEntries(joined), tags, mdns };
+}
+
+/** An option of the agent, its name in Serf, and its value as a flag. */
+type Translation = readonly [
+  key: string,
+  serfKey: keyof SerfFields,
+  value: string | readonly string[] | undefined,
+];
+
+/** @throws UsageError */
+function translate(fields: SerfFields, place: (field: string) => string): readonly Translation[] {
+  const { advertise, protocol, role, tags = {}, start_join = [], retry_join = [] } = fields;
+  const rejoins = fields.rejoin_after_leave === true && Boolean(fields.snapshot_path);
+  const allTags = Object.entries({ ...(role && { role }), ...tags });
+  const translations: readonly Translation[] = [
+    ["name", "node_name", fields.node_name],
+    ["bind", fields.bind ? "bind" : "interface", bindOf(fields, place("interface"))],
+    ["advertise", "advertise", advertise && withPort(advertise, GOSSIP_PORT)],
+    ["join", "start_join", [...start_join, ...retry_join]],
+    ["tag", "tags", allTags.map(([key, value]) => `${key}=${value}`)],
+    ["tagsFile", "tags_file", fields.tags_file],
+    ["preset", "profile", fields.profile],
+    ["applicationVersions", "protocol", protocol ? `2,5,${protocol}` : undefined],
+    ["encrypt", "encrypt_key", fields.encrypt_key === undefined ? [] : [fields.encrypt_key]],
+    ["keyring", "keyring_file", fields.keyring_file],
+    ["rpcAddr", "rpc_addr", rpcAddressOf(fields)],
+    ["rpcOpen", "rpc_addr", isOpen(fields) ? "true" : undefined],
+    ["rpcAuth", "rpc_auth", fields.rpc_auth],
+    ["eventHandler", "event_handlers", fields.event_handlers],
+    ["serfSnapshot", "snapshot_path", fields.snapshot_path],
+    ["rejoin", "rejoin_after_leave", rejoins ? "true" : undefined],
+    ["leaveOnTerminate", "leave_on_terminate", `${fields.leave_on_terminate ?? false}`],
+    ["leaveOnInterrupt", "skip_leave_on_interrupt", `${!fields.skip_leave_on_interrupt}`],
+    ["replay", "replay_on_join", fields.replay_on_join === true ? "true" : undefined],
+    ["yieldName", "disable_name_resolution", `${!fields.disable_name_resolution}`],
+    ["discover", "discover", fields.discover],
+    ["discoverInterface", "mdns", fields.discover && (fields.mdns?.interface ?? fields.interface)],
+    ["logLevel", "log_level", fields.log_level && logLevelOf(fields.log_level)],
+  ];
+  return translations.filter(([, , value]) => value !== undefined && value.length > 0);
+}
+
+function nodeOf(fields: SerfFields): SerfConfig["node"] {
+  const queryBytes = Math.max(fields.query_size_limit ?? 0, fields.query_response_size_limit ?? 0);
+  const { user_event_size_limit: maxEventBytes } = fields;
+  const { reconnect_interval, reconnect_timeout, tombstone_timeout, broadcast_timeout } = fields;
+  return {
+    serf: {
+      ...(maxEventBytes && { maxEventBytes }),
+      ...(queryBytes > 0 && { maxQueryBytes: queryBytes }),
+    },
+    membership: {
+      ...(reconnect_interval && { reconnectIntervalMs: reconnect_interval }),
+      ...(reconnect_timeout && { reconnectTimeoutMs: reconnect_timeout }),
+      ...(tombstone_timeout && { goneMs: tombstone_timeout }),
+      ...(broadcast_timeout && {
+        leaveTimeoutMs: broadcast_timeout,
+        updateTimeoutMs: broadcast_timeout,
+      }),
+    },
+  };
+}
+
+/** Serf needs the port there, too. */
+function rpcAddressOf({ rpc_addr }: SerfFields): string {
+  return rpc_addr ? withHost(rpc_addr) : RPC_ADDRESS;
+}
+
+/** Serf answers clients from anywhere, with and without a key. */
+function isOpen(fields: SerfFields): boolean {
+  const { host } = splitHostPort(rpcAddressOf(fields)) ?? {};
+  return host !== undefined && !isLoopback(host) && !fields.rpc_auth;
+}
+
+/** `:7946` is the port on all addresses. */
+function withHost(address: string): string {
+  return address.startsWith(":") && !address.startsWith("::") ? `${ANY_HOST}${address}` : address;
+}
+
+/** `host`, `host:port`, `:port`, `[v6]:port` or a bare IPv6 address, with a port. */
+function withPort(given: string, port: number): string {
+  const address = withHost(given);
+  if (/^\[.*\]$|^[^:]*$/su.test(address)) return `${address}:${port}`;
+  const isBareV6 = address.split(":").length > 2 && !address.startsWith("[");
+  return isBareV6 ? `[${address}]:${port}` : address;
+}
+
+/** An address of the interface, if there is one, unless `bind` has another than 0.0.0.0. @throws UsageError */
+function bindOf({ bind, interface: device }: SerfFields, place: string): string | undefined {
+  const given = bind && withPort(bind, GOSSIP_PORT);
+  if (!device) return given;
+  const addresses = networkInterfaces()[device]?.map(({ address }) => address) ?? [];
+  const [, host = ANY_HOST, port = `${GOSSIP_PORT}`] = /^(.*):(\d+)$/su.exec(given ?? "") ?? [];
+  const own = host === ANY_HOST ? addresses.find(isUsable) : host.replaceAll(/[[\]]/gu, "");
+  if (own !== undefined && addresses.includes(own)) return withPort(own, Number(port));
+  const wanted = host === ANY_HOST ? "address of its own" : host;
+  throw new UsageError(`${place}: interface: ${JSON.stringify(device)} has no ${wanted}`);
+}
+
+/** Addresses that a machine has given itself are known on one cable only. */
+function isUsable(address: string): boolean {
+  return !/^(?:169\.254\.|fe[89ab])/iu.test(address);
+}
+
+/** Serf has `err` where pino has `error`. */
+function logLevelOf(level: string): string {
+  const name = level.toLowerCase();
+  return name === "err" ? "error" : name;
+}

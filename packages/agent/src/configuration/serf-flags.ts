@@ -1,0 +1,127 @@
+/**
+ * The flags of `serf agent`, which `hearsay agent` takes as well, so that a service needs another program name only.
+ *
+ *     hearsay agent -node=web-1 --config-dir /etc/serf --http 127.0.0.1:0
+ *                   └─ one dash: Serf's                └─ two: ours, or Serf's if we have none of that name
+ *
+ * Each of them is a field of Serf's configuration files, so serf-config.ts does the rest.
+ * @see https://github.com/hashicorp/serf, cmd/serf/command/agent/command.go
+ * @module
+ */
+import { UsageError } from "@hearsay/terminal";
+import { AGENT_OPTIONS } from "./agent-options.ts";
+
+type Kind = "text" | "number" | "switch" | "list" | "tags";
+
+/** By flag: the field, with a dot before the name of a field inside, and what its value is. */
+const FLAGS: Readonly<Record<string, readonly [field: string, kind: Kind]>> = {
+  advertise: ["advertise", "text"],
+  bind: ["bind", "text"],
+  "broadcast-timeout": ["broadcast_timeout", "text"],
+  "config-dir": ["files", "list"],
+  "config-file": ["files", "list"],
+  "disable-compression": ["disable_compression", "switch"],
+  discover: ["discover", "text"],
+  encrypt: ["encrypt_key", "text"],
+  "event-handler": ["event_handlers", "list"],
+  iface: ["interface", "text"],
+  join: ["start_join", "list"],
+  "keyring-file": ["keyring_file", "text"],
+  "log-level": ["log_level", "text"],
+  "mdns-disable-ipv4": ["mdns.disable_ipv4", "switch"],
+  "mdns-disable-ipv6": ["mdns.disable_ipv6", "switch"],
+  "mdns-iface": ["mdns.interface", "text"],
+  node: ["node_name", "text"],
+  profile: ["profile", "text"],
+  protocol: ["protocol", "number"],
+  rejoin: ["rejoin_after_leave", "switch"],
+  replay: ["replay_on_join", "switch"],
+  "retry-interval": ["retry_interval", "text"],
+  "retry-join": ["retry_join", "list"],
+  "retry-max": ["retry_max_attempts", "number"],
+  role: ["role", "text"],
+  "rpc-addr": ["rpc_addr", "text"],
+  snapshot: ["snapshot_path", "text"],
+  syslog: ["enable_syslog", "switch"],
+  tag: ["tags", "tags"],
+  "tags-file": ["tags_file", "text"],
+};
+
+/** Names that both agents have: with two dashes, ours are meant. */
+const OURS: ReadonlySet<string> = new Set(
+  AGENT_OPTIONS.map(({ flags }) => (flags.split(" ")[0] as string).slice(2)),
+);
+
+/** As Go reads a switch. */
+const SWITCHES: ReadonlyMap<string, boolean> = new Map([
+  ...["1", "t", "T", "true", "TRUE", "True"].map((text) => [text, true] as const),
+  ...["0", "f", "F", "false", "FALSE", "False"].map((text) => [text, false] as const),
+]);
+
+export interface SerfFlags {
+  /** Files and folders of `-config-file` and `-config-dir`, in their order. */
+  readonly files: readonly string[];
+  /** The others, as a configuration file has them. */
+  readonly fields: Readonly<Record<string, unknown>>;
+}
+
+/** Takes Serf's flags out of a command line. `serf` has each with its value, as `name=value`. */
+export function takeSerfFlags(line: readonly string[]): {
+  readonly ours: readonly string[];
+  readonly serf: readonly string[];
+} {
+  const [ours, serf]: [string[], string[]] = [[], []];
+  for (let i = 0; i < line.length; i++) {
+    const word = line[i] as string;
+    const [, dashes, flag = "", value] = /^(--?)([a-z][a-z\d-]+)(=.*)?$/su.exec(word) ?? [];
+    const isSerfs = Object.hasOwn(FLAGS, flag) && (dashes === "-" || !OURS.has(flag));
+    const kind = isSerfs ? FLAGS[flag]?.[1] : undefined;
+    if (word === "-help") ours.push("--help");
+    else if (kind === undefined) ours.push(word);
+    else if (value !== undefined) serf.push(`${flag}${value}`);
+    else if (kind === "switch") serf.push(`${flag}=true`);
+    else serf.push(i + 1 < line.length ? `${flag}=${line[++i]}` : flag);
+  }
+  return { ours, serf };
+}
+
+/** @throws UsageError */
+export function readSerfFlags(given: readonly string[]): SerfFlags {
+  const fields: Record<string, unknown> = {};
+  for (const one of given) {
+    const [, flag = "", value] = /^([^=]+)(?:=(.*))?$/su.exec(one) ?? [];
+    if (value === undefined) throw new UsageError(`-${flag}: expected a value`);
+    const [field, kind] = FLAGS[flag] as readonly [string, Kind];
+    const [outer, inner] = field.split(".") as [string, string?];
+    const content = valueOf(flag, kind, value, fields[outer]);
+    fields[outer] =
+      inner === undefined ? content : { ...(fields[outer] as object), [inner]: content };
+  }
+  const { files = [], disable_compression: _, ...others } = fields;
+  return { files: files as readonly string[], fields: others };
+}
+
+/** @throws UsageError */
+function valueOf(flag: string, kind: Kind, text: string, before: unknown): unknown {
+  switch (kind) {
+    case "text":
+      return text;
+    case "number":
+      if (/^\d{1,9}$/u.test(text)) return Number(text);
+      throw new UsageError(`-${flag}: expected a whole number, got ${JSON.stringify(text)}`);
+    case "switch": {
+      const isOn = SWITCHES.get(text);
+      if (isOn !== undefined) return isOn;
+      throw new UsageError(`-${flag}: expected true or false, got ${JSON.stringify(text)}`);
+    }
+    case "list":
+      return [...((before ?? []) as readonly string[]), text];
+    case "tags": {
+      const [, key, value] = /^([^=]+)=(.*)$/su.exec(text) ?? [];
+      if (key !== undefined) return { ...(before as object | undefined), [key]: value };
+      throw new UsageError(`-${flag}: expected key=value, got ${JSON.stringify(text)}`);
+    }
+    default:
+      return kind satisfies never;
+  }
+}

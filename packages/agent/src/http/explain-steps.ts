@@ -1,0 +1,71 @@
+/**
+ * What led to a change of a member: probes, relays, and confirmations, one step each.
+ *
+ *     13:58:51   This node pinged it, and got no answer within 0.5 s.
+ *     13:58:52   This node asked web-2 and db-1 to ping it: 2 of 2 reported that it does not answer.
+ *     13:58:52   It did not answer over TCP.
+ *     13:58:52   suspect
+ *
+ * @module
+ */
+import type { Reason } from "hearsay";
+import * as z from "zod";
+import { wallClock } from "./member-json.ts";
+
+export const stepSchema = z.object({
+  type: z.enum(["probe", "relay", "tcp", "confirmation"]),
+  /** `null` if the node keeps no time of it. */
+  at: z.iso.datetime().nullable(),
+  text: z.string(),
+});
+
+export type StepJson = z.output<typeof stepSchema>;
+
+/** Oldest first; empty if the node only received the news. */
+export function stepsTo(reason: Reason): StepJson[] {
+  switch (reason.type) {
+    case "probeFailed":
+      return probeSteps(reason);
+    case "suspicionExpired":
+      return confirmationSteps(reason.confirmedBy);
+    default:
+      return [];
+  }
+}
+
+function confirmationSteps(names: readonly string[]): StepJson[] {
+  if (names.length === 0) return [];
+  const text = `${listed(names)} confirmed the suspicion.`;
+  return [{ type: "confirmation", at: null, text }];
+}
+
+function probeSteps(reason: Extract<Reason, { type: "probeFailed" }>): StepJson[] {
+  const { startedAt, timeoutMs, relays, nacksReceived, tcp } = reason;
+  const asked = wallClock(startedAt + timeoutMs);
+  const within = `${(timeoutMs / 1000).toFixed(1)} s`;
+  const steps: StepJson[] = [
+    {
+      type: "probe",
+      at: wallClock(startedAt),
+      text: `This node pinged it, and got no answer within ${within}.`,
+    },
+  ];
+  if (relays.length > 0) {
+    const result =
+      nacksReceived === 0
+        ? "no answer came back"
+        : `${nacksReceived} of ${relays.length} reported that it does not answer`;
+    const text = `This node asked ${listed(relays)} to ping it: ${result}.`;
+    steps.push({ type: "relay", at: asked, text });
+  }
+  if (tcp !== "notTried") {
+    const text = tcp === "answered" ? "It answered over TCP." : "It did not answer over TCP.";
+    steps.push({ type: "tcp", at: asked, text });
+  }
+  return steps;
+}
+
+/** `a, b and c` */
+function listed(names: readonly string[]): string {
+  return names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
+}

@@ -1,0 +1,89 @@
+import type { HearsayNode, MemberView } from "hearsay";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { ClusterEvents } from "./cluster-events.ts";
+
+/** What Serf's agent tells of the same. */
+const told: string[] = [];
+let happen: (type: "join" | "leave" | "fail" | "update", name: string) => void;
+let send: (name: string, payload: string, options?: { ltime?: number; coalesce?: boolean }) => void;
+let events: ClusterEvents;
+
+beforeEach(() => {
+  vi.useFakeTimers();
+  told.length = 0;
+  const listeners = new Map<string, (event: object) => void>();
+  const on = (type: string, listener: (event: object) => void) => {
+    listeners.set(type, listener);
+    return () => void listeners.delete(type);
+  };
+  const node = { on, members: () => [], serf: { on } } as unknown as HearsayNode;
+  happen = (type, name) => listeners.get(type)?.({ member: { name } as MemberView });
+  send = (name, payload, { ltime = 1, coalesce = true } = {}) => {
+    listeners.get("event")?.({ name, payload: Buffer.from(payload), ltime, coalesce });
+  };
+  events = new ClusterEvents();
+  events.follow(node);
+  events.on((event) => {
+    if (event.kind === "user") told.push(`${event.event.name} ${String(event.event.payload)}`);
+    else if (event.kind !== "query") {
+      told.push(`${event.kind} ${event.members.map(({ name }) => name).join()}`);
+    }
+  });
+});
+
+afterEach(() => {
+  events.close();
+  vi.useRealTimers();
+});
+
+test("changes of members are told together, after a quiet second", () => {
+  happen("join", "a");
+  vi.advanceTimersByTime(900);
+  happen("join", "b");
+  happen("update", "c");
+  vi.advanceTimersByTime(900);
+  expect(told).toEqual([]);
+  vi.advanceTimersByTime(100);
+  expect(told).toEqual(["member-join a,b", "member-update c"]);
+});
+
+test("nothing is held for more than three seconds", () => {
+  for (let i = 0; i < 6; i++) {
+    happen("join", `${i}`);
+    vi.advanceTimersByTime(600);
+  }
+  expect(told).toEqual(["member-join 0,1,2,3,4"]);
+});
+
+test("a member that is back within a second has never been away", () => {
+  happen("join", "a");
+  vi.advanceTimersByTime(1000);
+  happen("fail", "a");
+  happen("join", "a");
+  happen("update", "b");
+  vi.advanceTimersByTime(1000);
+  happen("leave", "a");
+  vi.advanceTimersByTime(1000);
+  happen("update", "b");
+  vi.advanceTimersByTime(1000);
+  const updated = "member-update b";
+  expect(told).toEqual(["member-join a", updated, "member-leave a", updated]);
+});
+
+test("of events that may be combined, the latest is told; others at once", () => {
+  send("deploy", "2", { ltime: 2 });
+  send("deploy", "1", { ltime: 1 });
+  send("deploy", "at the same time", { ltime: 2 });
+  send("other", "x");
+  send("deploy", "alone", { ltime: 3, coalesce: false });
+  expect(told.splice(0)).toEqual(["deploy alone"]);
+  vi.advanceTimersByTime(1000);
+  expect(told).toEqual(["deploy 2", "deploy at the same time", "other x"]);
+});
+
+test("what is held at the end is not told", () => {
+  happen("join", "a");
+  events.close();
+  vi.advanceTimersByTime(5000);
+  expect(told).toEqual([]);
+});

@@ -1,0 +1,129 @@
+/**
+ * What happens in the cluster, as Serf's agent tells its scripts and its clients.
+ *
+ *     members, and events that may be combined ──▶ held until a second is quiet, for three at most ──▶ told
+ *     other events, and queries ──▶ told at once
+ *
+ * Of each member only the last change is told, and nothing of one that is back before anybody has heard that it was away. Of events with
+ * one name only the latest are told.
+ * @module
+ */
+import type { HearsayNode, MemberView, SerfQuestion, SerfUserEvent } from "hearsay";
+import type { MemberKind } from "./event-filter.ts";
+import { followMembers } from "./member-events.ts";
+
+/** Serf's periods. */
+const QUIET_MS = 1000;
+const LONGEST_MS = 3000;
+
+export type ClusterEvent =
+  | { readonly kind: MemberKind; readonly members: readonly MemberView[] }
+  | { readonly kind: "user"; readonly event: SerfUserEvent }
+  | { readonly kind: "query"; readonly question: SerfQuestion };
+
+type Listener = (event: ClusterEvent) => void;
+
+interface Change {
+  readonly kind: MemberKind;
+  readonly member: MemberView;
+}
+
+export class ClusterEvents {
+  readonly #listeners = new Set<Listener>();
+  readonly #members = new Held(() => this.#tellMembers());
+  readonly #events = new Held(() => this.#tellEvents());
+  /** The last change of each member that nobody has heard of yet. */
+  #changes = new Map<string, Change>();
+  /** What was told last of each member. */
+  readonly #told = new Map<string, MemberKind>();
+  #latest = new Map<string, readonly SerfUserEvent[]>();
+  #offs: readonly (() => void)[] = [];
+
+  /** From the start on, because it counts what was told before. */
+  follow(node: Pick<HearsayNode, "on" | "members" | "serf">): void {
+    this.#offs = [
+      followMembers(node, (kind, member) => {
+        // The latest change is told last.
+        this.#changes.delete(member.name);
+        this.#changes.set(member.name, { kind, member });
+        this.#members.extend();
+      }),
+      node.serf.on("event", (event) => this.#take(event)),
+      node.serf.on("query", (question) => this.#tell({ kind: "query", question })),
+    ];
+  }
+
+  /** @returns what ends it */
+  on(listener: Listener): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** What is held is not told any more. */
+  close(): void {
+    for (const off of this.#offs) off();
+    this.#members.close();
+    this.#events.close();
+  }
+
+  #take(event: SerfUserEvent): void {
+    if (!event.coalesce) return this.#tell({ kind: "user", event });
+    const held = this.#latest.get(event.name) ?? [];
+    const heldTime = held[0]?.ltime ?? 0;
+    // Two members can send at the same Lamport time. Neither is the latest then.
+    if (event.ltime > heldTime) this.#latest.set(event.name, [event]);
+    else if (event.ltime === heldTime) this.#latest.set(event.name, [...held, event]);
+    this.#events.extend();
+  }
+
+  #tellMembers(): void {
+    const changes = this.#changes;
+    this.#changes = new Map();
+    const byKind = new Map<MemberKind, MemberView[]>();
+    for (const [name, { kind, member }] of changes) {
+      if (this.#told.get(name) === kind && kind !== "member-update") continue;
+      if (kind === "member-reap") this.#told.delete(name);
+      else this.#told.set(name, kind);
+      byKind.set(kind, [...(byKind.get(kind) ?? []), member]);
+    }
+    for (const [kind, members] of byKind) this.#tell({ kind, members });
+  }
+
+  #tellEvents(): void {
+    const latest = this.#latest;
+    this.#latest = new Map();
+    for (const events of latest.values()) {
+      for (const event of events) this.#tell({ kind: "user", event });
+    }
+  }
+
+  #tell(event: ClusterEvent): void {
+    for (const listener of this.#listeners) listener(event);
+  }
+}
+
+/** Ends when nothing was added for a while, and after the longest time in any case. */
+class Held {
+  readonly #end: () => void;
+  #quiet: NodeJS.Timeout | undefined;
+  #longest: NodeJS.Timeout | undefined;
+
+  constructor(end: () => void) {
+    this.#end = () => {
+      this.close();
+      end();
+    };
+  }
+
+  extend(): void {
+    clearTimeout(this.#quiet);
+    this.#quiet = setTimeout(this.#end, QUIET_MS);
+    this.#longest ??= setTimeout(this.#end, LONGEST_MS);
+  }
+
+  close(): void {
+    clearTimeout(this.#quiet);
+    clearTimeout(this.#longest);
+    this.#longest = undefined;
+  }
+}

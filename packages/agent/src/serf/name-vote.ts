@@ -1,0 +1,41 @@
+/**
+ * Two agents with one name: the members say which of them they see, and the other one ends.
+ *
+ *     another agent claims our name ──▶ all members are asked where it is ──▶ most say: elsewhere ──▶ we end
+ *
+ * Serf's agent does the same, so one of the two goes on, whichever programs they are.
+ * @module
+ */
+import type { HearsayNode, Logger } from "hearsay";
+
+type VotedNode = Pick<HearsayNode, "name" | "address" | "on" | "serf">;
+
+/** @param onLost called once, with the reason */
+export function yieldName(
+  node: VotedNode,
+  logger: Pick<Logger, "info" | "warn">,
+  onLost: (why: string) => void,
+): void {
+  let isAsking = false;
+  const vote = async (claimed: string): Promise<void> => {
+    const places = await node.serf.locate(node.name);
+    const votes = [...places.values()].reduce((sum, witnesses) => sum + witnesses.length, 0);
+    const own = places.get(node.address)?.length ?? 0;
+    const facts = `${own} of ${votes} members see ${node.name} here`;
+    // As Serf counts: a tie is lost.
+    if (votes === 0 || own > votes / 2) {
+      logger.info({ claimed }, `another agent has the name of this one, which stays: ${facts}`);
+    } else onLost(`the agent at ${claimed} has the same name, and only ${facts}`);
+  };
+  node.on("conflict", ({ member, claimed }) => {
+    if (member.name !== node.name || isAsking) return;
+    isAsking = true;
+    vote(claimed)
+      .catch((error: unknown) => {
+        logger.warn({ err: error }, "cannot find out which agent keeps its name");
+      })
+      .finally(() => {
+        isAsking = false;
+      });
+  });
+}

@@ -1,0 +1,208 @@
+/**
+ * The snapshot of Serf's agent: which members there were, so that a restarted agent finds its cluster again.
+ *
+ *     alive: web-1 10.0.0.1:7946
+ *     not-alive: web-2
+ *     clock: 41
+ *     leave
+ *
+ * Lines are added as things happen; a file that has grown is written anew from what still holds. Serf's agent reads what ours writes,
+ * and the other way round.
+ * @module
+ */
+import { appendFileSync, readFileSync } from "node:fs";
+import { CommandError } from "@hearsay/terminal";
+import type { HearsayNode, Logger, MemberView } from "hearsay";
+import { replaceFile } from "../files/replace-file.ts";
+
+/** Lamport clocks are looked at this often, as Serf does. */
+const CLOCKS_EVERY_MS = 500;
+
+/** The file is written anew above this size, or above so many bytes a member. */
+const LEAST_BYTES = 128 * 1024;
+const BYTES_A_MEMBER = 256;
+
+const CLOCKS = { clock: "members", "event-clock": "events", "query-clock": "queries" } as const;
+
+type SnapshotNode = Pick<HearsayNode, "name" | "on" | "join" | "serf">;
+
+export class SerfSnapshot {
+  readonly #file: string;
+  readonly #logger: Pick<Logger, "info" | "warn">;
+  readonly #members: Map<string, string>;
+  /** The last times that were used, by the words of their lines. */
+  readonly #clocks: Map<string, number>;
+  #offs: readonly (() => void)[] = [];
+  #bytes: number;
+  #timer: NodeJS.Timeout | undefined;
+  #hasFailed = false;
+  /** Whether the file lacks lines, or ends in the middle of one. */
+  #isIncomplete: boolean;
+  /** Another member is known, so no search is needed. */
+  #hasCompany = false;
+  #isClosed = false;
+
+  /**
+   * Reads the file, if there is one.
+   * @param rejoins whether the members are kept although this node has left them
+   * @throws CommandError if it cannot be read
+   */
+  constructor(file: string, rejoins: boolean, logger: Pick<Logger, "info" | "warn">) {
+    this.#file = file;
+    this.#logger = logger;
+    const text = readSnapshot(file);
+    const { members, clocks, hasLeft } = contentOf(text, rejoins);
+    if (hasLeft) {
+      const cure = "--rejoin does so, and --join names another";
+      logger.info({ file }, `this node has left, and joins no member of the snapshot; ${cure}`);
+    }
+    this.#members = members;
+    this.#clocks = clocks;
+    this.#bytes = Buffer.byteLength(text);
+    this.#isIncomplete = text !== "" && !text.endsWith("\n");
+  }
+
+  /** Writes down from now on what the node sees. */
+  follow(node: SnapshotNode): void {
+    const alive = ({ member }: { member: MemberView }): void => {
+      this.#hasCompany ||= member.name !== node.name;
+      if (this.#members.get(member.name) === member.address) return;
+      this.#members.set(member.name, member.address);
+      this.#append(`alive: ${member.name} ${member.address}`);
+    };
+    const gone = ({ member }: { member: MemberView }): void => {
+      const isOther = member.name !== node.name;
+      if (isOther && this.#members.delete(member.name)) this.#append(`not-alive: ${member.name}`);
+    };
+    this.#offs = [
+      node.on("join", alive),
+      node.on("update", alive),
+      node.on("leave", gone),
+      node.on("fail", gone),
+    ];
+    this.#timer = setInterval(() => this.#noteClocks(node), CLOCKS_EVERY_MS).unref();
+  }
+
+  /** @param hasLeft this node has said goodbye: Serf then does not join the old members by itself */
+  close(hasLeft: boolean): void {
+    this.#isClosed = true;
+    for (const off of this.#offs) off();
+    clearInterval(this.#timer);
+    if (hasLeft) this.#append("leave");
+  }
+
+  /**
+   * Lets a node that has just started go on where the last agent has ended: nothing is delivered twice.
+   * @param catchesUp whether its first join brings events that it has missed meanwhile
+   */
+  async resume({ name, serf }: SnapshotNode, catchesUp: boolean): Promise<void> {
+    if (this.#clocks.size === 0) return;
+    const next = (line: string): number => (this.#clocks.get(line) ?? 0) + 1;
+    const [members, events, queries] = [next("clock"), next("event-clock"), next("query-clock")];
+    await serf.resume({ members, events, queries });
+    const hasOthers = [...this.#members.keys()].some((member) => member !== name);
+    if (catchesUp && hasOthers) await serf.replay();
+  }
+
+  /** Joins a member that was alive last. One that answers is enough: it knows the others. */
+  async rejoin(node: SnapshotNode): Promise<void> {
+    const previous = [...this.#members].filter(([name]) => name !== node.name);
+    for (const [name, address] of previous.toSorted(() => Math.random() - 0.5)) {
+      if (this.#hasCompany || this.#isClosed) return;
+      try {
+        await node.join(address);
+        this.#logger.info({ name, address }, "joined a member from the snapshot");
+        return;
+      } catch {
+        // The next one may be there.
+      }
+    }
+    if (previous.length === 0 || this.#isClosed) return;
+    const cure = "name one that runs, by --join";
+    this.#logger.warn({ tried: previous.length }, `no member of the snapshot answers; ${cure}`);
+  }
+
+  #noteClocks({ serf }: SnapshotNode): void {
+    for (const [line, clock] of Object.entries(CLOCKS)) {
+      // Serf writes the last time that was used, not the next one.
+      const time = serf.clocks[clock] - 1;
+      if (time <= (this.#clocks.get(line) ?? 0)) continue;
+      this.#clocks.set(line, time);
+      this.#append(`${line}: ${time}`);
+    }
+  }
+
+  #append(line: string): void {
+    const text = recordOf(line);
+    try {
+      const most = Math.max(LEAST_BYTES, BYTES_A_MEMBER * this.#members.size);
+      if (this.#isIncomplete || this.#bytes + text.length > most) this.#writeAnew();
+      appendFileSync(this.#file, text, { mode: 0o600 });
+      this.#bytes += Buffer.byteLength(text);
+      this.#hasFailed = false;
+    } catch (error) {
+      if (!this.#hasFailed) {
+        this.#logger.warn({ err: error, file: this.#file }, "the snapshot cannot be written");
+      }
+      this.#hasFailed = true;
+      this.#isIncomplete = true;
+    }
+  }
+
+  #writeAnew(): void {
+    const lines = [
+      ...Array.from(this.#members, ([name, address]) => `alive: ${name} ${address}`),
+      ...Array.from(this.#clocks, ([line, time]) => `${line}: ${time}`),
+    ];
+    const text = lines.map(recordOf).join("");
+    replaceFile(this.#file, text);
+    this.#isIncomplete = false;
+    this.#bytes = Buffer.byteLength(text);
+  }
+}
+
+/** A name can hold a line end, which would begin a record of its own. */
+function recordOf(line: string): string {
+  return `${line.replaceAll(/[\r\n]/gu, " ")}\n`;
+}
+
+/** @throws CommandError */
+function readSnapshot(file: string): string {
+  try {
+    return readFileSync(file, "utf8");
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    if (code === "ENOENT") return "";
+    throw new CommandError(`--serf-snapshot: cannot read ${file}: ${message}`);
+  }
+}
+
+interface SnapshotContent {
+  /** Addresses by name, of those that were alive last. */
+  readonly members: Map<string, string>;
+  readonly clocks: Map<string, number>;
+  /** The last thing that has happened is a leave. */
+  readonly hasLeft: boolean;
+}
+
+/** A line that was cut off does not count. */
+function contentOf(text: string, rejoins: boolean): SnapshotContent {
+  let hasLeft = false;
+  const members = new Map<string, string>();
+  const clocks = new Map<string, number>();
+  for (const line of text.split("\n").slice(0, -1)) {
+    const [, name, address] = /^alive: (.+) (\S+)$/su.exec(line) ?? [];
+    const [, clock, time] = /^((?:event-|query-)?clock): (\d{1,15})$/u.exec(line) ?? [];
+    if (name !== undefined && address !== undefined) {
+      members.set(name, address);
+      hasLeft = false;
+    } else if (clock !== undefined) clocks.set(clock, Number(time));
+    else if (line.startsWith("not-alive: ")) members.delete(line.slice("not-alive: ".length));
+    else if (line === "leave" && !rejoins) {
+      members.clear();
+      clocks.clear();
+      hasLeft = true;
+    }
+  }
+  return { members, clocks, hasLeft };
+}

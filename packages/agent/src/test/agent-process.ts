@@ -1,0 +1,45 @@
+/** Agents as processes of their own, which end with their test. */
+import { afterEach, expect } from "vitest";
+import { Command, memberStates, until } from "@hearsay/terminal/test/processes";
+
+export interface Ready {
+  readonly ready: true;
+  readonly name: string;
+  readonly address: string;
+  readonly http: string;
+  readonly pid: number;
+}
+
+const commands: Command[] = [];
+
+afterEach(async () => {
+  for (const command of commands.splice(0)) {
+    command.child.kill("SIGKILL");
+    await command.ended;
+  }
+});
+
+export async function startAgent(
+  name: string,
+  ...more: string[]
+): Promise<{ agent: Command; ready: Ready }> {
+  const own = [
+    "--name",
+    name,
+    "--bind",
+    "127.0.0.1:0",
+    "--http",
+    "127.0.0.1:0",
+    "--preset",
+    "local",
+  ];
+  const agent = new Command(["agent", ...own, "--ready-json", ...more]);
+  commands.push(agent);
+  await agent.shows(/\n/u);
+  return { agent, ready: JSON.parse(agent.stdout) };
+}
+
+/** Waits until the agent sees a member in this state. */
+export function sees({ http }: Ready, name: string, state: string): Promise<void> {
+  return until(async () => expect((await memberStates(http))[name]).toBe(state));
+}
