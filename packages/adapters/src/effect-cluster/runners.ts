@@ -1,0 +1,70 @@
+/**
+ * Which runners of an Effect cluster are alive, by the members of a hearsay cluster.
+ *
+ *     runner 10.0.0.1:34431 ── tag of its node ──▶ all members        member dead ──▶ its runner is dead
+ *
+ * @module
+ */
+import type { ProgramNode } from "../node/program-node.ts";
+
+/** Where Effect reaches a runner. A `RunnerAddress` fits. */
+export interface RunnerPlace {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** The tag of a member that has its runner's address. */
+const RUNNER_TAG = "effect-runner";
+
+export class Runners {
+  readonly #program: ProgramNode;
+  /** Resolves when this node knows its cluster, and the cluster its runner. */
+  readonly ready: Promise<void>;
+  #isReady = false;
+
+  constructor(program: ProgramNode, runner: RunnerPlace) {
+    this.#program = program;
+    this.ready = this.#announce(runner);
+    // A node that does not start says so by itself.
+    this.ready.catch(() => {});
+  }
+
+  /**
+   * Whether a runner is alive. Before this node knows its cluster, all are: a wrong "dead" moves shards from a runner that works on
+   * them.
+   */
+  isAlive(runner: RunnerPlace): boolean {
+    if (!this.#isReady) return true;
+    const address = textOf(runner);
+    return this.#program.node.members().some(({ state, tags }) => {
+      return (state === "alive" || state === "suspect") && tags.get(RUNNER_TAG) === address;
+    });
+  }
+
+  /**
+   * The runners that `RunnerStorage.getRunners` lists, with dead ones marked as unhealthy. Otherwise only one runner of a cluster asks for
+   * the health of all, and nobody notices for half a minute that it is dead itself.
+   */
+  withHealth<R extends { readonly address: RunnerPlace }>(
+    listed: readonly (readonly [runner: R, isHealthy: boolean])[],
+  ): [runner: R, isHealthy: boolean][] {
+    return listed.map(([runner, isHealthy]) => [runner, isHealthy && this.isAlive(runner.address)]);
+  }
+
+  /** Ends the node, if it is not the program's own. */
+  close(): Promise<void> {
+    return this.#program.release();
+  }
+
+  async #announce(runner: RunnerPlace): Promise<void> {
+    const { node, started } = this.#program;
+    await started;
+    await node.setTags({ ...Object.fromEntries(node.local.tags), [RUNNER_TAG]: textOf(runner) });
+    await node.ready();
+    this.#isReady = true;
+  }
+}
+
+function textOf({ host, port }: RunnerPlace): string {
+  return `${host}:${port}`;
+}

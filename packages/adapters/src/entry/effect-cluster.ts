@@ -1,0 +1,32 @@
+/**
+ * `@hearsay/adapters/effect-cluster`: an Effect cluster learns within seconds which runners are dead, without Kubernetes.
+ *
+ * @example
+ * ```ts
+ * import { createRunners } from "@hearsay/adapters/effect-cluster";
+ * import { Effect, Layer } from "effect";
+ * import { RunnerHealth } from "effect/cluster";
+ *
+ * const runners = createRunners({ name: "web-1", seeds: ["web-2.example"] }, { host: "web-1.example", port: 34431 });
+ * const isAlive = (runner) => Effect.sync(() => runners.isAlive(runner));
+ * const RunnerHealthLive = Layer.succeed(RunnerHealth.RunnerHealth, { isAlive });
+ * ```
+ * @module
+ */
+import { Runners } from "../effect-cluster/runners.ts";
+import type { RunnerPlace } from "../effect-cluster/runners.ts";
+import { programNode } from "../node/program-node.ts";
+import type { NodeOrOptions } from "../node/program-node.ts";
+
+export { Runners } from "../effect-cluster/runners.ts";
+export type { RunnerPlace } from "../effect-cluster/runners.ts";
+export type { NodeOrOptions } from "../node/program-node.ts";
+
+/**
+ * Says which runners are alive, for the service `RunnerHealth`. Every runner needs it.
+ * @param node a node that your program has started, or options of one that is made and started here
+ * @param runner the address at which other runners reach this one
+ */
+export function createRunners(node: NodeOrOptions, runner: RunnerPlace): Runners {
+  return new Runners(programNode(node), runner);
+}

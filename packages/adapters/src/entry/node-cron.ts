@@ -1,0 +1,33 @@
+/**
+ * `@hearsay/adapters/node-cron`: scheduled tasks that run on one of several instances, without Redis.
+ *
+ * @example
+ * ```ts
+ * import { createCoordinator } from "@hearsay/adapters/node-cron";
+ * import cron from "node-cron";
+ *
+ * cron.setRunCoordinator(createCoordinator({ name: "web-1", seeds: ["web-2.example"] }));
+ * cron.schedule("0 3 * * *", sendReport, { name: "report", distributed: true });
+ * ```
+ * @module
+ */
+import { programNode } from "../node/program-node.ts";
+import type { NodeOrOptions } from "../node/program-node.ts";
+import { Coordinator } from "../node-cron/coordinator.ts";
+import type { CoordinatorOptions } from "../node-cron/coordinator.ts";
+
+export type { NodeOrOptions } from "../node/program-node.ts";
+export { Coordinator } from "../node-cron/coordinator.ts";
+export type { CoordinatorOptions } from "../node-cron/coordinator.ts";
+
+/**
+ * The value for `setRunCoordinator` of node-cron, or for the option `runCoordinator` of a task.
+ * @param node a node that your program has made, or options of one that the adapter makes and starts; `close()` stops that
+ * @throws HearsayError `ERR_OPTION`, also for a second coordinator with the same key on one node
+ */
+export function createCoordinator(
+  node: NodeOrOptions,
+  options: CoordinatorOptions = {},
+): Coordinator {
+  return new Coordinator(programNode(node), options);
+}

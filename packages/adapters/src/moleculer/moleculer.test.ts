@@ -1,0 +1,107 @@
+/** Brokers of moleculer with services on each, which call each other through the transporter. */
+import { Readable } from "node:stream";
+import { ServiceBroker } from "moleculer";
+import type { Context } from "moleculer";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { createNode } from "hearsay";
+import type { HearsayNode } from "hearsay";
+import { createTransporter } from "../entry/moleculer.ts";
+
+const nodes: HearsayNode[] = [];
+const brokers: ServiceBroker[] = [];
+/** Events that each broker has got. */
+const heard: string[] = [];
+
+async function start(nodeID: string, namespace = ""): Promise<ServiceBroker> {
+  const seeds = nodes.slice(0, 1).map(({ address }) => address);
+  const node = createNode({ name: nodeID, bind: "127.0.0.1:0", preset: "local", seeds });
+  await node.start();
+  nodes.push(node);
+  const transporter = createTransporter(node);
+  const broker = new ServiceBroker({ nodeID, namespace, transporter, logger: false });
+  broker.createService({
+    name: "greeter",
+    actions: {
+      hello: ({ params }: Context<{ name: string }>) => `${nodeID} greets ${params.name}`,
+      never: () => new Promise(() => {}),
+      fails: () => {
+        throw new Error("no");
+      },
+      length: async ({ params }: Context<Readable>) => {
+        let size = 0;
+        for await (const chunk of params) size += (chunk as Buffer).length;
+        return size;
+      },
+    },
+    events: { "user.created": (ctx: Context) => void heard.push(`${nodeID} ${ctx.params}`) },
+  });
+  await broker.start();
+  brokers.push(broker);
+  return broker;
+}
+
+beforeAll(async () => {
+  const one = await start("one");
+  await Promise.all([start("two"), start("three")]);
+  const found = () => one.registry.getServiceList({ onlyAvailable: true });
+  await vi.waitUntil(() => found().filter(({ name }) => name === "greeter").length === 3, {
+    timeout: 30_000,
+  });
+});
+
+afterAll(async () => {
+  await Promise.all(brokers.map((broker) => broker.stop()));
+  await Promise.all(nodes.map((node) => node.stop()));
+});
+
+test("a call reaches each broker, with its answer, its error and its stream", async () => {
+  const [one] = brokers as [ServiceBroker];
+  const answers = await Promise.all(
+    ["one", "two", "three"].map((nodeID) => one.call("greeter.hello", { name: "Zoë" }, { nodeID })),
+  );
+  expect(answers).toEqual(["one greets Zoë", "two greets Zoë", "three greets Zoë"]);
+  await expect(one.call("greeter.fails", {}, { nodeID: "two" })).rejects.toThrow("no");
+  const stream = Readable.from([Buffer.alloc(100_000), Buffer.alloc(200_000)]);
+  const size = await one.call("greeter.length", stream, { nodeID: "three" });
+  expect(size).toBe(300_000);
+});
+
+test("an event reaches one broker of a group, and a broadcast all", async () => {
+  const [one] = brokers as [ServiceBroker];
+  await one.emit("user.created", 1);
+  await expect.poll(() => heard.length).toBe(1);
+  heard.length = 0;
+  await one.broadcast("user.created", 2);
+  await expect.poll(() => heard.toSorted()).toEqual(["one 2", "three 2", "two 2"]);
+});
+
+test("brokers of another namespace hear nothing", async () => {
+  const other = await start("other", "staging");
+  await expect(other.call("greeter.hello", { name: "x" }, { nodeID: "one" })).rejects.toThrow(
+    "not found",
+  );
+  expect(await other.call("greeter.hello", { name: "x" })).toBe("other greets x");
+});
+
+test("calls to a broker that dies fail at once, and others take over", async () => {
+  const [one] = brokers as [ServiceBroker];
+  const failed = one
+    .call("greeter.never", {}, { nodeID: "three" })
+    .catch((error: unknown) => error);
+  await nodes[2]?.stop();
+  expect(await failed).toMatchObject({ type: "REQUEST_REJECTED" });
+  for (let i = 0; i < 6; i++) {
+    expect(await one.call("greeter.hello", { name: "you" })).toMatch(/^(?:one|two) greets you$/u);
+  }
+});
+
+test("a broker whose node has another name is refused", async () => {
+  const [node] = nodes as [HearsayNode];
+  const broker = new ServiceBroker({
+    nodeID: "four",
+    transporter: createTransporter(node),
+    logger: false,
+    transit: { disableReconnect: true },
+  });
+  await expect(broker.transit?.tx.connect()).rejects.toThrow("give both the same name");
+});

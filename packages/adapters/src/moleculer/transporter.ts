@@ -1,0 +1,137 @@
+/**
+ * A transporter of moleculer: carries packets between brokers, and reports which brokers are there.
+ *
+ *     broker a ── packet for b ──▶ bus ──▶ broker b
+ *              ── packet for all ─▶ bus ──▶ every broker with the same namespace
+ *     the bus finds an instance ──▶ exchange the services       it loses one ──▶ its services are gone, open calls fail
+ *
+ * @module
+ */
+import { Transporters } from "moleculer";
+import type { ServiceBroker, Transit } from "moleculer";
+import { Bus } from "../bus/bus.ts";
+import { programNode } from "../node/program-node.ts";
+import type { NodeOrOptions, ProgramNode } from "../node/program-node.ts";
+
+/** How long a broker waits for others when it starts, ms. Those that come later are found, too. */
+const MEET_MS = 3000;
+const LENGTH_BYTES = 2;
+
+/** What moleculer hands over beside the bytes. */
+interface SentPacket {
+  readonly packet?: { readonly target?: string | null };
+}
+
+/** The parts of a broker that know the other brokers. moleculer's types do not have them. */
+interface Registry {
+  readonly discoverer: {
+    readonly opts: { disableHeartbeatChecks: boolean };
+    sendLocalNodeInfo(nodeID: string): Promise<void>;
+  };
+  readonly nodes: { disconnected(nodeID: string, isUnexpected: boolean): void };
+}
+
+export class HearsayTransporter extends Transporters.Base {
+  // What the base class has, and its types do not say.
+  declare readonly broker: ServiceBroker;
+  declare readonly transit: Transit;
+  declare readonly nodeID: string;
+  declare readonly prefix: string;
+  declare connected: boolean;
+  readonly #makeNode: (name: string) => NodeOrOptions;
+  readonly #key: string;
+  readonly #topics = new Set<string>();
+  #program: ProgramNode | undefined;
+  #bus: Bus | undefined;
+
+  /** `makeNode` gets the broker's `nodeID`. */
+  constructor(makeNode: (name: string) => NodeOrOptions, key: string) {
+    super();
+    this.#makeNode = makeNode;
+    this.#key = key;
+  }
+
+  override init(
+    transit: Transit,
+    messageHandler: (cmd: string, msg: string) => void,
+    afterConnect: (wasReconnect: boolean) => void,
+  ): void {
+    super.init(transit, messageHandler, afterConnect);
+    // Heartbeats go on, because they carry the load of each broker. But the cluster detects a dead
+    // one sooner.
+    this.#registry.discoverer.opts.disableHeartbeatChecks = true;
+  }
+
+  /** moleculer tries again after 5 seconds if this rejects. */
+  override async connect(): Promise<void> {
+    const program = programNode(this.#makeNode(this.nodeID));
+    await program.started;
+    this.#program = program;
+    this.#bus = new Bus(program, `moleculer ${this.#key}`, {
+      up: (nodeID) => {
+        if (!this.connected) return;
+        void this.transit.discoverNode(nodeID);
+        // It may have asked while it could not be reached: a restarted broker has the name of the one before.
+        void this.#registry.discoverer.sendLocalNodeInfo(nodeID);
+      },
+      down: (nodeID) => this.#registry.nodes.disconnected(nodeID, true),
+      message: (bytes) => this.#take(bytes),
+    });
+    await this.#bus.metWithin(MEET_MS);
+    await this.onConnected();
+  }
+
+  override async disconnect(): Promise<void> {
+    this.connected = false;
+    // What the broker has said at last goes out first.
+    await new Promise((resolve) => setImmediate(resolve));
+    this.#bus?.close();
+    await this.#program?.release();
+  }
+
+  override async subscribe(cmd: string, nodeID?: string): Promise<void> {
+    this.#topics.add(this.getTopicName(cmd, nodeID));
+  }
+
+  /** Queues that several brokers share are made by moleculer's own balancer. */
+  override async subscribeBalancedRequest(): Promise<void> {}
+
+  override async subscribeBalancedEvent(): Promise<void> {}
+
+  override async send(topic: string, data: Buffer, { packet }: SentPacket): Promise<void> {
+    const target = packet?.target;
+    const message = framed(topic, data);
+    if (target === undefined || target === null) this.#bus?.publish(message);
+    else if (target === this.nodeID) setImmediate(() => this.#take(message));
+    else if (this.#bus?.has(target) === true) this.#bus.send(target, message);
+    else throw new Error(`${target} cannot be reached: it has gone, or is cut off`);
+  }
+
+  /** Takes a message if this broker listens to its topic. Brokers of another namespace have other topics. */
+  #take(message: Uint8Array): void {
+    const [topic, data] = unframed(message);
+    if (!this.#topics.has(topic)) return;
+    const [cmd = ""] = topic.slice(this.prefix.length + 1).split(".", 1);
+    void this.receive(cmd, data);
+  }
+
+  get #registry(): Registry {
+    return this.broker.registry as unknown as Registry;
+  }
+}
+
+/** `[length of the topic u16][topic][data]` */
+function framed(topic: string, data: Uint8Array): Uint8Array {
+  const name = Buffer.from(topic);
+  const message = Buffer.alloc(LENGTH_BYTES + name.length + data.length);
+  message.writeUInt16BE(name.length);
+  message.set(name, LENGTH_BYTES);
+  message.set(data, LENGTH_BYTES + name.length);
+  return message;
+}
+
+function unframed(message: Uint8Array): [topic: string, data: Buffer] {
+  const bytes = Buffer.from(message.buffer, message.byteOffset, message.byteLength);
+  const end = LENGTH_BYTES + bytes.readUInt16BE();
+  return [bytes.toString("utf8", LENGTH_BYTES, end), bytes.subarray(end)];
+}

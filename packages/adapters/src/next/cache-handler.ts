@@ -1,0 +1,27 @@
+/**
+ * What Next.js expects of a value of its option `cacheHandlers`.
+ * @module
+ */
+
+/** A cached value of `"use cache"`. Times are in seconds, the timestamp in milliseconds. */
+export interface CacheEntry {
+  value: ReadableStream<Uint8Array>;
+  tags: string[];
+  stale: number;
+  timestamp: number;
+  expire: number;
+  revalidate: number;
+}
+
+/** With `expire`, entries may be served that many seconds more while they are made anew; without it, no more. */
+export interface TagDurations {
+  expire?: number;
+}
+
+export interface CacheHandler {
+  get(cacheKey: string, softTags: string[]): Promise<CacheEntry | undefined>;
+  set(cacheKey: string, pendingEntry: Promise<CacheEntry>): Promise<void>;
+  refreshTags(): Promise<void>;
+  getExpiration(tags: string[]): Promise<number>;
+  updateTags(tags: string[], durations?: TagDurations): Promise<void>;
+}

@@ -1,0 +1,156 @@
+/** Three socket.io servers, each with a client and a node, as one cluster. */
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { createNode } from "hearsay";
+import type { HearsayNode } from "hearsay";
+import { Server } from "socket.io";
+import type { Socket as ServerSocket } from "socket.io";
+import { io as connect } from "socket.io-client";
+import type { Socket } from "socket.io-client";
+import { createAdapter } from "../entry/socket.io.ts";
+
+interface Place {
+  readonly node: HearsayNode;
+  readonly io: Server;
+  readonly client: Socket;
+  readonly socket: ServerSocket;
+}
+
+const places: Place[] = [];
+
+async function open(name: string, seeds: readonly string[]): Promise<Place> {
+  const node = createNode({ name, bind: "127.0.0.1:0", preset: "local", seeds });
+  await node.start();
+  const http = createServer();
+  const io = new Server(http, { adapter: createAdapter(node) });
+  await new Promise<void>((resolve) => http.listen(0, "127.0.0.1", resolve));
+  const { port } = http.address() as AddressInfo;
+  const connected = new Promise<ServerSocket>((resolve) => io.once("connection", resolve));
+  const client = connect(`http://127.0.0.1:${port}`, { transports: ["websocket"] });
+  return { node, io, client, socket: await connected };
+}
+
+/** The events that each client gets until all living servers have sent theirs. */
+async function received(event: string, cause: () => void): Promise<unknown[][]> {
+  const all: unknown[][] = places.map(() => []);
+  const living = places.filter(({ client }) => client.connected);
+  const ends = living.map(({ client }) => {
+    return new Promise<void>((resolve) => {
+      let left = living.length;
+      client.on("end", () => void (--left === 0 && resolve()));
+    });
+  });
+  for (const [i, { client }] of places.entries()) {
+    client.on(event, (...args: unknown[]) => all[i]?.push(args.length > 1 ? args : args[0]));
+  }
+  cause();
+  for (const { io } of living) io.emit("end");
+  await Promise.all(ends);
+  for (const { client } of places) client.off(event).off("end");
+  return all;
+}
+
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+
+async function until(isSo: () => Promise<boolean>): Promise<void> {
+  while (!(await isSo())) await sleep(10);
+}
+
+const countOf = ({ io }: Place) => io.of("/").adapter.serverCount();
+
+beforeAll(async () => {
+  places.push(await open("one", []));
+  const seed = places[0]?.node.address as string;
+  places.push(await open("two", [seed]), await open("three", [seed]));
+  for (const place of places) await until(async () => (await countOf(place)) === 3);
+});
+
+beforeEach(() => {
+  for (const { socket } of places) for (const room of ["a", "b"]) void socket.leave(room);
+});
+
+afterAll(async () => {
+  for (const { client, io, node } of places) {
+    client.close();
+    await io.close();
+    await node.stop();
+  }
+});
+
+test("an event reaches the clients of all servers, with its binary data, dates and texts as usual", async () => {
+  const [one] = places as [Place];
+  const value = { at: new Date(0), bytes: Buffer.from([0, 1, 255]), text: "Zoë", none: null };
+  const all = await received("news", () => one.io.emit("news", value, 7));
+  const expected = [{ ...value, at: "1970-01-01T00:00:00.000Z" }, 7];
+  expect(all).toEqual([[expected], [expected], [expected]]);
+});
+
+test("events come once, and in the order in which their server has sent them", async () => {
+  const [one, two] = places as [Place, Place];
+  const all = await received("count", () => {
+    for (let i = 0; i < 500; i++) one.io.emit("count", i);
+    two.io.emit("count", "large".repeat(500_000));
+  });
+  for (const events of all) {
+    expect(events.filter((event) => typeof event === "number")).toEqual(
+      Array.from({ length: 500 }, (_, i) => i),
+    );
+    expect(events.filter((event) => typeof event === "string")).toHaveLength(1);
+  }
+});
+
+test("a server that opens a namespace later knows the others that have it", async () => {
+  const [one, two] = places as [Place, Place];
+  const early = one.io.of("/shop-17").adapter;
+  await received("nothing", () => {});
+  const late = two.io.of("/shop-17").adapter;
+  const counts = () => Promise.all([early.serverCount(), late.serverCount()]);
+  await expect.poll(counts, { timeout: 10_000 }).toEqual([2, 2]);
+});
+
+test("rooms, exceptions and local events", async () => {
+  const [one, two, three] = places as [Place, Place, Place];
+  await one.socket.join("a");
+  three.io.in(two.socket.id).socketsJoin(["a", "b"]);
+  await until(async () => two.socket.rooms.has("b"));
+  expect(await received("x", () => three.io.to("a").emit("x", 1))).toEqual([[1], [1], []]);
+  expect(await received("x", () => three.io.to("a").except("b").emit("x", 1))).toEqual([
+    [1],
+    [],
+    [],
+  ]);
+  expect(await received("x", () => three.io.local.emit("x", 1))).toEqual([[], [], [1]]);
+  expect(await received("x", () => one.socket.broadcast.emit("x", 1))).toEqual([[], [1], [1]]);
+});
+
+test("fetchSockets, acknowledgements and serverSideEmit ask all servers", async () => {
+  const [one, two, three] = places as [Place, Place, Place];
+  two.socket.data["user"] = "bob";
+  const sockets = await one.io.fetchSockets();
+  expect(new Set(sockets.map(({ id }) => id))).toEqual(
+    new Set(places.map(({ socket }) => socket.id)),
+  );
+  expect(sockets.find(({ id }) => id === two.socket.id)?.data).toEqual({ user: "bob" });
+  for (const [i, { client }] of places.entries()) {
+    client.once("ask", (answer: (value: number) => void) => answer(i));
+  }
+  const answers = (await three.io.timeout(2000).emitWithAck("ask")) as number[];
+  expect(answers.toSorted()).toEqual([0, 1, 2]);
+  for (const { io, node } of places) {
+    io.once("who", (answer: (name: string) => void) => answer(node.name));
+  }
+  const names = (await one.io.serverSideEmitWithAck("who")) as string[];
+  expect(names.toSorted()).toEqual(["three", "two"]);
+});
+
+test("a server that dies is counted no more, and nobody waits for it", async () => {
+  const [one, two, three] = places as [Place, Place, Place];
+  await three.node.stop();
+  three.client.close();
+  const began = performance.now();
+  expect(await one.io.fetchSockets()).toHaveLength(2);
+  expect(performance.now() - began).toBeLessThan(2000);
+  await until(async () => (await countOf(two)) === 2);
+  expect(await received("after", () => two.io.emit("after", 1))).toEqual([[1], [1], []]);
+});
