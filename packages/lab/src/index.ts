@@ -5,7 +5,9 @@
  *
  * @module
  */
-import { runProgram } from "@hearsay/terminal/program";
+import { treeOf } from "@hearsay/terminal/command-tree";
+import { Command, runProgram } from "@hearsay/terminal/program";
+import type { End } from "@hearsay/terminal/program";
 import { addExperiment } from "./commands/experiment.ts";
 import { addPapers } from "./commands/papers.ts";
 import { addReplay } from "./commands/replay.ts";
@@ -25,13 +27,37 @@ export interface Output {
   readonly columns?: number | undefined;
 }
 
+/** A command and its options as data: what a shell needs to complete a command line. */
+export interface CommandTree {
+  readonly name: string;
+  readonly description: string;
+  readonly options: readonly {
+    readonly flags: readonly string[];
+    readonly description: string;
+    /** A list of values, or `file`, `directory` or `text`; `undefined` for an option without a value. */
+    readonly value: readonly string[] | "file" | "directory" | "text" | undefined;
+  }[];
+  /** Whether an operand is a file. */
+  readonly takesFile: boolean;
+  readonly commands: readonly CommandTree[];
+}
+
 /**
  * Runs one command to its end.
  * @param args the command, `sim`, `papers`, `experiment` or `replay`, and its own arguments
  * @returns the exit status; never rejects for what a user did
  */
 export function runCommand(args: readonly string[], streams: Streams): Promise<number> {
-  return runProgram(args, streams, (program, end) => {
-    for (const add of [addSim, addPapers, addExperiment, addReplay]) add(program, streams, end);
-  });
+  return runProgram(args, streams, (program, end) => declare(program, streams, end));
+}
+
+/** All commands that `runCommand` runs. */
+export function commandTrees(streams: Streams): readonly CommandTree[] {
+  const program = new Command("hearsay").enablePositionalOptions();
+  declare(program, streams, () => {});
+  return treeOf(program).commands;
+}
+
+function declare(program: Command, streams: Streams, end: End): void {
+  for (const add of [addSim, addPapers, addExperiment, addReplay]) add(program, streams, end);
 }

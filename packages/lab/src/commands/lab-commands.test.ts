@@ -94,8 +94,10 @@ test("a cluster that cannot form is a failure in one line, not a crash", async (
 
 test("hearsay experiment --help names the experiment that runs by default", async () => {
   const { out } = await hearsay("experiment", "--help");
+  // A description can take several lines.
+  const commands = out.replaceAll(/\n {8,}/gu, " ");
   for (const [protocol, experiments] of Object.entries(EXPERIMENTS)) {
-    const [, name] = new RegExp(`^  ${protocol} .*without a name, (.+)$`, "mu").exec(out) ?? [];
+    const [, name] = new RegExp(`^  ${protocol} .*\\(default: (.+)\\)$`, "mu").exec(commands) ?? [];
     expect(experiments.map((experiment) => experiment.name)).toContain(name);
     expect((await hearsay("experiment", "help", protocol)).out).toContain(`\n  ${name} `);
   }

@@ -7,10 +7,10 @@ import { LAB_COMMANDS } from "@hearsay/terminal/lab-commands";
 import type { Command, End } from "@hearsay/terminal/program";
 
 const REPLAY_HELP = `
-FILE is what "hearsay agent --record" has written, or a trace of a simulated world, which is printed.
-CONDITION is a change of a member: join, suspect, alive, update, leave, fail or conflict; b=fail for one member, b=* for
-any change of it; or the number of an input. At a stop, "?" tells what can be asked.
-The exit status is 1 if a packet or an event came out differently from what was recorded.
+FILE is a recording by "hearsay agent --record", or a trace of a simulated world, which is printed.
+CONDITION is the number of an input, or a change of a member: join, suspect, alive, update, leave, fail or conflict. For one
+member write b=fail, or b=* for any change. At a stop, "?" lists the keys.
+Exit status 1 means that a packet or an event differs from the recorded one.
 
 Examples:
   hearsay replay a.recording
@@ -22,9 +22,9 @@ export function addReplay(program: Command, terminal: Terminal, end: End): void 
     .description(LAB_COMMANDS.replay.description)
     .argument("<file>", "the recording")
     .option("--step", "stop at every input")
-    .option("--break <condition>", "stop where this comes true; repeatable", collect)
-    .option("--verbose", "show every input and output, not only what the node tells")
-    .option("--node <name>", "of a trace, this node alone")
+    .option("--break <condition>", "stop when this happens; repeatable", collect)
+    .option("--verbose", "show every input and output, not only events")
+    .option("--node <name>", "run only this node of a trace")
     .option("--json", "print a line of JSON for each input")
     .addHelpText("after", REPLAY_HELP)
     .action(async (file: string, flags) => {

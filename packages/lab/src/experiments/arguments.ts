@@ -1,5 +1,6 @@
 /**
- * Parameters of experiments as words of a command line, by the kind that each has in its table of options.
+ * Parses the parameters of experiments on the command line, by the kind of each in its table of
+ * options.
  *
  *     whole    --n 128                        --n 100,1000    --k 1..5    --n 1000..5000:1000     a sweep
  *     number   --graft-after-ms 20            --graft-after-ms 2,5,10
@@ -22,27 +23,27 @@ import type { Experiment } from "./experiment.ts";
 import { tableOf } from "./option-table.ts";
 import type { OptionSpec, OptionTable } from "./option-table.ts";
 
-/** What an experiment is run with once, and which of it was swept. */
+/** One set of parameters, and which of them are swept. */
 export interface Cell {
   readonly swept: Readonly<Record<string, unknown>>;
   readonly parameters: object;
 }
 
-type Parameterised = Pick<Experiment, "defaults" | "choices" | "options" | "check">;
+type Parameterised = Pick<Experiment, "defaults" | "choices" | "docs" | "options" | "check">;
 
-/** Cells that one command may ask for. */
+/** Most cells of one command. */
 const MAX_CELLS = 1000;
 
 /** The options for an experiment's parameters, in their order. */
 export function parameterOptions(experiment: Parameterised): Option[] {
   const options = Object.entries(ownTable(experiment)).flatMap(([name, spec]) => {
-    const option = optionOf(name, spec, experiment.options !== undefined);
+    const option = optionOf(name, spec);
     return spec.default === true ? [option, offSwitch(name)] : [option];
   });
   return "membership" in experiment.defaults ? [...options, ...membershipOptions()] : options;
 }
 
-/** Flags as commander has parsed them, put over the defaults and checked: one cell, or all of a sweep. */
+/** Checks parsed flags and adds the defaults. Returns one cell, or all cells of a sweep. */
 export function cellsOf(
   experiment: Parameterised,
   flags: Readonly<Record<string, unknown>>,
@@ -71,10 +72,11 @@ export function cellsOf(
   return cells;
 }
 
-function ownTable({ defaults, choices, options }: Parameterised): OptionTable {
+/** All parameters that are no options of membership. */
+export function ownTable({ defaults, choices, docs, options }: Parameterised): OptionTable {
   if (options !== undefined) return options;
   const own = Object.entries(defaults).filter(([name]) => name !== "membership");
-  return tableOf(Object.fromEntries(own), choices);
+  return tableOf(Object.fromEntries(own), docs, choices);
 }
 
 const PLACEHOLDERS = {
@@ -86,23 +88,23 @@ const PLACEHOLDERS = {
   flag: "",
 } as const;
 
-function optionOf(name: string, spec: OptionSpec, isDocumented: boolean): Option {
+function optionOf(name: string, spec: OptionSpec): Option {
   const flag = `--${kebab(name)}`;
   const { kind, doc, choices, default: value } = spec;
   if (kind === "flag") return new Option(flag, doc);
   const words = choices === undefined ? "" : `; ${choices.join(", ")}`;
   const shown = Array.isArray(value) ? value.join("..") : String(value);
-  const text = isDocumented ? `${doc}${words}; by default ${shown}` : doc;
+  const text = `${doc}${words}; by default ${shown}`;
   const parse = (given: string): unknown => valuesOf(spec, given, flag);
   return new Option(`${flag} ${PLACEHOLDERS[kind]}`, text).argParser(parse);
 }
 
-/** For a flag that is on by default. */
+/** The flag that switches off an option which is on by default. */
 function offSwitch(name: string): Option {
   return new Option(`--no-${kebab(name)}`, "switches this off; by default it is on");
 }
 
-/** All values that a word of the command line stands for. */
+/** All values of an option's text. */
 function valuesOf(spec: OptionSpec, text: string, flag: string): unknown[] {
   return text.split(",").flatMap((part) => {
     const [, least, most, step] = /^(.+?)\.\.([^:]+)(?::(.+))?$/u.exec(part) ?? [];
@@ -115,7 +117,7 @@ function valuesOf(spec: OptionSpec, text: string, flag: string): unknown[] {
     const by = step === undefined ? 1 : parseNumber(step, flag);
     if (from > to) throw expected(flag, "the lesser first", text);
     if (by === 0 || (to - from) / by > MAX_CELLS) throw expected(flag, "fewer steps", text);
-    // Counted, not added up: 0.1 three times is not 0.3.
+    // Multiplied, not added: 0.1 added three times is not 0.3.
     const count = Math.floor((to - from) / by + 1e-9) + 1;
     return Array.from({ length: count }, (_, i) =>
       valueOfKind(spec, String(Number((from + i * by).toPrecision(12))), flag),
@@ -154,14 +156,14 @@ function valueOfKind(spec: OptionSpec, text: string, flag: string): unknown {
   }
 }
 
-/** What no kind alone can say. */
+/** Checks rules that concern several options. */
 function check(experiment: Parameterised, parameters: object): void {
   const { n, loss, troubled, crashes = 0 } = parameters as Record<string, unknown>;
   if (experiment.options === undefined) {
     if (typeof n === "number" && !(n >= 2 && n <= 65_536)) throw expected("--n", "2..65536", n);
     if (typeof loss === "number" && !(loss <= 1)) throw expected("--loss", "a share in 0..1", loss);
   }
-  // Somebody has to be well and stay.
+  // At least one node must stay healthy.
   if (typeof n === "number" && typeof troubled === "number" && troubled + Number(crashes) >= n) {
     throw expected("--troubled", `less than n (${n}), with --crashes`, troubled);
   }

@@ -1,8 +1,9 @@
 /**
- * What is compared: SWIM alone, each part of Lifeguard alone, all of it, what a user of ours gets, and other detectors.
+ * The configurations that are compared: SWIM alone, each part of Lifeguard alone, all of it, the
+ * defaults of hearsay, and other detectors.
  *
- * They are options of membership and nothing else: docs/protocols/lifeguard.md, switches. In all of them a node's
- * host reads its sockets before its timers; healing is on in `hearsay` alone.
+ * They only differ in options of membership: see docs/protocols/lifeguard.md. In all of them, a
+ * node's host reads its sockets before its timers. Healing is on only in `hearsay`.
  * @module
  */
 import type { DetectorName } from "hearsay/detection";
@@ -15,7 +16,7 @@ export interface Configuration {
   readonly membership: MembershipOptions;
 }
 
-/** SWIM with suspicion on memberlist's wire and nothing more. */
+/** SWIM with suspicion on memberlist's wire format. */
 const SWIM: MembershipOptions = {
   awarenessMaxMultiplier: 1,
   nacks: false,
@@ -44,7 +45,7 @@ export const CONFIGURATIONS: Readonly<Record<ConfigurationName, Configuration>> 
 
 export const CONFIGURATION_NAMES = Object.keys(CONFIGURATIONS) as readonly ConfigurationName[];
 
-/** What a column of a table of measures is: a way to run membership, or a detector alone. */
+/** A column of a table: options of membership, or another detector. */
 export type ColumnName = ConfigurationName | DetectorName;
 
 const DETECTOR_TITLES: Readonly<Record<DetectorName, string>> = {

@@ -1,10 +1,10 @@
 /**
- * `hearsay experiment`: runs one experiment with any parameters, or with many, and shows what was measured.
+ * `hearsay experiment`: runs one experiment with one or many sets of parameters, and shows the
+ * results.
  * @module
  */
-import { writeFileSync } from "node:fs";
 import { columns } from "@hearsay/terminal/tables";
-import { CommandError, EXIT, expected, UsageError } from "@hearsay/terminal";
+import { EXIT, expected, UsageError } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { Command, Option } from "@hearsay/terminal/program";
 import { cellsOf, parameterOptions, parseWhole } from "./arguments.ts";
@@ -16,6 +16,7 @@ import type { Experiment, Sample } from "./experiment.ts";
 import { doRuns, EXPERIMENTS, seededRuns } from "./experiments.ts";
 import { descriptionOf, isProtocol, PROTOCOLS } from "./protocols.ts";
 import { finite } from "../figures/json.ts";
+import { checkPageFile, writePageFile } from "../figures/page-file.ts";
 import { withProgress } from "../workers/progress.ts";
 
 interface CommonFlags {
@@ -64,26 +65,29 @@ function addExperiment(command: Command, experiment: Experiment): Command {
     .description(experiment.story)
     .addHelpText("after", `\nMeasures:\n${columns([], measures)}${SWEEP_HELP}`)
     .addOption(
-      new Option("--runs <number>", "runs, each with a seed of its own")
+      new Option("--runs <number>", "number of runs, each with its own seed")
         .default(5)
         .argParser(whole("--runs", 1)),
     )
     .addOption(
-      new Option("--seed <number>", "of the first run").default(1).argParser(whole("--seed", 0)),
+      new Option("--seed <number>", "seed of the first run")
+        .default(1)
+        .argParser(whole("--seed", 0)),
     )
     .addOption(
-      new Option("--workers <number>", "threads; by default one for each core").argParser(
+      new Option("--workers <number>", "threads (default: one for each core)").argParser(
         whole("--workers", 1),
       ),
     )
-    .option("--json", "print JSON, every value in it")
-    .option("--html <file>", "write a page with plots, too");
+    .option("--json", "print JSON with every value")
+    .option("--html <file>", "also write a page with plots");
   for (const option of parameterOptions(experiment)) command.addOption(option);
   return command;
 }
 
 const SWEEP_HELP = `
-Several values of an option are a sweep, and of several options all combinations: --n 100,1000 --loss 0..0.4:0.1`;
+
+With several values, all combinations are run: --n 100,1000 --loss 0..0.4:0.1`;
 
 async function run(
   protocol: string,
@@ -94,12 +98,13 @@ async function run(
 ): Promise<number> {
   const { runs, seed, workers, json, html } = flags;
   const cells = cellsOf(experiment, flags as unknown as Record<string, unknown>);
+  if (html !== undefined) checkPageFile(html);
   const list = cells.flatMap(({ parameters }) =>
     seededRuns({ protocol, experiment: experiment.name, parameters }, runs, seed),
   );
-  const samples = await withProgress(terminal, "runs", ({ signal, step, expect }) => {
+  const samples = await withProgress(terminal, "runs", ({ signal, step, expect, part }) => {
     expect(list.length);
-    return doRuns(list, { workers, signal, onRun: step });
+    return doRuns(list, { workers, signal, onRun: step, onPart: part });
   });
   const measured = cells.map((cell, index) => {
     const own = samples.slice(index * runs, (index + 1) * runs);
@@ -107,19 +112,12 @@ async function run(
     return Object.assign({ runs: done.length, values: merge(done) }, cell);
   });
   const report: ExperimentReport = { protocol, experiment, seed, cells: measured };
-  if (html !== undefined)
-    write(html, experimentPage(report, `hearsay experiment ${args.join(" ")}`));
   const text = json === true ? JSON.stringify(reportJson(report), finite, 2) : reportText(report);
   terminal.stdout.write(`${text}\n`);
-  return samples.includes(undefined) ? EXIT.failed : EXIT.ok;
-}
-
-function write(file: string, text: string): void {
-  try {
-    writeFileSync(file, text);
-  } catch (error) {
-    throw new CommandError(`--html: cannot write ${file}: ${(error as Error).message}`);
+  if (html !== undefined) {
+    writePageFile(html, experimentPage(report, `hearsay experiment ${args.join(" ")}`));
   }
+  return samples.includes(undefined) ? EXIT.failed : EXIT.ok;
 }
 
 function whole(flag: string, least: number): (text: string) => number {

@@ -1,8 +1,9 @@
 /**
- * An experiment as a page with plots.
+ * The results of an experiment as a page with plots.
  * @module
  */
-import { experimentPlots } from "./experiment-plots.ts";
+import { ownTable } from "./arguments.ts";
+import { experimentPictures, experimentPlots } from "./experiment-plots.ts";
 import { cellName, meanText, ownMeasures, reportJson, titleOf } from "./experiment-report.ts";
 import type { ExperimentReport } from "./experiment-report.ts";
 import { valuesOf } from "./experiment.ts";
@@ -14,20 +15,23 @@ import { figure, summary } from "../figures/statistics.ts";
 export function experimentPage(report: ExperimentReport, command: string): string {
   const { protocol, experiment, cells } = report;
   const isSweep = cells.length > 1;
+  const lesson = experiment.lessonOf?.(cells[0]?.parameters ?? {}) ?? experiment.lesson;
   return htmlPage({
     title: `${protocol} ${experiment.name}`,
+    ...(lesson !== undefined && { lesson }),
     about: `${titleOf(report)}. The machines are those that run in production, in virtual time.`,
     command,
     machine: thisMachine(),
-    legend: isSweep ? cells.slice(0, COLOURS).map((cell) => cellName(cell)) : ["measured"],
+    legend: isSweep ? cells.slice(0, COLOURS).map((cell) => cellName(cell)) : [],
     plots: experimentPlots(report),
+    pictures: experimentPictures(report),
     tables: [isSweep ? sweepTable(report) : measuresTable(report), parametersTable(report)],
     data: reportJson(report),
   });
 }
 
 function measuresTable({ experiment, cells }: ExperimentReport): PageTable {
-  const rows = ownMeasures(experiment).map(([name, meaning]) => {
+  const rows = ownMeasures(experiment, cells).map(([name, meaning]) => {
     const { count, mean, deviation, p50, p99, max } = summary(
       valuesOf(cells[0]?.values ?? {}, name),
     );
@@ -39,7 +43,7 @@ function measuresTable({ experiment, cells }: ExperimentReport): PageTable {
 }
 
 function sweepTable({ experiment, cells }: ExperimentReport): PageTable {
-  const rows = ownMeasures(experiment).map(([name, meaning]) =>
+  const rows = ownMeasures(experiment, cells).map(([name, meaning]) =>
     [`${name}: ${meaning}`].concat(cells.map(({ values }) => meanText(valuesOf(values, name)))),
   );
   const note = "Mean and standard deviation over the values of all runs.";
@@ -48,9 +52,14 @@ function sweepTable({ experiment, cells }: ExperimentReport): PageTable {
 
 function parametersTable({ experiment, cells }: ExperimentReport): PageTable {
   const swept = cells[0]?.swept ?? {};
+  const table = ownTable(experiment);
   const rows = Object.entries(cells[0]?.parameters ?? {})
     .filter(([name]) => !(name in swept))
-    .map(([name, value]) => [name, JSON.stringify(value), experiment.options?.[name]?.doc ?? ""]);
+    .map(([name, value]) => [
+      name,
+      JSON.stringify(value),
+      table[name]?.doc ?? "options of membership that are not the defaults",
+    ]);
   return {
     title: "Parameters",
     note: "The same in all runs.",

@@ -1,25 +1,28 @@
 /**
  * The pictures of an experiment.
  *
- *     curve        one measure over another, and what a formula says        a line for each set of parameters
+ *     curve        one measure over another, and what a formula predicts    a line for each set of parameters
  *     histogram    how often a measure has which value                      the same
- *     sweep        the mean of each measure over what was swept             one line
+ *     sweep        the mean of each measure over the swept option           one line
+ *     tree         the links that carry payloads, in the first run
  *
  * @module
  */
 import type { Cell } from "./arguments.ts";
 import { cellName, ownMeasures } from "./experiment-report.ts";
 import type { ExperimentReport, MeasuredCell } from "./experiment-report.ts";
-import { curveOf, valuesOf } from "./experiment.ts";
+import { curvePlot } from "./curve-plot.ts";
+import { valuesOf } from "./experiment.ts";
 import type { CurveSpec } from "./experiment.ts";
 import { COLOURS } from "../figures/plot.ts";
-import type { Plot, Series } from "../figures/plot.ts";
-import { figure, summary } from "../figures/statistics.ts";
+import type { Picture, Plot, Series } from "../figures/plot.ts";
+import { figure, finiteOrNone, summary } from "../figures/statistics.ts";
+import { treePicture } from "./tree-picture.ts";
 
-/** Whole numbers that get a column each, and columns of everything else. */
+/** Whole numbers up to this many get a column each. Other values are grouped. */
 const MOST_COLUMNS = 64;
 const COLUMNS = 32;
-/** With fewer values than that a distribution shows nothing. */
+/** A histogram needs at least this many values. */
 const FEW = 8;
 
 export function experimentPlots({ experiment, cells }: ExperimentReport): Plot[] {
@@ -27,44 +30,61 @@ export function experimentPlots({ experiment, cells }: ExperimentReport): Plot[]
   const specs = experiment.plots ?? [];
   const curves = specs.filter((spec) => spec.kind === "curve");
   const named = specs.filter((spec) => spec.kind === "histogram");
-  const others = ownMeasures(experiment).filter(([name]) => !named.some(({ of }) => of === name));
+  const own = ownMeasures(experiment, cells);
+  const others = own.filter(([name]) => !named.some(({ of }) => of === name));
   return [
-    ...curves.map((spec) => curvePlot(spec, experiment.measures, shown)),
+    ...curves
+      .flatMap((spec) => curvePlots(spec, experiment.measures, shown))
+      // A single point is no curve.
+      .filter(({ x }) => x.length > 1),
     ...named.map(({ title, of }) => histogram(title, of, shown)),
-    ...(cells.length > 1 ? sweepPlots(ownMeasures(experiment), cells) : []),
+    ...(cells.length > 1 ? sweepPlots(own, cells) : []),
     ...others
       .filter(([name]) => shown.every(({ values }) => isSpread(valuesOf(values, name))))
       .map(([name, meaning]) => histogram(meaning, name, shown)),
   ];
 }
 
-function curvePlot(
+/** The drawings of an experiment, for its first set of parameters. */
+export function experimentPictures({ experiment, cells }: ExperimentReport): Picture[] {
+  const [{ values = {}, runs = 0 } = {}] = cells;
+  return (experiment.plots ?? []).flatMap((spec) => {
+    if (spec.kind !== "tree") return [];
+    const all = valuesOf(values, spec.parents);
+    const picture = treePicture(spec.title, all.slice(0, all.length / Math.max(1, runs)));
+    return picture === undefined ? [] : [picture];
+  });
+}
+
+/**
+ * All measures of one run in one picture. If several sets of parameters are compared, a picture for
+ * each measure.
+ */
+function curvePlots(
   spec: CurveSpec,
   measures: Readonly<Record<string, string>>,
   cells: readonly MeasuredCell[],
-): Plot {
-  const curves = cells.map(({ values }) => curveOf(spec, values));
-  const x = [...new Set(curves.flatMap((curve) => curve.x))].toSorted((a, b) => a - b);
-  const series = cells.flatMap((cell, index): Series[] => {
-    const curve = curves[index] as { x: number[]; y: number[] };
-    const at = new Map(curve.x.map((place, i) => [place, curve.y[i] as number]));
-    const name = seriesName(cell);
-    const own = { name, y: x.map((place) => at.get(place) ?? null), colour: index };
-    const { theory } = spec;
-    if (theory === undefined) return [own];
-    const wanted = theory.at(cell.parameters, x).map((value) => finiteOrNone(value));
-    return [own, { name: `${name}, ${theory.name}`, y: wanted, dashed: true, colour: index }];
+): Plot[] {
+  const [only] = cells;
+  const drawn = [spec.y, ...(spec.with ?? [])];
+  if (cells.length === 1 && only !== undefined && drawn.length > 1) {
+    const lines = drawn.map((measure, i) => ({
+      ...only,
+      name: measures[measure] ?? measure,
+      measure,
+      colour: spec.colours?.[i] ?? i,
+    }));
+    return [curvePlot(spec, measures, lines, "")];
+  }
+  return drawn.map((measure) => {
+    const lines = cells.map((cell, colour) => ({
+      ...cell,
+      name: seriesName(cell),
+      measure,
+      colour,
+    }));
+    return curvePlot(spec, measures, lines, measures[measure] ?? measure);
   });
-  return {
-    title: spec.title,
-    group: "Curves",
-    xLabel: spec.x,
-    yLabel: measures[spec.y] ?? spec.y,
-    x: x.map((_, index) => index),
-    xNames: x.map((place) => figure(place, 6)),
-    series,
-    wide: false,
-  };
 }
 
 function histogram(title: string, of: string, cells: readonly MeasuredCell[]): Plot {
@@ -76,13 +96,14 @@ function histogram(title: string, of: string, cells: readonly MeasuredCell[]): P
   ) as [number, number];
   const areWhole = flat.every((value) => Number.isInteger(value));
   const isNarrow = areWhole && most - least < MOST_COLUMNS;
-  const width = isNarrow ? 1 : (most - least) / COLUMNS || 1;
-  const count = isNarrow ? most - least + 1 : COLUMNS;
+  const width = isNarrow ? 1 : roundStep((most - least) / COLUMNS);
+  const first = isNarrow ? least : Math.floor(least / width) * width;
+  const count = Math.floor((most - first) / width) + 1;
   const series = cells.map((cell, index) => {
     const counts = Array.from({ length: count }, () => 0);
     const values = all[index] as number[];
     for (const value of values) {
-      const at = Math.min(count - 1, Math.floor((value - least) / width));
+      const at = Math.min(count - 1, Math.floor((value - first) / width));
       counts[at] = (counts[at] as number) + 1;
     }
     return { name: seriesName(cell), y: counts.map((one) => one / values.length), colour: index };
@@ -93,14 +114,24 @@ function histogram(title: string, of: string, cells: readonly MeasuredCell[]): P
     xLabel: of,
     yLabel: "share",
     x: Array.from({ length: count }, (_, index) => index),
-    xNames: Array.from({ length: count }, (_, index) => figure(least + index * width)),
+    xNames: Array.from({ length: count }, (_, index) => figure(first + index * width)),
     series,
-    wide: false,
+    scale: "linear",
     bars: cells.length === 1,
   };
 }
 
-/** Each measure over the option that was swept; with several, the first is the axis and the others are lines. */
+/** The next 1, 2 or 5 of a power of ten. */
+function roundStep(least: number): number {
+  if (!(least > 0)) return 1;
+  const ten = 10 ** Math.floor(Math.log10(least));
+  return ten * ([1, 2, 5].find((step) => step * ten >= least) ?? 10);
+}
+
+/**
+ * Each measure over the swept option. With several swept options, the first is the axis, and the
+ * others are lines.
+ */
 function sweepPlots(measures: readonly [string, string][], cells: readonly MeasuredCell[]): Plot[] {
   const [axis = ""] = Object.keys(cells[0]?.swept ?? {});
   const places = [...new Set(cells.map(({ swept }) => String(swept[axis])))];
@@ -109,23 +140,45 @@ function sweepPlots(measures: readonly [string, string][], cells: readonly Measu
     return cellName({ swept: others });
   };
   const lines = [...new Set(cells.map(rest))].slice(0, COLOURS);
-  return measures.map(([name, meaning]) => ({
+  // Words have no order that a line could show.
+  const bars = lines.length === 1 && typeof cells[0]?.swept[axis] !== "number";
+  const plots = measures.map(([name, meaning]): Plot => ({
     title: meaning,
     group: `By ${axis}`,
     xLabel: axis,
     yLabel: `mean ${name}`,
     x: places.map((_, index) => index),
     xNames: places,
-    series: lines.map((line, colour) => ({
-      name: line === "" ? name : line,
-      colour,
-      y: places.map((place) => {
+    series: lines.map((line, colour) => {
+      const summaries = places.map((place) => {
         const cell = cells.find((one) => String(one.swept[axis]) === place && rest(one) === line);
-        return finiteOrNone(summary(valuesOf(cell?.values ?? {}, name)).mean);
-      }),
-    })),
-    wide: false,
+        return summary(valuesOf(cell?.values ?? {}, name));
+      });
+      return {
+        name: line === "" ? name : line,
+        colour,
+        y: summaries.map(({ mean }) => finiteOrNone(mean)),
+        errors: summaries.map(({ standardError }) => finiteOrNone(standardError)),
+      };
+    }),
+    scale: "linear",
+    bars,
+    hasLegend: lines.length > 1,
   }));
+  return plots
+    .filter(({ series }) => new Set(series.flatMap(({ y }) => y)).size > 1)
+    .map((plot) => Object.assign(plot, { scale: bars ? "linear" : scaleFor(plot.series) }));
+}
+
+/** From this ratio on, small values would lie flat on the axis. */
+const WIDE_RATIO = 50;
+
+/** A logarithmic axis where values span powers of ten. */
+export function scaleFor(series: readonly Pick<Series, "y">[]): Plot["scale"] {
+  const values = series.flatMap(({ y }) => y.filter((value) => value !== null));
+  const positive = values.filter((value) => value > 0);
+  const isWide = Math.max(...positive) >= WIDE_RATIO * Math.min(...positive);
+  return isWide && positive.length === values.length ? "log" : "linear";
 }
 
 function seriesName(cell: Cell): string {
@@ -135,8 +188,4 @@ function seriesName(cell: Cell): string {
 
 function isSpread(values: readonly number[]): boolean {
   return values.length >= FEW && new Set(values).size > 2;
-}
-
-function finiteOrNone(value: number): number | null {
-  return Number.isFinite(value) ? value : null;
 }

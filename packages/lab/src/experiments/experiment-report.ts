@@ -1,5 +1,5 @@
 /**
- * What an experiment has come to: as text, as JSON, as a page with plots.
+ * The results of an experiment as text, as JSON, or as a page with plots.
  *
  *     one set of parameters    a row for each measure, curves below
  *     a sweep                  a row for each measure, a column for each set
@@ -15,20 +15,20 @@ import { figure, summary } from "../figures/statistics.ts";
 export interface ExperimentReport {
   readonly protocol: string;
   readonly experiment: Experiment;
-  /** Of the first run of each cell. */
+  /** Seed of the first run of each cell. */
   readonly seed: number;
   readonly cells: readonly MeasuredCell[];
 }
 
 export interface MeasuredCell extends Cell {
-  /** Runs that were done. */
+  /** Runs that were completed. */
   readonly runs: number;
   readonly values: Sample;
 }
 
-/** Sets of parameters side by side. */
+/** Sets of parameters, side by side. */
 const SETS_ABREAST = 6;
-/** Points of a curve that a terminal shows. */
+/** Points of a curve in a terminal. */
 const POINTS = 30;
 const BAR = 32;
 
@@ -62,13 +62,25 @@ export function reportJson({ protocol, experiment, seed, cells }: ExperimentRepo
   return cells.length === 1 ? { ...head, ...bodies[0] } : { ...head, cells: bodies };
 }
 
-/** Measures that stand for themselves: what a curve runs over is a place, not a value. */
-export function ownMeasures({ measures, plots = [] }: Experiment): [string, string][] {
-  const axes = new Set(plots.flatMap((plot) => (plot.kind === "curve" ? [plot.x, plot.y] : [])));
-  return Object.entries(measures).filter(([name]) => !axes.has(name));
+/**
+ * Measures that have values, and statistics of their own. The x of a curve is a place, not a value.
+ */
+export function ownMeasures(
+  { measures, plots = [] }: Experiment,
+  cells: readonly Pick<MeasuredCell, "values">[],
+): [string, string][] {
+  const axes = new Set(
+    plots.flatMap((plot) => {
+      if (plot.kind === "tree") return [plot.parents];
+      return plot.kind === "curve" ? [plot.x, plot.y, ...(plot.with ?? [])] : [];
+    }),
+  );
+  const hasValues = (name: string): boolean =>
+    cells.some(({ values }) => valuesOf(values, name).length > 0);
+  return Object.entries(measures).filter(([name]) => !axes.has(name) && hasValues(name));
 }
 
-/** Names a cell by what was swept. */
+/** The name of a cell: its values of the swept options. */
 export function cellName({ swept }: Pick<Cell, "swept">): string {
   return Object.entries(swept)
     .map(([name, value]) => `${name} ${Array.isArray(value) ? value.join("..") : String(value)}`)
@@ -76,12 +88,12 @@ export function cellName({ swept }: Pick<Cell, "swept">): string {
 }
 
 function summaries(experiment: Experiment, all: Sample): object {
-  const names = ownMeasures(experiment).map(([name]) => name);
+  const names = ownMeasures(experiment, [{ values: all }]).map(([name]) => name);
   return Object.fromEntries(names.map((name) => [name, summary(valuesOf(all, name))]));
 }
 
 function measuresText(experiment: Experiment, all: Sample): string {
-  const rows = ownMeasures(experiment).map(([name, meaning]) => {
+  const rows = ownMeasures(experiment, [{ values: all }]).map(([name, meaning]) => {
     const { count, mean, deviation, p50, p99, max } = summary(valuesOf(all, name));
     const figures = [mean, deviation, p50, p99, max].map((value) => figure(value));
     return [name, String(count)].concat(figures, meaning);
@@ -97,6 +109,7 @@ function curvesText(experiment: Experiment, cell: MeasuredCell | undefined): str
 
 function curveText(spec: CurveSpec, { measures }: Experiment, cell: MeasuredCell): string {
   const { x, y } = curveOf(spec, cell.values);
+  const further = (spec.with ?? []).map((measure) => curveOf(spec, cell.values, measure));
   const title = `${spec.title}: ${measures[spec.y] ?? ""}, by ${measures[spec.x] ?? spec.x}`;
   if (new Set(y).size === 1) return `${title}: always ${figure(y[0] as number)}`;
   const theory = spec.theory?.at(cell.parameters, x);
@@ -106,10 +119,11 @@ function curveText(spec: CurveSpec, { measures }: Experiment, cell: MeasuredCell
     if (index % every !== 0) return [];
     const value = y[index] as number;
     const bar = "#".repeat(most === 0 ? 0 : Math.round((BAR * value) / most));
+    const others = further.map((curve) => figure(curve.y[curve.x.indexOf(at)] ?? NaN));
     const expected = theory === undefined ? [] : [figure(theory[index] as number)];
-    return [[figure(at, 6), figure(value), ...expected, bar]];
+    return [[figure(at, 6), figure(value), ...others, ...expected, bar]];
   });
-  const head = [spec.x.toUpperCase(), spec.y.toUpperCase()];
+  const head = [spec.x, spec.y, ...(spec.with ?? [])].map((name) => name.toUpperCase());
   if (spec.theory !== undefined) head.push(spec.theory.name.toUpperCase());
   return `${title}\n\n${columns(head, rows)}`;
 }
@@ -118,7 +132,7 @@ function sweepText(experiment: Experiment, cells: readonly MeasuredCell[]): stri
   const blocks: string[] = [];
   for (let i = 0; i < cells.length; i += SETS_ABREAST) {
     const some = cells.slice(i, i + SETS_ABREAST);
-    const rows = ownMeasures(experiment).map(([name, meaning]) => {
+    const rows = ownMeasures(experiment, cells).map(([name, meaning]) => {
       const means = some.map(({ values }) => meanText(valuesOf(values, name)));
       return [name].concat(means, meaning);
     });

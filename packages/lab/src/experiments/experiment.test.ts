@@ -22,3 +22,12 @@ it("switches off what is on by default", () => {
     feedback: false,
   });
 });
+
+it("says how far means may be off", () => {
+  const sample = { cycle: [0, 0, 0, 0, 1], within: [1, 2, 3, 4, 5] };
+  const { y, errors } = curveOf({ kind: "curve", title: "", x: "cycle", y: "within" }, sample);
+  expect(y).toEqual([2.5, 5]);
+  // The deviation is √(5/3), of four values.
+  expect(errors[0]).toBeCloseTo(Math.sqrt(5 / 3) / 2, 12);
+  expect(errors[1]).toBeNaN();
+});

@@ -1,14 +1,13 @@
 /**
- * An experiment: something that is run again and again with other seeds, and measures.
+ * An experiment: a simulation that runs many times with different seeds, and measures something.
  *
  *     parameters + seed ──▶ run ──▶ Sample        { firstMs: [12100], fullMs: [12480] }
  *                       × runs, over threads
  *                       ──▶ merged ──▶ statistics, tables, plots, cases of the papers
  *
- * A run is a pure function. It builds its cluster of production machines and of nothing else: what it may choose is
- * what an application may choose.
+ * A run is a pure function. It uses production machines, with options that an application can set.
  *
- * To add a protocol, write one file that says four things, and put it into `experiments.ts`:
+ * To add a protocol, write one file with these four parts, and add it to `experiments.ts`:
  *
  *     export const RUMOR_SPREAD = experiment(
  *       { n: whole(1000, "nodes"), k: whole(2, "…"), ...NETWORK_OPTIONS },          its options, one table
@@ -24,9 +23,11 @@
  *       },
  *     );
  *
- * A curve is two measures that are read together, value by value. `flood/flood.ts` is a small complete example.
+ * A curve is two measures whose values belong together by their index. `flood/flood.ts` is a small
+ * complete example.
  * @module
  */
+import { summary } from "../figures/statistics.ts";
 import { defaultsOf } from "./option-table.ts";
 import type { OptionTable, ParametersOf } from "./option-table.ts";
 
@@ -35,56 +36,84 @@ export type Sample = Readonly<Record<string, readonly number[]>>;
 
 export interface Experiment<P extends object = object> {
   readonly name: string;
-  /** What happens in it, in a sentence. */
+  /** What happens in a run, in one sentence. */
   readonly story: string;
-  /** What each measure means, with its unit; shown in this order. */
+  /** What the pictures show, in some sentences. */
+  readonly lesson?: string;
+  /** The meaning of each measure, with its unit, in the order in which they are shown. */
   readonly measures: Readonly<Record<string, string>>;
-  /** Every parameter with the value that it has if nothing is said. */
+  /** Every parameter with its default. */
   readonly defaults: Readonly<P>;
-  /** What a parameter that is a word may be. */
+  /** The allowed values of parameters that are words. */
   readonly choices?: Readonly<Partial<Record<keyof P & string, readonly string[]>>>;
-  /** Every parameter with its kind, bounds and meaning; without it, the defaults stand for themselves. */
+  /** The meaning of each parameter that is no option of membership, if there are no `options`. */
+  readonly docs?: Readonly<Partial<Record<keyof P & string, string>>>;
+  /**
+   * Every parameter with its kind, bounds and meaning. Without it, kinds follow from the defaults.
+   */
   readonly options?: OptionTable;
-  /** What is worth a picture beside the distributions of the measures. */
+  /** The lesson of these parameters, if it is not the usual one. */
+  lessonOf?(parameters: P): string | undefined;
+  /** Pictures beside the distributions of the measures. */
   readonly plots?: readonly PlotSpec<P>[];
-  /** Makes what a run begins with: throws a `HearsayError` if these parameters do not go together. */
+  /**
+   * Throws a `HearsayError` if these parameters do not go together. It creates what a run begins
+   * with.
+   */
   check?(parameters: P): object;
   run(parameters: P, seed: number): Sample;
 }
 
-export type PlotSpec<P extends object = object> = CurveSpec<P> | HistogramSpec;
+export type PlotSpec<P extends object = object> = CurveSpec<P> | HistogramSpec | TreeSpec;
 
-/** The mean of one measure over another: values of the two belong together by their places. */
+/** The mean of one measure over another. Their values belong together by index. */
 export interface CurveSpec<P extends object = object> {
   readonly kind: "curve";
   readonly title: string;
   readonly x: string;
   readonly y: string;
-  /** `y` stays what it was after the last `x` of a course, as the share of nodes that have something does. @default false */
+  /** Other measures in the same picture. */
+  readonly with?: readonly string[];
+  /** Numbers of the colours, for `y` and the other measures. */
+  readonly colours?: readonly number[];
+  /** Use "log" for values that span several powers of ten. @default "linear" */
+  readonly scale?: "linear" | "log";
+  /**
+   * Whether `y` keeps its last value after the end of a curve, like the share of nodes that have a
+   * message. @default false
+   */
   readonly stays?: boolean;
-  /** What a formula says it should be, at these places. */
+  /** The values that a formula predicts at these places. */
   readonly theory?: {
     readonly name: string;
     at(parameters: P, x: readonly number[]): readonly number[];
   };
 }
 
-/** How often a measure has which value. */
+/** How often a measure has each value. */
 export interface HistogramSpec {
   readonly kind: "histogram";
   readonly title: string;
   readonly of: string;
 }
 
-/** An experiment whose parameters are a table of options. */
+/** The tree at the end of the first run. */
+export interface TreeSpec {
+  readonly kind: "tree";
+  readonly title: string;
+  /** A measure with a value for each node: the number of its parent, or -1. */
+  readonly parents: string;
+}
+
+/** An experiment whose parameters come from a table of options. */
 export function experiment<const T extends OptionTable>(
   options: T,
-  rest: Omit<Experiment<ParametersOf<T>>, "options" | "defaults" | "choices">,
+  rest: Omit<Experiment<ParametersOf<T>>, "options" | "defaults" | "choices" | "docs">,
 ): Experiment<ParametersOf<T>> {
   return { ...rest, options, defaults: defaultsOf(options) };
 }
 
-/** Several samples as one: the values of all runs behind each other. */
+/** Joins several samples: the values of all runs, one after the other. */
 export function merge(samples: readonly Sample[]): Sample {
   const merged: Record<string, number[]> = {};
   for (const sample of samples) {
@@ -96,33 +125,43 @@ export function merge(samples: readonly Sample[]): Sample {
   return merged;
 }
 
-/** The values of a measure; none if no run had any. */
+/** The values of a measure; an empty list if no run had any. */
 export function valuesOf(sample: Sample, measure: string): readonly number[] {
   return sample[measure] ?? [];
 }
 
-/** The mean of `y` at each `x`, in the order of `x`. */
-export function curveOf(spec: CurveSpec, sample: Sample): { x: number[]; y: number[] } {
-  const ys = valuesOf(sample, spec.y);
+export interface Curve {
+  readonly x: readonly number[];
+  readonly y: readonly number[];
+  /** Standard errors of the means; NaN for a single value. */
+  readonly errors: readonly number[];
+}
+
+/** The mean of a measure at each `x`, in the order of `x`. */
+export function curveOf(spec: CurveSpec, sample: Sample, measure: string = spec.y): Curve {
+  const ys = valuesOf(sample, measure);
   const xs = valuesOf(sample, spec.x);
-  const sums = new Map<number, { sum: number; count: number }>();
+  const values = new Map<number, number[]>();
   const add = (at: number, value: number): void => {
-    const cell = sums.get(at) ?? { sum: 0, count: 0 };
-    sums.set(at, { sum: cell.sum + value, count: cell.count + 1 });
+    const there = values.get(at);
+    if (there === undefined) values.set(at, [value]);
+    else there.push(value);
   };
   for (const [index, at] of xs.entries()) add(at, ys[index] as number);
-  const x = [...sums.keys()].toSorted((a, b) => a - b);
+  const x = [...values.keys()].toSorted((a, b) => a - b);
   if (spec.stays === true) {
-    // A course ends where the next one begins. Without its last value, the mean would be that of the slow ones alone.
+    // A curve ends where the next one begins. Without its last value, the mean would only cover the
+    // slow ones.
     for (const [index, at] of xs.entries()) {
       const next = xs[index + 1];
       if (next !== undefined && next > at) continue;
       for (const later of x) if (later > at) add(later, ys[index] as number);
     }
   }
-  const y = x.map((at) => {
-    const { sum, count } = sums.get(at) as { sum: number; count: number };
-    return sum / count;
-  });
-  return { x, y };
+  const summaries = x.map((at) => summary(values.get(at) ?? []));
+  return {
+    x,
+    y: summaries.map(({ mean }) => mean),
+    errors: summaries.map(({ standardError }) => standardError),
+  };
 }

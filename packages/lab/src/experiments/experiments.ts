@@ -1,9 +1,12 @@
 /**
- * All experiments by protocol, and how their runs are done: this module is also what worker threads load.
+ * All experiments by protocol, and the function that runs them. Worker threads load this module,
+ * too.
  * @module
  */
 import { HearsayError } from "hearsay/kernel";
 import { CommandError } from "@hearsay/terminal";
+import { tellPart, tellPassages } from "../workers/parts.ts";
+import type { PartListener } from "../workers/parts.ts";
 import { moduleBeside, runJobs } from "../workers/pool.ts";
 import type { Work } from "../workers/pool.ts";
 import type { Experiment, Sample } from "./experiment.ts";
@@ -43,11 +46,11 @@ export const EXPERIMENTS: Readonly<Record<Protocol, readonly Experiment[]>> = {
   detection: [ROUNDS, DETECTOR_LIFE, DETECTOR_ANOMALIES] as never,
 };
 
-/** One run, as a thread is told. */
+/** One run, as plain data for a thread. */
 export interface Run {
   readonly protocol: string;
   readonly experiment: string;
-  /** All of them, those left out are the defaults. */
+  /** Parameters. Missing ones have their defaults. */
   readonly parameters: object;
   readonly seed: number;
 }
@@ -56,6 +59,7 @@ export interface RunOptions {
   readonly workers?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly onRun?: ((run: Run, sample: Sample) => void) | undefined;
+  readonly onPart?: PartListener | undefined;
 }
 
 export function findExperiment(protocol: string, name: string): Experiment | undefined {
@@ -63,15 +67,19 @@ export function findExperiment(protocol: string, name: string): Experiment | und
   return EXPERIMENTS[protocol].find((experiment) => experiment.name === name);
 }
 
-/** Does the runs, over threads; the samples come in the order of the runs, `undefined` where an abort came first. */
+/**
+ * Runs an experiment over threads. The samples are in the order of the runs; `undefined` if an
+ * abort came first.
+ */
 export async function doRuns(
   runs: readonly Run[],
   options: RunOptions = {},
 ): Promise<(Sample | undefined)[]> {
-  const { workers, signal, onRun } = options;
+  const { workers, signal, onRun, onPart } = options;
   const outcomes = await runJobs(WORK, runs, {
     workers,
     signal,
+    onPart,
     onResult: (outcome, run) => {
       if ("failure" in outcome) throw new CommandError(outcome.failure);
       onRun?.(run, outcome.sample);
@@ -87,19 +95,25 @@ export function seededRuns(run: Omit<Run, "seed">, count: number, seed: number):
   return Array.from({ length: count }, (_, i) => ({ ...run, seed: seed + i }));
 }
 
-/** What a thread answers: errors lose their class on the way, so that those of the user's doing are told as data. */
+/**
+ * The result of a thread. Errors lose their class on the way, so errors of the user are sent as
+ * data.
+ */
 type Outcome = { readonly sample: Sample } | { readonly failure: string };
 
 export default function doRun({ protocol, experiment: name, parameters, seed }: Run): Outcome {
   const experiment = findExperiment(protocol, name);
   if (experiment === undefined) throw new Error(`BUG: no experiment ${protocol} ${name}`);
   try {
-    return { sample: experiment.run({ ...experiment.defaults, ...parameters }, seed) };
+    const all = { ...experiment.defaults, ...parameters };
+    return { sample: tellPassages(() => experiment.run(all, seed)) };
   } catch (error) {
     if (error instanceof CommandError || error instanceof HearsayError) {
       return { failure: error.message };
     }
     throw error;
+  } finally {
+    tellPart(0);
   }
 }
 

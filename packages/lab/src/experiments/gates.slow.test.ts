@@ -51,16 +51,20 @@ test.each([
 
 test("a quarter of all packets may be lost: SWIM calls the living dead, we do not, and a crash is known in 15 s all the same", async () => {
   const parameters = { n: 32, loss: 0.25, crashes: 4, together: 2, seconds: 30, news: 1, joins: 1 };
-  const life = async (name: keyof typeof CONFIGURATIONS): Promise<Sample> =>
-    run("life", { ...parameters, membership: CONFIGURATIONS[name].membership });
-  const [swim, hearsay] = [await life("swim"), await life("hearsay")];
-  expect(sum(swim["falsePositives"] ?? [])).toBeGreaterThan(2);
-  expect(sum(hearsay["falsePositives"] ?? [])).toBe(0);
-  expect(sum(hearsay["crashMissed"] ?? [])).toBe(0);
-  expect(summary(hearsay["fullMs"] ?? []).p50).toBeLessThan(15_000);
-  // What chitchat's tests allow is an upper bound that anyone can check.
-  expect(sum(hearsay["restBytes"] ?? [])).toBeLessThan(120_000);
-  expect(sum(hearsay["restBytes"] ?? [])).toBeLessThan(sum(swim["restBytes"] ?? []));
+  const life = async (name: keyof typeof CONFIGURATIONS, seed: number): Promise<Sample> =>
+    run("life", { ...parameters, membership: CONFIGURATIONS[name].membership }, seed);
+  let falsePositivesOfSwim = 0;
+  for (const seed of [1, 2, 3]) {
+    const [swim, hearsay] = [await life("swim", seed), await life("hearsay", seed)];
+    falsePositivesOfSwim += sum(swim["falsePositives"] ?? []);
+    expect(sum(hearsay["falsePositives"] ?? [])).toBe(0);
+    expect(sum(hearsay["crashMissed"] ?? [])).toBe(0);
+    expect(summary(hearsay["fullMs"] ?? []).p50).toBeLessThan(15_000);
+    // What chitchat's tests allow is an upper bound that anyone can check.
+    expect(sum(hearsay["restBytes"] ?? [])).toBeLessThan(120_000);
+    expect(sum(hearsay["restBytes"] ?? [])).toBeLessThan(sum(swim["restBytes"] ?? []));
+  }
+  expect(falsePositivesOfSwim).toBeGreaterThan(6);
 });
 
 test("a member at rest sends two datagrams a second, and some hundred bytes", async () => {

@@ -1,8 +1,8 @@
 /**
- * A virtual cluster as experiments need it: formed on a good network, and watched from the outside.
+ * A virtual cluster for experiments: formed on a good network, and observed from outside.
  *
- *     form ──▶ everybody knows everybody ──▶ settle ──▶ the network of the experiment ──▶ …
- *              (counted from events: n² views are looked at only when one changes)
+ *     form ──▶ every node knows all others ──▶ settle ──▶ the network of the experiment ──▶ …
+ *              (counted from events, because reading n² views takes too long)
  *
  * @module
  */
@@ -16,19 +16,19 @@ import type { Told, WatchedCluster } from "./watched-cluster.ts";
 
 export type { Told } from "./watched-cluster.ts";
 
-/** What every experiment with a cluster can be told. */
+/** Options of every experiment with a cluster. */
 export interface ClusterParameters {
-  /** Members. */
+  /** Number of members. */
   readonly n: number;
-  /** Probability that a datagram is lost, once the cluster has formed. */
+  /** Probability that a datagram is lost, after the cluster has formed. */
   readonly loss: number;
-  /** Least and greatest time from one host to another. */
+  /** Shortest and longest latency between two hosts. */
   readonly latencyMs: readonly [least: number, most: number];
-  /** What all nodes are told. */
+  /** Options of membership, for all nodes. */
   readonly membership: MembershipOptions;
 }
 
-/** A local network: well below the probe timeout. */
+/** Latency of a local network, far below the probe timeout. */
 export const CLUSTER_DEFAULTS: ClusterParameters = {
   n: 100,
   loss: 0,
@@ -36,28 +36,34 @@ export const CLUSTER_DEFAULTS: ClusterParameters = {
   membership: {},
 };
 
-/** Longest that a cluster may take to form on a good network. */
+export const CLUSTER_DOCS = {
+  n: "members",
+  loss: "probability that a packet is lost, after the cluster has formed",
+  latencyMs: "latency between two hosts, random in this range, ms",
+} satisfies Partial<Record<keyof ClusterParameters, string>>;
+
+/** Longest time for a cluster to form on a good network. */
 const MAX_FORMING_MS = 300_000;
-/** Until the news of the joins has died away. */
+/** Time until the news of the joins is no longer sent. */
 const SETTLING_MS = 30_000;
 
 export interface LabOptions extends ClusterParameters {
   readonly seed: number;
-  /** Counts every message in every packet, which are encoded for that. */
+  /** Counts every message in every packet. Packets are encoded for that. */
   readonly packets?: Meter;
-  /** Counts the bytes of streams; packets are handed over as objects. */
+  /** Counts the bytes of streams. Packets are passed as objects. */
   readonly streams?: Meter;
 }
 
 export class LabCluster implements WatchedCluster {
   readonly cluster: Cluster;
   readonly world: World;
-  /** For what the experiment itself chooses: who crashes, and when. */
+  /** Random numbers of the experiment itself, for example for crashes. */
   readonly rng: Sfc32;
-  /** How long it took until everybody knew everybody after all had been started at once. */
+  /** Ms from the start of all nodes until every node knew all others. */
   formedMs = 0;
   readonly #options: LabOptions;
-  /** Whom each node holds for a member, itself left out. */
+  /** The members that each node knows, without itself. */
   readonly #views = new Map<string, Set<string>>();
   #seen = 0;
   #listener: ((told: Told) => void) | undefined;
@@ -72,16 +78,16 @@ export class LabCluster implements WatchedCluster {
       wire: packets === undefined ? "objects" : "bytes",
       ...(meter !== undefined && { envelopes: (node) => meter.envelopes(node) }),
       network: { latencyMs },
-      // Nobody asks them why: histories decide nothing, and are half of what a large cluster holds.
+      // Histories decide nothing, and are half of the memory of a large cluster.
       membership: { historyEntries: 0, ...membership },
-      // There may be millions, and they are counted as they come.
+      // There can be millions of events, so they are counted at once and not stored.
       keepEvents: false,
       onEvent: (event) => this.#hear(event),
     });
     this.world = this.cluster.world;
   }
 
-  /** Starts all at once, lets them find each other, and then makes the network as lossy as it shall be. */
+  /** Starts all nodes, waits until they know each other, and then sets the packet loss. */
   form(settleMs: number = SETTLING_MS): void {
     const names = Array.from({ length: this.#options.n }, (_, i) => `n${i}`);
     this.cluster.form(names);
@@ -96,6 +102,19 @@ export class LabCluster implements WatchedCluster {
     this.world.network.setLoss(this.#options.loss);
   }
 
+  /** From now on, all members begin their probe rounds at the same moments, the first one now. */
+  alignProbes(intervalMs: number): void {
+    const { world, live } = this;
+    // A node that is late begins at once, and counts the next round from there. A running round
+    // ends in the first pause.
+    for (let i = 0; i < 2; i++) {
+      for (const name of live) world.pause(name);
+      world.run(2 * intervalMs);
+      for (const name of live) world.resume(name);
+      if (i === 0) world.run(2 * intervalMs);
+    }
+  }
+
   get live(): readonly string[] {
     return this.cluster.live;
   }
@@ -105,30 +124,30 @@ export class LabCluster implements WatchedCluster {
     this.cluster.join(name, [via]);
   }
 
-  /** Whom `node` holds for a member besides itself: alive or suspect. */
+  /** The members that `node` sees alive or suspect, without itself. */
   view(node: string): ReadonlySet<string> {
     return this.#viewOf(node);
   }
 
-  /** How many nodes of those given hold `about` for a member. */
+  /** How many of these nodes see `about` as a member. */
   knowing(about: string, nodes: readonly string[]): number {
     return nodes.reduce((sum, node) => sum + (this.#viewOf(node).has(about) ? 1 : 0), 0);
   }
 
-  /** Calls back for whatever is told of a member; one listener at a time. */
+  /** Calls `listener` for every event about a member. There is only one listener at a time. */
   listen(listener: ((told: Told) => void) | undefined): void {
     this.#listener = listener;
   }
 
   #hear({ at, node, event }: WorldEvent): void {
-    // Others are about members, too, but no change of theirs.
+    // Other events are about members, too, but report no change.
     if (!("member" in event && "reason" in event)) return;
     const { type, member } = event as MembershipEvent;
     const { name } = member;
     if (name !== node) {
       if (type === "join") this.#add(node, name);
       else if (type === "fail" || type === "leave") this.#remove(node, name);
-      // A node that starts anew knows nobody.
+      // A restarted node knows no members.
     } else if (type === "join") this.#clear(node);
     this.#listener?.({ at, node, about: name, event: event as MembershipEvent });
   }

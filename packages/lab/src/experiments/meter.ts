@@ -1,10 +1,10 @@
 /**
- * Counts what nodes send, in the simulator and on sockets alike: packets, their messages by type, bytes.
+ * Counts what nodes send, in the simulator and on sockets: packets, their messages by type, bytes.
  *
  *     node ─ packet ─▶ MeteredEnvelope ─▶ …     by type of each message in it
  *          ─ stream ─▶ MeteredStreams  ─▶ …     bytes
  *
- * In the simulator's objects mode packets pass no envelope, and only streams are counted here.
+ * In the simulator's objects mode packets have no envelope, so only streams are counted here.
  * @module
  */
 import {
@@ -41,7 +41,7 @@ export class Meter {
     this.#onMessage = onMessage;
   }
 
-  /** What a world puts around everything that a node sends. */
+  /** The envelopes of a world, with counters. */
   envelopes(node: string): NodeEnvelopes {
     return {
       packets: new MeteredEnvelope((packet, bytes) => this.packet(node, packet, bytes)),
@@ -49,7 +49,7 @@ export class Meter {
     };
   }
 
-  /** `datagramBytes` is the packet with what is around it. */
+  /** `datagramBytes` is the size of the packet with its envelope. */
   packet(node: string, packet: Uint8Array, datagramBytes: number): void {
     this.packets++;
     this.packetBytes += datagramBytes;

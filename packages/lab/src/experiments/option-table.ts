@@ -1,18 +1,18 @@
 /**
- * The options of an experiment as one table: what each is called, what it may be, its default, and what it means.
+ * The options of an experiment as one table: name, kind, default and meaning of each.
  *
  *     const OPTIONS = {
  *       n:         whole(1000, "nodes", { least: 2 }),           --n 5000        --n 100,1000,10000
- *       fanout:    whole(3, "peers told in a round"),            --fanout 4      --fanout 1..5
+ *       fanout:    whole(3, "peers in a round"),                 --fanout 4      --fanout 1..5
  *       loss:      share(0, "of messages that are lost"),        --loss 0.1      --loss 10%      --loss 0..0.5:0.1
  *       latencyMs: span([1, 10], "of a message, ms"),            --latency-ms 1..10
- *       style:     word("push", ["push", "pull"], "who asks"),   --style pull    --style push,pull
+ *       style:     word("push", ["push", "pull"], "direction"),  --style pull    --style push,pull
  *       feedback:  flag(false, "stop only after useless ones"),  --feedback
  *     };
  *
- * The command line, its help, the sweeps and the type of an experiment's parameters (`ParametersOf`) come from the
- * table and from nothing else. `satisfies Record<keyof SomeConfig, OptionSpec>` lets the compiler see to it that no
- * option of a protocol is left out.
+ * The command line, its help, sweeps and the type of an experiment's parameters (`ParametersOf`)
+ * all come from this table. With `satisfies Record<keyof SomeConfig, OptionSpec>`, the compiler
+ * checks that no option of a protocol is missing.
  * @module
  */
 
@@ -27,7 +27,7 @@ export interface OptionSpec<T = unknown> {
 
 export type OptionTable = Readonly<Record<string, OptionSpec>>;
 
-/** What an experiment with these options is handed. */
+/** The parameters of an experiment with these options. */
 export type ParametersOf<T extends OptionTable> = { readonly [K in keyof T]: T[K]["default"] };
 
 interface Bounds {
@@ -45,7 +45,7 @@ export function number(value: number, doc: string, bounds: Bounds = {}): OptionS
   return { kind: "number", default: value, doc, ...bounds };
 }
 
-/** A part of all or a probability, in `0..1`. */
+/** A share or probability, in `0..1`. */
 export function share(value: number, doc: string): OptionSpec<number> {
   return { kind: "share", default: value, doc };
 }
@@ -69,24 +69,24 @@ export function flag(value: boolean, doc: string): OptionSpec<boolean> {
   return { kind: "flag", default: value, doc };
 }
 
-/** The defaults alone. */
+/** Only the defaults. */
 export function defaultsOf<const T extends OptionTable>(table: T): ParametersOf<T> {
   const values = Object.entries(table).map(([name, spec]) => [name, spec.default]);
   return Object.fromEntries(values) as ParametersOf<T>;
 }
 
-/** Shares and times may be broken; everything else is counted. */
+/** Shares and times can be fractions. All other numbers are whole. */
 const BROKEN = /^loss$|Ms$|[sS]econds$/u;
 
-/** The table that plain defaults stand for: each kind by its value. */
+/** Makes a table from plain defaults. The kind of each option follows from its value. */
 export function tableOf(
   defaults: object,
+  docs: Readonly<Record<string, string | undefined>> = {},
   choices: Readonly<Record<string, readonly string[] | undefined>> = {},
 ): OptionTable {
   const specs = Object.entries(defaults).map(([name, value]): [string, OptionSpec] => {
-    if (typeof value === "boolean") return [name, flag(value, "on")];
-    const shown = Array.isArray(value) ? value.join("..") : String(value);
-    const doc = `by default ${shown}`;
+    const doc = docs[name] ?? "";
+    if (typeof value === "boolean") return [name, flag(value, doc)];
     if (Array.isArray(value)) return [name, span(value as [number, number], doc)];
     if (typeof value === "number") {
       return [name, BROKEN.test(name) ? number(value, doc) : whole(value, doc)];

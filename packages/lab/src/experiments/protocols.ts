@@ -1,9 +1,10 @@
 /**
- * The protocols that have experiments. The list stands apart from the experiments, which take longer to load than the help may take.
+ * The protocols that have experiments. This list is separate, because loading the experiments would
+ * delay the help.
  * @module
  */
 
-/** Each with the experiment that runs if none is named. */
+/** Each protocol with its default experiment. */
 export const PROTOCOLS = {
   swim: "crash",
   hyparview: "views",
@@ -20,6 +21,22 @@ export const PROTOCOLS = {
   detection: "rounds",
 } as const;
 
+const ABOUT: Readonly<Record<Protocol, string>> = {
+  swim: "members probe each other, and find those that crash",
+  hyparview: "nodes keep a few links each, which connect all",
+  plumtree: "broadcasts build a tree, and repair it",
+  flood: "broadcasts go over all links",
+  sampling: "nodes exchange lists of peers",
+  rumor: "rumor mongering: nodes pass news on until they lose interest",
+  mail: "the origin sends to all, directly or through a coordinator or a tree",
+  aggregate: "all nodes compute an average, or a sum",
+  "anti-entropy": "replicas compare themselves, and repair what differs",
+  reconcile: "two replicas find what differs in many keys",
+  scuttlebutt: "nodes write keys, and send others only what they lack",
+  phi: "phi accrual: silence is judged by earlier heartbeats",
+  detection: "failure detectors that gossip heartbeats",
+};
+
 export type Protocol = keyof typeof PROTOCOLS;
 
 export function isProtocol(name: string): name is Protocol {
@@ -27,5 +44,5 @@ export function isProtocol(name: string): name is Protocol {
 }
 
 export function descriptionOf(protocol: Protocol): string {
-  return `experiments with ${protocol}; without a name, ${PROTOCOLS[protocol]}`;
+  return `${ABOUT[protocol]} (default: ${PROTOCOLS[protocol]})`;
 }

@@ -1,5 +1,5 @@
 /**
- * A cluster seen from the outside, whatever finds out in it who has died: the same questions to SWIM and to other detectors.
+ * A cluster observed from outside, with the same questions for SWIM and for other detectors.
  * @module
  */
 import type { JudgementEvent } from "hearsay/detection";
@@ -7,13 +7,13 @@ import type { Sfc32 } from "hearsay/kernel";
 import type { MembershipEvent } from "hearsay/membership";
 import type { World } from "hearsay/sim";
 
-/** What another detector has told, in membership's words. */
+/** The event of another detector, in the form of membership's events. */
 export interface DetectorVerdict {
   readonly type: "suspect" | "fail" | "alive";
   readonly reason: JudgementEvent["reason"];
 }
 
-/** Something that a node has told its application about a member. */
+/** An event of a node about a member. */
 export interface Told<E = MembershipEvent> {
   readonly at: number;
   readonly node: string;
@@ -25,16 +25,18 @@ export type ClusterVerdict = Told<MembershipEvent | DetectorVerdict>;
 
 export interface WatchedCluster {
   readonly world: World;
-  /** For what the experiment itself chooses: who crashes, and when. */
+  /** Random numbers of the experiment itself, for example for crashes. */
   readonly rng: Sfc32;
   /** Nodes whose process runs. */
   readonly live: readonly string[];
-  /** Whom `node` holds for a member besides itself. */
+  /** The members that `node` sees, without itself. */
   view(node: string): ReadonlySet<string>;
-  /** How many nodes of those given hold `about` for a member. */
+  /** How many of these nodes see `about` as a member. */
   knowing(about: string, nodes: readonly string[]): number;
-  /** Calls back for whatever is told of a member; one listener at a time. */
+  /** Calls `listener` for every event about a member. There is only one listener at a time. */
   listen(listener: ((told: ClusterVerdict) => void) | undefined): void;
-  /** Starts one that has crashed again, and lets it come back through another. */
+  /** Lets all members begin their probe rounds at the same moments, if they have rounds. */
+  alignProbes?(intervalMs: number): void;
+  /** Restarts a crashed node, and lets it join through another. */
   comeBack(name: string, via: string): void;
 }

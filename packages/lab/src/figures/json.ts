@@ -3,7 +3,7 @@
  * @module
  */
 
-/** JSON has no NaN: what there is no value of is null. */
+/** JSON has no NaN, so missing values are null. */
 export function finite(_key: string, value: unknown): unknown {
   return typeof value === "number" && !Number.isFinite(value) ? null : value;
 }

@@ -1,7 +1,7 @@
 /**
- * What many measured values amount to.
+ * Statistics of measured values.
  *
- * An empty list has no mean and no quantile: the answer is NaN, which tables show as a dash.
+ * An empty list has no mean and no quantile. The result is NaN, which tables show as a dash.
  * @module
  */
 
@@ -47,7 +47,7 @@ function quantileOfSorted(sorted: Float64Array, share: number): number {
   return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? NaN;
 }
 
-/** A number with so many digits, and a dash for none. */
+/** A number with so many digits, or a dash for NaN. */
 export function figure(value: number, digits = 3): string {
   if (Number.isNaN(value)) return "–";
   if (!Number.isFinite(value)) return "∞";
@@ -55,4 +55,9 @@ export function figure(value: number, digits = 3): string {
   if (size === 0) return "0";
   if (size >= 10 ** (digits - 1)) return String(Math.round(value));
   return size >= 0.001 ? String(Number(value.toPrecision(digits))) : value.toExponential(1);
+}
+
+/** A number for a plot, where what there is no value of leaves a gap. */
+export function finiteOrNone(value: number): number | null {
+  return Number.isFinite(value) ? value : null;
 }

@@ -1,5 +1,5 @@
 /**
- * A table of a page, printed.
+ * Writes a table of a page as text.
  * @module
  */
 import { columns } from "@hearsay/terminal/tables";

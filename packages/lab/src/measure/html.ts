@@ -13,6 +13,8 @@ export function asHtml(report: Report, command: string): string {
   const seeds = `${axes.seeds} ${axes.seeds === 1 ? "seed" : "seeds"}`;
   return htmlPage({
     title: "hearsay, measured",
+    lesson:
+      "Many members that SWIM declares dead are alive: the member that accuses them is slow or cut off itself. Lifeguard lets a member doubt itself first, and hearsay calls the accused once more. Real crashes are found nearly as fast.",
     about:
       "SWIM alone, each part of Lifeguard alone, all of Lifeguard, and what a hearsay node does by default, in virtual time. " +
       `The machines are those that run in production. Preset lan, latency 1–10 ms, ${seeds} a cell from ${axes.seed} on.`,

@@ -2,26 +2,27 @@
  * `hearsay sim measure`: the tables and plots of a cluster's quality.
  * @module
  */
-import { appendFileSync, writeFileSync } from "node:fs";
-import { CommandError, EXIT, expected } from "@hearsay/terminal";
+import { EXIT, expected } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { parseNumber, parseWhole } from "../experiments/arguments.ts";
 import { CONFIGURATION_NAMES, DETECTOR_NAMES } from "../experiments/configurations.ts";
 import type { ColumnName } from "../experiments/configurations.ts";
 import { finite } from "../figures/json.ts";
+import { checkPageFile, writePageFile } from "../figures/page-file.ts";
 import { asMarkdown, asText } from "../figures/tables.ts";
 import { asHtml } from "./html.ts";
+import { TROUBLES } from "../experiments/swim/anomalies.ts";
 import { measureAll } from "./report.ts";
-import type { Axes, Trouble } from "./report.ts";
+import type { Axes } from "./report.ts";
 import { reportTables } from "./tables.ts";
 import { withProgress } from "../workers/progress.ts";
 
-/** As commander gives them: lists are still one word. */
+/** The options as commander gives them. Lists are still text. */
 export interface MeasureFlags {
   readonly n: string;
   readonly loss: string;
   readonly configs: string;
-  /** Instead of `configs`: what finds out who has crashed. */
+  /** Detectors to compare, instead of `configs`. */
   readonly detector?: string;
   readonly trouble: string;
   readonly troubled: string;
@@ -36,8 +37,6 @@ export interface MeasureFlags {
   readonly html?: string;
 }
 
-const TROUBLES: readonly Trouble[] = ["cut", "stop", "slow"];
-
 export async function runMeasureCommand(
   flags: MeasureFlags,
   terminal: Terminal,
@@ -45,8 +44,7 @@ export async function runMeasureCommand(
 ): Promise<number> {
   const axes = axesOf(flags);
   const { workers, json, markdown, html } = flags;
-  // Found out now rather than after an hour.
-  if (html !== undefined) inFile(html, () => appendFileSync(html, ""));
+  if (html !== undefined) checkPageFile(html);
   const report = await withProgress(terminal, "runs", ({ signal, step, expect }) =>
     measureAll(axes, { workers, signal, onRun: step, onPlan: expect }),
   );
@@ -54,8 +52,7 @@ export async function runMeasureCommand(
   if (json === true) terminal.stdout.write(`${JSON.stringify(report, finite, 2)}\n`);
   else if (markdown === true) terminal.stdout.write(`${tables.map(asMarkdown).join("\n\n")}\n`);
   else terminal.stdout.write(`${tables.map(asText).join("\n\n")}\n`);
-  const page = asHtml(report, `hearsay ${args.join(" ")}`);
-  if (html !== undefined) inFile(html, () => writeFileSync(html, page));
+  if (html !== undefined) writePageFile(html, asHtml(report, `hearsay ${args.join(" ")}`));
   if (report.missing > 0)
     terminal.stderr.write(`hearsay: stopped; ${report.missing} cells are missing\n`);
   return report.missing === 0 ? EXIT.ok : EXIT.failed;
@@ -65,7 +62,7 @@ function axesOf(flags: MeasureFlags): Axes {
   const { of, seeds, seed, crashes, seconds } = flags;
   const loss = list(flags.loss, (text) => {
     const value = parseNumber(text, "--loss");
-    // "5" can only be meant in per cent, as the table heads are.
+    // "5" means 5 %, as in the heads of the tables.
     const share = text.endsWith("%") ? value : value / 100;
     if (share < 1) return share;
     throw expected("--loss", "per cent below 100", text);
@@ -104,15 +101,7 @@ function columnsOf({ configs, detector }: MeasureFlags): ColumnName[] {
   });
 }
 
-/** Parts between commas; the word "none" is an empty list. */
+/** The parts between commas. "none" is an empty list. */
 function list<T>(text: string, parse: (part: string) => T): T[] {
   return text === "none" ? [] : text.split(",").map((part) => parse(part.trim()));
-}
-
-function inFile(file: string, act: () => void): void {
-  try {
-    act();
-  } catch (error) {
-    throw new CommandError(`--html: cannot write ${file}: ${(error as Error).message}`);
-  }
 }

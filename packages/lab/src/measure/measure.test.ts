@@ -133,7 +133,7 @@ test.each([
   [["--loss", "100"], /--loss: expected per cent below 100/u],
   [["--configs", "swam"], /--configs: expected some of swim/u],
   [["--detector", "lifeguard"], /--detector: expected some of swim, phi, heartbeat, gems/u],
-  [["--trouble", "mud"], /--trouble: expected some of cut,stop,slow or none, got "mud"/u],
+  [["--trouble", "mud"], /--trouble: expected some of cut,block,stop,slow or none, got "mud"/u],
   [["--troubled", "128"], /--troubled: expected less than --of \(128\), got 128/u],
   [["--seeds", "0"], /--seeds: expected a whole number/u],
 ])("%j is refused in one line", async (args, message) => {

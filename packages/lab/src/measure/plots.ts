@@ -1,21 +1,23 @@
 /**
- * Which plots a report has: each a picture of one measure, a line for each configuration.
+ * The plots of a report: one for each measure, with a line for each configuration.
  * @module
  */
 import { configurationTitle } from "../experiments/configurations.ts";
 import type { Plot } from "../figures/plot.ts";
-import type { TableCell, Report, Trouble } from "./report.ts";
+import type { Trouble } from "../experiments/swim/anomalies.ts";
+import type { TableCell, Report } from "./report.ts";
 
 const GROUPS = {
-  full: ["A crash: until all have heard", "s, median"],
+  full: ["A crash: until all know", "s, median"],
   loss: ["Loss alone: false positives", "per node-hour"],
-  news: ["News: until all have heard", "s, p99"],
+  news: ["News: until all know", "s, p99"],
   join: ["A join: until all know", "s, median"],
   bytes: ["Traffic of a member", "bytes in a second"],
 } as const;
 
 const KINDS: Readonly<Record<Trouble, string>> = {
   cut: "cut off for 1–20 s",
+  block: "blocked for 1–20 s",
   stop: "stopped for 1–20 s",
   slow: "120 ms an input",
 };
@@ -66,7 +68,7 @@ export function reportPlots(report: Report): Plot[] {
         title: KINDS[kind],
         xLabel: `troubled of ${axes.of}`,
         yLabel: "per node-hour",
-        wide: true,
+        scale: "wide",
         x: axes.troubled.map((_, index) => index),
         xNames: axes.troubled.map(String),
         series: lines(report, axes.troubled, (config, troubled) =>
@@ -79,14 +81,14 @@ export function reportPlots(report: Report): Plot[] {
       });
     }
   }
-  // The plots of one group stand side by side.
+  // The plots of one group are side by side.
   const groups = [...new Set(plots.map(({ group }) => group))];
   return groups.flatMap((group) => plots.filter((plot) => plot.group === group));
 }
 
-function labels(key: keyof typeof GROUPS, wide: boolean): Pick<Plot, "group" | "yLabel" | "wide"> {
+function labels(key: keyof typeof GROUPS, wide: boolean): Pick<Plot, "group" | "yLabel" | "scale"> {
   const [group, yLabel] = GROUPS[key];
-  return { group, yLabel, wide };
+  return { group, yLabel, scale: wide ? "wide" : "linear" };
 }
 
 function lines<X>(

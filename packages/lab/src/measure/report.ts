@@ -1,8 +1,8 @@
 /**
- * `hearsay sim measure` as data: which cells, what was measured in them, and on what machine.
+ * The data of `hearsay sim measure`: cells, their measured values, and the machine.
  *
- *     life      configurations × sizes × loss       one cluster's whole life: detection, news, joins, traffic
- *     trouble   configurations × kinds × how many   false positives while some nodes are cut off, stopped or slow
+ *     life      configurations × sizes × loss       one cluster for all: detection, news, joins, traffic
+ *     trouble   configurations × kinds × how many   false positives while some nodes are in trouble
  *
  * @module
  */
@@ -12,11 +12,10 @@ import { merge, valuesOf } from "../experiments/experiment.ts";
 import type { Sample } from "../experiments/experiment.ts";
 import { doRuns, seededRuns } from "../experiments/experiments.ts";
 import type { Run, RunOptions } from "../experiments/experiments.ts";
+import type { Trouble } from "../experiments/swim/anomalies.ts";
 import { thisMachine } from "../figures/html.ts";
 import type { Machine } from "../figures/html.ts";
 import { sum, summary } from "../figures/statistics.ts";
-
-export type Trouble = "cut" | "stop" | "slow";
 
 export interface Axes {
   readonly configs: readonly ColumnName[];
@@ -24,22 +23,22 @@ export interface Axes {
   readonly loss: readonly number[];
   readonly trouble: readonly Trouble[];
   readonly troubled: readonly number[];
-  /** Members of the clusters with troubled ones among them. */
+  /** Members of the clusters in which some nodes are in trouble. */
   readonly of: number;
   readonly seeds: number;
   readonly seed: number;
-  /** Crashes wanted in each cell of life; each seed has its part. */
+  /** Crashes in each cell of `life`, shared by its seeds. */
   readonly crashes: number;
-  /** Time at rest, and with trouble. */
+  /** Seconds at rest, and seconds with trouble. */
   readonly seconds: number;
 }
 
-/** Values of one cell: of each measure the statistics that make sense. */
+/** Values of one cell: for each measure, the statistics that make sense. */
 export interface TableCell {
   readonly config: ColumnName;
   readonly n: number;
   readonly loss: number;
-  /** `none` in a cluster's life. */
+  /** `none` in the cells of `life`. */
   readonly trouble: Trouble | "none";
   readonly troubled: number;
   readonly values: Readonly<Record<string, number>>;
@@ -50,7 +49,7 @@ export interface Report {
   readonly machine: Machine;
   readonly life: readonly TableCell[];
   readonly trouble: readonly TableCell[];
-  /** Cells that an interruption has left out. */
+  /** Cells that were not run because of an interruption. */
   readonly missing: number;
 }
 
@@ -72,7 +71,7 @@ export async function measureAll(
   ];
   const runs = planned.flatMap((cell) => cell.runs);
   options.onPlan?.(runs.length);
-  // The longest first, so that no thread is left with one of them at the end.
+  // The longest first, so that no thread is left with a long one at the end.
   const order = runs.toSorted((a, b) => weight(b) - weight(a));
   const samples = await doRuns(order, options);
   const byRun = new Map<Run, Sample | undefined>(order.map((run, index) => [run, samples[index]]));
@@ -104,7 +103,7 @@ function places(axes: Axes, part: "life" | "trouble"): Place[] {
     );
   }
   return kinds.flatMap((trouble, index) =>
-    // Without anybody in trouble it is all the same which.
+    // Without troubled nodes, the kind of trouble does not matter.
     counts
       .filter((troubled) => troubled > 0 || index === 0)
       .flatMap((troubled) => configs.map((config) => ({ config, n, loss: 0, trouble, troubled }))),
@@ -128,7 +127,7 @@ function troubleRuns(axes: Axes, { config, n, trouble, troubled }: Place): Run[]
   return seededRuns({ protocol: protocolOf(config), experiment, parameters }, seeds, seed);
 }
 
-/** SWIM's experiments have namesakes that ask detectors the same. */
+/** The experiments for other detectors have the same names. */
 function protocolOf(config: ColumnName): "detection" | "swim" {
   return isDetector(config) ? "detection" : "swim";
 }
@@ -155,7 +154,7 @@ function lifeValues(all: Sample): Record<string, number> {
     firstP99: first.p99 / 1000,
     fullP50: full.p50 / 1000,
     fullP99: full.p99 / 1000,
-    /** Crashes that some member had not heard of in the end. */
+    /** Crashes that some member never noticed. */
     incomplete: valuesOf(all, "crashMissed").filter((missed) => missed > 0).length,
     falsePositives: total("falsePositives") / total("nodeHours"),
     newsP50: news.p50 / 1000,

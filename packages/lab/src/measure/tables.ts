@@ -5,10 +5,12 @@
 import { configurationTitle } from "../experiments/configurations.ts";
 import type { PageTable } from "../figures/html.ts";
 import { figure } from "../figures/statistics.ts";
-import type { TableCell, Report, Trouble } from "./report.ts";
+import type { Trouble } from "../experiments/swim/anomalies.ts";
+import type { TableCell, Report } from "./report.ts";
 
 const TROUBLES: Readonly<Record<Trouble, string>> = {
   cut: "cut off 1–20 s",
+  block: "blocked 1–20 s",
   stop: "stopped 1–20 s",
   slow: "120 ms an input",
 };
@@ -25,26 +27,26 @@ export function reportTables(report: Report): PageTable[] {
     ),
     byLoss(
       report,
-      "Crash: all have heard, s",
-      "Median / p99; in brackets crashes that somebody had not heard of after half a minute, or two minutes without SWIM.",
+      "Crash: all know, s",
+      "Median / p99; in brackets crashes that some nodes did not know after half a minute, or two minutes without SWIM.",
       ({ values }) => pair(values, "fullP50", "fullP99", "incomplete"),
     ),
     byLoss(
       report,
       "False positives per node-hour, by loss alone",
-      "Everybody is well; each `fail` or `failed` told at any node counts.",
+      "All nodes are healthy; each `fail` or `failed` at any node counts.",
       ({ values }) => figure(values["falsePositives"] ?? NaN),
     ),
     byLoss(
       report,
-      "News: all have heard, s",
+      "News: all know, s",
       "A change of tags; median / p99; in brackets those that did not reach all in half a minute.",
       ({ values }) => pair(values, "newsP50", "newsP99", "newsMissed"),
     ),
     byLoss(
       report,
       "Join: all know the newcomer, and it knows all, s",
-      "Median / worst; in brackets joins of which somebody had not heard after half a minute.",
+      "Median / worst; in brackets joins that some nodes did not know after half a minute.",
       ({ values }) => pair(values, "joinP50", "joinP99", "joinsMissed"),
     ),
     byLoss(
@@ -57,7 +59,7 @@ export function reportTables(report: Report): PageTable[] {
     byLoss(
       report,
       "Datagrams that a member sends in a second",
-      "At rest / while every 5 s somebody crashes and somebody returns.",
+      "At rest / while a node crashes and another returns every 5 s.",
       ({ values }) => pair(values, "restMessages", "churnMessages"),
     ),
     byLoss(
@@ -118,12 +120,12 @@ function troubleTables({ trouble, axes }: Report): PageTable[] {
   return [
     table(
       "False positives per node-hour, some nodes in trouble",
-      "Told at healthy nodes / told at the troubled ones; of nodes that nothing ails. The troubled are well for 1–5 s in between.",
+      "Reported by healthy nodes / by troubled ones, about healthy nodes. Troubled nodes are healthy for 1–5 s in between.",
       ({ values }) => pair(values, "atHealthy", "atSick"),
     ),
     table(
       "A healthy node crashes, some nodes in trouble: s",
-      "First declaration / all healthy nodes have heard, medians of a few crashes; in brackets crashes that some had not heard of in the end.",
+      "First declaration / all healthy nodes know, medians of a few crashes; in brackets crashes that some did not know in the end.",
       ({ values }) => pair(values, "firstP50", "fullP50", "incomplete"),
     ),
   ];

@@ -1,8 +1,9 @@
 /**
- * What Jelasity et al. say of averaging, and Kempe et al. of push-sum, looked for in our machines.
+ * Values of Jelasity et al. about averaging, and of Kempe et al. about push-sum.
  *
- * The factor belongs to the selector: 1/e is that of random pairs, 1 / (2 √e) that of nodes that begin one exchange each, in
- * a fresh random order every cycle. Nodes that run free keep their order from cycle to cycle, and that is faster.
+ * The factor depends on the selector: it is 1/e for random pairs, and 1 / (2 √e) if each node
+ * begins one exchange in a new random order every cycle. Nodes that run freely keep their order,
+ * which is faster.
  * @module
  */
 import type { PaperCase, PaperValue, Results } from "./paper-case.ts";
@@ -11,7 +12,7 @@ const N = 10_000;
 const FEW = 1000;
 type Variants = Readonly<Record<string, object>>;
 
-/** The same on fewer nodes. */
+/** The same with fewer nodes. */
 function few(variants: Variants): Variants {
   return Object.fromEntries(
     Object.entries(variants).map(([name, options]) => [name, { ...options, n: FEW }]),
@@ -26,7 +27,7 @@ function factor(
   bound?: "most",
 ): PaperValue {
   const ours = (results: Results) => results.mean("factor", variant);
-  // Chance moves the variance of few nodes more.
+  // With few nodes, the variance depends more on chance.
   const quick = { expected, tolerance: tolerance + 0.02 };
   const limit = bound === undefined ? {} : { bound };
   return { what: `factor, ${variant}`, paper, expected, tolerance, ...limit, quick, ours };

@@ -1,5 +1,5 @@
 /**
- * What Demers et al. say of death certificates, and what is known of reconciling two sets: Merkle trees and ranges.
+ * Values of Demers et al. about death certificates, and known values for Merkle trees and ranges.
  * @module
  */
 import { STRATEGIES } from "hearsay/anti-entropy";
@@ -9,7 +9,7 @@ const OWN = "the rule is the paper's; the expected value comes from another prog
 
 const SETS = { protocol: "reconcile", experiment: "reconcile" } as const;
 
-/** Replicas of 100,000 keys, or fewer; so many of them are missing at one. */
+/** Replicas of 100,000 keys, or fewer. One of them lacks so many. */
 function sets(differing: number, parameters: object, n = 100_000): object {
   return { n, differing, ...parameters };
 }
@@ -17,11 +17,14 @@ function sets(differing: number, parameters: object, n = 100_000): object {
 const COUNTS = [1, 10, 100, 1000] as const;
 const QUICK_KEYS = 10_000;
 const countName = (count: number): string => `${count} differ`;
-/** Where few differ, by chance some of them share their ranges. */
+/** If few keys differ, some of them are in one range by chance. */
 const TOLERANCES = [0, 0.15, 0.08, 0.05] as const;
 const QUICK_TOLERANCES = [0, 0.2, 0.12, 0.08] as const;
 
-/** Sums a difference, where 1, 10, 100 and 1000 differ: among 100,000 keys, and among 10,000. */
+/**
+ * Sums for each difference, if 1, 10, 100 or 1000 keys differ: among 100,000 keys, and among
+ * 10,000.
+ */
 function each(values: readonly number[], quick: readonly number[], leeway = 1): PaperValue[] {
   return COUNTS.map((count, i) => {
     const [expected, ofQuick] = [values[i] as number, quick[i] as number];
@@ -183,7 +186,7 @@ const SET_CASES: readonly PaperCase[] = [
     "Ranges halved down to single entries: more messages, fewer sums",
     "Meyer 2022",
     { strategy: "ranges", branching: 2, listed: 1 },
-    // What is missing here is missing at one side, which lists what is left a little sooner.
+    // Only one side lacks keys here, so it lists the rest a little sooner.
     each([33, 26.5, 20, 13.3], [29, 21, 14.2, 7.39], 2),
   ),
   perDifference(

@@ -1,10 +1,14 @@
 /**
- * What Hayashibara et al. and Cassandra say of phi accrual, and van Renesse et al. of heartbeats that are gossiped.
+ * Values of Hayashibara et al. and Cassandra about phi accrual, and of van Renesse et al. about
+ * gossiped heartbeats.
  * @module
  */
 import type { PaperCase, PaperValue } from "./paper-case.ts";
 
-/** When φ has which value: heartbeats every 1000 ± 100 ms, spread normally. */
+/**
+ * The silence after which φ has each value, with heartbeats every 1000 ± 100 ms and the normal
+ * model.
+ */
 const NORMAL: readonly (readonly [phi: number, ms: number])[] = [
   [1, 1128.2],
   [2, 1232.6],
@@ -14,7 +18,7 @@ const NORMAL: readonly (readonly [phi: number, ms: number])[] = [
   [10, 1636.1],
   [12, 1703.4],
 ];
-/** The same after a silence, exponentially: multiples of the mean, φ · ln 10. */
+/** The same with the exponential model, in multiples of the mean: φ · ln 10. */
 const EXPONENTIAL: readonly (readonly [phi: number, paper: string])[] = [
   [5, "11.51"],
   [8, "18.42"],
@@ -25,7 +29,7 @@ const LOSSES = [0.1, 0.2, 0.5] as const;
 const sizeName = (n: number): string => `n = ${n}`;
 const lossName = (loss: number): string => `${Math.round(100 * loss)} % lost`;
 
-/** Rounds since a member's last newer heartbeat: chance moves the rare ones by one. */
+/** Rounds since a member's last newer heartbeat. Rare values can differ by one by chance. */
 function age(measure: "p99" | "p999", variant: string, expected: number, why?: string): PaperValue {
   const share = measure === "p99" ? "99" : "99.9";
   return {
@@ -81,7 +85,8 @@ export const DETECTION_CASES: readonly PaperCase[] = [
       what: `share of wrong intervals, φ = ${threshold}`,
       paper: String(paper),
       expected,
-      // The window knows the last 1000 intervals, not the spread itself: its errors only add mistakes.
+      // The window contains the last 1000 intervals, not the exact deviation. Its errors only cause
+      // more mistakes.
       tolerance: 0.05 * expected + 1e-4,
       ours: (results) => results.mean("mistakes", `φ = ${threshold}`),
     })),

@@ -1,23 +1,26 @@
 /**
- * What HyParView's paper says, looked for in our HyParView, with flooding over it.
+ * Values of HyParView's paper, with flooding.
  * @see Leitão, Pereira, Rodrigues 2007, HyParView, section 5
  * @module
  */
 import type { Estimate, PaperCase, PaperValue, Results } from "./paper-case.ts";
 
-/** Its settings: 10,000 nodes, all through one contact, views of 5 and 30, 50 cycles. */
+/** The paper's settings: 10,000 nodes, all through one contact, views of 5 and 30, 50 cycles. */
 const PAPER = { n: 10_000, settleCycles: 50 };
 const QUICK = { n: 1000, settleCycles: 10 };
-/** Messages right behind each other, before any cycle; links to the dead break at once, and then come the messages. */
+/**
+ * Messages right after each other, before any cycle. Links to dead nodes break at once, before the
+ * messages.
+ */
 const CLOSE = { senders: "any", pauseMs: 20, spreadMs: 20, restCycles: 0 };
-/** Links break after the broadcast, and membership has its cycle. */
+/** Links break after the broadcast, and then membership has its cycle. */
 const CYCLES = { senders: "any", broadcasts: 4, brokenAfterMs: 2000 };
 
 const CLUSTERING =
   "fewer triangles than in the paper, and as few as in a random graph of this degree (0.0004 at n = 10,000). The cause " +
   "is how the random walks of joins end. Below 0.005 a broadcast is not affected";
 
-/** More messages where few are left to send them. */
+/** More messages if few nodes are left to send them. */
 function failures(quick: boolean): Record<string, object> {
   const base = quick ? QUICK : PAPER;
   const shares: readonly [number, number][] = [

@@ -1,15 +1,20 @@
 /**
- * Laws of gossip that are no one paper's alone, looked for in rumor mongering where they are about spreading.
+ * Laws of gossip that belong to no single paper, measured with rumor mongering.
  *
- * Infect and die: whoever hears it tells f others, once. Blind, a counter, k = 1, and f peers in a cycle.
- * @see Kermarrec, Massoulié, Ganesh 2003, Probabilistic reliable dissemination in large-scale systems
+ * Infect and die: each node that receives the rumor sends it to f others, once. The options are
+ * blind, counter, k = 1, and f peers in a cycle.
+ * @see Kermarrec, Massoulié, Ganesh 2003, Probabilistic reliable dissemination in large-scale
+ * systems
  * @module
  */
 import type { PaperCase } from "./paper-case.ts";
 
 const N = 1000;
 const DIE = { n: N, response: "blind", interest: "counter", k: 1 };
-/** The law is a limit for many nodes; what a thousand give, where that is measured. */
+/**
+ * The law holds for infinitely many nodes. These are the values for a thousand, where they were
+ * measured.
+ */
 const ALL: readonly (readonly [fanout: number, measured: number])[] = [
   [6, 0.076],
   [7, 0.412],

@@ -1,5 +1,5 @@
 /**
- * What Lifeguard's paper says, looked for in our membership: SWIM alone, its three parts, and all of them.
+ * Values of Lifeguard's paper: SWIM alone, its three parts, and all of them.
  * @see Dadgar, Phillips, Currey 2017
  * @module
  */
@@ -8,7 +8,7 @@ import type { ConfigurationName } from "../experiments/configurations.ts";
 import type { Estimate, PaperCase, PaperValue, Results } from "./paper-case.ts";
 
 const LIFEGUARD = CONFIGURATIONS.lifeguard.membership;
-/** α = 5, β = 6, as the paper's; memberlist's own default is 4. */
+/** α = 5 and β = 6, as in the paper; memberlist's own default is 4. */
 const ALPHA_5 = { ...LIFEGUARD, suspicionMult: 5 };
 const SWIM_5 = { ...CONFIGURATIONS.swim.membership, suspicionMult: 5 };
 
@@ -22,15 +22,15 @@ const TIMES: readonly [string, number, number][] = [
 ];
 
 /**
- * Anomalies of 8 s and more, where false positives come from. One cell differs from the next by tens of per cent; the quick one is
- * one of the whole, and not far from it.
+ * Short and long anomalies of few and many members. Only long ones cause false positives. The one
+ * of a quick run is near the mean.
  */
 function grid(name: ConfigurationName, quick: boolean): readonly object[] {
-  const downs = quick ? [8192] : [8192, 16_384, 32_768];
-  const ups = quick ? [16_384] : [16, 1024, 16_384];
+  const downs = quick ? [32_768] : [8192, 32_768];
+  const ups = quick ? [16] : [16, 16_384];
   const counts = quick ? [4] : [4, 16];
   const membership = { ...CONFIGURATIONS[name].membership, suspicionMult: 5 };
-  const shared = { n: 128, membership, trouble: "cut", inStep: true, seconds: 120 };
+  const shared = { n: 128, membership, trouble: "block", inStep: true, seconds: 120 };
   return downs.flatMap((down) =>
     ups.flatMap((up) =>
       counts.map((troubled) => {
@@ -47,9 +47,8 @@ function grids(quick: boolean): Record<string, readonly object[]> {
 }
 
 const BLOCKED =
-  "the paper blocks sends and receives inside a Go process, whose prober hangs in its first blocked send: one " +
-  "suspicion per anomaly. hearsay has one thread. A stopped process suspects no member, because it reads its sockets " +
-  "before its timers. A process that is cut off goes on probing: one suspicion per second, as measured here";
+  "in the paper, the prober of a blocked process hangs in its first send: one suspicion per anomaly. hearsay's goes on, " +
+  "and suspects a member per second";
 const FALSE_POSITIVES = ["atHealthy", "atSick"];
 
 export const LIFEGUARD_CASES: readonly PaperCase[] = [
@@ -157,7 +156,7 @@ export const LIFEGUARD_CASES: readonly PaperCase[] = [
   },
   {
     id: "L4",
-    claim: "False positives in % of SWIM's, 128 members, anomalies of 8 s and more",
+    claim: "False positives in % of SWIM's, 128 members, some of them blocked again and again",
     source: "§V.D, table IV",
     experiment: "anomalies",
     variants: grids(false),
@@ -165,10 +164,10 @@ export const LIFEGUARD_CASES: readonly PaperCase[] = [
     runs: 1,
     quickRuns: 1,
     values: [
-      falsePositives("LHA-Probe", "67.7", 35),
-      falsePositives("LHA-Suspicion", "3.0", 60),
-      falsePositives("Buddy", "94.1", 102),
-      falsePositives("Lifeguard", "1.5", 16),
+      falsePositives("LHA-Probe", "67.7", 40),
+      falsePositives("LHA-Suspicion", "3.0", 8),
+      falsePositives("Buddy", "94.1", 105),
+      falsePositives("Lifeguard", "1.5", 4),
       {
         what: "Lifeguard, in % of LHA-Suspicion's",
         paper: "51",
@@ -189,10 +188,10 @@ export const LIFEGUARD_CASES: readonly PaperCase[] = [
     runs: 1,
     quickRuns: 1,
     values: [
-      messages("LHA-Probe", "98.5", 80),
-      messages("LHA-Suspicion", "111.3", 105),
-      messages("Buddy", "100.1", 104),
-      messages("Lifeguard", "110.6", 100),
+      messages("LHA-Probe", "98.5", 81),
+      messages("LHA-Suspicion", "111.3", 130),
+      messages("Buddy", "100.1"),
+      messages("Lifeguard", "110.6"),
     ],
   },
   {
@@ -266,14 +265,15 @@ function falsePositives(variant: string, paper: string, most: number): PaperValu
   };
 }
 
-function messages(variant: string, paper: string, expected: number): PaperValue {
+/** @param expected where it is not the paper's */
+function messages(variant: string, paper: string, expected?: number): PaperValue {
   return {
     what: `${variant}, %`,
     paper,
-    expected,
-    // The one cell of a quick run differs from the whole grid by as much: a coarse gate, and no more.
-    tolerance: 25,
-    why: BLOCKED,
+    expected: expected ?? Number(paper),
+    // Neighbouring cells differ this much.
+    tolerance: 15,
+    ...(expected !== undefined && { why: BLOCKED }),
     ours: (results) => results.percent(["messages"], variant, "SWIM"),
   };
 }

@@ -1,31 +1,33 @@
 /**
- * A case: one thing that a paper says, and how it is looked for in the production machines.
+ * A case: one claim of a paper, and how it is measured with the production machines.
  *
  *     case ─ variants × runs ─▶ experiment ─▶ Results ─▶ value ─▶ within tolerance?      reproduced, or not
- *                                                              └▶ or: differs, and why   with a gate of our own
+ *                                                              └▶ or: differs, and why   with an expected value of our own
  *
- * A protocol's cases are a list of these. What they run are experiments that everybody can run
- * (`hearsay experiment`), with parameters that everybody can set.
+ * The cases of a protocol are a list of these. They run experiments of `hearsay experiment`, with
+ * parameters that everyone can set.
  * @module
  */
-import type { Sample } from "../experiments/experiment.ts";
+import type { Experiment, Sample } from "../experiments/experiment.ts";
 import { valuesOf } from "../experiments/experiment.ts";
 import { summary, sum } from "../figures/statistics.ts";
 
 export interface PaperCase {
-  /** Stable, short: it is how a case is named on the command line. */
+  /** A short name for the command line, which does not change. */
   readonly id: string;
   readonly claim: string;
-  /** Where it is said. */
+  /** The place in the paper. */
   readonly source: string;
-  /** Whose experiment it is. @default the paper's own protocol */
+  /** The protocol of the experiment. @default the paper's own protocol */
   readonly protocol?: string;
   readonly experiment: string;
-  /** Parameters to run with, by name; a case compares the results of one or of several. A list is a grid. */
+  /**
+   * Parameters by name. A case compares the results of one set or of several. A list is a grid.
+   */
   readonly variants: Readonly<Record<string, object | readonly object[]>>;
-  /** What is run with `--quick` instead, if a grid is too long for that. */
+  /** Smaller variants for `--quick`, if a grid takes too long. */
   readonly quickVariants?: Readonly<Record<string, object | readonly object[]>>;
-  /** Runs of each set of parameters, with seeds of their own; and with `--quick`. */
+  /** Runs of each set of parameters, each with its own seed; and with `--quick`. */
   readonly runs: number;
   readonly quickRuns: number;
   readonly values: readonly PaperValue[];
@@ -34,34 +36,41 @@ export interface PaperCase {
 export interface PaperValue {
   readonly what: string;
   readonly unit?: string;
-  /** What the paper says, as it is printed or read off its figure; nothing where the rule alone is the paper's. */
+  /**
+   * The paper's value, as printed or read off its figure. Missing if the paper only has a rule.
+   */
   readonly paper?: string;
-  /** What it has to come to. */
+  /** The expected value. */
   readonly expected: number;
-  /** How far from that it may be: this, or four standard errors of what was measured, whichever is larger. */
+  /**
+   * The allowed difference: this, or four standard errors of the measured value, whichever is
+   * larger.
+   */
   readonly tolerance: number;
-  /** Whether being less than expected, or more, is as good. */
+  /** Whether smaller values, or greater ones, are fine as well. */
   readonly bound?: "most" | "least";
-  /** What it has to come to where `quickVariants` are smaller. */
+  /** The expected value for smaller `quickVariants`. */
   readonly quick?: { readonly expected: number; readonly tolerance: number };
   /**
-   * Why the paper's value is not what is expected here. Then `expected` is our own, which must not get worse
-   * unnoticed.
+   * Why the paper's value is not expected here. `expected` is then our own value, so that a change
+   * is noticed.
    */
   readonly why?: string;
   readonly ours: (results: Results) => Estimate | number;
 }
 
-/** A value with what chance alone may have added to it. */
+/** A value with its standard error. */
 export interface Estimate {
   readonly value: number;
   readonly standardError: number;
 }
 
-/** A median's standard error is this much of the mean's, if values are spread normally. */
+/**
+ * The standard error of a median, relative to that of the mean, for normally distributed values.
+ */
 const MEDIAN_ERROR = 1.2533;
 
-/** What the variants of a case have measured. */
+/** The measured values of a case's variants. */
 export class Results {
   readonly #samples: ReadonlyMap<string, Sample>;
 
@@ -69,12 +78,17 @@ export class Results {
     this.#samples = samples;
   }
 
-  /** Without a variant's name, of the first. */
+  /** Without a name: the first variant. */
   values(measure: string, variant?: string): readonly number[] {
+    return valuesOf(this.sample(variant), measure);
+  }
+
+  /** All that was measured in a variant. */
+  sample(variant?: string): Sample {
     const sample =
       variant === undefined ? [...this.#samples.values()][0] : this.#samples.get(variant);
     if (sample === undefined) throw new Error(`BUG: no variant ${variant}`);
-    return valuesOf(sample, measure);
+    return sample;
   }
 
   mean(measure: string, variant?: string): Estimate {
@@ -82,7 +96,7 @@ export class Results {
     return { value: mean, standardError };
   }
 
-  /** Of zeros and ones, with the error that chance leaves if `expected` is the true share. */
+  /** The mean of zeros and ones. Its error assumes that `expected` is the true share. */
   share(measure: string, expected: number, variant?: string): Estimate {
     const values = this.values(measure, variant);
     const standardError = Math.sqrt((expected * (1 - expected)) / values.length);
@@ -106,7 +120,7 @@ export class Results {
     return -Math.max(...this.values(measure, variant).map((value) => -value));
   }
 
-  /** Of a curve: the values of `y` at one place of `x`. */
+  /** The values of `y` at one `x` of a curve. */
   at(x: string, place: number, y: string, variant?: string): Estimate {
     const ys = this.values(y, variant);
     const places = this.values(x, variant);
@@ -118,7 +132,7 @@ export class Results {
     return sum(measures.flatMap((measure) => this.values(measure, variant)));
   }
 
-  /** The sum of some measures in one variant, in per cent of the same in another. */
+  /** The sum of some measures in one variant, in per cent of the same sum in another. */
   percent(measures: readonly string[], variant: string, of: string): number {
     return (100 * this.sum(measures, variant)) / this.sum(measures, of);
   }
@@ -127,12 +141,24 @@ export class Results {
 export interface Verdict {
   readonly value: PaperValue;
   readonly ours: number;
-  /** How far from the expected value it was allowed to be. */
+  /** What chance may have added to it; NaN after a single run. */
+  readonly standardError: number;
+  /** The allowed difference from the expected value. */
   readonly allowed: number;
   readonly passed: boolean;
 }
 
-/** @param quick whether the results are of the quick variants */
+/** A case after its runs. */
+export interface CaseOutcome {
+  readonly paperCase: PaperCase;
+  readonly experiment: Experiment;
+  readonly results: Results;
+  /** Of each set of parameters. */
+  readonly runs: number;
+  readonly verdicts: readonly Verdict[];
+}
+
+/** @param quick whether the results are those of the quick variants */
 export function judge(given: PaperValue, results: Results, quick: boolean): Verdict {
   const value = quick && given.quick !== undefined ? { ...given, ...given.quick } : given;
   const found = value.ours(results);
@@ -141,7 +167,7 @@ export function judge(given: PaperValue, results: Results, quick: boolean): Verd
   const chance = Number.isNaN(standardError) ? 0 : 4 * standardError;
   const allowed = Math.max(value.tolerance, chance);
   const away = ours - value.expected;
-  // A millionth for what adding up in another order may change.
+  // A millionth, because another order of additions can change the last digits.
   const limit = allowed + 1e-6 * Math.abs(value.expected);
   const passed =
     value.bound === "most"
@@ -149,5 +175,5 @@ export function judge(given: PaperValue, results: Results, quick: boolean): Verd
       : value.bound === "least"
         ? away >= -limit
         : Math.abs(away) <= limit;
-  return { value, ours, allowed, passed };
+  return { value, ours, standardError, allowed, passed };
 }

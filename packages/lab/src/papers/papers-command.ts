@@ -1,5 +1,5 @@
 /**
- * `hearsay papers`: runs the cases of a paper and says of each value whether it came out.
+ * `hearsay papers`: runs the cases of a paper and compares each value.
  * @module
  */
 import picocolors from "picocolors";
@@ -7,11 +7,14 @@ import { columns } from "@hearsay/terminal/tables";
 import { EXIT, expected, hasColour, UsageError } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { finite } from "../figures/json.ts";
-import { PAPERS, runPaper } from "./papers.ts";
-import type { CaseOutcome, Paper } from "./papers.ts";
-import type { PaperCase, Verdict } from "./paper-case.ts";
+import { checkPageFile, writePageFile } from "../figures/page-file.ts";
+import { countRuns, PAPERS, runPaper } from "./papers.ts";
+import type { Paper } from "./papers.ts";
+import type { CaseOutcome, PaperCase, Verdict } from "./paper-case.ts";
 import { acceptedRange, papersMarkdown } from "./papers-markdown.ts";
+import { PapersPage } from "./papers-page.ts";
 import { withProgress } from "../workers/progress.ts";
+import type { Progress } from "../workers/progress.ts";
 import { figure } from "../figures/statistics.ts";
 
 export interface PapersFlags {
@@ -20,73 +23,87 @@ export interface PapersFlags {
   readonly workers?: number;
   readonly json?: boolean;
   readonly markdown?: boolean;
+  readonly html?: string;
 }
 
 /**
  * @param name nothing is all papers
  * @param ids of cases; none is all
+ * @param args the command's, for the page
  */
 export async function runPapersCommand(
   name: string | undefined,
   ids: readonly string[],
   flags: PapersFlags,
   terminal: Terminal,
+  args: readonly string[],
 ): Promise<number> {
   if (name !== undefined && !Object.hasOwn(PAPERS, name)) {
     throw expected("PAPER", `one of ${Object.keys(PAPERS).join(", ")}`, name);
   }
-  const { json = false } = flags;
+  const { json = false, html, quick = false, seed } = flags;
+  if (html !== undefined) checkPageFile(html);
+  const chosen = (name === undefined ? Object.keys(PAPERS) : [name]).map((one) => {
+    const paper = PAPERS[one] as Paper;
+    return { one, paper, cases: casesOf(paper, ids) };
+  });
+  const page = new PapersPage();
   const results: object[] = [];
   let allPassed = true;
-  for (const one of name === undefined ? Object.keys(PAPERS) : [name]) {
-    const { passed, asJson: result } = await runOne(one, ids, flags, terminal);
-    results.push(result);
-    allPassed &&= passed;
-  }
-  if (json) {
-    const whole = name === undefined ? { papers: results } : results[0];
-    terminal.stdout.write(`${JSON.stringify(whole, finite, 2)}\n`);
-  }
+  await withProgress(terminal, "runs", async (progress) => {
+    for (const { paper, cases } of chosen)
+      progress.expect(countRuns(paper, cases, { quick, seed }));
+    for (const { one, paper, cases } of chosen) {
+      const outcomes = await runOne(one, paper, cases, flags, terminal, progress);
+      results.push(asJson(one, paper, outcomes, flags));
+      if (html !== undefined) page.add(one, paper, outcomes);
+      const isWhole = outcomes.length === cases.length;
+      allPassed &&= isWhole && outcomes.every(hasPassed);
+      // Interrupted.
+      if (!isWhole) break;
+    }
+  });
+  const whole = name === undefined ? { papers: results } : results[0];
+  if (json) terminal.stdout.write(`${JSON.stringify(whole, finite, 2)}\n`);
+  if (html !== undefined) writePageFile(html, page.toString(`hearsay ${args.join(" ")}`, whole));
   return allPassed ? EXIT.ok : EXIT.failed;
+}
+
+function hasPassed({ verdicts }: CaseOutcome): boolean {
+  return verdicts.every(({ passed }) => passed);
 }
 
 async function runOne(
   name: string,
-  ids: readonly string[],
-  flags: PapersFlags,
+  paper: Paper,
+  cases: readonly PaperCase[],
+  { seed, workers, quick = false, json = false, markdown = false }: PapersFlags,
   terminal: Terminal,
-): Promise<{ passed: boolean; asJson: object }> {
-  const paper = PAPERS[name] as Paper;
-  const cases = casesOf(paper, ids);
-  const { seed, workers, quick = false, json = false, markdown = false } = flags;
+  { signal, step, part, print }: Progress,
+): Promise<readonly CaseOutcome[]> {
   const isText = !json && !markdown;
-  if (isText) terminal.stdout.write(`${paper.title}\n`);
+  if (isText) print(`${paper.title}\n`);
   const paint = hasColour(terminal.env, terminal.stdout);
-  const outcomes = await withProgress(terminal, "cases", ({ signal, step, expect }) => {
-    expect(cases.length);
-    return runPaper(paper, cases, {
-      quick,
-      seed,
-      workers,
-      signal,
-      onCase: (outcome) => {
-        step();
-        if (isText) terminal.stdout.write(`\n${caseText(outcome, paint)}\n`);
-      },
-    });
+  const outcomes = await runPaper(paper, cases, {
+    quick,
+    seed,
+    workers,
+    signal,
+    onRun: step,
+    onPart: part,
+    onCase: (outcome) => {
+      if (isText) print(`\n${caseText(outcome, paint)}\n`);
+    },
   });
   const verdicts = outcomes.flatMap((outcome) => outcome.verdicts);
   const failed = verdicts.filter(({ passed }) => !passed).length;
   if (markdown) {
     const command = `hearsay papers ${name}${quick ? " --quick" : ""} --seed ${seed} --markdown`;
-    terminal.stdout.write(`${papersMarkdown(paper, command, outcomes)}\n`);
+    print(`${papersMarkdown(paper.title, command, outcomes)}\n`);
   } else if (isText) {
-    terminal.stdout.write(`\n${verdicts.length - failed} passed, ${failed} failed\n`);
+    print(`\n${verdicts.length - failed} passed, ${failed} failed\n`);
   }
-  return {
-    passed: failed === 0 && outcomes.length === cases.length,
-    asJson: asJson(name, paper, outcomes, flags),
-  };
+  return outcomes;
 }
 
 function casesOf(paper: Paper, ids: readonly string[]): readonly PaperCase[] {
@@ -109,7 +126,7 @@ function caseText({ paperCase, runs, verdicts }: CaseOutcome, paint: boolean): s
   const reasons = [...new Set(verdicts.flatMap(({ value }) => value.why ?? []))].map(
     (why) => `  * ${why}`,
   );
-  const head = `${colour.bold(paperCase.id)}  ${paperCase.claim} (${paperCase.source}); ${runs} runs`;
+  const head = `${colour.bold(paperCase.id)}  ${paperCase.claim} (${paperCase.source}); ${runs === 1 ? "1 run" : `${runs} runs`}`;
   return [head, columns(["  VALUE", "PAPER", "OURS", "EXPECTED", ""], rows), ...reasons].join("\n");
 }
 

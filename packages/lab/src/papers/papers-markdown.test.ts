@@ -4,11 +4,10 @@ import { papersMarkdown } from "./papers-markdown.ts";
 
 function verdict(value: Partial<PaperValue>, ours: number, passed = true): Verdict {
   const whole = { what: "delay", expected: 2, tolerance: 0.5, ours: () => ours, ...value };
-  return { value: whole, ours, allowed: 0.5, passed };
+  return { value: whole, ours, standardError: 0, allowed: 0.5, passed };
 }
 
 test("a page has each claim and each reason once, and marks what is outside its range", () => {
-  const paper = { title: "A paper", protocol: "rumor", cases: [] };
   const variants = { experiment: "spread", variants: {}, runs: 1, quickRuns: 1, values: [] };
   const paperCase = { id: "D1", claim: "Rumors spread", source: "§1", ...variants };
   const why = "the paper has a curve";
@@ -17,7 +16,7 @@ test("a page has each claim and each reason once, and marks what is outside its 
     verdict({ why }, 1.9),
     verdict({ why, bound: "most" }, 9, false),
   ];
-  const page = papersMarkdown(paper, "hearsay papers a", [{ paperCase, runs: 1, verdicts }]);
+  const page = papersMarkdown("A paper", "hearsay papers a", [{ paperCase, verdicts }]);
   expect(page.split("\n").slice(6)).toEqual([
     "| D1 | **Rumors spread** | | | |",
     "|  | delay | 2 | 2.1 | 2 ± 0.5 |",

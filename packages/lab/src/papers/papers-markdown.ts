@@ -1,19 +1,20 @@
 /**
- * The results of a paper's cases as a section of a Markdown page, docs/results/papers.md:
- * a row with the claim of each case, and below it a row for each value.
+ * The results of a paper's cases as a section of a Markdown page: a row with the claim of each
+ * case, and below it a row for each value.
  * @module
  */
 import { figure } from "../figures/statistics.ts";
-import type { Verdict } from "./paper-case.ts";
-import type { CaseOutcome, Paper } from "./papers.ts";
+import type { CaseOutcome, Verdict } from "./paper-case.ts";
+
+type Judged = Pick<CaseOutcome, "paperCase" | "verdicts">;
 
 export function papersMarkdown(
-  paper: Paper,
+  title: string,
   command: string,
-  outcomes: readonly CaseOutcome[],
+  outcomes: readonly Judged[],
 ): string {
   return [
-    `## ${paper.title}`,
+    `## ${title}`,
     "",
     `\`${command}\``,
     "",
@@ -27,7 +28,7 @@ export function papersMarkdown(
     .trimEnd();
 }
 
-function caseRows({ paperCase, verdicts }: CaseOutcome): string[] {
+function caseRows({ paperCase, verdicts }: Judged): string[] {
   const { id, claim } = paperCase;
   const [only, ...more] = verdicts;
   if (only !== undefined && more.length === 0) {
@@ -42,7 +43,7 @@ function row(id: string, what: string, verdict: Verdict): string {
   return `| ${id} | ${what} | ${value.paper ?? ""} | ${figure(ours, 4)} | ${acceptedRange(verdict)}${mark} |`;
 }
 
-/** The values that pass. */
+/** The accepted range. */
 export function acceptedRange({ value, allowed }: Verdict): string {
   const { expected, bound } = value;
   if (bound === "most") return `≤ ${figure(expected, 4)}`;
@@ -51,7 +52,7 @@ export function acceptedRange({ value, allowed }: Verdict): string {
 }
 
 /** Each reason once, with the cases that it is for. */
-function reasons(outcomes: readonly CaseOutcome[]): string[] {
+function reasons(outcomes: readonly Judged[]): string[] {
   const cases = new Map<string, Set<string>>();
   for (const { paperCase, verdicts } of outcomes) {
     for (const { value } of verdicts) {

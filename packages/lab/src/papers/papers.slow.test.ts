@@ -11,9 +11,9 @@ async function hearsay(...args: string[]): Promise<{ status: number; out: string
   return { status, out: terminal.stdout.text };
 }
 
-test("SWIM's load is two messages sent and two received in a period", async () => {
-  const { status, out } = await hearsay("papers", "swim", "S4", "--quick");
-  expect(out).toMatch(/6 passed, 0 failed\n$/u);
+test("SWIM's load does not depend on the size, and suspicion keeps a group together", async () => {
+  const { status, out } = await hearsay("papers", "swim", "S4", "S7", "--quick");
+  expect(out).toMatch(/9 passed, 0 failed\n$/u);
   expect(status).toBe(0);
 });
 

@@ -1,10 +1,10 @@
 /**
- * The papers, their cases, and what becomes of them.
+ * The papers and their cases, and the function that runs them.
  * @module
  */
 import { merge } from "../experiments/experiment.ts";
-import type { Sample } from "../experiments/experiment.ts";
-import { doRuns, seededRuns } from "../experiments/experiments.ts";
+import type { Experiment, Sample } from "../experiments/experiment.ts";
+import { doRuns, findExperiment, seededRuns } from "../experiments/experiments.ts";
 import type { Run, RunOptions } from "../experiments/experiments.ts";
 import { AGGREGATION_CASES } from "./aggregation-cases.ts";
 import { ANTI_ENTROPY_CASES } from "./anti-entropy-cases.ts";
@@ -14,7 +14,9 @@ import { HYPARVIEW_CASES } from "./hyparview-cases.ts";
 import { LAWS_CASES } from "./laws-cases.ts";
 import { LIFEGUARD_CASES } from "./lifeguard-cases.ts";
 import { judge, Results } from "./paper-case.ts";
-import type { PaperCase, Verdict } from "./paper-case.ts";
+import type { CaseOutcome, PaperCase } from "./paper-case.ts";
+import { PAPER_LESSONS } from "./paper-lessons.ts";
+import type { PaperLesson } from "./paper-lessons.ts";
 import { PLUMTREE_CASES } from "./plumtree-cases.ts";
 import { SAMPLING_CASES } from "./sampling-cases.ts";
 import { STATE_CASES } from "./state-cases.ts";
@@ -22,8 +24,9 @@ import { SWIM_CASES } from "./swim-cases.ts";
 
 export interface Paper {
   readonly title: string;
-  /** Whose experiments its cases run. */
+  /** The protocol of its experiments. */
   readonly protocol: string;
+  readonly lessons: readonly PaperLesson[];
   readonly cases: readonly PaperCase[];
 }
 
@@ -31,48 +34,57 @@ export const PAPERS: Readonly<Record<string, Paper>> = {
   swim: {
     title: "SWIM: Scalable Weakly-consistent Infection-style Process Group Membership (2002)",
     protocol: "swim",
+    lessons: PAPER_LESSONS.swim,
     cases: SWIM_CASES,
   },
   lifeguard: {
     title: "Lifeguard: Local Health Awareness for More Accurate Failure Detection (2017)",
     protocol: "swim",
+    lessons: PAPER_LESSONS.lifeguard,
     cases: LIFEGUARD_CASES,
   },
   hyparview: {
     title:
       "HyParView: a Membership Protocol for Reliable Gossip-Based Broadcast (2007), with flooding",
     protocol: "hyparview",
+    lessons: PAPER_LESSONS.hyparview,
     cases: HYPARVIEW_CASES,
   },
   plumtree: {
     title: "Epidemic Broadcast Trees (2007): Plumtree over HyParView",
     protocol: "plumtree",
+    lessons: PAPER_LESSONS.plumtree,
     cases: PLUMTREE_CASES,
   },
   sampling: {
     title: "Gossip-based Peer Sampling (2007), and Cyclon",
     protocol: "sampling",
+    lessons: PAPER_LESSONS.sampling,
     cases: SAMPLING_CASES,
   },
   demers: {
     title: "Epidemic Algorithms for Replicated Database Maintenance (1987): rumors and mail",
     protocol: "rumor",
+    lessons: PAPER_LESSONS.demers,
     cases: DEMERS_CASES,
   },
   aggregation: {
     title: "Gossip-based Aggregation in Large Dynamic Networks (2005), and push-sum (2003)",
     protocol: "aggregate",
+    lessons: PAPER_LESSONS.aggregation,
     cases: AGGREGATION_CASES,
   },
   state: {
     title:
       "Shared state: phi accrual (2004), gossip-style failure detection (1998), death certificates (1987), reconciliation (2022), Scuttlebutt (2008)",
     protocol: "detection",
+    lessons: PAPER_LESSONS.state,
     cases: [...DETECTION_CASES, ...ANTI_ENTROPY_CASES, ...STATE_CASES],
   },
   laws: {
     title: "Laws of infect and die",
     protocol: "rumor",
+    lessons: PAPER_LESSONS.laws,
     cases: LAWS_CASES,
   },
 };
@@ -80,36 +92,70 @@ export const PAPERS: Readonly<Record<string, Paper>> = {
 export interface PaperOptions extends RunOptions {
   readonly quick: boolean;
   readonly seed: number;
-  /** Told of each case when it is judged. */
+  /** Called with the result of each case. */
   readonly onCase?: (outcome: CaseOutcome) => void;
 }
 
-export interface CaseOutcome {
-  readonly paperCase: PaperCase;
-  readonly runs: number;
-  readonly verdicts: readonly Verdict[];
-}
-
-/** Runs the cases, one after the other; the runs of each over threads. An abort leaves out what is not done. */
+/**
+ * Runs the cases, one after the other, and the runs of each over threads. An abort leaves out the
+ * rest.
+ */
 export async function runPaper(
   paper: Paper,
   cases: readonly PaperCase[],
   options: PaperOptions,
 ): Promise<CaseOutcome[]> {
   const outcomes: CaseOutcome[] = [];
-  /** Cases that ask for the same runs share them. */
+  /** Cases that need the same runs share them. */
   const done = new Map<string, Sample>();
   for (const paperCase of cases) {
-    const results = await runCase(paper.protocol, paperCase, options, done);
-    if (results === undefined) break;
-    const verdicts = paperCase.values.map((value) =>
-      judge(value, new Results(results), options.quick),
-    );
-    const outcome = { paperCase, runs: runsOf(paperCase, options.quick), verdicts };
+    const samples = await runCase(paper.protocol, paperCase, options, done);
+    if (samples === undefined) break;
+    const results = new Results(samples);
+    const verdicts = paperCase.values.map((value) => judge(value, results, options.quick));
+    const experiment = experimentOf(paper.protocol, paperCase);
+    const runs = runsOf(paperCase, options.quick);
+    const outcome = { paperCase, experiment, results, runs, verdicts };
     outcomes.push(outcome);
     options.onCase?.(outcome);
   }
   return outcomes;
+}
+
+/** Number of runs that these cases need. */
+export function countRuns(
+  { protocol }: Paper,
+  cases: readonly PaperCase[],
+  options: Pick<PaperOptions, "quick" | "seed">,
+): number {
+  const runs = cases.flatMap((paperCase) => wantedRuns(protocol, paperCase, options));
+  return new Set(runs.map(({ run }) => keyOf(run))).size;
+}
+
+interface WantedRun {
+  readonly variant: string;
+  readonly run: Run;
+}
+
+function wantedRuns(
+  ofPaper: string,
+  paperCase: PaperCase,
+  options: Pick<PaperOptions, "quick" | "seed">,
+): WantedRun[] {
+  const { protocol = ofPaper, experiment } = paperCase;
+  const runs = runsOf(paperCase, options.quick);
+  return Object.entries(variantsOf(paperCase, options.quick)).flatMap(([variant, parameters]) => {
+    const sets: readonly object[] = Array.isArray(parameters) ? parameters : [parameters];
+    return sets.flatMap((set, index) => {
+      const seed = options.seed + index * runs;
+      const several = seededRuns({ protocol, experiment, parameters: set }, runs, seed);
+      return several.map((run) => ({ variant, run }));
+    });
+  });
+}
+
+function variantsOf({ variants, quickVariants }: PaperCase, quick: boolean): PaperCase["variants"] {
+  return quick ? (quickVariants ?? variants) : variants;
 }
 
 async function runCase(
@@ -118,18 +164,7 @@ async function runCase(
   options: PaperOptions,
   done: Map<string, Sample>,
 ): Promise<Map<string, Sample> | undefined> {
-  const { protocol = ofPaper, experiment, variants, quickVariants } = paperCase;
-  const runs = runsOf(paperCase, options.quick);
-  const wanted: { variant: string; run: Run }[] = [];
-  const chosen = options.quick ? (quickVariants ?? variants) : variants;
-  for (const [variant, parameters] of Object.entries(chosen)) {
-    const sets: readonly object[] = Array.isArray(parameters) ? parameters : [parameters];
-    for (const [index, set] of sets.entries()) {
-      const seed = options.seed + index * runs;
-      const several = seededRuns({ protocol, experiment, parameters: set }, runs, seed);
-      wanted.push(...several.map((run) => ({ variant, run })));
-    }
-  }
+  const wanted = wantedRuns(ofPaper, paperCase, options);
   const missing = wanted.map(({ run }) => run).filter((run) => !done.has(keyOf(run)));
   const samples = await doRuns(missing, options);
   for (const [index, sample] of samples.entries()) {
@@ -137,11 +172,17 @@ async function runCase(
     done.set(keyOf(missing[index] as Run), sample);
   }
   const results = new Map<string, Sample>();
-  for (const variant of Object.keys(chosen)) {
+  for (const variant of Object.keys(variantsOf(paperCase, options.quick))) {
     const own = wanted.filter((one) => one.variant === variant);
     results.set(variant, merge(own.map(({ run }) => done.get(keyOf(run)) as Sample)));
   }
   return results;
+}
+
+function experimentOf(ofPaper: string, { protocol, experiment }: PaperCase): Experiment {
+  const found = findExperiment(protocol ?? ofPaper, experiment);
+  if (found === undefined) throw new Error(`BUG: no experiment ${protocol} ${experiment}`);
+  return found;
 }
 
 function runsOf({ runs, quickRuns }: PaperCase, quick: boolean): number {

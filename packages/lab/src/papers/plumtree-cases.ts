@@ -1,21 +1,21 @@
 /**
- * What Plumtree's paper says, looked for in our Plumtree over our HyParView.
+ * Values of Plumtree's paper, with our Plumtree over our HyParView.
  *
- * The paper's cycle: some nodes fail, one broadcast runs to its end, then membership has its turn and notices who has failed.
- * Latency is 1 ms, so that ms are hops.
+ * The paper's cycle: some nodes fail, one broadcast runs to its end, then membership has its turn
+ * and notices the failed nodes. The latency is 1 ms, so that ms are hops.
  * @see Leitão, Pereira, Rodrigues 2007, Epidemic Broadcast Trees, section 4
  * @module
  */
 import type { Estimate, PaperCase, Results } from "./paper-case.ts";
 
-/** Its settings: 10,000 nodes, views of 5 and 30, 50 cycles before anything is looked at. */
+/** The paper's settings: 10,000 nodes, views of 5 and 30, 50 cycles before the measurement. */
 const PAPER = { n: 10_000, settleCycles: 50, graftAfterMs: 20, graftAgainMs: 3 };
 const QUICK = { n: 1000, settleCycles: 10, graftAfterMs: 20, graftAgainMs: 3 };
-/** Plain Plumtree: its tree is not optimised. */
+/** Plumtree without optimisation of its tree. */
 const PLAIN = { optimizeHops: 0 };
-/** The first broadcast floods, the second trims what is left. */
+/** The first broadcast floods, and the second removes the remaining duplicates. */
 const STEADY = { unmeasured: 2, broadcasts: 30 };
-/** Links to the dead break when the broadcast is over. */
+/** Links to dead nodes break after the broadcast. */
 const LATE = { brokenAfterMs: 2000 };
 const MASSIVE = { ...PLAIN, ...LATE, unmeasured: 3, broadcasts: 3 };
 

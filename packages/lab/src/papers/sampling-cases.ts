@@ -1,22 +1,23 @@
 /**
- * What the peer sampling paper's graphs look like, and Cyclon's as HyParView's paper has measured it.
+ * The graphs of the peer sampling paper, and those of Cyclon as measured in HyParView's paper.
  *
- * The paper's own figures are curves; the expected values are what a simulation by its rules gives: N = 10^4, c = 30, from
- * a random start, after 300 cycles. There a dead peer stays in a view until the rules of selection drop it
- * (`removesSilent: no`); what our default makes of that stands beside it.
- * @see Jelasity, Voulgaris, Guerraoui, Kermarrec, van Steen 2007, sections 4 and 5; Leitão et al. 2007, section 5, table 1
+ * The paper's own results are curves. The expected values come from a simulation of its rules: N =
+ * 10^4, c = 30, from a random start, after 300 cycles. There, a dead peer stays in a view until the
+ * rules of selection remove it (`removesSilent: no`). The results of our default are beside it.
+ * @see Jelasity, Voulgaris, Guerraoui, Kermarrec, van Steen 2007, sections 4 and 5; Leitão et al.
+ * 2007, section 5, table 1
  * @module
  */
 import type { PaperCase, PaperValue, Results } from "./paper-case.ts";
 
 const PAPER = { n: 10_000, viewSize: 30, removesSilent: "no" };
 const FULL = { settleCycles: 300, killShare: 0.5, healCycles: 50 };
-/** In-degrees of healer and swapper have settled by then. */
+/** Cycles after which the in-degrees of healer and swapper are stable. */
 const QUICK = { settleCycles: 60, killShare: 0.5, healCycles: 40 };
-/** Without any rule they take longer. */
+/** The same without any rule, which takes longer. */
 const BLIND_QUICK = { ...QUICK, settleCycles: 120, healCycles: 20 };
 
-/** How healing goes does not hang on that. */
+/** Fewer cycles, because healing does not depend on them. */
 const REMOVED_QUICK = { ...QUICK, settleCycles: 20, removesSilent: "yes" };
 
 const HEALER = { ...PAPER, preset: "healer" };
@@ -111,7 +112,7 @@ export const SAMPLING_CASES: readonly PaperCase[] = [
         ours: (results) => deadAfter(results, 25),
       },
       {
-        // Twelve if a failed exchange is known at once; ours takes a cycle to be sure.
+        // Twelve if a failed exchange is noticed at once. Ours needs a cycle to be sure.
         what: "cycles until none is left, if silent peers are removed",
         expected: 14,
         tolerance: 3,
@@ -204,7 +205,7 @@ function less(better: string, worse: string, expected: number): PaperValue {
   };
 }
 
-/** Of the first variant unless another is named. */
+/** Of the first variant, unless another is named. */
 function deadAfter(results: Results, cycle: number, variant?: string): number {
   return results.values("dead", variant)[cycle] ?? NaN;
 }

@@ -1,11 +1,11 @@
 /**
- * What van Renesse et al. say of Scuttlebutt, and Cassandra of whom to gossip to.
+ * Values of van Renesse et al. about Scuttlebutt, and of Cassandra about gossip targets.
  * @module
  */
 import type { PaperCase } from "./paper-case.ts";
 
 const LOAD = { n: 128, keys: 64, deltas: 100 };
-/** Live members, dead ones and seeds. */
+/** Numbers of live members, dead ones and seeds. */
 const TARGETS = { live: 20, dead: 5, seeds: 3 };
 
 export const STATE_CASES: readonly PaperCase[] = [

@@ -1,5 +1,5 @@
 /**
- * What SWIM's paper says, looked for in our membership with all that is not SWIM's switched off.
+ * Values of SWIM's paper, with everything switched off that is not SWIM.
  * @see Das, Gupta, Motivala 2002
  * @module
  */
@@ -8,11 +8,16 @@ import { CONFIGURATIONS } from "../experiments/configurations.ts";
 import type { Estimate, PaperCase, Results } from "./paper-case.ts";
 
 const SWIM = CONFIGURATIONS.swim.membership;
-/** Loss is decided by the networks alone: SWIM's messages and nothing else. */
+/** Options under which only packet loss decides, with no messages but SWIM's. */
 const PATIENT = { ...SWIM, suspicionMult: 64 };
-/** News rides on pings and acks alone, and often enough for λ = 2: 8, 9 and 10 times for 2 ln n. */
+/**
+ * News only travels on pings and acks, and often enough for λ = 2: 8, 9 and 10 times for 2 ln n.
+ */
 const INFECTION = { ...SWIM, gossipNodes: 0 };
-/** k = 1, T' = 2 s, a suspicion of 15 periods, news sent 14 times; no exchange of states and no healing. */
+/**
+ * k = 1, T' = 2 s, a suspicion of 15 periods, news sent 14 times; no state exchanges and no
+ * healing.
+ */
 const FIGURE_4: MembershipOptions = {
   ...INFECTION,
   probeIntervalMs: 2000,
@@ -27,6 +32,9 @@ const PHASES =
   "the paper counts synchronous periods; members which started at random times rarely pause together";
 const OURS =
   "the paper has a curve without numbers; the expected value was measured, and is close to x(t) = n/(1 + (n − 1)e^−(2 − 1/n)t)";
+
+/** Sizes of the group in the paper's experiments, and a greater one. */
+const SIZES = [16, 28, 56, 100] as const;
 
 export const SWIM_CASES: readonly PaperCase[] = [
   {
@@ -49,28 +57,44 @@ export const SWIM_CASES: readonly PaperCase[] = [
   },
   {
     id: "S2",
-    claim: "The same in continuous time, with members in random phases",
-    source: "§3.1",
+    claim: "Time from a crash to the first suspicion, by size of the group, in random phases",
+    source: "§3.1; §5, figure 3",
     experiment: "crash",
-    variants: { all: { n: 100, membership: SWIM, ...NEAR, crashes: 50, until: "suspected" } },
+    variants: crashesIn({ crashes: 50 }),
     runs: 8,
     quickRuns: 2,
-    values: [
+    values: SIZES.flatMap((n) => [
       {
-        what: "crash to the first probe, T'",
-        paper: "1.582",
+        what: `crash to the first probe, T', n = ${n}`,
+        paper: expectedPeriods(n).toFixed(3),
         expected: 1,
         tolerance: 0.06,
         why: PHASES,
-        ours: (results) => inPeriods(results.mean("firstPingMs")),
+        ours: (results: Results) => inPeriods(results.mean("firstPingMs", `n = ${n}`)),
       },
       {
-        what: "crash to the first suspicion, T'",
+        what: `crash to the first suspicion, T', n = ${n}`,
         expected: 2,
         tolerance: 0.06,
-        ours: (results) => inPeriods(results.mean("suspectMs")),
+        ours: (results: Results) => inPeriods(results.mean("suspectMs", `n = ${n}`)),
       },
-    ],
+    ]),
+  },
+  {
+    id: "S2b",
+    claim: "The same in synchronous periods: all members probe at the same instants",
+    source: "§3.1, 1/(1 − (1 − 1/(n − 1))^(n − 1)), near e/(e − 1); §5, figure 3",
+    experiment: "crash",
+    variants: crashesIn({ crashes: 50, inStep: true }),
+    runs: 8,
+    quickRuns: 2,
+    values: SIZES.map((n) => ({
+      what: `crash to the first suspicion, T', n = ${n}`,
+      paper: expectedPeriods(n).toFixed(3),
+      expected: expectedPeriods(n),
+      tolerance: 0.06,
+      ours: (results: Results) => inPeriods(results.mean("suspectMs", `n = ${n}`)),
+    })),
   },
   {
     id: "S3",
@@ -228,6 +252,20 @@ export const SWIM_CASES: readonly PaperCase[] = [
     ],
   },
 ];
+
+function crashesIn(parameters: object): Record<string, object> {
+  return Object.fromEntries(
+    SIZES.map((n) => {
+      const shared = { n, membership: SWIM, ...NEAR, until: "suspected" };
+      return [`n = ${n}`, { ...shared, ...parameters }];
+    }),
+  );
+}
+
+/** Mean periods until some member probes a given one, if each chooses at random. */
+function expectedPeriods(n: number): number {
+  return 1 / (1 - (1 - 1 / (n - 1)) ** (n - 1));
+}
 
 function less(results: Results, larger: string, smaller: string): number {
   return results.mean("size", larger).value - results.mean("size", smaller).value;

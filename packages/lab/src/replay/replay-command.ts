@@ -1,5 +1,6 @@
 /**
- * `hearsay replay FILE`: a recorded node, run again in no time. A trace, and a recording of an older version, is printed.
+ * `hearsay replay FILE`: runs a recorded node again. A trace, or a recording of an older version,
+ * is only printed.
  *
  *     go ──▶ step ──▶ step ┄┄▶ a stop: --step, a --break ──▶ questions ──▶ go ┄┄▶ the end
  *
@@ -15,6 +16,7 @@ import { readLines } from "@hearsay/terminal/lines";
 import { printable } from "@hearsay/terminal/printable";
 import { EXIT, UsageError, written } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
+import { ProgressLine } from "../workers/progress-line.ts";
 import { breakCondition } from "./break-condition.ts";
 import type { BreakCondition } from "./break-condition.ts";
 import { answer, namesAt } from "./replay-prompt.ts";
@@ -25,10 +27,10 @@ export interface ReplayFlags {
   /** Stop at every input. */
   readonly step?: boolean;
   readonly break?: readonly string[];
-  /** Show every input and what came of it, not only what the node tells. */
+  /** Show every input and its effects, not only events. */
   readonly verbose?: boolean;
   readonly json?: boolean;
-  /** Of a trace, this node alone. */
+  /** For a trace: only this node. */
   readonly node?: string;
 }
 
@@ -36,8 +38,8 @@ export interface ReplayFlags {
 const MAX_ANSWER_CHARS = 1000;
 
 /**
- * @returns the exit status: 1 if something came out differently
- * @throws UsageError for a file, too, that is none or of another version
+ * @returns the exit status: 1 if something differs from the recording
+ * @throws UsageError also for a file that is no recording, or of another version
  */
 export async function runReplay(
   file: string,
@@ -66,7 +68,7 @@ export async function runReplay(
   return new Replay(node, flags, breaks, terminal).run(recording);
 }
 
-/** What a recording is that cannot be run again; `undefined` for one that can. */
+/** Why a recording cannot be run again; `undefined` if it can. */
 function printedAlone({ head: { kind, version } }: Recording): string | undefined {
   if (kind === "world") return "a trace";
   if (version === RECORDING_VERSION) return undefined;
@@ -100,6 +102,7 @@ class Replay {
   readonly #breaks: readonly BreakCondition[];
   readonly #terminal: Terminal;
   readonly #nameOf: NameOf;
+  readonly #progress: ProgressLine | undefined;
   #stops: boolean;
 
   constructor(
@@ -114,6 +117,11 @@ class Replay {
     this.#terminal = terminal;
     this.#nameOf = namesAt(node);
     this.#stops = flags.step ?? false;
+    // With stops, the time left is that of the user.
+    const isWhole = !this.#stops && breaks.length === 0;
+    if (isWhole && terminal.stderr.isTTY === true) {
+      this.#progress = new ProgressLine(terminal, node.replayer.length, " inputs");
+    }
   }
 
   async run({ head, records }: Recording): Promise<number> {
@@ -129,19 +137,21 @@ class Replay {
     try {
       for (let step = replayer.step(); step !== undefined; step = replayer.step()) {
         if (step.difference !== undefined) first ??= step;
+        this.#progress?.reach(step.number);
         const isAtBreak = this.#breaks.some((condition) => condition(step));
         const stops = this.#stops || isAtBreak;
         if (!(await this.#show(step, begin, stops))) break;
         if (stops && !(await this.#ask(questions))) break;
       }
     } finally {
+      this.#progress?.clear();
       await questions.return(undefined);
     }
     await this.#conclude(first);
     return first === undefined ? EXIT.ok : EXIT.failed;
   }
 
-  /** False when nobody reads any more. */
+  /** False when the output was closed. */
   #show(step: ReplayStep, begin: number, stops: boolean): Promise<boolean> {
     const { number, at, input, outputs, events, difference } = step;
     if (this.#flags.json === true) {
@@ -159,7 +169,7 @@ class Replay {
     return lines.length === 0 ? Promise.resolve(true) : this.#say(lines.join("\n"));
   }
 
-  /** Answers questions until there is to be another step; false for the end. */
+  /** Answers questions until the next step is wanted; false for the end. */
   async #ask(questions: AsyncGenerator<string | undefined>): Promise<boolean> {
     const { replayer } = this.#node;
     for (;;) {
@@ -193,6 +203,7 @@ class Replay {
   }
 
   #say(text: string): Promise<boolean> {
+    this.#progress?.clear();
     return written(this.#terminal.stdout, `${text}\n`);
   }
 }
@@ -217,7 +228,7 @@ function differenceLines({ number, difference }: ReplayStep): string[] {
   ];
 }
 
-/** What the nodes of a world told, or the one that was recorded, in the order of time. */
+/** The events of a world's nodes, or of the recorded node, in the order of time. */
 async function printTrace(
   { head, records }: Recording,
   { node, verbose, json }: ReplayFlags,

@@ -1,5 +1,5 @@
 /**
- * What somebody can ask at a stop of a replay, a line a question.
+ * The questions at a stop of a replay, one a line.
  * @module
  */
 import { explainInWords } from "hearsay";
@@ -16,7 +16,7 @@ e NAME      what happened to a member
 s           counters
 q           end`;
 
-/** What is to be done next. */
+/** What to do next. */
 export type Next = "step" | "go" | "quit" | { readonly say: string };
 
 export function answer(line: string, { membership, replayer }: ReplayedHearsayNode): Next {
@@ -43,7 +43,7 @@ export function answer(line: string, { membership, replayer }: ReplayedHearsayNo
   }
 }
 
-/** Names of members at their addresses; other addresses as they are. */
+/** Replaces addresses by the names of their members. */
 export function namesAt(node: ReplayedHearsayNode): (address: Address) => string {
   return (address) => {
     const member = node.membership.members().find((one) => one.address === address);

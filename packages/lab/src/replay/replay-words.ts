@@ -1,9 +1,9 @@
 /**
- * A replay in lines for people.
+ * Writes a replay as lines for people.
  *
- *       812ms  a  sees b join, incarnation 1763712000            what a node tells
- *       913ms  #17  timeout                                      an input, when every one is shown
- *              → 127.0.0.1:7951  ping  23 bytes                  what it asks of its host
+ *       812ms  a  sees b join, incarnation 1763712000            an event
+ *       913ms  #17  timeout                                      an input, if every one is shown
+ *              → 127.0.0.1:7951  ping  23 bytes                  an effect
  *
  * @module
  */
@@ -18,7 +18,7 @@ const TIME_CHARS = 10;
 
 export type NameOf = (address: Address) => string;
 
-/** Ms since the recording began, as wide as all. */
+/** Ms since the recording began, padded to one width. */
 export function timeWords(ms: number): string {
   return `${Math.round(ms)}ms`.padStart(TIME_CHARS);
 }
@@ -29,7 +29,7 @@ export function eventWords(node: string, event: NodeEvent, nameOf: NameOf): stri
   return words === undefined ? undefined : printable(words);
 }
 
-/** What the transcript of a simulated cluster has no sentences for. */
+/** Events for which the transcript of a simulated cluster has no sentence. */
 function ownWords(event: NodeEvent): string | undefined {
   const known = event as unknown as Readonly<Record<string, unknown>>;
   switch (event.type) {
@@ -73,7 +73,7 @@ export function inputWords(input: RecordedInput): string {
   }
 }
 
-/** `undefined` for what is told in a sentence. */
+/** `undefined` for events that have a sentence. */
 export function outputWords(output: RecordedOutput): string | undefined {
   switch (output.type) {
     case "datagram":
@@ -89,7 +89,7 @@ export function outputWords(output: RecordedOutput): string | undefined {
   }
 }
 
-/** The types of the messages in a packet, as far as it can be read. */
+/** The types of the messages in a packet, as far as they can be read. */
 function messagesIn(bytes: Uint8Array): string {
   try {
     return typesIn(describePacket(bytes)).join(" ");

@@ -1,5 +1,5 @@
 /**
- * `hearsay sim campaign`: many seeds of faults under all checkers, spread over threads.
+ * `hearsay sim campaign`: runs many seeds of faults under all checkers, over threads.
  * @module
  */
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -26,15 +26,15 @@ export interface CampaignFlags {
   /** `2..64` */
   readonly nodes: string;
   readonly workers?: number;
-  /** Where workers are, instead of threads. */
+  /** The queue of workers, which replace threads. */
   readonly queue?: string;
   readonly wire?: string;
-  /** What nodes carry: `maps,state` */
+  /** What nodes have beside membership: `maps,state` */
   readonly with?: string;
   readonly shrink: boolean;
   readonly out?: string;
   readonly json?: boolean;
-  /** Whether progress is shown where no terminal is. */
+  /** Whether progress is also shown without a terminal. */
   readonly progress?: boolean;
 }
 
@@ -51,7 +51,7 @@ export async function runCampaignCommand(
   const { workers, queue, json, out } = flags;
   const nodes = nodesOf(flags.nodes);
   const jobs = jobsOf(flags, nodes);
-  // Found out now rather than after a night.
+  // Report this error now, not after a night.
   if (out !== undefined) inFolder(out, () => mkdirSync(out, { recursive: true }));
   const watch = new Stopwatch();
   const work = async ({ signal, step, expect }: Progress): Promise<(SeedResult | undefined)[]> => {
@@ -73,7 +73,7 @@ export async function runCampaignCommand(
     json === true ? JSON.stringify(report, undefined, 2) : campaignText(report, nodes, flags.with);
   terminal.stdout.write(`${text}\n`);
   if (out !== undefined) writeStories(out, report.failures);
-  // Whoever pressed Ctrl-C knows that it did not come to its end, whatever it had seen by then.
+  // After Ctrl-C the status says only that, whatever was found before.
   if (report.missing > 0) return EXIT.interrupted;
   return report.failures.length > 0 ? EXIT.failed : EXIT.ok;
 }
@@ -83,7 +83,7 @@ export interface WorkerFlags {
   readonly workers?: number;
 }
 
-/** `hearsay sim worker`: does the seeds of other machines' campaigns. */
+/** `hearsay sim worker`: runs the seeds of other machines' campaigns. */
 export async function runWorkerCommand(flags: WorkerFlags, terminal: Terminal): Promise<number> {
   const { queue, workers = availableParallelism() } = flags;
   const { placeOf, workOnQueue } = await import("./seed-queue.ts");
@@ -103,10 +103,10 @@ function jobsOf(flags: CampaignFlags, nodes: readonly [number, number]): SeedJob
   return Array.from({ length: seeds }, (_, i) => ({ seed: seed + i, nodes, wire, parts, shrinks }));
 }
 
-/** What nodes carry, and how many times the time of a seed it takes: most of it for 200 s that are waited at the end. */
+/** How many times as long a seed takes with this part. Most of it are the 200 s at the end. */
 const LOADS: Readonly<Record<string, number>> = { state: 6, aggregates: 3, maps: 2, topics: 1 };
 
-/** What a seed takes grows with its nodes, with what they carry, and packets in bytes take more. */
+/** The estimated cost of a seed: it grows with its nodes and parts, and with packets as bytes. */
 function costOf({ seed, nodes, wire, parts }: SeedJob): number {
   const plan = planSeed(seed, { nodes, ...(wire !== undefined && { wire }), ...parts });
   const load = plan.carried.reduce((sum, part) => sum + (LOADS[part] ?? 0), 1);
@@ -126,7 +126,7 @@ export function nodesOf(text: string): readonly [least: number, most: number] {
   return nodes;
 }
 
-/** Each failure as a file that `hearsay sim run` takes. */
+/** Writes each failure as a file for `hearsay sim run`. */
 export function writeStories(folder: string, failures: readonly SeedResult[]): void {
   inFolder(folder, () => {
     mkdirSync(folder, { recursive: true });

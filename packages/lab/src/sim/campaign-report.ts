@@ -1,5 +1,5 @@
 /**
- * What a campaign has done, as text for people and as data.
+ * The result of a campaign, as text and as data.
  * @module
  */
 import { quantile } from "../figures/statistics.ts";
@@ -10,18 +10,18 @@ import type { Elapsed } from "./stopwatch.ts";
 export interface CampaignReport {
   /** Seeds that were run. */
   readonly seeds: number;
-  /** Seeds that an interrupt has left undone. */
+  /** Seeds that were not run because of an interruption. */
   readonly missing: number;
-  /** Events: packets and pieces of streams that were delivered, and deadlines that came due. */
+  /** Delivered packets and parts of streams, and due deadlines. */
   readonly steps: number;
-  /** The only figures here that are not a pure function of the seeds. */
+  /** The only values here that do not follow from the seeds. */
   readonly speed: Speed;
   readonly virtualHours: number;
-  /** Ms from the last fault to agreement, over all seeds that waited for it. */
+  /** Ms from the last fault until all agreed, over all seeds that waited for it. */
   readonly agreement: { readonly p50: number; readonly p99: number; readonly most: number };
-  /** Seeds in which each class of faults was played. */
+  /** Number of seeds with each class of faults. */
   readonly faults: Readonly<Record<string, number>>;
-  /** What the network did. */
+  /** Counters of network faults. */
   readonly fired: Readonly<Record<string, number>>;
   /** How often each checker had something to compare. */
   readonly looks: Readonly<Record<string, number>>;
@@ -29,9 +29,9 @@ export interface CampaignReport {
 }
 
 export interface Speed extends Elapsed {
-  /** Events by the clock on the wall. */
+  /** Events per second of real time. */
   readonly eventsPerSecond: number;
-  /** Virtual time by the clock on the wall: so many times as fast. */
+  /** Virtual time per real time. */
   readonly timesRealTime: number;
 }
 

@@ -1,10 +1,11 @@
 /**
- * What a shared counter must come to: all that running processes have added, and no more than was ever asked for.
+ * Checks the value of a shared counter: all that running processes have added, and no more than was
+ * ever requested.
  * @module
  */
 import type { HearsayNode } from "hearsay";
 
-/** The codes of a node that cannot count at present. */
+/** Error codes of a node that cannot count now. */
 const REFUSALS: ReadonlySet<unknown> = new Set(["ERR_STATE", "ERR_QUEUE_FULL"]);
 
 export class Counts {

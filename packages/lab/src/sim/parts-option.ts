@@ -1,9 +1,9 @@
 /**
- * What the nodes of a campaign carry beside membership, as words of the command line.
+ * Parses the option for what the nodes of a campaign have beside membership.
  *
- *     none given       each part in one seed of eight, of its own
+ *     none given       each part in one seed of eight
  *     maps,state       these in every seed, and no other
- *     none             membership alone
+ *     none             only membership
  *
  * @module
  */

@@ -1,12 +1,15 @@
 /**
- * `hearsay sim run`: carries out a scenario file and compares what happens with what the file says.
+ * `hearsay sim run`: carries out a scenario file and compares the results with those in the file.
  * @module
  */
 import { readFileSync, writeFileSync } from "node:fs";
-import { checkStory, runScenario, ScenarioError } from "hearsay/sim";
+import { checkStory, runScenarioWith, ScenarioError, ScenarioRunner } from "hearsay/sim";
+import type { StoryReport } from "hearsay/sim";
+import { ScenarioProgress } from "./scenario-progress.ts";
 import { CommandError, EXIT, UsageError } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { fileText } from "@hearsay/terminal/file-text";
+import { isCrowdScenario, runCrowdScenario } from "../crowds/index.ts";
 import { wireOf } from "./wire-option.ts";
 
 export interface RunFlags {
@@ -14,7 +17,7 @@ export interface RunFlags {
   readonly json?: boolean;
   /** How packets travel. @default "bytes", as in tests */
   readonly wire?: string;
-  /** Where to write every input and output of every node. */
+  /** The file for a trace of every input and output. */
   readonly trace?: string;
 }
 
@@ -23,17 +26,30 @@ const RULE = "----";
 export function runScenarioCommand(file: string, flags: RunFlags, terminal: Terminal): number {
   const wire = wireOf(flags.wire) ?? "bytes";
   const text = read(file);
+  const isCrowd = isCrowdScenario(text);
+  if (isCrowd && flags.trace !== undefined) {
+    throw new UsageError("--trace: the nodes of a crowd have no inputs to write; leave it out");
+  }
   const trace: string[] = [];
-  const told = carriedOut(() => {
-    if (flags.trace === undefined) return runScenario(text, { wire });
+  const progress = terminal.stderr.isTTY
+    ? new ScenarioProgress(text, isCrowd, terminal)
+    : undefined;
+  const play = (): string => {
+    if (isCrowd) {
+      return runCrowdScenario(text, progress && (({ round }) => progress.reach(round)));
+    }
     const about = { scenario: file };
     const keep = (lines: string): void => void trace.push(lines);
-    return runScenario(text, { wire, peers: "each", trace: { write: keep, about } });
-  }, file);
+    const traced = { peers: "each", trace: { write: keep, about } } as const;
+    const runner = new ScenarioRunner({ wire, ...(flags.trace !== undefined && traced) });
+    return runScenarioWith(text, progress?.runner(runner) ?? runner);
+  };
+  const told = carriedOut(() => progress?.first(play) ?? play(), file);
   if (flags.trace !== undefined) write(flags.trace, trace.join(""));
-  const { violation } = carriedOut(() => checkStory(text, { wire }), file);
+  const check = (): StoryReport => checkStory(text, { wire });
+  const { violation } = isCrowd ? {} : carriedOut(() => progress?.second(check) ?? check(), file);
   const isExpected = tidy(told) === tidy(text);
-  // A story without a word of what is expected is only told.
+  // A scenario without expected results is only printed.
   const isFirst = !text.split("\n").includes(RULE);
   if (flags.update === true && !isExpected) write(file, told);
   if (flags.json === true) {
@@ -52,12 +68,15 @@ export function runScenarioCommand(file: string, flags: RunFlags, terminal: Term
   return isWell ? EXIT.ok : EXIT.failed;
 }
 
-/** Without spaces at the ends of lines and empty lines at the end of the file, which editors add and remove. */
+/**
+ * Without spaces at the ends of lines and empty lines at the end of the file, which editors add and
+ * remove.
+ */
 function tidy(text: string): string {
   return text.replaceAll(/[^\S\n]+$/gmu, "").trimEnd();
 }
 
-/** Lines that are expected and do not come, and those that come instead; the rest as it is. */
+/** Marks lines that are expected but missing, and those that came instead. */
 function difference(expected: string, told: string): string {
   const left = expected.split("\n");
   const right = told.split("\n");

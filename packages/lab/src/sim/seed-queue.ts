@@ -1,12 +1,11 @@
 /**
- * Seeds handed to workers on any number of machines, through BullMQ on Redis.
+ * Distributes seeds to workers on any number of machines, through BullMQ on Redis.
  *
  *     campaign ── jobs ──▶ Redis ◀── worker · worker · worker …
- *              ◀─ results ─┘         one that dies leaves its seed to the others
+ *              ◀─ results ─┘         if one dies, another repeats its seed
  *
- * A job and its result are plain data, and a seed is a pure function of its job: done twice it is the same. So a
- * worker that stops renewing its lock loses the seed to another one, and nothing else happens. BullMQ is loaded
- * when somebody asks for a queue; it is not installed with the agent.
+ * A job and its result are plain data, and the result follows from the job. So a seed can run twice
+ * without harm. BullMQ is not installed with the agent, and is loaded only for a queue.
  * @module
  */
 import { randomUUID } from "node:crypto";
@@ -21,18 +20,18 @@ import { moduleBeside } from "../workers/pool.ts";
 import type { SeedJob, SeedResult } from "./seed-work.ts";
 
 const QUEUE = "hearsay-seeds";
-/** A worker that has not renewed its lock for so long is taken for dead. */
+/** Ms after which a worker that has not renewed its lock counts as dead. */
 const LOCK_MS = 5000;
 const LOOK_FOR_DEAD_MS = 1000;
-/** So many workers may die over one seed. */
+/** How many workers may die with one seed. */
 const MAX_DEATHS = 100;
-/** So long may it take to reach Redis. */
+/** Longest time to connect to Redis, ms. */
 const CONNECT_MS = 5000;
-/** And so long to take leave of it. */
+/** Longest time to disconnect, ms. */
 const GOODBYE_MS = 2000;
-/** Redis's own. */
+/** The default port of Redis. */
 const DEFAULT_PORT = 6379;
-/** Results wait in Redis for a campaign that does not come back. */
+/** How long results wait in Redis for a campaign that does not return. */
 const KEEP_SECONDS = 3600;
 
 interface QueuedSeed {
@@ -44,13 +43,13 @@ interface QueuedSeed {
 export interface QueueOptions {
   readonly signal: AbortSignal;
   readonly onResult: () => void;
-  /** Redis is gone for now: what is said of it. */
+  /** The warning while Redis is not reachable. */
   readonly onTrouble: (message: string) => void;
 }
 
 /**
- * Has all jobs done by the workers of the queue.
- * @returns the results in the order of the jobs; `undefined` for those that an abort has left undone
+ * Lets the workers of the queue run all jobs.
+ * @returns the results in the order of the jobs; `undefined` for those that an abort has left out
  */
 export async function runOnQueue(
   url: string,
@@ -101,7 +100,10 @@ export async function runOnQueue(
   return results;
 }
 
-/** Redis may be gone, and whoever has pressed Ctrl-C does not wait for it. */
+/**
+ * Disconnects, but not for long: Redis may be gone, and after Ctrl-C the user does not want to
+ * wait.
+ */
 async function atMost(ms: number, work: Promise<unknown>): Promise<void> {
   const late = new AbortController();
   const timer = delay(ms, undefined, { signal: late.signal }).catch(() => {});
@@ -109,19 +111,19 @@ async function atMost(ms: number, work: Promise<unknown>): Promise<void> {
   late.abort();
 }
 
-/** Takes out what no worker has begun. */
+/** Removes jobs that no worker has begun. */
 async function takeBack(
   queue: { remove(id: string): Promise<number> },
   count: number,
   campaign: string,
 ): Promise<void> {
   for (let index = 0; index < count; index++) {
-    // One that a worker is at is locked and stays: nobody waits for it.
+    // A running job is locked and stays. Its result is ignored.
     await queue.remove(`${campaign}.${index}`).catch(() => 0);
   }
 }
 
-/** Does the seeds of whatever campaigns there are, until it is told to stop. */
+/** Runs the seeds of all campaigns on the queue, until it is stopped. */
 export async function workOnQueue(
   url: string,
   threads: number,
@@ -131,7 +133,7 @@ export async function workOnQueue(
   const connection = connectionOf(url);
   await somebodyAnswers(url);
   const filename = fileURLToPath(moduleBeside(import.meta.url, "seed-work"));
-  // A seed takes a thread: this one has locks to renew.
+  // A seed blocks its thread, and this one must renew locks.
   const pool = new Piscina<SeedJob, SeedResult>({ filename, maxThreads: threads });
   const worker = new Worker<QueuedSeed, SeedResult>(QUEUE, ({ data }) => pool.run(data.job), {
     connection,
@@ -152,7 +154,7 @@ export async function workOnQueue(
   }
 }
 
-/** A client of Redis tries for ever; whoever has mistyped an address wants to hear of it. */
+/** A Redis client tries for ever. This reports a wrong address instead. */
 async function somebodyAnswers(url: string): Promise<void> {
   const { hostname, port } = urlOf(url);
   const host = hostname.replaceAll(/[[\]]/gu, "");
@@ -182,7 +184,7 @@ function connectionOf(text: string): ConnectionOptions {
 }
 
 /**
- * Where a queue is, as it may be shown: without the password.
+ * The address of a queue without its password, for messages.
  * @throws UsageError
  */
 export function placeOf(text: string): string {

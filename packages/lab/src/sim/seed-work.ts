@@ -1,5 +1,5 @@
 /**
- * One seed of a campaign, as a thread does it: plain data in, plain data out.
+ * Runs one seed of a campaign in a thread. Input and result are plain data.
  * @module
  */
 import type { Instant } from "hearsay/kernel";
@@ -11,28 +11,31 @@ export interface SeedJob {
   readonly seed: number;
   readonly nodes: readonly [least: number, most: number];
   readonly wire?: StoryWire | undefined;
-  /** What nodes carry; the others as the seed has it. */
+  /** What nodes have beside membership. The seed decides about parts that are not given. */
   readonly parts?: Partial<Parts>;
-  /** Whether a failing story is made small. */
+  /** Whether a failing scenario is reduced. */
   readonly shrinks: boolean;
 }
 
 export interface SeedResult extends SeedReport {
-  /** The small story, where there was something to shrink. */
+  /** The reduced scenario, if there is one. */
   readonly shrunk?: string;
 }
 
-/** Small ones take no time; that of sixty-four nodes a second each. */
+/**
+ * Tries of the reduction, by size: small clusters are fast, but sixty-four nodes take a second for
+ * each.
+ */
 const MAX_TRIES = 150;
 
-/** Stands where a checker does when the run itself has broken. */
+/** In place of a checker's name if the run itself failed. */
 const BROKEN = "run";
 
 export default function runSeed(job: SeedJob): SeedResult {
   return attempt(job, runCampaignSeed);
 }
 
-/** Runs the seed of a job with `run`; whatever that throws is the seed's failure. */
+/** Runs the seed of a job. An error counts as a failure of this seed. */
 export function attempt(
   { seed, nodes, wire, parts, shrinks }: SeedJob,
   run: typeof runCampaignSeed,
@@ -50,7 +53,7 @@ export function attempt(
   }
 }
 
-/** An assertion has failed, or a plan cannot be carried out: this seed's failure, and no other's. */
+/** A failed assertion, or a plan that cannot be carried out, is a failure of this seed only. */
 function brokenSeed(seed: number, options: CampaignOptions, error: Error): SeedResult {
   const { text, nodes, faults, wire } = planSeed(seed, options);
   const violation = { checker: BROKEN, at: 0 as Instant, node: "somebody", message: error.message };

@@ -2,8 +2,7 @@ import { planTrial, runTrial, TRIAL_FAULTS } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { sharedState } from "./shared-state.ts";
 
-/** All but clocks that jump while a node runs. */
-const FAULTS = TRIAL_FAULTS.filter((name) => name !== "clock" && name !== "corrupt");
+const FAULTS = TRIAL_FAULTS.filter((name) => name !== "corrupt");
 
 test("hearsay's own maps keep their word, under each load", { timeout: 300_000 }, async () => {
   for (let seed = 1; seed <= 40; seed++) {

@@ -1,18 +1,22 @@
 /**
- * The loads under which hearsay's own maps, counters and state are searched for faults.
+ * Loads that search hearsay's own maps, counters and state for faults.
  *
  *     mixed    values of all sizes, rewritten and deleted, with snapshots
  *     large    many values of 7 to 60 KB in bursts: none fits into a datagram, few into one message
  *     limits   more keys than the map takes
  *     churn    processes that write a little and end
+ *     absence  nodes are away for longer than deletions are remembered
  *
- * No acknowledged write may be lost while a process that has it lives. In the end all nodes have the same, and a newcomer
- * is ready with all of it.
+ * No acknowledged write may be lost while a process that has it runs. In the end all nodes have the
+ * same values, and new nodes are ready only with all of them. Where there are snapshots, the values
+ * also survive a power cut of all machines.
  * @module
  */
 import type { HearsayNode, NodeOptions, ReplicatedMap } from "hearsay";
-import type { Trial } from "hearsay/sim";
+import type { Trial, VirtualCluster } from "hearsay/sim";
 import { Counts } from "./counts.ts";
+import { expectWithin } from "./expect-within.ts";
+import { cutPower } from "./power-cut.ts";
 import { WriteLedger } from "./write-ledger.ts";
 
 interface Load {
@@ -20,7 +24,7 @@ interface Load {
   readonly sizes: readonly number[];
   readonly keys: number;
   readonly writes: number;
-  readonly maps: NonNullable<NodeOptions["maps"]>;
+  readonly maps: Exclude<NodeOptions["maps"], false | undefined>;
 }
 
 const LOADS: readonly Load[] = [
@@ -34,14 +38,22 @@ const LOADS: readonly Load[] = [
   { name: "large", sizes: [7000, 10_000, 20_000, 60_000], keys: 30, writes: 40, maps: {} },
   { name: "limits", sizes: [10], keys: 30, writes: 40, maps: { limits: { maxEntries: 40 } } },
   { name: "churn", sizes: [10], keys: 5, writes: 10, maps: { limits: { maxReplicas: 6 } } },
+  {
+    name: "absence",
+    sizes: [10, 1000],
+    keys: 5,
+    writes: 30,
+    maps: { snapshots: "data", forgetAfterMs: 10_000 },
+  },
 ];
+const CONFLICTS = ["last-writer-wins", "observed-remove"] as const;
 
 interface Written {
   readonly write: number;
   readonly size: number;
 }
 
-/** Reading a value takes no time, whatever its size. */
+/** Decodes a value in no time, whatever its size. */
 const encoding = {
   encode({ write, size }: Written): Uint8Array {
     const bytes = new Uint8Array(4 + size);
@@ -54,41 +66,103 @@ const encoding = {
   },
 };
 
-/** What a node answers when it cannot take or confirm a write at present. */
+/** Error codes of a node that cannot accept or confirm a write now. */
 const REFUSALS: ReadonlySet<unknown> = new Set(["ERR_TIMEOUT", "ERR_STATE", "ERR_QUEUE_FULL"]);
 const DELETED = 0.15;
+/** For so long a node has another key in its state. It has room for eight keys. */
+const BRIEF_MS = 100;
+/** A key that only changes so that another snapshot is written. */
+const TOUCHED = "touched";
 const MAX_PAUSE_MS = 1000;
+const NEWCOMERS = ["newcomer", "newcomer2", "newcomer3"] as const;
 const COPIES = { copies: 1, timeoutMs: 5000 } as const;
 
-/** The trial of a seed; seeds take turns with the loads. */
-export function sharedState(seed: number): Trial {
+/** What is looked at after the faults, in this order. */
+const CHECKS = ["maps", "counters", "state", "newcomer", "powerCut"] as const;
+export type SharedStateCheck = (typeof CHECKS)[number];
+
+/**
+ * The trial of a seed. Each seed uses the next load, and after all loads the next kind of map.
+ * @param chosen @default all
+ */
+export function sharedState(seed: number, chosen: readonly SharedStateCheck[] = CHECKS): Trial {
   const load = LOADS[seed % LOADS.length] as Load;
-  const options = { preset: "local", maps: load.maps } as const;
+  const conflict = CONFLICTS[Math.floor(seed / LOADS.length) % CONFLICTS.length];
+  const options = { preset: "local", maps: load.maps, state: { maxKeys: 8 } } as const;
   const mapOf = (node: HearsayNode): ReplicatedMap<Written> => {
-    return node.map<Written>("shared", { encoding });
+    return node.map<Written>("shared", { encoding, ...(conflict && { conflict }) });
+  };
+  const contentOf = (node: HearsayNode): string => {
+    const entries = [...mapOf(node).entries()].filter(([key]) => key !== TOUCHED);
+    return entries
+      .map(([key, { write }]) => `${key}=${write}`)
+      .toSorted()
+      .join(" ");
   };
   const ledger = new WriteLedger<HearsayNode>((node, key) => mapOf(node).get(key)?.write);
   const finished = new Set<HearsayNode>();
   const counts = new Counts();
+  let isOver = false;
+  const checks: Record<SharedStateCheck, (cluster: VirtualCluster) => Promise<void>> = {
+    maps: async (cluster) => {
+      const areEqual = (): boolean => new Set(cluster.nodes.map(contentOf)).size === 1;
+      const unequal = await expectWithin(cluster, "2m", "all have the same map", areEqual).catch(
+        (error: unknown) => error,
+      );
+      ledger.check(cluster.nodes);
+      if (unequal !== undefined) throw unequal;
+    },
+    counters: async (cluster) => {
+      const areEqual = (): boolean => counts.areEqual(cluster.nodes);
+      await expectWithin(cluster, "1m", "all have the same counter", areEqual);
+      counts.check(cluster.nodes);
+    },
+    state: async (cluster) => {
+      const isKnown = (): boolean => statesAreKnown(cluster.nodes, load.writes - 1);
+      await expectWithin(cluster, "1m", "all have the last state of each node", isKnown);
+    },
+    newcomer: async (cluster) => {
+      const [first] = cluster.nodes as [HearsayNode];
+      const join = async (name: string): Promise<void> => {
+        const newcomer = await cluster.launch({ ...options, name, seeds: [first.name] });
+        await mapOf(newcomer).ready();
+        const [has, all] = [mapOf(newcomer).size, mapOf(first).size];
+        if (has !== all) throw new Error(`a newcomer is ready with ${has} of ${all} keys`);
+      };
+      // Together, because one could take the other for a node that has the map.
+      await Promise.all(NEWCOMERS.map(join));
+    },
+    powerCut: async (cluster) => {
+      if (load.maps.snapshots === undefined) return;
+      const touch = (node: HearsayNode): Promise<void> => {
+        return mapOf(node).set(TOUCHED, { write: 0, size: 0 });
+      };
+      await cutPower(cluster, { contentOf, touch });
+    },
+  };
   return {
     options,
     program: async (node, platform) => {
       const map = mapOf(node);
+      if (isOver) return;
       const draw = (below: number): number => Math.floor(platform.random() * below);
       await map.ready();
       const run = `${node.name}.${draw(1e9)}`;
       for (let i = 0; i < load.writes; i++) {
-        const key = `${run}/${draw(load.keys)}`;
+        // Of an earlier process of this node, if this one has its last write.
+        const inherited = `${node.name}/${draw(load.keys)}`;
+        const isOurs = ledger.isUpToDate(node, inherited);
+        const key = isOurs ? inherited : `${run}/${draw(load.keys)}`;
         const isDeletion = platform.random() < DELETED;
         const write = ledger.begin(key, isDeletion ? "delete" : "set");
         const size = load.sizes[draw(load.sizes.length)] as number;
+        tellState(node, i);
         try {
-          node.state.set("writes", i);
           if (isDeletion) await map.delete(key, COPIES);
           else await map.set(key, { write, size }, COPIES);
           ledger.acknowledged(key, write, node);
         } catch (error) {
-          if (!REFUSALS.has((error as { code?: unknown }).code)) throw error;
+          expectRefusal(error);
         }
         await counts.add(node);
         await platform.sleep(draw(MAX_PAUSE_MS));
@@ -97,29 +171,29 @@ export function sharedState(seed: number): Trial {
     },
     always: ({ nodes }) => ledger.look(nodes),
     check: async (cluster) => {
-      const isOver = (): boolean => cluster.nodes.every((node) => finished.has(node));
-      await cluster.until(isOver, { within: "10m" });
-      const areEqual = (): boolean => new Set(cluster.nodes.map(contentOf)).size === 1;
-      await cluster.until(areEqual, { within: "2m" });
-      ledger.check(cluster.nodes);
-      await cluster.until(() => counts.areEqual(cluster.nodes), { within: "1m" });
-      counts.check(cluster.nodes);
-      await cluster.until(() => statesAreKnown(cluster.nodes, load.writes - 1), { within: "1m" });
-      const [first] = cluster.nodes as [HearsayNode];
-      const newcomer = await cluster.launch({ ...options, name: "newcomer", seeds: [first.name] });
-      await mapOf(newcomer).ready();
-      const [has, all] = [mapOf(newcomer).size, mapOf(first).size];
-      if (has !== all) throw new Error(`a newcomer is ready with ${has} of ${all} keys`);
+      const areFinished = (): boolean => cluster.nodes.every((node) => finished.has(node));
+      await expectWithin(cluster, "10m", "all have made their writes", areFinished);
+      isOver = true;
+      for (const name of CHECKS) if (chosen.includes(name)) await checks[name](cluster);
     },
   };
+}
 
-  function contentOf(node: HearsayNode): string {
-    const keys = [...mapOf(node).entries()].map(([key, { write }]) => `${key}=${write}`);
-    return keys.toSorted().join(" ");
+function tellState({ state }: HearsayNode, write: number): void {
+  try {
+    state.set(`write ${write}`, true, { ttlMs: BRIEF_MS });
+    state.set("writes", write);
+  } catch (error) {
+    expectRefusal(error);
   }
 }
 
-/** Whether each node reads the same last value of each node's state. */
+/** @throws any other error */
+function expectRefusal(error: unknown): void {
+  if (!REFUSALS.has((error as { code?: unknown }).code)) throw error;
+}
+
+/** Whether all nodes read the same state of each node. */
 function statesAreKnown(nodes: readonly HearsayNode[], last: number): boolean {
   return nodes.every((node) => {
     return nodes.every((other) => node.state.of(other.name).get("writes") === last);

@@ -1,12 +1,12 @@
 /**
- * What a command has taken so far, by the clock and of the processor.
+ * Measures the time of a command: real time, and CPU time.
  * @module
  */
 
 export interface Elapsed {
-  /** By the clock on the wall. */
+  /** Real time. */
   readonly seconds: number;
-  /** Of all threads of this process, where the work was done here. */
+  /** CPU time of all threads of this process, if the work was done here. */
   readonly cpuSeconds?: number;
 }
 

@@ -1,5 +1,5 @@
 /**
- * One trial of a program, as a thread does it: plain data in, plain data out.
+ * Runs one trial of a program in a thread. Input and result are plain data.
  * @module
  */
 import { resolve } from "node:path";
@@ -22,7 +22,7 @@ export interface TrialResult {
   readonly virtualMs: number;
   /** How often each command was carried out. */
   readonly faults: Readonly<Record<string, number>>;
-  /** What went wrong, and the fewest faults that show it. */
+  /** The error, and the fewest faults that cause it. */
   readonly failure?: { readonly message: string; readonly faults: string };
 }
 

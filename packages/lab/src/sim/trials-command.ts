@@ -1,5 +1,5 @@
 /**
- * `hearsay sim trials`: a program under random faults, seed after seed, spread over threads.
+ * `hearsay sim trials`: runs a program under random faults, seed after seed, over threads.
  * @module
  */
 import { HearsayError } from "hearsay/kernel";
@@ -57,7 +57,7 @@ export async function runTrialsCommand(
 
 interface TrialsReport {
   readonly trials: number;
-  /** Trials that Ctrl-C has left undone. */
+  /** Trials that were not run because of Ctrl-C. */
   readonly missing: number;
   readonly virtualHours: number;
   readonly faults: Readonly<Record<string, number>>;

@@ -41,7 +41,7 @@ describe("hearsay sim trials", () => {
     const failed = await trials(path, "--seeds", "6", "--nodes", "2", "--faults", "clock");
     expect(failed.status).toBe(1);
     expect(failed.out).toMatch(
-      /n\d has lost its lease\n.*\n {2}cluster n1..n2 seed=\d+\n {2}clock n\d \+1h\n/u,
+      /n\d has lost its lease\n.*\n {2}cluster n1..n2 seed=\d+\n {2}clock n\d \+\d+h\n/u,
     );
     const passed = await trials(path, "--seeds", "2", "--faults", "loss", "--json");
     expect(passed.status).toBe(0);

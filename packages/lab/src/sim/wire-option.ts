@@ -1,5 +1,5 @@
 /**
- * How packets travel, as a word of the command line.
+ * Parses the option for how packets travel.
  * @module
  */
 import type { StoryWire } from "hearsay/sim";

@@ -1,10 +1,12 @@
 /**
- * The writes of a map that were acknowledged, and the processes that have them: finds each write that is lost.
+ * Remembers which writes of a map were acknowledged and which processes have them, and finds lost
+ * ones.
  *
  *     begin ─▶ set or delete ─▶ acknowledged ─▶ look, look, … ─▶ a process that had it and has an older one: lost
- *                                                 └─ all processes that had it have ended: nothing was promised
+ *                                                 └─ all processes that had it have ended: no guarantee applies
  *
- * Each key has one writer at a time, so its writes are numbered, and a map has the latest or an older one.
+ * Each key has one writer at a time, so its writes are numbered, and a map has the latest or an
+ * older one.
  * @module
  */
 
@@ -13,19 +15,19 @@ interface Holder {
   readonly name: string;
 }
 
-/** Returns the number of the write that a node has of a key; `undefined` if the key is not there. */
+/** Returns the number of the write that a node has of a key; `undefined` if it has none. */
 export type ReadWrite<Node> = (node: Node, key: string) => number | undefined;
 
 interface Key<Node> {
   readonly kinds: ("set" | "delete")[];
-  /** The last write that was acknowledged, and who has it or a later one. */
+  /** The last acknowledged write, and the processes that have it or a later one. */
   claim: { readonly write: number; readonly holders: ReadonlySet<Node> } | undefined;
 }
 
 export class WriteLedger<Node extends Holder> {
   readonly #keys = new Map<string, Key<Node>>();
   readonly #read: ReadWrite<Node>;
-  /** How often a node was compared with what it should have. */
+  /** Number of comparisons. */
   looks = 0;
 
   constructor(read: ReadWrite<Node>) {
@@ -39,12 +41,18 @@ export class WriteLedger<Node extends Holder> {
     return known.kinds.push(kind) - 1;
   }
 
+  /** Whether a process has the last write that has begun, so that its next write must replace all before. */
+  isUpToDate(node: Node, key: string): boolean {
+    const last = (this.#keys.get(key)?.kinds.length ?? 0) - 1;
+    return this.#read(node, key) === (last < 0 ? undefined : last);
+  }
+
   acknowledged(key: string, write: number, writer: Node): void {
     const known = this.#keys.get(key);
     if (known !== undefined) known.claim = { write, holders: new Set([writer]) };
   }
 
-  /** @throws Error for a write that a running process had and has no more */
+  /** @throws Error if a running process no longer has a write that it had */
   look(running: readonly Node[]): void {
     for (const [name, key] of this.#keys) {
       const { claim } = key;
@@ -58,7 +66,7 @@ export class WriteLedger<Node extends Holder> {
     }
   }
 
-  /** @throws Error for a write that not all of them have */
+  /** @throws Error if one of them lacks a write */
   check(running: readonly Node[]): void {
     this.look(running);
     for (const [name, key] of this.#keys) {
@@ -69,7 +77,7 @@ export class WriteLedger<Node extends Holder> {
     }
   }
 
-  /** A key that is not there may be deleted by a later write, or have never arrived. */
+  /** A missing key may have been deleted by a later write, or may never have arrived. */
   #viewOf(
     node: Node,
     name: string,

@@ -1,5 +1,6 @@
 import { threadId } from "node:worker_threads";
 import { expect, test } from "vitest";
+import { tellPart } from "./parts.ts";
 import { orderOf, runJobs } from "./pool.ts";
 import type { Work } from "./pool.ts";
 import square from "./test/square.mjs";
@@ -37,6 +38,20 @@ test("of the last jobs the dearest begin first, so that nobody waits for a long 
   expect(order.slice(744)).toEqual(many.slice(744).toReversed());
   const results = await runJobs(work, JOBS, { workers: 2, costOf });
   expect(results.map((result) => result?.square)).toEqual([1, 4, 9, 16, 25, 36, 49, 64]);
+});
+
+test("long jobs say how far they are, and take that back at their end", async () => {
+  const halfway: Work<number, number> = {
+    module: work.module,
+    run: (job) => {
+      tellPart(0.5);
+      tellPart(0);
+      return job;
+    },
+  };
+  const changes: number[] = [];
+  await runJobs(halfway, [1], { workers: 1, onPart: (change) => changes.push(change) });
+  expect(changes).toEqual([0.5, -0.5]);
 });
 
 test("a job that throws fails the whole, with its error", async () => {

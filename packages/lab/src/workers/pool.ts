@@ -1,20 +1,22 @@
 /**
- * Jobs spread over worker threads.
+ * Distributes jobs over worker threads.
  *
  *     jobs ──▶ thread 1  job ─▶ result ┐
  *              thread 2  job ─▶ result ├──▶ onResult, as they come; at the end all, in the order of the jobs
  *              …                       ┘
  *
- * A job is plain data, and so is its result. Each job is a pure function of what it is given, so that the results
- * do not depend on how many threads there are. Threads need compiled modules: from TypeScript sources, as in tests,
- * jobs run one after the other in this thread.
+ * A job and its result are plain data. Each job is a pure function, so the results do not depend on
+ * the number of threads. Threads need compiled modules: from TypeScript sources, as in tests, jobs
+ * run one after the other in this thread.
  * @module
  */
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { Piscina } from "piscina";
+import { hearParts } from "./parts.ts";
+import type { PartListener, PartMessage } from "./parts.ts";
 
-/** What is done with each job. */
+/** The function that runs a job. */
 export interface Work<Job, Result> {
   /** The URL of a module whose default export is `run`. */
   readonly module: string;
@@ -22,16 +24,18 @@ export interface Work<Job, Result> {
 }
 
 export interface PoolOptions<Job, Result> {
-  /** Threads; 1 is this one. @default as many as the machine has cores */
+  /** Number of threads; with 1, jobs run in this one. @default as many as the machine has cores */
   readonly workers?: number | undefined;
-  /** Once aborted, no further job begins and those that run are given up. */
+  /** After an abort, no further job begins, and the running ones are given up. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * What a job costs, in any unit: of the last ones (256) the dearest begin first, so that no thread is left alone with a long
-   * one at the end. @default all the same
+   * The cost of a job, in any unit. Of the last 256 jobs, expensive ones begin first, so that no
+   * thread is left alone with a long one at the end. @default all the same
    */
   readonly costOf?: ((job: Job) => number) | undefined;
   readonly onResult?: ((result: Result, job: Job, index: number) => void) | undefined;
+  /** The parts of running jobs that are done have changed by this. */
+  readonly onPart?: PartListener | undefined;
 }
 
 /**
@@ -43,28 +47,37 @@ export function moduleBeside(url: string, name: string): string {
   return new URL(`./${name}${url.endsWith(".ts") ? ".ts" : ".js"}`, url).href;
 }
 
-/** So many of the last jobs are put in order: to look at all would take its time, too. */
+/** Number of last jobs that are sorted. Sorting all would take too long. */
 const SORTED_JOBS = 256;
 
 /**
- * Does all jobs.
- * @returns the results in the order of the jobs; `undefined` for those that an abort has left undone
- * @throws what the first job to fail has thrown
+ * Runs all jobs.
+ * @returns the results in the order of the jobs; `undefined` for those that an abort has left out
+ * @throws the error of the first job that fails
  */
 export async function runJobs<Job, Result>(
   work: Work<Job, Result>,
   jobs: readonly Job[],
   options: PoolOptions<Job, Result> = {},
 ): Promise<(Result | undefined)[]> {
-  const { workers = availableParallelism(), signal, costOf, onResult } = options;
+  const { workers = availableParallelism(), signal, costOf, onResult, onPart } = options;
   const results: (Result | undefined)[] = jobs.map(() => undefined);
   const done = (result: Result, index: number): void => {
     results[index] = result;
     onResult?.(result, jobs[index] as Job, index);
   };
   const threads = work.module.endsWith(".ts") ? 1 : Math.min(workers, jobs.length);
-  if (threads > 1) await runOnThreads(work, jobs, orderOf(jobs, costOf), threads, signal, done);
-  else await runHere(work, jobs, signal, done);
+  if (threads > 1) {
+    const order = orderOf(jobs, costOf);
+    await runOnThreads(work, jobs, { order, threads, signal, done, onPart });
+    return results;
+  }
+  hearParts(onPart);
+  try {
+    await runHere(work, jobs, signal, done);
+  } finally {
+    hearParts(undefined);
+  }
   return results;
 }
 
@@ -77,7 +90,7 @@ async function runHere<Job, Result>(
   for (const [index, job] of jobs.entries()) {
     if (signal?.aborted === true) return;
     done(await work.run(job), index);
-    // Signals and output have their turn.
+    // Lets signals and output be handled.
     await new Promise((resolve) => setImmediate(resolve));
   }
 }
@@ -95,22 +108,29 @@ export function orderOf<Job>(
   return [...order.slice(0, first), ...last.map(({ index }) => index)];
 }
 
+interface ThreadOptions<Result> {
+  readonly order: readonly number[];
+  readonly threads: number;
+  readonly signal: AbortSignal | undefined;
+  readonly done: (result: Result, index: number) => void;
+  readonly onPart: PartListener | undefined;
+}
+
 async function runOnThreads<Job, Result>(
   work: Work<Job, Result>,
   jobs: readonly Job[],
-  order: readonly number[],
-  threads: number,
-  signal: AbortSignal | undefined,
-  done: (result: Result, index: number) => void,
+  { order, threads, signal, done, onPart }: ThreadOptions<Result>,
 ): Promise<void> {
   const pool = new Piscina<Job, Result>({
     filename: fileURLToPath(work.module),
     minThreads: threads,
     maxThreads: threads,
   });
+  pool.on("message", ({ part, simulated }: PartMessage) => onPart?.(part, simulated));
   let next = 0;
   const isAborted = (): boolean => signal?.aborted === true;
-  // One lane for each thread, so that no more jobs are handed over than run: an abort has little to take back.
+  // One loop for each thread, so that no more jobs are sent than run. An abort then has little to
+  // take back.
   const lane = async (): Promise<void> => {
     while (next < jobs.length && !isAborted()) {
       const index = order[next++] as number;

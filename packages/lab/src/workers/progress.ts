@@ -1,20 +1,26 @@
 /**
- * How far a long command is, on a terminal; and Ctrl-C, which ends it with what was done so far.
+ * Shows the progress of a long command in a terminal. Ctrl-C ends the command with the results so
+ * far.
  * @module
  */
 import type { Terminal } from "@hearsay/terminal";
+import type { PartListener, Simulated } from "./parts.ts";
 
 export interface Progress {
   readonly signal: AbortSignal;
-  /** One more is done. */
+  /** One more job is done. */
   step(): void;
-  /** So many more are to come. */
+  /** Adds so many jobs. */
   expect(count: number): void;
+  /** The parts of running jobs that are done have changed by this, or simulations have gone on. */
+  readonly part: PartListener;
+  /** Writes results to the standard output, above the progress. */
+  print(text: string): void;
 }
 
 /**
  * Runs `work`, shows its progress, and aborts its signal at SIGINT.
- * @param shows whether progress is shown @default on a terminal
+ * @param shows whether progress is shown @default in a terminal
  */
 export async function withProgress<T>(
   terminal: Terminal,
@@ -27,8 +33,18 @@ export async function withProgress<T>(
   const interrupt = (): void => controller.abort();
   let done = 0;
   let all = 0;
+  /** Of the jobs that run. */
+  let parts = 0;
+  let simulated: Simulated = { ms: 0, rounds: 0, leastLeftMs: 0 };
+  const began = performance.now();
+  /** When `done` or `parts` last changed. */
+  let changedAt = began;
   const show = (): void => {
-    if (shows) stderr.write(`\r[${bar(done, all)}] ${done} of ${all} ${what} `);
+    if (!shows) return;
+    const sinceMs = performance.now() - changedAt;
+    const left = timeLeft(done + parts, all, changedAt - began, sinceMs);
+    const far = parts < 1e-6 ? simulatedText(simulated, left === "") : "";
+    stderr.write(`\r[${bar(done + parts, all)}] ${done} of ${all} ${what}${left}${far}\u001b[K`);
   };
   process.once("SIGINT", interrupt);
   try {
@@ -36,10 +52,30 @@ export async function withProgress<T>(
       signal: controller.signal,
       step: () => {
         done++;
+        simulated = { ...simulated, leastLeftMs: 0 };
+        changedAt = performance.now();
         show();
       },
       expect: (count) => {
         all += count;
+        show();
+      },
+      part: (change, more) => {
+        parts = Math.max(0, parts + change);
+        if (change !== 0) changedAt = performance.now();
+        if (more !== undefined) {
+          const { leastLeftMs } = more;
+          simulated = {
+            ms: simulated.ms + more.ms,
+            rounds: simulated.rounds + more.rounds,
+            leastLeftMs,
+          };
+        }
+        show();
+      },
+      print: (text) => {
+        if (shows) stderr.write("\r\u001b[K");
+        terminal.stdout.write(text);
         show();
       },
     });
@@ -49,9 +85,43 @@ export async function withProgress<T>(
   }
 }
 
+/** Ms before which there is no estimate. */
+const FEW_MS = 2000;
+
+/**
+ * `, about 3 min left`, estimated from the jobs that are done.
+ * @param passedMs the time that they took
+ * @param sinceMs the time since then
+ */
+export function timeLeft(done: number, all: number, passedMs: number, sinceMs = 0): string {
+  if (done === 0 || done >= all || passedMs < FEW_MS) return "";
+  const leftMs = (passedMs / done) * (all - done) - sinceMs;
+  return leftMs <= 0 ? "" : `, about ${timeText(leftMs)} left`;
+}
+
+/**
+ * `, 12.0 rounds simulated`, where the end is not known, or `, 90 s simulated, at least 20 s left`.
+ * @param withLeft whether the least time left is said
+ */
+export function simulatedText({ ms, rounds, leastLeftMs }: Simulated, withLeft: boolean): string {
+  if (ms === 0 && rounds === 0) return "";
+  const virtual = ms < 10_000 ? `${(ms / 1000).toFixed(1)} s` : timeText(ms);
+  const far = rounds > 0 ? `${rounds.toFixed(rounds < 100 ? 1 : 0)} rounds` : virtual;
+  const left = withLeft && leastLeftMs > 0 ? `, at least ${timeText(leastLeftMs)} left` : "";
+  return `, ${far} simulated${left}`;
+}
+
+function timeText(ms: number): string {
+  const seconds = Math.ceil(ms / 1000);
+  if (seconds < 100) return `${seconds} s`;
+  const minutes = Math.round(seconds / 60);
+  return minutes < 100 ? `${minutes} min` : `${Math.round(minutes / 60)} h`;
+}
+
 const BAR = 24;
 
-function bar(done: number, all: number): string {
-  const full = all === 0 ? 0 : Math.floor((BAR * done) / all);
+/** The share that is done, as a bar of signs. */
+export function bar(done: number, all: number): string {
+  const full = all === 0 ? 0 : Math.min(BAR, Math.floor((BAR * done) / all));
   return "#".repeat(full) + "-".repeat(BAR - full);
 }

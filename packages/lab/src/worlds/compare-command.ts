@@ -1,5 +1,5 @@
 /**
- * `hearsay sim compare`: one story on loopback sockets and in the simulator.
+ * `hearsay sim compare`: runs one story on loopback sockets and in the simulator.
  * @module
  */
 import { EXIT } from "@hearsay/terminal";
@@ -28,9 +28,14 @@ export async function runCompareCommand(flags: CompareFlags, terminal: Terminal)
   const { n, seconds, runs, seed, json, markdown } = flags;
   const story = storyOf(n, seconds);
   const simulated = Array.from({ length: runs }, (_, i) => tellVirtually(story, seed + i));
-  const real = await withProgress(terminal, "tellings", ({ signal, expect }) => {
-    expect(1);
-    return tellReally(story, signal);
+  const real = await withProgress(terminal, "seconds", async ({ signal, step, expect }) => {
+    expect(Math.ceil(seconds));
+    const timer = setInterval(step, 1000);
+    try {
+      return await tellReally(story, signal);
+    } finally {
+      clearInterval(timer);
+    }
   });
   if (real === undefined) {
     terminal.stderr.write("hearsay: stopped before the end: there is nothing to compare\n");

@@ -1,5 +1,5 @@
 /**
- * Both tellings side by side: how far is what really happened from what the simulator says?
+ * Compares the results of sockets with those of the simulator.
  * @module
  */
 import { summary } from "../figures/statistics.ts";
@@ -11,17 +11,17 @@ export interface Comparison {
   readonly seconds: number;
   /** Runs of the simulator, each with a seed of its own. */
   readonly runs: number;
-  /** How late the process with the sockets was, in 99 of 100 looks at most. */
+  /** Lateness of the process with the sockets, at the 99th percentile. */
   readonly lateMs: number;
   readonly rows: readonly ComparisonRow[];
 }
 
 export interface ComparisonRow {
   readonly what: string;
-  /** Counts can be compared by their ratio; times of a single crash are chance. */
+  /** Counters are compared by their ratio. The times of a single crash depend on chance. */
   readonly kind: "count" | "bytes" | "seconds";
   readonly real: number;
-  /** Mean over the simulator's runs, and how much one run differs from another. */
+  /** Mean of the simulator's runs, and their standard deviation. */
   readonly simulated: number;
   readonly deviation: number;
 }
@@ -55,8 +55,8 @@ export function compare(
       row("bytes in datagrams", "bytes", ({ packetBytes }) => perNode(packetBytes)),
       row("bytes on streams", "bytes", ({ streamBytes }) => perNode(streamBytes)),
       row("crash to the first declaration", "seconds", ({ firstMs }) => mean(firstMs)),
-      row("crash until all have heard", "seconds", ({ fullMs }) => mean(fullMs)),
-      row("leave until all have heard", "seconds", ({ leftMs }) => mean(leftMs)),
+      row("crash until all know", "seconds", ({ fullMs }) => mean(fullMs)),
+      row("leave until all know", "seconds", ({ leftMs }) => mean(leftMs)),
     ],
   };
 }

@@ -20,15 +20,15 @@ import { Notices } from "./story.ts";
 import type { Step, Story, Telling } from "./story.ts";
 
 const BIND = "127.0.0.1:0";
-/** How often the loop is asked whether it is late, in ms. */
+/** Ms between two measurements of the event loop's lateness. */
 const LATENESS_RESOLUTION_MS = 20;
-/** Of the histogram of lateness. */
+/** The percentile of the lateness that is reported. */
 const HIGH_PERCENTILE = 99;
 const NS_PER_MS = 1e6;
 
-/** The story, and how late the process was with what it had to do: on a busy machine nothing is comparable. */
+/** The results, and how late the process was. On a busy machine, nothing can be compared. */
 export interface RealTelling extends Telling {
-  /** In 99 of 100 looks the loop was no later than this. */
+  /** The event loop's lateness at the 99th percentile. */
   readonly lateMs: number;
 }
 
@@ -51,7 +51,7 @@ export async function tellReally(
       name: step.node,
       bind: BIND,
       transport: new MeteredTransport(meter, step.node),
-      // What the simulated ones have not: the letter of each protocol is in every news of a member.
+      // Protocols that the simulated nodes lack. Their letters are in every news of a member.
       topics: false,
       maps: false,
       state: false,
@@ -65,7 +65,7 @@ export async function tellReally(
     const first = nodes.get("n0");
     if (step.act === "join" && first !== undefined) await node.join(first.address);
   };
-  /** What was begun and not waited for: the story goes on meanwhile. */
+  /** Operations that the story does not wait for. */
   const begun: Promise<void>[] = [];
   try {
     for (const step of story.steps) {
@@ -87,7 +87,7 @@ export async function tellReally(
   return signal.aborted ? undefined : { ...counts, ...notices.times, lateMs };
 }
 
-/** UDP and TCP, and everything that is sent on them counted. */
+/** UDP and TCP, with counters for everything that is sent. */
 class MeteredTransport implements Transport {
   readonly #inner: Transport = udpTcp({ bind: BIND });
   readonly #envelope = new PlainEnvelope(crc32);

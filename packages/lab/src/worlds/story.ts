@@ -1,5 +1,5 @@
 /**
- * One story for two worlds: who starts, joins, crashes and leaves, and when.
+ * One story for sockets and for the simulator: when nodes start, join, crash and leave.
  *
  *     0 s      n0 starts; the others follow it, four in a second
  *     20 %     a member crashes; a second one at 45 %
@@ -22,7 +22,7 @@ export interface Step {
   readonly node: string;
 }
 
-/** What one world has counted while the story was told. */
+/** Counters of one run of the story. */
 export interface Telling {
   /** Messages in packets, by type. */
   readonly messages: Readonly<Record<string, number>>;
@@ -51,7 +51,7 @@ export function storyOf(n: number, seconds: number): Story {
   return { n, seconds, steps: steps.toSorted((a, b) => a.atMs - b.atMs) };
 }
 
-/** Hears who tells what of whom, and finds the times. */
+/** Receives all events, and finds the times. */
 export class Notices {
   readonly #crashes = new Map<string, { at: number; heard: number[] }>();
   readonly #leaves = new Map<string, { at: number; heard: number[] }>();

@@ -9,7 +9,7 @@ import { Meter } from "../experiments/meter.ts";
 import { Notices } from "./story.ts";
 import type { Story, Telling } from "./story.ts";
 
-/** From one socket of a machine to another. */
+/** Latency between two sockets of one machine. */
 const LOOPBACK_MS = [0.05, 0.5] as const;
 
 export function tellVirtually(story: Story, seed: number): Telling {
@@ -21,7 +21,7 @@ export function tellVirtually(story: Story, seed: number): Telling {
     peers: "each",
     keepEvents: false,
     envelopes: (node) => meter.envelopes(node),
-    // What else a node of createNode has on board; its capability is in every news of a member.
+    // The other protocols of a `createNode` node. Their letters are in every news of a member.
     tenants: ({ name, epochSeconds, peers }) => [
       new Messaging({ name, epoch: epochSeconds, peers }),
     ],

@@ -1,21 +1,21 @@
 /**
  * The agent's HTTP API from the page that it serves. Addresses are relative, so that the page works below a path.
  *
- * Where the API has a token, the page asks for it and keeps it for its tab, never in an address.
+ * If the API requires a token, the page asks for it and keeps it until the tab is closed, never in an address.
  * @module
  */
 
 const TOKEN = "hearsay-token";
 
-/** The agent refuses what has no token, or another one. */
+/** The agent refused a request because its token is missing or wrong. */
 export class TokenNeeded extends Error {
   override readonly name = "TokenNeeded";
 }
 
-/** Where `v1/` is: in the demo, each agent has a place of its own. */
+/** The path before `v1/`. In the demo, each agent has its own. */
 let agentPath = "";
 
-/** From now on another agent of the demo is asked. */
+/** Sends all further requests to another agent of the demo. */
 export function askAgent(name: string): void {
   agentPath = `as/${encodeURIComponent(name)}/`;
 }
@@ -28,7 +28,7 @@ export function hasToken(): boolean {
   return sessionStorage.getItem(TOKEN) !== null;
 }
 
-/** @throws TokenNeeded, or an Error with the words of the agent */
+/** @throws TokenNeeded, or an Error with the agent's message */
 export async function ask(path: string, init: RequestInit = {}): Promise<Response> {
   const token = sessionStorage.getItem(TOKEN);
   const headers = token === null ? {} : { authorization: `Bearer ${token}` };
@@ -48,7 +48,7 @@ async function complaint(response: Response): Promise<string> {
   try {
     return (JSON.parse(text) as { error: { message: string } }).error.message;
   } catch {
-    // A proxy has its own words, mostly a page.
+    // The answer is not JSON: it comes from a proxy, which mostly sends a page.
     return `the answer has status ${response.status}`;
   }
 }

@@ -7,7 +7,7 @@ import type { HistoryJson } from "../../../agent/src/http/history-routes.ts";
 import type { MemberJson } from "../../../agent/src/http/member-json.ts";
 import { isTold } from "./event-entry.ts";
 
-/** Events that are shown. */
+/** Number of events that the page shows. */
 const LATEST = 10;
 
 type MemberEvent = Extract<EventJson, { readonly member: unknown }>;
@@ -17,7 +17,7 @@ export class Cluster {
   /** Newest first. */
   latest: readonly EventJson[] = [];
   history: HistoryJson | undefined;
-  /** The clock of the agent less ours: its times are compared with its own. */
+  /** The agent's clock minus the browser's. Times of the agent are compared with the agent's clock. */
   #skewMs = 0;
 
   get now(): number {
@@ -26,7 +26,7 @@ export class Cluster {
 
   take(event: EventJson): void {
     if (event.type === "members") {
-      // It has just been made, so its time is the agent's present.
+      // The agent has just made this event, so its time is the agent's present time.
       this.#skewMs = Date.parse(event.at) - Date.now();
       const gone = [...this.members.values()].filter(isGone);
       this.members.clear();
@@ -37,7 +37,7 @@ export class Cluster {
     if (isTold(event)) this.latest = [event, ...this.latest].slice(0, LATEST);
   }
 
-  /** All members, those included that are gone. */
+  /** All members, including dead members and those that left. */
   takeMembers(members: readonly MemberJson[]): void {
     this.members.clear();
     for (const member of members) this.members.set(member.name, member);

@@ -1,16 +1,18 @@
 /**
- * The dashboard: how the cluster is in one sentence, then its day, its members, and what to do.
+ * The dashboard: the state of the cluster in one sentence, its last 24 hours, its members, and what to do.
  *
  *     LiveCluster ──▶ sentence, strip, tiles, latest events
  *     the agent, when asked ──▶ the story of a member, warnings, shared data
  *
  * @module
  */
+import { Fragment } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { clusterSentence } from "../parts/cluster-sentence.ts";
+import { clusterSentence, viewSentence } from "../parts/cluster-sentence.ts";
 import type { ClusterSentence } from "../parts/cluster-sentence.ts";
 import { clockTime, duration } from "../parts/duration.ts";
 import { TimeLine } from "../parts/time-line.tsx";
+import { Unbroken } from "../parts/unbroken.tsx";
 import { askAgent } from "./api.ts";
 import { DemoBar, NodeButtons, useDemo } from "./demo-controls.tsx";
 import { DayStrip } from "./day-strip.tsx";
@@ -19,6 +21,8 @@ import type { FeedState } from "./event-feed.ts";
 import { LiveCluster } from "./live-cluster.ts";
 import { MemberStory } from "./member-story.tsx";
 import { Members } from "./members.tsx";
+import { membersIn, useOtherView } from "./other-view.ts";
+import type { OtherView } from "./other-view.ts";
 import { OtherViews } from "./other-views.tsx";
 import { SharedData } from "./shared-data.tsx";
 import { TokenForm } from "./token-form.tsx";
@@ -27,6 +31,7 @@ import { Warnings } from "./warnings.tsx";
 export function Dashboard() {
   const { cluster, feed, state, observer, seenAt } = useCluster();
   const [open, setOpen] = useState<string>();
+  const [other, showView] = useOtherView();
   const demo = useDemo();
   const opener = useRef<Element | null>(null);
   const { now } = cluster;
@@ -46,24 +51,41 @@ export function Dashboard() {
   if (state === "locked") return <TokenForm onToken={() => feed.open()} />;
   if (observer === undefined) return <Waiting state={state} />;
   const isLive = state === "live";
+  const seen = other?.alive && membersIn(other.alive, members);
+  const shown =
+    seen === undefined || other === undefined ? sentence : viewSentence(other.name, seen);
   const trouble = members
     .filter((member) => member.state === "suspect" || member.state === "dead")
     .map((member) => `${member.name} ${member.state}`)
     .join("\n");
+  const latest = (
+    <section key="latest">
+      <h2>Latest events</h2>
+      {cluster.latest.length === 0 && <p class="soft">Nothing has happened yet.</p>}
+      <TimeLine now={now} entries={cluster.latest.map(eventEntry)} />
+    </section>
+  );
+  const checks = (
+    <Fragment key="checks">
+      <Warnings trouble={trouble} />
+      <OtherViews observer={observer} members={members} trouble={trouble} />
+    </Fragment>
+  );
   return (
     <main
       class={isLive ? "" : "is-stale"}
       onKeyDown={(event) => event.key === "Escape" && open !== undefined && close()}
     >
       <header>
-        <h1 class={isLive ? sentence.tone : "suspect"}>
-          <b>{isLive ? sentence.main : `${observer} does not answer`}</b>
-          {isLive && sentence.detail !== "" ? `: ${sentence.detail}.` : "."}
+        <h1 class={isLive ? shown.tone : "suspect"}>
+          <b>{isLive ? shown.main : `${observer} does not answer`}</b>
+          {isLive && shown.detail !== "" ? <Unbroken text={`: ${shown.detail}.`} /> : "."}
         </h1>
         <p class="aloud" role="status">
           {title}
         </p>
-        <p class={`feed ${state}`}>
+        {other && <ViewLine view={other} observer={observer} onBack={() => showView(undefined)} />}
+        <p class={`feed ${state}`} hidden={other !== undefined && isLive}>
           {isLive
             ? `Live, as seen by ${observer}`
             : `Trying again for ${duration(now - seenAt)}. Below is what it saw at ${clockTime(seenAt, now)}.`}
@@ -87,7 +109,9 @@ export function Dashboard() {
         />
       )}
       <Members
-        {...{ members, now, open }}
+        {...{ now, open }}
+        members={seen ?? members}
+        isOtherView={seen !== undefined}
         onOpen={(name) => {
           opener.current = document.activeElement;
           setOpen(name === open ? undefined : name);
@@ -97,18 +121,39 @@ export function Dashboard() {
         {open !== undefined && (
           <MemberStory name={open} member={cluster.members.get(open)} now={now} onClose={close}>
             {demo && <NodeButtons demo={demo} name={open} />}
+            {!demo && cluster.members.get(open)?.state === "alive" && open !== observer && (
+              <p>
+                <button type="button" class="link" onClick={() => showView(open)}>
+                  See the cluster as {open} does
+                </button>
+              </p>
+            )}
           </MemberStory>
         )}
-        <Warnings trouble={trouble} />
-        <OtherViews observer={observer} members={members} trouble={trouble} />
-        <section>
-          <h2>Latest events</h2>
-          {cluster.latest.length === 0 && <p class="soft">Nothing has happened yet.</p>}
-          <TimeLine now={now} entries={cluster.latest.map(eventEntry)} />
-        </section>
+        {trouble === "" ? [latest, checks] : [checks, latest]}
         <SharedData isLive={isLive} />
       </aside>
     </main>
+  );
+}
+
+interface ViewLineProps {
+  readonly view: OtherView;
+  readonly observer: string;
+  onBack(): void;
+}
+
+function ViewLine({ view: { name, alive, seenAt, failure }, observer, onBack }: ViewLineProps) {
+  const words =
+    alive === undefined ? `Asking ${name} …` : `As seen by ${name} at ${clockTime(seenAt, seenAt)}`;
+  return (
+    <p class={failure === undefined ? "feed" : "feed stale"}>
+      {failure === undefined ? words : `${name} does not answer: ${failure}`}
+      {" · "}
+      <button type="button" class="link" onClick={onBack}>
+        back to {observer}
+      </button>
+    </p>
   );
 }
 
@@ -129,7 +174,7 @@ function titleOf(state: FeedState, { short }: ClusterSentence, observer?: string
   return state === "live" ? `${short} · ${observer}` : `No answer from ${observer}`;
 }
 
-/** Renders anew for what comes, at most once a frame, and every second, since times pass. */
+/** Renders again for new data, at most once a frame, and every second, because times change. */
 function useCluster(): LiveCluster {
   const [live] = useState(() => new LiveCluster());
   const [, setFrame] = useState(0);

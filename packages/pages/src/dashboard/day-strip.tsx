@@ -1,71 +1,85 @@
 /**
- * How many members there were in the last 24 hours, as a strip: deaths are marked.
+ * The number of members in the last 24 hours. Deaths are marked.
  * @module
  */
 import type { HistoryJson } from "../../../agent/src/http/history-routes.ts";
 import { duration } from "../parts/duration.ts";
+import { Plot } from "../parts/plot.tsx";
 
 const DAY_MS = 24 * 3_600_000;
-/** Shown of an agent that has just started. */
-const LEAST_MS = 30_000;
-const [WIDTH, HEIGHT] = [1000, 56];
+/** The shortest time that the strip shows, for an agent that has just started. */
+const LEAST_MS = 5000;
+/** With more members than this, the axis does not begin at 0, so that one member more or less is seen. */
+const FEW = 20;
 
-/** Below this, the scale has seconds. */
+/** For a shorter time than this, the scale shows seconds. */
 const SHORT_MS = 600_000;
 const minutes = new Intl.DateTimeFormat(undefined, { timeStyle: "short", hourCycle: "h23" });
 const seconds = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
 
 export interface DayStripProps {
   readonly history: HistoryJson;
-  /** Alive or suspect. */
+  /** Number of members that are alive or suspect. */
   readonly members: number;
   readonly now: number;
 }
 
 export function DayStrip({ history, members, now }: DayStripProps) {
+  const { changes } = history;
   const known = now - Date.parse(history.since);
   const span = Math.min(DAY_MS, Math.max(LEAST_MS, known));
   const from = now - span;
-  const inSpan = history.changes.filter(({ at }) => Date.parse(at) >= from);
-  const sum = (key: "joined" | "died" | "left"): number =>
-    inSpan.reduce((total, change) => total + change[key], 0);
-  const most = Math.max(members, ...history.changes.map((change) => change.members));
-  const x = (at: number): number => Math.max(0, ((at - from) / span) * WIDTH);
-  const y = (count: number): number => HEIGHT - (count / most) * (HEIGHT - 6);
-  const steps = history.changes.map(
-    (change) => `H${x(Date.parse(change.at))}V${y(change.members)}`,
-  );
-  const first = history.changes[0];
-  const begin =
+  const inSpan = changes.filter(({ at }) => Date.parse(at) >= from);
+  const counts = (["joined", "left", "died"] as const)
+    .map((key) => [inSpan.reduce((total, change) => total + change[key], 0), key] as const)
+    .filter(([count]) => count > 0)
+    .map(([count, key]) => `${count} ${key}`);
+  const [first] = changes;
+  const atFirst =
     first === undefined ? members : first.members - first.joined + first.died + first.left;
-  const start = x(Date.parse(history.since));
-  const line = `M${start} ${y(begin)}${steps.join("")}V${y(members)}H${WIDTH}`;
+  const values = [atFirst, ...changes.map((change) => change.members), members];
+  const times = [
+    Math.min(Date.parse(history.since), Date.parse(first?.at ?? history.since)),
+    ...changes.map(({ at }) => Date.parse(at)),
+    now,
+  ];
   const scale = span < SHORT_MS ? seconds : minutes;
-  const isDay = known >= DAY_MS;
-  const what = isDay ? "last 24 hours" : `since the agent started, ${duration(known)} ago`;
+  const what =
+    known >= DAY_MS ? "last 24 hours" : `since the agent started, ${duration(known)} ago`;
   return (
     <section class="day">
       <h2>
-        Members, {what}{" "}
-        <span>
-          · {sum("joined")} joined, {sum("left")} left, {sum("died")} died
-        </span>
+        Members, {what} {counts.length > 0 && <span>· {counts.join(", ")}</span>}
       </h2>
-      <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" aria-hidden="true">
-        <path class="area" d={`${line}V${HEIGHT}H${start}Z`} />
-        <path class="line" d={line} />
-        {inSpan
-          .filter(({ died }) => died > 0)
-          .map(({ at }) => (
-            <path key={at} class="death" d={`M${x(Date.parse(at))} 2V${HEIGHT}`} />
-          ))}
-      </svg>
-      <div class="scale" aria-hidden="true">
-        {[0, 0.25, 0.5, 0.75].map((part) => (
-          <span key={part}>{scale.format(from + part * span)}</span>
-        ))}
-        <span>now: {members}</span>
-      </div>
+      <Plot
+        label={`${members} members now, from ${Math.min(...values)} to ${Math.max(...values)} before`}
+        x={times.map((time) => time / 1000)}
+        lines={[
+          {
+            name: "members",
+            values,
+            colour: "soft",
+            fill: "calm",
+            shape: "steps",
+            text: (value) => `${value} ${value === 1 ? "member" : "members"}`,
+          },
+        ]}
+        range={rangeOf(values)}
+        from={from / 1000}
+        to={now / 1000}
+        height={84}
+        hasTimes
+        marks={inSpan.filter(({ died }) => died > 0).map(({ at }) => Date.parse(at) / 1000)}
+        xText={(x) => scale.format(x * 1000)}
+      />
     </section>
   );
+}
+
+/** From 0 for few members; otherwise the values with as much again below them. */
+function rangeOf(values: readonly number[]): [least: number, most: number] {
+  const [least, most] = [Math.min(...values), Math.max(...values)];
+  const margin = Math.max(1, Math.ceil((most - least) / 8));
+  if (most <= FEW) return [0, most + margin];
+  return [Math.max(0, least - Math.max(5, most - least)), most + margin];
 }

@@ -16,11 +16,11 @@ export interface Demo {
   act(path: string): void;
 }
 
-/** `undefined` on the page of an agent. */
+/** The state of the demo, or `undefined` if this page belongs to a real agent. */
 export function useDemo(): Demo | undefined {
   const [state, setState] = useState<DemoJson>();
   const read = (path: string, method: string): void => {
-    // The demo has ended when it does not answer, and the feed says so.
+    // Without an answer, the demo has ended. The event feed shows that.
     askJson<DemoJson>(path, { method }).then(setState, () => {});
   };
   useEffect(() => {

@@ -17,7 +17,7 @@ type Told =
   | "udpBlocked"
   | "udpRestored";
 
-/** What became of a member, and how bad that is. */
+/** What happened to a member, and how serious that is. */
 const WORDS: Readonly<Record<Told, readonly [words: string, tone: Tone]>> = {
   join: ["joined", "well"],
   suspect: ["is under suspicion", "suspect"],
@@ -35,20 +35,42 @@ export function isTold(event: EventJson): boolean {
   return event.type === "trouble" || (event.type !== "update" && event.type in WORDS);
 }
 
+/** A line for the latest events. The page of a member shows how the agent learned of it. */
 export function eventEntry(event: EventJson): TimeLineEntry {
   const at = Date.parse(event.at);
   if (event.type === "trouble") return { at, tone: "dead", text: event.message };
   if (!("member" in event) || event.type === "probed")
     return { at, tone: "calm", text: event.type };
-  const [words, tone] = WORDS[event.type];
-  const detail = "reason" in event ? { detail: event.reason.text } : {};
+  const reason = "reason" in event ? event.reason : undefined;
+  const [words, tone] = wordsOf(event.type, reason?.type);
+  const detail = reason === undefined || event.type === "join" ? {} : { detail: reason.text };
   return { at, tone, text: `${event.member.name} ${words}`, ...detail };
 }
 
-/** The same of a member's own story, which does not repeat its name. */
-export function changeEntry(change: ExplanationJson["history"][number]): TimeLineEntry {
-  const [words, tone] = WORDS[change.type as Told] ?? [change.type, "calm"];
-  const own = words.replace(/^is /u, "");
-  const text = own.charAt(0).toUpperCase() + own.slice(1);
-  return { at: Date.parse(change.at), tone, text, detail: change.reason.text };
+/** Lines for the changes of one member, without its name, and for the probes and confirmations before them. */
+export function changeEntries(history: ExplanationJson["history"]): TimeLineEntry[] {
+  return history.flatMap(({ type, at, reason, steps }, i): TimeLineEntry[] => {
+    const [words, tone] = wordsOf(type, reason.type);
+    const own = type === "join" && i > 0 ? "came back" : words.replace(/^is /u, "");
+    const text = own.charAt(0).toUpperCase() + own.slice(1);
+    const change = { at: Date.parse(at), tone, text };
+    // The steps have all that the reason says.
+    const hasProbe = steps.some((step) => step.type === "probe");
+    return [
+      ...steps.map((step): TimeLineEntry => {
+        return {
+          at: step.at === null ? undefined : Date.parse(step.at),
+          tone: "calm",
+          detail: step.text,
+        };
+      }),
+      hasProbe ? change : { ...change, detail: reason.text },
+    ];
+  });
+}
+
+function wordsOf(type: string, reason: string | undefined): readonly [words: string, tone: Tone] {
+  // The agent corrects news about itself. This is no problem: others may only have had old news.
+  if (reason === "refuting") return ["corrected news about itself", "calm"];
+  return WORDS[type as Told] ?? [type, "calm"];
 }

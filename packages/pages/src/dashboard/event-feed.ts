@@ -14,7 +14,7 @@ export type FeedState = "connecting" | "live" | "stale" | "locked";
 export interface FeedNeeds {
   onEvent(event: EventJson): void;
   onState(state: FeedState): void;
-  /** Something has come, if only a sign of life. */
+  /** Data has arrived, or a comment which only shows that the connection lives. */
   onSign(): void;
 }
 
@@ -39,7 +39,7 @@ export class EventFeed {
     this.#request = undefined;
   }
 
-  /** Connects, in place of a connection that there may be. */
+  /** Connects, and closes an earlier connection. */
   open(): void {
     this.close();
     const request = new AbortController();
@@ -80,7 +80,7 @@ export class EventFeed {
     }
     if (this.#request !== request) return;
     clearTimeout(this.#timer);
-    // The end of a stream is a sign, too: the last one.
+    // The end of a stream also shows that the agent was alive until now.
     if (isLive && !isSilent) this.#needs.onSign();
     if (isLocked) return this.#needs.onState("locked");
     this.#needs.onState("stale");

@@ -5,16 +5,16 @@
 import type { MemberJson } from "../../../agent/src/http/member-json.ts";
 
 export interface Group {
-  /** The value of the tag; `undefined` for the members without it, or where there is one group. */
+  /** The value of the tag; `undefined` for members without this tag, or if there is only one group. */
   readonly value: string | undefined;
   readonly members: readonly MemberJson[];
 }
 
-/** What most people group by comes first. */
+/** Tags that most people group by, the most usual one first. */
 const USUAL = ["role", "service", "app", "zone", "dc", "region", "env"];
 const MOST_GROUPS = 20;
 
-/** All tags by which members can be told apart, the best one first. */
+/** All tags that distinguish members, the most useful one first. */
 export function groupingTags(members: readonly MemberJson[]): string[] {
   const values = new Map<string, Map<string, number>>();
   for (const { tags } of members) {

@@ -1,5 +1,5 @@
 /**
- * Keeps a `Cluster` as the agent sees it at present, and says when the page must be drawn anew.
+ * Keeps a `Cluster` as the agent sees it at present, and reports when the page must be drawn again.
  *
  *     v1/events ────────────────────────────────▶ Cluster ──▶ draw, at most once a frame
  *     v1/self, v1/members, v1/history ────────────┘           and every second, since times pass
@@ -17,7 +17,7 @@ import type { FeedState } from "./event-feed.ts";
 
 const REFRESH_MS = 60_000;
 const TICK_MS = 1000;
-/** Members come and go in swarms. */
+/** Wait before the history is read, because many members often join or leave at once. */
 const SOON_MS = 500;
 /** Events that change the history of the day. */
 const CHANGES: Readonly<Partial<Record<EventJson["type"], true>>> = {
@@ -44,15 +44,15 @@ export class LiveCluster {
     },
   });
   state: FeedState = "connecting";
-  /** The node of the agent; `undefined` before it has answered. */
+  /** The name of the agent's node; `undefined` before the first answer. */
   observer: string | undefined;
-  /** When something has last come, on the clock of the agent. */
+  /** When the agent last sent something, by its own clock. */
   seenAt: number = this.cluster.now;
   #isDrawing = false;
   #soon: ReturnType<typeof setTimeout> | undefined;
   #onDraw: () => void = () => {};
 
-  /** @returns a function that ends it */
+  /** @returns a function that stops the updates */
   run(onDraw: () => void): () => void {
     this.#onDraw = onDraw;
     this.feed.open();
@@ -83,7 +83,7 @@ export class LiveCluster {
   }
 
   #refresh(): void {
-    // Whether the agent answers is told by the events.
+    // The event feed already shows whether the agent answers.
     this.#read().catch(() => {});
   }
 

@@ -1,5 +1,5 @@
 /**
- * What is known of one member and why: `hearsay explain` as a page.
+ * The state of one member and its reasons: `hearsay explain` as a page.
  * @module
  */
 import type { ComponentChildren } from "preact";
@@ -8,16 +8,17 @@ import type { ExplanationJson } from "../../../agent/src/http/explain-json.ts";
 import type { MemberJson } from "../../../agent/src/http/member-json.ts";
 import { duration } from "../parts/duration.ts";
 import { TimeLine } from "../parts/time-line.tsx";
+import { Unbroken } from "../parts/unbroken.tsx";
 import { askJson } from "./api.ts";
-import { changeEntry } from "./event-entry.ts";
+import { changeEntries } from "./event-entry.ts";
 
 export interface MemberStoryProps {
   readonly name: string;
-  /** As the events tell of it; when it changes, the story is asked for again. */
+  /** From the events; when it changes, the page requests the history again. */
   readonly member: MemberJson | undefined;
   readonly now: number;
   onClose(): void;
-  /** Below the facts. */
+  /** Shown below the facts. */
   readonly children?: ComponentChildren;
 }
 
@@ -58,10 +59,14 @@ export function MemberStory({ name, member, now, onClose, children }: MemberStor
       >
         ×
       </button>
-      {known && <p class="soft">{facts(known, now)}</p>}
+      {known && (
+        <p class="soft">
+          <Unbroken text={facts(known, now)} />
+        </p>
+      )}
       {children}
       {failure !== undefined && <p role="alert">{failure}</p>}
-      {current && <TimeLine now={now} entries={current.history.map(changeEntry)} />}
+      {current && <TimeLine now={now} entries={changeEntries(current.history)} />}
       {current && <Suspicion story={current} now={now} />}
       {current && known?.state === "dead" && (
         <p class="cure">
@@ -98,7 +103,7 @@ function Suspicion({ story, now }: { story: ExplanationJson; now: number }) {
   );
 }
 
-/** A name as a word of a shell. */
+/** A name, quoted for a shell. */
 function quoted(name: string): string {
   return /^[\w.@:-]+$/u.test(name) && !name.startsWith("-")
     ? name

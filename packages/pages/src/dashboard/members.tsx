@@ -11,15 +11,19 @@ import type { Group } from "./grouping.ts";
 
 /** With more members than this, tiles are small squares. */
 const MOST_TILES = 60;
+/** With more members than this, suspect and dead ones are also shown above the others. */
+const MOST_AT_A_GLANCE = 24;
 
 export interface MembersProps {
   readonly members: readonly MemberJson[];
   readonly now: number;
   readonly open: string | undefined;
+  /** Whether the states come from another member, which does not report since when. */
+  readonly isOtherView: boolean;
   onOpen(name: string): void;
 }
 
-export function Members({ members, now, open, onOpen }: MembersProps) {
+export function Members({ members, now, open, isOtherView, onOpen }: MembersProps) {
   const [chosen, choose] = useState<string>();
   const [search, setSearch] = useState("");
   const [showsLeft, showLeft] = useState(false);
@@ -33,9 +37,10 @@ export function Members({ members, now, open, onOpen }: MembersProps) {
   const found = shown.filter(({ name, address }) =>
     `${name} ${address}`.toLowerCase().includes(wanted),
   );
-  const troubled = isSmall
-    ? found.filter(({ state }) => state === "suspect" || state === "dead")
-    : [];
+  const troubled =
+    shown.length > MOST_AT_A_GLANCE
+      ? found.filter(({ state }) => state === "suspect" || state === "dead")
+      : [];
   const asTiles = isSmall && wanted !== "" && found.length <= MOST_TILES;
   const groups = groupBy(found, tag);
   const names = [...troubled, ...groups.flatMap((group) => group.members)].map(({ name }) => name);
@@ -47,7 +52,7 @@ export function Members({ members, now, open, onOpen }: MembersProps) {
         const { name, state } = member;
         const isStop = name === stop && !hasStop;
         hasStop ||= isStop;
-        const words = stateWords(member, now);
+        const words = isOtherView ? otherWords(member) : stateWords(member, now);
         return (
           <Tile
             key={name}
@@ -93,7 +98,7 @@ export function Members({ members, now, open, onOpen }: MembersProps) {
       {groups.map((group) => (
         <section class="group" key={group.value ?? ""}>
           <h2>
-            {title(group, tag)} <span>· {groupWords(group)}</span>
+            {title(group, tag)} <span>· {groupWords(group, isOtherView)}</span>
           </h2>
           {tiles(group.members, isSmall && !asTiles)}
         </section>
@@ -120,27 +125,35 @@ function stateWords({ state, since }: MemberJson, now: number): string {
   return state === "left" ? `left ${time} ago` : `${state} for ${time}`;
 }
 
+/** The list of another member has only those that are alive. */
+function otherWords({ state }: MemberJson): string {
+  return state === "alive" ? "alive" : "not alive";
+}
+
 function title({ value }: Group, tag: string | undefined): string {
   if (tag === undefined) return "Members";
   return value === undefined ? `without ${tag}` : value || `empty ${tag}`;
 }
 
-function groupWords({ members }: Group): string {
+function groupWords({ members }: Group, isOtherView: boolean): string {
   const count = (state: MemberJson["state"]): number =>
     members.filter((member) => member.state === state).length;
   const parts = [
-    [count("dead"), "dead"],
+    [count("dead"), isOtherView ? "not alive" : "dead"],
     [count("suspect"), "under suspicion"],
     [count("left"), "left"],
-  ].flatMap(([some, words]) => (some === 0 ? [] : [`${some} ${words}`]));
+  ].filter(([some]) => some !== 0);
   if (parts.length === 0) {
     const { length } = members;
     return length > 2 ? `all ${length} alive` : length === 2 ? "both alive" : "alive";
   }
-  return `${parts.join(", ")} of ${members.length}`;
+  // 1 of 3 dead, 1 under suspicion
+  return parts
+    .map(([some, words], i) => `${some}${i === 0 ? ` of ${members.length}` : ""} ${words}`)
+    .join(", ");
 }
 
-/** To the next tile in the direction of the arrow, as it lies on the screen. */
+/** Moves the focus to the next tile on the screen in the direction of the arrow key. */
 function moveFocus(event: KeyboardEvent, grid: HTMLElement | null): void {
   const from = event.target;
   if (grid === null || !(from instanceof HTMLElement) || !from.matches(".tile")) return;

@@ -1,7 +1,8 @@
 /**
- * Whether other members see the same cluster. Shown are only the differences, in sentences.
+ * Shows in sentences where other members see another cluster than this agent.
  *
- * Members are asked when somebody is not well, and on demand. Each costs one exchange of member lists.
+ * The page asks other members if a member is suspect or dead, and on demand. Each request costs one exchange
+ * of member lists.
  * @module
  */
 import { useEffect, useState } from "preact/hooks";
@@ -10,9 +11,9 @@ import type { ViewJson } from "../../../agent/src/http/member-views.ts";
 import { askJson } from "./api.ts";
 import { differences } from "./view-differences.ts";
 
-/** Members asked at once; of more, those that are spread evenly over the list. */
+/** Number of members that the page asks. In larger clusters, these are spread evenly over the list. */
 const MOST_ASKED = 12;
-/** News needs a moment to reach everybody. */
+/** The page waits this long before it compares, because news needs a moment to reach all nodes. */
 const PATIENCE_MS = 5000;
 
 interface Comparison {
@@ -24,7 +25,7 @@ interface Comparison {
 export interface OtherViewsProps {
   readonly observer: string;
   readonly members: readonly MemberJson[];
-  /** Changes when something gets worse. */
+  /** This text changes when the state of a member gets worse. */
   readonly trouble: string;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Maps, sets, counters and topics with their sizes. Absent where there are none.
+ * Maps, sets, counters and topics with their sizes. Nothing is shown if there are none.
  * @module
  */
 import { useEffect, useState } from "preact/hooks";
@@ -8,7 +8,7 @@ import type { TopicJson } from "../../../agent/src/http/topic-routes.ts";
 import { askJson } from "./api.ts";
 
 const EVERY_MS = 5000;
-/** More than these are counted. */
+/** Number of rows that are shown. For the others, the page shows only their number. */
 const MOST_ROWS = 12;
 
 const KINDS: Readonly<Record<MapJson["kind"], string>> = {
@@ -25,7 +25,7 @@ export function SharedData({ isLive }: { isLive: boolean }) {
     if (!isLive) return undefined;
     const read = (): void => {
       if (document.visibilityState !== "visible") return;
-      // What does not come is shown by the state of the events; the old figures stay.
+      // Without an answer, the old figures stay. The event feed shows that the agent does not answer.
       askJson<{ maps: MapJson[] }>("v1/maps").then(
         (answer) => setMaps(answer.maps),
         () => {},
@@ -46,7 +46,7 @@ export function SharedData({ isLive }: { isLive: boolean }) {
         id: `map ${kind} ${name}`,
         name,
         kind: KINDS[kind],
-        size: `${size}${holders.length + 1} copies`,
+        size: `${size}${holders.length === 0 ? "1 copy" : `${holders.length + 1} copies`}`,
       };
     }),
     ...topics.map(({ name, delivered, published }) => {

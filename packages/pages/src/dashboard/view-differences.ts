@@ -1,10 +1,11 @@
 /**
- * Where the views of members differ from that of this agent, in sentences; members that see the same share one.
+ * Describes where the views of other members differ from that of this agent.
+ * Members with the same view share a sentence.
  * @module
  */
 import type { ViewJson } from "../../../agent/src/http/member-views.ts";
 
-/** More names than this are counted. */
+/** Number of names in a sentence. For the others, it has only their number. */
 const NAMES = 5;
 
 export function differences(
@@ -13,7 +14,7 @@ export function differences(
   views: readonly ViewJson[],
 ): string[] {
   const own = new Set(alive);
-  /** By what they see, once as said of one member and once of several. */
+  /** Members by what they see. The key is the sentence about one member, `several` the one about several. */
   const groups = new Map<string, { readonly several: string; readonly who: string[] }>();
   for (const view of views) {
     const theirs = new Set(view.alive);

@@ -1,36 +1,41 @@
 /**
- * What is wrong and what to do about it: `hearsay doctor` from this agent.
+ * The problems of the cluster and what to do: `hearsay doctor`, run by this agent.
  *
- * The agent tries its way to each member, which costs packets and some seconds. So it is asked when members are not well,
- * and on demand; at most once a minute by itself, and never by a page in the background.
+ * The agent sends packets to each member, which takes some seconds. So the page asks for it when
+ * members are suspect or dead, and on demand; at most every 20 s by itself, and never from a page in the
+ * background.
  * @module
  */
 import { useEffect, useRef, useState } from "preact/hooks";
 import { diagnose } from "hearsay";
 import type { Finding, NodeReport } from "hearsay";
+import { clockTime } from "../parts/duration.ts";
 import { askJson } from "./api.ts";
 
-const PAUSE_MS = 60_000;
-/** A suspicion may be refuted within this time. */
+const PAUSE_MS = 20_000;
+/** The page waits this long, because a suspect member may still refute the suspicion. */
 const PATIENCE_MS = 3000;
 
-type Result = "asking" | { readonly findings: readonly Finding[]; readonly failure?: string };
+type Result =
+  | "asking"
+  | { readonly at: number; readonly findings: readonly Finding[]; readonly failure?: string };
 
-/** `trouble` changes when something gets worse. */
+/** `trouble` is a text that changes when the state of a member gets worse. */
 export function Warnings({ trouble }: { trouble: string }) {
   const [result, setResult] = useState<Result>();
   const askedAt = useRef(-Infinity);
   const examine = (): void => {
-    askedAt.current = Date.now();
+    askedAt.current = performance.now();
     setResult("asking");
     askJson<NodeReport>("v1/examination", { method: "POST" }).then(
-      (report) => setResult({ findings: diagnose({ reports: [report], silent: [] }) }),
-      (error: Error) => setResult({ findings: [], failure: error.message }),
+      (report) =>
+        setResult({ at: Date.now(), findings: diagnose({ reports: [report], silent: [] }) }),
+      (error: Error) => setResult({ at: Date.now(), findings: [], failure: error.message }),
     );
   };
   useEffect(() => {
     if (trouble === "") return undefined;
-    const wait = Math.max(PATIENCE_MS, askedAt.current + PAUSE_MS - Date.now());
+    const wait = Math.max(PATIENCE_MS, askedAt.current + PAUSE_MS - performance.now());
     const timer = setTimeout(() => {
       if (document.visibilityState === "visible") examine();
     }, wait);
@@ -63,10 +68,13 @@ function resultWords(result: Result | undefined): string {
   if (result === undefined) return "";
   if (result === "asking") return "The agent tries its way to each member …";
   if (result.failure !== undefined) return `The agent could not examine: ${result.failure}.`;
-  return result.findings.length === 0 ? "Nothing is wrong that can be seen from here." : "";
+  const at = clockTime(result.at, result.at);
+  return result.findings.length === 0
+    ? `Nothing was wrong that could be seen from here at ${at}.`
+    : `As it was at ${at}.`;
 }
 
-/** Cures name commands between backticks. */
+/** Shows the text between backticks as code: advice contains commands. */
 function withCode(text: string) {
   return text.split("`").map((part, i) => (i % 2 === 0 ? part : <code key={i}>{part}</code>));
 }

@@ -1,5 +1,5 @@
 /**
- * One sentence on how a cluster is: the first line of the page, and the title of its tab.
+ * The state of a cluster in one sentence: the first line of the page, and the title of its tab.
  * @module
  */
 import { duration } from "./duration.ts";
@@ -15,15 +15,15 @@ export interface SentenceMember {
 
 export interface ClusterSentence {
   readonly tone: "well" | "suspect" | "dead";
-  /** `1 of 14 members is dead` */
+  /** Such as `1 of 14 members is dead`. */
   readonly main: string;
-  /** `db-2 died 4 min ago`; empty where all is well. */
+  /** Such as `db-2 died 4 min ago`; empty if all members are alive. */
   readonly detail: string;
-  /** The whole without times, which stays the same until something happens: for the title of a tab, and to be read aloud. */
+  /** Without times, for the title of the tab and for screen readers: changes only with a state. */
   readonly short: string;
 }
 
-/** More names than this are counted. */
+/** Number of names in the sentence. For the others, it has only their number. */
 const NAMES = 3;
 
 export function clusterSentence(members: readonly SentenceMember[], now: number): ClusterSentence {
@@ -46,6 +46,24 @@ export function clusterSentence(members: readonly SentenceMember[], now: number)
   return { tone: "well", main, detail: "", short: main };
 }
 
+/** The same for the view of another member, which only reports which members are alive. */
+export function viewSentence(
+  observer: string,
+  members: readonly Pick<SentenceMember, "name" | "state">[],
+): Pick<ClusterSentence, "tone" | "main" | "detail"> {
+  const missing = members.filter(({ state }) => state !== "alive");
+  if (missing.length === 0) {
+    return {
+      tone: "well",
+      main: `${observer} sees all ${members.length} members alive`,
+      detail: "",
+    };
+  }
+  const count = members.length - missing.length;
+  const main = `${observer} sees ${count} of ${members.length} members alive`;
+  return { tone: "dead", main, detail: `not ${list(missing, ({ name }) => name)}` };
+}
+
 function allAlive(count: number, first: string): string {
   if (count === 0) return "No members are known";
   if (count === 1) return `${first} is the only member`;
@@ -63,23 +81,23 @@ function timedNames(
   before: string,
   after: string,
 ): string {
-  return list(members, ({ name, since }, i) => {
+  return list(latestFirst(members), ({ name, since }, i) => {
     const time = duration(Math.max(0, now - since));
     return [name, i === 0 ? before : "", time, after].filter((word) => word !== "").join(" ");
   });
 }
 
 function names(members: readonly SentenceMember[]): string {
-  return list(members, ({ name }) => name);
+  return list(latestFirst(members), ({ name }) => name);
 }
 
-function list(
-  members: readonly SentenceMember[],
-  words: (member: SentenceMember, i: number) => string,
-): string {
-  const latest = members.toSorted((a, b) => b.since - a.since);
-  const told = latest.slice(0, NAMES).map(words);
-  const others = latest.length - told.length;
+function latestFirst(members: readonly SentenceMember[]): readonly SentenceMember[] {
+  return members.toSorted((a, b) => b.since - a.since);
+}
+
+function list<M>(members: readonly M[], words: (member: M, i: number) => string): string {
+  const told = members.slice(0, NAMES).map(words);
+  const others = members.length - told.length;
   if (others > 0) told.push(`${others} ${others === 1 ? "other" : "others"}`);
   const last = told.pop() ?? "";
   return told.length === 0 ? last : `${told.join(", ")} and ${last}`;

@@ -1,5 +1,5 @@
 /**
- * Spans of time in the words of people: `3 s`, `4 min`, `2 hours`, `12 days`.
+ * Durations for people: `3 s`, `4 min`, `2 hours`, `12 days`.
  * @module
  */
 
@@ -10,7 +10,7 @@ const UNITS: readonly (readonly [ms: number, one: string, many: string])[] = [
   [1000, "s", "s"],
 ];
 
-/** In the largest unit of which there is a whole one. */
+/** Uses the largest unit that fits at least once. */
 export function duration(ms: number): string {
   for (const [unit, one, many] of UNITS) {
     const count = Math.floor(ms / unit);
@@ -22,7 +22,7 @@ export function duration(ms: number): string {
 const time = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
 const day = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
 
-/** `14:03:07`, with the day where it is another one than `now`. */
+/** Such as `14:03:07`, with the date if it is not the day of `now`. */
 export function clockTime(at: number, now: number): string {
   const isToday = new Date(at).toDateString() === new Date(now).toDateString();
   return isToday ? time.format(at) : `${day.format(at)}, ${time.format(at)}`;

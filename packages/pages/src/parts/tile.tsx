@@ -1,5 +1,5 @@
 /**
- * A member as a tile, or, where there are many, as a small square. Quiet when it is well.
+ * A member as a tile, or as a small square if there are many.
  * @module
  */
 import type { MemberState } from "./cluster-sentence.ts";
@@ -7,7 +7,7 @@ import type { MemberState } from "./cluster-sentence.ts";
 export interface TileProps {
   readonly name: string;
   readonly state: MemberState;
-  /** `dead for 4 min` */
+  /** Such as `dead for 4 min`. */
   readonly words: string;
   readonly isSmall: boolean;
   readonly isOpen: boolean;

@@ -1,15 +1,18 @@
 /**
- * What happened, one line an event, with its time and a dot whose colour says how bad it is.
+ * The events, one line each, with a time and a dot whose colour shows how serious the event is.
  * @module
  */
 import { clockTime } from "./duration.ts";
+import { Unbroken } from "./unbroken.tsx";
 
 export type Tone = "well" | "suspect" | "dead" | "calm";
 
 export interface TimeLineEntry {
-  readonly at: number;
+  /** `undefined` if the time is not known. */
+  readonly at: number | undefined;
   readonly tone: Tone;
-  readonly text: string;
+  /** Left out for a small step, which has only details. */
+  readonly text?: string;
   readonly detail?: string;
 }
 
@@ -17,12 +20,20 @@ export function TimeLine({ entries, now }: { entries: readonly TimeLineEntry[]; 
   return (
     <ol class="time-line">
       {entries.map(({ at, tone, text, detail }, i) => (
-        <li key={i}>
-          <time dateTime={new Date(at).toISOString()}>{clockTime(at, now)}</time>
+        <li key={i} class={text === undefined ? "step" : ""}>
+          {at === undefined ? (
+            <span />
+          ) : (
+            <time dateTime={new Date(at).toISOString()}>{clockTime(at, now)}</time>
+          )}
           <i class={tone} aria-hidden="true" />
           <span>
-            {text}
-            {detail !== undefined && <small>{detail}</small>}
+            {text !== undefined && <Unbroken text={text} />}
+            {detail !== undefined && (
+              <small>
+                <Unbroken text={detail} />
+              </small>
+            )}
           </span>
         </li>
       ))}

@@ -1,79 +1,123 @@
 /**
- * A story of one's own: the text of a scenario, with buttons for what can be added to it.
+ * A story that the user makes: with settings, with buttons for the present time, or as text.
  * @module
  */
-import { useState } from "preact/hooks";
-
-const LINES: readonly (readonly [words: string, line: string])[] = [
-  ["Time passes", "run 5s"],
-  ["Kill", "kill n2"],
-  ["Restart", "restart n2 with memory"],
-  ["Pause", "pause n3 for 3s"],
-  ["Cut in two", "partition n1..n3 | n4..n6"],
-  ["One way only", "cut n1 -> n2"],
-  ["Repair", "repair"],
-  ["Lose packets", "loss 30%"],
-  ["Slow network", "latency 200ms"],
-];
+import type { ComponentChildren } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { Actions } from "./actions.tsx";
+import type { Run } from "./run.ts";
+import { Settings } from "./settings.tsx";
+import { runText } from "./story-worker.ts";
+import { protocolOf, STARTS } from "./starts.ts";
+import { editTime, withCommand } from "./story-edit.ts";
 
 export interface FreePlayProps {
   readonly story: string;
-  /** The scenario with what happened; `undefined` before it has run. */
-  readonly file: string | undefined;
-  onRun(story: string): void;
+  /** `undefined` before it has run. */
+  readonly run: Run | undefined;
+  readonly at: number;
+  readonly chosen: string;
+  onChoose(node: string): void;
+  /** Runs a story, and plays it from this time. */
+  onRun(story: string, at: number): void;
+  /** Shown above the text of the story. */
+  readonly children?: ComponentChildren;
 }
 
-export function FreePlay({ story, file, onRun }: FreePlayProps) {
+export function FreePlay(props: FreePlayProps) {
+  const { story, run, at, chosen, onChoose, onRun, children } = props;
   const [text, setText] = useState(story);
+  const [complaint, setComplaint] = useState("");
+  const [isRunning, setRunning] = useState(false);
+  useEffect(() => {
+    setText(story);
+    setComplaint("");
+  }, [story]);
+  /** The picture stays until the changed story has run. If it cannot run, the old one goes on. */
+  const change = (changed: string, time = 0): void => {
+    setRunning(true);
+    runText(changed)
+      .then(
+        () => onRun(changed, time),
+        (error: Error) => setComplaint(error.message.replace(/^line \d+: /u, "")),
+      )
+      .finally(() => setRunning(false));
+  };
+  const protocol = protocolOf(story);
   return (
-    <form
-      class="free"
-      onSubmit={(event) => {
-        event.preventDefault();
-        onRun(text);
-      }}
-    >
+    <div class="free">
       <h1>Try it yourself.</h1>
-      <label for="story">The story: one command a line</label>
-      <textarea
-        id="story"
-        rows={9}
-        spellcheck={false}
-        value={text}
-        onInput={(event) => setText(event.currentTarget.value)}
-      />
-      <div class="keys small" role="group" aria-label="Add a line">
-        {LINES.map(([words, line]) => (
-          <button type="button" key={line} onClick={() => setText(`${text.trimEnd()}\n${line}`)}>
-            {words}
+      <p class="intro" role="status">
+        {isRunning
+          ? "The changed story runs …"
+          : "Play the story, select a node in the picture, and see what happens when you kill it."}
+      </p>
+      <div class="keys small" role="group" aria-label="Protocol">
+        {STARTS.map(([name, begin]) => (
+          <button
+            type="button"
+            key={name}
+            aria-pressed={name === protocol}
+            onClick={() => onRun(begin, 0)}
+          >
+            {name}
           </button>
         ))}
       </div>
-      <div class="keys">
-        <button type="submit" class="go">
-          Run
-        </button>
-        <button type="button" disabled={file === undefined} onClick={() => save(file ?? "")}>
-          Save as a file
-        </button>
-        <label class="button">
-          Open a file
-          <input
-            type="file"
-            accept=".scenario,text/plain"
-            onChange={(event) => {
-              void event.currentTarget.files?.[0]?.text().then((opened) => {
-                setText(opened);
-                onRun(opened);
-              });
-            }}
-          />
-        </label>
-      </div>
+      <Settings story={story} protocol={protocol} onStory={change} />
+      {run && (
+        <Actions
+          {...{ run, at, chosen, onChoose }}
+          onCommand={(command) => {
+            const time = editTime(run, at);
+            change(withCommand(story, run, time, command), time);
+          }}
+        />
+      )}
+      {children}
+      {complaint !== "" && (
+        <p class="failure" role="alert">
+          {complaint}
+        </p>
+      )}
+      <form
+        onSubmit={(event) => {
+          event.preventDefault();
+          onRun(text, 0);
+        }}
+      >
+        <label for="story">The story as text, one command a line</label>
+        <textarea
+          id="story"
+          rows={Math.min(14, Math.max(5, text.split("\n").length + 1))}
+          spellcheck={false}
+          value={text}
+          onInput={(event) => setText(event.currentTarget.value)}
+        />
+        <div class="keys">
+          <button type="submit" class="go">
+            Run
+          </button>
+          <button type="button" disabled={run === undefined} onClick={() => run && save(run.file)}>
+            Save as a file
+          </button>
+          <label class="button">
+            Open a file
+            <input
+              type="file"
+              accept=".scenario,text/plain"
+              onChange={(event) => {
+                void event.currentTarget.files?.[0]?.text().then((opened) => onRun(opened, 0));
+              }}
+            />
+          </label>
+        </div>
+      </form>
       <p class="soft">
-        <code>hearsay sim run FILE</code> runs the file to the same end.
+        <code>hearsay sim run FILE</code> runs the file to the same end, and its <code>--help</code>{" "}
+        lists all commands.
       </p>
-    </form>
+    </div>
   );
 }
 

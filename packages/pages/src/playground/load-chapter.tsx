@@ -1,37 +1,36 @@
 /**
- * The load of one node in clusters of more and more nodes, each of them run when the chapter opens.
+ * The load of one node in clusters of several sizes. The clusters run when the chapter opens.
  * @module
  */
 import { useEffect, useState } from "preact/hooks";
 import type { Load } from "./run-story.ts";
-import { loadOf } from "./story-worker.ts";
+import { openWorker } from "./story-worker.ts";
 
 const SIZES = [5, 10, 20, 50, 100, 200, 500];
 
-export function LoadChapter() {
+export function LoadChapter({ onNextChapter }: { onNextChapter(): void }) {
   const [loads, setLoads] = useState<readonly Load[]>([]);
   const [failure, setFailure] = useState("");
   useEffect(() => {
-    let isOpen = true;
+    // Large clusters take some seconds. With their own worker, other chapters need not wait.
+    const worker = openWorker();
     const measure = async (): Promise<void> => {
       for (const nodes of SIZES) {
-        if (!isOpen) return;
-        const load = await loadOf(nodes);
-        if (isOpen) setLoads((before) => [...before, load]);
+        const load = await worker.ask<Load>({ type: "load", nodes });
+        setLoads((before) => [...before, load]);
       }
     };
     measure().catch((error: Error) => setFailure(error.message));
-    return () => {
-      isOpen = false;
-    };
+    return () => worker.close();
   }, []);
   const most = Math.max(1, ...loads.map(({ packets }) => packets));
   return (
     <section class="load">
       <h1>A node does the same work among 5 nodes and among 500.</h1>
       <p>
-        It pings one member at a time, however many there are. Each row is a cluster that runs in
-        your browser for ten seconds of its own time.
+        It pings one member at a time, however many there are. If it pinged all of them, its work
+        would grow with the cluster. Each row is a cluster that runs in your browser for ten seconds
+        of its own time.
       </p>
       <table>
         <thead>
@@ -39,6 +38,7 @@ export function LoadChapter() {
             <th scope="col">nodes</th>
             <th scope="col">packets that each sends in a second</th>
             <th scope="col">bytes</th>
+            <th scope="col">packets if it pinged all</th>
           </tr>
         </thead>
         <tbody>
@@ -58,12 +58,19 @@ export function LoadChapter() {
                   )}
                 </td>
                 <td>{load === undefined ? "" : Math.round(load.bytes)}</td>
+                {/* A ping to each other node, and an answer to each of theirs. */}
+                <td class="soft">{2 * (nodes - 1)}</td>
               </tr>
             );
           })}
         </tbody>
       </table>
       {failure !== "" && <p role="alert">{failure}</p>}
+      <div class="keys">
+        <button type="button" class="go" onClick={onNextChapter}>
+          Next chapter
+        </button>
+      </div>
     </section>
   );
 }

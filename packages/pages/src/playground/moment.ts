@@ -1,44 +1,108 @@
 /**
- * A run at one time: what nodes hold each other for, which of them run, and what is under way.
+ * A run at one time: which nodes run, the packets on their way, and which state each node sees of
+ * another.
  * @module
  */
 import type { MemberState } from "../parts/cluster-sentence.ts";
 import type { StoryPacket, StoryRun, StoryView } from "./run-story.ts";
 
-/** A packet is drawn for so long, many times longer than it is under way. */
+/** A packet is drawn for this time, which is much longer than it really travels. */
 export const FLIGHT_MS = 300;
 
 export interface Moment {
-  /** By observer, then by subject. */
-  readonly views: ReadonlyMap<string, ReadonlyMap<string, MemberState>>;
   readonly down: ReadonlySet<string>;
   readonly paused: ReadonlySet<string>;
   readonly packets: readonly StoryPacket[];
   /** Datagrams and bytes since the beginning. */
   readonly sent: number;
   readonly bytes: number;
-  /** What nodes have said last, newest first. */
+  /** The latest reports of nodes, newest first. */
   readonly said: readonly StoryView[];
 }
 
 const SAID = 6;
 
 export function momentOf(run: StoryRun, at: number): Moment {
-  const views = new Map(run.names.map((name) => [name, new Map<string, MemberState>()]));
-  const before = run.views.filter((view) => view.at <= at);
-  for (const { node, about, state } of before) views.get(node)?.set(about, state);
-  const mark = run.marks.findLast((one) => one.at <= at);
-  const sent = run.packets.filter((packet) => packet.at <= at);
+  const { packets, views, marks } = run;
+  const mark = marks.findLast((one) => one.at <= at);
+  const sent = countUntil(packets, at);
   return {
-    views,
     down: new Set(mark?.down),
     paused: new Set(mark?.paused),
-    packets: sent.filter((packet) => packet.at > at - FLIGHT_MS),
-    sent: sent.length,
-    bytes: sent.reduce((sum, { bytes }) => sum + bytes, 0),
-    said: before
-      .filter((view) => view.at >= 0 && view.text !== "")
-      .toReversed()
-      .slice(0, SAID),
+    packets: packets.slice(countUntil(packets, at - FLIGHT_MS), sent),
+    sent,
+    bytes: bytesOf(run)[sent] ?? 0,
+    said: saidBefore(views, countUntil(views, at)),
   };
 }
+
+/** The state that each node sees of `about`. Nodes that do not know it are left out. */
+export function viewsOf(
+  run: StoryRun,
+  about: string,
+  at: number,
+): ReadonlyMap<string, MemberState> {
+  const { starts } = run;
+  const states = new Map<string, MemberState>();
+  const startedAt = new Map<string, number>();
+  const isFounder = starts.some(({ at: time, node }) => time === 0 && node === about);
+  for (const { at: time, node } of starts) {
+    if (time > at) break;
+    startedAt.set(node, time);
+    if (time === 0 && isFounder) states.set(node, "alive");
+    // A node that starts again has forgotten what it saw.
+    else states.delete(node);
+  }
+  for (const view of viewsByMember(run).get(about) ?? []) {
+    if (view.at > at) break;
+    if (view.at >= (startedAt.get(view.node) ?? Infinity)) states.set(view.node, view.state);
+  }
+  return states;
+}
+
+/** How many of the entries, which are in order of time, are not later than `at`. */
+function countUntil(entries: readonly { readonly at: number }[], at: number): number {
+  let [from, to] = [0, entries.length];
+  while (from < to) {
+    const middle = (from + to) >> 1;
+    if ((entries[middle]?.at ?? Infinity) <= at) from = middle + 1;
+    else to = middle;
+  }
+  return from;
+}
+
+function saidBefore(views: readonly StoryView[], end: number): StoryView[] {
+  const said: StoryView[] = [];
+  for (let i = end - 1; i >= 0 && said.length < SAID; i--) {
+    const view = views[i];
+    if (view !== undefined && view.text !== "") said.push(view);
+  }
+  return said;
+}
+
+/** Computes something once for each run: a picture is drawn 60 times a second. */
+function oncePerRun<T>(compute: (run: StoryRun) => T): (run: StoryRun) => T {
+  const known = new WeakMap<StoryRun, { readonly value: T }>();
+  return (run) => {
+    const found = known.get(run) ?? { value: compute(run) };
+    known.set(run, found);
+    return found.value;
+  };
+}
+
+/** The bytes of the first packets, by their number. */
+const bytesOf = oncePerRun(({ packets }) => {
+  const sums = new Float64Array(packets.length + 1);
+  for (const [i, { bytes }] of packets.entries()) sums[i + 1] = (sums[i] ?? 0) + bytes;
+  return sums;
+});
+
+const viewsByMember = oncePerRun(({ views }) => {
+  const lists = new Map<string, StoryView[]>();
+  for (const view of views) {
+    const list = lists.get(view.about);
+    if (list === undefined) lists.set(view.about, [view]);
+    else list.push(view);
+  }
+  return lists;
+});

@@ -1,21 +1,27 @@
 /**
- * What the address of the page says: a frame of the tour, or a whole story and its time.
+ * Reads and writes the address of the page: a frame of the tour, or a whole story and its time.
  *
- *     #crash/3
+ *     #crash/3                          the third frame
+ *     #rumor/3/2                        of the chapter's second story
  *     #at=2600&story=cluster+a+b+…
  *
- * The story is in the part that browsers send to no server.
+ * The story is in the part of the address that browsers do not send to servers.
  * @module
  */
 
 export type Place =
-  | { readonly chapter: string; readonly frame: number }
+  /** Frame and choice are counted from 0 here, and from 1 in the address. */
+  | { readonly chapter: string; readonly frame: number; readonly choice: number }
   | { readonly story: string; readonly at: number };
 
 export function placeOf(hash: string): Place | undefined {
   const text = hash.replace(/^#/u, "");
-  const [, chapter, frame] = /^([a-z]+)(?:\/(\d{1,2}))?$/u.exec(text) ?? [];
-  if (chapter !== undefined) return { chapter, frame: Math.max(0, Number(frame ?? 1) - 1) };
+  const [, chapter, frame = "1", choice = "1"] =
+    /^([a-z]+)(?:\/(\d{1,2}))?(?:\/(\d{1,2}))?$/u.exec(text) ?? [];
+  if (chapter !== undefined) {
+    const index = (shown: string): number => Math.max(0, Number(shown) - 1);
+    return { chapter, frame: index(frame), choice: index(choice) };
+  }
   const values = new URLSearchParams(text);
   const story = values.get("story");
   const at = Number(values.get("at"));
@@ -23,6 +29,9 @@ export function placeOf(hash: string): Place | undefined {
 }
 
 export function hashOf(place: Place): string {
-  if ("chapter" in place) return `#${place.chapter}/${place.frame + 1}`;
-  return `#${new URLSearchParams({ at: String(Math.round(place.at)), story: place.story })}`;
+  if ("story" in place) {
+    return `#${new URLSearchParams({ at: String(Math.round(place.at)), story: place.story })}`;
+  }
+  const { chapter, frame, choice } = place;
+  return `#${chapter}/${frame + 1}${choice === 0 ? "" : `/${choice + 1}`}`;
 }

@@ -1,85 +1,104 @@
 /**
- * The playground: a guided tour through stories of the simulator, and stories of one's own.
+ * The playground: a guided tour through stories of the simulator, and stories that the user writes.
  * @module
  */
 import { useEffect, useRef, useState } from "preact/hooks";
+import { Choices } from "./choices.tsx";
+import { CrowdStage } from "./crowd-stage.tsx";
+import { FrameWords } from "./frame-words.tsx";
 import { FreePlay } from "./free-play.tsx";
 import { LoadChapter } from "./load-chapter.tsx";
-import { momentOf } from "./moment.ts";
+import { momentOf, viewsOf } from "./moment.ts";
 import { hashOf, placeOf } from "./place.ts";
-import { RumorChapter } from "./rumor-chapter.tsx";
-import type { StoryRun } from "./run-story.ts";
+import type { Run } from "./run.ts";
 import { Stage } from "./stage.tsx";
-import { runStory } from "./story-worker.ts";
-import { CHAPTERS } from "./tour.ts";
-import { TrafficPlot } from "./traffic-plot.tsx";
-import { Views } from "./views.tsx";
+import { FIRST_STORY } from "./starts.ts";
+import { runText } from "./story-worker.ts";
+import { TimeBar } from "./time-bar.tsx";
+import { CHAPTERS, CONTENTS, FREE, LOAD } from "./tour.ts";
+import { useTravel } from "./use-travel.ts";
+import type { Travel } from "./use-travel.ts";
+import { MOST_ROWS, Views } from "./views.tsx";
 
-const LOAD = "load";
-const RUMOR = "rumor";
-const FREE = "free";
-/** Chapters that are no story of a cluster. */
-const OTHERS: ReadonlySet<string> = new Set([LOAD, RUMOR]);
-const FIRST_STORY = `cluster n1..n6 preset=local seed=7 latency=20ms
-run 2s
-kill n2
-run 10s`;
-
-/** The way to the next frame takes so long, whatever time passes in the story. */
+/** Duration of the step to the next frame, whatever time passes in the story. */
 const STEP_MS = 1800;
-/** When it plays by itself, time passes at half its speed. */
-const SPEED = 0.5;
+/** Speed while a story plays: half of real time for a cluster, 2.5 rounds per second for a crowd. */
+const SPEED = { cluster: 0.5, crowd: 0.0025 };
 
-interface Travel {
-  readonly to: number;
-  readonly speed: number;
+const start = placeOf(location.hash) ?? { chapter: "crash", frame: 0, choice: 0 };
+const startsInTour = "chapter" in start;
+
+/** Whether the user wants no movement without need. */
+function isCalm(): boolean {
+  return matchMedia("(prefers-reduced-motion: reduce)").matches;
 }
 
-const start = placeOf(location.hash) ?? { chapter: "crash", frame: 0 };
-
 export function Playground() {
-  const [chapterId, setChapter] = useState("chapter" in start ? start.chapter : FREE);
-  const [ownStory, setOwnStory] = useState("story" in start ? start.story : FIRST_STORY);
-  const [frame, setFrame] = useState("chapter" in start ? start.frame : 0);
-  const [at, setAt] = useState("at" in start ? start.at : 0);
-  const [run, setRun] = useState<{ readonly story: string; readonly run: StoryRun }>();
+  const [chapterId, setChapter] = useState(startsInTour ? start.chapter : FREE);
+  const [choice, setChoice] = useState(startsInTour ? start.choice : 0);
+  const [frame, setFrame] = useState(startsInTour ? start.frame : 0);
+  const [ownStory, setOwnStory] = useState(startsInTour ? FIRST_STORY : start.story);
+  const [at, setAt] = useState(startsInTour ? 0 : start.at);
+  const [done, setDone] = useState<{ readonly story: string; readonly run: Run }>();
   const [failure, setFailure] = useState("");
   const [travel, setTravel] = useState<Travel>();
-  // A story of one's own plays when it has run; one from a link stands at the time of the link.
+  // A story that the user started plays after its run. One from a link stays at the time in the link.
   const plays = useRef(false);
+  /** The node that the buttons of free play are about. */
+  const [chosen, setChosen] = useState("n1");
   const chapter = CHAPTERS.find(({ id }) => id === chapterId);
-  const story = OTHERS.has(chapterId) ? "" : (chapter?.story ?? ownStory);
-  const isFree = chapter === undefined && !OTHERS.has(chapterId);
-  const current = run?.story === story ? run.run : undefined;
-  const frames = (current && chapter?.frames(current)) ?? [];
-  const shown = frames[Math.min(frame, frames.length - 1)];
+  const isFree = chapter === undefined && chapterId !== LOAD;
+  const compared = chapter?.choices[choice] ?? chapter?.choices[0];
+  const story = compared?.story ?? (isFree ? ownStory : "");
+  const run = done?.story === story ? done.run : undefined;
+  const marked = isFree ? chosen : undefined;
+  const frames = (run && chapter?.frames(run)) ?? [];
+  const shown = Math.min(frame, frames.length - 1);
+
+  const play = (of: Run): void => setTravel({ to: of.endsAt, speed: SPEED[of.type] });
 
   useEffect(() => {
-    if (story === "") return;
+    if (story === "") return undefined;
+    let isCurrent = true;
     setFailure("");
-    runStory(story).then(
-      (done) => {
-        setRun({ story, run: done });
-        const frameAt = chapter?.frames(done)[frame]?.at;
-        setAt((before) => Math.min(frameAt ?? before, done.endsAt));
-        if (plays.current) setTravel({ to: done.endsAt, speed: SPEED });
+    runText(story).then(
+      (ended) => {
+        if (!isCurrent) return;
+        setDone({ story, run: ended });
+        const told = chapter?.frames(ended) ?? [];
+        const frameAt = told[Math.min(frame, told.length - 1)]?.at;
+        setAt((before) => Math.min(frameAt ?? before, ended.endsAt));
+        if (plays.current) play(ended);
         plays.current = false;
       },
-      (error: Error) => setFailure(error.message),
+      (error: Error) => isCurrent && setFailure(error.message),
     );
+    return () => {
+      isCurrent = false;
+    };
   }, [story]);
 
   useTravel(travel, at, setAt, () => setTravel(undefined));
 
   useEffect(() => {
-    const place = isFree ? { story, at } : { chapter: chapterId, frame };
+    const place = isFree ? { story, at } : { chapter: chapterId, frame, choice };
     if (travel === undefined) history.replaceState(null, "", hashOf(place));
-    document.title = `${shown?.title ?? "Playground"} · hearsay`;
+    document.title = `${frames[shown]?.title ?? "Playground"} · hearsay`;
   });
+
+  const contents = useRef<HTMLElement>(null);
+  useEffect(() => {
+    // In a narrow window, the list of chapters is longer than a line, and scrolls.
+    const [list, shownNow] = [contents.current, contents.current?.querySelector("[aria-current]")];
+    if (!list || !(shownNow instanceof HTMLElement)) return;
+    list.scrollLeft = shownNow.offsetLeft - (list.clientWidth - shownNow.offsetWidth) / 2;
+  }, [chapterId]);
 
   const open = (id: string): void => {
     setTravel(undefined);
+    plays.current = id === FREE && !isCalm();
     setChapter(id);
+    setChoice(0);
     setFrame(0);
     setAt(0);
   };
@@ -87,22 +106,35 @@ export function Playground() {
     const target = frames[to]?.at;
     if (target === undefined) return;
     setFrame(to);
-    if (target < at || matchMedia("(prefers-reduced-motion: reduce)").matches) {
+    if (target <= at || isCalm()) {
       setTravel(undefined);
       setAt(target);
     } else setTravel({ to: target, speed: (target - at) / STEP_MS });
   };
-  const next = CHAPTERS[CHAPTERS.findIndex(({ id }) => id === chapterId) + 1]?.id ?? LOAD;
-  const isLast = frame >= frames.length - 1;
+  const next = CONTENTS[CONTENTS.findIndex(([id]) => id === chapterId) + 1]?.[0] ?? FREE;
+  const views = run?.type === "cluster" && (
+    <Views run={run} at={at} story={story} about={marked} onAsk={() => setTravel(undefined)} />
+  );
+  const time = run && (
+    <TimeBar
+      run={run}
+      at={at}
+      isPlaying={travel !== undefined}
+      onTime={(to) => {
+        setTravel(undefined);
+        setAt(to);
+      }}
+      onPlay={() => {
+        if (travel !== undefined) return setTravel(undefined);
+        if (at >= run.endsAt) setAt(0);
+        play(run);
+      }}
+    />
+  );
   return (
     <main>
-      <nav aria-label="Chapters">
-        {[
-          ...CHAPTERS.map(({ id, name }) => [id, name] as const),
-          [LOAD, "From 5 to 500 nodes"] as const,
-          [RUMOR, "News by rumor"] as const,
-          [FREE, "Try it yourself"] as const,
-        ].map(([id, name]) => (
+      <nav aria-label="Chapters" ref={contents}>
+        {CONTENTS.map(([id, name]) => (
           <button
             type="button"
             key={id}
@@ -113,155 +145,78 @@ export function Playground() {
           </button>
         ))}
       </nav>
-      {chapterId === LOAD && <LoadChapter />}
-      {chapterId === RUMOR && <RumorChapter />}
-      {current && <Stage names={current.names} moment={momentOf(current, at)} at={at} />}
-      {!OTHERS.has(chapterId) && (
+      {chapterId === LOAD && <LoadChapter onNextChapter={() => open(next)} />}
+      {story !== "" && run === undefined && (
+        <div class="stage running" role="status">
+          <span class="soft">{failure === "" && "The story runs …"}</span>
+        </div>
+      )}
+      {run && (
+        <div
+          class={isFree ? "picture choosing" : "picture"}
+          onClick={({ target }) => {
+            // A list has the same nodes for the keyboard.
+            const node = (target as Element).closest<SVGElement>("[data-node]")?.dataset["node"];
+            if (isFree && node !== undefined) setChosen(node);
+          }}
+        >
+          {run.type === "cluster" ? (
+            <Stage
+              {...{ at, chosen: marked }}
+              names={run.names}
+              moment={momentOf(run, at)}
+              views={
+                marked !== undefined && run.names.length > MOST_ROWS
+                  ? viewsOf(run, marked, at)
+                  : undefined
+              }
+            />
+          ) : (
+            <CrowdStage {...{ run, at, chosen: marked }} />
+          )}
+        </div>
+      )}
+      {/* In a narrow window, the buttons of free play are below the time that they are about. */}
+      {isFree && time}
+      {chapterId !== LOAD && (
         <div class="words">
-          {shown && (
-            <>
-              <div class="steps" aria-hidden="true">
-                {frames.map((_, i) => (
-                  <i key={i} class={i <= frame ? "on" : ""} />
-                ))}
-              </div>
-              <div aria-live="polite">
-                <h1>{shown.title}</h1>
-                <p>{shown.text}</p>
-              </div>
-              <div class="keys">
-                <button type="button" disabled={frame === 0} onClick={() => go(frame - 1)}>
-                  Back
-                </button>
-                <button
-                  type="button"
-                  class="go"
-                  onClick={() => (isLast ? open(next) : go(frame + 1))}
-                >
-                  {isLast ? "Next chapter" : "Next"}
-                </button>
-              </div>
-            </>
+          <FrameWords frames={frames} frame={shown} onFrame={go} onNextChapter={() => open(next)} />
+          {chapter && (
+            <Choices
+              chapter={chapter}
+              choice={choice}
+              onChoice={(to) => {
+                setTravel(undefined);
+                setChoice(to);
+              }}
+            />
           )}
           {isFree && (
             <FreePlay
+              {...{ run, at, chosen }}
               story={ownStory}
-              file={current?.file}
-              onRun={(text) => {
-                setAt(0);
-                // The same story has run already.
-                if (text === ownStory && current) setTravel({ to: current.endsAt, speed: SPEED });
+              onChoose={setChosen}
+              onRun={(text, from) => {
+                setTravel(undefined);
+                setAt(from);
+                // This story has already run, so it plays at once.
+                if (text === ownStory && run) play(run);
                 else plays.current = true;
                 setOwnStory(text);
               }}
-            />
+            >
+              {views}
+            </FreePlay>
           )}
           {failure !== "" && (
             <p class="failure" role="alert">
               {failure}
             </p>
           )}
-          {current && (
-            <Views names={current.names} moment={momentOf(current, at)} at={at} story={story} />
-          )}
+          {!isFree && views}
         </div>
       )}
-      {current && (
-        <Time
-          run={current}
-          at={at}
-          isPlaying={travel !== undefined}
-          onTime={(time) => {
-            setTravel(undefined);
-            setAt(time);
-          }}
-          onPlay={() =>
-            setTravel(travel === undefined ? { to: current.endsAt, speed: SPEED } : undefined)
-          }
-        />
-      )}
+      {!isFree && time}
     </main>
   );
-}
-
-interface TimeProps {
-  readonly run: StoryRun;
-  readonly at: number;
-  readonly isPlaying: boolean;
-  onTime(at: number): void;
-  onPlay(): void;
-}
-
-function Time({ run, at, isPlaying, onTime, onPlay }: TimeProps) {
-  const { sent, bytes, said } = momentOf(run, at);
-  return (
-    <section class="time" aria-label="Time">
-      <button type="button" onClick={onPlay}>
-        {isPlaying ? "Stop" : "Play"}
-      </button>
-      <div>
-        <TrafficPlot run={run} at={at} />
-        <input
-          type="range"
-          aria-label="time in the story"
-          aria-valuetext={`${(at / 1000).toFixed(1)} seconds`}
-          min={0}
-          max={run.endsAt}
-          step={10}
-          value={at}
-          onInput={(event) => onTime(event.currentTarget.valueAsNumber)}
-        />
-      </div>
-      <span>
-        {(at / 1000).toFixed(1)} s · {sent} packets · {(bytes / 1000).toFixed(1)} KB · <CopyLink />
-      </span>
-      <ol class="said">
-        {said.map(({ at: time, node, text }, i) => (
-          <li key={i}>
-            <time>{(time / 1000).toFixed(2)} s</time> <b>{node}</b> {text}
-          </li>
-        ))}
-      </ol>
-    </section>
-  );
-}
-
-/** The address has the whole story. */
-function CopyLink() {
-  const [isCopied, setCopied] = useState(false);
-  const copy = (): void => {
-    navigator.clipboard.writeText(location.href).then(
-      () => setCopied(true),
-      // The address is in the browser's own line, too.
-      () => setCopied(false),
-    );
-  };
-  return (
-    <button type="button" class="link" onClick={copy} onBlur={() => setCopied(false)}>
-      {isCopied ? "link copied" : "copy link"}
-    </button>
-  );
-}
-
-/** Moves the time of the story on, frame by frame. */
-function useTravel(
-  travel: Travel | undefined,
-  at: number,
-  onTime: (at: number) => void,
-  onEnd: () => void,
-): void {
-  const time = useRef(at);
-  time.current = at;
-  useEffect(() => {
-    if (travel === undefined) return undefined;
-    let before = performance.now();
-    let request = requestAnimationFrame(function step(now) {
-      const moved = Math.min(time.current + (now - before) * travel.speed, travel.to);
-      before = now;
-      onTime(moved);
-      if (moved >= travel.to) onEnd();
-      else request = requestAnimationFrame(step);
-    });
-    return () => cancelAnimationFrame(request);
-  }, [travel]);
 }

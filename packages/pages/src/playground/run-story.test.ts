@@ -1,40 +1,36 @@
-import { describe, expect, it } from "vitest";
-import { runScenario } from "hearsay/sim";
-import { momentOf } from "./moment.ts";
-import { explainAt, loadOf, runStory } from "./run-story.ts";
-import { CHAPTERS } from "./tour.ts";
+import { expect, it } from "vitest";
+import { momentOf, viewsOf } from "./moment.ts";
+import { loadOf, runStory } from "./run-story.ts";
+import { CLUSTER_CHAPTERS } from "./cluster-tour.ts";
 
-describe.each(CHAPTERS)("the chapter $name", ({ story, frames }) => {
-  const run = runStory(story);
-
-  it("has its frames in order of time, each with words that are whole", () => {
-    const told = frames(run);
-    expect(told.map(({ at }) => at)).toEqual(told.map(({ at }) => at).toSorted((a, b) => a - b));
-    for (const { at, title, text } of told) {
-      expect(at).toBeLessThanOrEqual(run.endsAt);
-      expect(`${title} ${text}`).not.toMatch(/undefined|NaN|-\d/);
-    }
-  });
-
-  it("runs the same again, and as a scenario file", () => {
-    expect(runStory(story)).toEqual(run);
-    expect(runScenario(run.file)).toBe(run.file);
-  });
-});
-
-const CRASH = CHAPTERS[0]?.story ?? "";
+const CRASH = CLUSTER_CHAPTERS[0]?.choices[0]?.story ?? "";
 
 it("shows who is held for what at a time", () => {
-  const run = runStory(CRASH);
-  const before = momentOf(run, 1999);
-  const after = momentOf(run, run.endsAt);
-  expect([before.views.get("n1")?.get("n4"), before.down.has("n4")]).toEqual(["alive", false]);
-  expect([after.views.get("n1")?.get("n4"), after.down.has("n4")]).toEqual(["dead", true]);
-  expect(after.views.get("n1")?.get("n2")).toBe("alive");
+  const [run] = runStory(CRASH);
+  const seen = (at: number): unknown[] => [
+    viewsOf(run, "n4", at).get("n1"),
+    momentOf(run, at).down.has("n4"),
+  ];
+  expect(seen(1999)).toEqual(["alive", false]);
+  expect(seen(run.endsAt)).toEqual(["dead", true]);
+  expect(viewsOf(run, "n2", run.endsAt).get("n1")).toBe("alive");
+});
+
+it("shows nothing for a node that does not know another yet, or no longer", () => {
+  const [run] = runStory(
+    "cluster a b preset=local seed=7\nrun 1s\nadd c\nrun 1s\njoin c via a\nrun 2s\nkill b\nrun 9s\nkill c\nrestart c\nrun 1s",
+  );
+  const seen = (about: string, at: number): unknown[] =>
+    ["a", "b", "c"].map((observer) => viewsOf(run, about, at).get(observer));
+  expect(seen("a", 500)).toEqual(["alive", "alive", undefined]);
+  expect(seen("c", 1500)).toEqual([undefined, undefined, "alive"]);
+  expect(seen("c", 3500)).toEqual(["alive", "alive", "alive"]);
+  expect(seen("b", 12_900)).toEqual(["dead", "alive", "dead"]);
+  expect(seen("b", run.endsAt)).toEqual(["dead", "alive", undefined]);
 });
 
 it("marks the packets that are cut off", () => {
-  const run = runStory("cluster a b c preset=local seed=7\npartition a | b c\nrun 2s");
+  const [run] = runStory("cluster a b c preset=local seed=7\npartition a | b c\nrun 2s");
   const between = run.packets.filter(
     ({ from, to, kind }) => kind !== "stream" && (from === "a") !== (to === "a"),
   );
@@ -42,12 +38,7 @@ it("marks the packets that are cut off", () => {
   expect(run.packets.filter(({ lost }) => lost)).toEqual(between);
 });
 
-it("explains a member at a time of the story", () => {
-  expect(explainAt(CRASH, 1000, "n1", "n4")[0]).toMatch(/^n4 has been alive/);
-  expect(explainAt(CRASH, 12_000, "n1", "n4")[0]).toMatch(/^n4 has been dead/);
-});
-
-it.each(["cluster n1..n200 seed=1", "cluster a b seed=1\nrun 1h", "run 1s", "moon"])(
+it.each(["cluster n1..n501 seed=1", "cluster a b seed=1\nrun 1h", "run 1s", "moon"])(
   "refuses %j with words",
   (text) => {
     expect(() => runStory(text)).toThrow(/.{10}/);

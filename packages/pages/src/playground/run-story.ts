@@ -1,5 +1,6 @@
 /**
- * Runs a scenario in the simulator and keeps what a picture of it needs: who sent what to whom, and who held whom for what, at each time.
+ * Runs a scenario in the simulator and keeps the data of its picture: the packets, and the member
+ * lists at each time.
  *
  *     scenario text ──▶ ScenarioRunner ──▶ packets, events, marks       times in ms since the story began
  *
@@ -7,10 +8,12 @@
  * @module
  */
 import { HearsayError } from "hearsay/kernel";
-import { explainInWords } from "hearsay/membership";
 import type { MemberState } from "hearsay/membership";
-import { parseCommand, runScenario, ScenarioRunner, sentence } from "hearsay/sim";
-import type { ScenarioCommand, WorldSend } from "hearsay/sim";
+import { parseCommand, runScenarioWith, ScenarioRunner, sentence } from "hearsay/sim";
+import type { ScenarioLine, WorldEvent, WorldSend } from "hearsay/sim";
+import { Explanations } from "./explanations.ts";
+import { commandLines, tooMuch } from "./scenario-lines.ts";
+import type { RunSpan } from "./story-edit.ts";
 
 export interface StoryPacket {
   readonly at: number;
@@ -22,49 +25,69 @@ export interface StoryPacket {
   lost: boolean;
 }
 
-/** A node holds another for something from now on. */
+/** A node has changed its view of another one. */
 export interface StoryView {
   readonly at: number;
   readonly node: string;
   readonly about: string;
   readonly state: MemberState;
-  /** What the node says, as in a scenario's output. */
+  /** The node's report, as in the results of a scenario. */
   readonly text: string;
 }
 
-/** What the story does to its nodes. */
+/** A node starts. */
+export interface StoryStart {
+  /** 0 for the nodes of the first line, which know each other then. */
+  readonly at: number;
+  readonly node: string;
+}
+
+/** A command of the story that changes nodes or the network. */
 export interface StoryMark {
   readonly at: number;
   readonly text: string;
-  /** After it. */
+  /** Nodes that are down after the command. */
   readonly down: readonly string[];
   readonly paused: readonly string[];
 }
 
 export interface StoryRun {
+  readonly type: "cluster";
   readonly names: readonly string[];
   readonly packets: readonly StoryPacket[];
+  /** Changes since the story began. */
   readonly views: readonly StoryView[];
+  readonly starts: readonly StoryStart[];
   readonly marks: readonly StoryMark[];
+  /** When each `run` command ran. */
+  readonly spans: readonly RunSpan[];
   readonly endsAt: number;
-  /** The scenario with what happened below each block: a file for `hearsay sim run`. */
+  /** The scenario with the results below each block: a file for `hearsay sim run`. */
   readonly file: string;
 }
 
-/** Limits of a page: a larger run belongs on a command line. */
-export const MOST_NODES = 100;
+/** Limits of the page. Use the command line for larger runs. */
+export const MOST_NODES = 500;
 export const MOST_RUN_MS = 300_000;
 const MOST_PACKETS = 400_000;
 
-/** Counters of the network whose growth means that the last datagram does not arrive. */
+/** Counters of the network that grow if the last datagram will not arrive. */
 const LOSSES = ["lost", "cut", "blocked", "overflowed", "oversized"];
 
+/** Explains in sentences which state `observer` sees of `about` at a time of the story, and why. */
+export type Explain = (at: number, observer: string, about: string) => string[];
+
 /** @throws HearsayError for a line that cannot be read or carried out, or is beyond the limits of a page */
-export function runStory(text: string): StoryRun {
+export function runStory(text: string): readonly [run: StoryRun, explain: Explain] {
   const packets: StoryPacket[] = [];
   const marks: StoryMark[] = [];
+  const spans: RunSpan[] = [];
   const names = new Map<string, string>();
   let losses = 0;
+  /** Nodes of the first line, and the number of events until they have found each other. */
+  let founders: readonly string[] = [];
+  let earlier = 0;
+  const explanations = new Explanations(() => runner.cluster);
   const settle = (): void => {
     const counts = runner.cluster?.world.counts as Readonly<Record<string, number>> | undefined;
     const total = LOSSES.reduce((sum, key) => sum + (counts?.[key] ?? 0), 0);
@@ -77,8 +100,8 @@ export function runStory(text: string): StoryRun {
     watch: {
       began: () => {},
       started: () => {},
-      event: () => {},
-      step: () => {},
+      event: (event) => explanations.event(event),
+      step: (node) => explanations.step(node),
       waited: () => {},
       sent: ({ node, to, packet }: WorldSend) => {
         const world = runner.cluster?.world;
@@ -96,99 +119,78 @@ export function runStory(text: string): StoryRun {
       },
     },
   });
-  for (const { command, line, text: words } of commandsOf(text)) {
-    runner.obey(command, line);
+  const passed = (): number => (runner.cluster?.world.now ?? 0) - runner.startedAt;
+  const carryOut = (line: ScenarioLine): string[] => {
+    const from = passed();
+    const output = runner.run(line);
     settle();
     const world = runner.cluster?.world;
-    if (world === undefined) continue;
+    if (world === undefined) return output;
+    if (founders.length === 0) {
+      founders = [...world.names];
+      earlier = world.events.length;
+    }
     for (const name of world.names) names.set(world.addressOf(name), name);
-    if (command.type === "run" || command.type === "runUntilAgreed") continue;
-    marks.push({
-      at: world.now - runner.startedAt,
-      text: words,
-      down: world.names.filter((name) => !world.isAlive(name)),
-      paused: world.names.filter((name) => world.isPaused(name)),
-    });
-  }
+    if (line.text.trimStart().startsWith("run")) {
+      spans.push({ line: line.number, from, to: passed() });
+    } else {
+      marks.push({
+        at: passed(),
+        text: line.text,
+        down: world.names.filter((name) => !world.isAlive(name)),
+        paused: world.names.filter((name) => world.isPaused(name)),
+      });
+    }
+    return output;
+  };
+  // Limits are checked before anything runs.
+  checkLimits(text);
+  const file = runScenarioWith(text, { run: carryOut });
   const { cluster, startedAt } = runner;
   if (cluster === undefined) throw new HearsayError("ERR_OPTION", "begin with a cluster");
   const { world } = cluster;
-  const views = world.events.flatMap((entry): StoryView[] => {
-    const { event, at, node } = entry;
-    if (!("member" in event)) return [];
-    const { name: about, state } = event.member as { name: string; state: MemberState };
-    const words = sentence(entry, (address) => names.get(address) ?? address) ?? "";
-    return [{ at: at - startedAt, node, about, state, text: words }];
-  });
-  return {
+  const events = world.events.slice(earlier);
+  const run: StoryRun = {
+    type: "cluster",
     names: world.names,
     packets,
-    views,
+    views: events.flatMap((entry) => viewsIn(entry, startedAt, names)),
+    starts: [
+      ...founders.map((node) => ({ at: 0, node })),
+      ...events
+        .filter(({ event }) => event.type === "join" && "isSelf" in event)
+        .map(({ at, node }) => ({ at: at - startedAt, node })),
+    ],
     marks,
-    endsAt: world.now - startedAt,
-    file: runScenario(withAnswers(text)),
+    spans,
+    endsAt: passed(),
+    file,
   };
+  return [run, (at, observer, about) => explanations.explain(startedAt + at, observer, about)];
 }
 
-/** What `observer` knows of `about` at a time of the story, in sentences. */
-export function explainAt(text: string, at: number, observer: string, about: string): string[] {
-  const runner = new ScenarioRunner({ wire: "objects" });
-  for (const { command, line } of commandsOf(text)) {
-    const passed = (runner.cluster?.world.now ?? 0) - runner.startedAt;
-    const left = at - passed;
-    if (command.type === "run") {
-      runner.obey({ ...command, ms: Math.min(command.ms, left) }, line);
-      if (command.ms >= left) break;
-    } else if (command.type === "runUntilAgreed") {
-      runner.obey({ ...command, maxMs: Math.min(command.maxMs, left) }, line);
-      if ((runner.cluster?.world.now ?? 0) - runner.startedAt >= at) break;
-    } else runner.obey(command, line);
-  }
-  const { cluster } = runner;
-  const now = cluster?.world.clockOf(observer);
-  if (cluster === undefined || now === undefined) return [];
-  const explanation = cluster.membership(observer).explain(about, now);
-  if (explanation === undefined) return [`${observer} does not know ${about}.`];
-  return explainInWords(explanation, now);
+function viewsIn(
+  entry: WorldEvent,
+  startedAt: number,
+  names: ReadonlyMap<string, string>,
+): readonly StoryView[] {
+  const { event, at, node } = entry;
+  if (!("member" in event)) return [];
+  const { name: about, state } = event.member as { name: string; state: MemberState };
+  const text = sentence(entry, (address) => names.get(address) ?? address) ?? "";
+  return [{ at: at - startedAt, node, about, state, text }];
 }
 
-interface Line {
-  readonly command: ScenarioCommand;
-  readonly line: number;
-  readonly text: string;
-}
-
-function commandsOf(text: string): Line[] {
-  const lines: Line[] = [];
-  let isOutput = false;
+function checkLimits(text: string): void {
   let ms = 0;
-  for (const [i, raw] of text.split("\n").entries()) {
-    const words = raw.trim();
-    // What happened stands below ---- and ends with a blank line.
-    if (words === "----") isOutput = true;
-    else if (words === "") isOutput = false;
-    if (isOutput || words === "" || words.startsWith("#")) continue;
-    const command = parseCommand({ number: i + 1, text: words });
+  for (const line of commandLines(text)) {
+    const command = parseCommand(line);
     if (command.type === "cluster" && command.names.length > MOST_NODES)
       throw tooMuch(`${MOST_NODES} nodes`);
     if (command.type === "run") ms += command.ms;
     if (command.type === "runUntilAgreed") ms += command.maxMs;
     if (ms > MOST_RUN_MS) throw tooMuch(`${MOST_RUN_MS / 1000} s`);
-    lines.push({ command, line: i + 1, text: words });
   }
-  return lines;
-}
-
-/** A block of a file ends with ----, and what happened. */
-function withAnswers(text: string): string {
-  return text.includes("\n----") ? text : `${text.trim()}\n----\n`;
-}
-
-function tooMuch(limit: string): HearsayError {
-  return new HearsayError(
-    "ERR_OPTION",
-    `a page runs at most ${limit}; use hearsay sim run for more`,
-  );
 }
 
 export interface Load {
@@ -198,14 +200,14 @@ export interface Load {
   readonly bytes: number;
 }
 
-/** What a node sends at rest, in a cluster of this size. */
+/** Measures what a node sends in an idle cluster of this size. */
 export function loadOf(nodes: number): Load {
   const runner = new ScenarioRunner({ wire: "objects" });
   const text = `cluster n1..n${nodes} preset=local seed=7 latency=5ms`;
   runner.run({ number: 1, text });
   const world = runner.cluster?.world;
   if (world === undefined) throw new Error("BUG: no cluster");
-  // The news of the joins must have spread.
+  // Waits until the news of the joins has spread.
   world.run(10_000);
   const { datagrams, datagramBytes } = world.counts;
   const seconds = 10;

@@ -1,75 +1,124 @@
 /**
- * The nodes in a ring, and the packets between them.
+ * The nodes of a cluster, and the packets between them.
  * @module
  */
+import { useMemo } from "preact/hooks";
+import type { MemberState } from "../parts/cluster-sentence.ts";
 import type { Moment } from "./moment.ts";
 import { FLIGHT_MS } from "./moment.ts";
+import { ringPlaces } from "./ring-places.ts";
 import type { StoryPacket } from "./run-story.ts";
 
-const [WIDTH, HEIGHT] = [600, 524];
+const [WIDTH, HEIGHT] = [600, 470];
 const RADIUS = 205;
-/** Names fit into circles up to so many nodes. */
-const MOST_NAMED = 24;
+/** Circles smaller than this have no names in them. */
+const LEAST_NAMED = 16;
+/** Of more packets than this, the latest are drawn. */
+const MOST_PACKETS = 1000;
 
-/** News rides in all packets; these are what a probe is made of. */
+/** Of more packets than this, each is drawn smaller. */
+const MOST_LARGE = 100;
+
+/** Messages that only occur in indirect probes. News travels in all packets. */
 const ASKS = new Set(["indirectPing", "nack"]);
+
+/** The kinds of packets that the picture distinguishes. */
+const LINES = [
+  ["packet", "ping, answer or news"],
+  ["ask", "request to ping another node"],
+  ["lost", "does not arrive"],
+] as const;
+type LineType = (typeof LINES)[number][0];
 
 export interface StageProps {
   readonly names: readonly string[];
   readonly moment: Moment;
   readonly at: number;
+  readonly chosen: string | undefined;
+  /** If set, each node has the colour of the state in which it sees one member. */
+  readonly views: ReadonlyMap<string, MemberState> | undefined;
 }
 
-export function Stage({ names, moment: { down, paused, packets }, at }: StageProps) {
-  const size = names.length > MOST_NAMED ? 7 : 25;
-  const places = new Map(
-    names.map((name, i) => {
-      const turn = (2 * Math.PI * i) / names.length - Math.PI / 2;
-      const x = WIDTH / 2 + RADIUS * 1.1 * Math.cos(turn);
-      return [name, [x, HEIGHT / 2 + RADIUS * Math.sin(turn)] as const];
-    }),
+export function Stage({ names, moment, at, chosen, views }: StageProps) {
+  const { down, paused } = moment;
+  const { places, size } = useMemo(
+    () => ringPlaces(names, [WIDTH / 2, HEIGHT / 2], RADIUS),
+    [names],
   );
   const off = [...down].map((name) => `${name} is dead`);
   const still = [...paused].map((name) => `${name} is paused`);
-  const label = [`${names.length} nodes in a ring`, ...off, ...still].join("; ");
+  const label = [`${names.length} nodes`, ...off, ...still].join("; ");
   return (
-    <svg class="stage" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="img" aria-label={label}>
-      {packets.map((packet, i) => (
-        <Flight key={i} packet={packet} at={at} places={places} isVain={down.has(packet.to)} />
-      ))}
-      {names.map((name) => {
-        const [x, y] = places.get(name) ?? [0, 0];
-        const state = down.has(name) ? "dead" : paused.has(name) ? "suspect" : "alive";
-        return (
-          <g key={name} class={`node ${state}`} transform={`translate(${x} ${y})`}>
-            <circle r={size} />
-            {size > 10 && <text dy="5">{name.length > 6 ? `${name.slice(0, 5)}…` : name}</text>}
-          </g>
-        );
-      })}
-    </svg>
+    <figure class="crowd">
+      <svg class="stage ring" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="img" aria-label={label}>
+        <Packets {...{ moment, at, places }} />
+        {names.map((name) => {
+          const [x, y] = places.get(name) ?? [0, 0];
+          const state = down.has(name) ? "dead" : paused.has(name) ? "suspect" : "alive";
+          const view = down.has(name) ? undefined : views?.get(name);
+          return (
+            <g
+              key={name}
+              class={`node ${state}${view ? ` sees-${view}` : ""}${name === chosen ? " chosen" : ""}`}
+              data-node={name}
+              transform={`translate(${x} ${y})`}
+            >
+              <circle r={size} />
+              {size > LEAST_NAMED && (
+                <text dy="5">{name.length > 6 ? `${name.slice(0, 5)}…` : name}</text>
+              )}
+            </g>
+          );
+        })}
+      </svg>
+      <figcaption>
+        <ul>
+          {LINES.map(([type, words]) => (
+            <li key={type}>
+              <i class={type} aria-hidden="true" /> {words}
+            </li>
+          ))}
+        </ul>
+      </figcaption>
+    </figure>
   );
 }
 
-interface FlightProps {
-  readonly packet: StoryPacket;
+interface PacketsProps {
+  readonly moment: Moment;
   readonly at: number;
-  readonly places: ReadonlyMap<string, readonly [number, number]>;
-  /** Nobody is there to take it. */
-  readonly isVain: boolean;
+  readonly places: ReadonlyMap<string, readonly [x: number, y: number]>;
 }
 
-function Flight({ packet: { at: sentAt, from, to, kind, lost }, at, places, isVain }: FlightProps) {
-  const [start, end] = [places.get(from), places.get(to)];
-  if (start === undefined || end === undefined) return null;
-  const [[x1, y1], [x2, y2]] = [start, end];
-  const isLost = lost || isVain;
-  const part = Math.min((at - sentAt) / FLIGHT_MS, isLost ? 0.75 : 1);
-  const type = isLost ? "lost" : ASKS.has(kind) ? "ask" : "";
+/** One path for all packets of a kind, because there may be hundreds in each frame. */
+function Packets({ moment: { packets, down }, at, places }: PacketsProps) {
+  const ways: Record<LineType, string> = { packet: "", ask: "", lost: "" };
+  const dots: Record<LineType, string> = { packet: "", ask: "", lost: "" };
+  for (const packet of packets.slice(-MOST_PACKETS)) {
+    const [start, end] = [places.get(packet.from), places.get(packet.to)];
+    if (start === undefined || end === undefined) continue;
+    const type = typeOf(packet, down);
+    const part = Math.min((at - packet.at) / FLIGHT_MS, type === "lost" ? 0.75 : 1);
+    const [x, y] = [start[0] + part * (end[0] - start[0]), start[1] + part * (end[1] - start[1])];
+    ways[type] += `M${start.join(" ")}L${end.join(" ")}`;
+    // A line without length has round ends: a dot.
+    dots[type] += `M${x} ${y}h0`;
+  }
   return (
-    <g class={`flight ${type}`}>
-      <path d={`M${x1} ${y1}L${x2} ${y2}`} />
-      <circle cx={x1 + part * (x2 - x1)} cy={y1 + part * (y2 - y1)} r="5" />
+    <g class={packets.length > MOST_LARGE ? "packets many" : "packets"}>
+      {LINES.map(([type]) => (
+        <path key={type} class={type} d={ways[type]} />
+      ))}
+      {LINES.map(([type]) => (
+        <path key={`dots ${type}`} class={`dots ${type}`} d={dots[type]} />
+      ))}
+      <path class="dots inner" d={dots.lost} />
     </g>
   );
+}
+
+function typeOf({ to, kind, lost }: StoryPacket, down: ReadonlySet<string>): LineType {
+  // A packet to a node that is down cannot arrive.
+  if (lost || down.has(to)) return "lost";
+  return ASKS.has(kind) ? "ask" : "packet";
 }

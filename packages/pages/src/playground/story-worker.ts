@@ -2,13 +2,11 @@
  * The page's side of the worker.
  * @module
  */
-import type { RumorRun } from "./run-rumor.ts";
-import type { Load, StoryRun } from "./run-story.ts";
+import type { Run } from "./run.ts";
 
 export type Question =
   | { readonly type: "run"; readonly text: string }
   | { readonly type: "load"; readonly nodes: number }
-  | { readonly type: "rumor"; readonly k: number; readonly seed: number }
   | {
       readonly type: "explain";
       readonly text: string;
@@ -21,34 +19,51 @@ export type Answer =
   | { readonly id: number; readonly value: unknown }
   | { readonly id: number; readonly failure: string };
 
-const worker = new Worker("worker.js", { type: "module" });
-const waiting = new Map<number, (answer: Answer) => void>();
-let questions = 0;
-
-worker.addEventListener("message", ({ data }: MessageEvent<Answer>) => {
-  waiting.get(data.id)?.(data);
-  waiting.delete(data.id);
-});
-
-function ask<T>(question: Question): Promise<T> {
-  const id = ++questions;
-  // A worker has one origin, ours.
-  // oxlint-disable-next-line unicorn/require-post-message-target-origin
-  worker.postMessage({ id, question });
-  return new Promise((resolve, reject) => {
-    waiting.set(id, (answer) => {
-      if ("failure" in answer) reject(new Error(answer.failure));
-      else resolve(answer.value as T);
-    });
-  });
+export interface StoryWorker {
+  ask<T>(question: Question): Promise<T>;
+  /** Ends the worker at once. Open questions get no answer. */
+  close(): void;
 }
 
-export const runStory = (text: string): Promise<StoryRun> => ask({ type: "run", text });
+export function openWorker(): StoryWorker {
+  const worker = new Worker("worker.js", { type: "module" });
+  const waiting = new Map<number, (answer: Answer) => void>();
+  let questions = 0;
+  worker.addEventListener("message", ({ data }: MessageEvent<Answer>) => {
+    waiting.get(data.id)?.(data);
+    waiting.delete(data.id);
+  });
+  return {
+    ask: <T>(question: Question) => {
+      const id = ++questions;
+      // A worker always has the origin of this page.
+      // oxlint-disable-next-line unicorn/require-post-message-target-origin
+      worker.postMessage({ id, question });
+      return new Promise<T>((resolve, reject) => {
+        waiting.set(id, (answer) => {
+          if ("failure" in answer) reject(new Error(answer.failure));
+          else resolve(answer.value as T);
+        });
+      });
+    },
+    close: () => worker.terminate(),
+  };
+}
 
-export const loadOf = (nodes: number): Promise<Load> => ask({ type: "load", nodes });
+/** The worker for all stories. Long measurements open their own. */
+const { ask } = openWorker();
 
-export const runRumor = (k: number, seed: number): Promise<RumorRun> =>
-  ask({ type: "rumor", k, seed });
+/** The latest runs: users who compare scenarios switch between them. */
+const runs = new Map<string, Promise<Run>>();
+const MOST_RUNS = 12;
+
+export function runText(text: string): Promise<Run> {
+  const run = runs.get(text) ?? ask<Run>({ type: "run", text });
+  runs.set(text, run);
+  const [oldest] = runs.keys();
+  if (runs.size > MOST_RUNS && oldest !== undefined) runs.delete(oldest);
+  return run;
+}
 
 export const explainAt = (
   text: string,

@@ -1,42 +1,64 @@
 /**
- * Packets in each part of the story, above the slider that sets the time.
+ * Packets and bytes in each part of a cluster's story, above the slider that sets the time.
  * @module
  */
+import { useMemo } from "preact/hooks";
+import { Plot } from "../parts/plot.tsx";
 import type { StoryRun } from "./run-story.ts";
 
 const PARTS = 120;
-const HEIGHT = 40;
 
-export function TrafficPlot({ run, at }: { run: StoryRun; at: number }) {
-  const counts = Array.from({ length: PARTS }, () => 0);
-  for (const packet of run.packets) {
-    const part = Math.min(PARTS - 1, Math.floor((packet.at / run.endsAt) * PARTS));
-    counts[part] = (counts[part] ?? 0) + 1;
-  }
-  const most = Math.max(1, ...counts);
-  const seconds = run.endsAt / PARTS / 1000;
+export interface StoryPlotProps<R> {
+  readonly run: R;
+  readonly at: number;
+  onTime(at: number): void;
+}
+
+export function TrafficPlot({ run, at, onTime }: StoryPlotProps<StoryRun>) {
+  const { x, counts, bytes, most } = useMemo(() => trafficOf(run), [run]);
   return (
-    <svg
-      class="traffic"
-      viewBox={`0 0 ${PARTS} ${HEIGHT}`}
-      preserveAspectRatio="none"
-      role="img"
-      aria-label={`packets over time, at most ${Math.round(most / seconds)} a second`}
-    >
-      {counts.map((count, i) => {
-        const height = (count / most) * HEIGHT;
-        const isPast = (i / PARTS) * run.endsAt <= at;
-        return (
-          <rect
-            key={i}
-            class={isPast ? "past" : ""}
-            x={i + 0.1}
-            width="0.8"
-            y={HEIGHT - height}
-            height={height}
-          />
-        );
-      })}
-    </svg>
+    <Plot
+      label={`packets and bytes over time; at most ${most} packets in ${(run.endsAt / PARTS).toFixed(0)} ms`}
+      x={x}
+      lines={[
+        {
+          name: "packets",
+          values: counts,
+          colour: "faint",
+          fill: "faint",
+          shape: "bars",
+          text: packetsText,
+        },
+        { name: "bytes", values: bytes, colour: "ask", hasOwnScale: true, text: bytesText },
+      ]}
+      range={[0, most]}
+      from={0}
+      to={run.endsAt}
+      height={58}
+      now={at}
+      xText={(time) => `${(time / 1000).toFixed(1)} s`}
+      onPick={onTime}
+    />
   );
+}
+
+function trafficOf({ packets, endsAt }: StoryRun) {
+  const counts = Array.from({ length: PARTS }, () => 0);
+  const bytes = Array.from({ length: PARTS }, () => 0);
+  for (const packet of packets) {
+    const part = Math.min(PARTS - 1, Math.floor((packet.at / endsAt) * PARTS));
+    counts[part] = (counts[part] ?? 0) + 1;
+    bytes[part] = (bytes[part] ?? 0) + packet.bytes;
+  }
+  const x = counts.map((_, part) => ((part + 0.5) / PARTS) * endsAt);
+  return { x, counts, bytes, most: Math.max(1, ...counts) };
+}
+
+function packetsText(count: number): string {
+  return `${count} ${count === 1 ? "packet" : "packets"}`;
+}
+
+/** `840 bytes`, `12.3 KB` */
+export function bytesText(bytes: number): string {
+  return bytes < 1000 ? `${bytes} bytes` : `${(bytes / 1000).toFixed(1)} KB`;
 }

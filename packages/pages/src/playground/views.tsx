@@ -1,27 +1,40 @@
 /**
- * What each node thinks of each other: a row for each observer. A cell opens the reasons.
+ * The state that each node sees of each other: a row for each observer. A click on a cell shows the reasons.
  * @module
  */
-import { useEffect, useState } from "preact/hooks";
-import type { Moment } from "./moment.ts";
-import { explainAt } from "./story-worker.ts";
+import { useState } from "preact/hooks";
+import { momentOf, viewsOf } from "./moment.ts";
+import { Reasons } from "./reasons.tsx";
+import type { StoryRun } from "./run-story.ts";
 
-const MOST_ROWS = 16;
+/** With more nodes than this, the views of one member are shown, not of all. */
+export const MOST_ROWS = 16;
+/** With this number of rows or fewer, cells are larger. */
+const FEW_ROWS = 6;
+
+const STATES = ["alive", "suspect", "dead"] as const;
 
 export interface ViewsProps {
-  readonly names: readonly string[];
-  readonly moment: Moment;
+  readonly run: StoryRun;
   readonly at: number;
   readonly story: string;
+  /** The node that is selected in the picture. */
+  readonly about: string | undefined;
+  /** Called when the user opens the reasons, so that the story stops playing. */
+  onAsk(): void;
 }
 
-export function Views({ names, moment, at, story }: ViewsProps) {
+export function Views(props: ViewsProps) {
+  const { run, at, story, onAsk } = props;
+  const { names } = run;
   const [asked, ask] = useState<readonly [observer: string, about: string]>();
-  if (names.length > MOST_ROWS) return null;
+  if (names.length > MOST_ROWS) return <ViewsOfOne {...props} />;
+  const { down } = momentOf(run, at);
+  const views = new Map(names.map((about) => [about, viewsOf(run, about, at)]));
   return (
     <section>
       <h2>What each node thinks of the others</h2>
-      <table class="views">
+      <table class={names.length > FEW_ROWS ? "views" : "views few"}>
         <thead>
           <tr>
             <td />
@@ -37,8 +50,8 @@ export function Views({ names, moment, at, story }: ViewsProps) {
             <tr key={observer}>
               <th scope="row">{observer}</th>
               {names.map((about) => {
-                const isOff = moment.down.has(observer);
-                const state = isOff ? "off" : (moment.views.get(observer)?.get(about) ?? "unknown");
+                const isOff = down.has(observer);
+                const state = isOff ? "off" : (views.get(about)?.get(observer) ?? "unknown");
                 const words = isOff ? `${observer} is down` : `${observer} sees ${about} ${state}`;
                 return (
                   <td key={about}>
@@ -48,7 +61,10 @@ export function Views({ names, moment, at, story }: ViewsProps) {
                       title={words}
                       aria-label={words}
                       disabled={isOff}
-                      onClick={() => ask([observer, about])}
+                      onClick={() => {
+                        ask([observer, about]);
+                        onAsk();
+                      }}
                     />
                   </td>
                 );
@@ -58,7 +74,14 @@ export function Views({ names, moment, at, story }: ViewsProps) {
         </tbody>
       </table>
       {asked === undefined ? (
-        <p class="soft">Select a cell to read why.</p>
+        <p class="soft legend">
+          {STATES.map((state) => (
+            <span key={state}>
+              <i class={state} aria-hidden="true" /> {state}
+            </span>
+          ))}
+          Select a cell to read why.
+        </p>
       ) : (
         <Reasons observer={asked[0]} about={asked[1]} at={at} story={story} />
       )}
@@ -66,37 +89,40 @@ export function Views({ names, moment, at, story }: ViewsProps) {
   );
 }
 
-interface ReasonsProps {
-  readonly observer: string;
-  readonly about: string;
-  readonly at: number;
-  readonly story: string;
-}
-
-/** Follows the time, when it stands still for a moment. */
-function Reasons({ observer, about, at, story }: ReasonsProps) {
-  const [lines, setLines] = useState<readonly string[]>([]);
-  useEffect(() => {
-    let isCurrent = true;
-    const timer = setTimeout(() => {
-      explainAt(story, at, observer, about).then(
-        (answer) => isCurrent && setLines(answer),
-        (error: Error) => isCurrent && setLines([error.message]),
-      );
-    }, 150);
-    return () => {
-      isCurrent = false;
-      clearTimeout(timer);
-    };
-  }, [observer, about, at, story]);
+/** In a large cluster, the views of one node are counted, and one observer explains its own. */
+function ViewsOfOne({ run, at, story, about: selected }: ViewsProps) {
+  const { names } = run;
+  const [chosen, choose] = useState("");
+  const about = selected !== undefined && names.includes(selected) ? selected : (names[0] ?? "");
+  const { down } = momentOf(run, at);
+  const views = viewsOf(run, about, at);
+  const observers = names.filter((name) => name !== about && !down.has(name));
+  const observer = observers.includes(chosen) ? chosen : (observers[0] ?? "");
+  const count = (state: string): number =>
+    observers.filter((name) => (views.get(name) ?? "unknown") === state).length;
+  const counts = ["alive", "suspect", "dead", "left", "unknown"]
+    .map((state) => [count(state), state] as const)
+    .filter(([some]) => some > 0);
   return (
-    <div class="reasons" aria-live="polite">
-      <h2>
-        {observer} on {about}
-      </h2>
-      {lines.map((line, i) => (
-        <p key={i}>{line}</p>
-      ))}
-    </div>
+    <section>
+      <h2>What the others think of {about}</h2>
+      <p class="legend">
+        Of {observers.length} nodes:{" "}
+        {counts.map(([some, state]) => (
+          <span key={state}>
+            <i class={state} aria-hidden="true" /> {some} {state}
+          </span>
+        ))}
+      </p>
+      <label class="soft">
+        Explained by{" "}
+        <select value={observer} onChange={({ currentTarget }) => choose(currentTarget.value)}>
+          {observers.map((name) => (
+            <option key={name}>{name}</option>
+          ))}
+        </select>
+      </label>
+      {observer !== "" && <Reasons {...{ observer, about, at, story }} />}
+    </section>
   );
 }

@@ -1,17 +1,31 @@
 /**
- * Runs stories beside the page, so that it stays quick.
+ * Runs stories in a thread of their own, so that the page stays responsive.
  * @module
  */
-import { runRumor } from "./run-rumor.ts";
-import { explainAt, loadOf, runStory } from "./run-story.ts";
+import { isCrowdScenario } from "@hearsay/lab/crowds";
+import type { Run } from "./run.ts";
+import { runCrowd } from "./run-crowd.ts";
+import { loadOf, runStory } from "./run-story.ts";
+import type { Explain } from "./run-story.ts";
 import type { Answer, Question } from "./story-worker.ts";
 
+/** The nodes of the latest cluster stay in memory, so that they can explain what they saw. */
+let latest: { readonly text: string; readonly explain: Explain } | undefined;
+
+function run(text: string): Run {
+  if (isCrowdScenario(text)) return runCrowd(text);
+  latest = undefined;
+  const [story, explain] = runStory(text);
+  latest = { text, explain };
+  return story;
+}
+
 function answer(question: Question): unknown {
-  if (question.type === "run") return runStory(question.text);
+  if (question.type === "run") return run(question.text);
   if (question.type === "load") return loadOf(question.nodes);
-  if (question.type === "rumor") return runRumor(question.k, question.seed);
   const { text, at, observer, about } = question;
-  return explainAt(text, at, observer, about);
+  if (latest?.text !== text) run(text);
+  return latest?.explain(at, observer, about);
 }
 
 addEventListener("message", ({ data }: MessageEvent<{ id: number; question: Question }>) => {

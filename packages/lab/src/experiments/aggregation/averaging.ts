@@ -1,56 +1,57 @@
 /**
- * Push-pull averaging cycle by cycle: how fast the variance between nodes falls, and how well they count themselves.
+ * Push-pull averaging cycle by cycle: how fast the variance between nodes falls, and how exactly
+ * they count themselves.
  *
  *     cycle     0      1      2    …          each: rounds in which pairs exchange, chosen by the selector
  *     variance  1/12   0.30×  0.30×
  *
- * A selector of the paper is a sampler that gives a node its partner, or nobody if it is not its turn. The machine is the one
- * that nodes run.
+ * A selector of the paper is a sampler that gives a node its partner, or none if it is not its
+ * turn. The machine is the one that nodes run.
  * @see Jelasity, Montresor, Babaoglu 2005, sections 3 and 7
  * @module
  */
 import { NO_PEER, Sfc32, shuffle } from "hearsay/kernel";
 import type { PeerId, PeerSampler, Rng } from "hearsay/kernel";
 import { Averaging, resolveAveragingConfig } from "hearsay/aggregation";
-import type { AggregateResult, AveragingConfig } from "hearsay/aggregation";
+import type { AggregateResult, AveragingConfig, AveragingOptions } from "hearsay/aggregation";
 import { Crowd } from "hearsay/sim";
-import type { CrowdOptions } from "hearsay/sim";
 import { NETWORK_OPTIONS, networkOf } from "../crowd/crowd-options.ts";
 import { experiment } from "../experiment.ts";
 import type { Sample } from "../experiment.ts";
 import { flag, share, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
+import { tellPart } from "../../workers/parts.ts";
 
 const OPTIONS = {
   n: whole(1000, "nodes", { least: 2, most: 16_000_000 }),
-  cycles: whole(20, "cycles that are run", { least: 1, most: 900 }),
+  cycles: whole(20, "number of cycles", { least: 1, most: 900 }),
   hosting: word(
     "rounds",
     ["rounds", "events"],
-    "rounds in a fresh random order, or nodes in fixed phases of their own",
+    "synchronous rounds in random order, or each node at its own times",
   ),
   selector: word(
     "each",
     ["each", "pm", "pmrand", "rand"],
-    "who exchanges, in rounds: each node once with anybody; two perfect matchings; one and as many random pairs; random pairs",
+    "pairs in a round: each node with a random one; two perfect matchings; one matching and as many random pairs; random pairs",
   ),
   start: word(
     "uniform",
     ["uniform", "peak"],
-    "values at first: drawn from 0..1, or one n and all others 0",
+    "first values: random from 0 to 1, or n at one node and 0 at all others",
   ),
-  linkFailure: share(0, "probability that an exchange does not take place at all"),
-  counters: whole(1, "instances of COUNT", { least: 1, most: 32 }),
-  quantiles: flag(false, "gather quantiles as well"),
-  cycleMs: whole(1000, "ms of a cycle", { least: 1, most: 600_000 }),
-  replyMs: whole(50, "ms that an answer is waited for", { least: 1, most: 600_000 }),
+  linkFailure: share(0, "probability that an exchange does not happen"),
+  counters: whole(1, "instances of COUNT; 0 does not count, and is faster", { most: 32 }),
+  quantiles: flag(false, "also compute quantiles"),
+  cycleMs: whole(1000, "length of a cycle, ms", { least: 1, most: 600_000 }),
+  replyMs: whole(50, "longest wait for an answer, ms", { least: 1, most: 600_000 }),
   ...NETWORK_OPTIONS,
 } satisfies Record<string, OptionSpec>;
 
 type Parameters = ParametersOf<typeof OPTIONS>;
 
 const AGGREGATE = "x";
-/** What each selector's variance falls by, where the network is whole. */
+/** The factor by which each selector reduces the variance, without failures. */
 const THEORY = {
   each: 0.5 / Math.sqrt(Math.E),
   pm: 0.25,
@@ -58,22 +59,27 @@ const THEORY = {
   rand: 1 / Math.E,
 };
 
-/** Rounds that random pairs of a cycle are spread over; fewer than the bits of an integer. */
+/**
+ * Rounds over which the random pairs of a cycle are spread. Must be less than the bits of an
+ * integer.
+ */
 const PAIR_ROUNDS = 16;
 
 class AveragingLab {
   readonly #crowd: Crowd;
   readonly #parameters: Parameters;
   readonly #rng: Sfc32;
-  /** Partners of the round under way, by node; whoever has none is silent. */
+  /** The partner of each node in the present round. A node without one is silent. */
   readonly #partners: Int32Array | undefined;
+  readonly #means: Float64Array;
 
   constructor(parameters: Parameters, seed: number) {
     const { n, selector, quantiles, cycleMs, replyMs } = parameters;
     this.#parameters = parameters;
     this.#rng = new Sfc32(seed, 3);
+    this.#means = new Float64Array(n);
     this.#partners = selector === "each" ? undefined : new Int32Array(n).fill(NO_PEER);
-    // One epoch that does not end within the run.
+    // One epoch that is longer than the run.
     const config = resolveAveragingConfig({
       intervalMs: cycleMs,
       replyMs,
@@ -84,30 +90,17 @@ class AveragingLab {
       seed,
       size: n,
       ...networkOf(parameters),
-      ...this.#hosted(config),
+      machines: ({ oracle }) => [this.#machine(oracle, config)],
     });
   }
 
-  /** Where nobody has a partner set, one machine stands for all nodes: a million objects would take twice the time. */
-  #hosted(config: AveragingConfig): Pick<CrowdOptions, "machines" | "tenants"> {
+  /** One machine acts for all nodes. A million objects would take twice the time. */
+  #machine(oracle: PeerSampler, config: AveragingConfig): Averaging {
     const { n, linkFailure } = this.#parameters;
-    const through = (chosen: PeerSampler): PeerSampler => {
-      return linkFailure > 0 ? new Failing(chosen, linkFailure) : chosen;
-    };
-    if (this.#partners !== undefined) {
-      return {
-        tenants: ({ self }) => {
-          const sampler = through(this.#partnerOf(self, n));
-          return [new Averaging({ sampler, config })];
-        },
-      };
-    }
-    return {
-      machines: ({ oracle }) => {
-        const machine = new Averaging({ sampler: through(oracle), config, nodes: n });
-        return [machine];
-      },
-    };
+    const chosen = this.#partners === undefined ? oracle : new Partners(this.#partners);
+    const sampler = linkFailure > 0 ? new Failing(chosen, linkFailure) : chosen;
+    const options = { sampler, config, nodes: n };
+    return chosen instanceof Partners ? new Paired(options, chosen) : new Averaging(options);
   }
 
   run(): Sample {
@@ -126,17 +119,25 @@ class AveragingLab {
       this.#cycle();
       [meanNow, last] = this.#moments();
       variances.push(last);
+      tellPart((cycle + 1) / cycles);
     }
-    const counts = crowd.live.map((node) => this.#result(node).count ?? Infinity);
-    const off = counts.map((count) => Math.abs(count / n - 1));
     return {
       factor: [(last / first) ** (1 / cycles)],
       drift: [Math.abs(meanNow / mean - 1)],
-      count: [counts.reduce((sum, count) => sum + count, 0) / n],
-      countOff: [off.reduce((most, one) => Math.max(most, one), 0)],
+      ...(counters > 0 && this.#counted()),
       sent: [crowd.counts.sent / n / cycles],
       cycle: variances.map((_, index) => index),
       variance: variances.map((variance) => variance / first),
+    };
+  }
+
+  #counted(): Sample {
+    const { n } = this.#parameters;
+    const counts = this.#crowd.live.map((node) => this.#result(node).count ?? Infinity);
+    const off = counts.map((count) => Math.abs(count / n - 1));
+    return {
+      count: [counts.reduce((sum, count) => sum + count, 0) / n],
+      countOff: [off.reduce((most, one) => Math.max(most, one), 0)],
     };
   }
 
@@ -162,8 +163,8 @@ class AveragingLab {
   }
 
   /**
-   * Pairs drawn with replacement. A node has one turn in a round: each pair is put into some round of several, one that its
-   * first node has free, so that who begins several exchanges does so at any times.
+   * Random pairs, drawn with replacement. A node has one turn in a round, so each pair goes into a
+   * round in which its first node is free. The order of several exchanges of a node is thus random.
    */
   #randomPairs(count: number): void {
     const { n, cycleMs } = this.#parameters;
@@ -190,29 +191,67 @@ class AveragingLab {
     }
   }
 
-  #partnerOf(self: PeerId, n: number): PeerSampler {
-    const partners = this.#partners as Int32Array;
-    return {
-      size: n - 1,
-      sample: () => (partners[self] === NO_PEER ? [] : [partners[self] as PeerId]),
-    };
-  }
-
   #result(node: PeerId): AggregateResult {
     const machine = this.#crowd.tenant(node, 0) as Averaging;
     return machine.result(AGGREGATE, this.#crowd.now, true) as AggregateResult;
   }
 
-  /** Mean and variance of what nodes hold. */
+  /** Mean and variance of the nodes' values. */
   #moments(): readonly [mean: number, variance: number] {
-    const means = this.#crowd.live.map((node) => this.#result(node).mean);
-    const mean = means.reduce((sum, one) => sum + one, 0) / means.length;
-    const squares = means.reduce((sum, one) => sum + (one - mean) * (one - mean), 0);
+    const crowd = this.#crowd;
+    const means = this.#means;
+    let [sum, squares] = [0, 0];
+    for (let i = 0; i < means.length; i++) {
+      const node = crowd.live[i] as PeerId;
+      const own = (crowd.tenant(node, 0) as Averaging).mean(AGGREGATE) ?? NaN;
+      means[i] = own;
+      sum += own;
+    }
+    const mean = sum / means.length;
+    for (let i = 0; i < means.length; i++) {
+      const off = (means[i] as number) - mean;
+      squares += off * off;
+    }
     return [mean, squares / means.length];
   }
 }
 
-/** A sampler that finds nobody with some probability: the paper's failing links. */
+/** Gives each node the partner of the present round, or none. */
+class Partners implements PeerSampler {
+  readonly #partners: Int32Array;
+  /** The node that asks. */
+  self = 0;
+
+  constructor(partners: Int32Array) {
+    this.#partners = partners;
+  }
+
+  get size(): number {
+    return this.#partners.length - 1;
+  }
+
+  sample(): PeerId[] {
+    const partner = this.#partners[this.self] as PeerId;
+    return partner === NO_PEER ? [] : [partner];
+  }
+}
+
+/** The machine for all nodes, if they have partners. */
+class Paired extends Averaging {
+  readonly #partners: Partners;
+
+  constructor(options: AveragingOptions, partners: Partners) {
+    super(options);
+    this.#partners = partners;
+  }
+
+  override at(node: number): void {
+    this.#partners.self = node;
+    super.at(node);
+  }
+}
+
+/** A sampler that finds no peer with some probability, like the failing links of the paper. */
 class Failing implements PeerSampler {
   readonly #inner: PeerSampler;
   readonly #probability: number;
@@ -233,15 +272,17 @@ class Failing implements PeerSampler {
 
 export const AVERAGING = experiment(OPTIONS, {
   name: "averaging",
-  story: "pairs of nodes come to their mean, cycle by cycle",
+  story: "pairs of nodes average their values, cycle by cycle",
+  lesson:
+    "Each exchange keeps the sum of two values and makes them equal. So the variance falls by the same factor in every cycle, however many nodes there are: a straight line on this axis.",
   measures: {
-    factor: "what the variance between nodes falls by in a cycle, geometric mean",
-    drift: "how far the mean of all has moved, relative to it",
-    count: "size of the network as nodes have counted it, mean",
-    countOff: "how far the worst node is from it, relative to it",
-    sent: "messages, a node and cycle",
+    factor: "variance between nodes after a cycle, relative to the one before, geometric mean",
+    drift: "change of the mean of all nodes, relative",
+    count: "number of nodes, as nodes have estimated it, mean",
+    countOff: "error of the worst estimate, relative",
+    sent: "messages per node and cycle",
     cycle: "cycle",
-    variance: "variance between nodes, relative to that at first",
+    variance: "variance between nodes, relative to the first one",
   },
   plots: [
     {
@@ -249,6 +290,7 @@ export const AVERAGING = experiment(OPTIONS, {
       title: "Convergence",
       x: "cycle",
       y: "variance",
+      scale: "log",
       theory: {
         name: "theory",
         at: ({ selector }, x) => x.map((cycle) => THEORY[selector as keyof typeof THEORY] ** cycle),

@@ -1,5 +1,6 @@
 /**
- * Push-sum round by round: how fast all come to the mean, and whether sums and weights stay.
+ * Push-sum round by round: how fast all nodes approach the mean, and whether sums and weights stay
+ * the same.
  * @see Kempe, Dobra, Gehrke 2003, section 2
  * @module
  */
@@ -11,23 +12,24 @@ import { experiment } from "../experiment.ts";
 import type { Sample } from "../experiment.ts";
 import { whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
+import { tellPart } from "../../workers/parts.ts";
 
 const OPTIONS = {
   n: whole(1000, "nodes", { least: 2, most: 16_000_000 }),
-  cycles: whole(60, "rounds that are run", { least: 1, most: 999 }),
+  cycles: whole(60, "number of rounds", { least: 1, most: 999 }),
   hosting: word(
     "rounds",
     ["rounds", "events"],
-    "synchronous rounds, or nodes in phases of their own",
+    "synchronous rounds, or each node at its own times",
   ),
-  of: word("mean", ["mean", "sum"], "weight 1 at all nodes, or at one alone"),
-  cycleMs: whole(1000, "ms of a round", { least: 1, most: 600_000 }),
+  of: word("mean", ["mean", "sum"], "weight 1 at all nodes, or at one only"),
+  cycleMs: whole(1000, "length of a round, ms", { least: 1, most: 600_000 }),
   ...NETWORK_OPTIONS,
 } satisfies Record<string, OptionSpec>;
 
 type Parameters = ParametersOf<typeof OPTIONS>;
 
-/** Rounds over which the factor is taken: before the numbers' own precision ends it. */
+/** Rounds for which the factor is measured. After more, the precision of numbers is the limit. */
 const MEASURED = 40;
 
 function machinesOf(parameters: Parameters, seed: number): Crowd {
@@ -77,6 +79,7 @@ function run(parameters: Parameters, seed: number): Sample {
     if (hosting === "rounds") crowd.round(cycleMs);
     else crowd.run(cycleMs);
     look();
+    tellPart((cycle + 1) / cycles);
   }
   const measured = Math.min(cycles, MEASURED);
   const [sumNow, weightNow] = massOf();
@@ -95,16 +98,19 @@ function run(parameters: Parameters, seed: number): Sample {
 
 export const PUSH_SUM = experiment(OPTIONS, {
   name: "push-sum",
-  story: "every node gives half of what it holds to somebody, round by round",
+  story: "in each round, every node sends half of its sum to a peer",
+  lesson:
+    "No node waits for an answer: each gives half of its sum and of its weight away, so both stay the same over all nodes. Every estimate comes to the mean, and each round halves the variance: a straight line on this axis.",
   measures: {
-    factor: "what the variance of estimates falls by in a round, over the first 40 at most",
-    tenth: "rounds until no estimate is off by more than a tenth; -1 is never",
-    thousandth: "the same for a thousandth",
-    millionth: "the same for a millionth",
-    sumDrift: "how far the sum over all nodes has moved, relative to it",
-    weightDrift: "the same of the weights",
+    factor:
+      "variance of the estimates after a round, relative to the one before, over up to 40 rounds",
+    tenth: "rounds until all estimates are within a tenth; -1 for never",
+    thousandth: "rounds until all estimates are within a thousandth",
+    millionth: "rounds until all estimates are within a millionth",
+    sumDrift: "change of the sum over all nodes, relative",
+    weightDrift: "change of the sum of weights, relative",
     cycle: "round",
-    variance: "mean square of how far estimates are off, relative to the truth",
+    variance: "mean square of the relative errors",
   },
   plots: [
     {
@@ -112,6 +118,7 @@ export const PUSH_SUM = experiment(OPTIONS, {
       title: "Convergence",
       x: "cycle",
       y: "variance",
+      scale: "log",
     },
   ],
   check: (parameters) => machinesOf({ ...parameters, n: 2 }, 1),

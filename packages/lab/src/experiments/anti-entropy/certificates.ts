@@ -1,7 +1,7 @@
 /**
- * A deletion, and a node that was away with an old copy: whether what was deleted comes back.
+ * A deletion while one node is away with an old copy: does the deleted value come back?
  *
- *     set ─ all have it ─ one goes away ─ delete ─ … awayCycles … ─ it comes back ─ … ─ who has it now?
+ *     set ─ all have it ─ one node goes away ─ delete ─ … awayCycles … ─ it comes back ─ … ─ which nodes have it now?
  *
  * @see Demers et al. 1987, section 2
  * @module
@@ -16,24 +16,30 @@ import { STRATEGY_OPTIONS, strategyOf } from "./strategy-options.ts";
 
 const OPTIONS = {
   n: whole(30, "nodes", { least: 3, most: 100_000 }),
-  activeCycles: whole(30, "cycles for which all remember a deletion", { least: 1, most: 1e6 }),
-  dormantCycles: whole(60, "cycles for which its sites remember it after that", {
+  activeCycles: whole(30, "cycles in which all nodes remember a deletion", { least: 1, most: 1e6 }),
+  dormantCycles: whole(60, "further cycles in which its retention sites remember it", {
     least: 0,
     most: 1e6,
   }),
-  retentionSites: whole(4, "nodes that do", { least: 0, most: 16 }),
-  awayCycles: whole(50, "cycles that the old copy is away", { least: 0, most: 1e6 }),
-  settleCycles: whole(25, "cycles from there to the end", { least: 1, most: 1e6 }),
-  reinstate: flag(false, "somebody writes the key anew before the old copy comes back"),
-  cycleMs: whole(1000, "ms of a cycle", { least: 1, most: 600_000 }),
-  newsFanout: whole(0, "peers told of a change at once", { least: 0, most: 1_000_000 }),
+  retentionSites: whole(4, "number of retention sites", { least: 0, most: 16 }),
+  awayCycles: whole(50, "cycles in which the node with the old copy is away", {
+    least: 0,
+    most: 1e6,
+  }),
+  settleCycles: whole(25, "cycles after its return", { least: 1, most: 1e6 }),
+  reinstate: flag(false, "write the key again before the old copy returns"),
+  cycleMs: whole(1000, "length of a cycle, ms", { least: 1, most: 600_000 }),
+  newsFanout: whole(0, "peers to which a node sends a change at once", {
+    least: 0,
+    most: 1_000_000,
+  }),
   ...STRATEGY_OPTIONS,
 } satisfies Record<string, OptionSpec>;
 
 type Parameters = ParametersOf<typeof OPTIONS>;
 
 const KEY = "k";
-/** Until all have what was set. */
+/** Cycles until all nodes have the value. */
 const FIRST_CYCLES = 20;
 const AWAY = 0 as PeerId;
 
@@ -90,14 +96,14 @@ function run(parameters: Parameters, seed: number): Sample {
 
 export const CERTIFICATES = experiment(OPTIONS, {
   name: "certificates",
-  story: "something is deleted while one node is away with an old copy, and then comes back",
+  story: "a key is deleted while one node is away with an old copy, and then returns",
   measures: {
-    had: "nodes that have it before",
-    hidden: "nodes that have it while the one is away",
-    dormant: "nodes with a certificate asleep when it comes back",
-    back: "nodes that have the old copy in the end",
-    reinstated: "nodes that have what was written after the deletion",
-    active: "nodes with a young certificate in the end",
+    had: "nodes with the key before the deletion",
+    hidden: "nodes with the key while the one is away",
+    dormant: "nodes with a dormant certificate at its return",
+    back: "nodes with the old copy at the end",
+    reinstated: "nodes with the value that was written after the deletion",
+    active: "nodes with an active certificate at the end",
   },
   check: (parameters) => replicasOf({ ...parameters, n: 3 }, 1),
   run,

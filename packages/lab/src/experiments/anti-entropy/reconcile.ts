@@ -1,5 +1,5 @@
 /**
- * Two replicas of many keys, some of which differ: what is said until they are the same.
+ * Two replicas of many keys, some of which differ: the messages until they are equal.
  * @see Meyer 2022, Range-based set reconciliation; DeCandia et al. 2007 (Dynamo), section 4.7
  * @module
  */
@@ -19,23 +19,23 @@ const OPTIONS = {
   difference: word(
     "missing",
     ["missing", "either", "changed"],
-    "what differs: keys missing at the second, at either of the two, or written anew at either",
+    "kind of difference: keys missing at the second replica, at either one, or written again at either",
   ),
   age: word(
     "fresh",
     ["fresh", "old"],
-    "when what differs was written: after all else, or before it",
+    "age of the differing writes: newer than all others, or older",
   ),
-  valueBytes: whole(8, "bytes of a value", { least: 1, most: 65_000 }),
-  maxBytes: whole(262_144, "bytes of one message", { least: 1024, most: 16_000_000 }),
-  rounds: whole(20, "conversations at most", { least: 1, most: 10_000 }),
+  valueBytes: whole(8, "size of a value, bytes", { least: 1, most: 65_000 }),
+  maxBytes: whole(262_144, "largest message, bytes", { least: 1024, most: 16_000_000 }),
+  rounds: whole(20, "most conversations", { least: 1, most: 10_000 }),
   ...STRATEGY_OPTIONS,
 } satisfies Record<string, OptionSpec>;
 
 type Parameters = ParametersOf<typeof OPTIONS>;
 
 const HOUR = 3_600_000;
-/** Between two writes: enough that none of an hour ago is recent. */
+/** Ms between two writes, so that writes of an hour ago are not recent. */
 const WRITE_EVERY_MS = 0.01;
 
 class TwoReplicas {
@@ -95,7 +95,7 @@ class TwoReplicas {
     return { rng: this.#rng, wallMs, maxBytes: this.#parameters.maxBytes };
   }
 
-  /** What both have, and what they have not. */
+  /** Entries that both replicas have, and those that only one has. */
   #fill(): void {
     const { n, differing, difference, age } = this.#parameters;
     const [first, second] = this.#stores;
@@ -115,7 +115,7 @@ class TwoReplicas {
     if (age === "old") differ();
     share(keys.slice(chosen.length));
     if (age === "fresh") {
-      // Up to here nothing is missing; after a gap the vector of whoever lacks something stays where it was.
+      // Up to here nothing is missing. After a gap, the vector of a replica stays at the gap.
       for (const [origin, time] of first.vector) second.raise(origin, time);
     }
     this.#wallMs += HOUR;
@@ -135,19 +135,22 @@ class TwoReplicas {
 
 const SETS = experiment(OPTIONS, {
   name: "reconcile",
-  story: "two replicas of many keys, some of which differ, talk until they are the same",
+  story: "two replicas of many keys compare themselves until they are equal",
+  lesson:
+    "Two replicas compare sums of ranges, and divide only those that differ. So the cost follows the number of differences, not that of keys.",
   measures: {
-    rounds: "conversations until they are the same",
-    same: "whether they are, in the end: 1 or 0",
-    messages: "messages until the last",
-    found: "messages until it is known what differs: the last with a sum or a list of versions",
+    rounds: "conversations until they are equal",
+    same: "1 if they are equal at the end, else 0",
+    messages: "number of messages",
+    found:
+      "messages until all differences are found: up to the last with a sum or a list of versions",
     bytes: "bytes of all messages",
-    bytesEach: "bytes, a key that differs",
-    sums: "sums of ranges, or stamps of vectors",
-    sumsEach: "the same, a key that differs",
-    listed: "versions listed",
-    listedEach: "the same, a key that differs",
-    asked: "versions whose entries were asked for",
+    bytesEach: "bytes per differing key",
+    sums: "sums of ranges, or stamps of vectors, sent",
+    sumsEach: "sums or stamps sent per differing key",
+    listed: "versions sent in lists",
+    listedEach: "versions sent in lists per differing key",
+    asked: "versions whose entries were requested",
     entries: "entries sent",
   },
   check: (parameters) => new TwoReplicas({ ...parameters, n: 1, differing: 0 }, 1),

@@ -1,7 +1,8 @@
 /**
- * A crowd of replicas: each node hosts one keyed store, and compares it in rounds with any other node that is there.
+ * A crowd of replicas. Each node hosts one keyed store, and compares it in rounds with any other
+ * node that is not away.
  *
- *     node   sampler ─▶ AntiEntropy ─▶ store "db"      who is away meets nobody, and nobody meets it
+ *     node   sampler ─▶ AntiEntropy ─▶ store "db"      a node that is away has no exchanges
  *
  * @module
  */
@@ -16,9 +17,10 @@ import type {
 import type { PeerId, PeerSampler, Rng } from "hearsay/kernel";
 import { Crowd } from "hearsay/sim";
 import type { CrowdNetworkOptions } from "hearsay/sim";
+import type { Places } from "../crowd/places.ts";
 
 export const STORE = "db";
-/** Largest messages: a crowd has no streams. */
+/** Bytes of the largest message. A crowd has no streams. */
 const MAX_BYTES = 65_000;
 
 export interface ReplicasOptions {
@@ -30,6 +32,8 @@ export interface ReplicasOptions {
   readonly network?: CrowdNetworkOptions;
   readonly comparison: KeyedComparisonOptions;
   readonly store?: Partial<KeyedStoreOptions<string>>;
+  /** @default every node is as near as any other */
+  readonly places?: Places | undefined;
 }
 
 export class Replicas {
@@ -38,7 +42,7 @@ export class Replicas {
   #id = 0;
 
   constructor(options: ReplicasOptions) {
-    const { n, seed, cycleMs, newsFanout, newsHops, network, comparison, store } = options;
+    const { n, seed, cycleMs, newsFanout, newsHops, network, comparison, store, places } = options;
     const config = {
       intervalMs: cycleMs,
       newsFanout,
@@ -50,8 +54,10 @@ export class Replicas {
       seed,
       size: n,
       ...network,
+      ...(places !== undefined && { onMessage: (from, to) => places.count(from, to) }),
       tenants: ({ self, name, peers, oracle }) => {
-        const sampler = this.#present(self, oracle);
+        const isAlive = (peer: PeerId): boolean => this.crowd.isAlive(peer);
+        const sampler = this.#present(self, places?.samplerOf(self, isAlive) ?? oracle);
         const drawSites = (count: number, rng: Rng): string[] =>
           oracle.sample(count, self, rng).map((peer) => peers.nameOf(peer));
         const make = () => {
@@ -68,7 +74,7 @@ export class Replicas {
     });
   }
 
-  /** Every node opens its store. In rounds, that needs one to begin with. */
+  /** Opens the store on every node. In rounds, this needs one round first. */
   open(inRounds: boolean): void {
     if (inRounds) this.crowd.round(0);
     for (const node of this.crowd.live) {
@@ -87,7 +93,7 @@ export class Replicas {
     return machine.store(STORE) as unknown as KeyedStore<string>;
   }
 
-  /** How many nodes have a value of this key, or this one. */
+  /** How many nodes have a value of this key, or this value. */
   having(key: string, value?: string): number {
     return this.crowd.live.filter((node) => {
       const known = this.store(node).get(key);

@@ -1,10 +1,12 @@
 /**
- * Changes at some of many replicas, and how long it takes, and costs, until all have all of them.
+ * Changes at some of many replicas: the time and the cost until all replicas have all changes.
  * @see Demers et al. 1987, sections 1.2 and 1.3
  * @module
  */
 import { Sfc32 } from "hearsay/kernel";
 import { NETWORK_OPTIONS, networkOf } from "../crowd/crowd-options.ts";
+import { PLACE_MEASURES, PLACE_OPTIONS, placesOf } from "../crowd/places.ts";
+import type { Places } from "../crowd/places.ts";
 import { experiment } from "../experiment.ts";
 import type { Sample } from "../experiment.ts";
 import { whole, word } from "../option-table.ts";
@@ -14,35 +16,40 @@ import { STRATEGY_OPTIONS, strategyOf } from "./strategy-options.ts";
 
 const OPTIONS = {
   n: whole(100, "nodes", { least: 2, most: 1_000_000 }),
-  changes: whole(10, "keys that are written, each at any node", { least: 1, most: 100_000 }),
-  keys: whole(0, "keys that all have from the beginning", { least: 0, most: 100_000 }),
-  cycles: whole(200, "cycles at most", { least: 1, most: 100_000 }),
+  changes: whole(10, "keys that are written, each at a random node", { least: 1, most: 100_000 }),
+  keys: whole(0, "keys that all nodes have at the start", { least: 0, most: 100_000 }),
+  cycles: whole(200, "most cycles", { least: 1, most: 100_000 }),
   hosting: word(
     "rounds",
     ["rounds", "events"],
-    "rounds in a fresh random order, or nodes in phases of their own",
+    "synchronous rounds in random order, or each node at its own times",
   ),
-  cycleMs: whole(1000, "ms between two comparisons of a node", { least: 1, most: 600_000 }),
-  newsFanout: whole(0, "peers told of a change at once", { least: 0, most: 1_000_000 }),
-  newsHops: whole(8, "how often that is passed on", { least: 0, most: 64 }),
+  cycleMs: whole(1000, "time between two comparisons of a node, ms", { least: 1, most: 600_000 }),
+  newsFanout: whole(0, "peers to which a node sends a change at once", {
+    least: 0,
+    most: 1_000_000,
+  }),
+  newsHops: whole(8, "how often a change is passed on", { least: 0, most: 64 }),
   ...STRATEGY_OPTIONS,
+  ...PLACE_OPTIONS,
   ...NETWORK_OPTIONS,
 } satisfies Record<string, OptionSpec>;
 
 type Parameters = ParametersOf<typeof OPTIONS>;
 
-function replicasOf(parameters: Parameters, seed: number): Replicas {
+function replicasOf(parameters: Parameters, seed: number, places?: Places): Replicas {
   const { n, cycleMs, newsFanout, newsHops } = parameters;
   const comparison = strategyOf(parameters);
   const network = networkOf(parameters);
-  return new Replicas({ n, seed, cycleMs, newsFanout, newsHops, comparison, network });
+  return new Replicas({ n, seed, cycleMs, newsFanout, newsHops, comparison, network, places });
 }
 
 function run(parameters: Parameters, seed: number): Sample {
   const { n, changes, keys, cycles, hosting, cycleMs } = parameters;
-  const replicas = replicasOf(parameters, seed);
-  const { crowd } = replicas;
   const rng = new Sfc32(seed, 6);
+  const places = placesOf(parameters, rng);
+  const replicas = replicasOf(parameters, seed, places);
+  const { crowd } = replicas;
   replicas.open(hosting === "rounds");
   for (let i = 0; i < keys; i++) {
     const entry = replicas.store(0).set(`old-${i}`, "v", 1);
@@ -69,22 +76,46 @@ function run(parameters: Parameters, seed: number): Sample {
     lastCycles: [shares.at(-1) === 1 ? shares.length - 1 : -1],
     residue: [1 - (shares.at(-1) as number)],
     sent: [(crowd.counts.sent - before) / n / passed],
+    ...places?.load(passed),
     cycle: shares.map((_, index) => index),
     share: shares,
+    lacking: shares.map((share) => 1 - share),
   };
 }
 
+const PUSH_AND_PULL =
+  "Push spreads a change fast at first, but its last nodes wait until another node chooses them: a straight line on the logarithmic axis. With pull, a node that lacks something asks, so the end is faster and faster. Both together are best: compare --direction push,pull,pushPull.";
+const NEAR_AND_FAR =
+  "Nodes that mostly choose near peers keep their messages off the links between distant parts. If they hardly ever choose a far one, a change arrives late. An exponent of about 2 keeps both low on a line: compare --exponent 0,1,2,3.";
+
 export const SPREAD = experiment(OPTIONS, {
   name: "spread",
-  story: "changes at some of many replicas, until all have all of them",
+  story: "some of many replicas change, until all have all changes",
   measures: {
-    lastCycles: "cycles until all have all; -1 is never",
-    residue: "share of changes and nodes that do not meet in the end",
-    sent: "messages, a node and cycle",
+    lastCycles: "cycles until all replicas have all changes; -1 for never",
+    residue: "share of changes that are missing at the end, over all nodes",
+    sent: "messages per node and cycle",
+    ...PLACE_MEASURES,
     cycle: "cycle",
-    share: "share of changes and nodes that have met",
+    share: "share of changes that have arrived, over all nodes",
+    lacking: "share of changes that are missing, over all nodes",
   },
-  plots: [{ kind: "curve", title: "Spread", x: "cycle", y: "share", stays: true }],
-  check: (parameters) => replicasOf({ ...parameters, n: 2 }, 1),
+  lesson: PUSH_AND_PULL,
+  lessonOf: ({ choice }) => (choice === "neighbours" ? undefined : NEAR_AND_FAR),
+  plots: [
+    { kind: "curve", title: "Spread", x: "cycle", y: "share", stays: true },
+    {
+      kind: "curve",
+      title: "What is missing",
+      x: "cycle",
+      y: "lacking",
+      scale: "log",
+      stays: true,
+    },
+  ],
+  check: (parameters) => {
+    placesOf(parameters, new Sfc32(1, 6));
+    return replicasOf({ ...parameters, n: 2 }, 1);
+  },
   run,
 });

@@ -9,11 +9,17 @@ import type { OptionSpec, ParametersOf } from "../option-table.ts";
 
 export const STRATEGY_OPTIONS = {
   strategy: word("ranges", STRATEGIES, "how differences are found"),
-  direction: word("pushPull", ["push", "pull", "pushPull"], "which way they travel"),
+  direction: word("pushPull", ["push", "pull", "pushPull"], "which side gets the differences"),
   fanOut: whole(16, "merkle: children of a node, a power of two", { least: 2, most: 256 }),
-  branching: whole(16, "ranges: parts into which one is split", { least: 2, most: 256 }),
-  listed: whole(32, "ranges: entries of one that is listed", { least: 1, most: 4096 }),
-  recentMs: whole(60_000, "recent: ms that count as such", { least: 1, most: 86_400_000 }),
+  branching: whole(16, "ranges: parts into which a range is split", { least: 2, most: 256 }),
+  listed: whole(32, "ranges: entries up to which a range is sent as a list", {
+    least: 1,
+    most: 4096,
+  }),
+  recentMs: whole(60_000, "recent: age of changes that count as recent, ms", {
+    least: 1,
+    most: 86_400_000,
+  }),
 } satisfies Record<keyof KeyedComparisonOptions, OptionSpec>;
 
 export function strategyOf(

@@ -1,9 +1,10 @@
 /**
- * Broadcasts over an overlay, one after the other, while nodes die: the experiment that all who spread over links share.
+ * Broadcasts over an overlay, one after the other, while nodes die. All protocols that spread over
+ * links share this experiment.
  *
  *     form ──▶ cycle: kill (pauseMs) ─ publish, spread (spreadMs) ─ membership (restCycles) ──▶ … ──▶ cycle
  *
- * A protocol brings its options and how its tenant is made: `flood/flood.ts`, `plumtree/plumtree.ts`.
+ * A protocol adds its options and makes its tenant: `flood/flood.ts`, `plumtree/plumtree.ts`.
  * @module
  */
 import { Sfc32 } from "hearsay/kernel";
@@ -18,15 +19,16 @@ import type { OptionSpec, OptionTable, ParametersOf } from "../option-table.ts";
 import { anyOf, FAILURE_OPTIONS, killSome, NETWORK_OPTIONS, networkOf } from "./crowd-options.ts";
 import { OVERLAY_OPTIONS, overlayOf } from "./overlays.ts";
 import type { Overlay } from "./overlays.ts";
+import { tellPart } from "../../workers/parts.ts";
 
 const COMMON_OPTIONS = {
   n: whole(1000, "nodes", { least: 2, most: 16_000_000 }),
-  broadcasts: whole(20, "broadcasts, one a cycle", { least: 1 }),
-  unmeasured: whole(0, "broadcasts that only prepare the tree for those that are measured"),
-  senders: word("one", ["one", "any"], "who publishes: always the same node, or any"),
-  payloadBytes: whole(8, "bytes of a payload"),
-  pauseMs: number(0, "ms between deaths and the broadcast"),
-  spreadMs: number(1000, "ms that a broadcast is given"),
+  broadcasts: whole(20, "broadcasts, one in each cycle", { least: 1 }),
+  unmeasured: whole(0, "broadcasts before the measured ones, to build the tree"),
+  senders: word("one", ["one", "any"], "the publisher: always the same node, or any"),
+  payloadBytes: whole(8, "size of a payload, bytes"),
+  pauseMs: number(0, "time between the crashes and the broadcast, ms"),
+  spreadMs: number(1000, "time for a broadcast to spread, ms"),
   restCycles: number(1, "cycles of membership after each broadcast"),
   ...FAILURE_OPTIONS,
   ...NETWORK_OPTIONS,
@@ -39,27 +41,32 @@ interface Broadcaster<T extends OptionTable> {
   readonly name: string;
   readonly story: string;
   readonly options: T;
-  /** Makes the tenants of all nodes: they share what does not change. */
+  /** Makes the tenants of all nodes, which share what never changes. */
   tenants(parameters: ParametersOf<T>, overlay: string): (context: CrowdContext) => Tenant;
-  /** Which types of its messages carry payloads; all others are control. */
+  /** Types of messages with payloads. All others are control messages. */
   readonly payloads: readonly string[];
   readonly plots?: readonly PlotSpec<BroadcastParameters>[];
+  /** What the pictures show, in sentences. */
+  readonly lesson?: string;
+  /** Neighbours to which a node sends payloads, if the protocol builds a tree. */
+  readonly eager?: (tenant: Tenant) => readonly PeerId[];
 }
 
 const MEASURES = {
-  reliability: "share of the living that a broadcast reached",
-  payloads: "copies of payloads sent to the living, a broadcast",
-  control: "other messages of the protocol, a broadcast",
-  rmr: "relative message redundancy: those copies for each node reached, beyond one",
-  sentRmr: "the same with copies sent to the dead",
+  reliability: "share of the living nodes that a broadcast reached",
+  payloads: "copies of the payload sent to living nodes, per broadcast",
+  control: "other messages of the protocol, per broadcast",
+  rmr: "relative message redundancy: copies per node reached, beyond the first",
+  sentRmr: "relative message redundancy, with copies sent to dead nodes",
   lastHops: "last delivery hop: links to the farthest node",
-  lastMs: "until the last node had it, ms",
-  wire: "messages of the overlay itself, a node and cycle",
+  lastMs: "time until the last node had it, ms",
+  wire: "messages of the overlay itself, per node and cycle",
   broadcast: "number of the broadcast",
-  reached: "share of the living that it reached",
+  reached: "share of the living nodes that it reached",
   redundancy: "its relative message redundancy",
   hop: "links crossed",
-  within: "share of the living reached within so many links",
+  within: "share of the living nodes reached within this number of links",
+  parent: "number of a node's parent in the tree, or -1",
 } as const;
 
 const PLOTS: readonly PlotSpec<BroadcastParameters>[] = [
@@ -67,17 +74,25 @@ const PLOTS: readonly PlotSpec<BroadcastParameters>[] = [
   { kind: "curve", title: "Redundancy", x: "broadcast", y: "redundancy" },
 ];
 
-/** The experiment of a protocol that spreads what is published over the links of an overlay. */
+const TREE: PlotSpec = {
+  kind: "tree",
+  title: "The tree after the last broadcast",
+  parents: "parent",
+};
+
+/** The experiment for a protocol that broadcasts over the links of an overlay. */
 export function broadcastExperiment<const T extends OptionTable>(
   broadcaster: Broadcaster<T>,
 ): Experiment<ParametersOf<T> & BroadcastParameters> {
-  const { name, story, options, plots = [] } = broadcaster;
+  const { name, story, lesson, options, plots = [], eager } = broadcaster;
+  const { parent: _, ...withoutTree } = MEASURES;
   const made = experiment(
     { ...COMMON_OPTIONS, ...(options as OptionTable) },
     {
       name,
       story,
-      measures: MEASURES,
+      ...(lesson !== undefined && { lesson }),
+      measures: eager === undefined ? withoutTree : MEASURES,
       plots: [
         {
           kind: "curve",
@@ -88,6 +103,7 @@ export function broadcastExperiment<const T extends OptionTable>(
           theory: { name: "random graph", at: randomGraphCurve },
         },
         ...PLOTS,
+        ...(eager === undefined ? [] : [TREE]),
         ...plots,
       ] as PlotSpec[],
       check: (parameters) => {
@@ -101,10 +117,10 @@ export function broadcastExperiment<const T extends OptionTable>(
   return made as unknown as Experiment<ParametersOf<T> & BroadcastParameters>;
 }
 
-/** Nodes that show whether parameters go together. */
+/** Nodes of a small crowd that checks the parameters. */
 const FEW = 100;
 
-/** What is known of the broadcast under way. */
+/** The present broadcast. */
 class Watch {
   reached = 0;
   payloads = 0;
@@ -112,7 +128,7 @@ class Watch {
   control = 0;
   overlay = 0;
   lastAt = 0;
-  /** Nodes by the links to them. */
+  /** Nodes by their distance in links. */
   readonly hops: number[] = [];
 }
 
@@ -123,10 +139,11 @@ class BroadcastLab<T extends OptionTable> {
   readonly #rng: Sfc32;
   readonly #sender: PeerId;
   readonly #values: Record<keyof typeof MEASURES, number[]>;
+  readonly #eager: Broadcaster<T>["eager"];
   #watch = new Watch();
 
   constructor(
-    { tenants, payloads }: Broadcaster<T>,
+    { tenants, payloads, eager }: Broadcaster<T>,
     parameters: ParametersOf<T> & BroadcastParameters,
     seed: number,
   ) {
@@ -134,11 +151,12 @@ class BroadcastLab<T extends OptionTable> {
     const isOwn = new Set<string>();
     const overlay = overlayOf(parameters, new Sfc32(seed, 2));
     const broadcaster = tenants(parameters, overlay.name);
+    this.#eager = eager;
     this.#overlay = overlay;
     this.#parameters = parameters;
     this.#rng = new Sfc32(seed, 1);
     this.#sender = 0 as PeerId;
-    const names = Object.keys(MEASURES);
+    const names = Object.keys(MEASURES).filter((name) => eager !== undefined || name !== "parent");
     this.#values = Object.fromEntries(names.map((name) => [name, [] as number[]])) as never;
     this.#crowd = new Crowd({
       seed,
@@ -185,8 +203,28 @@ class BroadcastLab<T extends OptionTable> {
       this.#watch = new Watch();
       crowd.run(Math.max(0, restCycles * shuffleIntervalMs - spreadMs - pauseMs));
       if (i >= unmeasured) this.#note(spread, i - unmeasured, began);
+      tellPart((i + 1) / (unmeasured + broadcasts));
     }
+    if (this.#eager !== undefined) this.#values.parent = this.#parents(this.#eager);
     return this.#values;
+  }
+
+  /** Links that carry payloads in both directions, followed from the publisher. */
+  #parents(eagerOf: (tenant: Tenant) => readonly PeerId[]): number[] {
+    const crowd = this.#crowd;
+    const parents = Array.from({ length: crowd.peers.size }, () => -1);
+    const eager = (node: PeerId): readonly PeerId[] =>
+      crowd.isAlive(node) ? eagerOf(crowd.tenant(node, 1)) : [];
+    // The loop also visits nodes that it adds.
+    const seen = new Set([this.#sender]);
+    for (const node of seen) {
+      for (const peer of eager(node)) {
+        if (seen.has(peer) || !eager(peer).includes(node)) continue;
+        seen.add(peer);
+        parents[peer] = node;
+      }
+    }
+    return parents;
   }
 
   #kill(broadcast: number): void {
@@ -233,8 +271,8 @@ class BroadcastLab<T extends OptionTable> {
 }
 
 /**
- * Who is within so many links of a node of a random regular graph: a neighbour is not reached by another way with the
- * probability that none of its other neighbours is.
+ * The share of nodes within so many links of a node, in a random regular graph. A node is missed
+ * with the probability that none of its neighbours is within one link less.
  */
 function randomGraphCurve(
   { n, overlay, activeSize, degree: fixed }: BroadcastParameters,

@@ -1,5 +1,5 @@
 /**
- * What every experiment on a crowd may vary: its network, and who dies.
+ * Options of every experiment on a crowd: its network, and which nodes die.
  *
  *     options: { n: whole(1000, "nodes"), ...NETWORK_OPTIONS, ...FAILURE_OPTIONS, … }
  *     run:     new Crowd({ seed, size: n, ...networkOf(parameters), tenants })
@@ -14,23 +14,23 @@ import { number, share, span, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
 
 export const NETWORK_OPTIONS = {
-  latencyMs: span([1, 1], "ms that a message takes, drawn uniformly"),
+  latencyMs: span([1, 1], "latency of a message, random in this range, ms"),
   loss: share(0, "probability that a message outside of links is lost"),
   brokenLinks: word(
     "atOnce",
     ["atOnce", "whenUsed"],
-    "when links to a dead node break: all by themselves, or each when it is sent on",
+    "when links to a dead node break: by themselves, or when something is sent on them",
   ),
-  brokenAfterMs: number(0, "ms from there until the other side is told, beside latency"),
+  brokenAfterMs: number(0, "time until the other side notices a broken link, beside latency, ms"),
 } satisfies Record<string, OptionSpec>;
 
 export type NetworkParameters = ParametersOf<typeof NETWORK_OPTIONS>;
 
 export const FAILURE_OPTIONS = {
-  killShare: share(0, "part of all nodes that die at once"),
-  killAt: whole(0, "broadcast before which they die"),
-  killEach: whole(0, "nodes that die before every broadcast, as long as killFor"),
-  killFor: whole(1_000_000, "broadcasts before which killEach die"),
+  killShare: share(0, "share of all nodes that crash at the same time"),
+  killAt: whole(0, "broadcast before which they crash"),
+  killEach: whole(0, "nodes that crash before each of the first killFor broadcasts"),
+  killFor: whole(1_000_000, "number of broadcasts before which killEach nodes crash"),
 } satisfies Record<string, OptionSpec>;
 
 export function networkOf(parameters: NetworkParameters): CrowdNetworkOptions {
@@ -38,14 +38,14 @@ export function networkOf(parameters: NetworkParameters): CrowdNetworkOptions {
   return { latencyMs, loss, brokenLinks, brokenAfterMs };
 }
 
-/** Kills so many of the living, any of them; at least one is left. */
+/** Kills so many random live nodes. At least one stays alive. */
 export function killSome(crowd: Crowd, count: number, rng: Rng): void {
   const live = [...crowd.live];
   shuffle(live, rng);
   for (const node of live.slice(0, Math.min(count, live.length - 1))) crowd.kill(node);
 }
 
-/** One of the living. */
+/** A random live node. */
 export function anyOf(crowd: Crowd, rng: Rng): PeerId {
   return crowd.live[rng.below(crowd.live.length)] as PeerId;
 }

@@ -1,9 +1,9 @@
 /**
- * Fixed topologies by name, and the links of one kept in a crowd.
+ * Fixed topologies by name, and an overlay that keeps the links of one.
  *
  *     line        ●─●─●─●             ring         with degree/2 neighbours to either side
- *     grid        as square as it gets             regular      degree random neighbours
- *     smallWorld  a ring of which a part of the links leads anywhere
+ *     grid        nearly square                    regular      degree random neighbours
+ *     smallWorld  a ring in which some links lead to random nodes
  *
  * @module
  */
@@ -16,9 +16,9 @@ export type TopologyName = "line" | "ring" | "grid" | "regular" | "smallWorld";
 
 export interface TopologyParameters {
   readonly n: number;
-  /** Links of a node, where the topology has a choice. */
+  /** Links of a node, if the topology allows different numbers. */
   readonly degree: number;
-  /** Part of the links of a small world that lead anywhere. */
+  /** Share of the links of a small world that lead to random nodes. */
   readonly rewiring: number;
 }
 
@@ -48,7 +48,9 @@ export function topologyOf(
 /** Name of the overlay in signals. */
 export const FIXED_LINKS = "fixedLinks";
 
-/** Keeps the links that a graph has, and tells when they come and go; what breaks stays broken. */
+/**
+ * Opens the links of a graph, and signals when they come up and go down. Broken links stay broken.
+ */
 export class FixedLinks implements Tenant {
   readonly name: string = FIXED_LINKS;
   readonly wire: Tenant["wire"] = { messages: [] };

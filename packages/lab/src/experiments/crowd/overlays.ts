@@ -1,9 +1,9 @@
 /**
- * Overlays under a broadcast: how a crowd's nodes come to have neighbours.
+ * Overlays for broadcasts: how the nodes of a crowd get neighbours.
  *
  *     hyparview      nodes join one after the other through the first, then shuffle for some cycles
- *     randomLinks    a few links to any of the live nodes: what a cluster with full membership keeps
- *     line, ring, …  links of a graph that stays as it is
+ *     randomLinks    a few links to random live nodes, as in a cluster with full membership
+ *     line, ring, …  the links of a fixed graph
  *
  * @module
  */
@@ -27,40 +27,40 @@ const D = HYPARVIEW_DEFAULTS;
 
 export const HYPARVIEW_OPTIONS = {
   activeSize: whole(D.activeSize, "links that a node keeps"),
-  passiveSize: whole(D.passiveSize, "spares that it knows beside them"),
+  passiveSize: whole(D.passiveSize, "spares: peers that it knows, without a link"),
   activeWalk: whole(D.activeWalk, "hops of a join's walk (ARWL)"),
-  passiveWalk: whole(D.passiveWalk, "hops to go where the walk leaves a spare (PRWL)"),
+  passiveWalk: whole(D.passiveWalk, "hops left when the walk adds the newcomer as a spare (PRWL)"),
   shuffleActive: whole(D.shuffleActive, "neighbours in a shuffle (ka)"),
   shufflePassive: whole(D.shufflePassive, "spares in a shuffle (kp)"),
-  shuffleIntervalMs: number(D.shuffleIntervalMs, "ms between two shuffles: one cycle"),
-  neighbourTimeoutMs: number(D.neighbourTimeoutMs, "ms that a peer has to become a neighbour"),
-  keepAliveMs: number(D.keepAliveMs, "ms between signs of life on links; 0 is none"),
-  swapMs: number(D.swapMs, "ms between two neighbours that are replaced by spares; 0 is never"),
+  shuffleIntervalMs: number(D.shuffleIntervalMs, "time between two shuffles, one cycle, ms"),
+  neighbourTimeoutMs: number(D.neighbourTimeoutMs, "time for a peer to become a neighbour, ms"),
+  keepAliveMs: number(D.keepAliveMs, "time between beats on a link, ms; 0 for none"),
+  swapMs: number(D.swapMs, "time after which a neighbour is replaced by a spare, ms; 0 for never"),
 } satisfies Record<keyof HyParViewConfig, OptionSpec>;
 
 export const JOIN_OPTIONS = {
-  joinEveryMs: number(20, "ms between two joins"),
-  joinThrough: word("first", ["first", "any"], "who is asked to let a newcomer in"),
-  settleCycles: whole(50, "cycles before anything is measured"),
+  joinEveryMs: number(20, "time between two joins, ms"),
+  joinThrough: word("first", ["first", "any"], "the node through which a newcomer joins"),
+  settleCycles: whole(50, "cycles before the measurement"),
 } satisfies Record<string, OptionSpec>;
 
 const R = RANDOM_LINKS_DEFAULTS;
 
 const RANDOM_LINKS_OPTIONS = {
-  spareLinks: whole(R.spareLinks, "random links beyond ln n that a node looks for"),
-  maxWanted: whole(R.maxWanted, "random links that it looks for, whatever n"),
-  retryMs: number(R.retryMs, "ms until a node without anybody to ask looks again"),
-  renewMs: number(R.renewMs, "ms after which a random link is replaced; 0 is never"),
+  spareLinks: whole(R.spareLinks, "random links of a node, beyond ln n"),
+  maxWanted: whole(R.maxWanted, "most random links that a node looks for"),
+  retryMs: number(R.retryMs, "time until a node without peers to ask tries again, ms"),
+  renewMs: number(R.renewMs, "time after which a random link is replaced, ms; 0 for never"),
 } satisfies Record<keyof Omit<RandomLinksConfig, "neighbourTimeoutMs">, OptionSpec>;
 
 export const OVERLAY_OPTIONS = {
   overlay: word(
     "hyparview",
     ["hyparview", "randomLinks", "line", "ring", "grid", "regular", "smallWorld"],
-    "whose links carry it",
+    "the overlay whose links carry the broadcast",
   ),
-  degree: whole(4, "links of a node, in the graphs that have a choice", { least: 2 }),
-  rewiring: share(0.1, "part of the links of a small world that lead anywhere"),
+  degree: whole(4, "links of a node, in the graphs regular and smallWorld", { least: 2 }),
+  rewiring: share(0.1, "share of random links in a small world"),
   ...HYPARVIEW_OPTIONS,
   ...JOIN_OPTIONS,
   ...RANDOM_LINKS_OPTIONS,
@@ -68,14 +68,14 @@ export const OVERLAY_OPTIONS = {
 
 type OverlayParameters = ParametersOf<typeof OVERLAY_OPTIONS> & { readonly n: number };
 
-/** An overlay of a crowd: its first tenant. */
+/** An overlay of a crowd: the first tenant of each node. */
 export interface Overlay {
-  /** As it is called in signals. */
+  /** The name of the overlay in signals. */
   readonly name: string;
-  /** Nodes that a crowd begins with; the others are to join. */
+  /** Nodes of the crowd at the beginning. The others join later. */
   readonly size: number;
   readonly tenant: (context: CrowdContext) => Tenant;
-  /** Lets the overlay come about. */
+  /** Lets the overlay form. */
   form(crowd: Crowd, pick: () => PeerId): void;
 }
 
@@ -116,7 +116,7 @@ export function overlayOf(parameters: OverlayParameters, rng: Rng): Overlay {
 export type HyParViewParameters = ParametersOf<typeof HYPARVIEW_OPTIONS>;
 export type OverlayJoinParameters = ParametersOf<typeof JOIN_OPTIONS>;
 
-/** Makes the tenants of all nodes: they share what does not change. */
+/** Makes the tenants of all nodes, which share what never changes. */
 export function hyparviewTenants(
   parameters: HyParViewParameters,
 ): (context: CrowdContext) => Tenant {
@@ -127,7 +127,7 @@ export function hyparviewTenants(
     new HyParView({ self: { name, address: peers.addressOf(self) }, peers, config });
 }
 
-/** Lets nodes join one after the other, until there are `n`, and then settle. */
+/** Lets nodes join one after the other until there are `n`, and then lets the overlay settle. */
 export function joinAll(
   crowd: Crowd,
   {
@@ -150,7 +150,7 @@ export function joinAll(
   crowd.run(settleCycles * shuffleIntervalMs);
 }
 
-/** Who has whom in a view, the living numbered as they stand in the crowd's list; the dead are -1. */
+/** The view of each live node, as indices in the crowd's list of live nodes; -1 for dead ones. */
 export function viewsOf(crowd: Crowd, view: "active" | "passive", index = 0): Graph {
   const places = new Map(crowd.live.map((node, place) => [node, place]));
   return crowd.live.map((node) =>

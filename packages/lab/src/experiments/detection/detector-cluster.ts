@@ -1,10 +1,10 @@
 /**
- * Nodes that send each other heartbeats and nothing else: a detector alone, without SWIM below it.
+ * Nodes that only exchange heartbeats: a detector without SWIM.
  *
- *     Roster   everybody is there, nobody says who is not     HeartbeatDetection   finds out
+ *     Roster   all nodes are members, and none is reported dead     HeartbeatDetection   finds dead ones
  *
- * Tables go to anybody of all, the dead among them, as nothing but the detector itself could say who that is. So crashed and troubled
- * nodes are found by heartbeats alone, and what is counted is the detector's own traffic.
+ * Heartbeats go to random nodes, also dead ones, because only the detector could tell. So only
+ * heartbeats find crashed and troubled nodes, and only the detector's traffic is counted.
  * @module
  */
 import { HEARTBEAT_CHANNEL, HeartbeatDetection } from "hearsay/detection";
@@ -19,7 +19,7 @@ import type { DetectorVerdict, ClusterVerdict, WatchedCluster } from "../watched
 export interface DetectorClusterOptions {
   readonly seed: number;
   readonly n: number;
-  /** Probability that a datagram is lost, once everybody has been heard of. */
+  /** Probability that a datagram is lost, after every node has heartbeats of all others. */
   readonly loss: number;
   readonly latencyMs: readonly [least: number, most: number];
   readonly detection: DetectionOptions;
@@ -31,19 +31,19 @@ const WORDS: Readonly<Record<JudgementEvent["state"], DetectorVerdict["type"]>> 
   alive: "alive",
 };
 const MAX_FORMING_MS = 300_000;
-/** Until a detector that learns has something to go by. */
+/** Ms for a detector to learn the usual intervals. */
 const SETTLING_MS = 30_000;
 const STEP_MS = 100;
 
 export class DetectorCluster implements WatchedCluster {
   readonly world: World;
   readonly rng: Sfc32;
-  /** How long it took until everybody had heard of everybody after all had been started at once. */
+  /** Ms from the start of all nodes until every node had heartbeats of all others. */
   formedMs = 0;
   readonly #options: DetectorClusterOptions;
   readonly #names: readonly string[];
   readonly #machines = new Map<string, HeartbeatDetection>();
-  /** Whom each node holds for dead. */
+  /** The members that each node considers dead. */
   readonly #failed = new Map<string, Set<string>>();
   #listener: ((told: ClusterVerdict) => void) | undefined;
 
@@ -66,7 +66,7 @@ export class DetectorCluster implements WatchedCluster {
     return world.names.filter((name) => world.isAlive(name) && !world.isPaused(name));
   }
 
-  /** Starts all at once, and makes the network as lossy as it shall be when all have been heard of. */
+  /** Starts all nodes, and sets the packet loss when every node has heartbeats of all others. */
   form(): void {
     const { world } = this;
     for (const [index, name] of this.#names.entries()) {
@@ -81,7 +81,7 @@ export class DetectorCluster implements WatchedCluster {
       });
     }
     if (waiting.length > 0) {
-      throw new CommandError(`${waiting.length} nodes have not heard of all others`);
+      throw new CommandError(`${waiting.length} nodes do not know all others`);
     }
     this.formedMs = world.now;
     world.run(SETTLING_MS);
@@ -102,13 +102,13 @@ export class DetectorCluster implements WatchedCluster {
     this.#listener = listener;
   }
 
-  /** Nobody has to be asked: it is known to all. */
+  /** A new process needs no other node to join, because all know it already. */
   comeBack(name: string): void {
     this.world.restart(name);
   }
 
   #tenants(name: string, { peers, epochSeconds }: NodeContext): Tenant[] {
-    // A node that starts anew holds nobody for dead.
+    // A restarted node considers no member dead.
     this.#failed.set(name, new Set());
     const others = this.#names.flatMap((other, index) => {
       if (other === name) return [];

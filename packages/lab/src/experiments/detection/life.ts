@@ -1,8 +1,8 @@
 /**
- * What SWIM is asked in `swim life` and `swim anomalies`, asked of detectors by heartbeats: the same functions on a cluster
- * without SWIM.
+ * The experiments `swim life` and `swim anomalies` for detectors by heartbeats: the same functions
+ * on a cluster without SWIM.
  *
- *     start at once ─▶ rest ─▶ crashes ─▶ come and go            nodes in trouble: cut off, stopped, slow
+ *     start together ─▶ rest ─▶ crashes ─▶ come and go            nodes in trouble: cut off, stopped, slow
  *
  * @module
  */
@@ -12,7 +12,8 @@ import type { Sample } from "../experiment.ts";
 import { Meter } from "../meter.ts";
 import { flag, number, share, span, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
-import { ANOMALIES, trouble } from "../swim/anomalies.ts";
+import { ANOMALIES, trouble, TROUBLES } from "../swim/anomalies.ts";
+import type { Trouble } from "../swim/anomalies.ts";
 import { crashMembers } from "../swim/crash.ts";
 import { LIFE as SWIM_LIFE } from "../swim/life.ts";
 import { countTraffic } from "../swim/rest.ts";
@@ -21,20 +22,23 @@ import { DETECTION_OPTIONS, detectionOf } from "./rounds.ts";
 
 const CLUSTER_OPTIONS = {
   n: whole(16, "nodes", { least: 2, most: 4096 }),
-  loss: share(0, "of datagrams that are lost, once all have been heard of"),
-  latencyMs: span([1, 10], "ms that a datagram takes"),
+  loss: share(0, "share of lost datagrams, after all nodes know each other"),
+  latencyMs: span([1, 10], "latency of a datagram, ms"),
 } satisfies Record<string, OptionSpec>;
 
 const LIFE_OPTIONS = {
   ...CLUSTER_OPTIONS,
-  seconds: number(60, "at rest, and of coming and going"),
-  churnSeconds: number(5, "between two crashes, each followed by the return of the one before"),
+  seconds: number(60, "seconds at rest, and then with crashes and returns"),
+  churnSeconds: number(
+    5,
+    "seconds between two crashes; after each, the node that crashed before returns",
+  ),
   crashes: whole(4, "crashes", { least: 1 }),
   together: whole(1, "crashes at about the same time", { least: 1 }),
   ...DETECTION_OPTIONS,
 } satisfies Record<string, OptionSpec>;
 
-/** Longest wait for whatever does not come: φ takes its time. */
+/** Longest wait for a detection, because φ is slow. */
 const MAX_MS = 120_000;
 
 function life(parameters: ParametersOf<typeof LIFE_OPTIONS>, seed: number): Sample {
@@ -72,7 +76,7 @@ function clusterOf(
   return new DetectorCluster({ seed, n, loss, latencyMs, detection: detectionOf(parameters) });
 }
 
-/** Of what is measured in a life of SWIM: detectors bring no news, and nobody joins. */
+/** Measures of `swim life` that apply here: detectors carry no news, and no node joins. */
 const MEASURED = [
   "formedMs",
   "falsePositives",
@@ -88,7 +92,8 @@ const MEASURED = [
 
 export const DETECTOR_LIFE = experiment(LIFE_OPTIONS, {
   name: "life",
-  story: "a cluster of detectors alone starts, rests, crashes, and changes all the time",
+  story:
+    "a cluster with only a failure detector starts and rests; nodes crash, and then come and go",
   measures: Object.fromEntries(MEASURED.map((name) => [name, SWIM_LIFE.measures[name] ?? ""])),
   check: (parameters) => resolveDetectionConfig(detectionOf(parameters)),
   run: life,
@@ -99,29 +104,26 @@ const { downMs, upMs, workMs } = ANOMALIES.defaults;
 const TROUBLE_OPTIONS = {
   ...CLUSTER_OPTIONS,
   troubled: whole(4, "nodes in trouble"),
-  trouble: word("cut", ["cut", "stop", "slow"], "what ails them"),
-  downMs: span(downMs, "ms that it lasts, at random"),
-  upMs: span(upMs, "ms that they are well in between, at random"),
-  inStep: flag(false, "all are in trouble at the same times"),
-  workMs: number(workMs, "ms that each input costs a slow node"),
-  seconds: number(60, "until the last trouble begins"),
-  afterSeconds: number(60, "to count on after that"),
-  crashes: whole(2, "healthy nodes that crash meanwhile"),
+  trouble: word("cut", TROUBLES, ANOMALIES.docs?.trouble ?? ""),
+  downMs: span(downMs, "length of a trouble, random in this range, ms"),
+  upMs: span(upMs, "time between two troubles, random in this range, ms"),
+  inStep: flag(false, "all are in trouble at the same time"),
+  workMs: number(workMs, "time that a slow node needs for each input, ms"),
+  seconds: number(60, "seconds until the last trouble begins"),
+  afterSeconds: number(60, "seconds after that in which false positives count"),
+  crashes: whole(2, "healthy nodes that crash during this time"),
   ...DETECTION_OPTIONS,
 } satisfies Record<string, OptionSpec>;
 
 export const DETECTOR_ANOMALIES = experiment(TROUBLE_OPTIONS, {
   name: "anomalies",
-  story: "some nodes are cut off, stopped or slow, on and off; only detectors are there",
+  story:
+    "some nodes are cut off, stopped or slow again and again, in a cluster with only a failure detector",
   measures: ANOMALIES.measures,
   check: (parameters) => resolveDetectionConfig(detectionOf(parameters)),
   run: (parameters, seed) => {
     const lab = clusterOf(parameters, seed);
     lab.form();
-    return trouble(lab, {
-      ...parameters,
-      trouble: parameters.trouble as "cut" | "stop" | "slow",
-      membership: {},
-    });
+    return trouble(lab, { ...parameters, trouble: parameters.trouble as Trouble, membership: {} });
   },
 });

@@ -1,9 +1,10 @@
 /**
- * Phi accrual over arrivals that are drawn: how long a silence has to be, and how often it is that long by chance.
+ * Phi accrual with random arrivals: how long a silence must be, and how often it is that long by
+ * chance.
  *
  *     ┬───┬────┬──┬───┬─ ┄┄┄ ┄┄┄┄┄┄┄┄┄┄┄     heartbeats, some lost, then none
- *                 └ φ just before each: a mistake if it is beyond the threshold
- *                         └ and when it goes beyond it after the last: the time until death is noticed
+ *                 └ φ just before each: a mistake if it is above the threshold
+ *                         └ when it rises above it after the last one: the detection time
  *
  * @see Hayashibara et al. 2004, sections 3 and 4
  * @module
@@ -17,46 +18,53 @@ import type { Experiment, Sample } from "../experiment.ts";
 import { number, share, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
 
-/** What a phi detector can be told, for every experiment that has one. */
+/** Options of a phi detector, for every experiment that has one. */
 export const PHI_OPTIONS = {
   model: word(
     PHI_DEFAULTS.model,
     ["normal", "exponential"],
-    "how intervals are taken to be spread",
+    "assumed distribution of the intervals",
   ),
-  threshold: number(PHI_DEFAULTS.threshold, "φ above which silence is taken for death"),
-  windowSize: whole(PHI_DEFAULTS.windowSize, "intervals that are remembered", {
+  threshold: number(PHI_DEFAULTS.threshold, "φ above which a member counts as dead"),
+  windowSize: whole(PHI_DEFAULTS.windowSize, "number of remembered intervals", {
     least: 2,
     most: 100_000,
   }),
   initialIntervalMs: whole(
     PHI_DEFAULTS.initialIntervalMs,
-    "ms that intervals are taken for before any is known",
+    "assumed interval before the first one, ms",
     { least: 1, most: 3_600_000 },
   ),
   leastDeviationMs: number(
     PHI_DEFAULTS.leastDeviationMs,
-    "ms that the deviation is taken for at the least, in the normal model",
+    "smallest assumed deviation in the normal model, ms",
   ),
 } satisfies Record<keyof PhiConfig, OptionSpec>;
 
 const ARRIVAL_OPTIONS = {
-  heartbeats: whole(100_000, "heartbeats that are sent", { least: 2, most: 10_000_000 }),
+  heartbeats: whole(100_000, "number of heartbeats", { least: 2, most: 10_000_000 }),
   warmUp: whole(1000, "arrivals before mistakes count"),
-  spread: word("normal", ["normal", "exponential", "uniform"], "how intervals are really spread"),
-  meanMs: number(1000, "ms between two heartbeats, mean"),
-  deviationMs: number(100, "their standard deviation; of exponential ones it is the mean"),
-  loss: share(0, "of heartbeats that do not arrive"),
+  spread: word(
+    "normal",
+    ["normal", "exponential", "uniform"],
+    "real distribution of the intervals",
+  ),
+  meanMs: number(1000, "mean time between two heartbeats, ms"),
+  deviationMs: number(
+    100,
+    "standard deviation of this time; for exponential intervals it is the mean",
+  ),
+  loss: share(0, "share of lost heartbeats"),
   ...PHI_OPTIONS,
 } satisfies Record<string, OptionSpec>;
 
 type ArrivalParameters = ParametersOf<typeof ARRIVAL_OPTIONS>;
 
 const NAME = "x";
-/** Longest look ahead for the end of a silence. */
+/** Longest search for the end of a silence. */
 const LONGEST_MS = 1e9;
 
-/** The detector refuses options that are not its own. */
+/** Leaves out options of the experiment, because the detector would refuse them. */
 function detectorOf(parameters: PhiConfig): PhiDetector {
   const { model, threshold, windowSize, initialIntervalMs, leastDeviationMs } = parameters;
   return new PhiDetector({ model, threshold, windowSize, initialIntervalMs, leastDeviationMs });
@@ -106,12 +114,12 @@ function intervalOf({ spread, meanMs, deviationMs }: ArrivalParameters, rng: Sfc
   return Math.max(0.001, drawn);
 }
 
-/** Box and Muller. */
+/** The method of Box and Muller. */
 function normal(rng: Sfc32): number {
   return Math.sqrt(-2 * Math.log(1 - rng.unit())) * Math.cos(2 * Math.PI * rng.unit());
 }
 
-/** Where a level that grows comes to a limit, by halving. */
+/** The time at which a growing level reaches a limit, by bisection. */
 function crossing(level: (at: number) => number, limit: number, from: number): number {
   let [low, high] = [from, from + LONGEST_MS];
   for (let i = 0; i < 80; i++) {
@@ -124,11 +132,13 @@ function crossing(level: (at: number) => number, limit: number, from: number): n
 
 export const ARRIVALS = experiment(ARRIVAL_OPTIONS, {
   name: "arrivals",
-  story: "heartbeats come, with chance in their intervals, and then no more",
+  story: "heartbeats come at random intervals, and then stop",
+  lesson:
+    "A detector that has learned the usual intervals knows how likely a silence is: at φ = 3, one of 1,000 living nodes is silent for so long.",
   measures: {
-    mistakes: "share of intervals in which φ went beyond the threshold",
-    mistakeMs: "ms that a mistake lasted, mean",
-    detectMs: "ms from the last heartbeat until φ went beyond the threshold",
+    mistakes: "share of intervals in which φ exceeded the threshold",
+    mistakeMs: "mean length of a mistake, ms",
+    detectMs: "time from the last heartbeat until φ exceeded the threshold, ms",
     meanMs: "mean of the intervals in the window, ms",
     deviationMs: "their deviation, ms",
   },
@@ -138,15 +148,17 @@ export const ARRIVALS = experiment(ARRIVAL_OPTIONS, {
 
 const SILENCE_OPTIONS = {
   model: PHI_OPTIONS.model,
-  meanMs: number(1000, "ms between two heartbeats, mean"),
-  deviationMs: number(100, "their standard deviation, for the normal model"),
-  upTo: whole(12, "φ to which it is followed", { least: 1, most: 300 }),
+  meanMs: number(1000, "mean time between two heartbeats, ms"),
+  deviationMs: number(100, "standard deviation of this time, for the normal model"),
+  upTo: whole(12, "highest φ", { least: 1, most: 300 }),
 } satisfies Record<string, OptionSpec>;
 
 export const SILENCE = experiment(SILENCE_OPTIONS, {
   name: "silence",
-  story: "mean and deviation are known, and nothing comes",
-  measures: { phi: "φ", silenceMs: "ms of silence at which it is that" },
+  story: "mean and deviation are known, and no heartbeat comes",
+  lesson:
+    "φ grows with the silence. The more regular the heartbeats were, the sooner it reaches a threshold.",
+  measures: { phi: "φ", silenceMs: "silence with this φ, ms" },
   plots: [{ kind: "curve", title: "Silence", x: "phi", y: "silenceMs" }],
   run: ({ model, meanMs, deviationMs, upTo }) => {
     const phi = Array.from({ length: upTo }, (_, i) => i + 1);

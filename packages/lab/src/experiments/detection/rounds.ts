@@ -1,9 +1,10 @@
 /**
- * Heartbeat gossip in synchronous rounds: for how many rounds is nothing newer heard of one who lives?
+ * Heartbeat gossip in synchronous rounds: for how many rounds does a node get no newer heartbeat of
+ * a live member?
  *
  *     round   1  2  3  4  5  6  7      a node's table, one member
  *     newer   ×  ×        ×     ×
- *     age     0  0  1  2  0  1  0      T_fail must be longer than ages ever are
+ *     age     0  0  1  2  0  1  0      T_fail must be longer than any age
  *
  * @see van Renesse, Minsky, Hayden 1998, section 4
  * @module
@@ -20,22 +21,18 @@ import { PHI_OPTIONS } from "./phi.ts";
 
 const DEFAULTS = resolveDetectionConfig({ detector: "heartbeat" });
 
-/** What a node can be told of detection, for every experiment that has one; phi's among them. */
+/** Options of heartbeat detectors, with those of phi, for every experiment that has one. */
 export const DETECTION_OPTIONS = {
-  detector: word(
-    DEFAULTS.detector,
-    ["heartbeat", "phi", "gems"],
-    "what says that a member is dead",
-  ),
-  intervalMs: whole(DEFAULTS.intervalMs, "ms of a round", { least: 10, most: 3_600_000 }),
-  fanout: whole(DEFAULTS.fanout, "peers that the table is sent to in a round", {
+  detector: word(DEFAULTS.detector, ["heartbeat", "phi", "gems"], "the failure detector"),
+  intervalMs: whole(DEFAULTS.intervalMs, "length of a round, ms", { least: 10, most: 3_600_000 }),
+  fanout: whole(DEFAULTS.fanout, "peers to which a node sends its table in a round", {
     least: 1,
     most: 16,
   }),
-  failMs: whole(0, "ms of silence, T_fail; 0 is the detector's own default"),
-  majority: flag(DEFAULTS.majority, "of gems: those who agree must be more than half of all"),
-  packetBytes: whole(DEFAULTS.packetBytes, "bytes of a packet", { least: 256, most: 65_000 }),
-  maxPackets: whole(DEFAULTS.maxPackets, "packets of a table to a peer in a round", {
+  failMs: whole(0, "T_fail, the longest silence, ms; 0 for the detector's default"),
+  majority: flag(DEFAULTS.majority, "gems: more than half of all nodes must agree"),
+  packetBytes: whole(DEFAULTS.packetBytes, "size of a packet, bytes", { least: 256, most: 65_000 }),
+  maxPackets: whole(DEFAULTS.maxPackets, "most packets to a peer in a round", {
     least: 1,
     most: 64,
   }),
@@ -59,9 +56,9 @@ export function detectionOf(parameters: ParametersOf<typeof DETECTION_OPTIONS>):
 
 const OPTIONS = {
   n: whole(128, "nodes", { least: 2, most: 4096 }),
-  rounds: whole(60, "rounds that are looked at", { least: 1, most: 100_000 }),
-  settleRounds: whole(30, "rounds before that"),
-  loss: share(0, "of messages that are lost"),
+  rounds: whole(60, "measured rounds", { least: 1, most: 100_000 }),
+  settleRounds: whole(30, "rounds before the measurement"),
+  loss: share(0, "share of lost messages"),
   ...DETECTION_OPTIONS,
 } satisfies Record<string, OptionSpec>;
 
@@ -114,7 +111,7 @@ function run(parameters: Parameters, seed: number): Sample {
   };
 }
 
-/** The least age that this share of all does not exceed. */
+/** The least age that this share of all ages does not exceed. */
 function quantile(counts: readonly number[], part: number, samples: number): number {
   let sum = 0;
   return counts.findIndex((count) => (sum += count) >= part * samples);
@@ -122,19 +119,23 @@ function quantile(counts: readonly number[], part: number, samples: number): num
 
 export const ROUNDS = experiment(OPTIONS, {
   name: "rounds",
-  story: "all live, and send their tables to somebody in each round",
+  story: "all nodes are alive, and send their table to a peer in each round",
+  lesson:
+    "Most heartbeats are some rounds old when they arrive, and each further round is several times less likely. So a limit of some more rounds makes mistakes very rare.",
   measures: {
-    p99: "rounds since the last newer heartbeat of a member: 99 of 100 are not more",
-    p999: "999 of 1000",
-    p9999: "9999 of 10,000",
-    oldest: "the most",
-    samples: "looks, one for each node, member and round",
-    mistakes: "times that one who lives was told as failed",
-    messages: "messages of a node in a round",
+    p99: "rounds since the last newer heartbeat of a member: 99th percentile",
+    p999: "rounds since that heartbeat: 99.9th percentile",
+    p9999: "rounds since that heartbeat: 99.99th percentile",
+    oldest: "rounds since that heartbeat: maximum",
+    samples: "number of samples, one for each node, member and round",
+    mistakes: "living nodes that were reported as failed",
+    messages: "messages per node and round",
     age: "rounds",
-    share: "part of all looks at which it was that many",
+    share: "share of samples with this age",
   },
-  plots: [{ kind: "curve", title: "Age of what is known", x: "age", y: "share" }],
+  plots: [
+    { kind: "curve", title: "Age of the latest heartbeat", x: "age", y: "share", scale: "log" },
+  ],
   check: (parameters) => resolveDetectionConfig(detectionOf(parameters)),
   run,
 });

@@ -15,7 +15,9 @@ const OPTIONS = {
 
 const SPREAD = broadcastExperiment({
   name: "spread",
-  story: "broadcasts flood the links of an overlay, one a cycle",
+  story: "broadcasts flood the links of an overlay, one in each cycle",
+  lesson:
+    "Flooding reaches all nodes on the shortest ways, and pays for it with every broadcast: a node gets a copy over nearly each of its links. Plumtree floods only the first one.",
   options: OPTIONS,
   payloads: ["flood"],
   tenants:

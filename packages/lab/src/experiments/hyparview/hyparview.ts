@@ -1,5 +1,5 @@
 /**
- * Experiments with HyParView: what its overlay looks like.
+ * Experiments with HyParView: the graph of its links.
  * @module
  */
 import { Sfc32 } from "hearsay/kernel";
@@ -22,15 +22,18 @@ import type { ParametersOf } from "../option-table.ts";
 
 const OPTIONS = {
   n: whole(1000, "nodes", { least: 2, most: 16_000_000 }),
-  killShare: share(0, "part of all nodes that die at once when the overlay has settled"),
+  killShare: share(
+    0,
+    "share of all nodes that crash at the same time when the overlay has settled",
+  ),
   healCycles: whole(0, "cycles after that"),
-  pathStarts: whole(100, "nodes from which paths are measured; 0 is all"),
+  pathStarts: whole(100, "nodes from which paths are measured; 0 for all"),
   ...HYPARVIEW_OPTIONS,
   ...JOIN_OPTIONS,
   ...NETWORK_OPTIONS,
 };
 
-/** Of one node; the others are to join. */
+/** A crowd of one node. The others join later. */
 function crowdOf(parameters: ParametersOf<typeof OPTIONS>, seed: number): Crowd {
   const tenant = hyparviewTenants(parameters);
   const tenants = (context: CrowdContext): Tenant[] => [tenant(context)];
@@ -39,19 +42,21 @@ function crowdOf(parameters: ParametersOf<typeof OPTIONS>, seed: number): Crowd 
 
 const VIEWS = experiment(OPTIONS, {
   name: "views",
-  story: "nodes join one after the other and shuffle; then the overlay is looked at as a graph",
+  story: "nodes join one after another and shuffle; then the graph of the overlay is measured",
+  lesson:
+    "A few links for each node connect all: most nodes have as many neighbours as they may, and the farthest node is only some hops away.",
   measures: {
     path: "mean hops between two nodes",
     maxHops: "hops from a node to the farthest, mean",
     clustering: "clustering coefficient",
     full: "share of active views that are full",
-    asymmetric: "share of links that only one side has",
+    asymmetric: "share of links that only one side knows",
     parts: "connected parts",
-    largest: "share of the living in the largest part",
-    activeDegree: "neighbours of a node",
+    largest: "share of the living nodes in the largest part",
+    activeDegree: "neighbours per node",
     passiveDegree: "passive views that a node is in",
-    deadSpares: "spares of a node that are dead",
-    messages: "messages of a node in a cycle, at rest",
+    deadSpares: "dead spares per node",
+    messages: "messages per node and cycle, at rest",
   },
   plots: [
     { kind: "histogram", title: "Neighbours of a node", of: "activeDegree" },

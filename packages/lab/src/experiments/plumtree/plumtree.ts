@@ -13,22 +13,34 @@ const D = PLUMTREE_DEFAULTS;
 
 const OPTIONS = {
   trees: word(D.trees, ["one", "each"], "one tree, as in the paper, or one for each publisher"),
-  graftAfterMs: number(D.graftAfterMs, "ms from announcement to graft (timeout 1)"),
-  graftAgainMs: number(D.graftAgainMs, "ms until the next announcer is asked (timeout 2)"),
-  announceEveryMs: number(D.announceEveryMs, "ms that announcements to a peer wait for each other"),
-  optimizeHops: whole(D.optimizeHops, "hops nearer at which a link replaces the parent; 0 never"),
+  graftAfterMs: number(D.graftAfterMs, "time from announcement to graft (timeout 1), ms"),
+  graftAgainMs: number(
+    D.graftAgainMs,
+    "time until a message is requested from the next announcer (timeout 2), ms",
+  ),
+  announceEveryMs: number(
+    D.announceEveryMs,
+    "time in which announcements to a peer are collected, ms",
+  ),
+  optimizeHops: whole(
+    D.optimizeHops,
+    "a neighbour with this many hops less replaces the parent; 0 for never",
+  ),
   replaceParent: flag(D.replaceParent, "make all links eager when the parent is lost"),
-  maxKept: whole(D.maxKept, "payloads kept for those who ask"),
-  maxKeptBytes: whole(D.maxKeptBytes, "the same by bytes"),
-  maxMissing: whole(D.maxMissing, "announced payloads that are waited for"),
+  maxKept: whole(D.maxKept, "most payloads kept for requests"),
+  maxKeptBytes: whole(D.maxKeptBytes, "the same in bytes"),
+  maxMissing: whole(D.maxMissing, "most announced payloads that a node waits for"),
   maxOrigins: whole(D.maxOrigins, "origins whose publications are remembered"),
 } satisfies Record<keyof PlumtreeConfig, OptionSpec>;
 
 const SPREAD = broadcastExperiment({
   name: "spread",
-  story: "broadcasts on Plumtree's tree over an overlay, one a cycle",
+  story: "broadcasts on Plumtree's tree over an overlay, one in each cycle",
   options: OPTIONS,
+  lesson:
+    "The first message floods all links. A link on which it comes a second time is pruned, and the others form a tree: each later message needs one copy for each node. The pruned links carry announcements, which repair the tree when nodes crash.",
   payloads: ["gossip"],
+  eager: (tenant) => (tenant as Plumtree).eager,
   tenants: (parameters, overlay) => {
     const names = Object.keys(OPTIONS) as (keyof PlumtreeConfig)[];
     const given = Object.fromEntries(names.map((option) => [option, parameters[option]]));

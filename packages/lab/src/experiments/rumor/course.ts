@@ -1,22 +1,21 @@
 /**
- * The course of one publication through a crowd: what mail, rumors and the baselines are all measured by.
+ * Follows one publication through a crowd. Mail, rumors and the baselines are measured this way.
  *
- *     cycle     0    1    2    3  …                    until nobody does anything about it, or all have it
+ *     cycle     0    1    2    3  …                    until all have it, or no node sends it any more
  *     reached   1    2    4    8  …  n − missing
  *
- * In rounds a cycle is the paper's: all act on the state at its beginning. By events nodes run freely, each in a phase
- * of its own, and messages take time.
+ * In rounds, a cycle is that of the paper: all nodes act on the state at its beginning. By events,
+ * nodes run freely, each with its own phase, and messages take time.
  * @module
  */
 import { Sfc32 } from "hearsay/kernel";
 import type { Message, PeerId, PeerSampler, Tenant } from "hearsay/kernel";
 import type { Broadcaster } from "hearsay/broadcast";
-import { NeighbourSampler } from "hearsay/overlay";
-import type { Graph } from "hearsay/overlay";
 import { Crowd } from "hearsay/sim";
 import type { CrowdContext } from "hearsay/sim";
 import { anyOf, killSome, NETWORK_OPTIONS, networkOf } from "../crowd/crowd-options.ts";
-import { topologyOf } from "../crowd/graphs.ts";
+import { PLACE_MEASURES, PLACE_OPTIONS, placesOf } from "../crowd/places.ts";
+import type { Places } from "../crowd/places.ts";
 import type { Sample } from "../experiment.ts";
 import { flag, share, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
@@ -26,59 +25,67 @@ export const COURSE_OPTIONS = {
   hosting: word(
     "rounds",
     ["rounds", "events"],
-    "synchronous rounds, or nodes in phases of their own",
+    "synchronous rounds, or each node at its own times",
   ),
-  cycleMs: whole(100, "ms of a cycle", { least: 1, most: 600_000 }),
-  maxCycles: whole(2000, "cycles after which a run ends, whatever goes on", { least: 1 }),
-  untilAll: flag(false, "end as soon as all have it"),
-  topology: word(
-    "all",
-    ["all", "line", "ring", "grid", "regular", "smallWorld"],
-    "whom a node may choose: any other, or its neighbours in a graph",
-  ),
-  degree: whole(10, "links of a node, in the graphs that have a choice", { least: 2 }),
-  rewiring: share(0.1, "part of the links of a small world that lead anywhere"),
-  payloadBytes: whole(8, "bytes of the payload"),
-  killShare: share(0, "part of all nodes that die in the course"),
-  killAt: whole(5, "cycle in which they die"),
-  repairMs: whole(0, "ms between two comparisons of recent logs by each node; 0 is none"),
+  cycleMs: whole(100, "length of a cycle, ms", { least: 1, most: 600_000 }),
+  maxCycles: whole(2000, "most cycles of a run", { least: 1 }),
+  untilAll: flag(false, "end when all nodes have the rumor"),
+  ...PLACE_OPTIONS,
+  payloadBytes: whole(8, "size of the payload, bytes"),
+  killShare: share(0, "share of all nodes that crash during the run"),
+  killAt: whole(5, "cycle in which they crash"),
+  repairMs: whole(0, "time between two comparisons of logs by each node, ms; 0 for none"),
   ...NETWORK_OPTIONS,
 } satisfies Record<string, OptionSpec>;
 
 export type CourseParameters = ParametersOf<typeof COURSE_OPTIONS>;
 
 export const COURSE_MEASURES = {
-  residue: "share of the living that never get it",
-  missing: "how many they are",
-  complete: "1 if all get it, else 0",
-  traffic: "copies sent, for each node",
-  control: "other messages, for each node",
-  averageCycles: "cycles until a node gets it, mean",
-  lastCycles: "cycles until the last that gets it has it",
-  cycles: "cycles until nobody does anything about it",
-  tail: "nodes without it, a cycle after less than a tenth were",
-  tailLaw: "how many the mean field says they are",
+  residue: "share of the living nodes that never get it",
+  missing: "number of these nodes",
+  complete: "1 if all nodes get it, else 0",
+  traffic: "copies sent, per node",
+  control: "other messages, per node",
+  averageCycles: "mean cycles until a node gets it",
+  lastCycles: "cycles until the last node gets it",
+  cycles: "cycles until no node sends it any more",
+  tail: "nodes without it, one cycle after less than a tenth lacked it",
+  tailLaw: "what the mean-field formula predicts for `tail`",
   cycle: "cycle",
   within: "share of all nodes that have it",
+  ...PLACE_MEASURES,
+} as const;
+
+/** The states of an epidemic, by cycle. */
+export const COURSE_STATES = {
+  susceptible: "susceptible: share of nodes without it",
+  infective: "infective: share that spreads it",
+  removed: "removed: share that has it and has stopped",
 } as const;
 
 export interface CourseOf {
-  /** Makes the machines of all nodes: they share what does not change. */
+  /** Makes the machines of all nodes, which share what never changes. */
   make(context: CrowdContext, sampler: PeerSampler): Broadcaster<Message>;
-  /** How many copies of publications a message of its carries. */
+  /** Number of copies of publications in a message. */
   copiesIn(message: Message): number;
-  /** The share of those without it who stay so in a cycle, when so many lack it, and all others tell it. */
+  /**
+   * The share of nodes without the publication that still lack it after a cycle, given the share
+   * that lacks it now.
+   */
   staying?(lacking: number): number;
-  /** Whether a node is done with it. */
+  /** Whether a node has finished with the publication. */
   isQuiet(tenant: Tenant): boolean;
+  /** Whether `COURSE_STATES` are measured. @default false */
+  readonly hasStates?: boolean;
 }
 
 export class Course {
   readonly #crowd: Crowd;
   readonly #parameters: CourseParameters;
   readonly #rng: Sfc32;
+  readonly #places: Places | undefined;
   readonly #of: CourseOf;
-  /** Cycles at which nodes got it. */
+  /** The cycles in which nodes got it. */
   readonly #at: number[] = [];
   readonly #got = new Set<PeerId>();
   #copies = 0;
@@ -86,7 +93,7 @@ export class Course {
 
   constructor(of: CourseOf, parameters: CourseParameters, seed: number) {
     const rng = new Sfc32(seed, 2);
-    const graph = graphOf(parameters, rng);
+    this.#places = placesOf(parameters, rng);
     this.#parameters = parameters;
     this.#rng = rng;
     this.#of = of;
@@ -95,18 +102,17 @@ export class Course {
       size: parameters.n,
       ...networkOf(parameters),
       tenants: (context) => {
-        const neighbours = graph?.[context.self] as readonly PeerId[] | undefined;
+        const { self, oracle } = context;
         const isAlive = (peer: PeerId): boolean => this.#crowd.isAlive(peer);
-        const sampler =
-          neighbours === undefined ? context.oracle : new NeighbourSampler(neighbours, isAlive);
-        return [of.make(context, sampler)];
+        return [of.make(context, this.#places?.samplerOf(self, isAlive) ?? oracle)];
       },
       onEvent: (node, { type }) => {
         if (type !== "delivered" || this.#got.has(node)) return;
         this.#got.add(node);
         this.#at.push(this.#crowd.now / parameters.cycleMs);
       },
-      onMessage: (_from, _to, message) => {
+      onMessage: (from, to, message) => {
+        this.#places?.count(from, to);
         const copies = of.copiesIn(message);
         this.#copies += copies;
         if (copies === 0) this.#control++;
@@ -118,16 +124,19 @@ export class Course {
     const { n, hosting, killShare, killAt, maxCycles } = this.#parameters;
     const crowd = this.#crowd;
     const within = [0];
-    // What is sent before the first round would not be part of any.
+    const infective = [0];
+    // Messages before the first round would belong to no round.
     if (hosting === "rounds") crowd.round(0);
     this.#publish();
     within[0] = this.#got.size / n;
+    infective[0] = this.#spreading() / n;
     let cycle = 0;
     while (cycle < maxCycles && !this.#isOver()) {
       cycle++;
       if (cycle === killAt) killSome(crowd, Math.round(killShare * n), this.#rng);
       this.#step();
       within.push(this.#got.size / n);
+      infective.push(this.#spreading() / n);
     }
     const live = crowd.live.length;
     const reached = crowd.live.filter((node) => this.#got.has(node)).length;
@@ -142,12 +151,27 @@ export class Course {
       lastCycles: [at.reduce((last, one) => Math.max(last, one), 0)],
       cycles: [cycle],
       ...this.#tail(within),
+      ...this.#places?.load(Math.max(1, cycle)),
       cycle: within.map((_, index) => index),
       within,
+      ...(this.#of.hasStates === true && {
+        susceptible: within.map((part) => 1 - part),
+        infective,
+        removed: within.map((part, index) => part - (infective[index] as number)),
+      }),
     };
   }
 
-  /** What the law of the tail is about: how the last tenth shrinks in one cycle. */
+  /** Nodes that have not finished with it. */
+  #spreading(): number {
+    if (this.#of.hasStates !== true) return 0;
+    const crowd = this.#crowd;
+    let count = 0;
+    for (const node of crowd.live) if (!this.#of.isQuiet(crowd.tenant(node, 0))) count++;
+    return count;
+  }
+
+  /** The law of the tail: how much the last tenth shrinks in one cycle. */
   #tail(within: readonly number[]): { tail: number[]; tailLaw: number[] } {
     const { n } = this.#parameters;
     const first = within.findIndex((part) => part >= 0.9 && part < 1);
@@ -176,7 +200,8 @@ export class Course {
     const { n, untilAll, repairMs, loss } = this.#parameters;
     const crowd = this.#crowd;
     if (this.#got.size === n) return untilAll || repairMs > 0 || this.#isQuiet();
-    // A repair goes on until all have it; whether anything is on its way, only time tells.
+    // A repair goes on until all nodes have the rumor, so the number of active nodes does not show
+    // the end.
     if (repairMs > 0) return false;
     const { sent, delivered, lost, missed } = crowd.counts;
     const isOnTheWay = sent - delivered - missed > (loss > 0 ? lost : 0);
@@ -187,9 +212,4 @@ export class Course {
     const crowd = this.#crowd;
     return crowd.live.every((node) => this.#of.isQuiet(crowd.tenant(node, 0)));
   }
-}
-
-function graphOf(parameters: CourseParameters, rng: Sfc32): Graph | undefined {
-  const { topology } = parameters;
-  return topology === "all" ? undefined : topologyOf(topology, parameters, rng);
 }

@@ -24,20 +24,23 @@ import { Course, COURSE_MEASURES, COURSE_OPTIONS } from "./course.ts";
 import type { CourseOf } from "./course.ts";
 
 const MAIL_OPTIONS = {
-  burst: whole(0, "packets that are sent at once; 0 sends all"),
-  burstMs: whole(MAIL_DEFAULTS.burstMs, "ms until the next as many", { least: 1 }),
-  packetBytes: whole(MAIL_DEFAULTS.packetBytes, "bytes of a packet"),
+  burst: whole(0, "packets sent at once; 0 for all"),
+  burstMs: whole(MAIL_DEFAULTS.burstMs, "time between two such bursts, ms", { least: 1 }),
+  packetBytes: whole(MAIL_DEFAULTS.packetBytes, "size of a packet, bytes"),
   maxOrigins: whole(MAIL_DEFAULTS.maxOrigins, "origins that are remembered"),
 } satisfies Record<keyof MailConfig, OptionSpec>;
 
 const TREE_OPTIONS = {
-  repair: word(TREE_DEFAULTS.repair, ["ack", "nak", "none"], "how the tree mends loss"),
-  retryMs: whole(TREE_DEFAULTS.retryMs, "ms until something is sent or asked for again"),
-  maxTries: whole(TREE_DEFAULTS.maxTries, "how often"),
-  maxChores: whole(TREE_DEFAULTS.maxChores, "copies, gaps and last ones that are seen to"),
-  maxKept: whole(TREE_DEFAULTS.maxKept, "publications kept for those who ask"),
-  maxKeptBytes: whole(TREE_DEFAULTS.maxKeptBytes, "the same by bytes"),
-  packetBytes: whole(TREE_DEFAULTS.packetBytes, "bytes of a packet"),
+  repair: word(TREE_DEFAULTS.repair, ["ack", "nak", "none"], "how the tree repairs packet loss"),
+  retryMs: whole(TREE_DEFAULTS.retryMs, "time until something is sent or requested again, ms"),
+  maxTries: whole(TREE_DEFAULTS.maxTries, "most tries"),
+  maxChores: whole(
+    TREE_DEFAULTS.maxChores,
+    "most copies, gaps and last messages that a node waits for",
+  ),
+  maxKept: whole(TREE_DEFAULTS.maxKept, "most publications kept for requests"),
+  maxKeptBytes: whole(TREE_DEFAULTS.maxKeptBytes, "the same in bytes"),
+  packetBytes: whole(TREE_DEFAULTS.packetBytes, "size of a packet, bytes"),
   maxOrigins: whole(TREE_DEFAULTS.maxOrigins, "origins that are remembered"),
 } satisfies Record<keyof TreeConfig, OptionSpec>;
 
@@ -50,7 +53,7 @@ const TREE = {
 
 const COPIES: ReadonlySet<string> = new Set(["mail", "post", "copy", "leaf"]);
 
-/** Runs a machine that is quiet when it waits for nothing; around it, repair. */
+/** Runs a machine that is idle while it waits for nothing, with a repair around it. */
 function courseOf(
   make: (name: string, self: PeerId, sampler: PeerSampler) => Broadcaster<never>,
   repairMs: number,
@@ -112,7 +115,9 @@ function treeCourse(parameters: ParametersOf<typeof TREE>, seed: number): Course
 
 const SPREAD = experiment(MAIL, {
   name: "spread",
-  story: "one publication is mailed to all",
+  story: "one publication is sent to all nodes by its origin",
+  lesson:
+    "Direct mail is the fastest way, but one node does all the work, and nobody repairs what is lost. Compare --loss 0,0.1 and --repair-ms 0,1000.",
   measures: COURSE_MEASURES,
   check: (parameters) => mailCourse(parameters, 1),
   run: (parameters, seed) => mailCourse(parameters, seed).run(),
@@ -120,7 +125,8 @@ const SPREAD = experiment(MAIL, {
 
 const COORDINATED = experiment(MAIL, {
   name: "coordinated",
-  story: "one publication is posted to a coordinator, which sends it to all",
+  story: "one publication goes to a coordinator, which sends it to all nodes",
+  lesson: "A coordinator takes the work from all senders, and everything ends when it crashes.",
   measures: COURSE_MEASURES,
   check: (parameters) => coordinatedCourse(parameters, 1),
   run: (parameters, seed) => coordinatedCourse(parameters, seed).run(),
@@ -128,7 +134,9 @@ const COORDINATED = experiment(MAIL, {
 
 const TREE_SPREAD = experiment(TREE, {
   name: "tree",
-  story: "one publication goes down a spanning tree that mends loss by ack or nak",
+  story: "one publication goes down a spanning tree, which repairs packet loss by ack or nak",
+  lesson:
+    "A tree needs one copy for each node and shares the work, but all below a crashed node are cut off.",
   measures: COURSE_MEASURES,
   check: (parameters) => treeCourse(parameters, 1),
   run: (parameters, seed) => treeCourse(parameters, seed).run(),

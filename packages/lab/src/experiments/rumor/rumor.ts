@@ -9,44 +9,65 @@ import { experiment } from "../experiment.ts";
 import type { Experiment, PlotSpec } from "../experiment.ts";
 import { flag, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
-import { Course, COURSE_MEASURES, COURSE_OPTIONS } from "./course.ts";
+import { Course, COURSE_MEASURES, COURSE_OPTIONS, COURSE_STATES } from "./course.ts";
 import type { CourseOf } from "./course.ts";
 
 const D = RUMOR_DEFAULTS;
 
-/** The interval is the course's cycle. */
+/** The interval of the protocol is the cycle of the experiment. */
 const RUMOR_OPTIONS = {
-  direction: word(D.direction, ["push", "pull", "pushpull"], "who speaks in a contact"),
+  direction: word(
+    D.direction,
+    ["push", "pull", "pushpull"],
+    "which side sends rumors in a contact",
+  ),
   fanout: whole(D.fanout, "peers contacted in a cycle", { least: 1, most: 64 }),
-  response: word(D.response, ["blind", "feedback"], "which contacts cost interest"),
-  interest: word(D.interest, ["coin", "counter"], "how they end it"),
-  k: whole(D.k, "contacts in vain, or 1 chance in so many; 0 leaves the end to the expiry"),
-  resetOnNeed: flag(D.resetOnNeed, "a useful contact sets the counter back"),
-  minimization: flag(D.minimization, "of two who know, the lesser counter counts"),
+  response: word(
+    D.response,
+    ["blind", "feedback"],
+    "which contacts make a node lose interest: all, or those with a peer that knew the rumor",
+  ),
+  interest: word(
+    D.interest,
+    ["coin", "counter"],
+    "how it loses interest: at random, or by a counter",
+  ),
+  k: whole(
+    D.k,
+    "contacts until it stops, or 1 chance in k to stop at each; 0 for no end but the expiry",
+  ),
+  resetOnNeed: flag(D.resetOnNeed, "a peer that did not know the rumor resets the counter"),
+  minimization: flag(D.minimization, "if both know a rumor, only the smaller counter grows"),
   judged: word(
     D.judged,
     ["cycleStart", "atOnce"],
-    "by what was known when the cycle began, or at that moment",
+    "feedback is about the start of the cycle, or about the moment of the contact",
   ),
-  connectionLimit: whole(0, "contacts that a node accepts in a cycle; 0 is no limit"),
+  connectionLimit: whole(0, "contacts that a node accepts in a cycle; 0 for no limit"),
   huntLimit: whole(D.huntLimit, "further peers tried after a refusal", { most: 1_000_000 }),
-  expiry: word(
-    "none",
-    ["none", "afterMs", "afterPushes", "afterRounds"],
-    "what ends a rumor whatever its interest",
-  ),
-  packetBytes: whole(D.packetBytes, "bytes of a packet of rumors"),
-  maxHot: whole(D.maxHot, "rumors told at a time"),
+  expiry: word("none", ["none", "afterMs", "afterPushes", "afterRounds"], "what also ends a rumor"),
+  packetBytes: whole(D.packetBytes, "size of a packet, bytes"),
+  maxHot: whole(D.maxHot, "most rumors that a node spreads at the same time"),
   maxOrigins: whole(D.maxOrigins, "origins that are remembered"),
 } satisfies Record<keyof Omit<RumorConfig, "intervalMs">, OptionSpec>;
 
 const OPTIONS = {
   ...COURSE_OPTIONS,
   ...RUMOR_OPTIONS,
-  expiryLimit: whole(10, "after so many ms, pushes or rounds", { least: 1 }),
+  expiryLimit: whole(10, "ms, pushes or rounds until the expiry", { least: 1 }),
 };
 
 type Parameters = ParametersOf<typeof OPTIONS>;
+
+const STATES: PlotSpec<Parameters> = {
+  kind: "curve",
+  title: "Susceptible, infective and removed nodes",
+  x: "cycle",
+  y: "susceptible",
+  with: ["infective", "removed"],
+  colours: [0, 1, 5],
+  stays: true,
+};
 
 const INFECTION: PlotSpec<Parameters> = {
   kind: "curve",
@@ -54,7 +75,7 @@ const INFECTION: PlotSpec<Parameters> = {
   x: "cycle",
   y: "within",
   stays: true,
-  theory: { name: "mean field, interest without end", at: meanField },
+  theory: { name: "mean field, no node stops", at: meanField },
 };
 
 function courseOf(parameters: Parameters): CourseOf {
@@ -80,6 +101,7 @@ function courseOf(parameters: Parameters): CourseOf {
       return tenant as never;
     },
     staying: (lacking) => staying(parameters, lacking),
+    hasStates: true,
     copiesIn: (message) => ("rumors" in message ? (message.rumors as unknown[]).length : 0),
     isQuiet: (tenant) =>
       (machines.get(tenant) ?? (tenant as never as RumorMongering)).hotCount === 0,
@@ -88,14 +110,19 @@ function courseOf(parameters: Parameters): CourseOf {
 
 const SPREAD = experiment(OPTIONS, {
   name: "spread",
-  story: "one rumor is told until nobody tells it any more",
-  measures: COURSE_MEASURES,
-  plots: [INFECTION],
+  story: "one rumor spreads until no node sends it any more",
+  lesson:
+    "A rumor spreads fast, and ends before all nodes have it. Soon most nodes contact others that know it already, and stop. With a greater k they stop later: fewer nodes are missed, and more messages are sent.",
+  measures: { ...COURSE_MEASURES, ...COURSE_STATES },
+  plots: [STATES, INFECTION],
   check: (parameters) => new Course(courseOf(parameters), parameters, 1),
   run: (parameters, seed) => new Course(courseOf(parameters), parameters, seed).run(),
 });
 
-/** Who is missed in a cycle by all who tell, or asks only those who lack it themselves, or both. */
+/**
+ * The share of nodes without the rumor that stay without it in a cycle: missed by all that push, or
+ * by their own pull, or by both.
+ */
 function staying({ direction, fanout }: Parameters, lacking: number): number {
   const missed = Math.exp(-fanout * (1 - lacking));
   const asked = lacking ** fanout;

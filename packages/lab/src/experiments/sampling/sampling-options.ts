@@ -1,5 +1,5 @@
 /**
- * Peer sampling's options as an experiment's: all have their preset's value unless they are given.
+ * The options of peer sampling for experiments. Without a value, the preset decides.
  * @module
  */
 import { resolvePeerSamplingConfig, SAMPLING_PRESETS } from "hearsay/overlay";
@@ -7,47 +7,52 @@ import type { PeerSamplingConfig } from "hearsay/overlay";
 import { number, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
 
-/** Stands for what the preset has. */
+/** Means that the preset decides. */
 const PRESET = -1;
 const PRESET_WORD = "preset";
-const BY_PRESET = "; -1 is the preset's";
+const BY_PRESET = "; -1 for the preset's";
 
 const YES_OR_NO = [PRESET_WORD, "yes", "no"] as const;
 
 export const SAMPLING_OPTIONS = {
-  preset: word(
-    "healer",
-    SAMPLING_PRESETS,
-    "protocol that the options below have their values from",
-  ),
+  preset: word("healer", SAMPLING_PRESETS, "protocol that sets the options below"),
   viewSize: whole(30, "entries of a view (c)", { least: 1 }),
-  exchangeSize: whole(PRESET, `entries of a message, the sender's own among them${BY_PRESET}`, {
+  exchangeSize: whole(PRESET, `entries of a message, with the sender's own${BY_PRESET}`, {
     least: PRESET,
   }),
-  peerSelection: word(PRESET_WORD, [PRESET_WORD, "rand", "tail"], "who is asked: any, the oldest"),
-  propagation: word("pushpull", ["push", "pull", "pushpull"], "who gives entries"),
-  healing: whole(PRESET, `oldest that go first when entries are too many (H)${BY_PRESET}`, {
-    least: PRESET,
-  }),
-  swapping: whole(PRESET, `of those that were sent, so many go then (S)${BY_PRESET}`, {
+  peerSelection: word(
+    PRESET_WORD,
+    [PRESET_WORD, "rand", "tail"],
+    "the peer to contact: any, or the oldest",
+  ),
+  propagation: word("pushpull", ["push", "pull", "pushpull"], "which side sends entries"),
+  healing: whole(
+    PRESET,
+    `oldest entries that are removed first when there are too many (H)${BY_PRESET}`,
+    {
+      least: PRESET,
+    },
+  ),
+  swapping: whole(PRESET, `sent entries that are removed next (S)${BY_PRESET}`, {
     least: PRESET,
   }),
   replacesTarget: word(
     PRESET_WORD,
     YES_OR_NO,
-    "whether who is asked leaves the view, as in Cyclon",
+    "remove the contacted peer from the view, as in Cyclon",
   ),
-  answersWithSelf: word(PRESET_WORD, YES_OR_NO, "whether answers hold their sender's own entry"),
-  agesWhenAsked: word(PRESET_WORD, YES_OR_NO, "whether others' exchanges make entries older, too"),
-  removesSilent: word("yes", ["yes", "no"], "whether a peer that does not answer is taken out"),
-  intervalMs: number(10_000, "ms between two exchanges of one's own: one cycle"),
-  timeoutMs: number(
-    10_000,
-    "ms that an answer may take; in rounds a whole cycle, as nothing is shorter",
+  answersWithSelf: word(PRESET_WORD, YES_OR_NO, "answers contain their sender's own entry"),
+  agesWhenAsked: word(
+    PRESET_WORD,
+    YES_OR_NO,
+    "exchanges that others begin make entries older, too",
   ),
+  removesSilent: word("yes", ["yes", "no"], "remove a peer that does not answer"),
+  intervalMs: number(10_000, "time between two exchanges that a node begins, one cycle, ms"),
+  timeoutMs: number(10_000, "longest wait for an answer, ms; in rounds a whole cycle"),
 } satisfies Record<keyof PeerSamplingConfig | "preset", OptionSpec>;
 
-/** What production makes of it. @throws HearsayError `ERR_OPTION` */
+/** The configuration for production. @throws HearsayError `ERR_OPTION` */
 export function samplingConfig(
   parameters: ParametersOf<typeof SAMPLING_OPTIONS>,
 ): PeerSamplingConfig {

@@ -1,10 +1,11 @@
 /**
- * Experiments with gossip-based peer sampling: what its graph looks like, and how it is rid of the dead.
+ * Experiments with gossip-based peer sampling: the graph of its views, and how dead nodes disappear
+ * from them.
  *
  *     start (random, lattice, growing) ──▶ settleCycles ──▶ the graph ──▶ kill ──▶ healCycles: dead links, cycle by cycle
  *
- * Hosted by rounds, as the papers simulate it: in each cycle every node has one turn, in a fresh random order; or by
- * events, as production is: at its own times, with latencies.
+ * By rounds, as in the papers, every node has one turn in each cycle, in a new random order. By
+ * events, as in production, nodes have their own times, and messages take time.
  * @module
  */
 import { Sfc32 } from "hearsay/kernel";
@@ -31,20 +32,21 @@ import type { Experiment, Sample } from "../experiment.ts";
 import { share, whole, word } from "../option-table.ts";
 import type { ParametersOf } from "../option-table.ts";
 import { SAMPLING_OPTIONS, samplingConfig } from "./sampling-options.ts";
+import { tellPart } from "../../workers/parts.ts";
 
 const OPTIONS = {
   n: whole(1000, "nodes", { least: 2, most: 1_000_000 }),
-  host: word("rounds", ["rounds", "events"], "synchronous cycles, or everybody at its own times"),
+  host: word("rounds", ["rounds", "events"], "synchronous rounds, or each node at its own times"),
   start: word(
     "random",
     ["random", "lattice", "growing"],
-    "who is known at first: any, the nearest of a ring, or only the first node, by newcomers",
+    "the first view: random nodes, the nearest ones of a ring, or only the first node, while others join",
   ),
-  joinsPerCycle: whole(100, "newcomers in a cycle of a growing network", { least: 1 }),
-  settleCycles: whole(50, "cycles before anything is measured"),
-  killShare: share(0, "part of all nodes that die at once then"),
+  joinsPerCycle: whole(100, "joins in a cycle, while the network grows", { least: 1 }),
+  settleCycles: whole(50, "cycles before the measurement"),
+  killShare: share(0, "share of all nodes that crash then, at the same time"),
   healCycles: whole(0, "cycles after that"),
-  pathStarts: whole(100, "nodes from which paths are measured; 0 is all"),
+  pathStarts: whole(100, "nodes from which paths are measured; 0 for all"),
   ...SAMPLING_OPTIONS,
   ...NETWORK_OPTIONS,
 };
@@ -53,24 +55,27 @@ type Parameters = ParametersOf<typeof OPTIONS>;
 
 const VIEWS = experiment(OPTIONS, {
   name: "views",
-  story: "nodes exchange parts of their views; the graph of all views is looked at, then some die",
+  story:
+    "nodes exchange parts of their views; the graph of all views is measured, and then some nodes crash",
+  lesson:
+    "Each node knows only some others, and still a few hops connect all. Dead nodes leave the views, because only living ones put new entries into circulation.",
   measures: {
-    inDegree: "views that a node is in",
-    deviation: "standard deviation of that",
-    clustering: "clustering coefficient, links taken both ways",
-    path: "mean hops between two nodes, links taken both ways",
-    parts: "connected parts, links taken both ways",
-    strong: "share of nodes in the largest part whose members reach each other as links point",
-    entries: "entries of a view",
-    messages: "messages of a node in a cycle",
-    cycle: "cycles after the deaths",
-    dead: "dead entries of a view",
-    halfAt: "cycles until dead entries are half as many; healCycles + 1 if they never are",
-    cleanAt: "cycles until none is left; healCycles + 1 if some stay",
-    largest: "share of the survivors in the largest connected part, at the end",
+    inDegree: "number of views that contain a node",
+    deviation: "standard deviation of this number",
+    clustering: "clustering coefficient of the undirected graph",
+    path: "mean hops between two nodes, in both directions",
+    parts: "connected parts of the undirected graph",
+    strong: "share of nodes in the largest strongly connected part",
+    entries: "entries per view",
+    messages: "messages per node and cycle",
+    cycle: "cycles after the crashes",
+    dead: "dead entries per view",
+    halfAt: "cycles until half of the dead entries are gone; healCycles + 1 for never",
+    cleanAt: "cycles until all are gone; healCycles + 1 for never",
+    largest: "share of the living nodes in the largest connected part, at the end",
   },
   plots: [
-    { kind: "histogram", title: "Views that a node is in", of: "inDegree" },
+    { kind: "histogram", title: "Views that contain a node", of: "inDegree" },
     { kind: "curve", title: "Healing", x: "cycle", y: "dead" },
   ],
   check: (parameters) => new SamplingLab({ ...parameters, n: 2 }, 1),
@@ -98,9 +103,12 @@ class SamplingLab {
   }
 
   run(): Sample {
-    const { n, settleCycles, killShare } = this.#parameters;
+    const { n, settleCycles, healCycles, killShare } = this.#parameters;
     this.#start();
-    for (let i = 0; i < settleCycles; i++) this.#cycle();
+    for (let i = 0; i < settleCycles; i++) {
+      this.#cycle();
+      tellPart((i + 1) / (settleCycles + healCycles));
+    }
     const before = this.#crowd.counts.sent;
     const settled = this.#graph();
     const measured = this.#measure(settled);
@@ -177,13 +185,14 @@ class SamplingLab {
     };
   }
 
-  /** Goes on for some cycles and counts entries of the dead. */
+  /** Continues for some cycles and counts entries of dead nodes. */
   #heal(): Sample {
-    const { healCycles } = this.#parameters;
+    const { settleCycles, healCycles } = this.#parameters;
     const dead = [deadLinks(this.#graph())];
     for (let i = 0; i < healCycles; i++) {
       this.#cycle();
       dead.push(deadLinks(this.#graph()));
+      tellPart((settleCycles + i + 1) / (settleCycles + healCycles));
     }
     const first = (limit: number): number => {
       const found = dead.findIndex((count) => count <= limit);
@@ -197,7 +206,9 @@ class SamplingLab {
     };
   }
 
-  /** Who has whom in its view, the living numbered as they stand in the crowd's list; the dead are -1. */
+  /**
+   * The view of each live node, as indices in the crowd's list of live nodes; -1 for dead ones.
+   */
   #graph(): Graph {
     const crowd = this.#crowd;
     const places = new Map(crowd.live.map((node, place) => [node, place]));

@@ -1,13 +1,13 @@
 /**
- * Scuttlebutt under load: keys are written all the time, nodes exchange within a budget, and what is written reaches all.
+ * Scuttlebutt under load: nodes write keys all the time, and exchange them within a budget.
  *
- *     second    1     2    …   `seconds`   …  + `drain`        writes stop, what is left drains
+ *     second    1     2    …   `seconds`   …  + `drain`        writes stop, the backlog drains
  *     writes    ▮▮▮   ▮▮▮      ▮▮▮
- *     exchange  each node begins one with anybody: syn, ack, ack2
- *     looked    how old is what somebody lacks; is the invariant kept; what came twice
+ *     exchange  each node begins one with a random peer: syn, ack, ack2
+ *     measured  age of the missing changes; the invariant; repeated changes
  *
- * The machine is the one that nodes run. Of what the paper compares, the reconciliation of single mappings ("precise") is
- * not here: it is no machine of ours.
+ * The machine is the one that nodes run. The paper's reconciliation of single mappings ("precise")
+ * is not implemented.
  * @see van Renesse, Dumitriu, Gough, Thomas 2008, sections 3 and 5
  * @module
  */
@@ -29,47 +29,48 @@ import { experiment } from "../experiment.ts";
 import type { Sample } from "../experiment.ts";
 import { number, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
+import { tellPart } from "../../workers/parts.ts";
 
 const OPTIONS = {
   n: whole(128, "nodes", { least: 2, most: 10_000 }),
   keys: whole(64, "keys of each node", { least: 1, most: 1024 }),
-  updates: number(50, "writes a second, of any key of any node", { most: 100_000 }),
-  seconds: whole(100, "seconds in which there are writes", { least: 1, most: 100_000 }),
-  drain: whole(60, "seconds after that, at the most, until all have all", { most: 100_000 }),
-  deltas: whole(100, "keys that one step of an exchange carries; 0 leaves it to the bytes", {
+  updates: number(50, "writes per second, each to a random key of a random node", {
+    most: 100_000,
+  }),
+  seconds: whole(100, "seconds with writes", { least: 1, most: 100_000 }),
+  drain: whole(60, "most seconds after that, until all nodes have all keys", { most: 100_000 }),
+  deltas: whole(100, "most keys in one step of an exchange; 0 for no limit but the bytes", {
     most: 1_000_000,
   }),
   order: word(
     "depth",
     ["fair", "breadth", "depth"],
-    "which owners go first where there is no room",
+    "which owners come first if not all changes fit",
   ),
   digest: word(
     "full",
     ["full", "summary"],
     "digests of all owners, or sums and the parts that differ",
   ),
-  valueBytes: whole(16, "bytes of a value", { least: 1, most: 65_536 }),
-  packetBytes: whole(65_000, "bytes of a packet", { least: 192, most: 65_000 }),
-  budgetBytes: whole(1 << 20, "bytes of deltas in one step", { least: 192, most: 1 << 20 }),
-  intervalMs: whole(1000, "ms between two exchanges of a node", { least: 1, most: 600_000 }),
+  valueBytes: whole(16, "size of a value, bytes", { least: 1, most: 65_536 }),
+  packetBytes: whole(65_000, "size of a packet, bytes", { least: 192, most: 65_000 }),
+  budgetBytes: whole(1 << 20, "most bytes of changes in one step", { least: 192, most: 1 << 20 }),
+  intervalMs: whole(1000, "time between two exchanges of a node, ms", { least: 1, most: 600_000 }),
   eagerMs: whole(1000, "the same while there is news", { least: 1, most: 600_000 }),
   hosting: word(
     "rounds",
     ["rounds", "events"],
-    "rounds in a fresh random order, an exchange at a time; or nodes in phases of their own",
+    "synchronous rounds in random order, or each node at its own times",
   ),
-  checked: whole(
-    64,
-    "pairs of an owner and another of whom the invariant is looked at each second",
-    { most: 100_000 },
-  ),
+  checked: whole(64, "pairs of an owner and another node that are checked each second", {
+    most: 100_000,
+  }),
   ...NETWORK_OPTIONS,
 } satisfies Record<string, OptionSpec>;
 
 type Parameters = ParametersOf<typeof OPTIONS>;
 
-/** What nodes have sent and taken in. */
+/** Counters of sent and received changes. */
 class Counts {
   bytes = 0;
   messages = 0;
@@ -77,7 +78,7 @@ class Counts {
   redundant = 0;
 }
 
-/** A node's machine, its messages counted. */
+/** A node's machine, with counters for its messages. */
 class Counted implements Tenant<StateMessage, StateCommand> {
   readonly machine: ThreeWayExchange;
   readonly #counts: Counts;
@@ -138,7 +139,7 @@ class ScuttlebuttLab {
   readonly #machines: readonly ThreeWayExchange[];
   readonly #rng: Sfc32;
   readonly #counts = new Counts();
-  /** When each node has written which version: index is the version. */
+  /** When each node wrote each version. The index is the version. */
   readonly #written: readonly number[][];
   #updates = 0;
   #due = 0;
@@ -180,6 +181,7 @@ class ScuttlebuttLab {
       stale.push(pairs / n);
       oldest.push(age);
       violations += this.#violations();
+      tellPart(second / (seconds + drain));
       if (second >= seconds && pairs === 0) {
         drained = second - seconds;
         break;
@@ -215,7 +217,7 @@ class ScuttlebuttLab {
     }
   }
 
-  /** Owners of which somebody lacks a key that is still current, and how long ago the oldest of those was written. */
+  /** Owners with a current key that some node lacks, and the age of the oldest such key. */
   #staleness(second: number): { readonly pairs: number; readonly age: number } {
     let [pairs, age] = [0, 0];
     for (const [node, owner] of this.#machines.entries()) {
@@ -236,8 +238,8 @@ class ScuttlebuttLab {
   }
 
   /**
-   * The invariant, of some owners and others: whatever key is current at the owner, the other has it, or its version is
-   * greater than all that the other was told. What was current once and is written over, somebody may rightly have missed.
+   * Checks the invariant for some owners and others: for each current key of the owner, the other
+   * node has it, or knows only versions below it. A node may miss values that were overwritten.
    */
   #violations(): number {
     const { n, checked } = this.#parameters;
@@ -272,7 +274,7 @@ function configOf(parameters: Parameters): StateConfig {
   });
 }
 
-/** Each is told by hand that all live: a crowd has no membership. */
+/** Reports all nodes as alive, because a crowd has no membership. */
 function introduce(machines: readonly ThreeWayExchange[]): void {
   const effects = new RecordedEffects<StateMessage>();
   const rng = new Sfc32(1);
@@ -287,18 +289,20 @@ function introduce(machines: readonly ThreeWayExchange[]): void {
 
 export const SCUTTLEBUTT = experiment(OPTIONS, {
   name: "load",
-  story: "keys are written all the time, and nodes exchange what they lack, within a budget",
+  story: "nodes write keys all the time, and exchange what they lack, up to a limit",
+  lesson:
+    "As long as an exchange has room for all changes, a node is only seconds behind, and no change is sent to it twice. With more writes, the backlog grows until they stop.",
   measures: {
-    maxStaleness: "seconds since the oldest current key was written that somebody lacked, at most",
-    redundant: "keys that came to somebody who had them",
-    perUpdate: "keys that were taken in, a write; n − 1 if each is told to each other once",
-    drained: "seconds after the last write until all have all; -1 is not within the run",
-    violations: "keys that somebody lacked and had no right to, by the invariant",
-    bytes: "bytes sent, a node and second",
-    messages: "messages sent, a node and second",
+    maxStaleness: "greatest age of a change that a node lacked, s",
+    redundant: "keys sent to nodes that had them",
+    perUpdate: "keys accepted per write; n − 1 if each node gets each change once",
+    drained: "seconds after the last write until all nodes have all keys; -1 for never",
+    violations: "missing keys that break the invariant",
+    bytes: "bytes sent per node and second",
+    messages: "messages sent per node and second",
     second: "second",
-    stale: "owners of which a node lacks something, a node",
-    oldest: "seconds since the oldest current key was written that somebody lacks",
+    stale: "owners of which a node lacks changes, per node",
+    oldest: "age of the oldest change that a node lacks, s",
   },
   plots: [
     { kind: "curve", title: "Staleness", x: "second", y: "oldest" },

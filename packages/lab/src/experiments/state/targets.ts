@@ -1,5 +1,5 @@
 /**
- * Whom a node gossips to: how often a dead member and a seed get a turn beside a live one.
+ * Gossip targets: how often a node contacts a dead member or a seed beside a live one.
  * @see apache/cassandra, Gossiper
  * @module
  */
@@ -12,9 +12,9 @@ import { whole } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
 
 const OPTIONS = {
-  live: whole(20, "live members, the node itself not counted", { most: 100_000 }),
+  live: whole(20, "live members besides the node itself", { most: 100_000 }),
   dead: whole(5, "dead members", { most: 4096 }),
-  seeds: whole(3, "seeds, the first of the live, then of the dead", { most: 100_000 }),
+  seeds: whole(3, "seeds: first live members, then dead ones", { most: 100_000 }),
   rounds: whole(100_000, "rounds of gossip", { least: 1, most: 100_000_000 }),
 } satisfies Record<string, OptionSpec>;
 
@@ -52,10 +52,10 @@ function run({ live, dead, seeds, rounds }: Parameters, seed: number): Sample {
 
 export const TARGETS = experiment(OPTIONS, {
   name: "targets",
-  story: "a node chooses whom to gossip to, round by round",
+  story: "a node chooses its peers, round by round",
   measures: {
-    toDead: "share of rounds with a dead member in them",
-    toSeed: "share of rounds with a live seed beside the live member",
+    toDead: "share of rounds in which it contacts a dead member",
+    toSeed: "share of rounds in which it also contacts a live seed",
   },
   run,
 });

@@ -1,50 +1,59 @@
 /**
- * Some nodes are in trouble, on and off: who is declared dead though nothing ails him?
+ * Some nodes are in trouble now and then: which healthy nodes are declared dead?
  *
- *     cut    packets of the node are lost both ways while its timers run      Lifeguard's anomaly
- *     stop   the process is stopped and goes on (SIGSTOP, SIGCONT)
- *     slow   every input costs the node `workMs`
+ *     cut     its packets are lost, both ways, while its timers run
+ *     block   its packets wait, both ways, until the trouble is over      Lifeguard's anomaly
+ *     stop    the process is stopped and continues (SIGSTOP, SIGCONT)
+ *     slow    every input costs the node `workMs`
  *
- * A false positive is a `fail` told of a node that is not in trouble; at the healthy and at the sick apart.
+ * A false positive is an event `fail` about a node that is not in trouble. Those of healthy nodes
+ * and of troubled ones are counted separately.
  * @see Lifeguard §V, interval experiments
  * @module
  */
+import { around } from "hearsay/sim";
 import type { NetworkCounts } from "hearsay/sim";
 import type { Experiment, Sample } from "../experiment.ts";
-import { CLUSTER_DEFAULTS, LabCluster } from "../lab-cluster.ts";
+import { CLUSTER_DEFAULTS, CLUSTER_DOCS, LabCluster } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";
 import type { WatchedCluster } from "../watched-cluster.ts";
 
+/** What can happen to a node. */
+export const TROUBLES = ["cut", "block", "stop", "slow"] as const;
+export type Trouble = (typeof TROUBLES)[number];
+
 export interface AnomalyParameters extends ClusterParameters {
   readonly troubled: number;
-  readonly trouble: "cut" | "stop" | "slow";
-  /** How long it lasts, and how long the node is well in between: at random in these ranges. */
+  readonly trouble: Trouble;
+  /** Duration of a trouble, and of the pause after it: random in these ranges. */
   readonly downMs: readonly [least: number, most: number];
   readonly upMs: readonly [least: number, most: number];
-  /** Whether all are in trouble at the same times, or each at its own. */
+  /** Whether all nodes are in trouble at the same time, or each at its own times. */
   readonly inStep: boolean;
   readonly workMs: number;
-  /** Until the last trouble begins. */
+  /** Seconds until the last trouble begins. */
   readonly seconds: number;
-  /** Time to count on after that. */
+  /** Seconds for which events are counted after that. */
   readonly afterSeconds: number;
-  /** Healthy nodes that crash meanwhile, one after the other in the first three quarters. */
+  /**
+   * Healthy nodes that crash during this time, one after the other in the first three quarters.
+   */
   readonly crashes: number;
 }
 
 export const ANOMALIES: Experiment<AnomalyParameters> = {
   name: "anomalies",
-  story: "some nodes are cut off, stopped or slow, on and off",
+  story: "some nodes are cut off, stopped or slow again and again",
   measures: {
-    atHealthy: "false positives told at nodes that were well",
-    atSick: "false positives told at the troubled",
-    ofSick: "troubled nodes declared dead, at any node",
-    healthyHours: "hours of all healthy nodes together",
-    sickHours: "hours of all troubled ones",
-    firstMs: "from the crash of a healthy node to the first that declares it, ms",
-    fullMs: "until all healthy ones have heard, ms",
-    missed: "healthy nodes that had not heard in the end, of each crash",
-    messages: "datagrams sent, but for those that a cut has stopped",
+    atHealthy: "healthy members that healthy nodes declared dead",
+    atSick: "healthy members that nodes in trouble declared dead",
+    ofSick: "nodes in trouble that any node declared dead",
+    healthyHours: "sum of the hours of all healthy nodes",
+    sickHours: "sum of the hours of all nodes in trouble",
+    firstMs: "time from the crash of a healthy node until the first declares it dead, ms",
+    fullMs: "time until all healthy nodes know, ms",
+    missed: "healthy nodes that did not know at the end, per crash",
+    messages: "datagrams sent, without those that a cut has stopped",
   },
   defaults: {
     ...CLUSTER_DEFAULTS,
@@ -59,7 +68,19 @@ export const ANOMALIES: Experiment<AnomalyParameters> = {
     afterSeconds: 0,
     crashes: 0,
   },
-  choices: { trouble: ["cut", "stop", "slow"] },
+  docs: {
+    ...CLUSTER_DOCS,
+    troubled: "members in trouble",
+    trouble: "what happens to them: packets are lost, packets wait, they stop, or are slow",
+    downMs: "length of a trouble, random in this range, ms",
+    upMs: "time between two troubles, random in this range, ms",
+    inStep: "all are in trouble at the same time",
+    workMs: "time that a slow node needs for each input, ms",
+    seconds: "time until the last trouble begins, seconds",
+    afterSeconds: "time after that in which events count, seconds",
+    crashes: "healthy members that crash during this time",
+  },
+  choices: { trouble: TROUBLES },
 
   run(parameters, seed) {
     const lab = new LabCluster({ ...parameters, seed });
@@ -104,10 +125,10 @@ export function trouble(lab: WatchedCluster, parameters: AnomalyParameters): Sam
   };
 }
 
-/** A crash to come, or that has come. */
+/** A crash. */
 interface Crash {
   at: number | undefined;
-  /** Healthy nodes that knew it and have not said that it is dead. */
+  /** Healthy nodes that knew the member and have not reported its death. */
   readonly observers: Set<string>;
   /** When each of them did, from the crash on. */
   readonly heard: number[];
@@ -130,14 +151,14 @@ function planCrashes(
       for (const other of lab.live) {
         if (!isTroubled.has(other) && lab.view(other).has(name)) crash.observers.add(other);
       }
-      // Who is dead hears nothing more of those who die after it.
+      // A dead node gets no news of later deaths.
       for (const { observers } of plan.values()) observers.delete(name);
     });
   }
   return plan;
 }
 
-/** A turn of a group of nodes: all of them if in step, one otherwise. */
+/** One trouble of a group of nodes: all of them if they are in step, otherwise one. */
 interface Turn {
   readonly names: readonly string[];
   at: number;
@@ -164,7 +185,7 @@ function takeTurns(
       (a, b) => (a !== undefined && a.at <= b.at ? a : b),
       undefined,
     );
-    // Trouble that has begun runs its course.
+    // A trouble that has begun goes on to its end.
     if (turn === undefined || (turn.at >= end && !turn.isDown)) break;
     world.run(Math.max(0, turn.at - world.now));
     turn.isDown = !turn.isDown;
@@ -187,9 +208,13 @@ function setDown(
 ): void {
   if (isDown) down.add(name);
   else down.delete(name);
-  if (kind !== "stop") return;
-  if (isDown) world.pause(name);
-  else world.resume(name);
+  if (kind === "block") {
+    if (isDown) world.links.clog(around(name));
+    else world.links.unclog(around(name));
+  } else if (kind === "stop") {
+    if (isDown) world.pause(name);
+    else world.resume(name);
+  }
 }
 
 function cutOff({ world }: WatchedCluster, down: ReadonlySet<string>): void {

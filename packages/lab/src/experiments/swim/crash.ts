@@ -1,5 +1,5 @@
 /**
- * Processes end without a word: when does the first member say so, and when have all?
+ * Processes crash: when does the first member report it, and when have all?
  *
  *     crash ──▶ first ping at it ─T'─▶ first suspicion ──▶ first "fail" ──▶ last "fail" ──▶ restart, rejoin, again
  *
@@ -7,59 +7,117 @@
  * @module
  */
 import { resolveMembershipConfig } from "hearsay/membership";
+import type { World } from "hearsay/sim";
 import type { Experiment } from "../experiment.ts";
-import { CLUSTER_DEFAULTS, LabCluster } from "../lab-cluster.ts";
+import { CLUSTER_DEFAULTS, CLUSTER_DOCS, LabCluster } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";
 import type { ClusterVerdict, WatchedCluster } from "../watched-cluster.ts";
+import { CrashViews } from "./crash-views.ts";
+import { tellPart } from "../../workers/parts.ts";
 
 export interface CrashParameters extends ClusterParameters {
-  /** Crashes in one run; those of a batch come at random within one probe interval. */
+  /** Crashes in one run. Those of a batch happen at random times within one probe interval. */
   readonly crashes: number;
   readonly together: number;
-  /** What to wait for before the crashed are started again. */
+  /** What to wait for before the crashed nodes are restarted. */
   readonly until: "suspected" | "dead";
   /** Longest wait for that. */
   readonly maxMs: number;
+  /**
+   * All members probe at the same moments, and crashes happen just before one, as in SWIM's paper.
+   * @default false
+   */
+  readonly inStep?: boolean;
 }
 
-/** How one crash was noticed; `Infinity` is not at all. */
+/** When a crash was noticed; `Infinity` if it was not. */
 interface Notice {
   readonly at: number;
   readonly observers: Set<string>;
+  readonly views: CrashViews;
   firstPing: number;
   suspect: number;
   first: number;
   last: number;
 }
 
-/** Longest wait until those who have come back are known to all again. */
+/** Longest wait until all members know the restarted nodes again. */
 const MAX_RETURN_MS = 60_000;
+/** Rounds until all members probe in step. */
+const SETTLED_ROUNDS = 3;
 
 export const CRASH: Experiment<CrashParameters> = {
   name: "crash",
   story: "nodes crash, are declared dead by all, and come back",
+  lesson:
+    "No member notices the crash until one probes the node. Then the suspicion reaches all members in a few rounds of gossip, and they wait, because a node that is only slow can still refute. When this time is over, all declare the node dead within moments.",
   measures: {
-    firstPingMs: "from the crash to the start of the first probe that nobody answers, ms",
-    suspectMs: "to the first suspicion at any member, ms",
-    firstMs: "to the first member that declares it dead, ms",
-    fullMs: "until the last member has heard of it, ms",
-    missed: "members that had not heard of it when the time was up",
+    firstPingMs: "time from the crash to the start of the first probe without an answer, ms",
+    suspectMs: "time to the first suspicion by any member, ms",
+    firstMs: "time until the first member declares it dead, ms",
+    fullMs: "time until the last member knows, ms",
+    missed: "members that did not know when the run ended",
+    afterMs: "ms after the crash",
+    alive: "share of members that see it alive",
+    suspect: "share of members that suspect it",
+    dead: "share of members that have declared it dead",
   },
-  defaults: { ...CLUSTER_DEFAULTS, crashes: 10, together: 1, until: "dead", maxMs: 120_000 },
+  plots: [
+    {
+      kind: "curve",
+      title: "State of a crashed node, as members see it",
+      x: "afterMs",
+      y: "alive",
+      with: ["suspect", "dead"],
+      colours: [5, 1, 6],
+      stays: true,
+    },
+  ],
+  defaults: {
+    ...CLUSTER_DEFAULTS,
+    crashes: 10,
+    together: 1,
+    until: "dead",
+    maxMs: 120_000,
+    inStep: false,
+  },
+  docs: {
+    ...CLUSTER_DOCS,
+    crashes: "members that crash in a run",
+    together: "members that crash within the same probe interval",
+    until: "what all wait for before crashed nodes return",
+    maxMs: "longest wait for that, ms",
+    inStep: "synchronous rounds, as in the paper: all members probe at the same moments",
+  },
   choices: { until: ["suspected", "dead"] },
 
   run(parameters, seed) {
     const lab = new LabCluster({ ...parameters, seed });
     lab.form();
-    return crashMembers(lab, parameters);
+    return crashMembers(lab, parameters, tellPart);
   },
 };
 
-/** Crashes members of a cluster that has formed, batch by batch. */
+/**
+ * Crashes members of a formed cluster, batch by batch.
+ * @param onBatch called with the share of crashes that are over
+ */
 export function crashMembers(
   lab: WatchedCluster,
   parameters: CrashParameters,
-): Record<"firstPingMs" | "suspectMs" | "firstMs" | "fullMs" | "missed", number[]> {
+  onBatch?: (share: number) => void,
+): Record<
+  | "firstPingMs"
+  | "suspectMs"
+  | "firstMs"
+  | "fullMs"
+  | "missed"
+  | "afterMs"
+  | "alive"
+  | "suspect"
+  | "dead",
+  number[]
+> {
   const { crashes, together, until, maxMs } = parameters;
   const sample = {
     firstPingMs: [] as number[],
@@ -67,6 +125,10 @@ export function crashMembers(
     firstMs: [] as number[],
     fullMs: [] as number[],
     missed: [] as number[],
+    afterMs: [] as number[],
+    alive: [] as number[],
+    suspect: [] as number[],
+    dead: [] as number[],
   };
   for (let done = 0; done < crashes; done += together) {
     const batch = crashBatch(lab, parameters, Math.min(together, crashes - done));
@@ -76,7 +138,13 @@ export function crashMembers(
         : () => batch.every(({ suspect }) => suspect < Infinity);
     lab.world.runUntil(isNoticed, maxMs);
     lab.listen(undefined);
-    for (const { at, firstPing, suspect, first, last, observers } of batch) {
+    for (const { at, firstPing, suspect, first, last, observers, views } of batch) {
+      for (const moment of views.until(lab.world.now - at)) {
+        sample.afterMs.push(moment.afterMs);
+        sample.alive.push(moment.alive);
+        sample.suspect.push(moment.suspect);
+        sample.dead.push(moment.dead);
+      }
       if (firstPing < Infinity) sample.firstPingMs.push(firstPing - at);
       if (suspect < Infinity) sample.suspectMs.push(suspect - at);
       if (first < Infinity) sample.firstMs.push(first - at);
@@ -85,6 +153,7 @@ export function crashMembers(
       sample.missed.push(observers.size);
     }
     bringBack(lab);
+    onBatch?.((done + together) / crashes);
   }
   return sample;
 }
@@ -92,23 +161,30 @@ export function crashMembers(
 function crashBatch(lab: WatchedCluster, parameters: CrashParameters, size: number): Notice[] {
   const { world, rng } = lab;
   const { probeIntervalMs } = resolveMembershipConfig(parameters.membership);
+  if (parameters.inStep === true) {
+    lab.alignProbes?.(probeIntervalMs);
+    world.run(SETTLED_ROUNDS * probeIntervalMs);
+    runToNextRound(world, probeIntervalMs);
+  }
   const names = [...lab.live];
   const victims = Array.from(
     { length: size },
     () => names.splice(rng.below(names.length), 1)[0] as string,
   );
-  const times = victims.map(() => rng.unit() * probeIntervalMs).toSorted((a, b) => a - b);
+  const spanMs = parameters.inStep === true ? 0 : probeIntervalMs;
+  const times = victims.map(() => rng.unit() * spanMs).toSorted((a, b) => a - b);
   const notices = new Map<string, Notice>();
   lab.listen((told) => note(notices.get(told.about), told));
   const began = world.now;
   for (const [index, victim] of victims.entries()) {
     world.run(Math.max(0, began + (times[index] as number) - world.now));
     world.crash(victim);
-    // Who has lost it before cannot lose it again.
+    // A node that had already lost the member cannot lose it again.
     const observers = new Set(names.filter((name) => lab.view(name).has(victim)));
     notices.set(victim, {
       at: world.now,
       observers,
+      views: new CrashViews(observers.size, probeIntervalMs / 4),
       firstPing: Infinity,
       suspect: Infinity,
       first: Infinity,
@@ -118,8 +194,26 @@ function crashBatch(lab: WatchedCluster, parameters: CrashParameters, size: numb
   return [...notices.values()];
 }
 
+/**
+ * Ends less than a ms before all members probe. How long they wait after they were aligned depends
+ * on their configuration, so the moment is found by the datagrams of one round.
+ */
+function runToNextRound(world: World, intervalMs: number): void {
+  let [most, at] = [0, 0];
+  for (let ms = 0; ms < intervalMs; ms++) {
+    const before = world.counts.datagrams;
+    world.run(1);
+    const sent = world.counts.datagrams - before;
+    if (sent > most) [most, at] = [sent, ms];
+  }
+  world.run(at);
+}
+
 function note(notice: Notice | undefined, { at, node, event }: ClusterVerdict): void {
   if (notice === undefined) return;
+  if (event.type === "suspect" || event.type === "fail") {
+    notice.views.note(node, event.type, at - notice.at);
+  }
   if (event.type === "suspect") {
     notice.suspect = Math.min(notice.suspect, at);
     const { reason } = event;
@@ -132,7 +226,10 @@ function note(notice: Notice | undefined, { at, node, event }: ClusterVerdict): 
   }
 }
 
-/** Starts the crashed again and lets them join; the next crash shall find a whole cluster at rest. */
+/**
+ * Restarts the crashed nodes and lets them join, so that the next crash finds a complete cluster at
+ * rest.
+ */
 export function bringBack(lab: WatchedCluster): void {
   const { world, rng, live } = lab;
   const back = world.names.filter((name) => !world.isAlive(name));

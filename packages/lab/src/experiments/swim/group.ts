@@ -1,23 +1,30 @@
 /**
- * Processes join one after the other on a lossy network: how large is the group that they see?
+ * Processes join one after the other on a lossy network: how many members do they see?
  * @see SWIM §5.3, figure 4
  * @module
  */
 import type { Experiment } from "../experiment.ts";
-import { CLUSTER_DEFAULTS, LabCluster } from "../lab-cluster.ts";
+import { CLUSTER_DEFAULTS, CLUSTER_DOCS, LabCluster } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";
 
 export interface GroupParameters extends ClusterParameters {
   readonly joinEverySeconds: number;
-  /** From the first start to the count. */
+  /** Seconds from the first start to the count. */
   readonly seconds: number;
 }
 
 export const GROUP: Experiment<GroupParameters> = {
   name: "group",
-  story: "processes join one after the other on a lossy network",
-  measures: { size: "members that a node sees in the end, itself among them; of each node" },
+  story: "processes join one after another, on a network with packet loss",
+  measures: {
+    size: "members that a node sees at the end, itself included; one value for each node",
+  },
   defaults: { ...CLUSTER_DEFAULTS, n: 17, loss: 0.1, joinEverySeconds: 5, seconds: 175 },
+  docs: {
+    ...CLUSTER_DOCS,
+    joinEverySeconds: "time between two joins, seconds",
+    seconds: "time from the first start to the count, seconds",
+  },
 
   run(parameters, seed) {
     const { n, loss, joinEverySeconds, seconds } = parameters;

@@ -1,6 +1,6 @@
 /**
- * A member loses everybody for a while and knows that it may be its own fault: how far does it slow down, and how soon
- * does it trust itself again?
+ * A member is cut off for a while. How much does it slow down its probes, and how soon does it
+ * return to normal?
  *
  *     local health  0 ──every probe fails──▶ the most ──every probe succeeds──▶ 0
  *     round         T'                       T' × (1 + the most)
@@ -9,29 +9,33 @@
  * @module
  */
 import type { Experiment } from "../experiment.ts";
-import { CLUSTER_DEFAULTS, LabCluster } from "../lab-cluster.ts";
+import { CLUSTER_DEFAULTS, CLUSTER_DOCS, LabCluster } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";
 
 export interface HealthParameters extends ClusterParameters {
-  /** For how long nothing reaches the member, nor anybody from it. */
+  /** Seconds for which the member is cut off. */
   readonly cutSeconds: number;
 }
 
-/** Longest wait until the member trusts itself again. */
+/** Longest wait until its local health is 0 again. */
 const MAX_RECOVERY_MS = 600_000;
 
 export const HEALTH: Experiment<HealthParameters> = {
   name: "health",
   story: "one member is cut off from all others, and connected again",
   measures: {
-    worst: "local health at its worst; 0 is well",
-    firstFailure: "local health after the first failed probe",
-    intervalMs: "longest round, ms",
+    worst: "worst score of local health; 0 is healthy",
+    firstFailure: "score after the first failed probe",
+    intervalMs: "longest probe interval, ms",
     timeoutMs: "longest wait for a direct answer, ms",
-    stepsBack: "how many steps local health took back to 0",
+    stepsBack: "number of steps back to 0",
     largestStepBack: "the largest of them",
   },
   defaults: { ...CLUSTER_DEFAULTS, n: 64, cutSeconds: 60 },
+  docs: {
+    ...CLUSTER_DOCS,
+    cutSeconds: "time for which the member is cut off, seconds",
+  },
 
   run(parameters, seed) {
     const lab = new LabCluster({ ...parameters, seed });

@@ -1,9 +1,9 @@
 /**
- * Somebody comes: how long until all know it, and it knows all?
+ * A node joins: how long until all members know it, and it knows all of them?
  * @module
  */
 import type { Experiment } from "../experiment.ts";
-import { CLUSTER_DEFAULTS, LabCluster } from "../lab-cluster.ts";
+import { CLUSTER_DEFAULTS, CLUSTER_DOCS, LabCluster } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";
 
 export interface JoinParameters extends ClusterParameters {
@@ -14,13 +14,18 @@ export interface JoinParameters extends ClusterParameters {
 
 export const JOIN: Experiment<JoinParameters> = {
   name: "join",
-  story: "a cluster starts all at once; then nodes join, one after the other",
+  story: "all nodes of a cluster start at the same time; then more join, one after another",
   measures: {
-    formedMs: "from the start of all nodes at once until all know all, without loss, ms",
-    joinMs: "from one node's join until all know it and it knows all, ms",
-    unknown: "members that did not know it when the time was up",
+    formedMs: "time until all nodes that started together see each other, without packet loss, ms",
+    joinMs: "time from a node's join until it and all others see each other, ms",
+    unknown: "members that did not know it when the run ended",
   },
   defaults: { ...CLUSTER_DEFAULTS, joins: 10, maxMs: 120_000 },
+  docs: {
+    ...CLUSTER_DOCS,
+    joins: "nodes that join afterwards, one after the other",
+    maxMs: "longest wait for each event, ms",
+  },
 
   run(parameters, seed) {
     const lab = new LabCluster({ ...parameters, seed });

@@ -1,13 +1,14 @@
 /**
- * A cluster's whole life in one run, so that a table of many cells costs one forming for each:
+ * Several experiments with one cluster in one run, so that a table of many cells forms only one
+ * cluster for each:
  *
- *     start at once ─▶ rest ─▶ news ─▶ joins ─▶ crashes ─▶ come and go
+ *     start together ─▶ rest ─▶ news ─▶ joins ─▶ crashes ─▶ come and go
  *
  * Each part is the experiment of that name.
  * @module
  */
 import type { Experiment, Sample } from "../experiment.ts";
-import { CLUSTER_DEFAULTS, LabCluster } from "../lab-cluster.ts";
+import { CLUSTER_DEFAULTS, CLUSTER_DOCS, LabCluster } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";
 import { Meter } from "../meter.ts";
 import { crashMembers } from "./crash.ts";
@@ -16,7 +17,7 @@ import { spreadNews } from "./news.ts";
 import { countTraffic } from "./rest.ts";
 
 export interface LifeParameters extends ClusterParameters {
-  /** At rest, and of coming and going. */
+  /** Seconds at rest, and seconds of coming and going. */
   readonly seconds: number;
   readonly churnSeconds: number;
   readonly news: number;
@@ -25,29 +26,29 @@ export interface LifeParameters extends ClusterParameters {
   readonly together: number;
 }
 
-/** Longest wait for whatever does not come. */
+/** Longest wait for an event. */
 const MAX_MS = 30_000;
 
 export const LIFE: Experiment<LifeParameters> = {
   name: "life",
-  story: "a cluster starts, rests, has news, is joined, crashes, and changes all the time",
+  story: "a cluster starts and rests; tags change, nodes join, crash, and then come and go",
   measures: {
-    formedMs: "from the start of all nodes at once until all know all, without loss, ms",
-    falsePositives: "members declared dead at rest, counted at every node",
-    nodeHours: "hours at rest of all nodes together",
-    restMessages: "datagrams that a member sends in a second at rest",
-    restBytes: "bytes that a member sends in a second at rest, in datagrams",
-    restStreamBytes: "and on streams",
-    newsMs: "until all have heard of a change of tags, ms",
-    newsMissed: "1 for news that did not reach all",
-    joinMs: "from one node's join until all know it and it knows all, ms",
-    joinMissed: "members that did not know it",
-    firstMs: "from a crash to the first member that declares it, ms",
-    fullMs: "until all have heard, ms",
-    crashMissed: "members that had not",
-    churnMessages: "datagrams that a member sends in a second while others come and go",
-    churnBytes: "bytes, in datagrams",
-    churnStreamBytes: "and on streams",
+    formedMs: "time until all nodes that started together see each other, without packet loss, ms",
+    falsePositives: "members declared dead at rest, summed over all nodes",
+    nodeHours: "sum of the hours at rest of all nodes",
+    restMessages: "datagrams that a member sends per second at rest",
+    restBytes: "bytes in datagrams that a member sends per second at rest",
+    restStreamBytes: "bytes in streams that a member sends per second at rest",
+    newsMs: "time until all members know changed tags, ms",
+    newsMissed: "1 if a change did not reach all members, else 0",
+    joinMs: "time from a node's join until it and all others see each other, ms",
+    joinMissed: "members that did not know the newcomer when the run ended",
+    firstMs: "time from a crash until the first member declares it, ms",
+    fullMs: "time until all members know, ms",
+    crashMissed: "members that did not know of the crash when the run ended",
+    churnMessages: "datagrams that a member sends per second while others come and go",
+    churnBytes: "bytes in datagrams that a member sends per second while others come and go",
+    churnStreamBytes: "bytes in streams that a member sends per second while others come and go",
   },
   defaults: {
     ...CLUSTER_DEFAULTS,
@@ -57,6 +58,15 @@ export const LIFE: Experiment<LifeParameters> = {
     joins: 4,
     crashes: 10,
     together: 1,
+  },
+  docs: {
+    ...CLUSTER_DOCS,
+    seconds: "time at rest, seconds",
+    churnSeconds: "time in which members come and go, seconds",
+    news: "changes of tags",
+    joins: "nodes that join, one after the other",
+    crashes: "members that crash",
+    together: "members that crash at the same time",
   },
 
   run(parameters, seed): Sample {

@@ -1,13 +1,14 @@
 /**
- * One member has news: how long until all have heard it?
+ * One member has news: how long until all members have it?
  *
- * The news is a change of tags. Without gossip of its own (`gossipNodes` 0) it rides on pings and acks alone.
+ * The news is a change of tags. Without gossip of its own (`gossipNodes` 0) it only travels on
+ * pings and acks.
  * @see SWIM §4.1
  * @module
  */
 import { resolveMembershipConfig } from "hearsay/membership";
 import type { Experiment } from "../experiment.ts";
-import { CLUSTER_DEFAULTS, LabCluster } from "../lab-cluster.ts";
+import { CLUSTER_DEFAULTS, CLUSTER_DOCS, LabCluster } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";
 
 export interface NewsParameters extends ClusterParameters {
@@ -20,12 +21,17 @@ export const NEWS: Experiment<NewsParameters> = {
   name: "news",
   story: "a member changes its tags",
   measures: {
-    halfMs: "until half of the others have heard, ms",
-    allMs: "until all have, ms",
-    allPeriods: "the same in probe intervals",
-    reachedAll: "1 if all have heard before the time was up",
+    halfMs: "time until half of the others know, ms",
+    allMs: "time until all others know, ms",
+    allPeriods: "probe intervals until all others know",
+    reachedAll: "1 if all knew before the run ended, else 0",
   },
   defaults: { ...CLUSTER_DEFAULTS, news: 10, maxMs: 60_000 },
+  docs: {
+    ...CLUSTER_DOCS,
+    news: "changes of tags, one after the other",
+    maxMs: "longest wait for each event, ms",
+  },
 
   run(parameters, seed) {
     const lab = new LabCluster({ ...parameters, seed });
@@ -67,7 +73,7 @@ export function spreadNews(
       sample.allMs.push(last);
       sample.allPeriods.push(last / probeIntervalMs);
     }
-    // What one piece of news has left in the queues shall not carry the next.
+    // Messages left in the queues must not carry the next piece of news.
     world.run(10_000);
   }
   return sample;

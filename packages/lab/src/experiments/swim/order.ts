@@ -1,34 +1,39 @@
 /**
- * In which order members are probed: how long until somebody's turn comes, and until anybody's.
+ * The order of probes: how long until a given member is probed by one node, and by any node?
  *
- *     one prober       … b d a c │ a c b d │ …      between two turns of one member 2n − 1 rounds at most
- *     all probers                                   somebody's round on it begins within 1 / (1 − 1/e) periods
+ *     one prober       … b d a c │ a c b d │ …      between two probes of one member 2n − 1 rounds at most
+ *     all probers                                   some node probes a member within 1 / (1 − 1/e) periods
  *
  * @see SWIM §4.3, §3.1
  * @module
  */
 import { resolveMembershipConfig } from "hearsay/membership";
 import type { Experiment } from "../experiment.ts";
-import { CLUSTER_DEFAULTS } from "../lab-cluster.ts";
+import { CLUSTER_DEFAULTS, CLUSTER_DOCS } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";
 import { watchedCluster } from "./probe-watch.ts";
 
 export interface OrderParameters extends ClusterParameters {
   /** Rounds of each prober. */
   readonly rounds: number;
-  /** Instants, for each member, from which the time to the next round on it is taken. */
+  /** Moments, for each member, from which the time to its next probe is measured. */
   readonly instants: number;
 }
 
 export const ORDER: Experiment<OrderParameters> = {
   name: "order",
-  story: "nothing happens; whom does each node probe, and when?",
+  story: "nothing happens: which member does each node probe, and when?",
   measures: {
-    gap: "rounds of one prober from one turn of a member to its next",
-    firstMs: "from a random instant until somebody's round on a given member begins, ms",
-    firstPeriods: "the same in whole periods, the one under way counted",
+    gap: "rounds between two probes of the same member by the same node",
+    firstMs: "time from a random moment until the next probe of a given member, ms",
+    firstPeriods: "whole periods until that probe, with the present one",
   },
   defaults: { ...CLUSTER_DEFAULTS, rounds: 400, instants: 8 },
+  docs: {
+    ...CLUSTER_DOCS,
+    rounds: "probe rounds of each node",
+    instants: "random moments for each member, from which its next probe is awaited",
+  },
 
   run(parameters, seed) {
     const { membership, rounds, instants } = parameters;
@@ -55,7 +60,7 @@ export const ORDER: Experiment<OrderParameters> = {
     }
     const firstMs = [...atTarget.values()].flatMap((times) => {
       const sorted = Float64Array.from(times).sort();
-      // Up to its last turn: what comes after that is unknown, and the same for all instants before it.
+      // Only up to the last probe, because what follows is unknown.
       const span = (sorted.at(-1) ?? began) - began;
       return Array.from({ length: instants }, () => {
         const instant = began + lab.rng.unit() * span;

@@ -1,9 +1,10 @@
 /**
- * Whom each node probes and when, read from the pings in its packets.
+ * Finds out which member each node probes and when, from the pings in its packets.
  *
- * A ping that a node sends for somebody else names the same target. It is told apart by time: without local health
- * rounds begin one probe interval after the other, to the bit, and errands come in between. The first round of a node that
- * has joined comes before its turn, so a node's turns are known when two of its pings are whole intervals apart.
+ * A ping for another node names the same target. Only its time differs: without local health,
+ * rounds begin exactly one probe interval apart, and indirect pings come in between. The first
+ * round of a new node is early. So a node's rounds are known when two of its pings are whole
+ * intervals apart.
  * @module
  */
 import { PING } from "hearsay/membership";
@@ -17,19 +18,19 @@ export interface Probe {
   readonly at: number;
 }
 
-/** Below what separates two things that happen in different steps by chance. */
+/** Smaller than the difference between two random times. */
 const SAME_INSTANT_MS = 1e-6;
 
-/** A cluster of nodes without local health whose probes are told, from when it has formed. */
+/** A cluster of nodes without local health, whose probes are reported after it has formed. */
 export function watchedCluster(
   parameters: ClusterParameters,
   seed: number,
   intervalMs: number,
   onProbe: (probe: Probe, lab: LabCluster) => void,
 ): LabCluster {
-  /** When each node's latest round began. */
+  /** When the latest round of each node began. */
   const rounds = new Map<string, number>();
-  /** When those have pinged whose turns are not known yet. */
+  /** Times of the pings of nodes whose rounds are not known yet. */
   const first = new Map<string, number[]>();
   const isTurnAfter = (at: number, previous: number): boolean => {
     const phase = (at - previous) % intervalMs;

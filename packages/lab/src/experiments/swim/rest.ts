@@ -1,29 +1,30 @@
 /**
- * What it costs to be a member: at rest, and while others come and go.
+ * The traffic of a member, at rest and while others come and go.
  *
- * Datagrams are counted with their payload, without IP and UDP headers; streams with what is written to them.
+ * Datagrams are counted with their payload, without IP and UDP headers, and streams with the bytes
+ * that are written to them.
  * @see SWIM §5, message load
  * @module
  */
 import { resolveMembershipConfig } from "hearsay/membership";
 import type { Experiment, Sample } from "../experiment.ts";
-import { CLUSTER_DEFAULTS, LabCluster } from "../lab-cluster.ts";
+import { CLUSTER_DEFAULTS, CLUSTER_DOCS, LabCluster } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";
 import { Meter } from "../meter.ts";
 import type { WatchedCluster } from "../watched-cluster.ts";
 
 export interface RestParameters extends ClusterParameters {
   readonly seconds: number;
-  /** Seconds between two crashes, each followed by the return of the one before; 0 for none. */
+  /** Seconds between two crashes. After each, the node that crashed before returns. 0 for none. */
   readonly churnSeconds: number;
 }
 
 const MEASURES = {
-  sentPerPeriod: "datagrams that a member sends in one probe interval",
-  receivedPerPeriod: "and receives",
-  messagesPerSecond: "datagrams that a member sends in a second",
-  bytesPerSecond: "bytes that a member sends in a second, in datagrams",
-  streamBytesPerSecond: "and on streams",
+  sentPerPeriod: "datagrams that a member sends per probe interval",
+  receivedPerPeriod: "datagrams that it receives per probe interval",
+  messagesPerSecond: "datagrams that a member sends per second",
+  bytesPerSecond: "bytes in datagrams that a member sends per second",
+  streamBytesPerSecond: "bytes in streams that a member sends per second",
 };
 
 export const REST: Experiment<RestParameters> = {
@@ -31,6 +32,11 @@ export const REST: Experiment<RestParameters> = {
   story: "nothing happens, or members come and go",
   measures: MEASURES,
   defaults: { ...CLUSTER_DEFAULTS, seconds: 60, churnSeconds: 0 },
+  docs: {
+    ...CLUSTER_DOCS,
+    seconds: "measured time, seconds",
+    churnSeconds: "time between two crashes, seconds; 0 for none",
+  },
 
   run(parameters, seed) {
     const meter = new Meter();
@@ -40,7 +46,7 @@ export const REST: Experiment<RestParameters> = {
   },
 };
 
-/** A cluster whose packets are objects all the same, and whose streams are counted. */
+/** A cluster whose packets are objects and whose streams are counted. */
 export function meteredCluster(
   parameters: ClusterParameters,
   seed: number,

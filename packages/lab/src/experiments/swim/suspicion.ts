@@ -1,8 +1,8 @@
 /**
- * One member of many is suspected, and some confirm it: how long has it to refute?
+ * One member of many is suspected, and some others confirm it: how long may it refute?
  *
- * A single machine is told of the others, of the suspicion and of the confirmations by messages, and woken at its own
- * deadlines until it declares the member dead.
+ * A single machine gets messages about the others, the suspicion and the confirmations. It runs
+ * until it declares the member dead.
  * @see Lifeguard §III.B
  * @module
  */
@@ -22,21 +22,25 @@ import type { Experiment } from "../experiment.ts";
 
 export interface SuspicionParameters {
   readonly n: number;
-  /** Members who suspect it, too, one by one right after the first. */
+  /** Members that confirm the suspicion, right after the first one. */
   readonly confirmations: number;
   readonly membership: MembershipOptions;
 }
 
-/** Longest time that is waited for the end. */
+/** Longest wait for the end of the suspicion. */
 const MAX_MS = 3_600_000;
 
 const SUSPECT = "m1";
 
 export const SUSPICION: Experiment<SuspicionParameters> = {
   name: "suspicion",
-  story: "a member is suspected by one and confirmed by others, and does not refute",
-  measures: { ms: "from the suspicion to the declaration of death, ms" },
+  story: "one node suspects a member, others confirm it, and it does not refute",
+  measures: { ms: "time from the suspicion to the declaration of death, ms" },
   defaults: { n: 128, confirmations: 0, membership: {} },
+  docs: {
+    n: "members",
+    confirmations: "members that confirm the suspicion at once",
+  },
 
   run({ n, confirmations, membership: config }, seed) {
     const rng = new Sfc32(seed, 0x73757370);

@@ -1,11 +1,11 @@
 /**
- * Loss alone, and everybody is well: how often does a round end with a verdict against its target?
+ * Only packet loss, and all nodes are healthy: how often does a probe fail?
  *
  *     a round fails:  ping or ack lost   and   each of k relays loses one of its four packets
  *                     1 − q²                   (1 − q⁴)^k                         q = 1 − loss
  *
- * Rounds count in which the target was alive for the prober all the time: of a suspect nothing new can be said, and
- * one who hears of a suspicion has formed no verdict of his own.
+ * Only rounds count in which the prober saw the target alive all the time. A suspect cannot be
+ * suspected again, and a suspicion learned from others is no verdict of the prober.
  * @see SWIM §3.1, expected rate of false positives
  * @module
  */
@@ -13,7 +13,7 @@ import { resolveMembershipConfig } from "hearsay/membership";
 import type { MembershipOptions, MemberView } from "hearsay/membership";
 import type { Cluster } from "hearsay/sim";
 import type { Experiment } from "../experiment.ts";
-import { CLUSTER_DEFAULTS } from "../lab-cluster.ts";
+import { CLUSTER_DEFAULTS, CLUSTER_DOCS } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";
 import { watchedCluster } from "./probe-watch.ts";
 
@@ -30,15 +30,17 @@ interface Round {
   spoilt: boolean;
 }
 
-/** A suspicion outlasts every refutation, and news is rare, so that most rounds begin with a target that is alive. */
+/**
+ * Suspicions last longer than every refutation needs, and news is rare, so that most rounds begin
+ * with a target that is alive.
+ */
 const PATIENT: MembershipOptions = { suspicionMult: 64, retransmitMult: 4 };
 
 export const VERDICTS: Experiment<VerdictParameters> = {
   name: "verdicts",
-  story: "packets are lost at random, and everybody is well",
+  story: "packets are lost at random, and all nodes are healthy",
   measures: {
-    failed:
-      "1 for each round that ended with a verdict against its target, 0 for each that did not",
+    failed: "1 for each probe that ended with a suspicion, else 0",
   },
   defaults: {
     ...CLUSTER_DEFAULTS,
@@ -48,11 +50,15 @@ export const VERDICTS: Experiment<VerdictParameters> = {
     rounds: 400,
     membership: PATIENT,
   },
+  docs: {
+    ...CLUSTER_DOCS,
+    rounds: "probe rounds of each node",
+  },
 
   run(parameters, seed) {
     const { probeIntervalMs } = resolveMembershipConfig(parameters.membership);
     const failed: number[] = [];
-    /** The round of each prober that is under way. */
+    /** The present round of each prober. */
     const open = new Map<string, Round>();
     const lab = watchedCluster(
       parameters,
@@ -61,7 +67,7 @@ export const VERDICTS: Experiment<VerdictParameters> = {
       ({ node, target, at }, { cluster }) => {
         const { state, incarnation } = memberOf(cluster, node, target);
         const previous = open.get(node);
-        // A verdict on an incarnation that has passed meanwhile counts for nothing.
+        // A verdict about an earlier incarnation does not count.
         const isWhole =
           previous !== undefined &&
           !previous.spoilt &&

@@ -27,7 +27,8 @@ const CROWDS = Object.entries(EXPERIMENTS).flatMap(([protocol, experiments]) =>
 test.each(CROWDS)(
   "experiment $protocol $one.name measures what it says, finite and nothing else",
   async ({ protocol, one }) => {
-    const small = { n: 40, settleCycles: 2, broadcasts: 2 };
+    // Links have a load only in a graph.
+    const small = { n: 40, settleCycles: 2, broadcasts: 2, topology: "ring" };
     const own = Object.entries(small).filter(([name]) => name in one.defaults);
     const parameters = Object.fromEntries(own);
     const [sample] = await doRuns([{ protocol, experiment: one.name, parameters, seed: 3 }]);
@@ -37,7 +38,10 @@ test.each(CROWDS)(
       expect(values.every((value) => Number.isFinite(value))).toBe(true);
     }
     for (const plot of one.plots ?? []) {
-      const used = plot.kind === "curve" ? [plot.x, plot.y] : [plot.of];
+      const used =
+        plot.kind === "curve"
+          ? [plot.x, plot.y, ...(plot.with ?? [])]
+          : [plot.kind === "tree" ? plot.parents : plot.of];
       for (const measure of used) expect(Object.keys(one.measures)).toContain(measure);
     }
   },
@@ -106,7 +110,7 @@ test("a table shows a measure in each row, and a curve beside its formula", asyn
   expect(out).toMatch(/\nreliability +6 +1 /u);
   expect(out).toMatch(/\nHOP +WITHIN +RANDOM GRAPH\n0 +0\.0167 +0\.0167/u);
   expect(out).toContain(
-    "Reliability: share of the living that it reached, by number of the broadcast: always 1",
+    "Reliability: share of the living nodes that it reached, by number of the broadcast: always 1",
   );
 });
 

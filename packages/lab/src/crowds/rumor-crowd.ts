@@ -1,0 +1,71 @@
+/**
+ * A rumor in a crowd. Each node has not received it, sends it on, or has stopped.
+ *
+ *     susceptible ── receives it ──▶ infective ── sends it to k that have it already ──▶ removed
+ *
+ * @see Demers et al. 1987, section 1.4
+ * @module
+ */
+import { resolveRumorConfig, RUMOR_DEFAULTS, RumorMongering } from "hearsay/broadcast";
+import { checkNames, HearsayError } from "hearsay/kernel";
+import type { PeerId } from "hearsay/kernel";
+import { Crowd } from "hearsay/sim";
+import { CrowdTraffic } from "./crowd-traffic.ts";
+import { countsText, allNodes, optionsFrom, ROUND_MS } from "./crowd-protocol.ts";
+import type { CrowdProtocol, CrowdSetup, CrowdView, NodeState } from "./crowd-protocol.ts";
+
+export class RumorCrowd implements CrowdProtocol {
+  readonly crowd: Crowd;
+  readonly traffic = new CrowdTraffic((node) => this.crowd.tenant(node, 0));
+  readonly #rumors: RumorMongering[] = [];
+  readonly #reached = new Set<PeerId>();
+
+  /** @throws HearsayError `ERR_OPTION` */
+  constructor({ size, seed, loss, settings }: CrowdSetup) {
+    const { intervalMs: _, ...defaults } = RUMOR_DEFAULTS;
+    const given = optionsFrom(settings, defaults);
+    checkNames(given, defaults);
+    const config = resolveRumorConfig({ ...given, intervalMs: ROUND_MS });
+    this.crowd = new Crowd({
+      seed,
+      size,
+      loss,
+      onMessage: (from, _to, message) => this.traffic.count(from, message),
+      tenants: ({ name, oracle }) => {
+        const rumor = new RumorMongering({ name, epoch: 1, sampler: oracle, config });
+        this.#rumors.push(rumor);
+        return [rumor];
+      },
+      onEvent: (node, { type }) => {
+        if (type === "delivered") this.#reached.add(node);
+      },
+    });
+    this.crowd.round(0);
+  }
+
+  publish(node: PeerId): void {
+    if (!this.isOver()) {
+      throw new HearsayError("ERR_STATE", "the last rumor still spreads; run until over first");
+    }
+    this.#reached.clear();
+    const command = { type: "publish", topic: "t", payload: new Uint8Array(8) };
+    this.crowd.command(node, this.crowd.tenant(node, 0).name, command);
+  }
+
+  round(): void {
+    this.crowd.round(ROUND_MS);
+  }
+
+  isOver(): boolean {
+    return this.crowd.live.every((node) => this.#rumors[node]?.hotCount === 0);
+  }
+
+  view(): CrowdView {
+    const states = allNodes(this.crowd).map((node): NodeState => {
+      if (!this.crowd.isAlive(node)) return "dead";
+      if (!this.#reached.has(node)) return "susceptible";
+      return this.#rumors[node]?.hotCount === 0 ? "removed" : "infective";
+    });
+    return { states, text: countsText(states, ["susceptible", "infective", "removed"]) };
+  }
+}

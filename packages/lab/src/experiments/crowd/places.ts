@@ -1,0 +1,125 @@
+/**
+ * Where nodes stand, and which peers they choose.
+ *
+ *     all                  every node is as near as any other
+ *     line, ring, grid …   a graph of links
+ *         neighbours       a node only knows those
+ *         distance, rank   it knows all, and prefers near ones: see `SpatialSampler`
+ *
+ * A message between distant nodes passes over all links of a shortest path. So the choice of peers
+ * decides how much each link carries.
+ * @see Demers et al. 1987, section 3
+ * @module
+ */
+import { optionError } from "hearsay/kernel";
+import type { PeerId, PeerSampler, Rng } from "hearsay/kernel";
+import { NeighbourSampler, sitesByHops, SpatialSampler } from "hearsay/overlay";
+import type { Graph } from "hearsay/overlay";
+import { number, share, whole, word } from "../option-table.ts";
+import type { OptionSpec, ParametersOf } from "../option-table.ts";
+import { topologyOf } from "./graphs.ts";
+
+export const PLACE_OPTIONS = {
+  topology: word(
+    "all",
+    ["all", "line", "ring", "grid", "regular", "smallWorld"],
+    "the links of the network: between all nodes, or those of a graph",
+  ),
+  degree: whole(10, "links of a node, in the graphs regular and smallWorld", { least: 2 }),
+  rewiring: share(0.1, "share of random links in a small world"),
+  choice: word(
+    "neighbours",
+    ["neighbours", "distance", "rank"],
+    "peers of a node in a graph: its neighbours; or all, near ones more often, by their distance or by their rank in distance",
+  ),
+  exponent: number(
+    2,
+    "how much nearer ones are preferred: weight = distance^-exponent; 0 is not at all",
+    {
+      most: 100,
+    },
+  ),
+} satisfies Record<string, OptionSpec>;
+
+export type PlaceParameters = ParametersOf<typeof PLACE_OPTIONS> & { readonly n: number };
+
+export const PLACE_MEASURES = {
+  linkLoad: "messages over a link in a cycle, mean",
+  busiestLink: "messages over the busiest link in a cycle",
+} as const;
+
+/** Each node has a weight for each other. */
+const MOST_WEIGHED = 2000;
+
+/** @returns nothing if every node is as near as any other */
+export function placesOf(parameters: PlaceParameters, rng: Rng): Places | undefined {
+  const { n, topology, choice } = parameters;
+  if (choice !== "neighbours") {
+    if (topology === "all") throw optionError("topology", `a graph, for ${choice}`, topology);
+    if (n > MOST_WEIGHED) throw optionError("n", `at most ${MOST_WEIGHED}, for ${choice}`, n);
+  }
+  return topology === "all"
+    ? undefined
+    : new Places(topologyOf(topology, parameters, rng), parameters);
+}
+
+export class Places {
+  readonly #graph: Graph;
+  readonly #parameters: PlaceParameters;
+  /** For each node: the last one before each other, on the path there. */
+  readonly #paths = new Map<number, Int32Array>();
+  /** Messages by link. */
+  readonly #carried = new Map<number, number>();
+
+  constructor(graph: Graph, parameters: PlaceParameters) {
+    this.#graph = graph;
+    this.#parameters = parameters;
+  }
+
+  /** The peers that a node chooses. */
+  samplerOf(self: PeerId, isAlive: (peer: PeerId) => boolean): PeerSampler {
+    const { choice, exponent } = this.#parameters;
+    if (choice === "neighbours") {
+      return new NeighbourSampler(this.#graph[self] as readonly PeerId[], isAlive);
+    }
+    return new SpatialSampler(sitesByHops(this.#graph, self), exponent, isAlive, choice);
+  }
+
+  /** Counts a message on all links of its path. */
+  count(from: PeerId, to: PeerId): void {
+    const graph = this.#graph;
+    let path = this.#paths.get(from);
+    if (path === undefined) this.#paths.set(from, (path = pathsFrom(graph, from)));
+    for (let at: number = to; at !== from;) {
+      const before = path[at] as number;
+      const link = Math.min(at, before) * graph.length + Math.max(at, before);
+      this.#carried.set(link, (this.#carried.get(link) ?? 0) + 1);
+      at = before;
+    }
+  }
+
+  /** The load of the links, over so many cycles. */
+  load(cycles: number): { readonly linkLoad: number[]; readonly busiestLink: number[] } {
+    const links = this.#graph.reduce((sum, neighbours) => sum + neighbours.length, 0) / 2;
+    let [sum, most] = [0, 0];
+    for (const count of this.#carried.values()) {
+      sum += count;
+      most = Math.max(most, count);
+    }
+    return { linkLoad: [sum / links / cycles], busiestLink: [most / cycles] };
+  }
+}
+
+/** The node before each other on a shortest path from `start`. */
+function pathsFrom(graph: Graph, start: number): Int32Array {
+  const before = new Int32Array(graph.length).fill(-1);
+  const queue = [start];
+  for (const node of queue) {
+    for (const peer of graph[node] as readonly number[]) {
+      if (peer === start || before[peer] !== -1) continue;
+      before[peer] = node;
+      queue.push(peer);
+    }
+  }
+  return before;
+}

@@ -1,0 +1,49 @@
+/**
+ * The state of a crashed node in the view of the others, over time.
+ *
+ *     ms after the crash    0    250    500    …
+ *     alive                 1    1      0.9    …  0
+ *     suspect               0    0      0.1    …  0
+ *     dead                  0    0      0      …  1
+ *
+ * @module
+ */
+export interface CrashMoment {
+  readonly afterMs: number;
+  /** Shares of the live nodes. */
+  readonly alive: number;
+  readonly suspect: number;
+  readonly dead: number;
+}
+
+export class CrashViews {
+  readonly #observers: number;
+  readonly #stepMs: number;
+  /** The first time of each event, by observer. */
+  readonly #suspected = new Map<string, number>();
+  readonly #failed = new Map<string, number>();
+
+  constructor(observers: number, stepMs: number) {
+    this.#observers = observers;
+    this.#stepMs = stepMs;
+  }
+
+  note(observer: string, verdict: "suspect" | "fail", afterMs: number): void {
+    // A node can learn of a death without having suspected the member.
+    if (!this.#suspected.has(observer)) this.#suspected.set(observer, afterMs);
+    if (verdict === "fail" && !this.#failed.has(observer)) this.#failed.set(observer, afterMs);
+  }
+
+  /** One entry for each step up to the last change, or to `mostMs`. */
+  until(mostMs: number): CrashMoment[] {
+    const last = Math.max(0, ...this.#suspected.values(), ...this.#failed.values());
+    const steps = Math.ceil(Math.min(last, mostMs) / this.#stepMs);
+    const share = (times: ReadonlyMap<string, number>, afterMs: number): number =>
+      Array.from(times.values()).filter((at) => at <= afterMs).length / this.#observers;
+    return Array.from({ length: steps + 1 }, (_, step) => {
+      const afterMs = step * this.#stepMs;
+      const [noticed, dead] = [share(this.#suspected, afterMs), share(this.#failed, afterMs)];
+      return { afterMs, alive: 1 - noticed, suspect: noticed - dead, dead };
+    });
+  }
+}

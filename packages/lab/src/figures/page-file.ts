@@ -1,0 +1,27 @@
+/**
+ * The file that `--html` names.
+ * @module
+ */
+import { appendFileSync, writeFileSync } from "node:fs";
+import { CommandError } from "@hearsay/terminal";
+
+/**
+ * Checks that the file can be written: before the runs, not after an hour.
+ * @throws CommandError
+ */
+export function checkPageFile(file: string): void {
+  attempt(file, () => appendFileSync(file, ""));
+}
+
+/** @throws CommandError */
+export function writePageFile(file: string, page: string): void {
+  attempt(file, () => writeFileSync(file, page));
+}
+
+function attempt(file: string, act: () => void): void {
+  try {
+    act();
+  } catch (error) {
+    throw new CommandError(`--html: cannot write ${file}: ${(error as Error).message}`);
+  }
+}

@@ -1,0 +1,19 @@
+import { expect, it } from "vitest";
+import { runScenario, runScenarioWith, ScenarioRunner } from "hearsay/sim";
+import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
+import { ScenarioProgress } from "./scenario-progress.ts";
+
+const STORY = `cluster a b c d seed=7
+run 10s
+kill b
+run 90s
+members a
+----
+`;
+
+it("runs a scenario in parts with the same results", () => {
+  const progress = new ScenarioProgress(STORY, false, new MemoryTerminal());
+  const told = progress.first(() => runScenarioWith(STORY, progress.runner(new ScenarioRunner())));
+  expect(progress.second(() => runScenario(STORY))).toBe(told);
+  expect(told).toMatch(/b.*dead/u);
+});

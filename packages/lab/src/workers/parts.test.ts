@@ -1,0 +1,18 @@
+import { afterEach, expect, it } from "vitest";
+import { Crowd } from "hearsay/sim";
+import { hearParts, tellPassages } from "./parts.ts";
+import type { Simulated } from "./parts.ts";
+
+afterEach(() => hearParts(undefined));
+
+it("tells the rounds of a simulation that knows nothing of it", () => {
+  const told: Simulated[] = [];
+  hearParts((_, simulated) => void (simulated !== undefined && told.push(simulated)));
+  const rounds = tellPassages(() => {
+    const crowd = new Crowd({ seed: 1, size: 2, tenants: () => [] });
+    let count = 0;
+    for (; told.length < 2; count++) crowd.round(1);
+    return count;
+  });
+  expect(told.reduce((sum, one) => sum + one.rounds, 0)).toBe(rounds);
+});

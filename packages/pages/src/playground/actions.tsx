@@ -1,0 +1,115 @@
+/**
+ * Buttons that do something to the nodes or the network at the present time of a story.
+ * @module
+ */
+import { explainNode } from "./crowd-node.ts";
+import type { Run } from "./run.ts";
+import { momentOf } from "./moment.ts";
+
+export interface ActionsProps {
+  readonly run: Run;
+  readonly at: number;
+  /** The node that is selected in the picture. */
+  readonly chosen: string;
+  onChoose(node: string): void;
+  onCommand(command: string): void;
+}
+
+type Action = readonly [words: string, command: string];
+
+export function Actions({ run, at, chosen, onChoose, onCommand }: ActionsProps) {
+  const names = namesOf(run);
+  const node = names.includes(chosen) ? chosen : (names[0] ?? "");
+  const whole = run.type === "cluster" ? networkActions(names) : [];
+  return (
+    <section class="actions">
+      <h2>
+        {run.type === "cluster" ? `At ${(at / 1000).toFixed(1)} s` : `In round ${Math.floor(at)}`}
+      </h2>
+      <div class="keys small">
+        <select
+          aria-label="Node, as selected in the picture"
+          value={node}
+          onChange={({ currentTarget }) => onChoose(currentTarget.value)}
+        >
+          {names.map((name) => (
+            <option key={name}>{name}</option>
+          ))}
+        </select>
+        <Buttons actions={nodeActions(run, at, node, names)} onCommand={onCommand} />
+      </div>
+      {run.type === "crowd" && (
+        <div class="reasons" aria-live="polite">
+          {explainNode(run, Math.floor(at), names.indexOf(node)).map((line) => (
+            <p key={line}>{line}</p>
+          ))}
+        </div>
+      )}
+      {whole.length > 0 && (
+        <div class="keys small">
+          <Buttons actions={whole} onCommand={onCommand} />
+        </div>
+      )}
+    </section>
+  );
+}
+
+function Buttons({
+  actions,
+  onCommand,
+}: {
+  readonly actions: readonly Action[];
+  onCommand(command: string): void;
+}) {
+  return actions.map(([words, command]) => (
+    <button type="button" key={words} title={command} onClick={() => onCommand(command)}>
+      {words}
+    </button>
+  ));
+}
+
+export function namesOf(run: Run): readonly string[] {
+  if (run.type === "cluster") return run.names;
+  return (run.moments[0]?.states ?? []).map((_, i) => `n${i + 1}`);
+}
+
+function nodeActions(
+  run: Run,
+  at: number,
+  node: string,
+  names: readonly string[],
+): readonly Action[] {
+  if (run.type === "crowd") {
+    const moment = run.moments[Math.floor(at)];
+    if (moment?.states[Number(node.slice(1)) - 1] === "dead") return [];
+    const kill: Action = ["Kill", `kill ${node}`];
+    return moment?.values === undefined ? [["Publish", `publish ${node}`], kill] : [kill];
+  }
+  const { down, paused } = momentOf(run, at);
+  if (down.has(node)) return [["Start again", `restart ${node} with memory`]];
+  const others = names.filter((name) => name !== node).join(" ");
+  return [
+    ["Kill", `kill ${node}`],
+    paused.has(node) ? ["Resume", `resume ${node}`] : ["Pause", `pause ${node}`],
+    ["Cut off", `isolate ${node}`],
+    ["Lose what it sends", `cut ${node} -> ${others}`],
+  ];
+}
+
+/** Everything that buttons can do at this time, to one node or to all. */
+export function actionsOf(run: Run, at: number, node: string): readonly Action[] {
+  const names = namesOf(run);
+  const whole = run.type === "cluster" ? networkActions(names) : [];
+  return [...nodeActions(run, at, node, names), ...whole];
+}
+
+function networkActions(names: readonly string[]): readonly Action[] {
+  const half = Math.ceil(names.length / 2);
+  const sides = [names.slice(0, half), names.slice(half)].map((side) => side.join(" "));
+  return [
+    ["Cut the network in two", `partition ${sides.join(" | ")}`],
+    ["Heal the network", "repair"],
+    ["Lose 30 % of packets", "loss 30%"],
+    ["Lose none", "loss 0%"],
+  ];
+}

@@ -1,0 +1,30 @@
+/**
+ * A chapter of the guided tour: a story, and frames, moments of it that each show one fact.
+ *
+ * Each frame finds its moment in the run itself, so that its text fits the picture.
+ * @module
+ */
+import type { Run } from "./run.ts";
+
+export interface Frame {
+  /** Time in ms, or the round of a crowd. */
+  readonly at: number;
+  readonly title: string;
+  readonly text: string;
+}
+
+/** A story of a chapter. Some chapters compare several. */
+export interface Choice {
+  readonly name: string;
+  readonly story: string;
+}
+
+export interface Chapter {
+  readonly id: string;
+  readonly name: string;
+  /** The stories of the chapter. It opens with the first one. */
+  readonly choices: readonly Choice[];
+  frames(run: Run): readonly Frame[];
+  /** The result of a story in a few words, to compare several. */
+  outcome(run: Run): string;
+}

@@ -1,0 +1,123 @@
+/**
+ * A crowd over its rounds, above the slider that sets the round: the states or values of its nodes, and what they send.
+ * @module
+ */
+import type { CrowdMoment, NodeState } from "@hearsay/lab/crowds";
+import { useMemo } from "preact/hooks";
+import { Plot } from "../parts/plot.tsx";
+import type { PlotLine } from "../parts/plot.tsx";
+import { countOf, meanOf, rangeOf } from "./crowd-counts.ts";
+import type { CrowdRun } from "./run-crowd.ts";
+import { bytesText } from "./traffic-plot.tsx";
+import type { StoryPlotProps } from "./traffic-plot.tsx";
+
+export function CrowdCurves({ run, at, onTime }: StoryPlotProps<CrowdRun>) {
+  const { moments, endsAt } = run;
+  const { states, traffic, mostStates, mostMessages } = useMemo(() => {
+    const [about, sent] = [stateLines(moments), trafficLines(moments)];
+    const most = (lines: readonly PlotLine[]): number =>
+      Math.max(
+        1,
+        ...lines.filter(({ hasOwnScale }) => !hasOwnScale).flatMap(({ values }) => values),
+      );
+    return { states: about, traffic: sent, mostStates: most(about), mostMessages: most(sent) };
+  }, [run]);
+  const shared = {
+    x: moments.map(({ round }) => round),
+    // A bar is as wide as a round, and centred on it.
+    from: -0.5,
+    to: endsAt + 0.5,
+    now: at,
+    xText: (round: number) => `round ${round}`,
+    onPick: (round: number) => onTime(Math.min(endsAt, Math.max(0, Math.round(round)))),
+  };
+  return (
+    <>
+      {states.length > 0 && (
+        <Plot
+          {...shared}
+          key={`states ${states.length}`}
+          label={`over the rounds: ${states.map(({ name }) => name).join(", ")}`}
+          lines={states}
+          range={[0, mostStates]}
+          height={84}
+        />
+      )}
+      <Plot
+        {...shared}
+        key={`traffic ${traffic.length}`}
+        label={`messages and bytes in each round; at most ${mostMessages} messages`}
+        lines={traffic}
+        range={[0, mostMessages]}
+        height={52}
+      />
+    </>
+  );
+}
+
+function stateLines(moments: readonly CrowdMoment[]): PlotLine[] {
+  const [first] = moments;
+  // The picture of the tree shows the states, and each message begins anew.
+  if (first === undefined || first.links !== undefined) return [];
+  if (first.values !== undefined) {
+    const line = (name: string, colour: string, of: (moment: CrowdMoment) => number): PlotLine => {
+      return {
+        name,
+        colour,
+        values: moments.map(of),
+        text: (value) => `${name} ${value.toFixed(1)}`,
+      };
+    };
+    return [
+      line("largest", "soft", (moment) => rangeOf(moment)[1]),
+      line("mean", "ask", meanOf),
+      line("smallest", "soft", (moment) => rangeOf(moment)[0]),
+    ];
+  }
+  const line = (state: NodeState, colour: string, words: string): PlotLine => {
+    const values = moments.map((moment) => countOf(moment, state));
+    return { name: words, colour, values, text: (value) => `${value} ${words}` };
+  };
+  return first.protocol === "anti-entropy"
+    ? [line("susceptible", "soft", "without it"), line("infective", "well", "have it")]
+    : [
+        line("susceptible", "soft", "without it"),
+        line("infective", "suspect-fill", "spreading it"),
+        line("removed", "well", "have stopped"),
+      ];
+}
+
+function trafficLines(moments: readonly CrowdMoment[]): PlotLine[] {
+  const inRound = (of: (moment: CrowdMoment) => number): number[] =>
+    moments.map((moment, i) => {
+      const before = moments[i - 1];
+      return of(moment) - (before === undefined ? 0 : of(before));
+    });
+  const all: PlotLine = {
+    name: "messages",
+    values: inRound(({ sent }) => sent),
+    colour: "faint",
+    fill: "faint",
+    shape: "bars",
+    text: (count) => `${count} ${count === 1 ? "message" : "messages"}`,
+  };
+  const bytes: PlotLine = {
+    name: "bytes",
+    values: inRound((moment) => moment.bytes),
+    colour: "ask",
+    hasOwnScale: true,
+    text: bytesText,
+  };
+  if (moments[0]?.links === undefined) return [all, bytes];
+  const payloads: PlotLine = {
+    name: "copies",
+    values: moments.map(
+      ({ messages = [] }) => messages.filter(({ type }) => type === "gossip").length,
+    ),
+    colour: "ask",
+    fill: "ask",
+    shape: "bars",
+    text: (count) => `${count} of them copies`,
+  };
+  return [all, payloads, { ...bytes, colour: "soft" }];
+}

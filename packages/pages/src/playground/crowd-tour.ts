@@ -1,0 +1,242 @@
+/**
+ * The chapters on crowds: a rumor, comparisons, a tree for messages, an average.
+ * @module
+ */
+import type { CrowdMoment } from "@hearsay/lab/crowds";
+import type { Chapter, Choice, Frame } from "./chapter.ts";
+import { countOf, meanOf, rangeOf } from "./crowd-counts.ts";
+import type { CrowdRun } from "./run-crowd.ts";
+
+interface CrowdChapter {
+  readonly id: string;
+  readonly name: string;
+  readonly choices: readonly Choice[];
+  frames(run: CrowdRun): readonly Frame[];
+  outcome(run: CrowdRun): string;
+}
+
+/** Number of nodes that have the news. */
+function reached(moment: CrowdMoment): number {
+  return countOf(moment, "infective", "removed");
+}
+
+/** `280 of 400` */
+function reachedAt({ moments }: CrowdRun, round: number): string {
+  const moment = moments[round];
+  return moment === undefined ? "" : `${reached(moment)} of ${moment.states.length}`;
+}
+
+function last({ moments }: CrowdRun): CrowdMoment {
+  const moment = moments.at(-1);
+  if (moment === undefined) throw new Error("BUG: a run without a moment");
+  return moment;
+}
+
+/** The first round from `since` on for which `holds` is true, or the last round. */
+function firstRound(
+  run: CrowdRun,
+  holds: (moment: CrowdMoment) => boolean,
+  since: number = 0,
+): number {
+  return run.moments.find((moment) => moment.round >= since && holds(moment))?.round ?? run.endsAt;
+}
+
+function roundsText(rounds: number): string {
+  return rounds === 1 ? "1 round" : `${rounds} rounds`;
+}
+
+/** Messages that each node has sent, on average. */
+function load(run: CrowdRun): string {
+  const { sent, states } = last(run);
+  return (sent / states.length).toFixed(1);
+}
+
+const rumor: CrowdChapter = {
+  id: "rumor",
+  name: "A rumor",
+  choices: [1, 2, 3, 4, 5].map((k) => ({
+    name: `loses interest after ${k} useless ${k === 1 ? "contact" : "contacts"}`,
+    story: `crowd 400 rumor k=${k} seed=7\npublish n1\nrun until over max 100 rounds`,
+  })),
+  frames: (run) => {
+    const half = firstRound(run, (moment) => reached(moment) >= moment.states.length / 2);
+    const end = last(run);
+    const missed = countOf(end, "susceptible");
+    return [
+      {
+        at: 0,
+        title: `${end.states.length} nodes. One of them has a rumor.`,
+        text: "Each square is a node. In every round, each node that spreads the rumor sends it to a random other node.",
+      },
+      {
+        at: half,
+        title: `After ${half} rounds, ${reachedAt(run, half)} nodes have it.`,
+        text: "The number of nodes that spread it nearly doubles in every round. So ten times as many nodes take only a few rounds more.",
+      },
+      {
+        at: run.endsAt,
+        title: `The rumor is over, and ${missed} nodes never received it.`,
+        text: "A node stops when several contacts in a row already had the rumor. If nodes stop later, fewer others miss it, but each node sends more messages. No setting reaches every node for certain.",
+      },
+    ];
+  },
+  outcome: (run) => `${countOf(last(run), "susceptible")} missed, ${load(run)} messages a node`,
+};
+
+const DIRECTIONS = [
+  ["push", "push: send what the other node lacks"],
+  ["pull", "pull: fetch what this node lacks"],
+  ["pushPull", "both"],
+] as const;
+
+const compare: CrowdChapter = {
+  id: "compare",
+  name: "Push and pull",
+  choices: DIRECTIONS.map(([direction, name]) => ({
+    name,
+    story: `crowd 400 anti-entropy direction=${direction} seed=7\npublish n1\nrun until over max 100 rounds`,
+  })),
+  frames: (run) => {
+    const size = last(run).states.length;
+    const half = firstRound(run, (moment) => reached(moment) >= size / 2);
+    const nearly = firstRound(run, (moment) => reached(moment) >= 0.9 * size);
+    return [
+      {
+        at: 0,
+        title: "Nodes compare their data, so that none misses a change.",
+        text: "In every round, each node compares its data with one random node, and repairs the differences. This is called anti-entropy. Unlike a rumor it never stops, so it reaches every node.",
+      },
+      {
+        at: half,
+        title: `After ${half} rounds, ${reachedAt(run, half)} nodes have the change.`,
+        text: "Push is fast at the beginning: the few nodes that have the change send it at once. With pull, another node must happen to ask one of them.",
+      },
+      {
+        at: run.endsAt,
+        title: `The last 10 % of the nodes take ${roundsText(run.endsAt - nearly)} more.`,
+        text: "Here pull is faster: a node that lacks the change asks, and nearly every node can answer. With push it waits until a node chooses it. Both together are fast from beginning to end, so hearsay uses both.",
+      },
+    ];
+  },
+  outcome: ({ endsAt }) => `${endsAt} rounds until all have it`,
+};
+
+const TREE_NODES = 24;
+
+const tree: CrowdChapter = {
+  id: "tree",
+  name: "A tree for messages",
+  choices: [
+    {
+      name: "Plumtree",
+      story: [
+        `crowd ${TREE_NODES} plumtree seed=7`,
+        "publish n1",
+        "run until over max 30 rounds",
+        "publish n1",
+        "run until over max 30 rounds",
+        "kill n5",
+        "publish n1",
+        "run until over max 30 rounds",
+        "publish n1",
+        "run until over max 30 rounds",
+      ].join("\n"),
+    },
+  ],
+  frames: (run) => {
+    const published = run.marks.filter(({ text }) => text.startsWith("publish"));
+    const [, second = 0, third = 0, fourth = 0] = published.map(({ round }) => round);
+    const copiesAt = (round: number): number => payloadsBetween(run, 0, round);
+    const first = copiesAt(second - 1);
+    const cut = firstRound(run, ({ messages = [] }) => messages.length === 0, third + 1);
+    const grafts = firstRound(
+      run,
+      ({ messages = [] }) => messages.some(({ type }) => type === "graft"),
+      third,
+    );
+    return [
+      {
+        at: 0,
+        title: "n1 publishes a message. It goes out on all links.",
+        text: `Each of the ${TREE_NODES} nodes has links to 4 others. A node that receives the message for the first time sends it on.`,
+      },
+      {
+        at: second - 1,
+        title: `All nodes have it, but ${first} copies were sent where ${TREE_NODES - 1} are enough.`,
+        text: "A node that receives a second copy answers with a prune. From then on, this link carries only short announcements. The other links are a tree.",
+      },
+      {
+        at: third - 1,
+        title: `The second message needs ${payloadsBetween(run, second, third - 1)} copies, one for each other node.`,
+        text: "It travels on the tree. The thin links only announce it, in case the tree breaks.",
+      },
+      {
+        at: cut,
+        title: "n5 dies, and the nodes behind it miss the third message.",
+        text: "But they have received announcements of it on their other links. They wait a moment, because the message may only be late.",
+      },
+      {
+        at: grafts,
+        title: "A node without the message requests it from a neighbour.",
+        text: "This is called a graft. The neighbour sends the message, and from now on their link belongs to the tree.",
+      },
+      {
+        at: run.endsAt,
+        title: "The tree is whole again.",
+        text: `The next message needs ${payloadsBetween(run, fourth, run.endsAt)} copies, again one for each other node. No node knows the whole tree: each knows only its own links.`,
+      },
+    ];
+  },
+  outcome: () => "",
+};
+
+/** Number of payload copies that were sent in these rounds. */
+function payloadsBetween({ moments }: CrowdRun, from: number, to: number): number {
+  return moments
+    .slice(from, to + 1)
+    .flatMap(({ messages = [] }) => messages.filter(({ type }) => type === "gossip")).length;
+}
+
+const average: CrowdChapter = {
+  id: "average",
+  name: "An average",
+  choices: [
+    { name: "no message is lost", story: "crowd 400 average seed=7\nrun 20 rounds" },
+    {
+      name: "20 % of messages are lost",
+      story: "crowd 400 average loss=20% seed=7\nrun 20 rounds",
+    },
+  ],
+  frames: (run) => {
+    const size = last(run).states.length;
+    const [least, most] = rangeOf(run.moments[5] ?? last(run));
+    return [
+      {
+        at: 0,
+        title: `Each node has a number, from 1 to ${size}. What is their average?`,
+        text: "The stronger the colour of a square, the larger its number. No node collects them. In every round, each node contacts a random node, and both take the mean of their two numbers.",
+      },
+      {
+        at: Math.min(5, run.endsAt),
+        title: `After 5 rounds the numbers are between ${least.toFixed(0)} and ${most.toFixed(0)}.`,
+        text: "An exchange changes both numbers, but not their sum. So the average stays, and the differences shrink.",
+      },
+      {
+        at: run.endsAt,
+        title: `After ${run.endsAt} rounds every node has the average: ${meanOf(last(run)).toFixed(1)}.`,
+        text: "The variance shrinks to less than a third in every round, however many nodes there are. If an answer is lost, only one of the two changes its number, and the result is a little off.",
+      },
+    ];
+  },
+  outcome: (run) => `${meanOf(last(run)).toFixed(2)} after ${run.endsAt} rounds`,
+};
+
+export const CROWD_CHAPTERS: readonly Chapter[] = [rumor, compare, tree, average].map(
+  ({ id, name, choices, frames, outcome }) => ({
+    id,
+    name,
+    choices,
+    frames: (run) => (run.type === "crowd" ? frames(run) : []),
+    outcome: (run) => (run.type === "crowd" ? outcome(run) : ""),
+  }),
+);

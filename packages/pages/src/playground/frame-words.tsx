@@ -1,0 +1,53 @@
+/**
+ * The text of one frame of the tour, and the buttons to the next and the previous one.
+ * @module
+ */
+import type { Frame } from "./chapter.ts";
+
+export interface FrameWordsProps {
+  readonly frames: readonly Frame[];
+  readonly frame: number;
+  onFrame(frame: number): void;
+  onNextChapter(): void;
+}
+
+export function FrameWords({ frames, frame, onFrame, onNextChapter }: FrameWordsProps) {
+  const shown = frames[frame];
+  if (shown === undefined) return null;
+  const isLast = frame === frames.length - 1;
+  return (
+    <>
+      <div class="steps" aria-hidden="true">
+        {frames.map((_, i) => (
+          <i key={i} class={i <= frame ? "on" : ""} />
+        ))}
+      </div>
+      <div class="frames">
+        {frames.map(({ title, text }, i) =>
+          i === frame ? null : (
+            <div key={i} aria-hidden="true">
+              <b>{title}</b>
+              <p>{text}</p>
+            </div>
+          ),
+        )}
+        <div key="shown" class="shown" aria-live="polite">
+          <h1>{shown.title}</h1>
+          <p>{shown.text}</p>
+        </div>
+      </div>
+      <div class="keys">
+        <button type="button" disabled={frame === 0} onClick={() => onFrame(frame - 1)}>
+          Back
+        </button>
+        <button
+          type="button"
+          class="go"
+          onClick={() => (isLast ? onNextChapter() : onFrame(frame + 1))}
+        >
+          {isLast ? "Next chapter" : "Next"}
+        </button>
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,40 @@
+import { runCrowdScenario } from "@hearsay/lab/crowds";
+import { Sfc32 } from "hearsay/kernel";
+import { runScenario } from "hearsay/sim";
+import { expect, it } from "vitest";
+import { actionsOf } from "./actions.tsx";
+import { runText } from "./run.ts";
+import { STARTS } from "./starts.ts";
+import { editTime, withCommand } from "./story-edit.ts";
+
+const ACTIONS = 8;
+
+it.each(STARTS)(
+  "saves a story with actions at any time, which hearsay sim runs to the same trace: %s",
+  (_, start) => {
+    const rng = new Sfc32(7);
+    const pick = (below: number): number => rng.below(below);
+    let story = start;
+    for (let i = 0; i < ACTIONS; i++) {
+      const run = runText(story);
+      const at = editTime(run, rng.unit() * run.endsAt);
+      const actions = actionsOf(run, at, `n${1 + pick(5)}`);
+      // A dead node of a crowd stays dead.
+      if (actions.length === 0) continue;
+      const [, command = ""] = actions[pick(actions.length)] ?? [];
+      const changed = withCommand(story, run, at, command);
+      try {
+        runText(changed);
+      } catch {
+        // The page shows why this is not possible, and keeps the story.
+        continue;
+      }
+      story = changed;
+    }
+    expect(story.split("\n").length).toBeGreaterThan(start.split("\n").length + 3);
+    const run = runText(story);
+    const runFile = run.type === "crowd" ? runCrowdScenario : runScenario;
+    expect(runFile(run.file)).toBe(run.file);
+    expect(runText(run.file)).toEqual({ ...run, spans: expect.anything() });
+  },
+);

@@ -1,0 +1,41 @@
+/**
+ * The reasons of one node for the state in which it sees another.
+ * @module
+ */
+import { useEffect, useState } from "preact/hooks";
+import { explainAt } from "./story-worker.ts";
+
+export interface ReasonsProps {
+  readonly observer: string;
+  readonly about: string;
+  readonly at: number;
+  readonly story: string;
+}
+
+/** Explains the state at the current time, once the time has stood still for a moment. */
+export function Reasons({ observer, about, at, story }: ReasonsProps) {
+  const [lines, setLines] = useState<readonly string[]>([]);
+  useEffect(() => {
+    let isCurrent = true;
+    const timer = setTimeout(() => {
+      explainAt(story, at, observer, about).then(
+        (answer) => isCurrent && setLines(answer),
+        (error: Error) => isCurrent && setLines([error.message]),
+      );
+    }, 150);
+    return () => {
+      isCurrent = false;
+      clearTimeout(timer);
+    };
+  }, [observer, about, at, story]);
+  return (
+    <div class="reasons" aria-live="polite">
+      <h2>
+        {observer} on {about}
+      </h2>
+      {lines.map((line, i) => (
+        <p key={i}>{line}</p>
+      ))}
+    </div>
+  );
+}

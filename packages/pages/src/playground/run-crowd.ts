@@ -1,0 +1,55 @@
+/**
+ * Runs the scenario of a crowd and keeps what its pictures need: the state of each node after each round.
+ * @module
+ */
+import { CrowdStory } from "@hearsay/lab/crowds";
+import type { CrowdMoment } from "@hearsay/lab/crowds";
+import { runScenarioWith } from "hearsay/sim";
+import { tooMuch } from "./scenario-lines.ts";
+import type { RunSpan } from "./story-edit.ts";
+
+/** A command of the scenario, and the round in which it ran. */
+export interface CrowdMark {
+  readonly round: number;
+  readonly text: string;
+}
+
+export interface CrowdRun {
+  readonly type: "crowd";
+  /** The state after each round, from round 0. */
+  readonly moments: readonly CrowdMoment[];
+  readonly marks: readonly CrowdMark[];
+  /** When each `run` command ran. */
+  readonly spans: readonly RunSpan[];
+  /** The last round. */
+  readonly endsAt: number;
+  /** The scenario with the results below each block: a file for `hearsay sim run`. */
+  readonly file: string;
+}
+
+const MOST_NODES = 1000;
+const MOST_ROUNDS = 500;
+
+/** @throws HearsayError for a line that cannot be read or carried out, or is beyond the limits of a page */
+export function runCrowd(text: string): CrowdRun {
+  const moments: CrowdMoment[] = [];
+  const marks: CrowdMark[] = [];
+  const spans: RunSpan[] = [];
+  const story = new CrowdStory((moment) => {
+    if (moment.states.length > MOST_NODES) throw tooMuch(`${MOST_NODES} nodes in a crowd`);
+    if (moment.round > MOST_ROUNDS) throw tooMuch(`${MOST_ROUNDS} rounds`);
+    moments[moment.round] = moment;
+  });
+  const file = runScenarioWith(text, {
+    run: (line) => {
+      const from = moments.length - 1;
+      const output = story.run(line);
+      const to = moments.length - 1;
+      const words = line.text.trim();
+      if (words.startsWith("run")) spans.push({ line: line.number, from, to });
+      else marks.push({ round: to, text: words });
+      return output;
+    },
+  });
+  return { type: "crowd", moments, marks, spans, endsAt: moments.length - 1, file };
+}

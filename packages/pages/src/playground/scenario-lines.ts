@@ -1,0 +1,32 @@
+/**
+ * The lines of a scenario without the results below each `----`.
+ * @module
+ */
+import { HearsayError } from "hearsay/kernel";
+import type { ScenarioLine } from "hearsay/sim";
+
+/** With comments and empty lines. */
+export function storyLines(text: string): ScenarioLine[] {
+  const lines: ScenarioLine[] = [];
+  let isOutput = false;
+  for (const [i, line] of text.trimEnd().split("\n").entries()) {
+    // Results begin below ---- and end with an empty line.
+    if (line.trim() === "----") isOutput = true;
+    else if (line.trim() === "") isOutput = false;
+    if (!isOutput) lines.push({ number: i + 1, text: line });
+  }
+  return lines;
+}
+
+export function commandLines(text: string): ScenarioLine[] {
+  return storyLines(text)
+    .map(({ number, text: line }) => ({ number, text: line.trim() }))
+    .filter(({ text: line }) => line !== "" && !line.startsWith("#"));
+}
+
+export function tooMuch(limit: string): HearsayError {
+  return new HearsayError(
+    "ERR_OPTION",
+    `a page runs at most ${limit}; use hearsay sim run for more`,
+  );
+}

@@ -1,0 +1,123 @@
+/**
+ * Fields for the options of a story's first command. A change runs the story again.
+ * @module
+ */
+import { useState } from "preact/hooks";
+import { optionOf, sizeOf, withOption, withSize } from "./story-edit.ts";
+
+interface NumberField {
+  readonly name: string;
+  readonly words: string;
+  readonly least: number;
+  readonly most: number;
+  /** Written behind the number, such as `ms`. */
+  readonly unit?: string;
+  /** The value if the story has none. */
+  readonly usual: number;
+}
+
+const LOSS = { name: "loss", words: "Loss, %", least: 0, most: 90, unit: "%", usual: 0 };
+const SEED = { name: "seed", words: "Seed", least: 0, most: 9999, usual: 1 };
+
+/** By the protocol's name in `STARTS`. */
+const FIELDS: Readonly<Record<string, readonly NumberField[]>> = {
+  Membership: [
+    LOSS,
+    { name: "latency", words: "Delay, ms", least: 0, most: 2000, unit: "ms", usual: 1 },
+    SEED,
+  ],
+  Rumor: [
+    { name: "k", words: "Useless contacts until it stops", least: 1, most: 9, usual: 1 },
+    LOSS,
+    SEED,
+  ],
+  "Anti-entropy": [LOSS, SEED],
+  Plumtree: [{ name: "degree", words: "Links of a node", least: 2, most: 8, usual: 4 }, SEED],
+  Average: [LOSS, SEED],
+};
+const DIRECTIONS = ["push", "pull", "pushPull"];
+
+export interface SettingsProps {
+  readonly story: string;
+  readonly protocol: string;
+  onStory(story: string): void;
+}
+
+export function Settings({ story, protocol, onStory }: SettingsProps) {
+  const size = sizeOf(story);
+  const direction = optionOf(story, "direction");
+  return (
+    <div class="settings" role="group" aria-label="Settings">
+      {size !== undefined && (
+        <Field
+          words="Nodes"
+          least={protocol === "Plumtree" ? 10 : 2}
+          most={protocol === "Membership" ? 500 : 1000}
+          value={size}
+          onValue={(value) => onStory(withSize(story, value))}
+        />
+      )}
+      {protocol === "Anti-entropy" && (
+        <label>
+          Direction
+          <select
+            value={direction ?? "pushPull"}
+            onChange={({ currentTarget }) =>
+              onStory(withOption(story, "direction", currentTarget.value))
+            }
+          >
+            {DIRECTIONS.map((name) => (
+              <option key={name}>{name}</option>
+            ))}
+          </select>
+        </label>
+      )}
+      {(FIELDS[protocol] ?? []).map(({ name, words, least, most, unit = "", usual }) => {
+        const written = optionOf(story, name) ?? `${usual}${unit}`;
+        const value = written.endsWith(unit)
+          ? Number(written.slice(0, -unit.length || undefined))
+          : NaN;
+        // Other forms, such as `latency=1..10ms`, are changed in the text.
+        if (Number.isNaN(value)) return null;
+        return (
+          <Field
+            key={name}
+            {...{ words, least, most, value }}
+            onValue={(chosen) => onStory(withOption(story, name, `${chosen}${unit}`))}
+          />
+        );
+      })}
+    </div>
+  );
+}
+
+interface FieldProps {
+  readonly words: string;
+  readonly least: number;
+  readonly most: number;
+  readonly value: number;
+  onValue(value: number): void;
+}
+
+function Field({ words, least, most, value, onValue }: FieldProps) {
+  // While a story plays, the page is drawn all the time, and must leave what the user types.
+  const [typed, type] = useState<string>();
+  return (
+    <label>
+      {words}
+      <input
+        type="number"
+        min={least}
+        max={most}
+        value={typed ?? value}
+        onInput={({ currentTarget }) => type(currentTarget.value)}
+        onChange={({ currentTarget: { valueAsNumber } }) => {
+          type(undefined);
+          // An empty field has no number; the old one comes back.
+          if (Number.isNaN(valueAsNumber)) return;
+          onValue(Math.round(Math.min(most, Math.max(least, valueAsNumber))));
+        }}
+      />
+    </label>
+  );
+}

@@ -1,0 +1,28 @@
+/**
+ * Stories to begin with, one for each protocol.
+ * @module
+ */
+
+export const FIRST_STORY = "cluster n1..n6 preset=local seed=7 latency=20ms\nrun 20s";
+
+export const STARTS: readonly (readonly [protocol: string, story: string])[] = [
+  ["Membership", FIRST_STORY],
+  ["Rumor", "crowd 400 rumor k=3 seed=7\npublish n1\nrun until over max 100 rounds"],
+  [
+    "Anti-entropy",
+    "crowd 400 anti-entropy direction=pushPull seed=7\npublish n1\nrun until over max 100 rounds",
+  ],
+  [
+    "Plumtree",
+    "crowd 30 plumtree degree=4 seed=7\npublish n1\nrun 10 rounds\npublish n1\nrun 10 rounds",
+  ],
+  ["Average", "crowd 400 average seed=7\nrun 20 rounds"],
+];
+
+/** The name of the protocol that a story shows. */
+export function protocolOf(story: string): string {
+  const first = story.split("\n").find((line) => /^\s*[^#\s]/u.test(line)) ?? "";
+  const [, name = ""] = /^\s*crowd \d+ ([\w-]+)/u.exec(first) ?? [];
+  const found = STARTS.find(([, start]) => name !== "" && start.includes(` ${name} `));
+  return found?.[0] ?? "Membership";
+}

@@ -1,0 +1,89 @@
+/**
+ * Changes the text of a story by buttons: a command at a time, or an option of the first command.
+ *
+ *     run 10s      with "kill n2" at 4 s:      run 4s · kill n2 · run 6s
+ *
+ * Everything before that time stays as it was, because the same commands give the same run.
+ * @module
+ */
+import type { Run } from "./run.ts";
+import { storyLines } from "./scenario-lines.ts";
+
+/** The time of a `run` command, in ms or rounds. */
+export interface RunSpan {
+  /** Counted from 1. */
+  readonly line: number;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** A command takes effect at such times, so that the text has short numbers. */
+const STEP_MS = 100;
+/** The story goes on for at least so long, so that users see what a command does. */
+const LEAST = { cluster: 10_000, crowd: 10 };
+
+/** The time at which a command is added that is chosen at `at`. */
+export function editTime({ type, endsAt }: Run, at: number): number {
+  const step = type === "crowd" ? 1 : STEP_MS;
+  return Math.min(endsAt, Math.round(at / step) * step);
+}
+
+/** @param time from `editTime` */
+export function withCommand(story: string, run: Run, time: number, command: string): string {
+  const passes = (length: number): string =>
+    run.type === "crowd" ? `run ${length} rounds` : `run ${timeText(length)}`;
+  const lines: string[] = [];
+  let missing = Math.max(0, LEAST[run.type] - (run.endsAt - time));
+  let isAdded = false;
+  for (const { number, text } of storyLines(story)) {
+    const span = run.spans.find(({ line }) => line === number);
+    if (isAdded || span === undefined || span.to <= time) {
+      lines.push(text);
+      continue;
+    }
+    isAdded = true;
+    if (span.from < time) lines.push(passes(time - span.from));
+    lines.push(command);
+    // A wait until something has happened stays as it is.
+    if (/\buntil\b/u.test(text)) lines.push(text);
+    else {
+      const isLast = span === run.spans.at(-1);
+      lines.push(passes(span.to - Math.max(span.from, time) + (isLast ? missing : 0)));
+      if (isLast) missing = 0;
+    }
+  }
+  if (!isAdded) lines.push(command);
+  if (missing > 0) lines.push(passes(missing));
+  return lines.join("\n");
+}
+
+function timeText(ms: number): string {
+  return ms % 1000 === 0 ? `${ms / 1000}s` : `${Math.round(ms)}ms`;
+}
+
+/** `6` for `cluster n1..n6`, `400` for `crowd 400 rumor`; `undefined` if the nodes have other names. */
+export function sizeOf(story: string): number | undefined {
+  const [, crowd, cluster] =
+    /^\s*(?:crowd (\d+)|cluster n1\.\.n(\d+)(?: [a-zA-Z]+=|$))/mu.exec(story) ?? [];
+  const size = Number(crowd ?? cluster);
+  return size > 0 ? size : undefined;
+}
+
+export function withSize(story: string, size: number): string {
+  return story.replace(/^(\s*crowd |\s*cluster n1\.\.n)\d+/mu, `$1${size}`);
+}
+
+/** An option of the first command, as it is written. */
+export function optionOf(story: string, name: string): string | undefined {
+  return optionIn(name).exec(story)?.[2];
+}
+
+export function withOption(story: string, name: string, value: string): string {
+  return optionOf(story, name) === undefined
+    ? story.replace(/^(\s*(?:crowd|cluster) .*)$/mu, `$1 ${name}=${value}`)
+    : story.replace(optionIn(name), `$1${value}`);
+}
+
+function optionIn(name: string): RegExp {
+  return new RegExp(String.raw`^(\s*(?:crowd|cluster) .* ${name}=)(\S+)`, "mu");
+}

@@ -1,0 +1,34 @@
+/**
+ * Advances the time of a story with each animation frame, while it plays.
+ * @module
+ */
+import { useLayoutEffect, useRef } from "preact/hooks";
+
+export interface Travel {
+  readonly to: number;
+  /** Time of the story that passes in each real ms. */
+  readonly speed: number;
+}
+
+export function useTravel(
+  travel: Travel | undefined,
+  at: number,
+  onTime: (at: number) => void,
+  onEnd: () => void,
+): void {
+  const time = useRef(at);
+  time.current = at;
+  // An effect after the next frame would move the time once more after the user has set it.
+  useLayoutEffect(() => {
+    if (travel === undefined) return undefined;
+    let before = performance.now();
+    let request = requestAnimationFrame(function step(now) {
+      const moved = Math.min(time.current + (now - before) * travel.speed, travel.to);
+      before = now;
+      onTime(moved);
+      if (moved >= travel.to) onEnd();
+      else request = requestAnimationFrame(step);
+    });
+    return () => cancelAnimationFrame(request);
+  }, [travel]);
+}
