@@ -187,7 +187,7 @@ async function cpuOver(pid, seconds) {
   return (100 * (cpuSeconds(pid) - before)) / seconds;
 }
 
-/** Asks over and over on kept connections; the answers are of a length that the first one tells. */
+/** Repeats one request on open connections. All answers must be as long as the first. */
 async function read(at, path, seconds) {
   const [host, port] = at.split(":");
   const request = `GET ${path} HTTP/1.1\r\nHost: ${at}\r\n\r\n`;

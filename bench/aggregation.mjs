@@ -1,12 +1,13 @@
 /**
- * Averaging at size: 29 cycles over so many nodes, as PeerSim's example runs them.
+ * Averaging among many nodes: 29 cycles, as in PeerSim's example.
  *
  *     npm run build && node bench/aggregation.mjs [size…=10000 100000 1000000] [events]
  *
- * One machine stands for all nodes of a crowd and is driven by the same `handle` as that of a node on sockets. By rounds, each
- * node has one turn in a cycle, in a fresh random order; by events, each has a phase of its own. Values are drawn from 0..1,
- * nobody leads a count. Time runs from nothing to the end of the last cycle; CPU is user and system time of the process meanwhile,
- * the collector's threads included. Not in it is looking at all nodes at the end. Each size is a process of its own.
+ * The nodes run the same code as on sockets. In rounds, each node has one turn in a cycle, in
+ * random order; with `events`, each has its own phase. Values are random numbers from 0 to 1, and
+ * no node leads a count. The time ends with the last cycle, before the results are read. CPU is
+ * user and system time of the process, with its garbage collector. Each size is a process of its
+ * own.
  * @module
  */
 import { execFileSync } from "node:child_process";

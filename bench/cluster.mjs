@@ -1,29 +1,34 @@
 /**
- * A cluster of N nodes of the preset `lan` in one process, on sockets of 127.0.0.1, beside Go's memberlist.
+ * A cluster of N nodes with the preset `lan` in one process, on sockets of 127.0.0.1, beside Go's
+ * memberlist.
  *
  *     npm run build && node bench/cluster.mjs [sizes=100] [rounds=1] [--go FILE] [--peer NAME=FILE] [--rest SECONDS] [--gap MS]
  *         [--rest-only] [--together]
  *
  *     node bench/cluster.mjs 100,250,500 3 --go ./mlcluster
  *
- * One after another, all nodes join the first; when traffic is down to probes, the cluster rests for 30 s; then 100
- * broadcasts of 64 bytes from random nodes, 200 ms apart; 3 nodes are stopped without a farewell; 3 leave.
+ * All nodes join the first one, one after another. When only probes are sent, the cluster rests for
+ * 30 s. Then random nodes send 100 broadcasts of 64 bytes, 200 ms apart, 3 nodes crash, and 3
+ * leave.
  *
- * - `--rest-only`: no broadcasts, crashes and leaves, and no look at memory.
- * - `--together`: ours and theirs run at the same time, each other's noise, instead of taking turns.
- * - `--gap`: milliseconds from one join to the next; many at once are more than two cores of Go's can bear.
- * - Agreed: every node has heard of every other. Seen in events, not polled.
- * - CPU is user and system time of the process, sockets and collections included, per node and second.
- * - Packets and bytes are those handed to the socket, the envelope included.
- * - Memory is what the process has grown by since its first node, per further node, after a collection: in a
- *   process of its own, in which a cluster of 8 has come and gone before, so that code compiled is no node's.
+ * - `--rest-only`: without broadcasts, crashes, leaves and the measurement of memory.
+ * - `--together`: both programs run at the same time, so other work on the machine hits both. By
+ *   default they take turns.
+ * - `--gap`: milliseconds between joins. Go's nodes overload two cores if many join at once.
+ * - Agreed: every node has reported every other one in an event.
+ * - CPU is user and system time of the process per node and second, with sockets and garbage
+ *   collection.
+ * - Packets and bytes are those given to the socket, with encryption and checksums.
+ * - Memory is the growth of the process per further node after the first, after a garbage
+ *   collection. It is measured in a process of its own, in which a cluster of 8 has run before, so
+ *   that compiled code does not count.
  *
- * `--go FILE`: a program that does the same with memberlist's own preset, takes `-n -config -messages -burst
- * -kills -leaves -steady`, and prints JSON (`join`, `steady`, `spaced`, `kills`, `leaves`). Each cluster is a
- * process of its own; ours and theirs take turns. 500 nodes open 1,000 sockets: see `ulimit -n`.
+ * `--go FILE`: a program that does the same with memberlist's preset, takes `-n -config -messages
+ * -burst -kills -leaves -steady`, and prints JSON (`join`, `steady`, `spaced`, `kills`, `leaves`).
+ * Each cluster is a process of its own. 500 nodes open 1,000 sockets: see `ulimit -n`.
  *
- * `--peer NAME=FILE`: another system, a module for `node` that takes the size and the seconds of rest and prints
- * as JSON what it can of the figures that `measure` here returns.
+ * `--peer NAME=FILE`: another system, as a module for `node` that takes the size and the seconds of
+ * rest, and prints as JSON those figures of `measure` that it has.
  * @module
  */
 import { execFile } from "node:child_process";
@@ -261,7 +266,7 @@ class Cluster {
     };
   }
 
-  /** Seconds from the first join to the moment at which everybody knows everybody. */
+  /** Seconds from the first join until every node sees every other. */
   async join() {
     const began = performance.now();
     const [first, ...others] = this.nodes;
@@ -328,7 +333,7 @@ class Cluster {
   async takeDown(count, how, type) {
     const times = [];
     for (let i = 0; i < count; i++) {
-      // The first node stays: everybody has joined it.
+      // The first node stays, because all others have joined it.
       const victim = this.nodes.find((node, at) => at > 0 && !this.#down.has(node.name));
       const { name } = victim;
       const seen = new Map();

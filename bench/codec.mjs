@@ -1,21 +1,21 @@
 /**
- * Our codec beside other encoders of msgpack, and beside Go's memberlist.
+ * The codec of hearsay beside other msgpack libraries and Go's memberlist.
  *
  *     npm run build && node bench/codec.mjs [rounds=5] [--go FILE]
  *
- * - hearsay, reused buffer: `encodeInto` a buffer that is there, as a datagram is made.
- * - hearsay, new bytes: `encode`, which allocates what it returns, as the others' plain calls do.
- * - the others encode and decode the same maps, keys in the same order. None of them can write what memberlist
- *   reads: text beyond 31 bytes becomes str8, bytes become bin (old peers take neither), and there is no type
- *   byte in front. So theirs is slightly less work, and their decode checks nothing: no limits, no address of
- *   4 or 16 bytes, no strict UTF-8, and takes bin where memberlist sends raw. Where they read raw bytes they
- *   make text of them, which loses addresses; their compounds are therefore their own alive messages.
- * - msgpackr is measured where it is installed (`npm install --no-save msgpackr@2.1.3`): its optional native part
- *   has no place in everybody's `npm ci`.
- * - `--go FILE`: a program that times memberlist's own encode and decode of the same values on one core and
- *   prints `{"figures": [{"name": "encode_ping", "ns_per_op": …}, …]}`; it runs once a round, too.
+ * - hearsay, reused buffer: `encodeInto` an existing buffer, as for a datagram.
+ * - hearsay, new bytes: `encode`, which allocates its result, as the other libraries do.
+ * - The others encode and decode the same maps, with keys in the same order. They cannot write what
+ *   memberlist reads: they use str8 and bin, which old peers refuse, and write no type byte. Their
+ *   decoders check no limits, addresses or UTF-8. So they have slightly less to do. Some read raw
+ *   bytes as text, which destroys addresses, so their compounds contain their own alive messages.
+ * - msgpackr is measured if it is installed: `npm install --no-save msgpackr@2.1.3`. It is no
+ *   dependency because of its optional native part.
+ * - `--go FILE`: a program that measures memberlist's encoder and decoder with the same values on
+ *   one core, and prints `{"figures": [{"name": "encode_ping", "ns_per_op": …}, …]}`. It runs once
+ *   in each round.
  *
- * A compound is 20 alive messages in 1,362 bytes: split, every message decoded.
+ * A compound is 20 alive messages in 1,362 bytes. It is split, and every message decoded.
  * @module
  */
 import { execFileSync } from "node:child_process";

@@ -36,6 +36,11 @@ const rounds = Number(process.argv[2] ?? 21);
 const folder = mkdtempSync(join(tmpdir(), "hearsay-import-"));
 try {
   printMachine();
+  if (process.env.NODE_EXTRA_CA_CERTS) {
+    console.log(
+      "NODE_EXTRA_CA_CERTS is set: an empty start takes longer, so the ratio is smaller.\n",
+    );
+  }
   const installed = join(folder, "node_modules", "hearsay");
   mkdirSync(installed, { recursive: true });
   for (const part of ["package.json", "dist"]) {

@@ -1,11 +1,13 @@
-// False deaths and detection times in virtual time: plain SWIM, each part of Lifeguard, and all that we have.
+// False deaths and detection times in virtual time: plain SWIM, each part of Lifeguard, and
+// hearsay's default.
 //
 //     npm run build && node bench/lifeguard.mjs [seeds=10]
 //
-// Troubled nodes are stopped again and again (SIGSTOP), or cut off while their timers run (the paper's anomaly), or
-// work for a while at each input. A false death is a `fail` told of an untroubled node; "by the healthy" counts those
-// that another untroubled node tells. Deaths of the troubled are counted apart: after seconds of silence they are no
-// error of anybody. The preset is lan, latency 1 to 10 ms, and the seeds are the same for every row.
+// Nodes in trouble are stopped again and again (SIGSTOP), cut off while their timers run (as in the
+// paper), or slow at each input. A false death is a `fail` about a healthy node; "by the healthy"
+// counts those that another healthy node reports. Deaths of nodes in trouble are counted
+// separately, because they really were silent for seconds. The preset is lan, the latency 1 to 10
+// ms, and the seeds are the same for every row.
 import { Sfc32 } from "hearsay/kernel";
 import { Cluster } from "hearsay/sim";
 
@@ -84,7 +86,9 @@ function formed(n, membership, seed) {
   return cluster;
 }
 
-/** Runs a cluster of which some nodes are in trouble, on and off; counts what is said of whom. */
+/**
+ * Runs a cluster in which some nodes are in trouble from time to time, and counts the false deaths.
+ */
 function disturb({ n, troubled, stopMs, cutMs, workMs }, membership, seed) {
   const cluster = formed(n, membership, seed);
   const { world } = cluster;

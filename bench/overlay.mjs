@@ -22,7 +22,7 @@ import { Crowd } from "hearsay/sim";
 import { printMachine, table, variantAsked } from "./measure.mjs";
 
 const CYCLE_MS = 10_000;
-/** Part of all that have begun through whom a newcomer joins: the latest may still be on their own. */
+/** Newcomers join through nodes of this oldest share: younger ones may not be connected yet. */
 const SETTLED = 0.9;
 /** Nodes that join in a ms, as a part of those that have: faster than links come up, and there are islands. */
 const GROWTH = 0.005;

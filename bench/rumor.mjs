@@ -1,11 +1,12 @@
 /**
- * How fast one rumor runs through a crowd: push, feedback, a counter, over the oracle, in synchronous rounds.
+ * The time that one rumor needs among many nodes: push, feedback, a counter, random peers,
+ * synchronous rounds.
  *
  *     npm run build && node bench/rumor.mjs [k=4] [size…=10000 100000 1000000]
  *
- * It runs until nobody tells it any more. An event is an input that a machine gets: a rumor, feedback, a cycle that begins. CPU is
- * user and system time of the process, its collector's threads included. Each size is a process of its own; a million nodes
- * want 4 GiB.
+ * It runs until no node sends the rumor any more. An event is one input of a node: a rumor,
+ * feedback, or the start of a cycle. CPU is user and system time of the process, with its garbage
+ * collector. Each size is a process of its own; a million nodes need 4 GiB.
  * @module
  */
 import { execFileSync } from "node:child_process";

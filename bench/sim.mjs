@@ -1,17 +1,18 @@
 /**
- * The simulator: how many events a second it makes, and how large a cluster it holds.
+ * The speed of the simulator in events per second, and the largest cluster that it can run.
  *
  *     npm run build && node bench/sim.mjs [rounds=3] [variant…]
  *
- * An event is an input handed to a machine: a packet or a chunk delivered, a deadline that is due. A timer that
- * rings early is none. Nodes are SWIM with all of Lifeguard, preset `lan`, latency 1 to 10 ms, no loss; the world
- * keeps no events (`keepEvents: false`) and the nodes no histories (`historyEntries: 0`).
+ * An event is one input of a machine: a packet, a part of a stream, or a timeout. Nodes run SWIM
+ * with all of Lifeguard, preset `lan`, latency 1 to 10 ms, no loss. The world keeps no events
+ * (`keepEvents: false`) and the nodes no histories (`historyEntries: 0`).
  *
- * - objects, bytes, sealed: a cluster at rest; packets handed over as objects, encoded and decoded, and sealed
- *   with AES-256-GCM besides. Every measurement is a process of its own, variants take turns, and the fastest slice
- *   of a run is shown, in CPU time: what slows one down is the machine's other work.
- * - grow: nodes join, one crashes, and everybody hears of it; once, in a heap that leaves room below 8 GiB. The
- *   memory is the most that the process has ever had, with its garbage.
+ * - objects, bytes, sealed: an idle cluster, whose packets are passed on as objects, encoded, or
+ *   also encrypted with AES-256-GCM. Every measurement is a process of its own, variants take
+ *   turns, and the fastest part of a run counts, in CPU time: only other work on the machine makes
+ *   a part slower.
+ * - grow: nodes join, one crashes, and all others detect it; once, with a heap of less than 8 GiB.
+ *   The memory is the highest that the process had, with its garbage.
  * @module
  */
 import { execFileSync } from "node:child_process";
@@ -151,7 +152,7 @@ function form(wire, nodes) {
   const names = Array.from({ length: nodes }, (_, i) => `n${i}`);
   for (const [i, name] of names.entries()) {
     cluster.add(name);
-    // Each joins by somebody who is there already, so that nobody is asked by all.
+    // Each joins through another node, so that no node is asked by all.
     if (i > 0) cluster.join(name, [names[Math.floor(i / 2)]]);
     if (i % JOINED_AT_ONCE === 0) cluster.world.run(1000);
   }

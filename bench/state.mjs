@@ -1,14 +1,15 @@
 /**
- * What the state of members costs: nodes with 1 KB of own state each, on 127.0.0.1 by the preset `lan`, or more of them in the
- * simulator.
+ * The cost of `node.state`: nodes with 1 KB of state each, on 127.0.0.1 with the preset `lan`, or
+ * more nodes in the simulator.
  *
  *     npm run build && node bench/state.mjs [nodes=100] [seconds=20] [--bytes 1024] [--changes 60] [--digest summary]
  *     node bench/state.mjs crowd [nodes=1000] [seconds=20] [--bytes 1024] [--digest summary]
  *
- * On sockets: bytes sent, a node and second, by all that a node does, before anybody has state (`no state`), when all have
- * all (`quiet`), and while every node sets a key of 100 bytes every ten seconds (`busy`). Then `changes` keys are set one after
- * the other, and each node tells when it sees them. In the simulator: bytes of messages of state alone, in virtual time,
- * quiet and while one node in ten sets a key each second.
+ * On sockets, it counts all bytes per node and second: before any node has state (`no state`), when
+ * all nodes have all state (`quiet`), and while every node sets a key of 100 bytes every ten
+ * seconds (`busy`). Then `changes` keys are set one after another, and each node reports when it
+ * sees them. In the simulator, it counts only the messages of state, in virtual time: quiet, and
+ * while one node in ten sets a key each second.
  * @module
  */
 import { performance } from "node:perf_hooks";
@@ -195,7 +196,7 @@ function crowd() {
   console.log(`\nafter the last write all had all within ${drained} s`);
 }
 
-/** A crowd has no membership: each is told by hand that all live. */
+/** A crowd has no membership, so each node is informed here that all are alive. */
 function introduce(machines) {
   const effects = new RecordedEffects();
   const rng = new Sfc32(1);

@@ -1,0 +1,155 @@
+/**
+ * Requests between two processes, beside HTTP on connections that stay open.
+ *
+ *     npm run build && node bench/requests.mjs [seconds=3] [--rounds 3]
+ *
+ * One process asks, the other answers; both parse and write JSON. `under way` requests are open at any time: when one is
+ * answered, the next is sent. The rounds of both ways alternate. CPU is user and system time of both processes for each request.
+ * @module
+ */
+import { fork } from "node:child_process";
+import { Agent, createServer, request } from "node:http";
+import { fileURLToPath } from "node:url";
+import { createNode } from "hearsay";
+import { printMachine, spread, table } from "./measure.mjs";
+
+const UNDER_WAY = [1, 64, 1000];
+const WARM_UP_SECONDS = 1;
+const question = {
+  symbol: "ACME",
+  amounts: [1, 2, 3],
+  note: "a question of some hundred bytes ".repeat(3),
+};
+
+const answer = ({ symbol, amounts }) => ({ symbol, cents: 1250 * amounts.length });
+
+async function lead(args) {
+  const at = args.indexOf("--rounds");
+  const rounds = Number(at < 0 ? 3 : args.splice(at, 2)[1]);
+  const [seconds = 3] = args.map(Number);
+  printMachine();
+  const runs = new Map();
+  for (let i = 0; i < rounds; i++) {
+    for (const underWay of UNDER_WAY) {
+      for (const way of ["hearsay", "http"]) {
+        const key = `${underWay} ${way}`;
+        runs.set(key, [...(runs.get(key) ?? []), await round(way, underWay, seconds)]);
+      }
+    }
+  }
+  const columns = ["perSecond", "p50", "p99", "cpu"];
+  const rows = [...runs].map(([key, all]) => {
+    return key.split(" ").concat(columns.map((name) => spread(all.map((run) => run[name]))));
+  });
+  table(["under way", "", "requests/s", "p50 ms", "p99 ms", "CPU µs"], rows);
+}
+
+async function round(way, underWay, seconds) {
+  const answerer = fork(fileURLToPath(import.meta.url), ["answer", way]);
+  const [{ at }] = await next(answerer);
+  const asker = fork(fileURLToPath(import.meta.url), ["ask", way, at, underWay, seconds]);
+  await next(asker);
+  const before = await cpuOf(answerer);
+  asker.send("go");
+  const [figures] = await next(asker);
+  const cpu = (await cpuOf(answerer)) - before + figures.cpu;
+  answerer.kill();
+  asker.kill();
+  return { ...figures, cpu: cpu / figures.count };
+}
+
+const next = (child) => new Promise((resolve) => child.once("message", (...all) => resolve(all)));
+
+async function cpuOf(child) {
+  child.send("cpu");
+  const [cpu] = await next(child);
+  return cpu;
+}
+
+async function answerAll(way) {
+  process.on("message", () => {
+    const { user, system } = process.cpuUsage();
+    process.send(user + system);
+  });
+  if (way === "hearsay") {
+    const node = createNode({ name: "answerer", bind: "127.0.0.1:0" });
+    await node.start();
+    node.handle("price", answer);
+    return process.send({ at: node.address });
+  }
+  const server = createServer(async (asked, reply) => {
+    const parts = [];
+    for await (const part of asked) parts.push(part);
+    const body = JSON.stringify(answer(JSON.parse(Buffer.concat(parts).toString())));
+    reply.writeHead(200, { "content-type": "application/json", "content-length": body.length });
+    reply.end(body);
+  }).listen(0, "127.0.0.1", () => process.send({ at: String(server.address().port) }));
+}
+
+async function askAll(way, at, underWay, seconds) {
+  const ask = way === "hearsay" ? await askHearsay(at) : askHttp(at, underWay);
+  await measure(ask, underWay, WARM_UP_SECONDS);
+  process.send("ready");
+  await new Promise((resolve) => process.once("message", resolve));
+  process.send(await measure(ask, underWay, seconds));
+}
+
+async function askHearsay(at) {
+  const node = createNode({ name: "asker", bind: "127.0.0.1:0" });
+  await node.start();
+  await node.join(at);
+  return () => node.requestTo("answerer", "price", question);
+}
+
+function askHttp(port, underWay) {
+  const agent = new Agent({ keepAlive: true, maxSockets: underWay });
+  return () =>
+    new Promise((resolve, reject) => {
+      const body = JSON.stringify(question);
+      const headers = { "content-type": "application/json", "content-length": body.length };
+      const asked = request(
+        { host: "127.0.0.1", port, method: "POST", agent, headers },
+        async (reply) => {
+          const parts = [];
+          for await (const part of reply) parts.push(part);
+          resolve(JSON.parse(Buffer.concat(parts).toString()));
+        },
+      );
+      asked.on("error", reject);
+      asked.end(body);
+    });
+}
+
+async function measure(ask, underWay, seconds) {
+  const latencies = [];
+  const cpuBefore = process.cpuUsage();
+  const began = performance.now();
+  const end = began + 1000 * seconds;
+  const keepAsking = async () => {
+    for (let now = performance.now(); now < end;) {
+      const { cents } = await ask();
+      if (cents !== 3750) throw new Error(`a wrong answer: ${cents}`);
+      const answered = performance.now();
+      latencies.push(answered - now);
+      now = answered;
+    }
+  };
+  await Promise.all(Array.from({ length: underWay }, keepAsking));
+  const { user, system } = process.cpuUsage(cpuBefore);
+  const elapsed = performance.now() - began;
+  const sorted = Float64Array.from(latencies).sort();
+  const quantile = (share) => sorted[Math.floor(share * (sorted.length - 1))];
+  const perSecond = (1000 * sorted.length) / elapsed;
+  return {
+    count: sorted.length,
+    perSecond,
+    p50: quantile(0.5),
+    p99: quantile(0.99),
+    cpu: user + system,
+  };
+}
+
+const [role, way, at, underWay, seconds] = process.argv.slice(2);
+if (role === "answer") await answerAll(way);
+else if (role === "ask") await askAll(way, at, Number(underWay), Number(seconds));
+else await lead(process.argv.slice(2));
