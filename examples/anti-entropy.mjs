@@ -1,10 +1,11 @@
-// Anti-entropy: ten replicas of a store find out what differs. One was away when something was deleted.
+// Anti-entropy: ten replicas of a store compare themselves and repair the differences. One was away
+// when a key was deleted.
 import { text } from "hearsay/codec";
 import { AntiEntropy, KeyedComparison, KeyedStore } from "hearsay/anti-entropy";
 import { Crowd } from "hearsay/sim";
 
 const away = new Set();
-/** Everybody but those who are away, and nobody for them. */
+/** The peers that are running. A node that is away has none. */
 const present = (self, oracle) => ({
   get size() {
     return oracle.size;
@@ -53,7 +54,7 @@ mutate(second, { type: "set", key: "/b", value: "n2" });
 crowd.run(10_000);
 show("10 s later");
 
-// A third of all messages is lost; one node hears nothing at all, and writes on.
+// A third of all messages is lost. One node is cut off, and continues to write.
 away.add(last);
 mutate(first, { type: "delete", key: "/a" });
 mutate(last, { type: "set", key: "/c", value: "n10" });

@@ -1,4 +1,5 @@
-// Caches in several processes over one slow source: who changes something tells all the others to forget it.
+// Several processes cache rows of one slow source. A process that changes a row tells the others to
+// forget their copy.
 import { createNode } from "hearsay";
 
 const source = new Map([["price:7", 100]]);
@@ -19,7 +20,7 @@ class Cache {
     return this.#values.get(key);
   }
 
-  /** Forgets all: for a node that was cut off, and may have missed something. */
+  /** Forgets all rows. A node that was cut off may have missed a message. */
   clear() {
     this.#values.clear();
   }
@@ -36,7 +37,8 @@ const a = createNode({ ...options, name: "a" });
 await a.start();
 const b = createNode({ ...options, name: "b", seeds: [a.address] });
 const [ours, theirs] = [new Cache(a), new Cache(b)];
-// Who was alone for a while does not know what it has missed.
+// A node that has lost all others may miss messages, so it empties its cache when it meets them
+// again.
 b.on("join", () => theirs.clear());
 await b.start();
 while (b.members().length < 2) await new Promise((resolve) => setTimeout(resolve, 10));

@@ -1,4 +1,4 @@
-// Shopping carts on two instances that lose sight of each other: nothing that anybody has put into one is lost.
+// Shopping carts on two instances that cannot reach each other for a while. No item gets lost.
 import { createNode } from "hearsay";
 
 const options = { bind: "127.0.0.1:0", preset: "local" };
@@ -6,18 +6,18 @@ const left = createNode({ ...options, name: "left" });
 const right = createNode({ ...options, name: "right" });
 await Promise.all([left.start(), right.start()]);
 
-// What is made of several carts that were set without knowing of each other: the same on every instance.
+// Combines carts that were changed at the same time. The result is the same on every instance.
 const merge = (carts) => [...new Set(carts.flat())].sort();
 const cartsOf = (node) => node.map("carts", { conflict: "observed-remove", merge });
 
-/** Until both have heard of it. */
+/** Waits until a condition holds on both instances. */
 async function both(isSo) {
   while (![left, right].every((node) => isSo(node))) {
     await new Promise((resolve) => void setTimeout(resolve, 5));
   }
 }
 
-// They have not met yet. The last writer would win: the cart of one of them.
+// The instances have not met yet. In a normal map, only the later cart would stay.
 await cartsOf(left).set("ann", ["milk"]);
 await cartsOf(right).set("ann", ["bread", "milk"]);
 await left.counter("orders").add(2);
@@ -27,11 +27,12 @@ await both((node) => cartsOf(node).all("ann").length === 2);
 console.log(`set at once: ${cartsOf(left).all("ann").map(String).sort().join(" | ")}`);
 console.log(`in the cart: ${cartsOf(right).get("ann")}`);
 
-// Whoever has seen both settles it for all.
+// An instance that has seen both carts writes the combined one. This ends the conflict everywhere.
 await cartsOf(left).set("ann", cartsOf(left).get("ann"), { copies: 1 });
 console.log(`settled: ${cartsOf(right).all("ann").map(String).join(" | ")}`);
 
-// One empties the cart, and the other, who does not know yet, puts something into it: that stays.
+// One instance empties the cart. The other does not know this yet, and adds an item: the item
+// stays.
 await Promise.all([
   cartsOf(left).delete("ann"),
   cartsOf(right).set("ann", [...cartsOf(right).get("ann"), "tea"]),

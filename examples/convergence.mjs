@@ -1,5 +1,6 @@
-// How fast is fast enough? News on one network, told to 1, 2, 3 or 5 members in each round of gossip, in clusters of
-// three sizes: seconds until all have heard, and packets a node on the way. The median of nine pieces of news.
+// How fast does news spread? Clusters of three sizes, in which each node gossips to 1, 2, 3 or 5
+// members in a round. Prints the seconds until all nodes know, and packets per node: medians of
+// nine pieces of news.
 import assert from "node:assert/strict";
 import { Cluster } from "hearsay/sim";
 
@@ -24,7 +25,7 @@ for (const gossipNodes of [1, 2, 3, 5]) {
       const { datagrams } = cluster.world.counts;
       const began = cluster.world.now;
       cluster.setTags(`n${i}`, new Map([["version", String(i)]]));
-      // The node that tells has changed its own tags, too.
+      // The node that sends the news has changed its own tags.
       cluster.world.runUntil(() => heard.size >= n, 9000);
       const seconds = (cluster.world.now - began) / 1000;
       cluster.world.run(10_000 - (cluster.world.now - began));

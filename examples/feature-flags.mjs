@@ -1,4 +1,5 @@
-// Feature flags without a server: every instance has all of them, answers at once, and hears of a change in a moment.
+// Feature flags without a server: every instance has a copy of all flags, so reads are local, and a
+// change arrives in a moment.
 import { createNode } from "hearsay";
 
 const options = { bind: "127.0.0.1:0", preset: "local" };
@@ -7,7 +8,9 @@ await shop.start();
 const desk = createNode({ ...options, name: "desk", seeds: [shop.address] });
 await desk.start();
 
-/** The same user gets the same answer on every instance: a share of all, not a lottery at each look. */
+/**
+ * Whether a user belongs to the share that gets the feature. All instances give the same answer.
+ */
 function isOn(flags, name, user) {
   const share = flags.get(name)?.share ?? 0;
   let hash = 2166136261;
@@ -27,7 +30,7 @@ const users = ["ann", "bob", "cem", "dora"];
 const who = () => users.filter((user) => isOn(flags, "new-cart", user)).join(", ") || "nobody";
 console.log(`before: ${who()}`);
 
-// With a copy elsewhere before it resolves: the desk may die at once, and the flag stays.
+// Resolves when another instance has the flag, too. So it survives if this one crashes now.
 await desk.map("flags").set("new-cart", { share: 0.5 }, { copies: 1 });
 console.log(`half of them: ${who()}`);
 await desk.map("flags").set("new-cart", { share: 1 }, { copies: 1 });

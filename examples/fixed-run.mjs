@@ -1,4 +1,4 @@
-// A run is a pure function of its seed: the same events at the same instants, every time and on every machine.
+// The same seed gives the same run: the same events at the same times, on every machine.
 import { createHash } from "node:crypto";
 import { Cluster } from "hearsay/sim";
 

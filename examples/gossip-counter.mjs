@@ -1,15 +1,16 @@
-// A counter that all replicas count: each tells a few others, and nothing is counted twice.
+// A counter on several replicas. Each sends its count to some others, and nothing is counted twice.
 import { GCounter } from "hearsay/crdt";
 import { Sfc32 } from "hearsay/kernel";
 
 const rng = new Sfc32(1);
 const replicas = ["ann", "bob", "cee", "dan", "eve"].map((replica) => new GCounter({ replica }));
 
-// Everybody has served some requests, and has told nobody yet.
+// Each replica has served some requests, but has not sent its count yet.
 for (const [at, counter] of replicas.entries()) counter.increment(10 * (at + 1));
 console.log("before:", replicas.map((counter) => counter.value()).join(" "));
 
-// Rounds of push: what the other lacks goes to one chosen at random. A third of the messages is lost.
+// In each round, a replica sends a random other one what that one lacks. A third of the messages is
+// lost.
 let rounds = 0;
 while (replicas.some((counter) => counter.value() !== 150)) {
   rounds++;

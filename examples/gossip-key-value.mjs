@@ -1,11 +1,12 @@
-// A versioned key-value store: a write can ask that nobody was faster, and deltas travel as bytes.
+// A key-value store with versions. A write can require that the version has not changed, and
+// changes travel as bytes.
 import { Reader, text, Writer } from "hearsay/codec";
 import { deltaField, VersionedMap } from "hearsay/crdt";
 
 const make = (replica) => new VersionedMap({ replica, value: text });
 const [ann, bob] = [make("ann"), make("bob")];
 
-// How a delta is written down; what is read is checked against the limits.
+// How a change is encoded. Decoded fields are checked against limits.
 const field = deltaField(text, ann.limits);
 
 function send(delta, to) {
@@ -20,7 +21,7 @@ const show = ({ value, version, by }) => `${value} (version ${version}, by ${by}
 console.log(`${send(ann.set("leader", "n1"), bob)} bytes`);
 console.log("bob reads", show(bob.get("leader")));
 
-// He writes over the version that he has read. Who has read an older one is told.
+// Bob writes over the version that he has read. A write over an older version is refused.
 send(bob.set("leader", "n2", 1), ann);
 try {
   ann.set("leader", "n3", 1);
@@ -28,7 +29,8 @@ try {
   console.log(error.code, error.message);
 }
 
-// Two who pass the check at once meet later; the greater name wins, at both.
+// Two writes at the same moment can both pass the check. When the replicas meet, the greater name
+// wins on both.
 const [anns, bobs] = [ann.set("leader", "n4", 2), bob.set("leader", "n5", 2)];
 send(anns, bob);
 send(bobs, ann);

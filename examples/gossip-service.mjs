@@ -1,5 +1,6 @@
-// A small service, as the Rust crate `gossip` has it: `start` with a function that returns peers and a handler for updates,
-// `submit`, `shutdown`. Here an update is told to others up to ten times by each node, and then expires.
+// A small service with the API of the Rust crate `gossip`: `start` with a function that returns
+// peers and a handler for updates, `submit`, `shutdown`. Here each node sends an update to others
+// up to ten times, and then it expires.
 import { createNode } from "hearsay";
 import { textEncoding } from "hearsay/runtime";
 

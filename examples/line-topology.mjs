@@ -1,6 +1,6 @@
-// A line: each node reaches its two neighbours and nobody else, so that news goes from hand to hand. Eight nodes know
-// each other from better times; then all other ways are cut, and one end has something to tell. Gossip goes to members at
-// random, and on a line most of it goes nowhere: what is told more often gets further.
+// Eight nodes know each other. Then each can only reach its two neighbours, and the first one has
+// news for all. Gossip goes to random members, so here most of it is lost: news that each node
+// sends more often gets further.
 import assert from "node:assert/strict";
 import { Cluster } from "hearsay/sim";
 

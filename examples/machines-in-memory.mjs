@@ -1,5 +1,5 @@
-// Two machines in memory: no socket, no clock, no timer. A tick takes one input and returns effects; this
-// program is the whole world. A node is a pure function of its inputs: run it twice, and compare.
+// Two nodes without sockets, clocks or timers. Each call gives a node one input and returns its
+// effects. The same inputs always cause the same effects.
 import { NodeMachine, PeerTable, RecordedNodeEffects } from "hearsay/composition";
 import { parseAddress, Sfc32 } from "hearsay/kernel";
 import { Membership } from "hearsay/membership";
@@ -30,7 +30,7 @@ function makeNode(name) {
 const nodes = { ann: makeNode("ann"), bob: makeNode("bob") };
 const nodeAt = (address) => Object.values(nodes).find(({ machine }) => machine.address === address);
 
-// What one node asks for is the next input of the other.
+// What one node sends is the next input of the other.
 const inbox = [];
 const wires = new Map();
 let now = 0;

@@ -1,11 +1,12 @@
 /**
- * What a number of each node comes to: five nodes in one process, each with a queue of jobs, and one that only asks.
+ * The mean of a number over all nodes. Five nodes in one process have a queue of jobs each, and one
+ * only reads the result.
  *
  *     node examples/mean-load.mjs
  */
 import { createNode } from "hearsay";
 
-/** The same on every node: a result every half second. */
+/** All nodes get the same result, every half second. */
 const aggregates = { intervalMs: 25, cycles: 20, replyMs: 20 };
 const nodes = [];
 for (let i = 0; i < 6; i++) {
@@ -15,12 +16,12 @@ for (let i = 0; i < 6; i++) {
   nodes.push(node);
 }
 
-// n0 has no queue of its own: it brings nothing, and distorts nothing.
+// n0 has no queue, so it does not change the result.
 const asking = nodes[0].aggregate("jobs", () => undefined);
 for (const [i, node] of nodes.entries()) if (i > 0) node.aggregate("jobs", () => 10 * i);
 
 let result = await asking.next();
-// The first epochs may have begun before all had joined.
+// The first results may not include all nodes.
 while (Math.round(result.count ?? 0) !== 5 || Math.abs(result.mean - 30) > 0.5) {
   result = await asking.next();
 }

@@ -1,4 +1,4 @@
-// Two nodes meet and greet: ping by broadcast, pong by a reliable message.
+// Two nodes meet: one broadcasts "ping", the other answers with a reliable message.
 import { createNode } from "hearsay";
 
 const text = (bytes) => new TextDecoder().decode(bytes);

@@ -1,5 +1,6 @@
-// The same crash on better and worse networks: when does the first member declare it, when have all heard, and who
-// else is taken for dead on the way? Twelve nodes, a minute of virtual time each.
+// The same crash on good and bad networks. When does the first member declare the node dead, when
+// do all know, and which living nodes are declared dead by mistake? Twelve nodes, a minute of
+// virtual time each.
 import assert from "node:assert/strict";
 import { Cluster } from "hearsay/sim";
 

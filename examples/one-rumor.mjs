@@ -1,4 +1,5 @@
-// Two nodes, one rumor, a transport in memory. A tick takes an input and returns effects; it sends nothing itself.
+// Two nodes and one rumor, without sockets. Each call gives a node one input and returns its
+// effects. It sends nothing itself.
 import { RumorMongering } from "hearsay/broadcast";
 import { RecordedEffects, Sfc32 } from "hearsay/kernel";
 
@@ -14,13 +15,13 @@ function tick(node, input, now) {
   return effects.take();
 }
 
-// Ann publishes a rumor, and tells it when her cycle begins.
+// Ann publishes a rumor, and sends it when her cycle begins.
 const payload = new TextEncoder().encode("hello");
 tick(ann, { type: "command", command: { type: "publish", topic: "news", payload } }, 0);
 const sent = tick(ann, { type: "timeout" }, ann.deadline).filter(({ type }) => type === "send");
 console.log(`ann sends ${sent.length} to ${["ann", "bob"][sent[0].peer]}`);
 
-// You decide how effects are carried out: here they are Bob's next inputs.
+// Your program carries out the effects. Here they become Bob's next inputs.
 for (const { message } of sent) {
   for (const effect of tick(bob, { type: "message", message, peer: ANN }, 200)) {
     if (effect.type !== "notify") continue;

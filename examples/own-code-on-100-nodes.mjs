@@ -1,6 +1,6 @@
-// Your own code on a hundred nodes, in virtual time: no socket, no waiting, and the same seed tells the same story.
-// Here it is a class that shares out 500 shards among the members that it has heard of; a fifth of all packets is
-// lost and ten nodes crash at once. Do all the others agree, shard by shard, on who has what?
+// Your own code on a hundred nodes in virtual time, without sockets. Here it is a class that
+// divides 500 shards among the members that it knows. A fifth of all packets is lost, and ten nodes
+// crash at once. Do the others then agree on the owner of each shard?
 import { Cluster } from "hearsay/sim";
 
 class Shards {

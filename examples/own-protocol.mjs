@@ -50,7 +50,7 @@ class Highest {
   }
 }
 
-// 1. Test it. The suite needs no test runner: each case has a name, and a function that throws.
+// 1. Test it. The cases work with every test runner: each has a name, and a function that throws.
 const cases = tenantConformance({
   make: (context) => new Highest(context),
   command: (choice) => ({ type: "raise", value: choice }),

@@ -1,4 +1,5 @@
-// A store of your own: who has seen which lines of which log. Digest, delta and merge are all that it takes.
+// A store of your own: lines of logs from several nodes. It needs three methods: digest, delta and
+// merge.
 import { AntiEntropy, ByDigest } from "hearsay/anti-entropy";
 import { decodeUtf8, encodeUtf8 } from "hearsay/codec";
 import { DecodeError } from "hearsay/kernel";
@@ -9,12 +10,12 @@ const read = (bytes) => {
   try {
     return JSON.parse(decodeUtf8(bytes));
   } catch {
-    // Anybody can send anything: this is counted, and that is all.
+    // Other nodes can send anything, so wrong messages are only counted.
     throw new DecodeError("malformed", "not JSON");
   }
 };
 
-/** Lines by origin, each in its order. */
+/** The lines of each node, in their order. */
 class Logs {
   lines = {};
 
@@ -31,7 +32,7 @@ class Logs {
     let gained = false;
     for (const [origin, first, lines] of read(delta)) {
       const known = (this.lines[origin] ??= []);
-      // A gap: what is between comes with a comparison.
+      // Lines are missing in between. The next comparison brings them.
       if (first > known.length) continue;
       for (const line of lines.slice(known.length - first)) {
         known.push(line);

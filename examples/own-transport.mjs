@@ -1,10 +1,10 @@
-// A transport of your own: here over Node's EventEmitter, as a stand-in for a bus, a mesh or a radio.
-// The suite of `hearsay/conformance` then proves that a node can run on it.
+// A transport of your own. This one uses Node's EventEmitter, in place of a bus or a radio. The
+// test cases of `hearsay/conformance` then check that a node can use it.
 import { EventEmitter } from "node:events";
 import { HearsayError, formatAddress } from "hearsay/kernel";
 import { transportConformance } from "hearsay/conformance";
 
-/** The bus: whoever is at an address listens to the event of that name. */
+/** The bus. A node listens to the event that has its address as the name. */
 const bus = new EventEmitter();
 let nextPort = 1;
 
@@ -33,9 +33,9 @@ class BusTransport {
 
   send(to, bytes) {
     if (this.#state !== "bound" || bytes.length > 65_507) return;
-    // The sender may use its bytes again at once, so what travels is a copy.
+    // The sender may reuse its bytes after the call, so the message needs a copy.
     const copy = new Uint8Array(bytes);
-    // In a later turn: nobody is called back while `send` is on the stack.
+    // Deliver it in a later turn: a transport must not call back before `send` returns.
     setImmediate(() => bus.emit(to, { from: this.#address, datagram: copy }));
   }
 
@@ -74,7 +74,7 @@ class BusTransport {
 class BusStream {
   peer;
   listener;
-  /** Nothing more is heard here. */
+  /** This end receives nothing from now on. */
   silent = false;
   #siblings;
   #cut = false;
@@ -113,7 +113,7 @@ class BusStream {
     setImmediate(() => this.peer?.fail("reset"));
   }
 
-  /** The transport closes: a side that has ended stays ended, any other breaks. */
+  /** The transport closes. A stream that has not ended yet breaks. */
   leave() {
     if (this.#finished) this.#hush();
     else this.abort();
@@ -138,7 +138,7 @@ class BusStream {
     this.#siblings.delete(this);
   }
 
-  /** What is on its way when the stream breaks gets lost. */
+  /** Data that is on its way when the stream breaks is lost. */
   #later(task) {
     setImmediate(() => {
       if (!this.#cut && this.peer !== undefined) task();

@@ -1,6 +1,6 @@
-// Forty nodes on real sockets, none of which has a list of the others: each keeps five links (HyParView), and what one
-// publishes reaches all by a tree on them (Plumtree); what the tree leaves out, neighbours give each other when they compare
-// (Repaired). No membership: every node is given one address to join by.
+// Forty nodes on real sockets, without a list of all members. Each keeps five links (HyParView).
+// Messages travel on a tree of these links (Plumtree), and neighbours compare what they have to
+// find missing ones (Repaired). Every node joins by one address.
 import { Plumtree, Repaired } from "hearsay/broadcast";
 import { PlainEnvelope } from "hearsay/codec";
 import { NodeMachine, PeerTable } from "hearsay/composition";
@@ -48,7 +48,7 @@ class PartialNode {
   }
 }
 
-/** Polls, for ten seconds at the most. */
+/** Waits for up to ten seconds. */
 async function until(condition) {
   for (let i = 0; i < 200 && !condition(); i++)
     await new Promise((resolve) => setTimeout(resolve, 50));

@@ -1,5 +1,5 @@
-// Presence: who is online, and where. Each node writes under its own name alone, so nobody overwrites anybody; and a key whose
-// node is dead does not count, because the members say who lives.
+// Who is online, and where. Each node writes only its own key, so there are no conflicts. Keys of
+// dead nodes do not count.
 import { createNode } from "hearsay";
 
 const options = { bind: "127.0.0.1:0", preset: "local" };
@@ -7,10 +7,10 @@ const [a, b, c] = ["a", "b", "c"].map((name) => createNode({ ...options, name })
 for (const node of [a, b, c]) await node.start();
 for (const node of [b, c]) await node.join(a.address);
 
-/** The users at this node, for all to see; with a copy, so that they are seen although it dies at once. */
+/** Sets the users at this node. Resolves when another node has them, too. */
 const announce = (node, users) => node.map("presence").set(node.name, users, { copies: 1 });
 
-/** Who is online, as this node sees it. */
+/** The users that are online, as far as this node knows. */
 function online(node) {
   const alive = new Set(
     node.members().flatMap(({ name, state }) => (state === "alive" ? name : [])),
@@ -19,7 +19,7 @@ function online(node) {
   return entries.flatMap(([name, users]) => users.map((user) => `${user} at ${name}`)).toSorted();
 }
 
-/** Looks again whenever the map or the members change. */
+/** Looks again when the map or the members change. */
 function until(node, expected) {
   return new Promise((resolve) => {
     const offs = [];
@@ -43,7 +43,7 @@ await until(a, 4);
 await announce(a, []);
 await until(c, 3);
 
-// Whoever dies without a word is offline as soon as the others suspect it.
+// The users of a node that crashes are offline as soon as the others suspect it.
 const gone = until(a, 1);
 await b.stop();
 await gone;

@@ -1,5 +1,5 @@
-// What a node was told and what it did, written down while it runs on sockets, and run again from there: the same
-// machine, the same packets, in no time. A crash that happened in production happens again on a desk.
+// Records everything that a node receives and does while it runs on sockets, and runs the same node
+// again from the recording. So you can debug at your desk what happened in production.
 import { createNode } from "hearsay";
 import { readRecording } from "hearsay/recording";
 import { replayNode } from "hearsay/runtime";
@@ -9,7 +9,7 @@ const sink = { begin: () => (tape = ""), write: (text) => (tape += text) };
 const quick = { probeIntervalMs: 100, probeTimeoutMs: 50, gossipIntervalMs: 20, suspicionMult: 2 };
 const common = { bind: "127.0.0.1:0", membership: quick };
 
-// Ann is recorded. Bob joins her and vanishes without a word.
+// Ann is recorded. Bob joins her and crashes.
 const ann = createNode({ name: "ann", ...common, recording: { sink } });
 const gone = new Promise((resolve) => {
   ann.on("fail", resolve);
@@ -22,7 +22,7 @@ await bob.stop();
 await gone;
 await ann.stop();
 
-// Her recording, without sockets: the machine is hers, and stops wherever we like.
+// Run Ann again from her recording, without sockets. You can stop at any step.
 const { replayer, membership } = replayNode(readRecording(tape));
 for (let step = replayer.step(); step !== undefined; step = replayer.step()) {
   for (const { type, member } of step.events) {

@@ -1,5 +1,5 @@
-// The same story as code: each command of the text files is a method. It runs, and it prints as a file that a person can
-// read and `runScenario` runs.
+// A scenario as code: each command of scenario files is a method. The program runs it, and prints
+// it as a file that `runScenario` accepts.
 import { scenario } from "hearsay/sim";
 
 const story = scenario()

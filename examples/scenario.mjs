@@ -1,5 +1,5 @@
-// A story as text: commands above the line, what the cluster did below. The simulator tells what really happened, so
-// a test compares, and whoever writes a story leaves the lower half to it.
+// A scenario as text: commands above the line, results below. The simulator writes the results, so
+// a test can compare them.
 import assert from "node:assert/strict";
 import { runScenario } from "hearsay/sim";
 

@@ -1,4 +1,4 @@
-// State: keys that each node has of its own and that all others read. They die with their node.
+// Each node has keys that only it writes and all others read. They disappear with the node.
 import { createNode } from "hearsay";
 
 const state = { intervalMs: 100, eagerMs: 20 };
@@ -20,13 +20,13 @@ web.state.set("lease", { job: 7 }, { ttlMs: 300 });
 show(await next());
 console.log(Object.fromEntries(watcher.state.of("web-1")));
 
-// A lease that nobody renews ends by itself, at all nodes.
+// A lease that is not renewed disappears on all nodes.
 show(await next());
 
 web.state.set("zone", "eu-2");
 show(await next());
 
-// Whoever leaves takes its state along.
+// When a node leaves, its keys disappear.
 await web.leave();
 await web.stop();
 show(await next());

@@ -1,4 +1,4 @@
-// Tags: small facts about each node that all others see, and see change.
+// Tags are short facts about a node. All others see them, and each change.
 import { createNode } from "hearsay";
 
 const web = createNode({
@@ -20,7 +20,7 @@ show(watcher.member("web-1"));
 await web.setTags({ role: "web", version: "8" });
 show((await updated).member);
 
-// Tags ride on gossip and must stay small: 512 bytes, encoded.
+// Tags travel in gossip, so they are limited to 512 bytes, encoded.
 try {
   await web.setTags({ novel: "x".repeat(1000) });
 } catch (error) {

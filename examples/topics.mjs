@@ -1,4 +1,5 @@
-// A topic between three nodes: typed values, a subscriber that is called, one that iterates, and one that comes late.
+// Three nodes share a topic with typed values. One subscriber is called, one iterates, and one
+// joins late.
 import { createNode } from "hearsay";
 
 const options = { bind: "127.0.0.1:0", preset: "local" };

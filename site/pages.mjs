@@ -15,12 +15,16 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, extname, join, posix } from "node:path";
+import { dirname, join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
 const OWN = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md"];
+
+const DECISIONS = "docs/decisions/README.md";
+/** It links to some 200 source files, whose pages would take most of the time of a build. */
+const FIXED_LIMITS = "docs/fixed-limits.md";
 
 /** @param {string} build Where TypeDoc has written `api`, and where `pages` go. */
 export function writePages(build) {
@@ -37,7 +41,9 @@ export function writePages(build) {
   const seen = new Set(queue);
   for (const path of queue) {
     const text =
-      path === "examples/README.md" ? listOfExamples() : readFileSync(join(root, path), "utf8");
+      path === "examples/README.md"
+        ? listOfExamples()
+        : readFileSync(join(root, path), "utf8") + (path === DECISIONS ? listOfDecisions() : "");
     const linked = eachLink(withTitles(text), (link) => {
       if (/^[a-z][a-z0-9+.-]*:|^#/iu.test(link)) return link;
       const [to = "", anchor] = link.split("#", 2);
@@ -53,6 +59,7 @@ export function writePages(build) {
         return link;
       }
       if (!target.endsWith(".md")) {
+        if (path === FIXED_LIMITS) return undefined;
         sources.add(target);
         return relative(path, `source/${target}.md`);
       }
@@ -124,10 +131,7 @@ function withTitles(markdown) {
 
 /** @param {string} path */
 function sourcePage(path) {
-  const language =
-    extname(path)
-      .slice(1)
-      .replace(/^m(?=[jt]s$)/u, "") || "text";
+  const language = /\.m?(?<code>[jt]s)$/u.exec(path)?.groups?.["code"] ?? "text";
   const text = readFileSync(join(root, path), "utf8");
   return `---\nsearch: false\n---\n\n# ${path}\n\n\`\`\`\`${language}\n${text}\`\`\`\`\n`;
 }
@@ -148,4 +152,15 @@ function listOfExamples() {
     ...rows,
     "",
   ].join("\n");
+}
+
+/** On a site, no list of files shows the pages of a folder. */
+function listOfDecisions() {
+  const folder = posix.dirname(DECISIONS);
+  const pages = readdirSync(join(root, folder)).filter((file) => /^\d/u.test(file));
+  const items = pages.toSorted().map((file) => {
+    const [title = ""] = readFileSync(join(root, folder, file), "utf8").split("\n", 1);
+    return `- [${title.replace(/^# /u, "")}](${file})`;
+  });
+  return `\n${items.join("\n")}\n`;
 }

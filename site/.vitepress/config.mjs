@@ -58,10 +58,24 @@ export default defineConfig({
   ],
   markdown: { anchor: { slugify: slugOf } },
   themeConfig: {
-    search: { provider: "local" },
+    search: {
+      provider: "local",
+      options: {
+        miniSearch: {
+          searchOptions: {
+            // Guides come first, and the changelog last.
+            boostDocument: (/** @type {string} */ id) => {
+              if (id.includes("/guides/")) return 4;
+              if (id.includes("CHANGELOG")) return 0.1;
+              return id.includes("/decisions/") ? 0.3 : 1;
+            },
+          },
+        },
+      },
+    },
     outline: [2, 3],
     nav: [
-      { text: "Guides", link: "/docs/guides/" },
+      { text: "Guides", link: "/docs/guides/get-started" },
       { text: "API", link: "/api/hearsay" },
       { text: "Agent", link: "/docs/agent" },
       { text: "Results", link: "/docs/results/" },
