@@ -1,6 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { configDefaults, defineConfig } from "vitest/config";
 import type { TestProjectInlineConfiguration } from "vitest/config";
+import { plainExports } from "./scripts/plain-exports.mjs";
 
 const packages = fileURLToPath(new URL("./packages/", import.meta.url));
 const library = `${packages}hearsay/src/`;
@@ -12,6 +13,7 @@ const sources = [
   { find: /^@hearsay\/terminal$/, replacement: `${packages}terminal/src/terminal.ts` },
   { find: /^@hearsay\/terminal\/(.+)$/, replacement: `${packages}terminal/src/$1.ts` },
   { find: /^@hearsay\/lab$/, replacement: `${packages}lab/src/index.ts` },
+  { find: /^@hearsay\/lab\/crowds$/, replacement: `${packages}lab/src/crowds/index.ts` },
 ];
 
 /** In `packages/` and `checks/`. The rule for what is slow is in CONTRIBUTING.md. */
@@ -44,6 +46,48 @@ const quick: TestProjectInlineConfiguration[] = [
   },
 ];
 
+/**
+ * Tests in `interop/` that keep the processor busy, or measure times. On a busy machine real failure detectors suspect members that
+ * are alive, so these files run one at a time, after all others.
+ */
+const BUSY = [
+  "both-worlds",
+  "browser",
+  "dashboard",
+  "demo-page",
+  "doctor",
+  "playground",
+  "queue",
+].map((name) => `interop/${name}.test.ts`);
+
+/** Real sockets, and processes of other programs. No alias: they run the built packages that users run. */
+const interop: TestProjectInlineConfiguration[] = [
+  {
+    extends: true,
+    test: {
+      ...bound,
+      name: "interop",
+      include: ["interop/**/*.test.ts"],
+      exclude: [...exclude, ...BUSY],
+      // They wait most of the time, each for a cluster with ports or a network of its own.
+      maxWorkers: 2,
+      isolate: true,
+      sequence: { groupOrder: 3 },
+    },
+  },
+  {
+    extends: true,
+    test: {
+      ...bound,
+      name: "interop-busy",
+      include: BUSY,
+      fileParallelism: false,
+      isolate: true,
+      sequence: { groupOrder: 4 },
+    },
+  },
+];
+
 /** Groups run one after the other, and all after the quick tests, which are group 0. */
 const slow: TestProjectInlineConfiguration[] = [
   {
@@ -53,6 +97,8 @@ const slow: TestProjectInlineConfiguration[] = [
       ...bound,
       name: "slow",
       include: [`packages/*/src/${SLOW}`, `checks/${SLOW}`],
+      // More than there are cores in CI: a third of the time passes in tests that wait for processes of their own.
+      maxWorkers: 3,
       sequence: { groupOrder: 1 },
     },
   },
@@ -66,29 +112,19 @@ const slow: TestProjectInlineConfiguration[] = [
       sequence: { groupOrder: 2 },
     },
   },
-  {
-    // No alias: interop runs the built packages that users run.
-    extends: true,
-    test: {
-      ...bound,
-      name: "interop",
-      include: ["interop/**/*.test.ts"],
-      // Real sockets and processes of other programs: on a busy machine real failure detectors suspect
-      // members that are alive. So one file runs at a time, after all other tests.
-      fileParallelism: false,
-      isolate: true,
-      sequence: { groupOrder: 3 },
-    },
-  },
+  ...interop,
 ];
 
 export default defineConfig(({ mode }) => ({
+  plugins: [plainExports],
   test: {
     reporters: ["default", "./scripts/summary-reporter.mjs"],
     exclude,
     // Each process loads the modules once, for all test files that it runs. That halves the CPU time.
     isolate: false,
     maxWorkers: "100%",
+    // With this variable, Node needs three times as long to start, and tests start many processes.
+    env: { NODE_EXTRA_CA_CERTS: "" },
     projects: [...(mode === "slow" ? [] : quick), ...(mode === "quick" ? [] : slow)],
   },
 }));

@@ -1,9 +1,10 @@
 /**
- * The banned tokens: what would make two runs of the same core differ, or tie it to one host.
+ * Finds banned names: functions that would make two runs of the same code differ, or bind it to one
+ * platform.
  *
- * Clock and randomness are arguments in the core folders, and the transcendental functions of `Math`
- * differ in the last bit between engines, which is enough for a trace to part ways.
- * Run it: `node checks/banned.mjs`.
+ * In the core folders, time and random numbers are arguments. The transcendental functions of
+ * `Math` differ in the last bit between engines, which is enough to change a trace. Run it: `node
+ * checks/banned.mjs`.
  * @module
  */
 import { join } from "node:path";
@@ -35,12 +36,12 @@ const globals = {
 };
 
 /**
- * Where programs run in virtual time, their promises must settle between two steps, which only the host can tell.
+ * Programs in virtual time: only the host can tell when their promises have settled.
  * @type {Readonly<Record<string, string>>} The one file that may use a global, by global name.
  */
 const exceptions = { MessageChannel: "sim/programs/host-turns.ts" };
 
-/** What ECMAScript lets each engine approximate as it likes. */
+/** Functions whose results ECMAScript leaves to the engine. */
 const inexact = new Set(
   (
     "acos acosh asin asinh atan atan2 atanh cbrt cos cosh exp expm1 hypot log log10 log1p log2 " +
@@ -95,7 +96,7 @@ function judge(node, parent, key) {
       if (isOnlyAName(parent, key)) return null;
       const advice = Object.hasOwn(globals, node.name) ? globals[node.name] : undefined;
       if (advice !== undefined) return [node.name, advice];
-      // Handing `Math` on, or taking it apart, hides which function is called.
+      // If `Math` is passed on or destructured, the called function is hidden.
       const isMember = parent.type === "MemberExpression" && key === "object";
       if (node.name === "Math" && !isMember) return ["Math as a value", "call its members by name"];
       return null;

@@ -1,6 +1,6 @@
 /**
- * What can rot in the text of the repository: relative links and anchors in Markdown, download
- * addresses in the lock file, paths of somebody's machine. Run it: `node checks/docs.mjs`.
+ * Finds what becomes wrong in texts over time: relative links and anchors in Markdown, download
+ * addresses in the lock file, paths of one machine. Run it: `node checks/docs.mjs`.
  * @module
  */
 import { execFileSync } from "node:child_process";

@@ -1,8 +1,10 @@
 /**
- * Every name that programs can import from the library has documentation: what an editor shows, and the API reference.
+ * Checks that every name which programs can import from the library has documentation, for editors
+ * and for the API reference.
  *
- * Asked for are exported declarations, methods and accessors of exported classes and interfaces, and properties of options.
- * Names marked `@internal` are left out. Run it: `node checks/documented.mjs`; `npm run lint` does.
+ * This includes exported declarations, methods and accessors of exported classes and interfaces,
+ * and properties of options, but no names marked `@internal`. Run it: `node checks/documented.mjs`;
+ * `npm run lint` does.
  * @module
  */
 import { posix } from "node:path";

@@ -1,10 +1,9 @@
 /**
- * Examples are executed: every `examples/*.mjs`, and every block of a page marked "js run", must
- * end by itself, without an error, in time. Where `examples/<name>.out` stands beside an example,
- * the example must print exactly that.
+ * Runs the examples: every `examples/*.mjs`, and every block of a page marked "js run", must end by
+ * itself, without an error, in time. If there is a file `examples/<name>.out`, the example must
+ * print exactly that.
  *
- * They import `hearsay` as a user does, so they run against the build. Run it:
- * `node checks/examples.mjs`.
+ * They import `hearsay` as a user does, so they need a build. Run it: `node checks/examples.mjs`.
  * @module
  */
 import { existsSync, readFileSync, readdirSync } from "node:fs";

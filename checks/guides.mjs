@@ -1,6 +1,6 @@
 /**
- * Guides are carried out: this check does what a page of `docs/guides/` tells its reader to do, block by block, in a
- * new folder in which `hearsay` is installed.
+ * Runs the guides: this check does what a page of `docs/guides/` says, block by block, in a new
+ * folder in which `hearsay` is installed.
  *
  *     ```js run                 a program that must end by itself, without an error
  *     ```js title="hello.mjs"   a file, written into the folder; any language
@@ -10,8 +10,9 @@
  *     ```text output 1          what the first terminal of the page has printed by then
  *     <!-- ctrl-c 1 -->         Ctrl-C in the first terminal
  *
- * Commands whose output is shown run again until they print it, at most 20 s. Ports from 7900 to 7999 are replaced by free
- * ones, so that guides can run beside each other and beside real agents. Run it: `node checks/guides.mjs [PAGE...]`.
+ * Commands with an output run again until they print it, for at most 20 s. Ports from 7900 to 7999
+ * are replaced by free ones, so that guides can run beside each other and beside real agents. Run
+ * it: `node checks/guides.mjs [PAGE...]`.
  * @module
  */
 import { spawn } from "node:child_process";

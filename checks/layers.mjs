@@ -46,6 +46,7 @@ export const library = {
     [
       "membership",
       "messaging",
+      "requests",
       "overlay",
       "broadcast",
       "state",
@@ -55,6 +56,7 @@ export const library = {
       "detection",
       "serf",
       "diagnosis",
+      "ownership",
     ],
     ["composition", "replication"],
     ["recording"],
@@ -66,6 +68,8 @@ export const library = {
   entries: /^(?:entry\/[^/]+|[^/]+\/index)\.ts$/u,
   node: /^node$/u,
   dependencies: false,
+  // Programs that open no socket do not wait for Node's sockets: node/builtins.ts loads them later.
+  light: { folder: "node", imports: /^(?!node:(?!module$|path$))/u },
 };
 
 /**
@@ -120,6 +124,7 @@ const terminal = {
       "wrapping.ts",
     ],
     ["tables.ts", "program.ts", "file-text.ts"],
+    ["command-tree.ts"],
   ],
   entries: /./u,
   node: /./u,
@@ -130,6 +135,7 @@ const terminal = {
  *     index.ts                               what the agent loads for hearsay sim, papers, experiment, replay
  *     commands                               their options and help
  *     sim  measure  worlds  papers  replay   what they do
+ *     crowds                                 scenarios of one protocol among many nodes; the playground runs them too
  *     experiments                            one folder a protocol
  *     workers  figures                       threads; numbers, tables and plots
  * @type {Plan}
@@ -139,12 +145,13 @@ const lab = {
   layers: [
     ["workers", "figures"],
     ["experiments"],
+    ["crowds"],
     ["sim", "measure", "worlds", "papers", "replay"],
     ["commands"],
     ["index.ts"],
   ],
-  // The other two are what threads load.
-  entries: /^(?:index|sim\/(?:seed|trial)-work|experiments\/experiments)\.ts$/u,
+  // The others are what threads and the playground load.
+  entries: /^(?:index|crowds\/index|sim\/(?:seed|trial)-work|experiments\/experiments)\.ts$/u,
   node: /./u,
   dependencies: true,
 };
@@ -152,7 +159,7 @@ const lab = {
 /**
  *     bin.ts  cli.ts                         the process; which command is asked for
  *     commands                               one file a command: its options, its help, and what it prints
- *     demo  doctor                           what the larger commands do
+ *     demo  doctor  completion               what the larger commands do
  *     agent  client  decode                  the running agent; its HTTP API from outside; packets in hex
  *     output                                 members, events and results as text
  *     answers                                what the HTTP API answers, recognised by its clients
@@ -174,7 +181,7 @@ export const agent = {
     ["answers", "page"],
     ["output"],
     ["agent", "client", "decode"],
-    ["demo", "doctor"],
+    ["demo", "doctor", "completion"],
     ["commands"],
     ["cli.ts"],
     ["bin.ts"],
@@ -187,12 +194,33 @@ export const agent = {
   light: {
     folder: "commands",
     imports:
-      /^(?:commands\/.*|configuration\/options\.ts|files\/exact-numbers\.ts|node:.*|@hearsay\/terminal(?:\/(?:lab-commands|lines|printable|program))?)$/u,
+      /^(?:commands\/.*|configuration\/(?:agent-)?options\.ts|files\/exact-numbers\.ts|node:.*|@hearsay\/terminal(?:\/(?:lab-commands|lines|printable|program))?)$/u,
   },
 };
 
+/**
+ *     entry                                  one file for each subpath that a program may import
+ *     socket.io  moleculer  rate-limit …      one folder for each kind of framework
+ *     bus                                    messages between the instances of a program, in order, each once
+ *     node                                   the node of a program, or one of the adapter's own
+ * @type {Plan}
+ */
+const adapters = {
+  sources: "packages/adapters/src",
+  layers: [
+    ["node"],
+    ["bus"],
+    ["effect-cluster", "moleculer", "socket.io", "rate-limit", "channels", "node-cron", "next"],
+    ["entry"],
+  ],
+  // The compiler finds declarations of a framework by itself.
+  entries: /^entry\/[^/]+\.ts$|\.d\.ts$/u,
+  node: /./u,
+  dependencies: true,
+};
+
 /** @type {readonly Plan[]} */
-const plans = [library, simulator, terminal, lab, agent];
+const plans = [library, simulator, terminal, lab, agent, adapters];
 
 /**
  * @param {Tree} tree

@@ -11,7 +11,7 @@ const sound = {
   "composition/index.ts": `export * from "../membership/index.ts";`,
   "runtime/index.ts": `export * from "../composition/index.ts";`,
   "sim/index.ts": `export * from "../runtime/index.ts";`,
-  "node/index.ts": `import "node:dgram"; export * from "../runtime/index.ts";`,
+  "node/index.ts": `import "node:path"; export * from "../runtime/index.ts";`,
   "entry/index.ts": `export * from "../node/index.ts"; export * from "../sim/index.ts";`,
 };
 
@@ -77,6 +77,13 @@ test("a folder without a layer is a finding, once", () => {
   expect(
     findings({ "utils/a.ts": "export {};", "kernel/index.ts": `import "../utils/a.ts";` }),
   ).toContain("utils/a.ts:1 unknown-folder");
+});
+
+test("the modules of Node that take long are loaded by those who use them", () => {
+  const node = (text: string) =>
+    findings({ "node/index.ts": `export * from "../runtime/index.ts"; ${text}` });
+  expect(node(`import "node:dgram";`)).toEqual(["node/index.ts:1 eager"]);
+  expect(node(`import type { Socket } from "node:dgram"; void import("node:net");`)).toEqual([]);
 });
 
 test("an import that leads nowhere is a finding", () => {

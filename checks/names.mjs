@@ -1,8 +1,9 @@
 /**
- * One name, one meaning: no two files of a package export something of their own under the same name.
+ * Checks that each name has one meaning: no two files of a package export something different under
+ * the same name.
  *
- * An alias, `export { Row as OldRow } from "./row.ts"`, is no meaning of its own.
- * Run it: `node checks/names.mjs`.
+ * An alias, `export { Row as OldRow } from "./row.ts"`, does not count. Run it: `node
+ * checks/names.mjs`.
  * @module
  */
 import { join } from "node:path";
@@ -13,7 +14,7 @@ import { isTest, readTree, root, visit } from "./sources.mjs";
 /** @typedef {import("./sources.mjs").Finding} Finding */
 /** @typedef {import("./sources.mjs").Node} Node */
 
-const packages = ["hearsay", "terminal", "lab", "agent"];
+const packages = ["hearsay", "terminal", "lab", "agent", "adapters"];
 
 /**
  * @param {Tree} tree

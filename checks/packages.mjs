@@ -95,7 +95,7 @@ async function tar(args) {
 }
 
 /**
- * Where npm has put a package that is none of ours: beside the package that needs it, or at the root.
+ * The folder of a package from a registry: beside the package that needs it, or at the root.
  * @param {string} name
  * @returns {string | undefined}
  */

@@ -1,5 +1,5 @@
 /**
- * Running other programs for a check.
+ * Runs other programs for a check.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -10,15 +10,15 @@ import { spawn } from "node:child_process";
  */
 
 /**
- * Runs a program to its end, keeping what it says. Never throws: how it ended is the outcome.
+ * Runs a program to its end, and keeps its output. It never throws: errors are in the outcome.
  * @param {string} command
  * @param {readonly string[]} args
- * @param {{ cwd: string, timeoutMs: number, stdin?: string }} options
+ * @param {{ cwd: string, timeoutMs: number, stdin?: string, env?: NodeJS.ProcessEnv }} options
  * @returns {Promise<Outcome>}
  */
-export function run(command, args, { cwd, timeoutMs, stdin = "" }) {
+export function run(command, args, { cwd, timeoutMs, stdin = "", env = process.env }) {
   return new Promise((resolve) => {
-    const child = spawn(command, args, { cwd, stdio: "pipe" });
+    const child = spawn(command, args, { cwd, env, stdio: "pipe" });
     let stdout = "";
     let stderr = "";
     let timedOut = false;
@@ -28,7 +28,7 @@ export function run(command, args, { cwd, timeoutMs, stdin = "" }) {
     }, timeoutMs);
     child.stdout.setEncoding("utf8").on("data", (text) => (stdout += text));
     child.stderr.setEncoding("utf8").on("data", (text) => (stderr += text));
-    // A program that ends without reading its input is no error of ours.
+    // A program may end without reading its input.
     child.stdin.on("error", () => {}).end(stdin);
     child.on("error", (error) => {
       clearTimeout(timer);
@@ -51,7 +51,7 @@ export function describe({ code, stdout, stderr, timedOut }) {
 }
 
 /**
- * Does a job for each item, `width` of them at a time.
+ * Runs a job for each item, `width` of them at the same time.
  * @template Item, Result
  * @param {readonly Item[]} items
  * @param {number} width

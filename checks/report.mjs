@@ -1,5 +1,5 @@
 /**
- * How every check speaks: findings or assertions one per line, then `name: N passed, N failed`.
+ * What every check prints: a line `FAILED  …` for each claim that does not hold, then `name: N passed, N failed`.
  * @module
  */
 import { realpathSync } from "node:fs";
@@ -25,13 +25,16 @@ export function runsAs(url) {
  */
 export function reportFindings(name, files, findings, folder) {
   for (const { file, line, rule, message } of findings) {
-    process.stdout.write(`${folder ? `${folder}/` : ""}${file}:${line}  ${rule}  ${message}\n`);
+    const place = `${folder ? `${folder}/` : ""}${file}:${line}`;
+    process.stdout.write(`FAILED  ${place}  ${rule}  ${message}\n`);
   }
   const spoiled = new Set(findings.map(({ file }) => file)).size;
   conclude(name, files - spoiled, findings.length);
 }
 
-/** Collects a check's assertions; a failed one is told at once and does not stop the rest. */
+/**
+ * Collects the assertions of a check. A failed one is printed at once, and the others still run.
+ */
 export class Assertions {
   #passed = 0;
   #failed = 0;

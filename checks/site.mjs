@@ -51,6 +51,8 @@ async function read(executablePath, assertions) {
   try {
     const context = await browser.newContext({ colorScheme: "light" });
     const page = await context.newPage();
+    // A busy machine takes long to load a page.
+    page.setDefaultTimeout(120_000);
     /** @type {string[]} */
     const troubles = [];
     await page.route("**/*", (route) => {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { TestModule } from "vitest/node";
-import { line, slowest, tally } from "../scripts/summary-reporter.mjs";
+import { failures, line, slowest, tally } from "../scripts/summary-reporter.mjs";
 
 interface Shape {
   tests?: ("passed" | "failed" | "skipped" | "pending")[];
@@ -12,10 +12,16 @@ interface Shape {
 function module({ tests = [], importErrors = 0, hookErrors = 0 }: Shape): TestModule {
   const errors = (count: number) => () => Array.from({ length: count }, () => new Error("broken"));
   return {
+    relativeModuleId: "a.test.ts",
     errors: errors(importErrors),
     children: {
-      allSuites: () => [{ errors: errors(hookErrors) }],
-      allTests: () => tests.map((state) => ({ result: () => ({ state }) })),
+      allSuites: () => [{ fullName: "a suite", errors: errors(hookErrors) }],
+      allTests: () => {
+        return tests.map((state) => ({
+          fullName: `a suite > ${state}`,
+          result: () => ({ state, errors: state === "failed" ? [new Error("1 is not 2")] : [] }),
+        }));
+      },
     },
   } as unknown as TestModule;
 }
@@ -37,6 +43,18 @@ test.each<[string, Shape[], unknown[]]>([
   ["a test that never ended", [{ tests: ["pending"] }], []],
 ])("%s is a failure", (_what, modules, unhandled) => {
   expect(summary(modules, unhandled)).toBe("0 passed, 1 failed");
+});
+
+test("each failure has a name, and the first line of its error", () => {
+  const tests = ["passed", "failed", "skipped", "pending"] as const;
+  const broken = module({ tests: [...tests], importErrors: 1, hookErrors: 1 });
+  expect(failures([broken], [new Error("loose\nand long")])).toEqual([
+    "an error that no test caught: loose",
+    "a.test.ts: broken",
+    "a.test.ts > a suite: broken",
+    "a.test.ts > a suite > failed: 1 is not 2",
+    "a.test.ts > a suite > pending: did not end",
+  ]);
 });
 
 test("the slowest files are listed with their seconds, slowest first, and quick ones are not", () => {

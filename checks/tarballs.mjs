@@ -5,9 +5,18 @@
  * Needs a build. Run it: `node checks/tarballs.mjs`.
  * @module
  */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { publint } from "publint";
 import { formatMessage } from "publint/utils";
 import { pack } from "./packages.mjs";
@@ -20,8 +29,9 @@ import { root } from "./sources.mjs";
  * @typedef {import("./packages.mjs").Packed} Packed
  */
 
-const folders = ["packages/hearsay", "packages/lab", "packages/agent"];
+const folders = ["packages/hearsay", "packages/lab", "packages/agent", "packages/adapters"];
 const minutes = 60_000;
+const MOST_PAGE_KB = 150;
 
 /** @param {Assertions} assertions */
 async function checkTarballs(assertions) {
@@ -34,23 +44,44 @@ async function checkTarballs(assertions) {
       if (packed !== null) packages.push(packed);
     }
     for (const packed of packages) await inspect(packed, assertions);
-    const [library, lab, agent] = packages;
-    if (library === undefined || lab === undefined || agent === undefined) return;
+    const pageKb = compressedKb(join(root, "packages/agent/dist/page"));
+    assertions.that(
+      pageKb > 0 && pageKb <= MOST_PAGE_KB,
+      `the agent's page has at most ${MOST_PAGE_KB} KB, compressed`,
+      `it has ${pageKb.toFixed(1)} KB`,
+    );
+    const [library, lab, agent, adapters] = packages;
+    if (library === undefined || lab === undefined) return;
+    if (agent === undefined || adapters === undefined) return;
     const versions = [
       lab.manifest.version,
       lab.manifest.dependencies?.["hearsay"],
       agent.manifest.version,
       agent.manifest.optionalDependencies?.["@hearsay/lab"],
+      adapters.manifest.version,
+      adapters.manifest.dependencies?.["hearsay"],
     ];
     assertions.that(
       versions.every((version) => version === library.manifest.version),
       "all packages have one version, and depend on exactly that",
-      `library ${library.manifest.version}, lab and agent ${versions.join(", ")}`,
+      `library ${library.manifest.version}, the others ${versions.join(", ")}`,
     );
     await consume(join(work, "consumer"), library, assertions);
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
+}
+
+/**
+ * The size of a folder's files when a web server compresses them.
+ * @param {string} folder
+ * @returns {number}
+ */
+export function compressedKb(folder) {
+  const sizes = readdirSync(folder).map(
+    (file) => gzipSync(readFileSync(join(folder, file))).length,
+  );
+  return sizes.reduce((sum, size) => sum + size, 0) / 1000;
 }
 
 /**
@@ -78,7 +109,9 @@ async function inspect({ folder, manifest, tarball, files }, assertions) {
   // A package that is only a command has no types to resolve.
   if (entryPoints(manifest).length === 0) return;
   const attw = join(root, "node_modules/@arethetypeswrong/cli/dist/index.js");
-  const profile = manifest.main === undefined ? "esm-only" : "strict";
+  // Subpaths alone are found by resolvers that know `exports`.
+  const alone = JSON.stringify(manifest.exports).includes('"require"') ? "node16" : "esm-only";
+  const profile = manifest.main === undefined ? alone : "strict";
   const args = [attw, tarball, "--profile", profile, "--no-color", "--no-emoji"];
   const outcome = await run(process.execPath, args, { cwd: root, timeoutMs: minutes });
   assertions.that(outcome.code === 0, `the types of ${name} resolve`, describe(outcome));

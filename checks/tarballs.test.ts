@@ -1,5 +1,9 @@
+import { randomBytes } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { expect, test } from "vitest";
-import { entryPoints, unwanted } from "./tarballs.mjs";
+import { compressedKb, entryPoints, unwanted } from "./tarballs.mjs";
 
 const sources = new Set(["src/index.ts", "src/kernel/time.ts"]);
 const misfits = (...files: string[]) => unwanted(files, (path) => sources.has(path));
@@ -27,4 +31,16 @@ test("entry points are named as a user imports them", () => {
     "hearsay",
     "hearsay/kernel",
   ]);
+});
+
+test("the size of a page is that of its compressed files", () => {
+  const folder = mkdtempSync(join(tmpdir(), "hearsay-page-"));
+  try {
+    writeFileSync(join(folder, "a.js"), "a".repeat(100_000));
+    expect(compressedKb(folder)).toBeLessThan(1);
+    writeFileSync(join(folder, "b.js"), randomBytes(100_000));
+    expect(compressedKb(folder)).toBeGreaterThan(100);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
 });

@@ -1,5 +1,5 @@
 /**
- * The same in both worlds: one story on loopback sockets and in the simulator sends the same packets.
+ * One scenario on loopback sockets and in the simulator sends the same packets.
  * @module
  */
 import { execFile } from "node:child_process";
@@ -17,10 +17,14 @@ interface Row {
   readonly deviation: number;
 }
 
-/** Runs of the simulator differ from each other, too: rare kinds of packets by more than a tenth. */
+/**
+ * Runs of the simulator differ from each other too, for rare kinds of packets by more than a tenth.
+ */
 const TENTH = 0.1;
 const DEVIATIONS = 4;
-/** A process that is later than this has probes of its own to lose: then the machine is measured, not the code. */
+/**
+ * A process that is later than this misses its own probes, so the test would measure the machine.
+ */
 const LATE_MS = 20;
 
 test("24 nodes that join, crash and leave within a minute send on sockets what they send in the simulator", async ({
@@ -44,7 +48,7 @@ test("24 nodes that join, crash and leave within a minute send on sockets what t
       );
     }
   }
-  // What happens to everybody and is not a matter of chance agrees within a tenth, and no excuses.
+  // These do not depend on chance, so they agree within a tenth.
   for (const what of ["packets", "ping", "ack", "alive", "dead", "bytes in datagrams"]) {
     const { real = 0, simulated = 1 } = rows.find((row) => row.what === what) ?? {};
     expect(Math.abs(real / simulated - 1), what).toBeLessThanOrEqual(TENTH);

@@ -1,6 +1,4 @@
-/**
- * One code, three worlds: the simulator tells the same story in a browser as it does here, to the last byte.
- */
+/** The simulator prints the same in a browser as in Node, to the last byte. */
 import { expect, test } from "vitest";
 import { missingChromium } from "./test/chromium.ts";
 import { BrowserPage } from "./test/page.ts";
@@ -39,7 +37,7 @@ test.skipIf(missingChromium !== undefined)(
           "the same",
         );
       }
-      // Both wire modes tell the same, too, and another seed tells something else.
+      // Both wire modes give the same, and another seed gives something else.
       expect(here[0]).toBe(here[1]);
       expect(here[3]).toBe(here[4]);
       expect(clusterStory("objects", 2)).not.toBe(here[1]);

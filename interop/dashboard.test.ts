@@ -91,6 +91,11 @@ describe.skipIf(missingChromium !== undefined)("the dashboard", () => {
     const c = await start("c");
     await open(`http://${a.http}/`);
     await says(/^All 3 members are alive\.$/);
+    await page.getByRole("button", { name: /^b alive/ }).click();
+    await page.getByRole("button", { name: "See the cluster as b does" }).click();
+    await says(/^b sees all 3 members alive\.$/);
+    await page.getByRole("button", { name: "back to a" }).click();
+    await says(/^All 3 members are alive\.$/);
     c.command.child.kill("SIGKILL");
     await until(async () => expect(await stateOf(a, "c")).toBe("dead"));
     await says(/^1 of 3 members is dead: c died \d+ s ago\.$/, 1000);
@@ -212,7 +217,7 @@ describe.skipIf(missingChromium !== undefined)("the dashboard", () => {
         expect(await page.locator(".squares .tile").count()).toBe(count);
         expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(width);
         expect(await seriousFindings()).toEqual([]);
-        // The grouping, the search, and then the first tile: one of those that are not well.
+        // The grouping, the search, and then the first tile, which is a member with a problem.
         for (let i = 0; i < 3; i++) await page.keyboard.press("Tab");
         await page.keyboard.press("ArrowDown");
         await page.keyboard.press("ArrowRight");

@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 import { missingChromium, openChromium } from "./test/chromium.ts";
 
 describe.skipIf(missingChromium !== undefined)("the page of the demo", () => {
-  it("cuts the network, heals it and kills, and the demo goes on while it is open", async () => {
+  it("cuts the network, heals it, pauses and kills, and the demo goes on while it is open", async () => {
     const demo = new Command(["demo", "--nodes", "4"]);
     const browser = await openChromium();
     try {
@@ -20,12 +20,18 @@ describe.skipIf(missingChromium !== undefined)("the page of the demo", () => {
         page.getByRole("button", { name, exact: true }).click();
       await press("Add a node");
       await press("Add a node");
-      await until(async () => expect(await page.getByTitle(/: alive/).count()).toBe(3));
+      await until(async () => expect(await page.getByTitle(/: alive/).count()).toBe(4));
       await press("Cut the network in two");
-      await until(async () => expect(await page.getByTitle(/: dead/).count()).toBe(2));
+      await until(async () => expect(await page.getByTitle(/: dead/).count()).toBe(3));
       await press("Heal the network");
-      await until(async () => expect(await page.getByTitle(/: alive/).count()).toBe(3));
+      await until(async () => expect(await page.getByTitle(/: alive/).count()).toBe(4));
       await page.getByTitle(/^n6: alive/).click();
+      await press("Pause");
+      await until(async () =>
+        expect(await page.getByTitle(/^n6: (?:suspect|dead)/).count()).toBe(1),
+      );
+      await press("Resume");
+      await until(async () => expect(await page.getByTitle(/^n6: alive/).count()).toBe(1));
       await press("Kill");
       await says(/2 of \d members are dead: n6 died/);
       await press("Start again");

@@ -1,6 +1,6 @@
 /**
- * `hearsay doctor` on real sockets: each fault is made by the rules of a real firewall, a signal, a busy loop or a mistake in the
- * options, and found by the command that an operator runs.
+ * `hearsay doctor` on real sockets. Real firewall rules, signals, busy loops and wrong options
+ * cause the faults, and the command finds them.
  */
 import { afterEach, expect, test } from "vitest";
 import { HearsayCommand } from "./test/hearsay-command.ts";
@@ -14,16 +14,19 @@ if (missingNamespaces !== undefined) console.warn(`interop in namespaces ${missi
 const TEST_MS = 120_000;
 const KEYS = { k1: "EREREREREREREREREREREQ==", k2: "IiIiIiIiIiIiIiIiIiIiIg==" };
 
-/** What `hearsay doctor --json` prints. */
+/** The output of `hearsay doctor --json`. */
 interface Diagnosis {
   readonly findings: readonly {
     readonly code: string;
     readonly about: readonly string[];
     readonly sentence: string;
+    readonly isNote?: true;
   }[];
 }
 
-/** An agent in the first namespace, whom the doctor asks, and nodes of the library in the others. */
+/**
+ * An agent in the first namespace, which the doctor asks, and nodes of the library in the others.
+ */
 class Ward {
   readonly network: Namespaces;
   readonly #running: { kill(signal: "SIGKILL"): void }[] = [];
@@ -36,7 +39,7 @@ class Ward {
     return this.agentWith([], ...more);
   }
 
-  /** With options of Node before the command. */
+  /** With Node's options before the command. */
   async agentWith(engine: readonly string[], ...more: string[]): Promise<HearsayCommand> {
     const own = ["--name", "a", "--bind", this.#bind(0), "--preset", "local"];
     const agent = this.#hearsay(...engine, "agent", ...own, "--log-level", "silent", ...more);
@@ -53,12 +56,12 @@ class Ward {
     return node;
   }
 
-  /** The codes that are found, with whom they are about, and the sentences. */
+  /** Codes and members of the findings, and their sentences. */
   async diagnosis(): Promise<{ readonly codes: string[]; readonly sentences: string }> {
     const doctor = this.#hearsay("doctor", "--json");
     await until("the doctor has spoken", 40_000, () => doctor.status !== undefined);
     const { findings } = JSON.parse(doctor.stdout) as Diagnosis;
-    const status = findings.length === 0 ? 0 : 3;
+    const status = findings.every(({ isNote }) => isNote) ? 0 : 3;
     if (doctor.status !== status) throw new Error(`doctor ended with ${doctor.status}`);
     const codes = findings.map(({ code, about }) => `${code} ${about.toSorted().join(" ")}`);
     return {
@@ -90,7 +93,7 @@ afterEach(() => {
   ward = undefined;
 });
 
-/** Two members, `a` and `b`, who see each other. */
+/** Two members, `a` and `b`, that see each other. */
 async function pair(): Promise<{ ward: Ward; agent: HearsayCommand; b: TellingProcess }> {
   ward = new Ward(3);
   const agent = await ward.agent();
@@ -107,7 +110,7 @@ test.skipIf(missingNamespaces !== undefined)(
     const [a, b] = [network.address(0), network.address(1)];
     const found = async (...rules: string[]): Promise<string[]> => {
       network.rules(...rules);
-      // A machine that runs many tests at once makes every process on it stand still now and then.
+      // On a machine that runs many tests, every process pauses from time to time.
       const codes = (await sick.diagnosis()).codes.filter((code) => code !== "loop-blocked a");
       if (rules.length > 0) expect(network.counted()).toBeGreaterThan(0);
       return codes;
@@ -146,7 +149,10 @@ test.skipIf(missingNamespaces !== undefined)(
   TEST_MS,
 );
 
-/** An application in the same process that computes for a second and a half, lets others have some time, and computes again. */
+/**
+ * An application in the same process that blocks the event loop for a second and a half, again and
+ * again.
+ */
 const BUSY = `setInterval(() => { for (const end = Date.now() + 1500; Date.now() < end;); }, 2200).unref()`;
 
 test.skipIf(missingNamespaces !== undefined)(

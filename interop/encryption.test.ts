@@ -1,6 +1,6 @@
 /**
- * Hearsay nodes and real Serf agents in encrypted clusters: every size of key, joins both ways and keys
- * changed on both sides.
+ * hearsay nodes and real Serf agents in encrypted clusters: every size of key, joins in both
+ * directions, and key changes on both sides.
  */
 import { randomBytes } from "node:crypto";
 import { afterEach, describe, expect, test } from "vitest";
@@ -29,7 +29,7 @@ describe.skipIf(missingSerf !== undefined)("encrypted, beside serf agents", () =
         ours.on(type, ({ member }) => events.push(`${type} ${member.name}`));
       }
 
-      // Ours dials theirs, then theirs dials ours.
+      // First hearsay connects to Serf, then Serf to hearsay.
       await ours.join(first.address);
       expect(ours.member("serf-1")?.tags.get("role")).toBe("db");
       await second.join(ours.address);
@@ -44,7 +44,7 @@ describe.skipIf(missingSerf !== undefined)("encrypted, beside serf agents", () =
         return ours.member("serf-2")?.tags.get("role") === "web";
       });
 
-      // News of either side reaches the other, and probes find nobody guilty for a while.
+      // News travels both ways, and for a while no probe fails.
       await ours.setTags({ zone: "c" });
       await until("serf-2 sees new tags", 5000, async () => {
         return (await second.member("ours"))?.tags["zone"] === "c";
@@ -62,7 +62,7 @@ describe.skipIf(missingSerf !== undefined)("encrypted, beside serf agents", () =
     const agent = await cluster.agent("serf-1", {}, `-encrypt=${old}`);
     const ours = await cluster.node("ours", { encryption: { keys: [old] } });
     await ours.join(agent.address);
-    // Serf's answer to a key command waits for every member, and ours answers no queries yet: it tells us so.
+    // Serf waits until every member has answered a key command.
     ours.keys.install(next);
     await agent.keys("-install", next);
     await agent.keys("-use", next);

@@ -1,6 +1,6 @@
 /**
- * Four agents of Serf and four nodes of ours in namespaces, under one fault after the other, each done to one of
- * both kinds. `npm run soak` does the same for hours, beside a cluster of Serf alone.
+ * Four Serf agents and four hearsay nodes in namespaces. Each fault hits one agent and one node.
+ * `npm run soak` does the same for hours, beside a cluster of Serf agents only.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -13,14 +13,16 @@ import { isUsual } from "./test/usual-complaints.ts";
 const missing = missingNamespaces ?? missingSerf;
 if (missing !== undefined) console.warn(`eight members under faults ${missing}`);
 
-/** One of Serf's and one of ours, neither of them the first, whom the others joined. */
+/** One Serf agent and one hearsay node. The others have joined the first member, which stays. */
 const SERF = 3;
 const OURS = 7;
 const REST = [0, 1, 2, 4, 5, 6];
 
 /** A round of probes, the longest suspicion of eight (3 · 6 s at Serf's, without confirmations), gossip. */
 const DETECTED_MS = 35_000;
-/** Gossip misses a member now and then; the next state exchange, which Serf begins every 30 s, tells it. */
+/**
+ * Gossip sometimes misses a member. The next state exchange informs it; Serf starts one every 30 s.
+ */
 const AGREED_MS = 45_000;
 
 function seconds(ms: number): string {

@@ -1,11 +1,16 @@
-/** The kit that the tests in network namespaces stand on: the faults that it makes are real, and nothing of it stays. */
+/**
+ * Tests of the tools for network namespaces: their faults are real, and nothing of them remains.
+ */
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { missingNamespaces, Namespaces } from "./test/namespaces.ts";
 
 if (missingNamespaces !== undefined) console.warn(`interop in namespaces ${missingNamespaces}`);
 
-/** Sends 2000 datagrams to the first argument's address, and none too fast for the queues on their way. */
+/**
+ * Sends 2000 datagrams to the address in the first argument, slowly enough for the queues on the
+ * way.
+ */
 const SENDER = `
 import { createSocket } from "node:dgram";
 const socket = createSocket("udp4");
@@ -17,7 +22,10 @@ const next = () => {
 next();
 `;
 
-/** Whether a connection from one to the other is refused, which a packet both ways has to tell, or nothing comes. */
+/**
+ * Whether a connection from one to the other is refused. The refusal needs a packet in each
+ * direction.
+ */
 const DIALLER = `
 import { connect } from "node:net";
 const socket = connect({ host: process.argv[1], port: 9 });

@@ -1,9 +1,9 @@
 /**
- * Processes that are really stopped and go on, among others on real sockets. What virtual time cannot show: that the
- * platform's timers, sockets and clock behave after SIGCONT as the driver expects them to, and that Serf's do too.
+ * Real processes are stopped with SIGSTOP and continue. Virtual time cannot show whether the
+ * timers, sockets and clocks of the platform then behave as expected, nor whether Serf's do.
  *
- * A member that is silent for longer than a suspicion may be called dead, by ours as by Serf: nobody can know better.
- * Asserted is that nobody else is, and that it is alive again everywhere soon after it goes on.
+ * A member that was silent for longer than a suspicion may be declared dead. No other member may
+ * be, and the paused one must be alive everywhere soon after it continues.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, describe, expect, test } from "vitest";
@@ -15,12 +15,16 @@ import { until } from "./test/until.ts";
 if (missingSerf !== undefined) console.warn(`interop with Serf ${missingSerf}`);
 
 /**
- * From SIGCONT until all see all alive. Who is called dead learns it from its next state exchange, which is due at
- * once after such a pause and 15 s later if it meets one who knows nothing of it; then it refutes, by gossip.
+ * From SIGCONT until all members see each other. A member that was declared dead learns this in its
+ * next state exchange: at once after such a pause, or 15 s later if its first partner does not know
+ * of it. Then it refutes by gossip.
  */
 const BACK_MS = 20_000;
 
-/** For so long nobody changes their mind afterwards: a round of probes among four, and the longest answer. */
+/**
+ * During this time after the pause no member may be suspected: a round of probes among four
+ * members, and the longest answer.
+ */
 const AFTERMATH_MS = 4000;
 
 type Running = TellingProcess | SerfAgent;
@@ -55,7 +59,7 @@ async function startMixed(): Promise<{
   return { ours, agents: [await startSerf("serf-1", seed), await startSerf("serf-2", seed)] };
 }
 
-/** Whom it sees alive. */
+/** The members that it sees alive. */
 async function alive(process: Running): Promise<string> {
   if (process instanceof TellingProcess) return (await process.look()).about;
   const members = (await process.members()).filter(({ status }) => status === "alive");
@@ -65,7 +69,7 @@ async function alive(process: Running): Promise<string> {
     .join(" ");
 }
 
-/** Waits until everybody sees everybody. */
+/** Waits until all members see each other. */
 function agreed(cluster: readonly Running[], boundMs: number): Promise<number> {
   const names = cluster.map(({ name }) => name).toSorted();
   return until(`all see ${names.join(" ")} alive`, boundMs, async () => {
@@ -74,7 +78,10 @@ function agreed(cluster: readonly Running[], boundMs: number): Promise<number> {
   });
 }
 
-/** Stops `sleeper` for a while; returns whom each of ours has suspected or called dead since, on its own or others' word. */
+/**
+ * Stops `sleeper` for a while. Returns the members that each hearsay node has suspected or declared
+ * dead since then.
+ */
 async function pause(
   cluster: readonly Running[],
   sleeper: Running,
@@ -95,15 +102,19 @@ async function pause(
   return new Map(ours.map((process, i) => [process.name, process.accusations(since[i])]));
 }
 
-/** That it has missed the sleeper, and nobody else; what it says of others is shown whole, for it tells why. */
+/**
+ * Only the sleeper may have been missed. If another member was, the message shows everything that
+ * was reported about it.
+ */
 function expectOnly(sleeper: string, told: readonly Told[] = []): void {
   expect(told.filter(({ about }) => about !== sleeper)).toEqual([]);
   expect(told.map(({ about }) => about)).toContain(sleeper);
 }
 
 /**
- * Whom one of ours has suspected by a probe of its own, or held for dead on anybody's word. Not whom Serf alone has
- * suspected, as it may on a busy machine or after a pause: ours hear of that, and of the refutation.
+ * Members that a hearsay node has suspected by a probe of its own, or that were declared dead.
+ * Suspicions by Serf alone do not count: they are common on a busy machine and after a pause, and
+ * are refuted.
  */
 function blamed(told: readonly Told[] = []): Told[] {
   return told.filter(({ type, reason }) => type === "fail" || reason === "probeFailed");
@@ -116,7 +127,8 @@ describe.concurrent("stopped and going on", () => {
     const sleeper = await startOurs("d", seed);
     const cluster = [a, await startOurs("b", seed), await startOurs("c", seed), sleeper];
     const accused = await pause(cluster, sleeper, 10_000);
-    // The others have missed the sleeper, as they should. It has missed nobody, and nobody else was missed.
+    // The others missed the sleeper, as expected. No other member was missed, by the sleeper or by
+    // others.
     expect(accused.get("d")).toEqual([]);
     for (const name of ["a", "b", "c"]) expectOnly("d", accused.get(name));
     expect((await sleeper.look()).drops?.["lateWakeUp"]).toBeGreaterThan(0);

@@ -1,15 +1,14 @@
 /**
- * A campaign on a real Redis, with workers that are processes of their own: one dies in the middle of its work.
+ * A campaign on a real Redis, with workers in processes of their own. One dies during its work.
  */
 import { execFile, spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
-import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
+import { freePort } from "./test/free-port.ts";
 import { until } from "./test/until.ts";
 
 const PROGRAM = fileURLToPath(new URL("../packages/agent/bin/hearsay.js", import.meta.url));
@@ -20,14 +19,6 @@ const missingRedis =
     ? undefined
     : "skipped: `redis-server` is not installed (Debian: apt-get install redis-server)";
 if (missingRedis !== undefined) console.warn(`interop on a queue ${missingRedis}`);
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
 
 test.skipIf(missingRedis !== undefined)(
   "a worker that dies in the middle of a seed loses none: the report is that of a run on this machine",
@@ -50,7 +41,7 @@ test.skipIf(missingRedis !== undefined)(
       workers.push(worker(), worker());
       const args = ["sim", "campaign", "--seeds", "30", "--nodes", "12..24", "--json"];
       const campaign = run(process.execPath, [PROGRAM, ...args, "--queue", url]);
-      // Both are at a seed: one of them dies with it.
+      // Both run a seed, and one of them dies.
       const active = ["-p", `${port}`, "llen", "bull:hearsay-seeds:active"];
       await until("both workers are at work", 20_000, async () => {
         return Number((await run("redis-cli", active)).stdout) === 2;
@@ -58,7 +49,7 @@ test.skipIf(missingRedis !== undefined)(
       workers[0]?.kill("SIGKILL");
       const { stdout } = await campaign;
       const { stdout: local } = await run(process.execPath, [PROGRAM, ...args]);
-      // How fast it went is each run's own affair.
+      // The speed differs from run to run.
       const [queued, own] = [stdout, local].map((text) => {
         return Object.assign(JSON.parse(text) as object, { speed: {} });
       });

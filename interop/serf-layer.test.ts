@@ -1,5 +1,6 @@
 /**
- * Serf's own layer in a mixed cluster: three Serf agents and three nodes of ours. Events, queries, leaves.
+ * Serf's events, queries and leaves in a mixed cluster of three Serf agents and three hearsay
+ * nodes.
  */
 import type { HearsayNode } from "hearsay";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -10,7 +11,7 @@ import { until } from "./test/until.ts";
 
 if (missingSerf !== undefined) console.warn(`interop with Serf ${missingSerf}`);
 
-/** Gossip is a gamble: what it misses comes with the next state exchange. */
+/** Gossip can miss a member, which then gets the news with the next state exchange. */
 const TOLD_MS = 35_000;
 
 const settled = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
@@ -52,7 +53,7 @@ describe.skipIf(missingSerf !== undefined)("Serf's layer beside serf agents", ()
     for (let i = 0; i < 5; i++) {
       const round = [...theirs, ...ours].map(({ name }) => `${name}.${i}`);
       names.push(...round);
-      // All at the same moment: some have the same Lamport time.
+      // All at the same moment, so some have the same Lamport time.
       await Promise.all([
         ...theirs.map((agent) => agent.event(`${agent.name}.${i}`)),
         ...ours.map((node) => node.serf.event(`${node.name}.${i}`, "payload")),
@@ -124,7 +125,7 @@ describe.skipIf(missingSerf !== undefined)("Serf's layer beside serf agents", ()
         return rows.includes("ours-3 left") && rows.includes("serf-3 left");
       });
     }
-    // Serf's own leave may be overtaken by its death: it then reads failed for a moment.
+    // If Serf's leave arrives after its death, the member is `failed` for a moment.
     for (const agent of theirs) expect(agent.log).not.toContain("EventMemberFailed: ours-3");
   });
 

@@ -12,16 +12,17 @@ import { until } from "./test/until.ts";
 if (missingSerf !== undefined) console.warn(`interop with Serf ${missingSerf}`);
 
 /**
- * From a kill to "failed" everywhere, five members: a round of probes ((2n - 1) intervals at the worst), the
- * probe itself, memberlist's longest suspicion (4 · 6 · 1 s, without confirmations), gossip.
+ * The longest time from a kill until all five members see `failed`: a round of probes (2n - 1
+ * intervals), the probe itself, memberlist's longest suspicion (4 · 6 · 1 s, without
+ * confirmations), and gossip.
  */
 const DETECTION_MS = (2 * 5 - 1) * 1000 + 1000 + 24_000 + 2000;
 
 /**
- * Gossip is a gamble. Serf's `local` profile sends each piece of news in two packets, to two of the three others; the
- * chance that none of three tellers picks one of us is 1/27. Measured: of 45 joins, 2 came with the next state exchange
- * alone, after 8 and 14 s. With `lan`, four packets each, it was none of 45 in the same minute. The bound is that next
- * state exchange, 15 s away at the most.
+ * Gossip can miss a member. Serf's `local` profile sends each piece of news in two packets, to two
+ * of the three others; the chance that no sender picks a certain member is 1/27. Of 45 joins, 2
+ * only arrived with the next state exchange, after 8 and 14 s. With `lan`, four packets each, all
+ * arrived by gossip. The bound is the next state exchange, after at most 15 s.
  */
 const PROFILE = "-profile=lan";
 const TOLD_MS = 20_000;

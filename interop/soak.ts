@@ -1,13 +1,14 @@
 /**
- * Faults for hours: a cluster of four agents of Serf and four nodes of ours, and one of eight agents of Serf beside which
- * it is judged. Both live from the first round to the last, if they come to agree again; each round does every fault to one and then to the other.
+ * Hours of faults: a cluster of four Serf agents and four hearsay nodes, and for comparison one of
+ * eight Serf agents. Both run from the first round to the last, as long as their members agree
+ * again. Each round does every fault to one cluster and then to the other.
  *
  *     npm run soak                              one round: some ten minutes
- *     HEARSAY_SOAK_MINUTES=240 npm run soak     rounds for so long
+ *     HEARSAY_SOAK_MINUTES=240 npm run soak     rounds for this time
  *
- * The report is Markdown: what each fault did over all rounds, memory after each, CPU, false deaths, and what Serf's
- * operators were told. It fails if there were more false deaths under loss than among Serf alone, or a complaint that Serf
- * alone does not make.
+ * The report is Markdown: the effect of each fault over all rounds, memory after each, CPU, false
+ * deaths, and what Serf agents logged. It fails if packet loss caused more false deaths than among
+ * Serf agents only, or an error in a log that these do not have.
  */
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -19,7 +20,7 @@ import { isUsual } from "./test/usual-complaints.ts";
 
 const MINUTES = Number(process.env["HEARSAY_SOAK_MINUTES"] ?? 0);
 const REPORT = process.env["HEARSAY_SOAK_REPORT"];
-/** Of each share of loss. */
+/** For each share of packet loss. */
 const LOSS_MS = Number(process.env["HEARSAY_SOAK_LOSS_SECONDS"] ?? 120) * 1000;
 
 const BOUND_MS = 120_000;
@@ -31,14 +32,17 @@ const SIDES = [
   [2, 3, 6, 7],
 ] as const;
 
-/** What one fault did to one cluster, once. */
+/** The effect of one fault on one cluster, once. */
 interface Outcome {
   readonly fault: string;
-  /** Ms until something was so, by what it is. */
+  /** Times in ms until a condition was met, by the condition's name. */
   readonly ms: Readonly<Record<string, number>>;
-  /** It was not so within two minutes, and the cluster was started anew: Serf's alone, which has no bound to keep. */
+  /**
+   * The condition was not met within two minutes, and the cluster was restarted. Only Serf's
+   * cluster may do this.
+   */
   readonly gaveUp: boolean;
-  /** Deaths told meanwhile, by the members of each kind. */
+  /** Deaths that members of each kind reported during the fault. */
   readonly deaths: Record<Kind, number>;
 }
 
@@ -46,7 +50,7 @@ interface Outcome {
 class Soak {
   readonly kinds: readonly Kind[];
   #eight: Eight;
-  /** Of clusters that are no more. */
+  /** Of clusters that were restarted. */
   readonly #complaints: string[] = [];
   readonly outcomes: Outcome[] = [];
   /** After each round. */
@@ -71,7 +75,7 @@ class Soak {
     return new Set([...this.#complaints, ...this.#eight.complaints()]);
   }
 
-  /** Deaths told under loss alone: nobody has died then. */
+  /** Deaths that were reported under packet loss, when no member had died. */
   get falseDeaths(): number {
     return this.outcomes
       .filter(({ fault }) => fault.includes("loss"))
@@ -118,7 +122,10 @@ class Soak {
     this.costs.push(this.#eight.costs());
   }
 
-  /** The last thing that happens to a cluster: 300 more, and one of each kind hears of all of them from the other. */
+  /**
+   * The last step of a cluster: 300 more members. One member of each kind must learn of all of them
+   * from the other.
+   */
   async crowd(): Promise<void> {
     const eight = this.#eight;
     await this.#fault("300 members more", async () => {
@@ -168,7 +175,7 @@ class Soak {
   }
 }
 
-/** The same fault in several rounds, in words. */
+/** The effect of the same fault in several rounds, as text. */
 function told(outcomes: readonly Outcome[], kinds: readonly Kind[]): string {
   const whole = outcomes.filter(({ gaveUp }) => !gaveUp);
   const times = Object.keys(whole[0]?.ms ?? {}).map((what) => {
@@ -181,7 +188,7 @@ function told(outcomes: readonly Outcome[], kinds: readonly Kind[]): string {
   return [...times, `deaths told: ${by("serf")}${ours}`].join("; ");
 }
 
-/** Median, and the least and the greatest where they are not the same. */
+/** The median, with the lowest and the highest value if they differ. */
 function spread(values: readonly number[]): string {
   const sorted = values.toSorted((a, b) => a - b);
   const text = (value = NaN): string => String(Number(value.toFixed(1)));
@@ -200,7 +207,7 @@ function report(mixed: Soak, alone: Soak): string {
   );
   const members = mixed.costs.at(-1)?.map(({ name, cpuPercent }, place) => {
     const memory = mixed.costs.map((round) => round[place]?.rssMiB.toFixed(1)).join(", ");
-    // Two have just been started: what that takes is most of what they have had.
+    // Two have just been started, so most of their CPU time was for the start.
     const cpu = VICTIMS.includes(place) ? "started again in each round" : cpuPercent.toFixed(2);
     return `| ${name} | ${memory} | ${cpu} |`;
   });

@@ -1,9 +1,9 @@
 /**
- * Who has a wrong key, none where there is one, or a label of another cluster: it joins nobody whichever side dials,
- * nobody is the worse for it, and each side is told why.
+ * A node with a wrong key, with a key where others have none, or with another label joins no
+ * cluster, whichever side connects. It does no harm, and each side learns the reason.
  *
- * Debian's Serf (0.8) knows no labels, so it is to ours a peer without one; two labels that differ are tried among
- * ours, in `node/encryption.test.ts`.
+ * Debian's Serf (0.8) has no labels, so it is a peer without one. `node/encryption.test.ts` tests
+ * two different labels.
  */
 import { randomBytes } from "node:crypto";
 import { HearsayError } from "hearsay";
@@ -18,17 +18,17 @@ if (missingSerf !== undefined) console.warn(`interop with Serf ${missingSerf}`);
 
 const cluster = new MixedCluster();
 const troubles: Error[] = [];
-/** What it is told of strangers. */
+/** The troubles that it reports. */
 const told: string[] = [];
 
 afterEach(() => cluster.end());
 
 const newKey = (size: number): string => randomBytes(size).toString("base64");
 
-/** Long enough for gossip, a probe and its timeout, if anybody had got in. */
+/** Long enough for gossip, a probe and its timeout, if a stranger had joined. */
 const AFTERMATH_MS = 2000;
 
-/** A cluster of one of each kind, under one key or under none. */
+/** A cluster with one member of each kind, with or without a key. */
 async function host(key?: string): Promise<{ ours: HearsayNode; agent: SerfAgent }> {
   const agent = await cluster.agent("serf", {}, ...(key === undefined ? [] : [`-encrypt=${key}`]));
   const ours = await cluster.node("ours", key === undefined ? {} : { encryption: { keys: [key] } });
@@ -40,7 +40,7 @@ async function host(key?: string): Promise<{ ours: HearsayNode; agent: SerfAgent
   return { ours, agent };
 }
 
-/** What a user of ours is told when a join fails. */
+/** The error that a hearsay program gets when a join fails. */
 async function refusal(join: Promise<unknown>): Promise<{ code: string; message: string }> {
   const { code, message } = await join.then(
     () => ({ code: "none", message: "joined" }),
@@ -49,7 +49,7 @@ async function refusal(join: Promise<unknown>): Promise<{ code: string; message:
   return { code, message: message.replaceAll(/127\.0\.0\.1:\d+/gu, "ADDRESS") };
 }
 
-/** What a user of Serf is told. */
+/** The error that a user of Serf gets. */
 async function serfRefusal(join: Promise<void>): Promise<string> {
   return join.then(
     () => "joined",
@@ -57,12 +57,12 @@ async function serfRefusal(join: Promise<void>): Promise<string> {
   );
 }
 
-/** Waits for a line of Serf's log, which comes through a pipe and later than Serf's doings. */
+/** Waits for a line of Serf's log, which comes through a pipe and later than the event. */
 async function logs(agent: SerfAgent, line: string): Promise<void> {
   await until(`${agent.name} logs: ${line}`, 10_000, () => agent.log.includes(line));
 }
 
-/** The cluster is what it was, the strangers are alone, and all of them still answer. */
+/** The cluster has not changed, the strangers are alone, and all of them still answer. */
 async function expectUnharmed(
   { ours, agent }: { ours: HearsayNode; agent: SerfAgent },
   ...strangers: (HearsayNode | SerfAgent)[]
@@ -77,7 +77,7 @@ async function expectUnharmed(
 }
 
 const TOGETHER = ["ours alive", "serf alive"];
-const UNDECRYPTABLE = { code: "ERR_JOIN", message: "nobody answered (ADDRESS: undecryptable)" };
+const UNDECRYPTABLE = { code: "ERR_JOIN", message: "no member answered (ADDRESS: undecryptable)" };
 const NO_KEY = "No installed keys could decrypt the message";
 const NOT_ENCRYPTED = "Encryption is configured but remote state is not encrypted";
 const ENCRYPTED = "Remote state is encrypted and encryption is not configured";
@@ -88,13 +88,14 @@ describe.skipIf(missingSerf !== undefined)("strangers beside serf agents", () =>
     const wrong = await cluster.node("wrong", { encryption: { keys: [newKey(32)] } });
     const wrongAgent = await cluster.agent("serf-wrong", {}, `-encrypt=${newKey(16)}`);
 
-    // Ours with a wrong key dials Serf, and Serf dials it: each tells the other, and counts what it could not read.
+    // A hearsay node with a wrong key connects to Serf, and Serf to it. Each side gets an answer,
+    // and counts what it could not read.
     expect(await refusal(wrong.join(hosts.agent.address))).toEqual(UNDECRYPTABLE);
     await logs(hosts.agent, NO_KEY);
     expect(await serfRefusal(hosts.agent.join(wrong.address))).toContain(NO_KEY);
     expect(wrong.stats().envelopeDrops["undecryptable"]).toBeGreaterThan(0);
 
-    // And Serf with a wrong key.
+    // The same with a wrong key at Serf's side.
     expect(await serfRefusal(wrongAgent.join(hosts.ours.address))).toContain(NO_KEY);
     expect(await refusal(hosts.ours.join(wrongAgent.address))).toEqual(UNDECRYPTABLE);
     expect(hosts.ours.stats().envelopeDrops["undecryptable"]).toBeGreaterThan(0);
@@ -126,7 +127,7 @@ describe.skipIf(missingSerf !== undefined)("strangers beside serf agents", () =>
     const hosts = await host();
     const labelled = await cluster.node("labelled", { label: "blue" });
 
-    // Serf hangs up without a word, and so do ours: what has no label, or another, is a stranger's.
+    // Both close a connection without an answer if its label is missing or another one.
     const { code, message } = await refusal(labelled.join(hosts.agent.address));
     expect(code).toBe("ERR_JOIN");
     expect(message).toMatch(/ADDRESS: (?:closed|reset)/u);

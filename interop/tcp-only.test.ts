@@ -1,6 +1,6 @@
 /**
- * Clusters without UDP: nodes of ours behind a firewall that drops all of it, and nodes that open no UDP port beside Serf agents,
- * who have TCP pings and state exchanges alone for them.
+ * Clusters without UDP: hearsay nodes behind a firewall that drops it, and nodes without a UDP port
+ * beside Serf agents, which reach them only by TCP pings and state exchanges.
  */
 import { afterEach, describe, expect, test } from "vitest";
 import { listed, MixedCluster } from "./test/mixed-cluster.ts";
@@ -104,14 +104,14 @@ describe("nodes without UDP beside Serf agents", () => {
       for (const member of [...serfs, ...ours]) await allSee(together, member);
       expect(accused).toEqual([]);
       await b.leave();
-      // All know of it at once: nobody has to be suspected first.
+      // A leave reaches all at once, without a suspicion.
       const after = (state: string): string[] => ["a alive", `b ${state}`, "s1 alive", "s2 alive"];
       await allSee(after("left"), a);
       for (const member of serfs) await allSee(after("left"), member);
       await b.stop();
       for (const { log } of serfs) expect(log).not.toMatch(/Suspect/iu);
       s2.kill();
-      // Nobody's gossip confirms what a suspects: the longest time of a suspicion, 18 s here.
+      // No gossip confirms the suspicion, so it takes its longest time, 18 s here.
       await until("a finds out", 30_000, () => a.member("s2")?.state === "dead");
     },
     TEST_MS,

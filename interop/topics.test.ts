@@ -1,6 +1,6 @@
 /**
- * Topics among real Serf agents: ours publish to each other, and Serf notices nothing. Its port takes memberlist's streams
- * alone, so that one byte of a link of ours would stand in its log as an error.
+ * hearsay nodes publish to each other in a cluster with real Serf agents. A Serf agent accepts only
+ * memberlist's streams and would log an error for every link, so none may reach it.
  */
 import { bytesEncoding } from "hearsay";
 import type { HearsayNode } from "hearsay";
@@ -57,7 +57,7 @@ describe.skipIf(missingSerf !== undefined).each(["randomLinks", "hyparview"] as 
       await until("all of ours have heard it all", 15_000, () => {
         return [...heard.values()].every((bytes) => bytes === total);
       });
-      // Two more rounds of probes and gossip, in which something would show.
+      // Two more rounds of probes and gossip, in which an error would show.
       await new Promise((resolve) => setTimeout(resolve, 3000));
       for (const agent of theirs) {
         expect(agent.complaints).toEqual([]);

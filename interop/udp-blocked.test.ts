@@ -1,6 +1,6 @@
 /**
- * A firewall between two of ours that drops packets and lets streams through, as cloud networks by mistake do: on
- * real sockets, by real rules, with the words that an operator reads.
+ * A firewall between two hearsay nodes drops UDP packets and lets streams through, a common mistake
+ * in cloud networks. Real sockets and real rules, with the messages that an operator reads.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
@@ -11,10 +11,10 @@ import { until } from "./test/until.ts";
 
 if (missingNamespaces !== undefined) console.warn(`interop in namespaces ${missingNamespaces}`);
 
-/** For longer than a round of probes and the longest suspicion of the `local` preset, 1 + 3 s. */
+/** Longer than a round of probes and the longest suspicion of the preset `local`, 1 + 3 s. */
 const BLOCKED_MS = 10_000;
 
-/** A round that had begun before, and one more. */
+/** The round that had begun before, and one more. */
 const ROUNDS_MS = 2000;
 
 test.skipIf(missingNamespaces !== undefined)(
@@ -35,13 +35,13 @@ test.skipIf(missingNamespaces !== undefined)(
       const own = ["--name", "agent", "--bind", `${network.address(1)}:7946`, "--preset", "local"];
       const agent = hearsay("agent", ...own, "--join", bind, "--log-level", "silent");
       await until("the agent has started", 10_000, () => agent.stdout.includes("7946"));
-      // Joined before it is watched: a monitor begins with those who are there.
+      // It must join first: a monitor begins with the present members.
       await until("the node sees the agent", 10_000, async () => {
         return (await node.look()).about === "agent node";
       });
       const monitor = hearsay("monitor");
       await until("the agent sees both", 10_000, () => monitor.stdout.includes("2 known, 2 alive"));
-      /** What the node has counted of probes that streams have rescued. */
+      /** The number of failed probes that an answer over TCP has saved. */
       const rescues = async (): Promise<number> => {
         const { about, drops } = await node.look();
         expect(about).toBe("agent node");
@@ -52,7 +52,7 @@ test.skipIf(missingNamespaces !== undefined)(
       network.rules("ip protocol udp counter drop");
       await sleep(BLOCKED_MS);
       expect(network.counted()).toBeGreaterThan(0);
-      // One probe is rescued; from then on probes go over TCP, as all packets do, and need no rescue.
+      // One probe is saved by TCP. From then on all packets use TCP, so no further one fails.
       expect(await rescues()).toBe(1);
       const toldOf = (event: string): (string | undefined)[] => {
         return node.told.filter(({ type }) => type === event).map(({ about }) => about);

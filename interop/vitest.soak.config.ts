@@ -1,4 +1,4 @@
-/** `npm run soak`: a run for hours, so no part of the tests. */
+/** `npm run soak`, which takes hours and is not part of the tests. */
 import { defineConfig } from "vitest/config";
 
 export default defineConfig({

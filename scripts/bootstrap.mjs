@@ -1,9 +1,9 @@
 /**
- * Brings a clone to the point where its code can run: the right Node, the dependencies of the lock
- * file, an up-to-date build. Says one line per step it takes and nothing when there is nothing to do.
+ * Prepares a clone: checks the version of Node, installs the dependencies of the lock file, and
+ * builds. It prints one line for each step, and nothing if all is up to date.
  *
- * Node built-ins only, and syntax an old Node can parse: this runs before anything is installed,
- * and its first duty is to tell a user of an old Node so.
+ * It runs before anything is installed, and must tell users of an old Node what is wrong. So it
+ * only uses Node's own modules, and syntax that an old Node understands.
  * @module
  */
 import { spawnSync } from "node:child_process";
@@ -44,7 +44,7 @@ export function isSupported(version) {
 function installDependencies() {
   if (isInstalled()) return;
   say("Installing dependencies (npm ci) ...");
-  // `--include=dev`: with NODE_ENV=production npm would leave out the compiler we are about to run.
+  // `--include=dev`: with NODE_ENV=production npm would not install the compiler.
   const flags = ["--include=dev", "--no-audit", "--no-fund", "--loglevel=error"];
   const { status, output } = run(npm(), ["ci", ...flags]);
   if (status === 0) return;
@@ -56,7 +56,7 @@ function installDependencies() {
 
 /** @returns {boolean} */
 function isInstalled() {
-  // The stamp is npm's own: it writes this file last, whichever npm command did the installing.
+  // npm writes this file last, after every kind of installation.
   const stamp = join(root, "node_modules", ".package-lock.json");
   if (!existsSync(stamp)) return false;
   return satisfies(readLock(stamp), readLock(join(root, "package-lock.json")));
@@ -76,8 +76,8 @@ function readLock(path) {
 }
 
 /**
- * Whether what is installed is what the lock file wants. Contents and not times are compared: a
- * checkout changes times without changing anything else.
+ * Whether the installed packages are those of the lock file. It compares contents, because a
+ * checkout changes the times of files.
  * @param {Lock} installed
  * @param {Lock} wanted
  * @returns {boolean}
@@ -92,8 +92,8 @@ export function satisfies(installed, wanted) {
 }
 
 function build() {
-  // `tsc -b` knows what is stale and needs a tenth of a second to find that nothing is, so it
-  // always runs; only a first build takes long enough to be announced.
+  // `tsc -b` needs a tenth of a second if all is up to date, so it always runs. Only a first build
+  // takes long enough for a message.
   if (!existsSync(join(root, "packages", "agent", "dist"))) say("Building ...");
   const compiler = join(root, "node_modules", "typescript", "bin", "tsc");
   for (const step of [
@@ -106,7 +106,7 @@ function build() {
 }
 
 /**
- * Runs a step quietly, keeping what it says for the case that it fails.
+ * Runs a step quietly, and prints its output if it fails.
  * @param {string} command
  * @param {string[]} args
  */
@@ -131,7 +131,7 @@ function npm() {
 
 /** @param {string} text */
 function say(text) {
-  // On stderr, so that `npm start --silent -- … > file` holds the program's output alone.
+  // On stderr, so that `npm start --silent -- … > file` writes only the program's output.
   process.stderr.write(`${text}\n`);
 }
 

@@ -1,14 +1,16 @@
 /**
- * Makes what the packages publish, `dist/`, of what the compiler has made, `build/`.
+ * Bundles `build/`, the output of the compiler, into `dist/`, which the packages publish.
  *
- *     packages/hearsay/dist   a file for each subpath and what they share, for `import` and for `require`; declarations
+ *     packages/hearsay/dist   a file for each subpath and shared ones, for `import` and for `require`; declarations
  *     packages/lab/dist       index.js, a file for what each command needs, and the modules that its threads load
  *     packages/agent/dist     hearsay.js, and the same: everything inside but @hearsay/lab; page/ has the dashboard
+ *     packages/adapters/dist  a file for each subpath, for `import` and for `require`; declarations
  *
- * A package whose `dist/` is newer than its sources is left alone. `npm run build` runs this after the compiler;
- * `node scripts/bundle.mjs library` makes the library alone.
+ * A package whose `dist/` is newer than its sources is skipped. `npm run build` runs this after the
+ * compiler; `node scripts/bundle.mjs library` only makes the library.
  * @module
  */
+import { bundleAdapters } from "./bundle/adapters.mjs";
 import { bundleAgent } from "./bundle/agent.mjs";
 import { bundleLab } from "./bundle/lab.mjs";
 import { bundleLibrary } from "./bundle/library.mjs";
@@ -18,5 +20,6 @@ await bundleLibrary();
 if (process.argv[2] !== "library") {
   await bundleLab();
   await bundleAgent();
+  await bundleAdapters();
   await bundlePages();
 }

@@ -1,5 +1,6 @@
 /**
- * Runs a program in our place: it gets our terminal and decides about signals, we pass on its end.
+ * Runs a program in place of this one: it gets the terminal and handles signals, and its exit
+ * status is passed on.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -11,8 +12,8 @@ import { constants } from "node:os";
  */
 export function runChild(args, cwd) {
   const child = spawn(process.execPath, args, { cwd, stdio: "inherit" });
-  // On a terminal Ctrl-C reaches the child by itself; we only must not die before it, and passing
-  // it on would make one Ctrl-C look like two, which means "now" to most programs.
+  // On a terminal, Ctrl-C reaches the child directly. Passing it on would make it look like two,
+  // which most programs understand as "now". This process only must not end before its child.
   process.on("SIGINT", () => process.stdin.isTTY || child.kill("SIGINT"));
   process.on("SIGTERM", () => child.kill("SIGTERM"));
   process.on("SIGHUP", () => child.kill("SIGHUP"));

@@ -1,7 +1,7 @@
 /**
  * Prints `N passed, N failed` (and `, N skipped`) as the very last line of a test run, for people
- * who look at the end of a log and for the CI script that adds such lines up. Above it stand the
- * slowest test files, so that a quick file that has become slow is noticed.
+ * who look at the end of a log and for the CI script that adds such lines up. Above it are the names of
+ * the tests that failed, and the slowest test files, so that a quick file that has become slow is noticed.
  *
  * A file that cannot be imported, a hook that throws and an error nobody caught each count as one
  * failure: a run that lost its tests must never look green.
@@ -13,22 +13,29 @@
  * @typedef {{ passed: number, failed: number, skipped: number }} Tally
  */
 
-/** A file that takes less is never listed as slow. */
+/** Files that take less are not listed as slow. */
 const SLOW_MS = 5000;
 const MOST_LISTED = 5;
+/** At the end of a log, where the details of more would push the first out of sight. */
+export const MAX_NAMED_FAILURES = 20;
 
 export default class SummaryReporter {
   /** @type {Tally | undefined} */
   #last;
   /** @type {string[]} */
   #slowest = [];
+  /** @type {string[]} */
+  #failures = [];
 
   onInit() {
-    // Other reporters and vitest itself may still print after `onTestRunEnd`; nothing prints after
-    // exit. A run that never ended (a crash, a signal) is a failed one.
+    // Other reporters and vitest itself may still print after `onTestRunEnd`, but nothing prints
+    // after exit. A run that never ended (a crash, a signal) has failed.
     process.once("exit", () => {
       if (this.#slowest.length > 0) {
         process.stdout.write(`Slowest test files:\n  ${this.#slowest.join("\n  ")}\n`);
+      }
+      for (const name of this.#failures.slice(0, MAX_NAMED_FAILURES)) {
+        process.stdout.write(`FAILED  ${name}\n`);
       }
       process.stdout.write(`${line(this.#last ?? { passed: 0, failed: 1, skipped: 0 })}\n`);
     });
@@ -41,6 +48,7 @@ export default class SummaryReporter {
   onTestRunEnd(modules, unhandled) {
     this.#last = tally(modules, unhandled);
     this.#slowest = slowest(modules);
+    this.#failures = failures(modules, unhandled);
   }
 }
 
@@ -52,23 +60,55 @@ export function line({ passed, failed, skipped }) {
   return `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ""}`;
 }
 
+/** @typedef {Pick<TestModule, "errors" | "children" | "relativeModuleId">} Tested */
+
 /**
- * @param {readonly Pick<TestModule, "errors" | "children">[]} modules
+ * @param {readonly Tested[]} modules
  * @param {readonly unknown[]} unhandled
  * @returns {Tally}
  */
 export function tally(modules, unhandled) {
-  const counts = { passed: 0, failed: unhandled.length, skipped: 0 };
+  const counts = { passed: 0, failed: failures(modules, unhandled).length, skipped: 0 };
   for (const module of modules) {
-    counts.failed += module.errors().length;
-    for (const suite of module.children.allSuites()) counts.failed += suite.errors().length;
     for (const test of module.children.allTests()) {
       const { state } = test.result();
-      // `pending` is a test that was collected and never ran to an end.
-      counts[state === "pending" ? "failed" : state] += 1;
+      if (state === "passed" || state === "skipped") counts[state] += 1;
     }
   }
   return counts;
+}
+
+/**
+ * A name for each failure.
+ * @param {readonly Tested[]} modules
+ * @param {readonly unknown[]} unhandled
+ * @returns {string[]}
+ */
+export function failures(modules, unhandled) {
+  const names = unhandled.map((error) => `an error that no test caught: ${firstLine(error)}`);
+  for (const module of modules) {
+    const file = module.relativeModuleId;
+    for (const error of module.errors()) names.push(`${file}: ${firstLine(error)}`);
+    for (const suite of module.children.allSuites()) {
+      for (const error of suite.errors())
+        names.push(`${file} > ${suite.fullName}: ${firstLine(error)}`);
+    }
+    for (const test of module.children.allTests()) {
+      const { state, errors: [error] = [] } = test.result();
+      const why = error === undefined ? "" : `: ${firstLine(error)}`;
+      // `pending` is a test that never ended.
+      if (state === "pending") names.push(`${file} > ${test.fullName}: did not end`);
+      if (state === "failed") names.push(`${file} > ${test.fullName}${why}`);
+    }
+  }
+  return names;
+}
+
+/** @param {unknown} error What vitest reports of one, or any other value. */
+function firstLine(error) {
+  const message =
+    typeof error === "object" && error !== null && "message" in error ? error.message : error;
+  return String(message).split("\n", 1)[0];
 }
 
 /**

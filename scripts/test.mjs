@@ -1,7 +1,7 @@
 /**
- * `npm test -- <args>`: from a fresh clone to a test run. Arguments go to vitest.
+ * `npm test -- <args>` prepares a fresh clone and runs tests. Arguments go to vitest.
  *
- * Without a file or a project among them only the quick tests run. The modes `quick` and `slow` are
+ * Without a file or a project in them, only the quick tests run. The modes `quick` and `slow` are
  * those of `vitest.config.ts`; `npm run test:slow` and `npm run test:all` name theirs.
  * @module
  */

@@ -15,7 +15,7 @@ cluster.world.run(10_000);
 console.log(cluster.world.events.filter(({ event }) => event.type === "join").length, "joins");
 `;
 
-/** Vite leaves packages out of a server's bundle unless it is told to take them in. */
+/** By default, Vite does not include packages in a server's bundle. */
 const VITE_CONFIG = `export default ({ isSsrBuild }) => ({
   ssr: { noExternal: true },
   build: { rollupOptions: { input: isSsrBuild ? "server.mjs" : "page.mjs", output: { entryFileNames: "main.mjs" } } },

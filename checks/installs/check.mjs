@@ -14,6 +14,7 @@ import { checkCommand } from "./command.mjs";
 import { checkGit } from "./git.mjs";
 import { checkJest } from "./jest.mjs";
 import { checkManagers } from "./managers.mjs";
+import { checkNext } from "./next.mjs";
 import { checkNodes } from "./nodes.mjs";
 import { checkPaths } from "./paths.mjs";
 import { checkTypeScript } from "./typescript.mjs";
@@ -21,6 +22,7 @@ import { checkVitest } from "./vitest.mjs";
 
 /** The longest first, as two run at a time. */
 const parts = {
+  next: checkNext,
   typescript: checkTypeScript,
   git: checkGit,
   bundlers: checkBundlers,
@@ -44,7 +46,8 @@ const work = mkdtempSync(join(tmpdir(), "hearsay-installs-"));
 try {
   const library = await pack("packages/hearsay", work, assertions);
   const agent = await pack("packages/agent", work, assertions);
-  if (library !== null && agent !== null) {
+  const adapters = await pack("packages/adapters", work, assertions);
+  if (library !== null && agent !== null && adapters !== null) {
     const { size } = statSync(library.tarball);
     assertions.that(size < MAX_PACKED_BYTES, "the library packs below 900 KB", `${size} bytes`);
     await each(Object.entries(parts), 2, async ([part, check]) => {
@@ -53,7 +56,7 @@ try {
       const folder = join(work, part);
       mkdirSync(folder);
       try {
-        await check({ folder, library, agent }, assertions);
+        await check({ folder, library, agent, adapters }, assertions);
       } catch (error) {
         assertions.that(false, `the check of ${part} runs to its end`, String(error));
       }

@@ -4,7 +4,7 @@
  * @module
  */
 
-/** An async function `meet`, which returns what the second member has heard: `hello`. */
+/** An async function `meet`, which returns what the second member has received: `hello`. */
 const MEET = `
 async function meet() {
   const key = new Uint8Array(32).fill(7);

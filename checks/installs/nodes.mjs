@@ -6,11 +6,11 @@ import { join } from "node:path";
 import { IMPORTED, PRINT, REQUIRED } from "./meeting.mjs";
 import { Project } from "./project.mjs";
 
-/** The oldest that is allowed, the first that can require a module, and the newest of each later line. */
-const VERSIONS = ["20.0.0", "20.19.0", "22.23.0", "24.21.0"];
+/** Of conda-forge's builds: the oldest that is allowed, the first that can require a module, and a new one of each later line. */
+const VERSIONS = ["20.1.0", "20.19.3", "22.22.3", "24.16.0"];
 
 /** From this version on, programs may mix `import` and `require`. */
-const MIXES = "20.19.0";
+const MIXES = "20.19.3";
 const MIXED = `const { createNode } = require("hearsay");
 import("hearsay").then((module) => console.log(module.createNode === createNode));
 `;
@@ -21,21 +21,19 @@ import("hearsay").then((module) => console.log(module.createNode === createNode)
  */
 export async function checkNodes({ folder, library }, assertions) {
   const project = new Project(folder, assertions);
-  const build = `node-${process.platform}-${process.arch}`;
-  const packages = VERSIONS.map((version) => `node-${version}@npm:${build}@${version}`);
-  const flags = ["--no-audit", "--no-fund", "--prefer-offline", "--force"];
-  const outcome = await project.run(["npm", "install", ...flags, library.tarball, ...packages]);
-  if (outcome.code !== 0) {
-    process.stdout.write(
-      `nodes: npm has no Node ${VERSIONS.join(", ")} for this machine; not checked\n`,
-    );
-    return;
-  }
+  await project.install([library.tarball]);
   project.write("import.mjs", IMPORTED + PRINT);
   project.write("require.cjs", REQUIRED + PRINT);
   project.write("mixed.cjs", MIXED);
   for (const version of VERSIONS) {
-    const node = join(folder, "node_modules", `node-${version}`, "bin", "node");
+    const prefix = join(folder, `node-${version}`);
+    const create = ["create", "--yes", "--prefix", prefix, "--channel", "conda-forge"];
+    const outcome = await project.run(["micromamba", ...create, `nodejs=${version}`]);
+    if (outcome.code !== 0) {
+      process.stdout.write(`nodes: micromamba cannot install Node ${version}; not checked\n`);
+      continue;
+    }
+    const node = join(prefix, "bin", "node");
     for (const file of ["import.mjs", "require.cjs"]) {
       await project.runs(`Node ${version} runs ${file}`, [node, file], /^hello$/mu);
     }

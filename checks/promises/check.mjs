@@ -14,6 +14,7 @@ import { checkCommands } from "./commands.mjs";
 import { checkExports } from "./exports.mjs";
 import { checkHttp } from "./http.mjs";
 import { checkPrograms } from "./programs.mjs";
+import { checkRecordings } from "./recordings.mjs";
 import { checkStored } from "./stored.mjs";
 
 /** The longest first, as two run at a time. */
@@ -27,9 +28,10 @@ const parts = {
 };
 
 const chosen = process.argv.slice(2);
-const unknown = chosen.filter((part) => !(part in parts));
+const names = [...Object.keys(parts), "recordings"];
+const unknown = chosen.filter((part) => !names.includes(part));
 if (unknown.length > 0) {
-  throw new Error(`no part ${unknown.join(", ")}; there are ${Object.keys(parts).join(", ")}`);
+  throw new Error(`no part ${unknown.join(", ")}; there are ${names.join(", ")}`);
 }
 const assertions = new Assertions();
 const work = mkdtempSync(join(tmpdir(), "hearsay-promises-"));
@@ -51,6 +53,11 @@ try {
       const seconds = Math.round((performance.now() - started) / 1000);
       process.stdout.write(`${part} of ${name}: ${seconds} s\n`);
     });
+  }
+  if (chosen.length === 0 || chosen.includes("recordings")) {
+    const own = join(today.folder, "recordings");
+    mkdirSync(own);
+    await checkRecordings(today, own, assertions);
   }
 } finally {
   rmSync(work, { recursive: true, force: true });

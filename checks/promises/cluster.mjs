@@ -1,8 +1,8 @@
 /**
- * Promise: agents of the baseline and of today are members of one cluster, with and without encryption, and a cluster is upgraded
- * agent by agent without losing what it shares.
+ * Promise: agents of the baseline and of today are members of one cluster, with and without
+ * encryption, and a cluster is upgraded agent by agent without losing shared data.
  *
- * Every step waits until something holds and never for a time.
+ * Every step waits for a condition, never for a fixed time.
  * @module
  */
 import { join } from "node:path";
@@ -31,14 +31,14 @@ export async function checkCluster(comparison, assertions) {
   const tell = async (where, story) => {
     try {
       await story(async (claim, agents, holds) => {
-        // What an agent has not heard of yet is an error to ask for.
+        // An agent that does not have the value yet answers with an error.
         const ask = (/** @type {Agent} */ agent) => holds(agent).catch(() => false);
         const hold = async () => (await Promise.all(agents.map(ask))).every(Boolean);
         await until(claim, hold, BOUND_MS);
         assertions.that(true, `${where}: ${claim}`);
       });
     } catch (error) {
-      // The rest of the story builds on what did not happen.
+      // Later steps need this one.
       assertions.that(false, where, String(error));
     }
   };

@@ -1,6 +1,6 @@
 /**
- * Writes down what a commit offers its users, as a baseline that later commits are held to. README.md beside this file tells how
- * to run it.
+ * Writes what a commit offers its users into a baseline, with which later commits are compared.
+ * README.md in this folder explains how to run it.
  * @module
  */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync } from "node:fs";

@@ -6,9 +6,9 @@
 import { cpSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { describe, run } from "../programs.mjs";
 import { startAgent } from "./agent.mjs";
 import { commandOf, copyPrograms, readJson, runProgram } from "./baseline.mjs";
+import { checkRecording } from "./recordings.mjs";
 
 /** @typedef {import("./baseline.mjs").Assertions} Assertions */
 
@@ -76,37 +76,6 @@ async function checkAgent(name, today, cwd, content, assertions) {
   } finally {
     await agent.end("SIGTERM");
   }
-}
-
-/**
- * A recording is shown whole. While the version of the format is the same, the same machine also does the same again.
- * @param {string} name
- * @param {string} command
- * @param {string} cwd
- * @param {string} file
- * @param {Assertions} assertions
- */
-async function checkRecording(name, command, cwd, file, assertions) {
-  const written = readFileSync(join(cwd, file), "utf8");
-  const inputs = written.split('"record":"input"').length - 1;
-  const args = [command, "replay", file, "--json"];
-  const outcome = await run(process.execPath, args, { cwd, timeoutMs: 60_000 });
-  const shown = outcome.stdout.split("\n").filter((line) => line.includes('"input":{'));
-  const isWhole = outcome.code !== null && outcome.code <= 1 && shown.length === inputs;
-  assertions.that(
-    isWhole,
-    `\`hearsay replay\` shows the whole ${file} of ${name}`,
-    `${shown.length} of ${inputs} inputs; ${describe({ ...outcome, stdout: "" })}`,
-  );
-  const { version, kind } = JSON.parse(written.slice(9, written.indexOf("\n")));
-  const { version: today } = await runProgram(cwd, "recording-version.mjs", []);
-  if (!isWhole || kind !== "node" || version !== today) return;
-  const different = shown.find((line) => line.includes('"difference":{'));
-  assertions.that(
-    outcome.code === 0,
-    `a node runs ${file} of ${name} again and does the same`,
-    `the first difference: ${different ?? "none"}`,
-  );
 }
 
 /**

@@ -56,7 +56,7 @@ const configuration = {
 /**
  * @param {Project} project Where the baseline's packages are installed.
  * @param {string} checkout The commit, for its scenario files.
- * @param {string} folder Where the files go, beside `content.json`, which tells what is in them.
+ * @param {string} folder Where the files go. `content.json` there lists their content.
  */
 export async function writeStored(project, checkout, folder) {
   copyPrograms(project.folder);
@@ -88,7 +88,7 @@ export async function writeStored(project, checkout, folder) {
  * @param {Project} project
  * @param {string} folder
  */
-async function record(project, folder) {
+export async function record(project, folder) {
   const [first, second] = [17, 34].map((byte) => Buffer.alloc(32, byte).toString("base64"));
   const files = ["--keyring", "keyring.json", "--record", "node.recording"];
   const a = await startAgent(project, "a", ["--encrypt", `${first}`, ...files], folder);

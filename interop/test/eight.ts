@@ -1,12 +1,12 @@
 /**
- * Eight members in namespaces of their own: agents of Serf and nodes of ours, and what one does to them.
+ * Eight members in namespaces of their own, Serf agents and hearsay nodes, and the faults that
+ * tests cause.
  *
  *     serf-1 … serf-4      10.77.0.1 … 4   ┐
  *     ours-1 … ours-4      10.77.0.5 … 8   ├─ one bridge, whose rules are the faults
  *     ghosts               10.77.0.9       ┘
  *
- * A cluster of eight agents of Serf is the same with another list of kinds: what it shows is what a mixed one is
- * compared with.
+ * Another list of kinds makes a cluster of eight Serf agents, with which a mixed one is compared.
  */
 import { randomBytes } from "node:crypto";
 import { spawn } from "node:child_process";
@@ -38,9 +38,9 @@ export const SERF_ALONE: readonly Kind[] = MIXED.map(() => "serf");
 const GHOSTS = fileURLToPath(new URL("ghosts.mjs", import.meta.url));
 const PORT = 7946;
 const TOLD_MS = 250;
-/** The system's, in a second. */
+/** CPU ticks of the system in a second. */
 const TICKS = 100;
-/** Last parts of addresses that members move to, in turn. */
+/** Last parts of the addresses to which members move, in turn. */
 const MOVED_FROM = 100;
 const MOVED_TO = 250;
 
@@ -49,9 +49,9 @@ export class Eight {
   readonly #kinds: readonly Kind[];
   #key = newKey();
   #members: Running[] = [];
-  /** Complaints of agents that have been killed. */
+  /** Warnings and errors of agents that have been killed. */
   readonly #complaints: string[] = [];
-  /** Deaths that those have told who have been killed. */
+  /** Deaths that killed members had reported. */
   readonly #deathsBefore: Record<Kind, number> = { serf: 0, ours: 0 };
   #ghosts: ChildProcess | undefined;
   #moved = 0;
@@ -61,7 +61,7 @@ export class Eight {
     this.#network = new Namespaces(kinds.length + 1);
   }
 
-  /** Starts all of them under one key; each joins the first. */
+  /** Starts all members with one key; each joins the first. */
   static async start(kinds: readonly Kind[]): Promise<Eight> {
     const eight = new Eight(kinds);
     try {
@@ -77,12 +77,12 @@ export class Eight {
     return this.#members.map(({ name }) => name);
   }
 
-  /** The places of one kind. */
+  /** The places of the members of one kind. */
   places(kind: Kind): number[] {
     return [...this.#kinds.keys()].filter((i) => this.#kinds[i] === kind);
   }
 
-  /** Whom the member at a place sees alive. */
+  /** The members that the member at a place sees alive. */
   async alive(place: number): Promise<string[]> {
     const member = this.#member(place);
     if (member instanceof TellingProcess) return (await member.look()).about.split(" ");
@@ -93,7 +93,9 @@ export class Eight {
       .toSorted();
   }
 
-  /** Waits until those at `places` see each other and nobody else alive; returns the ms it took. */
+  /**
+   * Waits until those at `places` see each other alive, and no others. Returns the ms that it took.
+   */
   agreed(boundMs: number, places: readonly number[] = [...this.#kinds.keys()]): Promise<number> {
     const names = places
       .map((place) => this.#member(place).name)
@@ -109,7 +111,9 @@ export class Eight {
     this.#member(place).kill(signal);
   }
 
-  /** Starts a member again that has ended, where it was; it joins who is at another place. */
+  /**
+   * Restarts a member that has ended, at its old address. It joins the member at another place.
+   */
   async restart(place: number, seed = 0): Promise<void> {
     const before = this.#member(place);
     if (before instanceof SerfAgent) this.#complaints.push(...before.complaints);
@@ -117,7 +121,7 @@ export class Eight {
     this.#members[place] = await this.#start(place, seed);
   }
 
-  /** The same at another address. */
+  /** Like `restart`, but at another address. */
   async restartElsewhere(place: number): Promise<void> {
     const last = MOVED_FROM + (++this.#moved % (MOVED_TO - MOVED_FROM));
     this.#network.move(place, `10.77.0.${last}`);
@@ -128,7 +132,7 @@ export class Eight {
     await this.#member(place).leave();
   }
 
-  /** Nothing passes between those at `places` and the others. */
+  /** Drops everything between those at `places` and the others. */
   partition(places: readonly number[]): void {
     const side = (some: readonly number[]) =>
       `{ ${some.map((i) => this.#network.address(i)).join(", ")} }`;
@@ -139,7 +143,9 @@ export class Eight {
     );
   }
 
-  /** So many of a hundred packets are lost, each for itself: streams have to repeat theirs. */
+  /**
+   * Drops this share of packets, in per cent, each by chance. Streams have to send theirs again.
+   */
   lose(percent: number): void {
     this.#network.rules(`numgen random mod 100 < ${percent} counter drop`);
   }
@@ -148,10 +154,7 @@ export class Eight {
     this.#network.rules();
   }
 
-  /**
-   * Members that do nothing but answer, announced to all: who gossips to them gossips to nobody. Gone when the cluster
-   * ends.
-   */
+  /** Announces members that only answer pings and pass nothing on. They end with the cluster. */
   async inject(count: number): Promise<void> {
     const place = this.#kinds.length;
     const tell = [...this.#kinds.keys()].map((i) => this.#seed(i));
@@ -163,8 +166,8 @@ export class Eight {
   }
 
   /**
-   * Everybody has another key afterwards, in three rounds as an operator makes them. Each agent is told itself: Serf tells
-   * them by gossip, which ours do not pass on and which may miss one.
+   * Changes the key of all members in three rounds, as an operator does. Each agent gets every
+   * command directly, because Serf's own way, by gossip, may miss one.
    */
   async rotate(): Promise<void> {
     const next = newKey();
@@ -176,13 +179,14 @@ export class Eight {
         return undefined;
       });
       await Promise.all(changed);
-      // Ours are told through a pipe and do not answer: the next round must not overtake this one.
+      // hearsay nodes get the command through a pipe and do not answer, so the next round must
+      // wait.
       await sleep(TOLD_MS);
     }
     this.#key = next;
   }
 
-  /** Deaths that the members of each kind have told so far, those of earlier runs included. */
+  /** Deaths that the members of each kind have reported so far, also before restarts. */
   deaths(): Record<Kind, number> {
     const sums = { ...this.#deathsBefore };
     for (const [place, kind] of this.#kinds.entries())
@@ -190,7 +194,7 @@ export class Eight {
     return sums;
   }
 
-  /** What Serf's operators are warned of, without what differs from run to run. */
+  /** Warnings in the logs of Serf agents, without the parts that differ from run to run. */
   complaints(): Set<string> {
     const agents = this.#members.filter((member) => member instanceof SerfAgent);
     const lines = [...this.#complaints, ...agents.flatMap(({ complaints }) => complaints)];
@@ -198,8 +202,8 @@ export class Eight {
   }
 
   /**
-   * What ours have not been able to open, by reason: nothing, unless a key is missing somewhere. A stream whose sender was
-   * killed in the middle is merely short.
+   * What hearsay nodes could not decrypt, by reason. It is empty unless a key is missing somewhere.
+   * If a sender was killed while it wrote a stream, that stream is only truncated.
    */
   async unopened(): Promise<string[]> {
     const drops: string[] = [];
@@ -213,7 +217,7 @@ export class Eight {
     return drops;
   }
 
-  /** Resident memory of each member, and its CPU since its start, as the system counts. */
+  /** Memory of each member, and its CPU time since its start, as the system reports them. */
   costs(): { name: string; rssMiB: number; cpuPercent: number }[] {
     const [uptime = "0"] = readFileSync("/proc/uptime", "utf8").split(" ");
     return this.#members.map(({ name, pid }) => {

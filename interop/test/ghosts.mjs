@@ -1,5 +1,5 @@
-// Members that are nothing but an answer to pings: as many as one likes, in one process. What they are told to, they
-// announce to the whole cluster; what they hear of others does not concern them.
+// Any number of members in one process that only answer pings. They announce themselves to the
+// cluster when asked, and ignore everything else.
 //
 //     node ghosts.mjs '{"host":"10.77.0.9","count":300,"key":"…","tell":["10.77.0.1:7946"]}'
 import { createSocket } from "node:dgram";
@@ -19,7 +19,7 @@ import { nodeAead, PooledNonces } from "hearsay/node";
 
 const { host, count, key, tell } = JSON.parse(process.argv[2] ?? "");
 const FIRST_PORT = 9000;
-/** Of an alive that is told at once: what fits into a packet. */
+/** The number of alive messages that fit into a packet. */
 const TOLD_TOGETHER = 8;
 
 const sealing = {

@@ -1,4 +1,4 @@
-/** The built `hearsay` command as a process, anywhere: what it prints is kept. */
+/** Runs the built `hearsay` command as a process, and keeps its output and log. */
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { fileURLToPath } from "node:url";
@@ -8,7 +8,8 @@ const PROGRAM = fileURLToPath(new URL("../../packages/agent/bin/hearsay.js", imp
 
 export class HearsayCommand {
   stdout = "";
-  /** What it ended with, once it has. */
+  stderr = "";
+  /** The exit status, when it has ended. */
   status: number | undefined;
   readonly #child: ChildProcess;
 
@@ -20,10 +21,19 @@ export class HearsayCommand {
     const [program, ...all] = within(process.execPath, ...engine, PROGRAM, ...line);
     this.#child = spawn(program, all, {
       env: { ...process.env, NO_COLOR: "1" },
-      stdio: ["ignore", "pipe", "inherit"],
+      stdio: ["ignore", "pipe", "pipe"],
     });
-    this.#child.once("close", (status) => (this.status = status ?? 1));
+    this.#child.once("close", (status) => {
+      this.status = status ?? 1;
+      // Not where a test has ended it by a signal.
+      if (status !== null && status !== 0) process.stderr.write(this.stderr);
+    });
+    this.#child.stderr?.on("data", (chunk: Buffer) => (this.stderr += chunk.toString()));
     this.#child.stdout?.on("data", (chunk: Buffer) => (this.stdout += chunk.toString()));
+  }
+
+  get pid(): number {
+    return this.#child.pid as number;
   }
 
   kill(signal: NodeJS.Signals = "SIGKILL"): void {

@@ -1,4 +1,4 @@
-/** Nodes of ours in this process and Serf agents as processes, all ended together. */
+/** hearsay nodes in this process and Serf agents in their own, which all end together. */
 import { createNode } from "hearsay";
 import type { HearsayNode, NodeOptions } from "hearsay";
 import { SerfAgent } from "./serf.ts";
@@ -32,7 +32,7 @@ export class MixedCluster {
   }
 }
 
-/** `name status` of all whom an agent or a node of ours knows, those lately gone included. */
+/** `name status` of all members that an agent or a node knows, including those that are gone. */
 export async function listed(member: SerfAgent | HearsayNode): Promise<string[]> {
   if (member instanceof SerfAgent) {
     return (await member.members()).map(({ name, status }) => `${name} ${status}`).toSorted();

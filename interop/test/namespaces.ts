@@ -31,14 +31,14 @@ interface Namespace {
 export class Namespaces {
   readonly #prefix = `hearsay-${process.pid}-${randomBytes(3).toString("hex")}`;
   readonly #hub = `${this.#prefix}-hub`;
-  /** Names that are there because of us, in the order in which they were made. */
+  /** Names of everything that was created, in this order. */
   readonly #made: string[] = [];
   readonly #spaces: Namespace[] = [];
   readonly #atExit = (): void => this.remove();
 
-  /** `count` namespaces that hear each other. What was made is removed again if not all can be. */
+  /** Creates `count` namespaces that reach each other. If one fails, all are removed again. */
   constructor(count: number) {
-    // A test that is cut off does not come to its `finally`.
+    // An interrupted test does not reach its `finally`.
     process.once("exit", this.#atExit);
     try {
       this.#add(this.#hub);
@@ -52,20 +52,24 @@ export class Namespaces {
     }
   }
 
-  /** The address inside namespace `at`, the first being 0. */
+  /** The address inside namespace `at`, from 0. */
   address(at: number): string {
     return this.#space(at).address;
   }
 
-  /** The command line that runs another inside namespace `at`. The child is the program itself, so signals reach it. */
+  /**
+   * The command line that runs another one inside namespace `at`. The child is the program itself,
+   * so signals reach it.
+   */
   within(at: number): Within {
     const { name } = this.#space(at);
     return (...line) => ["ip", "netns", "exec", name, ...line];
   }
 
   /**
-   * What the bridge does with what passes it, in nftables' words, one statement a line, first match first; in the
-   * place of all rules before. None lets everything through. Counters start at 0.
+   * Sets the rules for packets on the bridge, as nftables statements, one in each line; the first
+   * match counts. They replace all earlier ones. Without rules everything passes. Counters start at
+   * 0.
    *
    *     ip protocol udp counter drop                                      no packets, but streams
    *     ip saddr 10.77.0.1 ip daddr 10.77.0.2 counter drop                one way of a partition
@@ -86,14 +90,16 @@ export class Namespaces {
     run(this.#nft("-f", "-"), script.join("\n"));
   }
 
-  /** Packets that have met a rule with the word `counter`, all such rules together. */
+  /** The number of packets that matched a rule with the word `counter`. */
   counted(): number {
     const listed = run(this.#nft("list", "table", "bridge", "faults"));
     const counters = listed.matchAll(/counter packets (?<packets>\d+)/gu);
     return [...counters].reduce((sum, { groups }) => sum + Number(groups?.["packets"]), 0);
   }
 
-  /** Gives namespace `at` another address, of 10.77.0.0/24, in the place of its own: what runs inside is cut off. */
+  /**
+   * Gives namespace `at` another address of 10.77.0.0/24. What runs inside loses its connections.
+   */
   move(at: number, address: string): void {
     const { name } = this.#space(at);
     run(["ip", "-netns", name, "address", "flush", "dev", "eth0"]);
@@ -101,7 +107,10 @@ export class Namespaces {
     this.#spaces[at] = { name, address };
   }
 
-  /** Takes away what was made, and nothing else. Processes inside should have ended; what is left is told. */
+  /**
+   * Removes only what was made here. Processes inside should have ended; the error names those that
+   * have not.
+   */
   remove(): void {
     process.off("exit", this.#atExit);
     for (const name of this.#made.splice(0).toReversed()) {
@@ -111,7 +120,7 @@ export class Namespaces {
     this.#spaces.length = 0;
   }
 
-  /** Makes namespace `at` and its cable to the bridge. */
+  /** Creates namespace `at` and its cable to the bridge. */
   #plug(at: number): void {
     const [name, address, port] = [`${this.#prefix}-${at + 1}`, `10.77.0.${at + 1}`, `to${at + 1}`];
     this.#add(name);
@@ -139,7 +148,7 @@ export class Namespaces {
   }
 }
 
-/** What a program has printed, once it has succeeded. */
+/** The output of a program that has succeeded. */
 function run([program, ...more]: readonly string[], input = ""): string {
   const { status, stdout, stderr, error } = spawnSync(program as string, more, {
     input,
@@ -150,7 +159,10 @@ function run([program, ...more]: readonly string[], input = ""): string {
   throw new Error(`${[program, ...more].join(" ")}: ${why}`);
 }
 
-/** Why tests in namespaces cannot run here, or `undefined`: found out by making some, with every kind of rule. */
+/**
+ * Why tests in namespaces cannot run here, or `undefined`. It tries to create some, with every kind
+ * of rule.
+ */
 export const missingNamespaces: string | undefined = whyMissing();
 
 function whyMissing(): string | undefined {

@@ -1,6 +1,4 @@
-/**
- * A page of a real browser that imports the built library, as a user's page without a bundler does.
- */
+/** A page in a real browser that imports the built library without a bundler. */
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { Server } from "node:http";
@@ -12,7 +10,7 @@ import { openChromium } from "./chromium.ts";
 const library = fileURLToPath(new URL("../../packages/hearsay/dist/", import.meta.url));
 const here = fileURLToPath(new URL("./", import.meta.url));
 
-/** Rooms that a page may import; `hearsay/node` is the one that it may not. */
+/** Subpaths that a page may import: all but `hearsay/node`. */
 const ROOMS = ["kernel", "codec", "membership", "messaging", "overlay", "broadcast", "sim"];
 
 export class BrowserPage {
@@ -54,7 +52,9 @@ export class BrowserPage {
   }
 }
 
-/** `/library/…` is the library, `/test/…` what lies beside this file; nothing else is there. */
+/**
+ * Serves the library at `/library/…` and the files beside this one at `/test/…`, and nothing else.
+ */
 async function fileOf(url: string): Promise<Buffer> {
   const [, room, path] = /^\/(library|test)\/((?:[\w-]+\/)*[\w-]+\.m?js)$/.exec(url) ?? [];
   if (path === undefined) throw new Error(`no such file: ${url}`);

@@ -3,8 +3,8 @@
  */
 import { execFile, spawn, spawnSync } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
-import { createServer } from "node:net";
 import { promisify } from "node:util";
+import { freePort } from "./free-port.ts";
 import { until } from "./until.ts";
 import type { Within } from "./within.ts";
 
@@ -59,6 +59,14 @@ export class SerfAgent {
     return SerfAgent.#startAt({ name, address, rpc }, HERE, [...tagFlags, ...more]);
   }
 
+  /** With a folder of configuration files, and ports that were chosen before. */
+  static startFrom(
+    config: string,
+    place: { readonly name: string; readonly address: string; readonly rpc: string },
+  ): Promise<SerfAgent> {
+    return SerfAgent.#startAt(place, HERE, [`-config-dir=${config}`]);
+  }
+
   /** The same inside a namespace, where all ports are free. */
   static startWithin(
     name: string,
@@ -84,11 +92,12 @@ export class SerfAgent {
     const [program, ...line] = within("serf", "agent", ...flags, ...more);
     const process = spawn(program, line, { stdio: ["ignore", "pipe", "pipe"] });
     const agent = new SerfAgent(place, process, within);
-    await until(`${name} answers`, 10_000, async () => (await agent.members()).length > 0);
+    const silence = (): string => `${name} answers\n${agent.log}`;
+    await until(silence, 10_000, async () => (await agent.members()).length > 0);
     return agent;
   }
 
-  /** Where `serf` reaches the agent. */
+  /** The address at which `serf` reaches the agent. */
   get rpc(): string {
     return this.#rpc;
   }
@@ -101,12 +110,12 @@ export class SerfAgent {
     return this.#log;
   }
 
-  /** Lines that an operator would be alarmed by. */
+  /** Lines of the log that would alarm an operator. */
   get complaints(): string[] {
     return this.#log.split("\n").filter((line) => /\[(ERR|WARN)\]|panic/.test(line));
   }
 
-  /** As `serf members` tells. */
+  /** As `serf members` prints them. */
   async members(): Promise<SerfMember[]> {
     const { stdout } = await this.#ask("members", "-format=json");
     return (JSON.parse(stdout) as { members: SerfMember[] }).members;
@@ -129,7 +138,10 @@ export class SerfAgent {
     await this.#ask("tags", "-delete", key);
   }
 
-  /** `serf keys`. Its complaint that a member gave no answer is no failure: members need not be Serf's. */
+  /**
+   * `serf keys`. An error because a member did not answer is ignored: members need not be Serf
+   * agents.
+   */
   async keys(command: "-install" | "-use" | "-remove", key: string): Promise<void> {
     const told = this.#ask("keys", `${command}=${key}`);
     await told.catch((error: { stdout?: string; stderr?: string }) => {
@@ -141,6 +153,11 @@ export class SerfAgent {
   /** `serf event`, which members may not combine with others. */
   async event(name: string, payload = ""): Promise<void> {
     await this.#ask("event", "-coalesce=false", name, payload);
+  }
+
+  /** `serf event`, of which members may keep the latest only. */
+  async coalescedEvent(name: string, payload = ""): Promise<void> {
+    await this.#ask("event", name, payload);
   }
 
   /** Names of user events that the agent has delivered, in order. */
@@ -168,23 +185,9 @@ export class SerfAgent {
     await this.#ask("leave");
   }
 
-  /** A command of `serf`, where the agent is. */
+  /** Runs a command of `serf` where the agent is. */
   #ask(command: string, ...more: readonly string[]): Promise<{ stdout: string; stderr: string }> {
     const [program, ...line] = this.#within("serf", command, `-rpc-addr=${this.#rpc}`, ...more);
     return run(program, line);
   }
-}
-
-/** A port that was free a moment ago, for TCP and very likely for UDP. */
-export function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.once("error", reject);
-    server.listen(0, "127.0.0.1", () => {
-      const address = server.address();
-      server.close(() =>
-        resolve(typeof address === "object" && address !== null ? address.port : 0),
-      );
-    });
-  });
 }

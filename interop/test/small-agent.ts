@@ -1,6 +1,4 @@
-/**
- * An agent in a few lines: the real page with members at the test's word, as many as no test could start.
- */
+/** Serves the real dashboard with any number of invented members. */
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { Server, ServerResponse } from "node:http";

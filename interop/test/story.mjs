@@ -1,16 +1,17 @@
 /**
- * A story of the simulator with everything in it that an engine could do in its own way, told as text. Plain
- * JavaScript: Node and a page import the same file.
+ * A scenario of the simulator with everything that engines could do differently, printed as text.
+ * Node and a page import the same file, so it is plain JavaScript.
  */
 import { Plumtree } from "hearsay/broadcast";
 import { HyParView } from "hearsay/overlay";
 import { Cluster, Crowd, scenario } from "hearsay/sim";
 
 /**
- * Every event of a cluster that loses packets, is cut in two, and whose members die, are paused and come back.
+ * Every event of a cluster that loses packets, is cut in two, and whose members crash, pause and
+ * return.
  * @param {"bytes" | "objects"} wire
  * @param {number} seed
- * @returns {string} one line for each event, and what was counted
+ * @returns {string} one line for each event, and the counters
  */
 export function clusterStory(wire, seed) {
   const network = { latencyMs: [1, 40], loss: 0.1 };
@@ -35,10 +36,10 @@ export function clusterStory(wire, seed) {
 }
 
 /**
- * A cluster in the worst of weather: latencies of all distributions, and every fault of links, clocks and datagrams.
+ * A cluster with latencies of all distributions, and every fault of links, clocks and datagrams.
  * @param {"bytes" | "objects"} wire
  * @param {number} seed
- * @returns {string} the story, and each event to the last bit of its time
+ * @returns {string} each event with all bits of its time
  */
 export function stormStory(wire, seed) {
   const { text, cluster } = scenario()
@@ -66,7 +67,7 @@ export function stormStory(wire, seed) {
 }
 
 /**
- * Who delivers what and when in a crowd with HyParView and Plumtree, some of which die.
+ * The deliveries in a crowd with HyParView and Plumtree, in which some nodes crash.
  * @param {number} seed
  * @returns {string}
  */

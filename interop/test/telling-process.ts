@@ -1,4 +1,7 @@
-/** A hearsay node in a process of its own that tells its events, and who it sees when it is asked. */
+/**
+ * A hearsay node in its own process, which reports its events, and on request the members that it
+ * sees.
+ */
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
@@ -26,14 +29,17 @@ process.stdin.on("data", (data) => {
 });
 `;
 
-/** One line of a node: an event, its address, or whom it sees alive. */
+/** One line of a node: an event, its address, or the members that it sees alive. */
 export interface Told {
   readonly type: string;
   readonly about: string;
-  /** Of an event about a member: the type of its reason, and whose word that is, if it is another's. */
+  /**
+   * For an event about a member: the type of its reason, and the member that accused it, if another
+   * one did.
+   */
   readonly reason?: string;
   readonly by?: string;
-  /** Of an answer. */
+  /** For an answer. */
   readonly drops?: Readonly<Record<string, number>>;
   readonly envelopeDrops?: Readonly<Record<string, number>>;
 }
@@ -50,7 +56,7 @@ export interface TellingOptions {
 
 export class TellingProcess {
   readonly name: string;
-  /** All that it has told. */
+  /** All lines so far. */
   readonly told: Told[] = [];
   readonly #child: ChildProcess;
 
@@ -71,7 +77,10 @@ export class TellingProcess {
     return this.told.find(({ type }) => type === "started")?.about;
   }
 
-  /** Whom it sees alive now, and what it has counted; rejects if it does not answer, being stopped. */
+  /**
+   * The members that it sees alive now, and its counters. Rejects if it does not answer because it
+   * is stopped.
+   */
   async look(): Promise<Told> {
     const since = this.told.length;
     const answer = (): Told | undefined =>
@@ -86,12 +95,12 @@ export class TellingProcess {
     this.#child.stdin?.write(`${change} ${key}\n`);
   }
 
-  /** Says goodbye and ends. */
+  /** Leaves the cluster and ends. */
   leave(): void {
     this.#child.stdin?.write("leave\n");
   }
 
-  /** What it has told since line `since` of suspicions and deaths, its own and others'. */
+  /** Suspicions and deaths since line `since`, reported by itself and by others. */
   accusations(since = 0): Told[] {
     return this.told.slice(since).filter(({ type }) => ["suspect", "fail"].includes(type));
   }

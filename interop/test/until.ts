@@ -1,6 +1,9 @@
-/** Asks until the answer is yes; says what it waited for when it never is. Returns the ms it took. */
+/**
+ * Waits until a condition holds, and returns the ms that it took. The error says what it waited
+ * for: a function can say what there is instead.
+ */
 export async function until(
-  what: string,
+  what: string | (() => string),
   boundMs: number,
   holds: () => boolean | Promise<boolean>,
 ): Promise<number> {
@@ -8,7 +11,7 @@ export async function until(
   for (;;) {
     if (await Promise.resolve(holds()).catch(() => false)) return performance.now() - startedAt;
     if (performance.now() - startedAt > boundMs)
-      throw new Error(`not within ${boundMs} ms: ${what}`);
+      throw new Error(`not within ${boundMs} ms: ${typeof what === "string" ? what : what()}`);
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }

@@ -1,7 +1,7 @@
 /**
- * What agents of Serf complain of among their own kind under faults, as `npm run soak` has told: time-outs, refused
- * connections, and refutations. A connection that is reset is not among it, but for a state that nobody takes any more,
- * its reader having been killed, or too slow on a busy machine.
+ * What Serf agents log about each other under faults, as `npm run soak` has shown: time-outs,
+ * refused connections, and refutations. A reset connection is only usual if the reader of a state
+ * was killed, or too slow on a busy machine.
  */
 const USUAL = [
   /Was able to connect to NAME but other probes failed/u,
@@ -15,7 +15,10 @@ const USUAL = [
   /Serf shutdown detected/u,
 ];
 
-/** Whether a cluster of Serf alone would show this line, too; `Eight.complaints` has taken names and numbers out of it. */
+/**
+ * Whether a cluster of only Serf agents would log this line, too. `Eight.complaints` has removed
+ * names and numbers.
+ */
 export function isUsual(line: string): boolean {
   return USUAL.some((usual) => usual.test(line));
 }

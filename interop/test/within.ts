@@ -1,4 +1,4 @@
-/** Makes of a command line the one to spawn, for example inside a namespace. */
+/** Changes a command line, for example to run it inside a namespace. */
 export type Within = (...line: CommandLine) => CommandLine;
 
 export type CommandLine = [program: string, ...more: string[]];

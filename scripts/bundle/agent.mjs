@@ -5,31 +5,48 @@
 import { bundleProgram } from "./program.mjs";
 
 /**
- * What pino loads, and an agent has no use for: it writes its log itself, with no thread and no file of pino's. With it a
- * dozen of Node's own modules stay away.
- * @type {Readonly<Record<string, string>>}
+ * Modules that packages load but a command does not need, with their replacements. pino writes its
+ * log through the agent, without a thread or a file of its own, and commander starts no programs.
+ * This avoids a dozen of Node's own modules.
+ * @type {Readonly<Record<string, Readonly<Record<string, string>>>>}
  */
 const UNUSED = {
-  "./transport": "module.exports = undefined",
-  "./lib/transport": "module.exports = undefined",
-  "sonic-boom": "module.exports = class {}",
-  worker_threads: "exports.isMainThread = true",
+  pino: {
+    "./transport": "module.exports = undefined",
+    "./lib/transport": "module.exports = undefined",
+    "sonic-boom": "module.exports = class {}",
+    worker_threads: "exports.isMainThread = true",
+  },
+  commander: { "node:child_process": "" },
 };
 const PREFIX = "\0unused:";
 const withoutUnused = {
   name: "without-unused",
   /** @type {(id: string, importer: string | undefined) => string | undefined} */
-  resolveId: (id, importer) =>
-    id in UNUSED && /[\\/]pino[\\/]/u.test(importer ?? "") ? PREFIX + id : undefined,
+  resolveId: (id, importer = "") => {
+    const user = Object.keys(UNUSED).find((name) => importer.split(/[\\/]/u).includes(name)) ?? "";
+    return UNUSED[user]?.[id] === undefined ? undefined : `${PREFIX}${user} ${id}`;
+  },
   /** @type {(id: string) => string | undefined} */
-  load: (id) => (id.startsWith(PREFIX) ? UNUSED[id.slice(PREFIX.length)] : undefined),
+  load: (id) => {
+    if (!id.startsWith(PREFIX)) return undefined;
+    const [user = "", module = ""] = id.slice(PREFIX.length).split(" ");
+    return UNUSED[user]?.[module];
+  },
 };
 
-export async function bundleAgent() {
+/**
+ * A benchmark makes an agent that lacks something.
+ * @param {{ dist?: string, plugins?: import("rolldown").Plugin[] }} [changes]
+ */
+export async function bundleAgent({ plugins = [], ...changes } = {}) {
   await bundleProgram({
+    ...changes,
     folder: "packages/agent",
+    // Node needs 10 ms to prepare for its first ES module, and more for each file.
+    format: "cjs",
     entries: { hearsay: "bin.js", reaper: "demo/reaper.js" },
-    plugins: [withoutUnused],
+    plugins: [withoutUnused, ...plugins],
     // Each file costs a command as much time as some 20 KB of code.
     groups: [
       { name: "program", test: /agent.build.cli\.js$/u },

@@ -1,15 +1,18 @@
 /**
- * Makes one tree of type declarations for `import` and `require`.
+ * Makes one file of type declarations for `import` and `require`.
  *
- *     dist/types/entry/NAME.d.ts    CommonJS for TypeScript, so that both kinds of modules may import it
- *     dist/{,cjs/}NAME.d.ts         `export *` from there, beside the JavaScript that it describes
+ *     dist/types/hearsay.d.ts       everything that the exports refer to, and nothing else
+ *     dist/types/entry/NAME.d.ts    the exports of a subpath, from there
+ *     dist/{,cjs/}NAME.d.ts         `export *` from that, beside the JavaScript that it describes
  *
- * A class with `#private` members is only compatible with itself: with a tree for each of the two, a node that one
- * module imports could not be passed to another that requires the library.
+ * A class with `#private` members is only compatible with itself. With a declaration for each
+ * format, a node that one module imports could not be passed to another that requires the library.
+ * `dist/types` is CommonJS for TypeScript, so that both kinds of modules may import it.
  * @module
  */
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, join, posix } from "node:path";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { DeclarationTree } from "./declaration-tree.mjs";
 
 /**
  * @param {string} from The folder of the compiler's declarations.
@@ -17,29 +20,35 @@ import { dirname, join, posix } from "node:path";
  * @param {readonly string[]} names The library's subpaths.
  */
 export function writeDeclarations(from, dist, names) {
-  const written = new Set(names.map((name) => `entry/${name}.d.ts`));
-  // A set grows while it is walked.
-  for (const file of written) {
-    const text = readFileSync(join(from, file), "utf8").replaceAll(IMPORTED, (_, path) => {
-      written.add(posix.join(posix.dirname(file), `${path}.d.ts`));
-      return `"${path}.js"`;
-    });
-    write(join(dist, "types", file), file.startsWith("entry/") ? LIBRARIES + text : text);
-  }
-  write(join(dist, "types", "package.json"), '{ "type": "commonjs" }\n');
-  for (const name of names) {
+  const tree = new DeclarationTree(from);
+  const subpaths = names.map((name) => ({ name, exported: tree.exportsOf(`entry/${name}.d.ts`) }));
+  const all = subpaths.flatMap(({ exported }) => [...exported.values()]);
+  for (const { declaration } of all) tree.need(declaration);
+  const named = tree.nameAll(all.map(({ declaration }) => declaration));
+  write(join(dist, "types/hearsay.d.ts"), `${LIBRARIES}${tree.print(named)}`);
+  for (const { name, exported } of subpaths) {
+    /** @type {{ values: string[], types: string[] }} */
+    const lists = { values: [], types: [] };
+    for (const [as, { declaration, isType, comment }] of exported) {
+      const original = named.get(declaration) ?? declaration.name;
+      const note = comment === "" ? "" : `\n${comment}\n`;
+      const text = `${note}${original === as ? as : `${original} as ${as}`}`;
+      (isType ? lists.types : lists.values).push(text);
+    }
+    const text = `${LIBRARIES}export { ${lists.values.join(", ")} } from "../hearsay.js";
+export type { ${lists.types.join(", ")} } from "../hearsay.js";
+`;
+    write(join(dist, "types/entry", `${name}.d.ts`), text);
     write(join(dist, `${name}.d.ts`), `export * from "./types/entry/${name}.js";\n`);
     write(join(dist, "cjs", `${name}.d.ts`), `export * from "../types/entry/${name}.js";\n`);
   }
+  write(join(dist, "types/package.json"), '{ "type": "commonjs" }\n');
 }
 
 /** The parts of the language that the declarations speak of, for programs whose `target` is older. */
 const LIBRARIES = ["es2020", "esnext.disposable"]
   .map((name) => `/// <reference lib="${name}" />\n`)
   .join("");
-
-/** Older compilers do not find a declaration by the name of its source. */
-const IMPORTED = /"(?<path>\.{1,2}\/[\w./-]+)\.ts"/gu;
 
 /**
  * @param {string} file

@@ -1,5 +1,5 @@
 /**
- * Whether a bundle has to be made again.
+ * Checks whether a bundle is up to date.
  * @module
  */
 import { readdirSync, statSync } from "node:fs";
@@ -9,7 +9,7 @@ import { root } from "../bootstrap.mjs";
 const here = join(root, "scripts", "bundle");
 
 /**
- * Whether all outputs are newer than everything that they were made of. The scripts of this folder count too.
+ * Whether all outputs are newer than their inputs, which include the scripts of this folder.
  * @param {readonly string[]} outputs
  * @param {readonly string[]} inputs
  */

@@ -4,11 +4,12 @@
  *     dist/NAME.js           for `import`; NAME is a file of src/entry
  *     dist/cjs/NAME.js       for `require`
  *     dist/{,cjs/}shared/    what the subpaths are made of, so that each class exists once
- *     dist/types/            the declarations (declarations.mjs)
+ *     dist/types/            declarations (declarations.mjs)
  *     dist/NAME/index.js     the place of NAME.js in earlier versions, which pages load by its path
  *
- * An `import` of several hundred modules takes ten times as long as one of a few files. In modules, names and lines stay
- * as they are in the sources, because a stack trace from production must be readable without a source map.
+ * An `import` of several hundred modules takes ten times as long as one of a few files, and a third of the rest goes with
+ * spaces and long local names. A stack trace must be readable without a source map, so classes, functions and methods keep
+ * their names.
  * @module
  */
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
@@ -17,6 +18,7 @@ import { rolldown } from "rolldown";
 import { root } from "../bootstrap.mjs";
 import { writeDeclarations } from "./declarations.mjs";
 import { isFresh } from "./freshness.mjs";
+import { minified } from "./minified.mjs";
 
 const library = join(root, "packages", "hearsay");
 const built = join(library, "build");
@@ -51,18 +53,22 @@ export async function bundleLibrary() {
     ["esm", dist],
     ["cjs", join(dist, "cjs")],
   ])) {
-    await build.write({
+    const { output } = await build.generate({
       format,
-      dir: folder,
       entryFileNames: "[name].js",
       chunkFileNames: "shared/[name].js",
       codeSplitting: { groups },
+      minifyInternalExports: true,
       comments: { legal: false, jsdoc: false, annotation: true },
       // The engine stores a source in two bytes a character as soon as one is beyond Latin-1.
       charset: "ascii",
-      // Only Node below 20.19 and some test runners load these: they need not be readable, and the package stays small.
-      minify: format === "cjs" && { compress: false, mangle: { keepNames: true } },
     });
+    mkdirSync(join(folder, "shared"), { recursive: true });
+    for (const part of output) {
+      if (part.type !== "chunk") throw new Error(`${part.fileName}: expected only code`);
+      const code = await minified(part.fileName, part.code, format === "esm");
+      writeFileSync(join(folder, part.fileName), code);
+    }
   }
   await build.close();
   writeDeclarations(built, dist, names);

@@ -7,6 +7,7 @@
  * @module
  */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
 import { rolldown } from "rolldown";
 import { root } from "../bootstrap.mjs";
@@ -14,6 +15,8 @@ import { isFresh } from "./freshness.mjs";
 import { compilerStamps, libraryModules } from "./library.mjs";
 
 const sources = join(root, "packages/pages/src");
+/** The laboratory's scenarios of crowds, which the playground runs too. */
+const crowds = join(root, "packages/lab/build/crowds/index.js");
 
 export async function bundlePages() {
   await bundlePage("dashboard", join(root, "packages/agent/dist/page"));
@@ -37,7 +40,7 @@ async function bundlePage(name, to, workers = []) {
   if (
     isFresh(
       outputs.map((file) => join(to, file)),
-      [...files, ...compilerStamps],
+      [...files, ...compilerStamps, join(root, "packages/lab/build/src.tsbuildinfo")],
     )
   )
     return;
@@ -46,8 +49,15 @@ async function bundlePage(name, to, workers = []) {
     writeFileSync(join(to, script.to), await bundleScript(join(sources, name, script.from)));
   }
   const read = (/** @type {string} */ path) => readFileSync(join(sources, path), "utf8");
-  writeFileSync(join(to, `${name}.css`), read("parts/parts.css") + read(`${name}/${name}.css`));
+  const styles = [plotStyle(), read("parts/parts.css"), read(`${name}/${name}.css`)];
+  writeFileSync(join(to, `${name}.css`), styles.join("\n"));
   writeFileSync(join(to, "index.html"), read(`${name}/index.html`));
+}
+
+/** The style sheet of uPlot, which draws the plots. */
+function plotStyle() {
+  const { resolve } = createRequire(join(sources, "parts"));
+  return readFileSync(resolve("uplot/dist/uPlot.min.css"), "utf8");
 }
 
 /** @param {string} input */
@@ -57,7 +67,7 @@ async function bundleScript(input) {
     platform: "browser",
     // Only what must not be left in: the check below finds it.
     external: /^node:/u,
-    resolve: { alias: libraryModules() },
+    resolve: { alias: { ...libraryModules(), "@hearsay/lab/crowds": crowds } },
     transform: { jsx: { runtime: "automatic", importSource: "preact" } },
     tsconfig: false,
     logLevel: "warn",

@@ -14,14 +14,17 @@ import { compilerStamps, libraryModules } from "./library.mjs";
  * @typedef {object} Program
  * @property {string} folder
  * @property {Readonly<Record<string, string>>} entries What is started or imported, by file name: the module in `build/`.
+ * @property {string} [dist] Where to, if not into the package's `dist/`.
  * @property {import("rolldown").Plugin[]} [plugins]
+ * @property {"esm" | "cjs"} [format]
  * @property {import("rolldown").CodeSplittingGroup[]} [groups] Modules that are loaded together, with what they import.
  */
 
 /** @param {Program} program */
-export async function bundleProgram({ folder, entries, plugins = [], groups = [] }) {
+export async function bundleProgram(program) {
+  const { folder, entries, format = "esm", plugins = [], groups = [] } = program;
   const built = join(root, folder, "build");
-  const dist = join(root, folder, "dist");
+  const { dist = join(root, folder, "dist") } = program;
   const outputs = Object.keys(entries).map((name) => join(dist, `${name}.js`));
   const inputs = [
     join(built, "src.tsbuildinfo"),
@@ -48,8 +51,8 @@ export async function bundleProgram({ folder, entries, plugins = [], groups = []
     logLevel: "warn",
   });
   const { output } = await build.generate({
-    format: "esm",
-    // The log tells of errors by the names of their classes.
+    format,
+    // The log names errors by their classes.
     minify: {
       compress: { keepNames: { class: true, function: false } },
       mangle: { keepNames: { class: true, function: false } },
@@ -74,6 +77,7 @@ export async function bundleProgram({ folder, entries, plugins = [], groups = []
     }
     writeFileSync(join(dist, part.fileName), part.code);
   }
+  if (format === "cjs") writeFileSync(join(dist, "package.json"), '{ "type": "commonjs" }\n');
 }
 
 /**

@@ -1,0 +1,77 @@
+/**
+ * Promise: recordings of every version since 8 are shown whole. `recordings/<version>-<commit>/` has a node's and a world's,
+ * written by the last commit that had the version.
+ * @module
+ */
+import { cpSync, mkdirSync, readFileSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { describe, each, run } from "../programs.mjs";
+import { commandOf, copyPrograms, runProgram } from "./baseline.mjs";
+
+/** @typedef {import("./baseline.mjs").Assertions} Assertions */
+/** @typedef {import("./baseline.mjs").Project} Project */
+
+export const recordingsFolder = fileURLToPath(new URL("recordings", import.meta.url));
+export const RECORDINGS = ["node.recording", "world.recording"];
+
+/** The version that the baseline c5a98ea has, whose own recordings are among its files. */
+const BASELINE_VERSION = 8;
+
+/**
+ * @param {Project} today
+ * @param {string} work An empty folder in `today`.
+ * @param {Assertions} assertions
+ */
+export async function checkRecordings(today, work, assertions) {
+  copyPrograms(work);
+  const { version } = await runProgram(work, "recording-version.mjs", []);
+  const samples = readdirSync(recordingsFolder);
+  for (let old = BASELINE_VERSION + 1; old < version; old++) {
+    assertions.that(
+      samples.some((name) => name.startsWith(`${old}-`)),
+      `there are recordings of version ${old}`,
+      "README.md beside this check tells how to write them",
+    );
+  }
+  await each(samples, 2, async (name) => {
+    const folder = join(work, name);
+    mkdirSync(folder);
+    cpSync(join(recordingsFolder, name), folder, { recursive: true });
+    copyPrograms(folder);
+    for (const file of RECORDINGS) {
+      await checkRecording(`version ${name}`, commandOf(today), folder, file, assertions);
+    }
+  });
+}
+
+/**
+ * A recording is shown whole. While the version of the format is the same, the same machine also does the same again.
+ * @param {string} name
+ * @param {string} command
+ * @param {string} cwd
+ * @param {string} file
+ * @param {Assertions} assertions
+ */
+export async function checkRecording(name, command, cwd, file, assertions) {
+  const written = readFileSync(join(cwd, file), "utf8");
+  const inputs = written.split('"record":"input"').length - 1;
+  const args = [command, "replay", file, "--json"];
+  const outcome = await run(process.execPath, args, { cwd, timeoutMs: 60_000 });
+  const shown = outcome.stdout.split("\n").filter((line) => line.includes('"input":{'));
+  const isWhole = outcome.code !== null && outcome.code <= 1 && shown.length === inputs;
+  assertions.that(
+    isWhole,
+    `\`hearsay replay\` shows the whole ${file} of ${name}`,
+    `${shown.length} of ${inputs} inputs; ${describe({ ...outcome, stdout: "" })}`,
+  );
+  const { version, kind } = JSON.parse(written.slice(9, written.indexOf("\n")));
+  const { version: today } = await runProgram(cwd, "recording-version.mjs", []);
+  if (!isWhole || kind !== "node" || version !== today) return;
+  const different = shown.find((line) => line.includes('"difference":{'));
+  assertions.that(
+    outcome.code === 0,
+    `a node runs ${file} of ${name} again and does the same`,
+    `the first difference: ${different ?? "none"}`,
+  );
+}

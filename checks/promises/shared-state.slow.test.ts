@@ -1,0 +1,101 @@
+/**
+ * Proves that the checkers of `hearsay sim trials` find the faults that shared maps, counters and
+ * state had in commit c5a98ea. Its nodes run in today's simulator.
+ */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { runTrial } from "hearsay/sim";
+import type { MakeNode } from "hearsay/sim";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { sharedState } from "../../packages/lab/src/sim/shared-state.ts";
+import type { SharedStateCheck } from "../../packages/lab/src/sim/shared-state.ts";
+import { baselinesFolder, installOld } from "./baseline.mjs";
+
+const folder = mkdtempSync(join(tmpdir(), "hearsay-earlier-"));
+let makeNode: MakeNode;
+
+beforeAll(async () => {
+  await installOld(join(baselinesFolder, "c5a98ea"), folder);
+  const file = join(folder, "node_modules", "hearsay", "dist", "runtime", "index.js");
+  const { HearsayNode, resolveNodeOptions } = await import(pathToFileURL(file).href);
+  makeNode = (options, ports) => new HearsayNode(resolveNodeOptions(options), ports);
+}, 60_000);
+
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+interface Fault {
+  readonly fault: string;
+  readonly check: SharedStateCheck;
+  /** Chooses the load. */
+  readonly seed: number;
+  readonly faults: string;
+  readonly message: RegExp;
+}
+
+const REDEPLOYED = "run 3s\nrestart n1\n".repeat(8);
+
+const FAULTS: readonly Fault[] = [
+  {
+    fault: "a write of a node whose clock is an hour back was acknowledged and then lost",
+    check: "maps",
+    seed: 1,
+    faults: "cluster n1..n2 seed=1\nrun 5s\nclock n1 -1h\nrestart n1\nrun 10s\ncalm",
+    message: /has lost write \d+ of key/u,
+  },
+  {
+    fault: "after many processes, what new ones added did not reach all nodes",
+    check: "counters",
+    seed: 3,
+    faults: `cluster n1..n3 seed=3\n${REDEPLOYED}calm`,
+    message: /not within 1m/u,
+  },
+  {
+    fault: "keys of the state that had expired took the room of others",
+    check: "state",
+    seed: 3,
+    faults: "cluster n1..n3 seed=3\ncalm",
+    message: /not within 1m/u,
+  },
+  {
+    fault: "a newcomer was ready without the large values",
+    check: "newcomer",
+    seed: 1,
+    faults: "cluster n1..n3 seed=1\ncalm",
+    message: /a newcomer is ready with \d+ of \d+ keys/u,
+  },
+  {
+    fault: "a damaged bit cost all that followed in a snapshot",
+    check: "powerCut",
+    seed: 4,
+    faults: "cluster n1..n3 seed=4\ncalm",
+    message: /not within 1m/u,
+  },
+];
+
+test.each(FAULTS)("$check: $fault", { timeout: 600_000 }, async (fault) => {
+  const { check, seed, faults, message } = fault;
+  const before = await runTrial({ ...sharedState(seed, [check]), makeNode }, faults);
+  expect(String(before.error)).toMatch(message);
+  const today = await runTrial(sharedState(seed, [check]), faults);
+  expect(today.error).toBeUndefined();
+});
+
+test("old and new nodes share maps and counters", { timeout: 600_000 }, async () => {
+  const faults = `
+    cluster n1..n4 seed=3
+    run 2s
+    partition n1 n2 | n3 n4
+    run 5s
+    repair
+    run 5s
+    restart n1
+    restart n2
+    calm`;
+  const mixed: MakeNode = (options, ports) => {
+    return ["n1", "n3"].includes(options.name) ? makeNode(options, ports) : undefined;
+  };
+  const trial = { ...sharedState(3, ["maps", "counters"]), makeNode: mixed };
+  expect((await runTrial(trial, faults)).error).toBeUndefined();
+});

@@ -1,0 +1,39 @@
+/**
+ * Lets a commit write the recordings by which later commits prove that they still show its version of the format. README.md
+ * beside this file tells when and how.
+ * @module
+ */
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { describe, run } from "../programs.mjs";
+import { commandOf, copyPrograms, runProgram } from "./baseline.mjs";
+import { RECORDINGS, recordingsFolder } from "./recordings.mjs";
+import { record } from "./write-stored.mjs";
+
+const STORY = "cluster a b c preset=local seed=3\nrun 1s\nkill b\nrun 10s\n";
+
+const [checkout, commit] = process.argv.slice(2);
+if (checkout === undefined || commit === undefined) {
+  throw new Error("usage: node write-recordings.mjs CHECKOUT COMMIT");
+}
+/** A checkout has its packages among its modules, as a project that installed them. */
+const project = { folder: resolve(checkout), manifests: [] };
+const work = mkdtempSync(join(project.folder, "recordings-"));
+try {
+  await record(project, work);
+  writeFileSync(join(work, "story.scenario"), STORY);
+  const args = ["sim", "run", "story.scenario", "--trace", "world.recording"];
+  const traced = await run(process.execPath, [commandOf(project), ...args], {
+    cwd: work,
+    timeoutMs: 60_000,
+  });
+  if (traced.code !== 0) throw new Error(describe(traced));
+  copyPrograms(work);
+  const { version } = await runProgram(work, "recording-version.mjs", []);
+  const folder = join(recordingsFolder, `${version}-${commit}`);
+  mkdirSync(folder, { recursive: true });
+  for (const file of RECORDINGS) cpSync(join(work, file), join(folder, file));
+  process.stdout.write(`${folder}: written\n`);
+} finally {
+  rmSync(work, { recursive: true });
+}

@@ -1,0 +1,117 @@
+/**
+ * Event handlers of `serf agent` and of `hearsay agent` in one cluster: the same runs, in the same order, with the same environment and
+ * standard input.
+ */
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { freePort } from "./test/free-port.ts";
+import { HearsayCommand } from "./test/hearsay-command.ts";
+import { missingSerf, SerfAgent } from "./test/serf.ts";
+import { until } from "./test/until.ts";
+
+if (missingSerf !== undefined) console.warn(`interop with Serf ${missingSerf}`);
+
+/** Both hold changes of members for up to three seconds. */
+const TOLD_MS = 20_000;
+
+describe.skipIf(missingSerf !== undefined)("event handlers", () => {
+  const folder = mkdtempSync(join(tmpdir(), "hearsay-handlers-"));
+  const agents: { kill(signal: "SIGKILL"): void }[] = [];
+  let theirs: SerfAgent;
+  let other: SerfAgent;
+
+  /** Writes down one run: variables, then standard input. */
+  const handler = (name: string): string[] => {
+    const report = `(env | grep ^SERF_ | grep -v LTIME | sort; cat; echo .) >> ${folder}/${name}`;
+    const answer = "query:load=echo $SERF_SELF_ROLE $SERF_TAG_DATA_CENTER; cat; echo warned >&2";
+    return [report, answer, "query:fails=echo no; exit 1", "query:quiet=true"];
+  };
+
+  /** The runs that an agent has written down, without what differs between any two agents. */
+  const runs = (name: string): string[] => {
+    const text = existsSync(join(folder, name)) ? readFileSync(join(folder, name), "utf8") : "";
+    const own = text.replaceAll(/SERF_SELF_NAME=.*/gu, "SELF").replaceAll(/hs=[a-z]+,?/gu, "");
+    // Go takes tags in any order.
+    const sorted = own.replaceAll(/[^\t\n]*$/gmu, (cell) => cell.split(",").toSorted().join());
+    return sorted.split(/^\.$/mu).map((run) => run.trim());
+  };
+
+  /** Both have written down as many runs, and the same. */
+  const areSame = async (what: string, words: string): Promise<void> => {
+    await until(`both handlers have ${words}`, TOLD_MS, () => {
+      return ["theirs", "ours"].every((name) => runs(name).some((run) => run.includes(words)));
+    });
+    await sleep(500);
+    expect(runs("ours"), what).toEqual(runs("theirs"));
+  };
+
+  beforeAll(async () => {
+    const tags = { role: "web", "data-center": "east" };
+    const flags = (name: string): string[] => handler(name).map((one) => `-event-handler=${one}`);
+    other = await SerfAgent.start("other", {}, "-profile=lan");
+    agents.push(other);
+    const [bind, rpc] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
+    const own = ["-node=ours", `-bind=${bind}`, `-rpc-addr=${rpc}`, "-profile=lan"];
+    const given = Object.entries(tags).map(([tag, value]) => `-tag=${tag}=${value}`);
+    const line = ["agent", ...own, ...given, ...flags("ours"), "--http=127.0.0.1:0"];
+    const ours = new HearsayCommand((...words) => words, ...line);
+    agents.push(ours);
+    theirs = await SerfAgent.start("theirs", tags, "-profile=lan", ...flags("theirs"));
+    agents.push(theirs);
+    await until("ours runs", 20_000, () => ours.stdout.includes(bind));
+    // In one go, so both hear of the same members at the same time.
+    await sleep(4000);
+    await Promise.all([theirs.join(other.address), theirs.join(bind)]);
+    await until("all know all", TOLD_MS, async () => (await other.members()).length === 3);
+    await sleep(4000);
+    for (const name of ["theirs", "ours"]) rmSync(join(folder, name));
+  }, 60_000);
+
+  afterAll(() => {
+    for (const agent of agents) agent.kill("SIGKILL");
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  test("events reach them in order, with text that a shell would carry out", async () => {
+    // One by one: gossip may bring the later one first.
+    await other.event("first", "no line end");
+    await areSame("an event", "SERF_USER_EVENT=first");
+    await other.event("$(id) `id`", "a\tb\n");
+    await areSame("another event", "SERF_USER_EVENT=$(id) `id`");
+    await other.event("empty");
+    await areSame("an event without payload", "SERF_USER_EVENT=empty");
+  });
+
+  test("of events that may be combined, the latest", async () => {
+    for (const version of ["1", "2", "3"]) await other.coalescedEvent("deploy", version);
+    await areSame("combined events", "SERF_USER_EVENT=deploy");
+    expect(runs("ours").filter((run) => run.includes("deploy"))).toHaveLength(1);
+  });
+
+  test("answers have both outputs, and none comes from a handler that fails or is silent", async () => {
+    const answers = await other.query("load", "-timeout=3s");
+    expect(answers["ours"]).toBe("web east\nwarned\n");
+    expect(answers["ours"]).toBe(answers["theirs"]);
+    expect(await other.query("fails", "-timeout=2s")).toEqual({});
+    expect(await other.query("quiet", "-timeout=2s")).toEqual({});
+    await areSame("queries", "SERF_QUERY_NAME=quiet");
+  });
+
+  test("members join, change, fail, leave and are removed", { timeout: 120_000 }, async () => {
+    const third = await SerfAgent.start("third", { role: "a\tb" }, `-join=${other.address}`);
+    agents.push(third);
+    await areSame("a member joins", "SERF_EVENT=member-join");
+    await third.setTag("colour", "blue");
+    await areSame("a member changes", "SERF_EVENT=member-update");
+    await third.leave();
+    await areSame("a member leaves", "SERF_EVENT=member-leave");
+    const fourth = await SerfAgent.start("fourth", {}, `-join=${other.address}`);
+    agents.push(fourth);
+    await areSame("another joins", "fourth\t");
+    fourth.kill();
+    await areSame("a member fails", "SERF_EVENT=member-failed");
+  });
+});

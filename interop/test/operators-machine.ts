@@ -1,0 +1,236 @@
+/**
+ * An operator's machine: an agent of hearsay and one of Serf in one network namespace, each with a
+ * small disk. Each fault hits both.
+ */
+import { execFile } from "node:child_process";
+import { readFileSync, readlinkSync, rmSync, writeFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { promisify } from "node:util";
+import { HearsayCommand } from "./hearsay-command.ts";
+import type { Namespaces } from "./namespaces.ts";
+import { SerfAgent } from "./serf.ts";
+import { until } from "./until.ts";
+import type { Within } from "./within.ts";
+
+/**
+ * What an operator reads on one machine, in a few words. Of logs and findings, only those since the
+ * last call.
+ */
+export interface Sight {
+  readonly members: string;
+  readonly log: string;
+  readonly metrics: string;
+  readonly doctor: string;
+  readonly serfMembers: string;
+  readonly serfLog: string;
+}
+
+export interface StartOptions {
+  readonly name: string;
+  readonly join?: OperatorsMachine;
+  /** For both agents. */
+  readonly key?: string;
+}
+
+const SERF_PORT = 7947;
+const KEY = Buffer.alloc(32, 1).toString("base64");
+/** Room for one small snapshot. */
+const DISK = "size=256k";
+
+export class OperatorsMachine {
+  readonly #network: Namespaces;
+  readonly #at: number;
+  #agent: HearsayCommand | undefined;
+  #serf: SerfAgent | undefined;
+  /** How much of the logs was read, and the findings of that time. */
+  #read = { agent: 0, serf: 0, findings: new Set<string>() };
+  #findings = new Set<string>();
+
+  constructor(network: Namespaces, at: number) {
+    this.#network = network;
+    this.#at = at;
+  }
+
+  get address(): string {
+    return this.#network.address(this.#at);
+  }
+
+  async start(options: StartOptions): Promise<void> {
+    const agent = this.#startAgent(options);
+    await this.#startSerf(options);
+    await until(`${options.name} is up`, 10_000, () => agent.stdout.includes("is up at"));
+    this.#read = { agent: 0, serf: 0, findings: new Set() };
+  }
+
+  /** The same, but hearsay's agent gets a SIGHUP as soon as its program runs. */
+  async startAndReload(options: StartOptions): Promise<void> {
+    const { pid } = this.#startAgent(options);
+    await until("the agent catches SIGHUP", 10_000, () => {
+      const status = readFileSync(`/proc/${pid}/status`, "utf8");
+      const caught = /^SigCgt:\s*(?<mask>\w+)$/mu.exec(status)?.groups?.["mask"] ?? "0";
+      return (
+        readlinkSync(`/proc/${pid}/exe`) === process.execPath && (BigInt(`0x${caught}`) & 1n) === 1n
+      );
+    });
+    process.kill(pid, "SIGHUP");
+    await this.#startSerf(options);
+  }
+
+  /** The power fails. */
+  crash(): void {
+    this.#agent?.kill();
+    this.#serf?.kill();
+  }
+
+  /** As a service manager does. */
+  async stop(): Promise<void> {
+    const [agent, serf] = [this.#agent, this.#serf];
+    agent?.kill("SIGTERM");
+    serf?.kill("SIGTERM");
+    await until("the agent has ended", 15_000, () => agent?.status !== undefined);
+  }
+
+  async leave(): Promise<void> {
+    await this.#run("leave");
+    await this.#serf?.leave();
+  }
+
+  /** Fills the disks, or frees their room again. */
+  fillDisks(isFull = true): void {
+    for (const pid of [this.#agent?.pid, this.#serf?.pid]) {
+      // The disk as the process sees it.
+      const filler = resolve(`/proc/${pid}`, "root", "mnt", "filler");
+      if (!isFull) {
+        rmSync(filler);
+        continue;
+      }
+      try {
+        writeFileSync(filler, Buffer.alloc(1_000_000));
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
+      }
+    }
+  }
+
+  async writeMap(value: string): Promise<void> {
+    await this.#run("kv", "set", "flags", "words", value);
+  }
+
+  /** `b alive, c dead`, for the other members. */
+  async members(): Promise<string> {
+    const { members } = JSON.parse((await this.#run("members", "--json")).stdout) as {
+      members: { name: string; state: string; address: string }[];
+    };
+    return listed(members.map(({ name, state }) => `${name} ${state}`));
+  }
+
+  async serfMembers(): Promise<string> {
+    const members = (await this.#serf?.members()) ?? [];
+    return listed(members.map(({ name, status }) => `${name} ${status}`));
+  }
+
+  /** From now on, only later entries count as new. */
+  turnPage(): void {
+    this.#read = {
+      agent: linesOf(this.#agent?.stderr).length,
+      serf: linesOf(this.#serf?.log).length,
+      findings: this.#findings,
+    };
+  }
+
+  async look(): Promise<Sight> {
+    const members = await this.members();
+    const serfMembers = await this.serfMembers();
+    // Last, and so of a state that the members already show.
+    const doctor = await this.#run("doctor", "--json");
+    const { findings } = JSON.parse(doctor.stdout) as {
+      findings: { code: string; about: string[] }[];
+    };
+    return {
+      members,
+      log: this.#newLines(),
+      metrics: await this.#metrics(),
+      doctor: this.#newFindings(findings.map(({ code, about }) => `${code} ${about.join(" ")}`)),
+      serfMembers,
+      serfLog: this.#newSerfLines(),
+    };
+  }
+
+  #newFindings(findings: readonly string[]): string {
+    this.#findings = new Set(findings);
+    const fresh = findings.filter((finding) => !this.#read.findings.has(finding));
+    // With many processes on two cores, each has to wait.
+    return listed(fresh.filter((finding) => !finding.startsWith("loop-blocked")));
+  }
+
+  #startAgent(options: StartOptions): HearsayCommand {
+    this.#agent = new HearsayCommand(this.#onDisk, "agent", ...this.#flags(options));
+    return this.#agent;
+  }
+
+  async #startSerf({ name, join, key = KEY }: StartOptions): Promise<void> {
+    const seeds =
+      join === undefined ? [] : [`-retry-join=${join.address}:${SERF_PORT}`, "-retry-interval=1s"];
+    const place = { address: `${this.address}:${SERF_PORT}`, within: this.#onDisk };
+    const more = [`-encrypt=${key}`, "-snapshot=/mnt/serf", ...seeds];
+    this.#serf = await SerfAgent.startWithin(name, place, ...more);
+  }
+
+  #flags({ name, join, key = KEY }: StartOptions): string[] {
+    const place = ["--name", name, "--bind", `${this.address}:7946`, "--preset", "local"];
+    const seeds = join === undefined ? [] : ["--join", `${join.address}:7946`];
+    return [...place, ...seeds, "--encrypt", key, "--snapshots", "/mnt"];
+  }
+
+  /** The first words of each message, without reasons and cures. */
+  #newLines(): string {
+    const fresh = linesOf(this.#agent?.stderr).slice(this.#read.agent);
+    return listed(fresh.map((line) => firstWords((JSON.parse(line) as { msg: string }).msg)));
+  }
+
+  /** Only troubles that an operator should see: other lines depend on the moment. */
+  #newSerfLines(): string {
+    const fresh = linesOf(this.#serf?.log).slice(this.#read.serf);
+    const troubles = /Conflicting address for [\w-]+|No installed keys could decrypt/u;
+    return listed(fresh.flatMap((line) => troubles.exec(line)?.[0] ?? []));
+  }
+
+  async #metrics(): Promise<string> {
+    const ask = "fetch('http://127.0.0.1:7980/metrics').then((r) => r.text()).then(console.log)";
+    const [program, ...line] = this.#network.within(this.#at)(process.execPath, "-e", ask);
+    const { stdout } = await promisify(execFile)(program, line);
+    const told =
+      /^hearsay_(?:members\{state="(?<state>\w+)"\}|(?<failing>snapshots_failing)|envelope_drops_total\{reason="(?<reason>\w+)"\}) (?<value>\d+)$/gmu;
+    return listed(
+      Array.from(stdout.matchAll(told), ({ groups = {} }) => {
+        const { state, failing, reason, value } = groups;
+        if (value === "0") return "";
+        return state === undefined ? (failing ?? reason ?? "") : `${value} ${state}`;
+      }).filter((text) => text !== ""),
+    );
+  }
+
+  async #run(...line: string[]): Promise<HearsayCommand> {
+    const command = new HearsayCommand(this.#network.within(this.#at), ...line);
+    await until(`hearsay ${line.join(" ")} ends`, 60_000, () => command.status !== undefined);
+    return command;
+  }
+
+  readonly #onDisk: Within = (...line) => {
+    const mount = `mount -t tmpfs -o ${DISK} tmpfs /mnt && exec "$@"`;
+    return this.#network.within(this.#at)("unshare", "--mount", "sh", "-c", mount, "sh", ...line);
+  };
+}
+
+function linesOf(text = ""): string[] {
+  return text.split("\n").slice(0, -1);
+}
+
+/** Each once, in order. */
+function listed(texts: readonly string[]): string {
+  return [...new Set(texts)].toSorted().join(", ");
+}
+
+function firstWords(message: string): string {
+  return message.replace(/(?:: | \(|\. ).*/su, "");
+}
