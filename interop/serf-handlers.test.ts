@@ -6,7 +6,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { freePort } from "./test/free-port.ts";
 import { HearsayCommand } from "./test/hearsay-command.ts";
 import { missingSerf, SerfAgent } from "./test/serf.ts";
@@ -14,8 +14,8 @@ import { until } from "./test/until.ts";
 
 if (missingSerf !== undefined) console.warn(`interop with Serf ${missingSerf}`);
 
-/** Both hold changes of members for up to three seconds. */
-const TOLD_MS = 20_000;
+/** Both hold changes of members for up to three seconds. What gossip misses comes with a state exchange, every 30 s. */
+const TOLD_MS = 45_000;
 
 describe.skipIf(missingSerf !== undefined)("event handlers", () => {
   const folder = mkdtempSync(join(tmpdir(), "hearsay-handlers-"));
@@ -45,7 +45,8 @@ describe.skipIf(missingSerf !== undefined)("event handlers", () => {
       return ["theirs", "ours"].every((name) => runs(name).some((run) => run.includes(words)));
     });
     await sleep(500);
-    expect(runs("ours"), what).toEqual(runs("theirs"));
+    // One of the handlers may still be writing.
+    await vi.waitFor(() => expect(runs("ours"), what).toEqual(runs("theirs")), TOLD_MS);
   };
 
   beforeAll(async () => {
@@ -101,14 +102,16 @@ describe.skipIf(missingSerf !== undefined)("event handlers", () => {
   });
 
   test("members join, change, fail, leave and are removed", { timeout: 120_000 }, async () => {
-    const third = await SerfAgent.start("third", { role: "a\tb" }, `-join=${other.address}`);
+    // With the profile `local`, Serf sends the intent to leave only twice, and it can miss a member.
+    const flags = ["-profile=lan", `-join=${other.address}`];
+    const third = await SerfAgent.start("third", { role: "a\tb" }, ...flags);
     agents.push(third);
     await areSame("a member joins", "SERF_EVENT=member-join");
     await third.setTag("colour", "blue");
     await areSame("a member changes", "SERF_EVENT=member-update");
     await third.leave();
     await areSame("a member leaves", "SERF_EVENT=member-leave");
-    const fourth = await SerfAgent.start("fourth", {}, `-join=${other.address}`);
+    const fourth = await SerfAgent.start("fourth", {}, ...flags);
     agents.push(fourth);
     await areSame("another joins", "fourth\t");
     fourth.kill();

@@ -84,15 +84,22 @@ export class OperatorsMachine {
 
   /** As a service manager does. */
   async stop(): Promise<void> {
-    const [agent, serf] = [this.#agent, this.#serf];
-    agent?.kill("SIGTERM");
-    serf?.kill("SIGTERM");
-    await until("the agent has ended", 15_000, () => agent?.status !== undefined);
+    this.#agent?.kill("SIGTERM");
+    this.#serf?.kill("SIGTERM");
+    await this.#ended();
   }
 
   async leave(): Promise<void> {
     await this.#run("leave");
     await this.#serf?.leave();
+    await this.#ended();
+  }
+
+  /** Only then are the ports free for the next start. */
+  async #ended(): Promise<void> {
+    await until("both agents have ended", 30_000, () => {
+      return this.#agent?.status !== undefined && this.#serf?.hasEnded === true;
+    });
   }
 
   /** Fills the disks, or frees their room again. */

@@ -106,6 +106,10 @@ export class SerfAgent {
     return this.#process.pid as number;
   }
 
+  get hasEnded(): boolean {
+    return this.#process.exitCode !== null || this.#process.signalCode !== null;
+  }
+
   get log(): string {
     return this.#log;
   }
