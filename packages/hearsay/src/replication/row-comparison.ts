@@ -58,7 +58,7 @@ export class RowComparison {
   /** @throws DecodeError */
   answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
     const store = this.#store;
-    const heard = store.codec.readRowWords(words);
+    const heard = renumbered(store.codec.readRowWords(words), turn);
     const { holder, asks, asksContext, ranges } = heard;
     if (heard.to !== "" && heard.to !== store.map.replica) return undefined;
     store.heard(holder, heard.wallMs, turn);
@@ -72,6 +72,7 @@ export class RowComparison {
     const context = asksContext ? store.map.seenWithin(this.#roomForContext(turn)) : undefined;
     const contextBytes = context === undefined ? 0 : store.codec.writeContext(context).length;
     const takes = !store.map.isFull;
+    if (!takes) store.forgetting.refused();
     const reply = this.#ranges.reply(ranges.subarray(1), roomFor(turn, contextBytes), takes);
     if (reply.isComplete) this.#hasEverythingOf(heard, turn);
     else if (store.transfer.isElsewhere(holder, heard.talk, turn.now)) return undefined;
@@ -126,6 +127,14 @@ export class RowComparison {
     };
     return codec.writeRowWords({ ...head, ranges });
   }
+}
+
+/**
+ * Words with a context begin a conversation of their own. A first packet that arrives twice is answered twice, with two contexts,
+ * and the end of one conversation proves nothing about the context of the other.
+ */
+function renumbered(heard: RowWords, turn: StoreTurn): RowWords {
+  return heard.context === undefined ? heard : { ...heard, talk: turn.rng.below(TWO_32) };
 }
 
 function roomFor(turn: StoreTurn, contextBytes = 0): StoreTurn {

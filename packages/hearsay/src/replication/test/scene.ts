@@ -47,11 +47,11 @@ export class Scene {
   }
 
   /** A node, which forgets deletions after a day. */
-  node(name: string, limits: Partial<CrdtLimits> = {}): Node {
+  node(name: string, limits: Partial<CrdtLimits> = {}, searches = false): Node {
     // Small enough that a message has room for what was seen besides.
     const own = { maxValueBytes: 8000, ...limits };
     const options = { replica: name, limits: own, maxDriftMs: 60_000, forgetAfterMs: DAY_MS };
-    const store = new MapStore("map", this.#kind, options);
+    const store = new MapStore("map", this.#kind, { ...options, searches });
     return { store, comparison: new RowComparison(name, store), offMs: 0 };
   }
 
