@@ -474,3 +474,11 @@ test("an aggregate is right where answers take longer than a cycle, and states i
     expect(errors.toSorted((a, b) => a - b)[errors.length >> 1]).toBeLessThan(1);
   });
 });
+
+test("a time in place of a program, and a condition that is no plain function, are refused", async () => {
+  const cluster = new VirtualCluster();
+  expect(() => cluster.run("5s" as never)).toThrow("`sleep` lets time pass");
+  for (const condition of [false, async () => false]) {
+    await expect(cluster.until(condition as never)).rejects.toMatchObject({ code: "ERR_OPTION" });
+  }
+});

@@ -189,6 +189,9 @@ export class VirtualCluster {
    *   minutes, or within the time that is given
    */
   run<T>(program: () => T | Promise<T>, { within = RUN_WITHIN }: WaitOptions = {}): Promise<T> {
+    if (typeof program !== "function") {
+      throw optionError("program", "a function; `sleep` lets time pass", program);
+    }
     return this.#runs.run(program, msOf(within, "within"));
   }
 
@@ -206,7 +209,7 @@ export class VirtualCluster {
     { within = UNTIL_WITHIN }: WaitOptions = {},
   ): Promise<void> {
     const end = this.now() + msOf(within, "within");
-    while (!condition()) {
+    while (!isMet(condition)) {
       if (this.now() >= end) {
         throw new HearsayError("ERR_TIMEOUT", `not within ${String(within)}: ${String(condition)}`);
       }
@@ -377,4 +380,14 @@ function nameOf(target: NodeOrName): string {
 
 function aliveTo(node: HearsayNode): number {
   return node.members().filter(({ state }) => state === "alive").length;
+}
+
+/** @throws HearsayError `ERR_OPTION`, also for an async function: its promise would count as true */
+function isMet(condition: () => boolean): boolean {
+  if (typeof condition !== "function") throw optionError("condition", "a function", condition);
+  const answer: unknown = condition();
+  if (answer instanceof Promise) {
+    throw optionError("condition", "a function that returns true or false", "a promise");
+  }
+  return Boolean(answer);
 }
