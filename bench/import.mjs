@@ -1,5 +1,5 @@
 /**
- * What `import "hearsay"` adds to the start of Node.
+ * What `import "hearsay"` adds to the start of Node, and what the start of a node adds, which loads the protocols.
  *
  *     npm run build && node bench/import.mjs [rounds=21]
  *
@@ -22,12 +22,17 @@ const TELL_CPU =
 
 /** The first program of each pair is empty. */
 const pairs = {
-  "import, in a module": ["empty.mjs", "import.mjs"],
-  "require, in a script": ["empty.cjs", "require.cjs"],
+  "import, in a module": ["empty.mjs", "import.mjs", WANTED],
+  "require, in a script": ["empty.cjs", "require.cjs", ""],
+  "import, start and stop a node": ["empty.mjs", "start.mjs", ""],
 };
 const programs = {
   "empty.mjs": "",
   "import.mjs": 'import "hearsay";',
+  "start.mjs": `import { createNode } from "hearsay";
+    const node = createNode({ name: "a", bind: "127.0.0.1:0" });
+    await node.start();
+    await node.stop();`,
   "empty.cjs": "",
   "require.cjs": 'require("hearsay");',
 };
@@ -36,11 +41,6 @@ const rounds = Number(process.argv[2] ?? 21);
 const folder = mkdtempSync(join(tmpdir(), "hearsay-import-"));
 try {
   printMachine();
-  if (process.env.NODE_EXTRA_CA_CERTS) {
-    console.log(
-      "NODE_EXTRA_CA_CERTS is set: an empty start takes longer, so the ratio is smaller.\n",
-    );
-  }
   const installed = join(folder, "node_modules", "hearsay");
   mkdirSync(installed, { recursive: true });
   for (const part of ["package.json", "dist"]) {
@@ -59,10 +59,16 @@ try {
   }
   for (const what of ["wall", "cpu"]) {
     const times = (file) => starts[file].map((start) => start[what]);
-    const rows = Object.entries(pairs).map(([name, [empty, loaded]]) => {
+    const rows = Object.entries(pairs).map(([name, [empty, loaded, wanted]]) => {
       const [before, after] = [empty, loaded].map((file) => median(times(file)).median);
       const cost = digits((after - before) / before);
-      return [name, spread(times(empty)), spread(times(loaded)), WANTED, cost];
+      return [
+        name,
+        spread(times(empty)),
+        spread(times(loaded)),
+        what === "wall" ? wanted : "",
+        cost,
+      ];
     });
     table([`${what} time, ms`, "empty", "with hearsay", "wanted", "cost / empty"], rows);
   }
@@ -74,6 +80,8 @@ function startOnce(file) {
   const begun = performance.now();
   const { status, stdout, stderr } = spawnSync(process.execPath, [file], {
     cwd: folder,
+    // With this variable an empty start takes three times as long, and the ratio looks better than it is.
+    env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined },
     encoding: "utf8",
   });
   const wall = performance.now() - begun;

@@ -65,7 +65,7 @@ export const library = {
     ["conformance"],
     ["entry"],
   ],
-  entries: /^(?:entry\/[^/]+|[^/]+\/index)\.ts$/u,
+  entries: /^(?:entry\/(?:loading\/)?[^/]+|[^/]+\/index)\.ts$/u,
   node: /^node$/u,
   dependencies: false,
   // Programs that open no socket do not wait for Node's sockets: node/builtins.ts loads them later.

@@ -2,8 +2,8 @@
  * Promise: esbuild, vite and webpack bundle the library for Node, and its simulator for a page.
  * @module
  */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { readdirSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { IMPORTED, PRINT } from "./meeting.mjs";
 import { Project } from "./project.mjs";
 
@@ -70,6 +70,8 @@ export async function checkBundlers({ folder, library }, assertions) {
   for (const { file, line, said } of bundles) {
     if (!(await project.runs(`a bundler makes ${file}`, line))) continue;
     await project.runs(`${file} runs`, [process.execPath, file], said);
+    const made = readdirSync(join(folder, dirname(file)));
+    assertions.that(made.length === 1, `${file} is the whole bundle`, made.join(", "));
     if (!file.includes("-page/")) continue;
     const needsNode = /["']node:|\brequire\(/u.test(readFileSync(join(folder, file), "utf8"));
     assertions.that(!needsNode, `${file} needs nothing of Node`);

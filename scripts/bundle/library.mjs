@@ -2,6 +2,7 @@
  * Makes the files that a program loads when it imports `hearsay` or one of its subpaths.
  *
  *     dist/NAME.js           for `import`; NAME is a file of src/entry
+ *     dist/whole.js          `hearsay` for bundlers: unlike index.js, it loads nothing later
  *     dist/cjs/NAME.js       for `require`
  *     dist/{,cjs/}shared/    what the subpaths are made of, so that each class exists once
  *     dist/types/            declarations (declarations.mjs)
@@ -26,12 +27,15 @@ const dist = join(library, "dist");
 /** Written last. */
 const stamp = join(dist, "cjs", "package.json");
 
+const DEFERRED = "loading/deferred";
+
 /** What the compiler writes whenever a source has changed. */
 export const compilerStamps = ["core", "node"].map((name) => join(built, `${name}.tsbuildinfo`));
 
 /** The subpaths of the library: `index` is `hearsay` itself, `sim` is `hearsay/sim`. */
 function subpaths() {
-  return readdirSync(join(library, "src", "entry")).map((file) => basename(file, ".ts"));
+  const files = readdirSync(join(library, "src", "entry")).filter((file) => file.endsWith(".ts"));
+  return files.map((file) => basename(file, ".ts"));
 }
 
 /** Where a bundler finds the modules behind `hearsay` and each subpath. */
@@ -45,14 +49,15 @@ export async function bundleLibrary() {
   if (isFresh([stamp], compilerStamps)) return;
   rmSync(dist, { recursive: true, force: true });
   const names = subpaths();
-  const build = await open(Object.fromEntries(names.map((name) => [name, entry(name)])));
+  const entries = Object.fromEntries(names.map((name) => [name, entry(name)]));
   const groups = [
     { name: await sharedFiles(), debugName: "shared", includeDependenciesRecursively: false },
   ];
-  for (const [format, folder] of /** @type {const} */ ([
-    ["esm", dist],
-    ["cjs", join(dist, "cjs")],
+  for (const [format, folder, input] of /** @type {const} */ ([
+    ["esm", dist, { ...entries, index: entry(DEFERRED), whole: entry("loading/whole") }],
+    ["cjs", join(dist, "cjs"), entries],
   ])) {
+    const build = await open(input);
     const { output } = await build.generate({
       format,
       entryFileNames: "[name].js",
@@ -60,8 +65,6 @@ export async function bundleLibrary() {
       codeSplitting: { groups },
       minifyInternalExports: true,
       comments: { legal: false, jsdoc: false, annotation: true },
-      // The engine stores a source in two bytes a character as soon as one is beyond Latin-1.
-      charset: "ascii",
     });
     mkdirSync(join(folder, "shared"), { recursive: true });
     for (const part of output) {
@@ -69,8 +72,8 @@ export async function bundleLibrary() {
       const code = await minified(part.fileName, part.code, format === "esm");
       writeFileSync(join(folder, part.fileName), code);
     }
+    await build.close();
   }
-  await build.close();
   writeDeclarations(built, dist, names);
   for (const name of names.filter((other) => other !== "index")) {
     mkdirSync(join(dist, name));
@@ -79,12 +82,15 @@ export async function bundleLibrary() {
   writeFileSync(stamp, '{ "type": "commonjs" }\n');
 }
 
-/** @param {Record<string, string>} input */
-function open(input) {
+/**
+ * @param {Record<string, string>} input
+ * @param {readonly string[]} leftOut
+ */
+function open(input, leftOut = []) {
   return rolldown({
     input,
     platform: "neutral",
-    external: /^node:/u,
+    external: [/^node:/u, ...leftOut],
     tsconfig: false,
     // Entries export what their source exports and nothing else: all that they share is in files of its own.
     preserveEntrySignatures: "allow-extension",
@@ -101,24 +107,42 @@ function entry(name) {
 }
 
 /**
- * Which shared file a module goes to. What `import "hearsay"` runs is in four files, `main-*`, and nothing else is in
- * them: each further file, and each module that it does not need, would make that import slower.
+ * Which shared file a module goes to. What `import "hearsay"` runs is in `main` and `main-node`, what `start()` adds is in
+ * `protocols`, and nothing else is in them: each further file or module would make them slower to load. `node` stands alone,
+ * because a page may import all other subpaths.
  * @returns {Promise<(module: string) => string | null>}
  */
 async function sharedFiles() {
-  const build = await open({ index: entry("index") });
-  const { output } = await build.generate({ format: "esm" });
-  await build.close();
-  const needed = new Set(output.flatMap((part) => (part.type === "chunk" ? part.moduleIds : [])));
+  const [atImport, atStart] = await Promise.all([
+    withAllExports([entry(DEFERRED)]),
+    modulesOf([entry("index")]),
+  ]);
   return (module) => {
     const [layer = ""] = relative(built, module).split(sep);
     if (layer === "entry") return null;
-    return needed.has(module) ? `main-${PARTS[layer] ?? "protocols"}` : layer;
+    if (atImport.has(module)) return layer === "node" ? "main-node" : "main";
+    return atStart.has(module) ? "protocols" : layer;
   };
 }
 
 /**
- * `node` stands alone: a page may import all other subpaths.
- * @type {Readonly<Record<string, string>>}
+ * A shared file has whole modules, so it also needs what their other exports use.
+ * @param {readonly string[]} files
+ * @returns {Promise<Set<string>>}
  */
-const PARTS = { kernel: "codec", codec: "codec", runtime: "runtime", node: "node" };
+async function withAllExports(files) {
+  const found = await modulesOf(files);
+  const more = [...found].filter((file) => !files.includes(file) && basename(file) !== "index.js");
+  return more.length === 0 ? found : withAllExports([...files, ...more]);
+}
+
+/**
+ * The modules that run when these are imported.
+ * @param {readonly string[]} files
+ */
+async function modulesOf(files) {
+  const build = await open(Object.fromEntries(files.entries()), [entry("loading/engine")]);
+  const { output } = await build.generate({ format: "esm" });
+  await build.close();
+  return new Set(output.flatMap((part) => (part.type === "chunk" ? part.moduleIds : [])));
+}

@@ -28,9 +28,20 @@ export async function minified(file, code, module) {
     mangle: { keepNames, toplevel: true },
   });
   if (result.errors.length > 0) throw new Error(`${file}: ${result.errors[0]?.message}`);
-  const small = result.code.replaceAll(METHOD, "#");
+  const small = inAscii(result.code.replaceAll(METHOD, "#"));
   const cuts = [0, ...statements(parse(file, small))];
   return cuts.map((start, i) => small.slice(start, cuts[i + 1])).join("\n");
+}
+
+/**
+ * With one character beyond Latin-1, V8 decodes a whole file slowly and stores it in two bytes a character.
+ * @param {string} code
+ */
+function inAscii(code) {
+  return code.replaceAll(/\P{ASCII}/gu, (character) => {
+    const units = character.split("").map((unit) => unit.charCodeAt(0).toString(16));
+    return units.map((hex) => `\\u${hex.padStart(4, "0")}`).join("");
+  });
 }
 
 /**

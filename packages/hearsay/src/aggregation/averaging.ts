@@ -32,7 +32,7 @@ import type {
   TenantWire,
 } from "../kernel/index.ts";
 import type { AggregateResult } from "./aggregate-result.ts";
-import { resolveAveragingConfig } from "./config.ts";
+import { MAX_AGGREGATES, resolveAveragingConfig } from "./config.ts";
 import type { AveragingConfig } from "./config.ts";
 import type { AveragingCommand, Contribution } from "./contribution.ts";
 import { Course } from "./course.ts";
@@ -40,9 +40,6 @@ import type { SavedCourse } from "./course.ts";
 import { isValue } from "./limits.ts";
 import { AVERAGING_CHANNEL, AVERAGING_MESSAGES, MAX_AGGREGATE_NAME, MOST_WANTED } from "./wire.ts";
 import type { AveragingMessage, Elsewhere, Exchange } from "./wire.ts";
-
-/** Aggregates of a node. More are refused (`tooManyAggregates`). */
-export const MAX_AGGREGATES = 64;
 
 /** Options of `Averaging`. */
 export interface AveragingOptions {

@@ -80,3 +80,6 @@ export function resolvePushSumConfig(
   RESOLVED.add(config);
   return config;
 }
+
+/** Aggregates of a node. More are refused (`tooManyAggregates`). */
+export const MAX_AGGREGATES = 64;

@@ -4,11 +4,12 @@
  * @module
  */
 export type { AggregateResult } from "./aggregate-result.ts";
-export { Averaging, MAX_AGGREGATES } from "./averaging.ts";
+export { Averaging } from "./averaging.ts";
 export type { Aggregated, AveragingOptions, ValueWanted } from "./averaging.ts";
 export type { AveragingCommand, Contribution, Wish, Withdrawal } from "./contribution.ts";
 export {
   AVERAGING_DEFAULTS,
+  MAX_AGGREGATES,
   PUSH_SUM_DEFAULTS,
   resolveAveragingConfig,
   resolvePushSumConfig,

@@ -3,8 +3,8 @@
  * @module
  */
 import { checkInteger, checkNames, optionError } from "../kernel/index.ts";
-import { resolvePhiConfig } from "./phi-accrual.ts";
-import type { PhiConfig } from "./phi-accrual.ts";
+import { resolvePhiConfig } from "./phi-config.ts";
+import type { PhiConfig } from "./phi-config.ts";
 
 /**
  * What says that a member is dead:

@@ -15,11 +15,11 @@ export {
   exponentialSilence,
   normalPhi,
   normalSilence,
-  PHI_DEFAULTS,
   PhiDetector,
-  resolvePhiConfig,
 } from "./phi-accrual.ts";
-export type { PhiConfig, PhiModel, PhiStatistics } from "./phi-accrual.ts";
+export { PHI_DEFAULTS, resolvePhiConfig } from "./phi-config.ts";
+export type { PhiStatistics } from "./phi-accrual.ts";
+export type { PhiConfig, PhiModel } from "./phi-config.ts";
 export { TimeoutDetector } from "./silence-detector.ts";
 export type { SilenceDetector } from "./silence-detector.ts";
 export type { Judgement } from "./verdicts.ts";

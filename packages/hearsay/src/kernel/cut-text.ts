@@ -5,5 +5,5 @@
 
 /** @internal At most so many UTF-16 units. Half a character, which no message can carry, becomes U+FFFD. */
 export function cutText(text: string, units: number): string {
-  return text.slice(0, units).replaceAll(/\p{Surrogate}/gu, "\uFFFD");
+  return text.slice(0, units).replaceAll(/[\uD800-\uDFFF]/gu, "\uFFFD");
 }

@@ -15,6 +15,7 @@ import type { Instant, Rng, Saved, Sfc32 } from "../kernel/index.ts";
 import type { Answers } from "./answers.ts";
 import { lineOf, RECORDING_VERSION, shapeOf } from "./format.ts";
 import type { HeadRecord, InputRecord, RecordedInput, StateRecord } from "./format.ts";
+import { DEFAULT_RECORDING_BYTES } from "./limits.ts";
 import { packetBytes, Outputs } from "./outputs.ts";
 
 /** Where a recording goes. Neither call may throw. */
@@ -45,9 +46,6 @@ export interface RecordingOptions {
   /** Facts for readers of the recording. @default none */
   readonly about?: Readonly<Record<string, string>>;
 }
-
-/** The default of `maxBytes` of a recording. */
-export const DEFAULT_RECORDING_BYTES: number = 64 << 20;
 
 /** The node to record. */
 export interface RecordedNode {

@@ -13,8 +13,8 @@
  */
 import { later, NEVER } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
-import { storeNameOf } from "./kinds/kinds.ts";
-import type { MapKind } from "./kinds/map-kind.ts";
+import { storeNameOf } from "./kinds/names.ts";
+import type { KindNames } from "./kinds/map-kind.ts";
 import type { MapMutation } from "./map-events.ts";
 import { mutationOf } from "./map-host.ts";
 import type { MapCommand, MapHost, MapSnapshots } from "./map-host.ts";
@@ -45,7 +45,7 @@ export interface HostedMapOptions {
 }
 
 export class HostedMap {
-  readonly kind: MapKind;
+  readonly kind: KindNames;
   /** Its name in the cluster. */
   readonly store: string;
   readonly #host: MapHost;
@@ -67,7 +67,7 @@ export class HostedMap {
   /** `onReady` is called once, with the error if the map cannot be opened. */
   constructor(
     name: string,
-    kind: MapKind,
+    kind: KindNames,
     host: MapHost,
     options: HostedMapOptions,
     onReady: (error?: Error) => void,

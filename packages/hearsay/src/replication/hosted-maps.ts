@@ -12,7 +12,7 @@ import { NEVER } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import { HostedMap } from "./hosted-map.ts";
 import type { HostedMapOptions } from "./hosted-map.ts";
-import type { MapKind } from "./kinds/map-kind.ts";
+import type { KindNames } from "./kinds/map-kind.ts";
 import type { MapHost } from "./map-host.ts";
 
 /** @internal */
@@ -46,7 +46,7 @@ export class HostedMaps {
   }
 
   /** Adds a map, and opens it as soon as the node runs. `onReady` is called once, with the error if that fails. */
-  open(name: string, kind: MapKind, onReady: (error?: Error) => void = () => {}): HostedMap {
+  open(name: string, kind: KindNames, onReady: (error?: Error) => void = () => {}): HostedMap {
     const map = new HostedMap(name, kind, this.#host, this.#options, (error) => {
       onReady(error);
       this.changed(map.store);

@@ -8,10 +8,11 @@
  * @see docs/maps.md
  * @module
  */
-export { kindOf, checkStoreName, KINDS, readStoreName, storeNameOf } from "./kinds/kinds.ts";
+export { kindOf, KINDS } from "./kinds/kinds.ts";
+export { checkStoreName, KIND_NAMES, readStoreName, storeNameOf } from "./kinds/names.ts";
 export { LAST_WRITER } from "./kinds/last-writer.ts";
 export type { LastWriterMap } from "./kinds/last-writer.ts";
-export type { KindLabel, MapKind, SharedCrdt } from "./kinds/map-kind.ts";
+export type { KindLabel, KindNames, MapKind, SharedCrdt } from "./kinds/map-kind.ts";
 export { OBSERVED_REMOVE } from "./kinds/observed-remove.ts";
 export type { ObservedRemoveMap } from "./kinds/observed-remove.ts";
 export type { AwaitedCopies, MapEvent, MapMutation, MapRowChange, MapWrite } from "./map-events.ts";
@@ -26,6 +27,6 @@ export type { MapMachineContext, MapsConfig } from "./map-machine.ts";
 export { readMapSnapshot, writeMapSnapshot } from "./map-snapshot.ts";
 export { MapStore } from "./map-store.ts";
 export type { MapStoreConfig, MapStoreOptions } from "./map-store.ts";
-export { mapValue } from "./map-words.ts";
-export { MANY_WRITES } from "./own-writes.ts";
+export { mapValue } from "./kinds/map-value.ts";
+export { MANY_WRITES } from "./map-events.ts";
 export type { SnapshotStore } from "./snapshot-store.ts";

@@ -84,3 +84,6 @@ export type MapEvent =
   | { readonly type: "mapFull"; readonly map: string; readonly isFull: boolean }
   /** The store has taken rows that are further in the future than clocks may differ. */
   | { readonly type: "mapFromFuture"; readonly map: string; readonly rows: number };
+
+/** So many writes at once go out on links, if these are up. */
+export const MANY_WRITES = 16;

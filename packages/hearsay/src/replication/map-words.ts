@@ -7,17 +7,7 @@
  * See `RowComparison` and `ContextComparison`.
  * @module
  */
-import {
-  bool,
-  bytes,
-  int,
-  optional,
-  Reader,
-  record,
-  text,
-  uint32,
-  Writer,
-} from "../codec/index.ts";
+import { bool, int, optional, Reader, record, text, uint32, Writer } from "../codec/index.ts";
 import type { Field } from "../codec/index.ts";
 import type { StoreTurn } from "../anti-entropy/index.ts";
 import { contextField, deltaField, rowsField } from "../crdt/index.ts";
@@ -83,11 +73,6 @@ export function wallOf({ wallMs }: StoreTurn): number {
 
 /** Far beyond this year, and within what a stamp can hold. */
 const LAST_WALL_MS = 4_000_000_000_000;
-
-/** A value is the bytes that the application has encoded. */
-export const mapValue = (maxBytes: number): Field<Uint8Array> => {
-  return bytes(maxBytes) as Field<Uint8Array>;
-};
 
 /** Bytes of a replica's name. Nodes make names of up to eleven. */
 const MAX_REPLICA_BYTES = 64;

@@ -11,6 +11,7 @@ import type { DotRuns, Row } from "../crdt/index.ts";
 import { optionError } from "../kernel/index.ts";
 import { AwaitedWrites } from "./awaited-writes.ts";
 import type { SavedAwaitedWrites } from "./awaited-writes.ts";
+import { MANY_WRITES } from "./map-events.ts";
 import { GatheredWrites } from "./gathered-writes.ts";
 import type { SavedGatheredWrites } from "./gathered-writes.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
@@ -33,9 +34,6 @@ export interface SavedOwnWrites {
   readonly copies: SavedAwaitedWrites;
   readonly gathered: SavedGatheredWrites;
 }
-
-/** So many writes at once go out on links, if these are up. */
-export const MANY_WRITES = 16;
 
 /** All mutations but those of snapshots. */
 export type OwnMutation = Exclude<MapMutation, { readonly type: "load" | "takeUp" }>;

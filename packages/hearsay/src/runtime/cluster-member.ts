@@ -28,7 +28,7 @@ import type { PingResult } from "./methods/node-members.ts";
 import { NodeMessages } from "./methods/node-messages.ts";
 import type { SendOptions } from "./methods/node-messages.ts";
 import { checkEventBuffer } from "./options/resolve-options.ts";
-import type { ResolvedNodeOptions } from "./options/resolve-options.ts";
+import type { CheckedNodeOptions } from "./options/resolve-options.ts";
 import type { JoinResult } from "./lifecycle/seeds.ts";
 
 /** Counters of a node since its start. */
@@ -49,13 +49,13 @@ export interface HearsayStats extends NodeStats, DriverStats {
 export class ClusterMember<Metadata> {
   /** The keys of this node. They can change while it runs. */
   readonly keys: NodeKeys;
-  readonly #options: ResolvedNodeOptions<Metadata>;
+  readonly #options: CheckedNodeOptions<Metadata>;
   readonly #clock: Ports["clock"];
   readonly #life: Lifecycle;
   readonly #members: NodeMembers<Metadata>;
   readonly #messages: NodeMessages;
 
-  constructor(options: ResolvedNodeOptions<Metadata>, ports: Ports, life: Lifecycle) {
+  constructor(options: CheckedNodeOptions<Metadata>, ports: Ports, life: Lifecycle) {
     this.#options = options;
     this.#clock = ports.clock;
     this.#life = life;

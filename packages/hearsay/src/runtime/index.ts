@@ -49,15 +49,12 @@ export type { SendOptions } from "./methods/node-messages.ts";
 export * from "./options/node-options.ts";
 export * from "./options/resolve-options.ts";
 export type { Blueprint } from "./lifecycle/blueprint.ts";
+export * from "./lifecycle/engine.ts";
 export { replayNode } from "./lifecycle/replayed-node.ts";
 export type { ReplayedHearsayNode } from "./lifecycle/replayed-node.ts";
 export type { JoinResult } from "./lifecycle/seeds.ts";
-export type {
-  Delivery,
-  NeighbourView,
-  OverlayView,
-  TopicsOptions,
-} from "./topics/broadcast-tenants.ts";
+export type { NeighbourView, OverlayView } from "./topics/broadcast-tenants.ts";
+export type { Delivery, TopicsOptions } from "./topics/delivery-options.ts";
 export * from "./maps/index.ts";
 export { RequestError } from "./requests/request-error.ts";
 export type {

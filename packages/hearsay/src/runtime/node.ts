@@ -23,7 +23,7 @@ import type {
   ReplicatedSet,
 } from "./maps/index.ts";
 import type { NodeState } from "./methods/node-state.ts";
-import type { ResolvedNodeOptions } from "./options/resolve-options.ts";
+import type { ResolvedNodeOptions } from "./lifecycle/engine.ts";
 import type { Ring } from "./ownership/ring.ts";
 import type { RingOptions } from "./ownership/ring-options.ts";
 import type { RequestHandler, RequestOptions } from "./requests/request-options.ts";

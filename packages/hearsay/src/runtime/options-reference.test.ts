@@ -28,7 +28,7 @@ import { resolveStateConfig } from "../state/index.ts";
 import { AGGREGATES_DEFAULTS } from "./aggregates/aggregates.ts";
 import { DEFAULT_EVENT_BUFFER } from "./options/resolve-options.ts";
 import { cell, optionsOf, shown } from "./test/source-docs.ts";
-import { PLUMTREE_ON_SOCKETS, SWAPPING } from "./topics/broadcast-tenants.ts";
+import { PLUMTREE_ON_SOCKETS, SWAPPING } from "./topics/delivery-options.ts";
 
 interface Group {
   readonly title: string;
@@ -100,7 +100,7 @@ const GROUPS: readonly Group[] = [
     defaults: DEFAULT_EVENT_BUFFER,
   },
   { title: "recording", from: [["recording/recorder.ts", "RecordingOptions"]] },
-  { title: "topics", from: [["runtime/topics/broadcast-tenants.ts", "TopicsOptions"]] },
+  { title: "topics", from: [["runtime/topics/delivery-options.ts", "TopicsOptions"]] },
   {
     title: "topics: plumtree",
     from: [["broadcast/plumtree/config.ts", "PlumtreeConfig"]],
@@ -118,12 +118,12 @@ const GROUPS: readonly Group[] = [
   },
   {
     title: "topics: repair",
-    from: [["broadcast/repair/repaired.ts", "RepairOptions"]],
+    from: [["broadcast/repair/config.ts", "RepairOptions"]],
     without: ["sampler", "overlay"],
   },
   {
     title: "topics: ordered",
-    from: [["broadcast/order/ordered.ts", "OrderOptions"]],
+    from: [["broadcast/order/config.ts", "OrderOptions"]],
     without: ["topics"],
   },
   {
@@ -162,7 +162,7 @@ const GROUPS: readonly Group[] = [
   },
   {
     title: "detection: phi",
-    from: [["detection/phi-accrual.ts", "PhiConfig"]],
+    from: [["detection/phi-config.ts", "PhiConfig"]],
     defaults: resolveDetectionConfig().phi,
   },
   { title: "serf", from: [["runtime/serf/serf-options.ts", "SerfOptions"]] },

@@ -5,11 +5,9 @@
 import { Deadlines, earlier, later } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import type { SerfQueryProgress } from "./commands.ts";
+import { PING_QUERY } from "./internal-queries.ts";
 import { ANSWER_IS_ACK, payloadOf } from "./wire.ts";
 import type { QueryAnswer, Query } from "./wire.ts";
-
-/** Serf's query for a sign of life. Its answers are acknowledgements. */
-export const PING_QUERY = "_serf_ping";
 
 /** Running queries of this node. More are refused with `ERR_QUEUE_FULL`. */
 export const MAX_OWN_QUERIES = 256;

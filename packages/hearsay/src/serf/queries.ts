@@ -26,19 +26,14 @@ import type { LayerMessage } from "./multicast-wire.ts";
 import { OpenQueries } from "./open-queries.ts";
 import type { SavedOpenQueries } from "./open-queries.ts";
 import { done, fits, refuse } from "./outcomes.ts";
-import { MAX_OWN_QUERIES, OwnQueries, PING_QUERY } from "./own-queries.ts";
+import { MAX_OWN_QUERIES, OwnQueries } from "./own-queries.ts";
 import type { SavedOwnQueries } from "./own-queries.ts";
 import { SeenBuffer } from "./seen-buffer.ts";
 import type { SavedSeenBuffer } from "./seen-buffer.ts";
 import type { Spreader } from "./spreader.ts";
+import { CONFLICT_QUERY, INTERNAL_PREFIX, PING_QUERY } from "./internal-queries.ts";
 import { ANSWER, ANSWER_IS_ACK, payloadOf, QUERY, QUERY_FLAG } from "./wire.ts";
 import type { Query, QueryAnswer, Relayed } from "./wire.ts";
-
-/** Prefix of Serf's own queries. */
-export const INTERNAL_PREFIX = "_serf_";
-
-/** The query for the address of a member. */
-export const CONFLICT_QUERY: string = `${INTERNAL_PREFIX}conflict`;
 
 /** Longest time of a query. */
 const DAY_MS = 24 * 3_600_000;

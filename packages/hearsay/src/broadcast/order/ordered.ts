@@ -18,14 +18,7 @@
  * the machine inside directly.
  * @module
  */
-import {
-  checkInteger,
-  Deadlines,
-  earlier,
-  later,
-  NEVER,
-  ORIGIN_SILENT_MS,
-} from "../../kernel/index.ts";
+import { Deadlines, earlier, later, NEVER, ORIGIN_SILENT_MS } from "../../kernel/index.ts";
 import type {
   Command,
   Instant,
@@ -40,26 +33,8 @@ import type {
 import type { Broadcaster } from "../broadcaster.ts";
 import { DivertedEffects } from "../diverted-effects.ts";
 import type { Delivered, FetchedPublication, PublishCommand } from "../publication.ts";
-
-/** Options of `Ordered`. */
-export interface OrderOptions {
-  /**
-   * Ms to wait for a missing publication: longer than a repair takes. Range 1..86,400,000. @default
-   * 10,000
-   */
-  readonly waitMs?: number;
-  /** Publications that wait for an earlier one. Range 1..1,048,576. @default 1024 */
-  readonly maxHeld?: number;
-  /**
-   * Bytes of the publications that wait for an earlier one. Range 1024..1,073,741,824. @default 16
-   * MiB
-   */
-  readonly maxHeldBytes?: number;
-  /** Senders whose order is kept. Range 1..1,048,576. @default 4096 */
-  readonly maxOrigins?: number;
-  /** Whether all topics are ordered, or only those named by commands. @default "all" */
-  readonly topics?: "all" | "named";
-}
+import { resolveOrderOptions } from "./config.ts";
+import type { OrderOptions } from "./config.ts";
 
 /** Whether messages on a topic are delivered in order. */
 export interface OrderCommand extends Command {
@@ -131,16 +106,10 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
   #effects: TenantEffects<M> | undefined;
 
   constructor(inner: Broadcaster<M>, options: OrderOptions = {}) {
-    const { waitMs = 10_000, maxHeld = 1024, maxHeldBytes = 16 << 20 } = options;
-    const { maxOrigins = 4096, topics = "all" } = options;
-    checkInteger("waitMs", waitMs, 1, 86_400_000);
-    checkInteger("maxHeld", maxHeld, 1, 1 << 20);
-    checkInteger("maxHeldBytes", maxHeldBytes, 1024, 1 << 30);
-    checkInteger("maxOrigins", maxOrigins, 1, 1 << 20);
     this.name = inner.name;
     this.wire = inner.wire;
     this.#inner = inner;
-    this.#options = { waitMs, maxHeld, maxHeldBytes, maxOrigins, topics };
+    this.#options = resolveOrderOptions(options);
     this.#diverted = new DivertedEffects<M>((event) => this.#onEvent(event));
   }
 

@@ -20,7 +20,7 @@
  * updates
  * @module
  */
-import { checkInteger, earlier, invariant, later, NEVER, NO_PEER } from "../../kernel/index.ts";
+import { earlier, invariant, later, NEVER, NO_PEER } from "../../kernel/index.ts";
 import type {
   Instant,
   Message,
@@ -38,30 +38,14 @@ import type {
 import type { Broadcaster } from "../broadcaster.ts";
 import { DivertedEffects } from "../diverted-effects.ts";
 import type { Delivered, FetchedPublication, PublishCommand } from "../publication.ts";
+import { resolveRepairConfig } from "./config.ts";
+import type { RepairOptions } from "./config.ts";
 import { Handover, OVERHEAD_BYTES } from "./handover.ts";
 import type { SavedHandover } from "./handover.ts";
 import { RecentLog } from "./recent-log.ts";
 import type { LogDigest, SavedRecentLog } from "./recent-log.ts";
 import { MAX_DIGESTED, repairWire } from "./wire.ts";
 import type { RepairDelta, RepairDigest, RepairMessage } from "./wire.ts";
-
-/** Options of `Repaired`. */
-export interface RepairOptions {
-  /** Chooses the peers to compare with. */
-  readonly sampler: PeerSampler;
-  /** Name of an overlay. The node compares at once with each new neighbour in it. @default none */
-  readonly overlay?: string;
-  /** Ms between two comparisons that a node begins. Range 1..86,400,000. @default 2000 */
-  readonly intervalMs?: number;
-  /** Publications in the log. Range 1..1,048,576. @default 4096 */
-  readonly maxCount?: number;
-  /** Bytes of the publications in the log. Range 1024..1,073,741,824. @default 16 MiB */
-  readonly maxBytes?: number;
-  /** Senders in the log. Range 1..1,048,576. @default 4096 */
-  readonly maxOrigins?: number;
-  /** Bytes of one packet. Range 128..65,000. @default 1200 */
-  readonly packetBytes?: number;
-}
 
 interface SavedRepaired {
   readonly inner: Saved;
@@ -103,13 +87,8 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
   readonly #handover: Handover;
 
   constructor(inner: Broadcaster<M>, options: RepairOptions) {
-    const { sampler, intervalMs = 2000, maxCount = 4096, maxBytes = 16 << 20 } = options;
-    const { maxOrigins = 4096, packetBytes = 1200 } = options;
-    checkInteger("intervalMs", intervalMs, 1, 86_400_000);
-    checkInteger("maxCount", maxCount, 1, 1 << 20);
-    checkInteger("maxBytes", maxBytes, 1024, 1 << 30);
-    checkInteger("maxOrigins", maxOrigins, 1, 1 << 20);
-    checkInteger("packetBytes", packetBytes, 128, 65_000);
+    const { sampler, overlay, ...config } = options;
+    const { intervalMs, packetBytes, ...limits } = resolveRepairConfig(config);
     const { channel, messages } = inner.wire;
     invariant(channel !== undefined, "only a tenant with a letter of its own can be repaired");
     const { digest, delta } = repairWire(channel);
@@ -118,10 +97,10 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
     this.wire = { ...inner.wire, messages: all };
     this.#inner = inner;
     this.#sampler = sampler;
-    this.#overlay = options.overlay;
+    this.#overlay = overlay;
     this.#intervalMs = intervalMs;
     this.#packetBytes = packetBytes;
-    this.#log = new RecentLog({ maxCount, maxBytes, maxOrigins });
+    this.#log = new RecentLog(limits);
     this.#handover = new Handover(this.#log, packetBytes);
     this.#diverted = new DivertedEffects<M>((event) => this.#onEvent(event));
   }

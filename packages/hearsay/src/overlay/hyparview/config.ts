@@ -74,3 +74,6 @@ export function resolveHyParViewConfig(
   RESOLVED.add(config);
   return config;
 }
+
+/** Name of the tenant and of the overlay in signals. */
+export const HYPARVIEW = "hyparview";

@@ -34,7 +34,7 @@ import type { NeighbourEvent } from "../events.ts";
 import { entryOf } from "../peer-entry.ts";
 import type { PeerEntry } from "../peer-entry.ts";
 import { View } from "../view.ts";
-import { resolveHyParViewConfig } from "./config.ts";
+import { HYPARVIEW, resolveHyParViewConfig } from "./config.ts";
 import type { HyParViewConfig } from "./config.ts";
 import type { HyParViewCommand } from "./events.ts";
 import { Petitions } from "../petitions.ts";
@@ -63,8 +63,6 @@ export interface HyParViewOptions {
 
 type Effects = TenantEffects<HyParViewMessage>;
 
-/** Name of the tenant and of the overlay in signals. */
-export const HYPARVIEW = "hyparview";
 /** Contacts that HyParView remembers in case it loses all peers. Further ones are ignored. */
 const MAX_CONTACTS = 16;
 

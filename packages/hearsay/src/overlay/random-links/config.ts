@@ -61,3 +61,6 @@ export function wantedLinks(others: number, { spareLinks, maxWanted }: RandomLin
     logarithm++;
   return Math.min(logarithm + 1 + spareLinks, maxWanted, others);
 }
+
+/** Name of the tenant and of the overlay in signals. */
+export const RANDOM_LINKS = "randomLinks";

@@ -32,7 +32,7 @@ import type { NeighbourEvent } from "../events.ts";
 import { Petitions } from "../petitions.ts";
 import type { SavedPetitions } from "../petitions.ts";
 import { View } from "../view.ts";
-import { resolveRandomLinksConfig, wantedLinks } from "./config.ts";
+import { RANDOM_LINKS, resolveRandomLinksConfig, wantedLinks } from "./config.ts";
 import type { RandomLinksConfig } from "./config.ts";
 import { RANDOM_LINKS_CHANNEL, RANDOM_LINKS_MESSAGES, WANT } from "./wire.ts";
 import type { RandomLinksMessage } from "./wire.ts";
@@ -56,8 +56,6 @@ export interface WakeCommand {
 
 type Effects = TenantEffects<RandomLinksMessage>;
 
-/** Name of the tenant and of the overlay in signals. */
-export const RANDOM_LINKS = "randomLinks";
 /** Of so many times as many links as it looks for, a node accepts the wishes of others. */
 const ROOM = 2;
 /** Members that are asked at a time. */

@@ -6,17 +6,16 @@ import { LWWMap } from "../../crdt/index.ts";
 import type { Delta } from "../../crdt/index.ts";
 import { optionError } from "../../kernel/index.ts";
 import type { MapWrite } from "../map-events.ts";
-import { mapValue } from "../map-words.ts";
+import { mapValue } from "./map-value.ts";
 import { expiresAt } from "./map-kind.ts";
+import { KIND_NAMES } from "./names.ts";
 import type { KindOptions, MapKind } from "./map-kind.ts";
 
 export type LastWriterMap = LWWMap<Uint8Array>;
 
 /** Maps in which the latest write wins. */
 export const LAST_WRITER: MapKind<Uint8Array, LastWriterMap> = {
-  name: "lwwMap",
-  label: "last-writer-wins",
-  prefix: "",
+  ...KIND_NAMES["last-writer-wins"],
   value: mapValue,
   make: (options: KindOptions): LastWriterMap => new LWWMap({ ...options, value: mapValue }),
   write: (map: LastWriterMap, asked: MapWrite, writeMs: number): Delta<Uint8Array> => {

@@ -74,7 +74,8 @@ export interface KindOptions extends CrdtOptions {
 /** The names of the kinds for users: maps are named by what they do about conflicts. */
 export type KindLabel = "last-writer-wins" | "observed-remove" | "set" | "counter";
 
-export interface MapKind<V = unknown, C extends SharedCrdt<V> = SharedCrdt<V>> {
+/** What a kind is called. */
+export interface KindNames {
   /** The name of the kind for anti-entropy. */
   readonly name: string;
   readonly label: KindLabel;
@@ -83,6 +84,9 @@ export interface MapKind<V = unknown, C extends SharedCrdt<V> = SharedCrdt<V>> {
    * no store merges a delta of another kind.
    */
   readonly prefix: string;
+}
+
+export interface MapKind<V = unknown, C extends SharedCrdt<V> = SharedCrdt<V>> extends KindNames {
   /** Values on the wire and in snapshots. */
   readonly value: ValueField<V>;
   /** Makes an empty replica. */

@@ -6,8 +6,9 @@ import { ORMap, siblingField } from "../../crdt/index.ts";
 import type { Delta, Sibling } from "../../crdt/index.ts";
 import { optionError } from "../../kernel/index.ts";
 import type { MapWrite } from "../map-events.ts";
-import { mapValue } from "../map-words.ts";
+import { mapValue } from "./map-value.ts";
 import { expiresAt } from "./map-kind.ts";
+import { KIND_NAMES } from "./names.ts";
 import type { KindOptions, MapKind } from "./map-kind.ts";
 
 export type ObservedRemoveMap = ORMap<Uint8Array>;
@@ -17,9 +18,7 @@ const SEEN_BYTES = 24;
 
 /** Maps that keep all values of concurrent writes. */
 export const OBSERVED_REMOVE: MapKind<Sibling<Uint8Array>, ObservedRemoveMap> = {
-  name: "orMap",
-  label: "observed-remove",
-  prefix: "~or~",
+  ...KIND_NAMES["observed-remove"],
   value: siblingField(mapValue),
   make: (options: KindOptions): ObservedRemoveMap => new ORMap({ ...options, value: mapValue }),
   write: (map: ObservedRemoveMap, asked: MapWrite, writeMs: number): Delta<Sibling<Uint8Array>> => {

@@ -8,13 +8,12 @@ import type { Delta, ValueField } from "../../crdt/index.ts";
 import { optionError } from "../../kernel/index.ts";
 import type { MapRowChange, MapWrite } from "../map-events.ts";
 import type { KindOptions, MapKind } from "./map-kind.ts";
+import { KIND_NAMES } from "./names.ts";
 
 const SUM: ValueField<number> = () => int(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
 const SUM_BYTES = 9;
 export const SHARED_COUNTER: MapKind<number, PNCounter> = {
-  name: "pnCounter",
-  label: "counter",
-  prefix: "~sum~",
+  ...KIND_NAMES.counter,
   value: SUM,
   make: (options: KindOptions): PNCounter => new PNCounter(options),
   write: (counter: PNCounter, asked: MapWrite): Delta<number> => {

@@ -5,13 +5,12 @@
 import { OBSERVED_REMOVE } from "./observed-remove.ts";
 import type { ObservedRemoveMap } from "./observed-remove.ts";
 import type { MapKind } from "./map-kind.ts";
+import { KIND_NAMES } from "./names.ts";
 import type { Sibling } from "../../crdt/index.ts";
 
 export const SHARED_SET: MapKind<Sibling<Uint8Array>, ObservedRemoveMap> = {
   ...OBSERVED_REMOVE,
-  name: "orSet",
-  label: "set",
-  prefix: "~set~",
+  ...KIND_NAMES.set,
   // All nodes that add an element set the same value.
   contested: () => [],
 };

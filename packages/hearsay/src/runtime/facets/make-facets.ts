@@ -7,7 +7,8 @@ import { areSerfs } from "../../membership/index.ts";
 import type { Requests } from "../../requests/index.ts";
 import type { ThreeWayExchange } from "../../state/index.ts";
 import { Aggregates } from "../aggregates/aggregates.ts";
-import type { BroadcastTenants, Delivery } from "../topics/broadcast-tenants.ts";
+import type { BroadcastTenants } from "../topics/broadcast-tenants.ts";
+import type { Delivery } from "../topics/delivery-options.ts";
 import type { TopicCarrier } from "../topics/outlet.ts";
 import type { RunningNode } from "../lifecycle/running-node.ts";
 import type { Ports } from "../host/clock.ts";
@@ -17,7 +18,7 @@ import type { ResolvedMaps } from "../maps/index.ts";
 import { NodeMapHost } from "./node-map-host.ts";
 import { NodeState } from "../methods/node-state.ts";
 import type { StateOptions } from "../methods/node-state.ts";
-import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
+import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 import { NodeRequests } from "../requests/node-requests.ts";
 import { Singles } from "../singles/singles.ts";
 import { NodeSerf } from "../serf/node-serf.ts";
@@ -26,7 +27,7 @@ import type { Rings } from "../ownership/rings.ts";
 import { makeOwnership } from "./make-ownership.ts";
 import { Topics } from "../topics/topics.ts";
 
-export type FacetOptions = Omit<ResolvedNodeOptions, "metadataCodec">;
+export type FacetOptions = Omit<CheckedNodeOptions, "metadataCodec">;
 
 /** A facet that the options leave out is not made. */
 export interface MadeFacets {

@@ -12,10 +12,10 @@ import type { AgreedMembers } from "../ownership/member-list.ts";
 import { Readiness } from "../ownership/readiness.ts";
 import { Rings } from "../ownership/rings.ts";
 import type { FacetHost } from "./facet-host.ts";
-import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
+import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 
 type Options = Pick<
-  ResolvedNodeOptions,
+  CheckedNodeOptions,
   "name" | "seeds" | "aloneAfterMs" | "eventBuffer" | "membership"
 >;
 

@@ -3,42 +3,25 @@
  * adds in code.
  * @module
  */
-import { Averaging, AVERAGING_CHANNEL } from "../../aggregation/index.ts";
-import type { AntiEntropy } from "../../anti-entropy/index.ts";
-import {
-  borrowedLetter,
-  NodeMachine,
-  PeerTable,
-  resolveCompositionConfig,
-} from "../../composition/index.ts";
 import type { CompositionConfig } from "../../composition/index.ts";
-import { HEARTBEAT_CHANNEL, HeartbeatDetection } from "../../detection/index.ts";
 import type { DetectionOptions } from "../../detection/index.ts";
-import type { Address, HearsayError, Incarnation, Instant, Tenant } from "../../kernel/index.ts";
-import { areSerfs, Membership, resolveMembershipConfig } from "../../membership/index.ts";
+import type { Address, Instant } from "../../kernel/index.ts";
 import type {
   ApplicationVersions,
   MembershipHooks,
   MembershipOptions,
   Tags,
 } from "../../membership/index.ts";
-import { Messaging } from "../../messaging/index.ts";
 import type { MessagingConfig } from "../../messaging/index.ts";
-import { Speakers } from "../../overlay/index.ts";
-import { Requests } from "../../requests/index.ts";
 import type { RequestsConfig } from "../../requests/index.ts";
-import { SerfLayer } from "../../serf/index.ts";
 import type { SerfConfig } from "../../serf/index.ts";
-import type { StateConfig, ThreeWayExchange } from "../../state/index.ts";
-import { AGGREGATES_DEFAULTS } from "../aggregates/aggregates.ts";
+import type { StateConfig } from "../../state/index.ts";
 import type { AggregatesOptions } from "../aggregates/aggregates.ts";
-import { BroadcastTenants } from "../topics/broadcast-tenants.ts";
-import type { TopicsOptions } from "../topics/broadcast-tenants.ts";
-import { mapMachine } from "../../replication/index.ts";
+import type { TopicsOptions } from "../topics/delivery-options.ts";
 import type { MapsConfig } from "../../replication/index.ts";
-import { stateMachine } from "../methods/node-state.ts";
-import { serfMembersOf } from "../serf/serf-members.ts";
-import type { TenantContext } from "./tenant-context.ts";
+import { configOf } from "../methods/node-state.ts";
+import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import type { NodeWire } from "./node-wire.ts";
 
 /** Never a key, nor anything that is made of one. */
 export interface Blueprint {
@@ -81,129 +64,35 @@ export interface NodeHooks extends MembershipHooks {
   readonly allows?: ((address: Address) => boolean) | undefined;
 }
 
-export interface MadeNode {
-  readonly machine: NodeMachine;
-  readonly peers: PeerTable;
-  readonly membership: Membership;
-  readonly messaging: Messaging;
-  readonly broadcast: BroadcastTenants | undefined;
-  readonly averaging: Averaging | undefined;
-  readonly exchange: ThreeWayExchange | undefined;
-  readonly antiEntropy: AntiEntropy | undefined;
-  readonly requests: Requests | undefined;
-  readonly detection: HeartbeatDetection | undefined;
-  /** `undefined` if the cluster's applications do not use Serf's protocol. */
-  readonly serf: SerfLayer | undefined;
-  /** Names of the application's own tenants. */
-  readonly ownTenants: readonly string[];
-  /** Dangers in the application's own tenants that do not keep the node from running. */
-  readonly warnings: readonly HearsayError[];
-}
+/** What is known only when the sockets are open. */
+export type Boot = Pick<Blueprint, "address" | "epoch" | "now">;
 
-/** What a packet spends on a message beside the message: headers of a compound, with room to spare. */
-const PACKET_MARGIN_BYTES = 16;
-/** What a frame of a link spends on a publication beside its payload, at most: two names and some numbers. */
-const PUBLICATION_MARGIN_BYTES = 512;
-
-export function makeNode(
-  blueprint: Blueprint,
-  { allows, admit, admitMerge, matchPattern }: NodeHooks,
-  tenants: (context: TenantContext) => readonly Tenant[],
-): MadeNode {
-  const { name, address, epoch, now, tags, envelopeBytes, hasSeeds } = blueprint;
-  const { applicationVersions } = blueprint;
-  const peers = new PeerTable();
-  const config = resolveCompositionConfig(blueprint.composition);
-  // A broadcast that did not fit into a packet would wait in its queue for ever.
-  const datagramBytes = config.packetBytes - envelopeBytes - PACKET_MARGIN_BYTES;
-  const membership: Membership = new Membership({
-    name,
-    address,
-    peers,
-    tags,
-    cluster: blueprint.cluster,
-    config: {
-      ...blueprint.membership,
-      ...(blueprint.serf.coordinates === true && { probeEvents: true }),
+export function blueprintOf(
+  options: Omit<CheckedNodeOptions, "metadataCodec">,
+  wire: NodeWire,
+): Omit<Blueprint, keyof Boot> {
+  return {
+    name: options.name,
+    cluster: options.cluster,
+    tags: options.tags,
+    membership: options.membership,
+    messaging: options.messaging,
+    composition: options.composition,
+    topics: options.topics,
+    aggregates: options.aggregates,
+    state: options.state && configOf(options.state),
+    maps: options.maps?.config,
+    requests: options.requests,
+    detection: options.detection,
+    applicationVersions: options.applicationVersions,
+    serf: options.serf.config,
+    hasSeeds: options.seeds.length > 0,
+    envelopeBytes: wire.envelope.overheadBytes,
+    asks: {
+      admit: options.admit !== undefined,
+      admitMerge: options.admitMerge !== undefined,
+      allows: options.wire.allows !== undefined,
+      matchPattern: options.serf.matchPattern !== undefined,
     },
-    firstIncarnation: epoch as Incarnation,
-    now,
-    applicationVersions,
-    packetBytes: datagramBytes,
-    admit,
-    admitMerge,
-    hasSeeds,
-    allows,
-    applicationState: () => serf?.sharedState(),
-    ackPayload: () => serf?.ackPayload(),
-  });
-  const messaging = new Messaging({
-    name,
-    epoch,
-    peers,
-    config: { datagramBytes, ...blueprint.messaging },
-  });
-  const { gossipIntervalMs, retransmitMult } = resolveMembershipConfig(blueprint.membership);
-  const serf = areSerfs(applicationVersions)
-    ? new SerfLayer({
-        name,
-        address,
-        peers,
-        sampler: membership.sampler,
-        members: serfMembersOf(membership),
-        matchPattern,
-        config: { datagramBytes, gossipIntervalMs, retransmitMult, ...blueprint.serf },
-      })
-    : undefined;
-  const context = {
-    name,
-    address,
-    peers,
-    sampler: membership.sampler,
-    epoch,
-    now,
-    datagramBytes,
   };
-  const linked = config.maxFrameBytes - PUBLICATION_MARGIN_BYTES;
-  const bytes = { datagram: datagramBytes, linked };
-  const broadcast = blueprint.topics && new BroadcastTenants(blueprint.topics, context, bytes);
-  const averaging =
-    blueprint.aggregates &&
-    new Averaging({
-      sampler: new Speakers(AVERAGING_CHANNEL, peers, membership.sampler),
-      config: { ...AGGREGATES_DEFAULTS, ...blueprint.aggregates },
-    });
-  const all: Tenant[] = [membership, messaging, ...(broadcast?.all ?? [])];
-  if (serf !== undefined) all.push(serf);
-  if (averaging !== undefined) all.push(averaging);
-  const antiEntropy = blueprint.maps && mapMachine(context, blueprint.maps, datagramBytes);
-  if (antiEntropy !== undefined) all.push(antiEntropy);
-  const requests =
-    blueprint.requests &&
-    new Requests({
-      name,
-      peers,
-      maxFrameBytes: config.maxFrameBytes,
-      config: blueprint.requests,
-    });
-  if (requests !== undefined) all.push(requests);
-  const detection =
-    blueprint.detection &&
-    new HeartbeatDetection({
-      name,
-      epoch,
-      peers,
-      sampler: new Speakers(HEARTBEAT_CHANNEL, peers, membership.sampler),
-      config: { packetBytes: datagramBytes, ...blueprint.detection },
-    });
-  if (detection !== undefined) all.push(detection);
-  const exchange = blueprint.state && stateMachine(context, blueprint.state, datagramBytes);
-  if (exchange !== undefined) all.push(exchange);
-  const own = tenants(context);
-  const warnings = own.map(borrowedLetter).filter((warning) => warning !== undefined);
-  all.push(...own);
-  const machine = new NodeMachine({ name, address, peers, tenants: all, envelopeBytes, config });
-  const others = { broadcast, averaging, antiEntropy, requests, detection, exchange, serf };
-  const ownTenants = own.map((tenant) => tenant.name);
-  return { machine, peers, membership, messaging, ...others, ownTenants, warnings };
 }

@@ -14,7 +14,7 @@ import { HearsayError, splitHostPort } from "../../kernel/index.ts";
 import type { Address, Command, NodeEvent } from "../../kernel/index.ts";
 import type { ConflictEvent } from "../../membership/index.ts";
 import type { Ports } from "../host/clock.ts";
-import { Driver } from "../host/driver.ts";
+import type { Driver } from "../host/driver.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { FacetHost } from "../facets/facet-host.ts";
 import { Facets } from "../facets/facets.ts";
@@ -25,8 +25,9 @@ import type { NodeWire } from "./node-wire.ts";
 import { OpenCommands } from "../events/open-commands.ts";
 import { settle } from "../events/outcomes.ts";
 import type { Outcome } from "../events/outcomes.ts";
-import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
-import { checkComposition, compose } from "./running-node.ts";
+import { blueprintOf } from "./blueprint.ts";
+import { configsOf } from "./configs.ts";
+import type { Engine, ResolvedNodeOptions } from "./engine.ts";
 import type { RunningNode } from "./running-node.ts";
 import { noSeedAnswered } from "./seeds.ts";
 import type { JoinResult } from "./seeds.ts";
@@ -54,7 +55,8 @@ export class Lifecycle implements FacetHost {
     this.#options = options;
     this.#ports = ports;
     this.wire = composeWire(options.wire, ports);
-    checkComposition(options, this.wire);
+    // Checks the rules between options.
+    configsOf(blueprintOf(options, this.wire));
     this.emitter = new Emitter<HearsayEvent>((error, { type }) => {
       if (type === "trouble") this.#troubles.listenerThrew(error);
       else this.threw(`a listener of ${type}`, error);
@@ -143,7 +145,10 @@ export class Lifecycle implements FacetHost {
 
   async #start(): Promise<void> {
     try {
-      this.#driver = this.#makeDriver();
+      const given = this.#options.engine;
+      const engine = typeof given === "function" ? await given() : given;
+      if (this.#isStopped()) throw stopped();
+      this.#driver = this.#makeDriver(engine);
       const driver = this.#driver;
       const bound = await driver.bind();
       if (this.#isStopped()) throw stopped();
@@ -159,7 +164,7 @@ export class Lifecycle implements FacetHost {
         },
         threw: (what: string, error: unknown) => this.threw(what, error),
       };
-      this.#running = compose(this.#options, this.#ports, this.wire, driver, bound, host);
+      this.#running = engine.compose(this.#options, this.#ports, this.wire, driver, bound, host);
       this.#state = "running";
       this.#begin(this.#running, bound);
     } catch (error) {
@@ -189,16 +194,16 @@ export class Lifecycle implements FacetHost {
     logger.info({ address, others }, words);
   }
 
-  #makeDriver(): Driver {
+  #makeDriver(engine: Engine): Driver {
     const { bind, transport, tcpOnly, wire } = this.#options;
     const { clock, rng } = this.#ports;
-    const { envelope, streams } = this.wire;
-    return new Driver({
+    const { envelope, sealing } = this.wire;
+    return new engine.Driver({
       transport: transport ?? this.#ports.transport(bind.host, bind.port, tcpOnly),
       clock,
       rng,
       envelope,
-      streams,
+      streams: new engine.StreamEnvelope(wire.label, sealing),
       allows: wire.allows,
       onEvent: (event) => this.#onEvent(event),
       onTrouble: (error) => this.trouble(error),

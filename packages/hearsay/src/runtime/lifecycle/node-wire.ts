@@ -9,7 +9,6 @@ import {
   LabelledEnvelope,
   PlainEnvelope,
   SealedEnvelope,
-  StreamEnvelope,
 } from "../../codec/index.ts";
 import type { Envelope, Sealing } from "../../codec/index.ts";
 import { HearsayError } from "../../kernel/index.ts";
@@ -18,8 +17,8 @@ import type { ResolvedWireOptions } from "../options/encryption-options.ts";
 
 export interface NodeWire {
   readonly envelope: Envelope;
-  readonly streams: StreamEnvelope;
-  /** The one that both encrypt with. */
+  /** How packets and streams are encrypted. */
+  readonly sealing: Sealing | undefined;
   readonly keyring: Keyring | undefined;
 }
 
@@ -34,7 +33,7 @@ export function composeWire(
   if (options.compression) envelope = new CompressingEnvelope(envelope);
   if (sealing !== undefined) envelope = new SealedEnvelope(sealing, label.label, envelope);
   if (label.label.length > 0) envelope = new LabelledEnvelope(label, envelope);
-  return { envelope, streams: new StreamEnvelope(label, sealing), keyring: sealing?.keyring };
+  return { envelope, sealing, keyring: sealing?.keyring };
 }
 
 function sealingOf(

@@ -6,8 +6,9 @@ import type { Saved, Tenant } from "../../kernel/index.ts";
 import type { Membership } from "../../membership/index.ts";
 import { RecordingError, Replayer } from "../../recording/index.ts";
 import type { Recording } from "../../recording/index.ts";
-import { makeNode } from "./blueprint.ts";
-import type { Blueprint, NodeHooks, MadeNode } from "./blueprint.ts";
+import { makeNode } from "./make-node.ts";
+import type { Blueprint, NodeHooks } from "./blueprint.ts";
+import type { MadeNode } from "./make-node.ts";
 import type { TenantContext } from "./tenant-context.ts";
 
 export interface ReplayedHearsayNode {

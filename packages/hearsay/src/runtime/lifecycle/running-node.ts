@@ -7,7 +7,7 @@ import type { AntiEntropy } from "../../anti-entropy/index.ts";
 import type { NodeMachine } from "../../composition/index.ts";
 import type { HeartbeatDetection } from "../../detection/index.ts";
 import { Sfc32 } from "../../kernel/index.ts";
-import type { Address, Instant, Rng } from "../../kernel/index.ts";
+import type { Address, Rng } from "../../kernel/index.ts";
 import type { Membership, MembershipCommand } from "../../membership/index.ts";
 import type { Messaging } from "../../messaging/index.ts";
 import { Answers, Recorder } from "../../recording/index.ts";
@@ -15,15 +15,16 @@ import type { RecordingOptions } from "../../recording/index.ts";
 import type { Requests } from "../../requests/index.ts";
 import type { SerfLayer } from "../../serf/index.ts";
 import type { StateCommand, ThreeWayExchange } from "../../state/index.ts";
-import { makeNode } from "./blueprint.ts";
-import type { Blueprint, NodeHooks, MadeNode } from "./blueprint.ts";
+import { makeNode } from "./make-node.ts";
+import type { MadeNode } from "./make-node.ts";
+import { blueprintOf } from "./blueprint.ts";
+import type { Blueprint, NodeHooks } from "./blueprint.ts";
 import type { BroadcastTenants } from "../topics/broadcast-tenants.ts";
 import type { Ports } from "../host/clock.ts";
 import type { Driver, InputHandler } from "../host/driver.ts";
-import { configOf } from "../methods/node-state.ts";
 import type { NodeWire } from "./node-wire.ts";
 import { advertisedAddress } from "../options/resolve-options.ts";
-import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
+import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 import { Seeds } from "./seeds.ts";
 import type { JoinResult } from "./seeds.ts";
 
@@ -60,50 +61,7 @@ export interface NodeHost {
   threw(what: string, error: unknown): void;
 }
 
-type Options = Omit<ResolvedNodeOptions, "metadataCodec">;
-
-/** Placeholder for values that are known when the sockets are open. */
-const ANY_BOOT = { address: "192.0.2.1:1" as Address, epoch: 1, now: 0 as Instant };
-
-/**
- * Makes a machine of the options and drops it: some rules are between options, and only a machine knows them.
- * @throws HearsayError `ERR_OPTION`
- */
-export function checkComposition(options: Options, wire: NodeWire): void {
-  makeNode(blueprintOf(options, wire, ANY_BOOT), {}, () => []);
-}
-
-function blueprintOf(
-  options: Options,
-  wire: NodeWire,
-  boot: Pick<Blueprint, "address" | "epoch" | "now">,
-): Blueprint {
-  return {
-    ...boot,
-    name: options.name,
-    cluster: options.cluster,
-    tags: options.tags,
-    membership: options.membership,
-    messaging: options.messaging,
-    composition: options.composition,
-    topics: options.topics,
-    aggregates: options.aggregates,
-    state: options.state && configOf(options.state),
-    maps: options.maps?.config,
-    requests: options.requests,
-    detection: options.detection,
-    applicationVersions: options.applicationVersions,
-    serf: options.serf.config,
-    hasSeeds: options.seeds.length > 0,
-    envelopeBytes: wire.envelope.overheadBytes,
-    asks: {
-      admit: options.admit !== undefined,
-      admitMerge: options.admitMerge !== undefined,
-      allows: options.wire.allows !== undefined,
-      matchPattern: options.serf.matchPattern !== undefined,
-    },
-  };
-}
+type Options = Omit<CheckedNodeOptions, "metadataCodec">;
 
 function judgementOf({ admit, admitMerge, wire, serf }: Options, host: NodeHost): NodeHooks {
   return {
@@ -147,7 +105,7 @@ export function compose(
   const judgement = judgementOf(options, host);
   const epoch = Math.min(Math.max(1, clock.epochSeconds()), LAST_EPOCH);
   const boot = { address, epoch, now: clock.now() };
-  const blueprint = blueprintOf(options, wire, boot);
+  const blueprint = { ...boot, ...blueprintOf(options, wire) };
   const { recording, tenants } = options;
   const { made, handler } =
     recording === undefined
@@ -198,7 +156,7 @@ const SEED_BOUND = 0x1_0000_0000;
 function recordedNode(
   blueprint: Blueprint,
   { admit, admitMerge, allows, matchPattern }: NodeHooks,
-  tenants: ResolvedNodeOptions["tenants"],
+  tenants: CheckedNodeOptions["tenants"],
   recording: RecordingOptions,
   entropy: Rng,
 ): { readonly made: MadeNode; readonly handler: Recorder } {

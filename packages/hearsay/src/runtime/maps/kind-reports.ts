@@ -8,7 +8,7 @@
  */
 import { HearsayError } from "../../kernel/index.ts";
 import { storeNameOf } from "../../replication/index.ts";
-import type { MapKind } from "../../replication/index.ts";
+import type { KindNames } from "../../replication/index.ts";
 
 export class KindReports {
   readonly #trouble: (error: HearsayError) => void;
@@ -19,7 +19,7 @@ export class KindReports {
   }
 
   /** Another node has the name as another kind. There are at most as many reports as open names times kinds. */
-  differs(name: string, ours: MapKind, theirs: MapKind): void {
+  differs(name: string, ours: KindNames, theirs: KindNames): void {
     const what = storeNameOf(theirs, name);
     if (this.#told.has(what)) return;
     this.#told.add(what);
@@ -32,6 +32,6 @@ export class KindReports {
 }
 
 /** `a counter`, `a map, observed-remove` */
-export function wordsOf({ label }: MapKind): string {
+export function wordsOf({ label }: KindNames): string {
   return label === "set" || label === "counter" ? `a ${label}` : `a map, ${label}`;
 }

@@ -11,12 +11,11 @@ import type { NodeEvent, Rng } from "../../kernel/index.ts";
 import {
   checkStoreName,
   HostedMaps,
-  kindOf,
-  KINDS,
+  KIND_NAMES,
   readStoreName,
   storeNameOf,
 } from "../../replication/index.ts";
-import type { MapEvent, MapKind } from "../../replication/index.ts";
+import type { MapEvent, KindNames } from "../../replication/index.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Facet } from "../facets/facet.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
@@ -123,7 +122,7 @@ export class Maps implements Facet {
   map<V>(name: string, options: MapOptions<V>): ReplicatedMap<V> {
     checkNames(options, MAP_OPTIONS, "map");
     const { encoding, conflict, merge } = options;
-    const kind = kindOf(checkConflict(conflict, merge));
+    const kind = KIND_NAMES[checkConflict(conflict, merge)];
     checkStoreName(kind, name);
     if (encoding !== undefined) checkEncoding(encoding);
     const known = this.#used(name);
@@ -140,7 +139,7 @@ export class Maps implements Facet {
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
   set(name: string): ReplicatedSet {
-    const kind = kindOf("set");
+    const kind = KIND_NAMES.set;
     checkStoreName(kind, name);
     const known = this.#used(name)?.shared;
     if (known instanceof ReplicatedSet) return known;
@@ -149,7 +148,7 @@ export class Maps implements Facet {
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
   counter(name: string): ReplicatedCounter {
-    const kind = kindOf("counter");
+    const kind = KIND_NAMES.counter;
     checkStoreName(kind, name);
     const known = this.#used(name)?.shared;
     if (known instanceof ReplicatedCounter) return known;
@@ -250,7 +249,7 @@ export class Maps implements Facet {
 
   /** The open value of this name, of any kind. */
   #named(name: string): OpenMap | undefined {
-    for (const kind of KINDS) {
+    for (const kind of Object.values(KIND_NAMES)) {
       const open = this.#open.get(storeNameOf(kind, name));
       if (open !== undefined) return open;
     }
@@ -264,7 +263,7 @@ export class Maps implements Facet {
     return open;
   }
 
-  #opened<S extends AnyShared>(kind: MapKind, name: string, make: (ports: SharedPorts) => S): S {
+  #opened<S extends AnyShared>(kind: KindNames, name: string, make: (ports: SharedPorts) => S): S {
     const known = this.#named(name);
     if (known !== undefined) {
       const message = `${JSON.stringify(name)} is open already, as ${wordsOf(known.kind)}, and cannot be ${wordsOf(kind)}`;

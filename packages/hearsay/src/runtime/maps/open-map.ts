@@ -3,14 +3,14 @@
  * @module
  */
 import { storeNameOf } from "../../replication/index.ts";
-import type { MapKind } from "../../replication/index.ts";
+import type { KindNames } from "../../replication/index.ts";
 import type { ReplicatedMap } from "./map.ts";
 
 /** What an application holds, whatever its type. */
 export type AnyShared = Pick<ReplicatedMap, "name" | "view" | "deliver" | "end">;
 
 export class OpenMap<S extends AnyShared = AnyShared> {
-  readonly kind: MapKind;
+  readonly kind: KindNames;
   /** Its name in the cluster. */
   readonly store: string;
   readonly shared: S;
@@ -23,7 +23,7 @@ export class OpenMap<S extends AnyShared = AnyShared> {
   #reject = (_error: Error): void => {};
 
   /** `make` makes what the application holds. */
-  constructor(name: string, kind: MapKind, make: (open: OpenMap) => S) {
+  constructor(name: string, kind: KindNames, make: (open: OpenMap) => S) {
     this.kind = kind;
     this.store = storeNameOf(kind, name);
     this.shared = make(this);

@@ -11,27 +11,20 @@
 import { checkNames, HearsayError, optionError } from "../../kernel/index.ts";
 import type { Instant, NodeEvent } from "../../kernel/index.ts";
 import { utf8Size } from "../../codec/index.ts";
-import { Speakers } from "../../overlay/index.ts";
-import {
-  LEAST_PACKET_BYTES,
-  resolveStateConfig,
-  STATE_CHANNEL,
-  STATE_DEFAULTS,
-  ThreeWayExchange,
-} from "../../state/index.ts";
+import { resolveStateConfig } from "../../state/index.ts";
 import type {
   StateChanged,
   StateCommand,
   StateConfig,
   StateDefended,
   StateLoss,
+  ThreeWayExchange,
 } from "../../state/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
 import type { Facet } from "../facets/facet.ts";
 import { checkPayload, copyOf } from "./payload.ts";
 import { jsonEncoding } from "../topics/topic-encoding.ts";
-import type { TenantContext } from "../lifecycle/tenant-context.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
 
 /** Options of the state that members share. */
@@ -308,23 +301,6 @@ function checkKey(key: unknown, maxBytes: number): void {
   const expected = `text of 1 to ${maxBytes} bytes`;
   if (typeof key !== "string" || key === "") throw optionError("key", expected, key);
   if (utf8Size(key) > maxBytes) throw optionError("key", expected, key);
-}
-
-/** The machine of a node with so much room in its packets. */
-export function stateMachine(
-  { name, epoch, peers, sampler }: TenantContext,
-  options: Partial<StateConfig>,
-  datagramBytes: number,
-): ThreeWayExchange {
-  const { budgetBytes = STATE_DEFAULTS.budgetBytes } = options;
-  const packetBytes = Math.max(LEAST_PACKET_BYTES, Math.min(datagramBytes, budgetBytes));
-  return new ThreeWayExchange({
-    name,
-    epoch,
-    peers,
-    sampler: new Speakers(STATE_CHANNEL, peers, sampler),
-    config: { packetBytes, ...options },
-  });
 }
 
 /** What the machine is made with: plain data. */

@@ -16,7 +16,7 @@ import type { RequestsConfig } from "../../requests/index.ts";
 import type { RecordingOptions } from "../../recording/index.ts";
 import type { AggregatesOptions } from "../aggregates/aggregates.ts";
 import type { SerfOptions } from "../serf/serf-options.ts";
-import type { TopicsOptions } from "../topics/broadcast-tenants.ts";
+import type { TopicsOptions } from "../topics/delivery-options.ts";
 import type { Logger } from "../host/clock.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { WireOptions } from "./encryption-options.ts";

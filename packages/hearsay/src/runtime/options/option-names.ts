@@ -8,7 +8,7 @@
  */
 import { checkNames } from "../../kernel/index.ts";
 import type { RecordingOptions } from "../../recording/index.ts";
-import type { TopicsOptions } from "../topics/broadcast-tenants.ts";
+import type { TopicsOptions } from "../topics/delivery-options.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { EncryptionOptions } from "./encryption-options.ts";
 import type { MapsOptions } from "../maps/index.ts";

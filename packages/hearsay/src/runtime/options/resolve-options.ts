@@ -23,7 +23,6 @@ import {
   CLUSTER_TAG,
   encodeTags,
   MAX_CLUSTER_BYTES,
-  MAX_NAME_BYTES,
   ownVersions,
   resolveMembershipConfig,
 } from "../../membership/index.ts";
@@ -38,8 +37,8 @@ import { resolveRequestsConfig } from "../../requests/index.ts";
 import type { RequestsConfig } from "../../requests/index.ts";
 import type { RecordingOptions } from "../../recording/index.ts";
 import type { AggregatesOptions } from "../aggregates/aggregates.ts";
-import { checkTopics } from "../topics/broadcast-tenants.ts";
-import type { TopicsOptions } from "../topics/broadcast-tenants.ts";
+import { checkTopics } from "../topics/delivery-options.ts";
+import type { TopicsOptions } from "../topics/delivery-options.ts";
 import { SILENT } from "../host/clock.ts";
 import type { Logger } from "../host/clock.ts";
 import type { EventBuffer } from "../events/emitter.ts";
@@ -66,7 +65,7 @@ const ALL_CHANNELS = "abcdefghijklmnopqrstuvwxyz";
  * Every option, filled and checked.
  * @internal
  */
-export interface ResolvedNodeOptions<Metadata = unknown> {
+export interface CheckedNodeOptions<Metadata = unknown> {
   readonly name: string;
   readonly bind: { readonly host: string; readonly port: number };
   readonly advertise: Address | undefined;
@@ -105,23 +104,24 @@ export const DEFAULT_EVENT_BUFFER: EventBuffer = { maxEvents: 1024, maxBytes: 16
 /**
  * Fills defaults and checks every rule, before anything is opened.
  * @throws HearsayError `ERR_OPTION`, `ERR_KEY`, `ERR_ADDRESS` or `ERR_META_TOO_LARGE`
+ * @internal
  */
-export function resolveNodeOptions<Metadata = unknown>(
+export function checkNodeOptions<Metadata = unknown>(
   options: NodeOptions<Metadata>,
-): ResolvedNodeOptions<Metadata> {
+): CheckedNodeOptions<Metadata> {
   if (typeof options !== "object" || options === null) {
     throw optionError("options", "an object with at least a name", options);
   }
   checkOptionNames(options);
   const membership = { ...options.membership, ...(options.preset && { preset: options.preset }) };
-  resolveMembershipConfig(membership);
+  const { maxNameBytes } = resolveMembershipConfig(membership);
   const { tcpOnly = options.composition?.streamsOnly ?? false } = options;
   if (typeof tcpOnly !== "boolean") throw optionError("tcpOnly", "true or false", tcpOnly);
   const codec = checkCodec(options.metadataCodec ?? jsonCodec<Metadata>());
   const metadata = metadataTag(options, codec);
   const cluster = options.cluster === undefined ? undefined : checkCluster(options.cluster);
   return {
-    name: checkName(options.name),
+    name: checkName(options.name, maxNameBytes),
     bind: checkBind(options.bind ?? `0.0.0.0:${DEFAULT_PORT}`, options.transport === undefined),
     advertise: options.advertise === undefined ? undefined : checkAdvertise(options.advertise),
     seeds: checkSeeds(options.seeds ?? []),
@@ -232,10 +232,10 @@ function metadataTag<Metadata>(
   return { [METADATA_TAG]: encodeMetadata(codec, metadata) };
 }
 
-function checkName(name: unknown): string {
-  const expected = `text of 1 to ${MAX_NAME_BYTES} bytes`;
+function checkName(name: unknown, maxBytes: number): string {
+  const expected = `text of 1 to ${maxBytes} bytes`;
   if (typeof name !== "string" || name === "") throw optionError("name", expected, name);
-  if (utf8Size(name) > MAX_NAME_BYTES) throw optionError("name", expected, name);
+  if (utf8Size(name) > maxBytes) throw optionError("name", expected, name);
   return name;
 }
 
@@ -246,7 +246,7 @@ function checkCluster(cluster: unknown): string {
 }
 
 /** A transport of the application's own may have hosts of other kinds. */
-function checkBind(bind: unknown, isOurs: boolean): ResolvedNodeOptions["bind"] {
+function checkBind(bind: unknown, isOurs: boolean): CheckedNodeOptions["bind"] {
   const split = typeof bind === "string" ? splitHostPort(bind) : undefined;
   if (split === undefined || (isOurs && parseIp(split.host) === undefined)) {
     throw optionError("bind", "ip:port of this machine, such as 0.0.0.0:7946", bind);

@@ -23,67 +23,11 @@ import {
   RUMOR_CHANNEL,
   RumorMongering,
 } from "../../broadcast/index.ts";
-import type {
-  MailConfig,
-  OrderOptions,
-  PlumtreeConfig,
-  RepairOptions,
-  RumorConfig,
-} from "../../broadcast/index.ts";
-import { NO_PEER, optionError, registeredChannel } from "../../kernel/index.ts";
+import { NO_PEER, registeredChannel } from "../../kernel/index.ts";
 import type { PeerId, PeerSampler, Rng, Tenant } from "../../kernel/index.ts";
-import { HYPARVIEW, HyParView, RANDOM_LINKS, RandomLinks, Speakers } from "../../overlay/index.ts";
-import type { HyParViewConfig, RandomLinksConfig } from "../../overlay/index.ts";
+import { HYPARVIEW, HyParView, RandomLinks, Speakers } from "../../overlay/index.ts";
 import type { TenantContext } from "../lifecycle/tenant-context.ts";
-
-/** How a topic's publications travel, which decides the guarantees: see docs/topics.md. */
-export type Delivery = "tree" | "flood" | "rumor" | "mail";
-
-/** Options of all topics of a node. */
-export interface TopicsOptions {
-  /**
-   * Which links carry topics; the same on every node. `randomLinks`: a few links to random members,
-   * none while no node uses a topic. `hyparview`: partial views, for thousands of nodes. @default
-   * "randomLinks"
-   */
-  readonly overlay?: "randomLinks" | "hyparview";
-  /** Options of the overlay `randomLinks`. */
-  readonly randomLinks?: Partial<RandomLinksConfig>;
-  /** Options of the overlay `hyparview`. */
-  readonly hyparview?: Partial<HyParViewConfig>;
-  /** Options of the delivery `tree`. */
-  readonly plumtree?: Partial<PlumtreeConfig>;
-  /**
-   * Default of the option `order` of topics. With `sender`, messages of one node arrive in the
-   * order in which it published them. A missing message delays later ones for at most ten seconds;
-   * then the event `skipped` reports it. @default "none"
-   */
-  readonly order?: "none" | "sender";
-  /** Options of `order: "sender"`. */
-  readonly ordered?: Omit<OrderOptions, "topics">;
-  /** How messages that the tree has missed are found and repaired. */
-  readonly repair?: Omit<RepairOptions, "sampler" | "overlay">;
-  /** Options of the delivery `rumor`. */
-  readonly rumor?: Partial<RumorConfig>;
-  /** Options of the delivery `mail`. */
-  readonly mail?: Partial<MailConfig>;
-}
-
-/**
- * What differs from Plumtree's own defaults: announcements of some messages travel together, and the tree reacts within
- * a blink on links that take milliseconds.
- */
-export const PLUMTREE_ON_SOCKETS: Partial<PlumtreeConfig> = {
-  trees: "each",
-  announceEveryMs: 50,
-  graftAfterMs: 250,
-  graftAgainMs: 200,
-  replaceParent: true,
-  maxKept: 4096,
-};
-
-/** Clusters in which nodes meet by membership can form two overlays whose views are full. */
-export const SWAPPING: Partial<HyParViewConfig> = { swapMs: 60_000 };
+import type { Delivery, DeliveryConfigs } from "./delivery-options.ts";
 
 /** A link of an overlay, as an application sees it. */
 export interface NeighbourView {
@@ -134,48 +78,45 @@ export class BroadcastTenants {
   /** Live members that carry topics. */
   readonly #company: Speakers;
 
-  /** @throws HearsayError `ERR_OPTION` */
-  constructor(options: TopicsOptions, context: TenantContext, bytes: CarrierBytes) {
-    const { overlay = RANDOM_LINKS } = options;
+  constructor(configs: DeliveryConfigs, context: TenantContext, bytes: CarrierBytes) {
+    const { overlay } = configs;
     const { name, address, epoch, peers, sampler } = context;
-    const packetBytes = bytes.datagram;
     const self = { name, address };
     const links =
       overlay === HYPARVIEW
-        ? new HyParView({ self, peers, sampler, config: { ...SWAPPING, ...options.hyparview } })
-        : new RandomLinks({ peers, sampler, config: options.randomLinks ?? {} });
+        ? new HyParView({ self, peers, sampler, config: configs.hyparview })
+        : new RandomLinks({ peers, sampler, config: configs.randomLinks });
     const neighbours = links instanceof HyParView ? links.active : links.neighbours;
     this.#peers = peers;
     this.#overlay = links;
     this.#neighbours = neighbours;
     this.#company = new Speakers(registeredChannel(overlay), peers, sampler);
     this.#bytes = bytes;
-    const config = { ...PLUMTREE_ON_SOCKETS, ...options.plumtree };
     this.plumtree = new Plumtree({
       name,
       epoch,
       overlay,
-      config,
+      config: configs.plumtree,
       peers,
       kept: (id) => repaired.log.get(id),
     });
-    const repair = { packetBytes, ...options.repair, sampler: neighbours, overlay };
+    const repair = { ...configs.repair, sampler: neighbours, overlay };
     const repaired = new Repaired(this.plumtree, repair);
     this.#repaired = repaired;
     this.#carriers = {
-      tree: new Ordered(repaired, { ...options.ordered, topics: "named" }),
+      tree: new Ordered(repaired, { ...configs.ordered, topics: "named" }),
       flood: new Flood({ name, epoch, overlay }),
       rumor: new RumorMongering({
         name,
         epoch,
         sampler: new Speakers(RUMOR_CHANNEL, peers, sampler),
-        config: { packetBytes, ...options.rumor },
+        config: configs.rumor,
       }),
       mail: new DirectMail({
         name,
         epoch,
         sampler: new Speakers(MAIL_CHANNEL, peers, sampler),
-        config: { packetBytes, ...options.mail },
+        config: configs.mail,
       }),
     };
   }
@@ -237,32 +178,4 @@ export class BroadcastTenants {
   #named(peer: PeerId): { name: string; address: string } {
     return { name: this.#peers.nameOf(peer), address: this.#peers.addressOf(peer) };
   }
-}
-
-const OVERLAYS: ReadonlySet<unknown> = new Set([undefined, RANDOM_LINKS, HYPARVIEW]);
-
-/**
- * Checks what can be checked before a node is made.
- * @throws HearsayError `ERR_OPTION`
- */
-export function checkTopics(topics: TopicsOptions | false): TopicsOptions | undefined {
-  if (topics === false) return undefined;
-  if (typeof topics !== "object" || topics === null) {
-    throw optionError("topics", "an object, or false for none", topics);
-  }
-  if (!OVERLAYS.has(topics.overlay)) {
-    throw optionError("topics.overlay", `${RANDOM_LINKS} or ${HYPARVIEW}`, topics.overlay);
-  }
-  if (topics.order !== undefined && topics.order !== "none" && topics.order !== "sender") {
-    throw optionError("topics.order", "none or sender", topics.order);
-  }
-  return topics;
-}
-
-const DELIVERIES: ReadonlySet<unknown> = new Set<Delivery>(["tree", "flood", "rumor", "mail"]);
-
-/** @throws HearsayError `ERR_OPTION` */
-export function checkDelivery(delivery: unknown): Delivery {
-  if (DELIVERIES.has(delivery)) return delivery as Delivery;
-  throw optionError("delivery", "tree, flood, rumor or mail", delivery);
 }

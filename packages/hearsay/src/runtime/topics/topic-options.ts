@@ -5,8 +5,8 @@
 import { MAX_TOPIC_BYTES } from "../../broadcast/index.ts";
 import { utf8Size } from "../../codec/index.ts";
 import { checkInteger, checkNames, HearsayError, optionError } from "../../kernel/index.ts";
-import { checkDelivery } from "./broadcast-tenants.ts";
-import type { Delivery } from "./broadcast-tenants.ts";
+import { checkDelivery } from "./delivery-options.ts";
+import type { Delivery } from "./delivery-options.ts";
 import { jsonEncoding } from "./topic-encoding.ts";
 import type { TopicEncoding } from "./topic-encoding.ts";
 

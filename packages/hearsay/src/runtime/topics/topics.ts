@@ -9,7 +9,7 @@ import type { Instant, NodeEvent } from "../../kernel/index.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Facet } from "../facets/facet.ts";
 import { checkPayload } from "../methods/payload.ts";
-import type { Delivery } from "./broadcast-tenants.ts";
+import type { Delivery } from "./delivery-options.ts";
 import { Outlet } from "./outlet.ts";
 import type { TopicCarrier } from "./outlet.ts";
 import { Topic } from "./topic.ts";

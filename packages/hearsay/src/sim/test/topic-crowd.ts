@@ -5,6 +5,7 @@
 import { HearsayError, Sfc32 } from "../../kernel/index.ts";
 import type { NodeEvent, PeerId, Rng } from "../../kernel/index.ts";
 import { BroadcastTenants } from "../../runtime/topics/broadcast-tenants.ts";
+import { deliveryConfigs } from "../../runtime/topics/delivery-options.ts";
 import type { Delivery, Topic } from "../../runtime/index.ts";
 import { Topics } from "../../runtime/topics/topics.ts";
 import { Crowd } from "../crowd/crowd.ts";
@@ -37,7 +38,11 @@ export class TopicCrowd implements TopicStage {
       tenants: ({ self, name, peers, oracle, now }) => {
         const address = peers.addressOf(self);
         const context = { name, address, peers, sampler: oracle, epoch: ++this.#epoch, now };
-        const tenants = new BroadcastTenants({}, { ...context, datagramBytes: 1200 }, BYTES);
+        const tenants = new BroadcastTenants(
+          deliveryConfigs({}, BYTES.datagram),
+          { ...context, datagramBytes: 1200 },
+          BYTES,
+        );
         this.#tenants.set(self, tenants);
         return tenants.all;
       },

@@ -1,0 +1,5 @@
+/**
+ * What the first `start()` loads.
+ * @module
+ */
+export { ENGINE } from "../../runtime/index.ts";

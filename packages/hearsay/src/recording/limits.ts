@@ -1,0 +1,7 @@
+/**
+ * How large a recording becomes.
+ * @module
+ */
+
+/** The default of `maxBytes` of a recording. */
+export const DEFAULT_RECORDING_BYTES: number = 64 << 20;

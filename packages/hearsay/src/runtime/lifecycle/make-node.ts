@@ -1,0 +1,153 @@
+/**
+ * Makes the protocols of a blueprint, and the machine that runs them together.
+ * @module
+ */
+import { Averaging, AVERAGING_CHANNEL } from "../../aggregation/index.ts";
+import type { AntiEntropy } from "../../anti-entropy/index.ts";
+import { borrowedLetter, NodeMachine, PeerTable } from "../../composition/index.ts";
+import { HEARTBEAT_CHANNEL, HeartbeatDetection } from "../../detection/index.ts";
+import type { HearsayError, Incarnation, Tenant } from "../../kernel/index.ts";
+import { areSerfs, Membership } from "../../membership/index.ts";
+import { Messaging } from "../../messaging/index.ts";
+import { Speakers } from "../../overlay/index.ts";
+import { Requests } from "../../requests/index.ts";
+import { SerfLayer } from "../../serf/index.ts";
+import { STATE_CHANNEL, ThreeWayExchange } from "../../state/index.ts";
+import { BroadcastTenants } from "../topics/broadcast-tenants.ts";
+import { mapMachine } from "../../replication/index.ts";
+import { serfMembersOf } from "../serf/serf-members.ts";
+import type { TenantContext } from "./tenant-context.ts";
+import type { Blueprint, NodeHooks } from "./blueprint.ts";
+import { configsOf } from "./configs.ts";
+
+export interface MadeNode {
+  readonly machine: NodeMachine;
+  readonly peers: PeerTable;
+  readonly membership: Membership;
+  readonly messaging: Messaging;
+  readonly broadcast: BroadcastTenants | undefined;
+  readonly averaging: Averaging | undefined;
+  readonly exchange: ThreeWayExchange | undefined;
+  readonly antiEntropy: AntiEntropy | undefined;
+  readonly requests: Requests | undefined;
+  readonly detection: HeartbeatDetection | undefined;
+  /** `undefined` if the cluster's applications do not use Serf's protocol. */
+  readonly serf: SerfLayer | undefined;
+  /** Names of the application's own tenants. */
+  readonly ownTenants: readonly string[];
+  /** Dangers in the application's own tenants that do not keep the node from running. */
+  readonly warnings: readonly HearsayError[];
+}
+
+/** What a frame of a link spends on a publication beside its payload, at most: two names and some numbers. */
+const PUBLICATION_MARGIN_BYTES = 512;
+
+export function makeNode(
+  blueprint: Blueprint,
+  { allows, admit, admitMerge, matchPattern }: NodeHooks,
+  tenants: (context: TenantContext) => readonly Tenant[],
+): MadeNode {
+  const { name, address, epoch, now, tags, envelopeBytes, hasSeeds } = blueprint;
+  const { applicationVersions } = blueprint;
+  const peers = new PeerTable();
+  const configs = configsOf(blueprint);
+  const { composition: config, datagramBytes } = configs;
+  const membership: Membership = new Membership({
+    name,
+    address,
+    peers,
+    tags,
+    cluster: blueprint.cluster,
+    config: {
+      ...blueprint.membership,
+      ...(blueprint.serf.coordinates === true && { probeEvents: true }),
+    },
+    firstIncarnation: epoch as Incarnation,
+    now,
+    applicationVersions,
+    packetBytes: datagramBytes,
+    admit,
+    admitMerge,
+    hasSeeds,
+    allows,
+    applicationState: () => serf?.sharedState(),
+    ackPayload: () => serf?.ackPayload(),
+  });
+  const messaging = new Messaging({
+    name,
+    epoch,
+    peers,
+    config: configs.messaging,
+  });
+  const { gossipIntervalMs, retransmitMult } = configs.membership;
+  const serf = areSerfs(applicationVersions)
+    ? new SerfLayer({
+        name,
+        address,
+        peers,
+        sampler: membership.sampler,
+        members: serfMembersOf(membership),
+        matchPattern,
+        config: { datagramBytes, gossipIntervalMs, retransmitMult, ...blueprint.serf },
+      })
+    : undefined;
+  const context = {
+    name,
+    address,
+    peers,
+    sampler: membership.sampler,
+    epoch,
+    now,
+    datagramBytes,
+  };
+  const linked = config.maxFrameBytes - PUBLICATION_MARGIN_BYTES;
+  const bytes = { datagram: datagramBytes, linked };
+  const broadcast = configs.topics && new BroadcastTenants(configs.topics, context, bytes);
+  const averaging =
+    configs.aggregates &&
+    new Averaging({
+      sampler: new Speakers(AVERAGING_CHANNEL, peers, membership.sampler),
+      config: configs.aggregates,
+    });
+  const all: Tenant[] = [membership, messaging, ...(broadcast?.all ?? [])];
+  if (serf !== undefined) all.push(serf);
+  if (averaging !== undefined) all.push(averaging);
+  const antiEntropy = configs.maps && mapMachine(context, configs.maps, datagramBytes);
+  if (antiEntropy !== undefined) all.push(antiEntropy);
+  const requests =
+    blueprint.requests &&
+    new Requests({
+      name,
+      peers,
+      maxFrameBytes: config.maxFrameBytes,
+      config: blueprint.requests,
+    });
+  if (requests !== undefined) all.push(requests);
+  const detection =
+    configs.detection &&
+    new HeartbeatDetection({
+      name,
+      epoch,
+      peers,
+      sampler: new Speakers(HEARTBEAT_CHANNEL, peers, membership.sampler),
+      config: configs.detection,
+    });
+  if (detection !== undefined) all.push(detection);
+  const exchange =
+    configs.state &&
+    new ThreeWayExchange({
+      name,
+      epoch,
+      peers,
+      sampler: new Speakers(STATE_CHANNEL, peers, membership.sampler),
+      config: configs.state,
+    });
+  if (exchange !== undefined) all.push(exchange);
+  const own = tenants(context);
+  const warnings = own.map(borrowedLetter).filter((warning) => warning !== undefined);
+  all.push(...own);
+  const machine = new NodeMachine({ name, address, peers, tenants: all, envelopeBytes, config });
+  const others = { broadcast, averaging, antiEntropy, requests, detection, exchange, serf };
+  const ownTenants = own.map((tenant) => tenant.name);
+  return { machine, peers, membership, messaging, ...others, ownTenants, warnings };
+}
