@@ -22,7 +22,7 @@ const SLOW = "**/*.slow.test.ts";
 const exclude = [...configDefaults.exclude, "**/dist/**"];
 
 /** A bound for tests that hang, not for slow ones: a busy machine must not fail a test. */
-const bound = { testTimeout: 60_000, hookTimeout: 60_000 };
+const bound = { testTimeout: 180_000, hookTimeout: 180_000 };
 
 const quick: TestProjectInlineConfiguration[] = [
   {
@@ -70,7 +70,7 @@ const interop: TestProjectInlineConfiguration[] = [
       include: ["interop/**/*.test.ts"],
       exclude: [...exclude, ...BUSY],
       // They wait most of the time, each for a cluster with ports or a network of its own.
-      maxWorkers: 2,
+      maxWorkers: 4,
       isolate: true,
       sequence: { groupOrder: 3 },
     },
