@@ -152,6 +152,7 @@ test("a leave is announced to Serf agents first, and waits until that has spread
   signal({ type: "peerUp", peer });
   const [offer, ...more] = command({ type: "announceLeave", id: 3 });
   expect(offer).toMatchObject({ type: "offer", message: { type: "leaveIntent", node: "self" } });
+  expect(offer).toMatchObject({ transmits: 8 });
   expect(more).toEqual([]);
   expect(give({ type: "spent", key: "leave" })).toEqual([]);
   expect(wait(serf.deadline)).toEqual([{ type: "notify", event: { type: "serfDone", id: 3 } }]);

@@ -20,8 +20,12 @@ import type { SerfMessage } from "./wire.ts";
 /** Serf's `QueryTimeoutMult`. */
 const QUERY_TIMEOUT_MULT = 16;
 
-/** Queries are sent more often than events, because state exchanges repair only events. */
-const QUERY_RETRANSMIT_MULT = 8;
+/**
+ * These are sent more often than other messages. No state exchange repairs a query, and a Serf agent that misses an intent to
+ * leave reports a failure first.
+ */
+const URGENT: ReadonlySet<SerfMessage["type"]> = new Set(["query", "leaveIntent"]);
+const URGENT_RETRANSMIT_MULT = 8;
 
 /** Rounds of gossip for each digit of the number of members. */
 const SPREADING_ROUNDS = 3;
@@ -75,7 +79,7 @@ export class Spreader {
   /** Sends a message by gossip. After the last transmission, the input `spent` has the key. */
   gossip(message: SerfMessage, effects: Effects, key = ""): void {
     if (sizeOf(message) > this.#config.datagramBytes) return effects.drop("tooLargeToPassOn");
-    const least = message.type === "query" ? QUERY_RETRANSMIT_MULT : SERF_DEFAULTS.retransmitMult;
+    const least = URGENT.has(message.type) ? URGENT_RETRANSMIT_MULT : SERF_DEFAULTS.retransmitMult;
     const times = this.#transmits(Math.max(this.#config.retransmitMult, least));
     effects.offer(message, times, key);
   }
