@@ -17,9 +17,9 @@ if (missingSerf !== undefined) console.warn(`interop with Serf ${missingSerf}`);
 /**
  * From SIGCONT until all members see each other. A member that was declared dead learns this in its
  * next state exchange: at once after such a pause, or 15 s later if its first partner does not know
- * of it. Then it refutes by gossip.
+ * of it. Then it refutes by gossip, and a member that misses this needs another exchange.
  */
-const BACK_MS = 20_000;
+const BACK_MS = 45_000;
 
 /**
  * During this time after the pause no member may be suspected: a round of probes among four

@@ -11,8 +11,11 @@ import { until } from "./test/until.ts";
 
 if (missingSerf !== undefined) console.warn(`interop with Serf ${missingSerf}`);
 
-/** Gossip can miss a member, which then gets the news with the next state exchange. */
-const TOLD_MS = 35_000;
+/**
+ * Gossip can miss a member, which then gets the news with a state exchange. A Serf agent begins its first one after 30 to 60 s, and
+ * the news may need two.
+ */
+const TOLD_MS = 100_000;
 
 const settled = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
@@ -44,7 +47,7 @@ describe.skipIf(missingSerf !== undefined)("Serf's layer beside serf agents", ()
       const lists = await Promise.all(all.map(listed));
       return lists.every((list) => list.filter((row) => row.endsWith(" alive")).length === 6);
     });
-  }, 60_000);
+  });
 
   afterAll(() => cluster.end());
 
@@ -113,7 +116,7 @@ describe.skipIf(missingSerf !== undefined)("Serf's layer beside serf agents", ()
     expect(ours[1]!.member("ours-1")?.state).toBe("alive");
   });
 
-  test("leaves read left on both sides", { timeout: 60_000 }, async () => {
+  test("leaves read left on both sides", async () => {
     const [leaving] = ours.splice(2, 1);
     await leaving!.leave();
     await leaving!.stop();
@@ -129,7 +132,7 @@ describe.skipIf(missingSerf !== undefined)("Serf's layer beside serf agents", ()
     for (const agent of theirs) expect(agent.log).not.toContain("EventMemberFailed: ours-3");
   });
 
-  test("force-leave of a dead member works from both sides", { timeout: 120_000 }, async () => {
+  test("force-leave of a dead member works from both sides", async () => {
     const [dead] = ours.splice(1, 1);
     await dead!.stop();
     theirs.splice(1, 1)[0]!.kill();

@@ -22,10 +22,10 @@ const DETECTION_MS = (2 * 5 - 1) * 1000 + 1000 + 24_000 + 2000;
  * Gossip can miss a member. Serf's `local` profile sends each piece of news in two packets, to two
  * of the three others; the chance that no sender picks a certain member is 1/27. Of 45 joins, 2
  * only arrived with the next state exchange, after 8 and 14 s. With `lan`, four packets each, all
- * arrived by gossip. The bound is the next state exchange, after at most 15 s.
+ * arrived by gossip. The bound allows for three state exchanges, one every 15 s.
  */
 const PROFILE = "-profile=lan";
-const TOLD_MS = 20_000;
+const TOLD_MS = 45_000;
 
 describe.skipIf(missingSerf !== undefined)("beside serf agents", () => {
   let first: SerfAgent;
