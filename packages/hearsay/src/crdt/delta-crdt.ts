@@ -36,6 +36,8 @@ export interface RowObserver {
   added(row: Row<unknown>): void;
   /** A row was removed. */
   removed(row: Row<unknown>): void;
+  /** A deletion was removed because it is old. */
+  forgot?(row: Row<unknown>): void;
   /** A row has taken the place of another one with the same key. @default `removed`, then `added` */
   replaced?(old: Row<unknown>, row: Row<unknown>): void;
 }

@@ -169,11 +169,14 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
   }
 
   /**
-   * Keeps the memory of seen writes within its limits. Deltas that others have had for long must
-   * not be on their way here.
+   * Keeps the memory of seen writes within its limits. It forgets some, and never closes a gap: a write in it
+   * may still come, and would count as deleted.
    */
   tidySeen(): void {
-    this.seen.closeGaps(this.limits.maxRuns);
+    const { seen, limits } = this;
+    if (seen.runCount <= limits.maxRuns) return;
+    seen.dropRuns(limits.maxRuns);
+    seen.addDots([...this.rows()].filter(({ replica }) => seen.highest(replica) > 0));
   }
 
   /** The seen writes, in at most so many bytes: those of the latest writers. */

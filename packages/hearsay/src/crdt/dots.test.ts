@@ -58,13 +58,16 @@ describe("a set of dots that is bounded", () => {
     expect(two.inOrder().map(([replica]) => replica)).toEqual(["cee", "ann"]);
   });
 
-  test("closes the gaps of the replicas that wrote longest ago", () => {
-    const closed = DotSet.from(set.inOrder());
-    closed.closeGaps(4);
-    expect(closed.toRuns()).toEqual([
-      ["ann", [1, 3, 5, 6]],
-      ["bob", [1, 4]],
-      ["cee", [1, 9]],
+  test("drops runs of the replicas that wrote longest ago, and adds no dot", () => {
+    const runs = [1, 2, 4, 4, 6, 7];
+    const left = DotSet.from([
+      ["bob", runs],
+      ["ann", runs],
+    ]);
+    left.dropRuns(5);
+    expect(left.toRuns()).toEqual([
+      ["ann", runs],
+      ["bob", [1, 2, 6, 7]],
     ]);
   });
 });

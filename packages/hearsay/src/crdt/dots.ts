@@ -194,11 +194,11 @@ export class DotSet {
     }
   }
 
-  /** Adds the dots that are missing between others, of the replicas renewed longest ago first, until there are no more runs than `most`. */
-  closeGaps(most: number): void {
+  /** Keeps only the first and the last run of the replicas renewed longest ago, until there are no more runs than `most`. */
+  dropRuns(most: number): void {
     for (const [replica, runs] of this.#runs) {
       if (this.#runCount <= most) return;
-      this.#put(replica, [1, at(runs, runs.length - 1)]);
+      if (runs.length > 4) this.#put(replica, [...runs.slice(0, 2), ...runs.slice(-2)]);
     }
   }
 

@@ -159,6 +159,12 @@ export class HybridClock {
     return Math.max(isAhead ? arrived : Math.max(written, arrived), expires);
   }
 
+  /** Whether a stamp was made since `sinceMs`. One that is too far ahead of the wall clock can be of any age. */
+  isRecent(stamp: number, sinceMs: number, wallMs: number): boolean {
+    const written = stampMs(stamp);
+    return written >= sinceMs && written <= wallMs + this.maxDriftMs;
+  }
+
   /** The stamp to go on from. */
   save(): number {
     return this.#last;

@@ -92,8 +92,8 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
    * nor a later one is here. An earlier one can be: another node had kept it for longer, and it was deleted again.
    */
   wasDeleted(row: Row<V>, beforeMs: number, nowMs: number): boolean {
-    const isOld = this.clock.ageOf(row, nowMs) < beforeMs;
-    return isOld && !this.covers(row) && this.seen.has(row.replica, row.number);
+    if (this.clock.isRecent(row.order, beforeMs, nowMs)) return false;
+    return !this.covers(row) && this.seen.has(row.replica, row.number);
   }
 
   /** Rows have no owner, so there is nothing to hand over. */

@@ -218,8 +218,8 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
 
   /** Whether a row was deleted here, and the deletion is forgotten: it is older than `beforeMs`, it was seen, and is gone. */
   wasDeleted(row: SiblingRow<V>, beforeMs: number, nowMs: number): boolean {
-    const isOld = this.clock.ageOf(row, nowMs) < beforeMs;
-    return isOld && !this.covers(row) && this.seen.has(row.replica, row.number);
+    if (this.clock.isRecent(row.order, beforeMs, nowMs)) return false;
+    return !this.covers(row) && this.seen.has(row.replica, row.number);
   }
 
   /** Rows have no owner, so there is nothing to hand over. */
@@ -260,6 +260,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
         if (!isDue(row)) return [row];
         const { after, value } = row.value as Sibling<V>;
         if (value === undefined) {
+          this.observer?.forgot?.(row);
           pruned++;
           return [];
         }

@@ -87,6 +87,7 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
       this.#deleted.delete(key);
       this.replaced(row, undefined);
       this.observer?.removed(row);
+      this.observer?.forgot?.(row);
       this.floor = Math.max(this.floor, row.order);
       forgotten++;
     }

@@ -4,6 +4,7 @@ import { readMapSnapshot, writeMapSnapshot } from "./map-snapshot.ts";
 import { rowsOf, Scene } from "./test/scene.ts";
 import type { Node } from "./test/scene.ts";
 
+const DAY_MS = 86_400_000;
 const WITH_KEYS = KINDS.filter(({ label }) => label !== "counter");
 
 describe.each(WITH_KEYS.map((kind) => [kind.label, kind] as const))(
@@ -74,7 +75,7 @@ describe.each(WITH_KEYS.map((kind) => [kind.label, kind] as const))(
         scene.write(ann, "old");
         const message = ann.store.map.save();
         for (const other of [bob, cee]) scene.compare(other, ann);
-        cee.offMs = days * 86_400_000;
+        cee.offMs = days * DAY_MS;
         scene.delete(cee, "old");
         for (const other of [ann, bob]) scene.compare(other, cee);
         for (let i = 0; i < 8; i++) {
@@ -85,6 +86,37 @@ describe.each(WITH_KEYS.map((kind) => [kind.label, kind] as const))(
         }
       },
     );
+
+    test.each([
+      ["go back", [-30, -30]],
+      ["go back, and are then set right", [-30, -28, 0]],
+      ["jump ahead, and are then set right", [0, 30, 0]],
+    ])("stays deleted when the clocks %s", (_name, offs) => {
+      const scene = new Scene(kind);
+      const ann = scene.node("ann");
+      scene.write(ann, "old");
+      const message = ann.store.map.save();
+      for (const [i, days] of offs.entries()) {
+        ann.offMs = days * DAY_MS;
+        if (i === 0) scene.delete(ann, "old");
+        scene.pass(offs.at(-1) === 0 ? 0 : 2, ann);
+      }
+      expect(ann.store.map.tombstones).toBe(0);
+      ann.store.take(message, scene.turnOf(ann));
+      expect([...ann.store.keys()]).toEqual([]);
+    });
+
+    test("stays deleted although its time to live is not over", () => {
+      const scene = new Scene(kind);
+      const [ann, bob] = [scene.node("ann"), scene.node("bob")];
+      const write = { type: "set", key: "session", value: new Uint8Array(1), ttlMs: 30 * DAY_MS };
+      ann.store.mutate(write, scene.turn);
+      scene.compare(bob, ann);
+      scene.delete(ann, "session");
+      scene.pass(2, ann);
+      for (let i = 0; i < 2; i++) scene.compare(bob, ann);
+      expect([ann.store.size, bob.store.size]).toEqual([0, 0]);
+    });
 
     test("stays deleted at a node that has joined later, and has never seen it", () => {
       const { scene, ann, bob, cee } = apart();
@@ -146,6 +178,31 @@ test("a node that had no room for a row does not take it for deleted later", () 
   scene.pass(2, ann, bob);
   scene.compare(bob, ann);
   expect([ann.store.size, bob.store.size]).toEqual([2, 2]);
+});
+
+test("a node whose transfer broke off does not take the rest for deleted", () => {
+  const scene = new Scene();
+  const [ann, bob] = [scene.node("ann"), scene.node("bob", { maxRuns: 16 })];
+  scene.compare(bob, ann);
+  for (let i = 0; i < 100; i++) scene.write(ann, `${i}`);
+  const half = ann.store.map.save().rows.filter(({ number }) => number % 2 === 0);
+  bob.store.takeRows(half, scene.turn);
+  scene.pass(2, ann, bob);
+  for (let i = 0; i < 2; i++) scene.compare(bob, ann);
+  expect([ann.store.size, bob.store.size]).toEqual([100, 100]);
+});
+
+test("gaps between overwritten writes take no room in the end", () => {
+  const scene = new Scene();
+  const [ann, bob] = [scene.node("ann"), scene.node("bob", { maxRuns: 16 })];
+  scene.compare(bob, ann);
+  for (let i = 1; i <= 100; i++) {
+    scene.write(ann, i === 50 ? "stays" : "hot");
+    if (i % 2 === 0)
+      bob.store.takeRows(ann.store.map.rowsAt(i === 50 ? "stays" : "hot"), scene.turn);
+  }
+  scene.pass(2, bob);
+  expect(bob.store.map.context()).toEqual([["ann", [2, 2, 50, 50, 100, 100]]]);
 });
 
 test("a damaged snapshot does not delete what it has lost", () => {

@@ -12,7 +12,8 @@
  * @see docs/decisions/0018-forgetting-deletions.md
  * @module
  */
-import type { DotRuns } from "../crdt/index.ts";
+import { stampMs } from "../crdt/index.ts";
+import type { DotRuns, Row } from "../crdt/index.ts";
 
 /** Deletions of up to an hour are forgotten together, at the same time on all nodes. */
 const LONGEST_STEP_MS = 3_600_000;
@@ -30,6 +31,7 @@ interface ToldContext {
 export interface SavedForgetting {
   readonly beforeMs: number;
   readonly earlyMs: number;
+  readonly forgottenMs: number;
   readonly step: number;
   readonly learntAt: number;
   readonly told: ToldContext | undefined;
@@ -41,6 +43,8 @@ export class Forgetting {
   #beforeMs = 0;
   /** Deletions from before this time are forgotten early, because there were too many. */
   #earlyMs = 0;
+  /** All deletions that were forgotten have stamps from before this time. */
+  #forgottenMs = 0;
   #step = 0;
   /** The step in which this node has last learnt what another one has seen. */
   #learntAt = -1;
@@ -54,6 +58,16 @@ export class Forgetting {
   /** Deletions from before this time, in ms since 1970, are forgotten. */
   get beforeMs(): number {
     return this.#beforeMs;
+  }
+
+  /** Rows from before this time may have had a deletion that is forgotten. It is later than `beforeMs` if clocks were set back. */
+  get horizonMs(): number {
+    return Math.max(this.#beforeMs, this.#forgottenMs);
+  }
+
+  /** A deletion was forgotten. */
+  forgot({ order }: Row<unknown>): void {
+    this.#forgottenMs = Math.max(this.#forgottenMs, stampMs(order) + 1);
   }
 
   get earlyMs(): number {
@@ -102,15 +116,17 @@ export class Forgetting {
     return {
       beforeMs: this.#beforeMs,
       earlyMs: this.#earlyMs,
+      forgottenMs: this.#forgottenMs,
       step: this.#step,
       learntAt: this.#learntAt,
       told: this.#told,
     };
   }
 
-  restore({ beforeMs, earlyMs, step, learntAt, told }: SavedForgetting): void {
+  restore({ beforeMs, earlyMs, forgottenMs, step, learntAt, told }: SavedForgetting): void {
     this.#beforeMs = beforeMs;
     this.#earlyMs = earlyMs;
+    this.#forgottenMs = forgottenMs;
     this.#step = step;
     this.#learntAt = learntAt;
     this.#told = told;

@@ -125,6 +125,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
         this.#expiries.added(row);
       },
       removed: (row: Row<unknown>): void => this.index.removed(row),
+      forgot: (row: Row<unknown>): void => this.forgetting.forgot(row),
       replaced: (old: Row<unknown>, row: Row<unknown>): void => {
         this.index.replaced(old, row);
         this.#expiries.added(row);
@@ -248,12 +249,12 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
 
   /** What another node still has although it was deleted here is deleted there, too. Returns the other rows. */
   #withoutDeleted(rows: readonly Row<unknown>[], turn: StoreTurn): Row<unknown>[] {
-    const { beforeMs } = this.forgetting;
+    const { beforeMs, horizonMs } = this.forgetting;
     const nowMs = this.#clusterMs(turn);
     return this.#withoutExpired(rows, nowMs).filter((row) => {
       // If the clocks differ by more than the time of remembering, a deletion can be new here and yet old.
       if (this.map.isForgotten(row, beforeMs, nowMs)) return this.map.replaces(row);
-      if (!this.map.wasDeleted(row, beforeMs, nowMs)) return true;
+      if (!this.map.wasDeleted(row, horizonMs, nowMs)) return true;
       this.map.deleteAgain(row, nowMs);
       return false;
     });
@@ -387,9 +388,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     if (this.#kept === undefined) return;
     const { saved } = this.#kept;
     this.#kept = undefined;
-    const { beforeMs } = this.forgetting;
+    const { horizonMs } = this.forgetting;
     const nowMs = this.#clusterMs(turn);
-    const alive = saved.rows.filter((row) => !this.map.wasDeleted(row, beforeMs, nowMs));
+    const alive = saved.rows.filter((row) => !this.map.wasDeleted(row, horizonMs, nowMs));
     this.#merge(this.#withoutExpired(alive, nowMs), saved.context, turn);
     tell(turn, { type: "mapLoaded", map: this.name });
   }
