@@ -20,6 +20,13 @@ import type { JoinIntent, LeaveIntent, SerfMessage } from "./wire.ts";
 /** Key of the announcement that this node leaves. */
 const FAREWELL = "leave";
 
+/**
+ * Times of this node's joins are multiples of this, and at least so far ahead. A Serf agent that missed a join with the next time
+ * would give its `force-leave` the same time. Others ignore that leave, so it is never refuted, and no state exchange repairs a
+ * tie: that agent lists this node as leaving for good.
+ */
+const JOIN_STEP = 16;
+
 /** @internal */
 export interface SavedPresence {
   readonly intents: readonly Intent[];
@@ -189,7 +196,8 @@ export class Presence {
   /** Announces that this node is a member, which cancels an earlier leave. */
   #announce(now: Instant, effects: Effects): void {
     this.#hasAnnounced = true;
-    const ltime = this.clock.tick();
+    const ltime = (Math.ceil(this.clock.time / JOIN_STEP) + 1) * JOIN_STEP;
+    this.clock.witness(ltime);
     const message = { type: "joinIntent", ltime, node: this.#options.name } as const;
     this.#intents.handleJoin(message, now);
     this.#spreader.gossip(message, effects);

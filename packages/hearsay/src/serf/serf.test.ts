@@ -84,7 +84,7 @@ const query = (fields: Partial<Query> = {}): Query => ({
 
 test("a leave intent about this node is refuted with a later join intent", () => {
   const { hear } = layer();
-  const message = { type: "joinIntent", node: "self", ltime: 41 } as const;
+  const message = { type: "joinIntent", node: "self", ltime: 64 } as const;
   expect(hear(leaveOf("self", 40))).toEqual([{ type: "offer", message, transmits: 4, key: "" }]);
 });
 
@@ -93,10 +93,19 @@ test("a leave intent about this node is refuted, too, if a state exchange brings
   const times = { ltime: 41, eventTime: 1, queryTime: 1, events: [], left: [] };
   const application = encodeState({ ...times, statusTimes: new Map([["self", 40]]) });
   const merged = { type: "stateMerged", peer, joining: false, application } as const;
-  const message = { type: "joinIntent", node: "self", ltime: 41 } as const;
+  const message = { type: "joinIntent", node: "self", ltime: 64 } as const;
   expect(signal(merged)).toEqual([{ type: "offer", message, transmits: 4, key: "" }]);
   expect(hear(leaveOf("self", 40))).toEqual([]);
   expect(signal(merged)).toEqual([]);
+});
+
+test("a join is later than the next leaves of a Serf agent that has missed it", () => {
+  for (let ltime = 1; ltime < 40; ltime++) {
+    const { serf, hear } = layer();
+    hear(leaveOf("self", ltime));
+    const joined = decodeState(serf.sharedState()!).statusTimes.get("self");
+    expect(joined).toBeGreaterThan(ltime + 10);
+  }
 });
 
 test("of a leave and a join with one time the join counts: the member is there", () => {
@@ -108,9 +117,9 @@ test("of a leave and a join with one time the join counts: the member is there",
   expect(serf.isLeaving("other")).toBe(false);
   expect([...hear(joinOf(7)), ...hear(leaveOf("other", 7))]).toEqual([]);
   hear(leaveOf("self", 40));
-  const message = { type: "joinIntent", node: "self", ltime: 42 } as const;
-  expect(hear(leaveOf("self", 41))).toEqual([{ type: "offer", message, transmits: 4, key: "" }]);
-  expect(hear(leaveOf("self", 41))).toEqual([]);
+  const message = { type: "joinIntent", node: "self", ltime: 96 } as const;
+  expect(hear(leaveOf("self", 64))).toEqual([{ type: "offer", message, transmits: 4, key: "" }]);
+  expect(hear(leaveOf("self", 64))).toEqual([]);
 });
 
 test("a state exchange does not have the time of a leave that is still to come: it would read as that of a join", () => {
