@@ -40,7 +40,7 @@ export async function checkBundlers({ folder, library }, assertions) {
   /** @type {readonly { file: string, line: readonly string[], said: RegExp }[]} */
   const bundles = [
     ...["esm", "cjs"].map((format) => {
-      const file = `esbuild-server/main.${format === "esm" ? "mjs" : "cjs"}`;
+      const file = `esbuild-${format}/main.${format === "esm" ? "mjs" : "cjs"}`;
       const line = [...esbuild, "server.mjs", "--platform=node", `--format=${format}`];
       return { file, line: [...line, `--outfile=${file}`], said: /^hello$/mu };
     }),
