@@ -11,9 +11,9 @@
  * @module
  */
 import { fork } from "node:child_process";
-import { createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { freePort } from "../scripts/free-port.mjs";
 import { option } from "./children.mjs";
 import { printMachine, spread, table } from "./measure.mjs";
 
@@ -158,15 +158,6 @@ async function round(health, killed) {
   } finally {
     for (const runner of runners.values()) runner.signal("SIGKILL");
   }
-}
-
-function freePort() {
-  return new Promise((resolve) => {
-    const server = createServer().listen(0, "127.0.0.1", () => {
-      const { port } = server.address();
-      server.close(() => resolve(port));
-    });
-  });
 }
 
 const args = process.argv.slice(2);

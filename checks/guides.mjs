@@ -24,10 +24,10 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { basename, delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { freePort } from "../scripts/free-port.mjs";
 import { Assertions, runsAs } from "./report.mjs";
 import { root } from "./sources.mjs";
 
@@ -255,16 +255,8 @@ async function until(isSo, patienceMs) {
  */
 async function freePorts(page) {
   const shown = [...new Set(page.match(/\b79\d\d\b/gu) ?? [])];
-  const servers = await Promise.all(
-    shown.map(
-      () =>
-        new Promise((resolve) => {
-          const server = createServer().listen(0, "127.0.0.1", () => resolve(server));
-        }),
-    ),
-  );
-  const free = new Map(shown.map((port, index) => [port, String(servers[index].address().port)]));
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
+  const ports = await Promise.all(shown.map(() => freePort()));
+  const free = new Map(shown.map((port, index) => [port, String(ports[index])]));
   return (text) => text.replaceAll(/\b79\d\d\b/gu, (port) => free.get(port) ?? port);
 }
 

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { freePort } from "./test/free-port.ts";
+import { freePort } from "../scripts/free-port.mjs";
 import { until } from "./test/until.ts";
 
 const PROGRAM = fileURLToPath(new URL("../packages/agent/bin/hearsay.js", import.meta.url));

@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { freePort } from "./test/free-port.ts";
+import { freePort } from "../scripts/free-port.mjs";
 import { missingSerf, SerfAgent } from "./test/serf.ts";
 import { until } from "./test/until.ts";
 

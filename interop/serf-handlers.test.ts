@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { freePort } from "./test/free-port.ts";
+import { freePort } from "../scripts/free-port.mjs";
 import { HearsayCommand } from "./test/hearsay-command.ts";
 import { missingSerf, SerfAgent } from "./test/serf.ts";
 import { until } from "./test/until.ts";

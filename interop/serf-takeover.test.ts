@@ -10,7 +10,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { HearsayCommand } from "./test/hearsay-command.ts";
 import { missingNamespaces, Namespaces } from "./test/namespaces.ts";
-import { freePort } from "./test/free-port.ts";
+import { freePort } from "../scripts/free-port.mjs";
 import { missingSerf, SerfAgent } from "./test/serf.ts";
 import { until } from "./test/until.ts";
 

@@ -5,9 +5,9 @@
  */
 import { spawn } from "node:child_process";
 import { cpSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { freePort } from "../../scripts/free-port.mjs";
 import { describe, run } from "../programs.mjs";
 import { Project } from "./project.mjs";
 
@@ -177,14 +177,4 @@ class Instance {
     // It may not listen yet.
     while (!(await isSo().catch(() => false)) && performance.now() < end) await sleep(100);
   }
-}
-
-/** @returns {Promise<number>} */
-function freePort() {
-  return new Promise((resolve) => {
-    const server = createServer().listen(0, "127.0.0.1", () => {
-      const address = server.address();
-      server.close(() => resolve(typeof address === "object" ? (address?.port ?? 0) : 0));
-    });
-  });
 }

@@ -1,8 +1,8 @@
 /** Instances of a program, each in a process of its own, for tests that kill, pause and restart them. */
 import { fork } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
-import { createSocket } from "node:dgram";
 import { fileURLToPath } from "node:url";
+import { freePort } from "../../../../scripts/free-port.mjs";
 
 /** What a program answers to a question: `process.on("message", …)` gets `{ id, question }`, and sends `{ id, answer }`. */
 interface Answer {
@@ -10,23 +10,20 @@ interface Answer {
   readonly answer: unknown;
 }
 
-async function freePort(): Promise<number> {
-  const socket = createSocket("udp4");
-  await new Promise<void>((resolve) => socket.bind(0, "127.0.0.1", resolve));
-  const { port } = socket.address();
-  await new Promise<void>((resolve) => socket.close(() => resolve()));
-  return port;
-}
-
 export class Instances {
   readonly #program: string;
+  readonly #onReport: (name: string, report: unknown) => void;
   readonly #ports = new Map<string, number>();
   readonly #processes = new Map<string, ChildProcess>();
   readonly #open = new Map<number, (answer: unknown) => void>();
   #count = 0;
 
-  /** The program gets the name of its instance, a port, and the ports of all instances as arguments. */
-  constructor(program: URL) {
+  /**
+   * The program gets the name of its instance, a port, and the ports of all instances as arguments.
+   * @param onReport gets each `{ report }` that a program sends without a question
+   */
+  constructor(program: URL, onReport: (name: string, report: unknown) => void = () => {}) {
+    this.#onReport = onReport;
     this.#program = fileURLToPath(program);
   }
 
@@ -41,7 +38,12 @@ export class Instances {
     const ports = [`${this.#ports.get(name)}`, [...this.#ports.values()].join()];
     const child = fork(this.#program, [name, ...ports]);
     this.#processes.set(name, child);
-    child.on("message", (message) => {
+    child.on("exit", (code, signal) => {
+      // Otherwise the test would fail later, for what this instance has not done.
+      if (signal !== "SIGKILL") throw new Error(`${name} has ended by itself: ${code ?? signal}`);
+    });
+    child.on("message", (message: object) => {
+      if ("report" in message) return this.#onReport(name, message.report);
       const { id, answer } = message as Answer;
       this.#open.get(id)?.(answer);
       this.#open.delete(id);
