@@ -9,8 +9,9 @@
  * @module
  */
 import { checkInteger, HearsayError } from "../kernel/index.ts";
-import type { Delta, RefusalReason, Row } from "./delta-crdt.ts";
+import type { AbsorbedSum, Delta, RefusalReason, Row } from "./delta-crdt.ts";
 import { DotSet } from "./dots.ts";
+import { MAX_ABSORBED_SUMS } from "./limits.ts";
 import { OrderedStore } from "./ordered-store.ts";
 
 /** Greatest sum of a counter: the greatest safe integer. */
@@ -42,14 +43,14 @@ abstract class Counter extends OrderedStore<number> {
   }
 
   /** @throws HearsayError `ERR_STATE` when the sum of this replica would be no safe integer. */
-  protected add(amount: number): Delta<number> {
+  protected add(amount: number, absorbed?: readonly AbsorbedSum[]): Delta<number> {
     const { replica } = this;
     const sum = this.of(replica) + amount;
     if (Math.abs(sum) > MAX_SUM) {
       throw new HearsayError("ERR_STATE", `amount: ${amount} more is more than a counter can hold`);
     }
     // A sum that was lost with a state must not be less than one that others have.
-    return this.write(replica, this.seen.highest(replica) + 1, sum);
+    return this.write(replica, this.seen.highest(replica) + 1, sum, absorbed && { absorbed });
   }
 }
 
@@ -68,24 +69,37 @@ export class PNCounter extends Counter {
    * Ends the sum of this replica, for another one to go on with it. Until that has happened, this one cannot count.
    *
    *     ann 3, final    bob 5      bob takes over      ann 0    bob 8      ann is forgotten
+   *
+   * Send the result to one replica only: each one that is asked takes the sum over.
    */
   handOver(nowMs: number): Delta<number> | undefined {
     const own = this.row(this.replica);
     if (own === undefined || own.arrived !== undefined) return undefined;
-    return this.#writeRow(this.replica, own.value ?? 0, nowMs);
+    return this.#writeRow(this.replica, own.value ?? 0, nowMs, own.absorbed);
   }
 
   /** Adds the final sum of another replica to that of this one, once. */
   takeOver(rows: readonly Row<number>[], nowMs: number): Delta<number> | undefined {
     const [row] = rows;
-    const isFinal = row?.arrived !== undefined && row.replica !== this.replica;
+    const isFinal = row?.arrived !== undefined && row.value !== 0 && row.replica !== this.replica;
     const known = this.row(row?.key ?? "");
     if (!isFinal || known?.number !== row.number || this.#isFinal()) return undefined;
-    const own = this.add(known.value ?? 0);
+    const { replica, absorbed = [] } = row;
+    const taken = { replica, number: this.seen.highest(replica) + 1, arrived: nowMs };
+    const own = this.add(known.value ?? 0, [taken, ...absorbed]);
     const emptied = this.#writeRow(row.replica, 0, nowMs);
     const context = DotSet.from(own.context);
     context.addAll(DotSet.from(emptied.context));
     return { ...own, context: context.toRuns(), rows: [...own.rows, ...emptied.rows] };
+  }
+
+  /**
+   * These rows, and the emptied sums that they contain. A replica that has missed a takeover would otherwise count a sum twice: under
+   * its old name, and in every later row of its heir.
+   */
+  withImplied(rows: readonly Row<number>[]): readonly Row<number>[] {
+    const emptied = rows.flatMap(({ absorbed = [] }) => absorbed.map(emptiedRow));
+    return [...rows, ...emptied.filter((row) => !this.covers(row))];
   }
 
   /** Forgets replicas whose sums others have taken over; returns how many. */
@@ -126,9 +140,15 @@ export class PNCounter extends Counter {
     return this.add(-amount);
   }
 
-  protected override add(amount: number): Delta<number> {
-    if (!this.#isFinal()) return super.add(amount);
-    throw new HearsayError("ERR_STATE", "this node leaves: others go on with what it has added");
+  protected override add(amount: number, taken: readonly AbsorbedSum[] = []): Delta<number> {
+    if (this.#isFinal()) {
+      throw new HearsayError("ERR_STATE", "this node leaves: others go on with what it has added");
+    }
+    const remembered = [...taken, ...(this.row(this.replica)?.absorbed ?? [])].filter(
+      ({ replica }) => this.holds(replica),
+    );
+    const latest = remembered.sort((a, b) => b.arrived - a.arrived).slice(0, MAX_ABSORBED_SUMS);
+    return super.add(amount, latest.length === 0 ? undefined : latest);
   }
 
   /** Whether this replica has handed its sum over, and no other has taken it yet. */
@@ -138,11 +158,28 @@ export class PNCounter extends Counter {
   }
 
   /** A sum that ends, under the next number of its replica. */
-  #writeRow(replica: string, value: number, arrived: number): Delta<number> {
+  #writeRow(
+    replica: string,
+    value: number,
+    arrived: number,
+    absorbed?: readonly AbsorbedSum[],
+  ): Delta<number> {
     const number = this.seen.highest(replica) + 1;
-    const row = { key: replica, replica, number, order: number, value, arrived };
+    const row = {
+      key: replica,
+      replica,
+      number,
+      order: number,
+      value,
+      arrived,
+      ...(absorbed && { absorbed }),
+    };
     this.join([row]);
     this.seen.add(replica, number);
     return { context: [[replica, [number, number]]], rows: [row], floor: this.floor };
   }
+}
+
+function emptiedRow({ replica, number, arrived }: AbsorbedSum): Row<number> {
+  return { key: replica, replica, number, order: number, value: 0, arrived };
 }

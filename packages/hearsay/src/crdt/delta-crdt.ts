@@ -28,6 +28,14 @@ export interface Row<V> extends Dot {
   readonly arrived?: number | undefined;
   /** Ms since 1970 from which on the value is gone. The row then is a deletion of that time, under the same number. */
   readonly expires?: number | undefined;
+  /** In a counter: the latest sums of other replicas that are part of this one. */
+  readonly absorbed?: readonly AbsorbedSum[] | undefined;
+}
+
+/** A sum that another replica has taken over. The dot is that of the row that empties it. */
+export interface AbsorbedSum extends Dot {
+  /** When it was taken over, in ms since 1970. */
+  readonly arrived: number;
 }
 
 /** Learns of each row that comes into a state, and of each that leaves it. */

@@ -47,6 +47,9 @@ export interface RowsOutcome<V> {
   readonly ahead: number;
 }
 
+/** The properties that only some rows have. */
+export type RowRest = Pick<Row<unknown>, "arrived" | "expires" | "absorbed">;
+
 /**
  * What others have acknowledged is taken in beyond `maxEntries`, up to so many times as much: the limit refuses what a replica
  * writes itself, and two that reach it at the same time still come to the same.
@@ -342,7 +345,7 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     order: number,
     value: V | undefined,
     leavesRow: boolean,
-    times: RowTimes | undefined,
+    rest: RowRest | undefined,
   ): Row<V> {
     const { replica } = this;
     const written: Row<V> = { key, replica, number: this.seen.highest(replica) + 1, order, value };
@@ -354,7 +357,7 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
         { option: "limits.maxEntries" },
       );
     }
-    return times === undefined ? written : { ...written, ...times };
+    return rest === undefined ? written : { ...written, ...rest };
   }
 
   /** @throws HearsayError `ERR_OPTION` */

@@ -6,6 +6,7 @@
  */
 export { GCounter, PNCounter } from "./counters.ts";
 export type {
+  AbsorbedSum,
   Delta,
   DeltaCrdt,
   Lattice,

@@ -65,3 +65,6 @@ export function resolveCrdtLimits(limits: Partial<CrdtLimits> = {}): CrdtLimits 
   }
   return resolved;
 }
+
+/** Sums that a row of a counter names as taken over. Older ones are left out; a row with more is invalid (`tooMany`). */
+export const MAX_ABSORBED_SUMS = 16;

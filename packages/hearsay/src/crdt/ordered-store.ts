@@ -13,10 +13,9 @@
  */
 import type { Delta, Row } from "./delta-crdt.ts";
 import { DeltaStore } from "./delta-store.ts";
-import type { RowsOutcome } from "./delta-store.ts";
+import type { RowRest, RowsOutcome } from "./delta-store.ts";
 import { DotSet, runsOf } from "./dots.ts";
 import type { DotRuns } from "./dots.ts";
-import type { RowTimes } from "./hlc.ts";
 
 export abstract class OrderedStore<V> extends DeltaStore<V> {
   readonly #rows = new Map<string, Row<V>>();
@@ -125,10 +124,10 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
   /** A row has taken the place of another one, or of none; or is gone. */
   protected replaced(_known: Row<V> | undefined, _row: Row<V> | undefined): void {}
 
-  protected write(key: string, order: number, value: V | undefined, times?: RowTimes): Delta<V> {
+  protected write(key: string, order: number, value: V | undefined, rest?: RowRest): Delta<V> {
     const { floor } = this;
     const known = this.#rows.get(key);
-    const row = this.rowToWrite(key, order, value, true, times);
+    const row = this.rowToWrite(key, order, value, true, rest);
     this.#take(row);
     this.seen.add(row.replica, row.number);
     return { context: runsOf(row, known), rows: [row], floor };

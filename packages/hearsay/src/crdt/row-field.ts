@@ -1,13 +1,17 @@
 /**
  * A row on the wire, read and written by hand.
  *
- *     [key, writer, number, order, value or nil, arrived or nil, expires or nil]        the last two are left out where they are empty
+ *     [key, writer, number, order, value or nil, arrived or nil, expires or nil, absorbed]
+ *
+ * The last three are left out where they are empty.
  *
  * The bytes are those of a `record` with these fields. Nodes spend most of their time with maps on rows, and this takes half as long.
  * @module
  */
-import { int, record, text } from "../codec/index.ts";
+import { int, list, optional, record, text } from "../codec/index.ts";
 import type { Field, Reader, Writer } from "../codec/index.ts";
+import type { AbsorbedSum } from "./delta-crdt.ts";
+import { MAX_ABSORBED_SUMS } from "./limits.ts";
 
 /** A row with its writer: a replica's name, or its place in a context. */
 export interface WireRow<V, W> {
@@ -19,6 +23,7 @@ export interface WireRow<V, W> {
   /** Earlier versions neither write nor read it. */
   readonly arrived: number | undefined;
   readonly expires: number | undefined;
+  readonly absorbed: readonly AbsorbedSum[] | undefined;
 }
 
 /** Headers of arrays of five and of seven. */
@@ -33,7 +38,7 @@ export class RowField<V, W> implements Field<WireRow<V, W>> {
   readonly #writer: Field<W>;
   readonly #value: Field<V | undefined>;
   readonly #time: Field<number | undefined>;
-  /** For rows of other lengths: of later versions. */
+  /** For rows of other lengths: with absorbed sums, or of later versions. */
   readonly #table: Field<WireRow<V, W>>;
 
   constructor(
@@ -43,10 +48,11 @@ export class RowField<V, W> implements Field<WireRow<V, W>> {
     time: Field<number | undefined>,
   ) {
     const key = text(maxKeyBytes);
-    const times = { arrived: time, expires: time };
+    const sum = record<AbsorbedSum>({ replica: key, number: NUMBER, arrived: COUNT });
+    const absorbed = optional(list(sum, MAX_ABSORBED_SUMS));
     this.#table = record<WireRow<V, W>>(
-      { key, writer, number: NUMBER, order: COUNT, value, ...times },
-      2,
+      { key, writer, number: NUMBER, order: COUNT, value, arrived: time, expires: time, absorbed },
+      3,
     );
     this.#key = key;
     this.#writer = writer;
@@ -66,10 +72,11 @@ export class RowField<V, W> implements Field<WireRow<V, W>> {
     const value = this.#value.read(reader);
     const arrived = head > SHORTEST ? this.#time.read(reader) : undefined;
     const expires = head === LONGEST ? this.#time.read(reader) : undefined;
-    return { key, writer, number, order, value, arrived, expires };
+    return { key, writer, number, order, value, arrived, expires, absorbed: undefined };
   }
 
   write(writer: Writer, row: WireRow<V, W>): void {
+    if (row.absorbed !== undefined) return this.#table.write(writer, row);
     const { arrived, expires } = row;
     const head = headOf(row);
     writer.uint8(head);
@@ -83,6 +90,7 @@ export class RowField<V, W> implements Field<WireRow<V, W>> {
   }
 
   sizeOf(row: WireRow<V, W>): number {
+    if (row.absorbed !== undefined) return this.#table.sizeOf(row);
     const head = headOf(row);
     const { key, writer, number, order, value, arrived, expires } = row;
     let size = 1 + this.#key.sizeOf(key) + this.#writer.sizeOf(writer) + this.#value.sizeOf(value);

@@ -2,8 +2,8 @@
  * Deltas and contexts on the wire, as fields that a message of any protocol may have.
  *
  *     context   [[replica, [gap, length − 1, gap, length − 1, …]], …]        runs, each from the end of the one before
- *     delta     [context, floor, [[key, index of replica, number, order, value or nil, arrived or nil, expires or nil], …]]
- *     rows      [[key, replica, number, order, value or nil, arrived or nil, expires or nil], …]                          without a context
+ *     delta     [context, floor, [[key, index of replica, number, order, value or nil, …], …]]        see `RowField`
+ *     rows      [[key, replica, number, order, value or nil, …], …]                                   without a context
  *
  * A row names its replica by its place in the context, where it must be. Runs in the wrong order cannot be
  * written down; numbers that run over, rows outside the context and more of anything than the limits allow
@@ -64,20 +64,19 @@ export function deltaField<V>(value: ValueField<V>, limits: CrdtLimits): Field<D
 
 function toWire<V>({ context, floor, rows }: Delta<V>): WireDelta<V> {
   const places = new Map(context.map(([replica], place) => [replica, place]));
-  const wireRows = rows.map(({ key, replica, number, order, value, arrived, expires }) => {
-    return { key, writer: places.get(replica) ?? 0, number, order, value, arrived, expires };
-  });
+  const wireRows = rows.map((row) => wireRowOf(row, places.get(row.replica) ?? 0));
   return { context, floor, rows: wireRows };
 }
 
 function fromWire<V>({ context, floor, rows }: WireDelta<V>): Delta<V> {
   const dots = DotSet.from(context);
-  const dotted = rows.map(({ key, writer, number, order, value, arrived, expires }): Row<V> => {
+  const dotted = rows.map((row): Row<V> => {
+    const { writer, number } = row;
     const replica = context[writer]?.[0] ?? "";
     if (!dots.has(replica, number)) {
       throw new DecodeError("malformed", `row ${number} of ${replica} is not in its context`);
     }
-    return rowOf(key, replica, number, order, value, arrived, expires);
+    return rowOf(row, replica);
   });
   return { context, floor, rows: dotted };
 }
@@ -86,14 +85,8 @@ function fromWire<V>({ context, floor, rows }: WireDelta<V>): Delta<V> {
 export function rowsField<V>(value: ValueField<V>, limits: CrdtLimits): Field<readonly Row<V>[]> {
   const row = rowField(value, limits, text(limits.maxKeyBytes));
   return converted(list(row, MAX_ROWS), {
-    write: (rows: readonly Row<V>[]) =>
-      rows.map(({ key, replica, number, order, value: one, arrived, expires }) => {
-        return { key, writer: replica, number, order, value: one, arrived, expires };
-      }),
-    read: (rows: readonly WireRow<V, string>[]) =>
-      rows.map(({ key, writer, number, order, value: one, arrived, expires }) => {
-        return rowOf(key, writer, number, order, one, arrived, expires);
-      }),
+    write: (rows: readonly Row<V>[]) => rows.map((one) => wireRowOf(one, one.replica)),
+    read: (rows: readonly WireRow<V, string>[]) => rows.map((one) => rowOf(one, one.writer)),
   });
 }
 
@@ -105,19 +98,17 @@ function rowField<V, W>(
   return new RowField(maxKeyBytes, writer, optional(value(maxValueBytes)), optional(count()));
 }
 
+function wireRowOf<V, W>(row: Row<V>, writer: W): WireRow<V, W> {
+  const { key, number, order, value, arrived, expires, absorbed } = row;
+  return { key, writer, number, order, value, arrived, expires, absorbed };
+}
+
 /** Nearly all rows arrive when they are written, and have no more than five properties. */
-function rowOf<V>(
-  key: string,
-  replica: string,
-  number: number,
-  order: number,
-  value: V | undefined,
-  arrived: number | undefined,
-  expires: number | undefined,
-): Row<V> {
+function rowOf<V>(wireRow: WireRow<V, unknown>, replica: string): Row<V> {
+  const { key, number, order, value, arrived, expires, absorbed } = wireRow;
   const row = { key, replica, number, order, value };
-  if (arrived === undefined && expires === undefined) return row;
-  return { ...row, arrived, expires };
+  if (absorbed !== undefined) return { ...row, arrived, expires, absorbed };
+  return arrived === undefined && expires === undefined ? row : { ...row, arrived, expires };
 }
 
 function toGaps(runs: readonly number[]): number[] {

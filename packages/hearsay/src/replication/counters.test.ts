@@ -89,3 +89,63 @@ test("what is gone takes no room: a hundred runs leave one sum behind", () => {
   scene.pass(2, keeper);
   expect([valueOf(keeper), rowsOf(keeper).length]).toEqual([100, 1]);
 });
+
+/** `from` hands its sum over to `heir`. No other node gets the news of that. */
+function handOver(scene: Scene, from: Node, heir: Node): void {
+  const delta = from.store.mutate({ type: "handOver", ticket: 1 }, scene.turn) as Uint8Array;
+  heir.store.merge(delta, scene.turn);
+  heir.store.copies.confirm(delta, scene.turn);
+}
+
+function addOne(scene: Scene, { store }: Node): Uint8Array {
+  return store.mutate({ type: "add", amount: 1, awaited: undefined }, scene.turn) as Uint8Array;
+}
+
+test("a node that has missed two takeovers learns of both from the heir's next addition", () => {
+  const scene = new Scene(COUNTER);
+  const [ann, bob, cem, dan] = ["ann", "bob", "cem", "dan"].map((name) => scene.node(name));
+  for (const one of [ann!, bob!]) dan!.store.merge(addOne(scene, one), scene.turn);
+  handOver(scene, ann!, bob!);
+  handOver(scene, bob!, cem!);
+  dan!.store.merge(addOne(scene, cem!), scene.turn);
+  expect(valueOf(dan!)).toBe(3);
+  expect(rowsOf(dan!)).toEqual(rowsOf(cem!));
+});
+
+test("an addition names at most 16 sums that were taken over, and none that is forgotten", () => {
+  const scene = new Scene(COUNTER);
+  const keeper = scene.node("keeper");
+  for (let i = 0; i < 20; i++) {
+    const run = scene.node(`run ${i}`);
+    addOne(scene, run);
+    handOver(scene, run, keeper);
+    scene.now += 1000;
+  }
+  const named = (): string[] | undefined => {
+    const [row] = keeper.store.codec.readDelta(addOne(scene, keeper)).rows;
+    return row?.absorbed?.map(({ replica }) => replica);
+  };
+  expect(named()).toEqual(Array.from({ length: 16 }, (_, i) => `run ${19 - i}`));
+  scene.pass(2, keeper);
+  expect(named()).toBe(undefined);
+});
+
+test("a node keeps its sum while an addition waits for copies", () => {
+  const scene = new Scene(COUNTER);
+  const { store } = scene.node("ann");
+  store.mutate({ type: "add", amount: 1, awaited: { ticket: 1, copies: 1 } }, scene.turn);
+  expect(store.mutate({ type: "handOver", ticket: 2 }, scene.turn)).toBe(undefined);
+  store.copies.confirmed(1, "bob", scene.turn);
+  expect(store.mutate({ type: "handOver", ticket: 3 }, scene.turn)).toBeInstanceOf(Uint8Array);
+});
+
+test("a sum of zero is not taken over, because its replica may count on with the next number", () => {
+  const [ann, bob] = [new PNCounter({ replica: "ann" }), new PNCounter({ replica: "bob" })];
+  ann.increment(3);
+  ann.decrement(3);
+  const rows = ann.handOver(1000)?.rows ?? [];
+  bob.mergeRows(rows, 0);
+  bob.takeOver(rows, 1000);
+  bob.mergeRows(ann.increment(2).rows, 0);
+  expect([ann.value(), bob.value()]).toEqual([2, 2]);
+});

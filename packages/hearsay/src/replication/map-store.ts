@@ -225,7 +225,8 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   /** Merges rows of another node. Returns whether there was anything new. */
   takeRows(rows: readonly Row<unknown>[], turn: StoreTurn, context: DotRuns = []): boolean {
     const refusals = this.map.refusals;
-    const gained = this.#merge(this.#withoutDeleted(rows, turn), context, turn);
+    const all = this.map.withImplied?.(rows) ?? rows;
+    const gained = this.#merge(this.#withoutDeleted(all, turn), context, turn);
     const now = this.map.refusals;
     if (now === refusals) return gained;
     for (const reason of REASONS) {
@@ -274,8 +275,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   ): { delta: Delta<unknown>; more: boolean } | undefined {
     let bytes = 0;
     let more = false;
-    const delta = this.map.delta(theirs, this.map.limits.maxDeltaRows, ({ key, value }) => {
-      bytes += ROW_OVERHEAD_BYTES + utf8Size(key) + this.kind.sizeOf(value);
+    const delta = this.map.delta(theirs, this.map.limits.maxDeltaRows, (row) => {
+      const { key, value, absorbed = [] } = row;
+      bytes += ROW_OVERHEAD_BYTES * (1 + absorbed.length) + utf8Size(key) + this.kind.sizeOf(value);
       more = bytes > maxBytes;
       return !more;
     });

@@ -165,9 +165,13 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     return this.#store.codec.writeDelta({ context: DotSet.of(rows).toRuns(), rows, floor: 0 });
   }
 
-  /** Gives what this node has added to one other node, which goes on with it. */
+  /**
+   * Gives what this node has added to one other node, which goes on with it. Not while writes wait for copies: they are offered
+   * again, to several nodes, and each of those would take the sum over.
+   */
   #handOver(ticket: number, turn: StoreTurn): Uint8Array | undefined {
-    const delta = this.#store.map.handOver(this.#store.clusterMs(turn));
+    const { map, clusterMs } = this.#store;
+    const delta = this.areAwaited ? undefined : map.handOver(clusterMs(turn));
     const [row] = delta?.rows ?? [];
     if (delta === undefined || row === undefined) {
       this.#tellKept(ticket, turn);
