@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { runTrial } from "hearsay/sim";
+import { runTrial, VirtualCluster } from "hearsay/sim";
 import type { MakeNode } from "hearsay/sim";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { sharedState } from "../../packages/lab/src/sim/shared-state.ts";
@@ -98,4 +98,25 @@ test("old and new nodes share maps and counters", { timeout: 600_000 }, async ()
   };
   const trial = { ...sharedState(3, ["maps", "counters"]), makeNode: mixed };
   expect((await runTrial(trial, faults)).error).toBeUndefined();
+});
+
+test("an earlier node counts on after one of today's has taken over the sum of another", async () => {
+  const cluster = new VirtualCluster({
+    seed: 1,
+    makeNode: (options, ports) => (options.name === "old" ? makeNode(options, ports) : undefined),
+  });
+  await cluster.run(async () => {
+    const [old, heir, leaving] = await cluster.form(["old", "heir", "leaving"]);
+    const [ofOld, ofHeir] = [old.counter("hits"), heir.counter("hits")];
+    await ofHeir.ready();
+    await leaving.counter("hits").add(5, { copies: 1 });
+    await cluster.sleep("5s");
+    await leaving.leave();
+    await leaving.stop();
+    await ofHeir.add(1);
+    await cluster.until(() => ofOld.value === 6);
+    await ofOld.add(1);
+    await cluster.sleep("10s");
+    expect([ofOld.value, ofHeir.value]).toEqual([7, 7]);
+  });
 });
