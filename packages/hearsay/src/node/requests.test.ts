@@ -50,3 +50,22 @@ test("a node that stops ends the requests that it has made, and those to it", as
   ]);
   await a.stop();
 });
+
+test.each([1, 900_000])("the last answer of a node that leaves arrives: %i bytes", async (size) => {
+  const [a, b] = await pair();
+  const bLeft = new Promise((resolve) => a.once("leave", resolve));
+  const hasBegun = new Promise((begin) => {
+    b.handle("slow", async () => {
+      begin(undefined);
+      await bLeft;
+      // The leave itself ends first, so that this answer is the last thing that the node does.
+      await new Promise((resolve) => setTimeout(resolve, 600));
+      return new Uint8Array(size);
+    });
+  });
+  const answer = a.requestTo<Uint8Array>("b", "slow");
+  await hasBegun;
+  const [bytes] = await Promise.all([answer, b.leave().then(() => b.stop())]);
+  expect(bytes).toHaveLength(size);
+  await a.stop();
+});

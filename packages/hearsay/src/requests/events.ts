@@ -32,6 +32,8 @@ export type RequestsCommand =
   /** Sends a part of the answer. `requestPartWanted` follows when there is room for the next. */
   | (EncodedValue & { readonly type: "part"; readonly handling: number })
   | { readonly type: "end"; readonly handling: number }
+  /** This node leaves: asks its peers to send no further requests. `requestsDrained` follows when they have all their answers. */
+  | { readonly type: "drain" }
   | {
       readonly type: "refuse";
       readonly handling: number;
@@ -61,6 +63,7 @@ export type RequestsEvent =
   | (EncodedValue & { readonly type: "requestAnswered"; readonly id: number })
   | RequestPart
   | { readonly type: "requestEnded"; readonly id: number }
+  | { readonly type: "requestsDrained" }
   | RequestFailed;
 
 /** A part of an answer. */

@@ -32,6 +32,8 @@ import type {
 } from "../kernel/index.ts";
 import { resolveRequestsConfig } from "./config.ts";
 import type { RequestsConfig } from "./config.ts";
+import { Departures } from "./departures.ts";
+import type { SavedDepartures } from "./departures.ts";
 import type { RequestCommand, RequestsCommand, RequestsEvent } from "./events.ts";
 import { HandledRequests } from "./handled-requests.ts";
 import type { SavedHandledRequests } from "./handled-requests.ts";
@@ -59,6 +61,7 @@ interface SavedRequests {
   readonly own: SavedOwnRequests;
   readonly handled: SavedHandledRequests;
   readonly lanes: readonly SavedLane[];
+  readonly departures: SavedDepartures;
 }
 
 type Effects = TenantEffects<RequestsMessage>;
@@ -88,6 +91,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     isWanted: (message) => message.type !== "request" || this.#own.has(message.id),
     sent: (message) => void (message.type === "request" && this.#own.sent(message.id)),
   });
+  readonly #departures = new Departures(this.#lanes, this.#own);
 
   constructor({ name, peers, maxFrameBytes = MAX_REQUEST_BYTES, config }: RequestsOptions) {
     this.maxValueBytes = Math.min(maxFrameBytes, MAX_REQUEST_BYTES) - MARGIN_BYTES;
@@ -105,6 +109,34 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     input: TenantInput<RequestsMessage, RequestsCommand>,
     now: Instant,
     _rng: Rng,
+    effects: Effects,
+  ): void {
+    this.#onInput(input, now, effects);
+    this.#departures.settle(effects);
+  }
+
+  save(): SavedRequests {
+    return {
+      members: this.#members.save(),
+      own: this.#own.save(),
+      handled: this.#handled.save(),
+      lanes: this.#lanes.save(),
+      departures: this.#departures.save(),
+    };
+  }
+
+  restore(saved: Saved): void {
+    const { members, own, handled, lanes, departures } = saved as SavedRequests;
+    this.#members.restore(members);
+    this.#own.restore(own);
+    this.#handled.restore(handled);
+    this.#lanes.restore(lanes);
+    this.#departures.restore(departures);
+  }
+
+  #onInput(
+    input: TenantInput<RequestsMessage, RequestsCommand>,
+    now: Instant,
     effects: Effects,
   ): void {
     switch (input.type) {
@@ -140,23 +172,6 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     }
   }
 
-  save(): SavedRequests {
-    return {
-      members: this.#members.save(),
-      own: this.#own.save(),
-      handled: this.#handled.save(),
-      lanes: this.#lanes.save(),
-    };
-  }
-
-  restore(saved: Saved): void {
-    const { members, own, handled, lanes } = saved as SavedRequests;
-    this.#members.restore(members);
-    this.#own.restore(own);
-    this.#handled.restore(handled);
-    this.#lanes.restore(lanes);
-  }
-
   #onCommand(command: RequestsCommand, now: Instant, effects: Effects): void {
     switch (command.type) {
       case "request":
@@ -176,6 +191,8 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
       case "end":
       case "refuse":
         return this.#finish(command, now, effects);
+      case "drain":
+        return this.#departures.drain(effects);
       default:
         assertNever(command);
     }
@@ -203,7 +220,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     effects: Effects,
   ): readonly [code: ErrorCode, message: string] | undefined {
     const { maxRequests, maxWaitingBytes } = this.#config;
-    if (peer === undefined) return unknownMember(to);
+    if (peer === undefined || this.#departures.isLeaving(peer)) return unknownMember(to);
     if (peer !== SELF && !this.#peers.understands(peer, REQUESTS_CHANNEL)) {
       const what = `${to} does not handle requests: it runs an older version, or plain memberlist`;
       return ["ERR_PEER_INCAPABLE", what];
@@ -306,6 +323,10 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
         if (handling !== undefined) tell({ type: "requestCancelled", handling }, effects);
         return;
       }
+      case "leaving":
+        return this.#departures.onLeaving(peer);
+      case "released":
+        return this.#departures.onReleased(peer);
       default:
         assertNever(message);
     }
@@ -356,6 +377,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
 
   #onSignal(signal: NodeSignal, effects: Effects): void {
     this.#members.handle(signal);
+    if (signal.type === "peerUp") this.#departures.forget(signal.peer);
     if (signal.type !== "peerDown") return;
     const { peer } = signal;
     // A member that leaves finishes its work first. Its link closes when it is gone.
@@ -374,6 +396,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
   #onLinkDown(peer: PeerId, reason: StreamFailure | "closed", effects: Effects): void {
     if (!this.#lanes.has(peer)) return;
     const name = this.#peers.nameOf(peer);
+    this.#departures.forget(peer);
     this.#cancelHandled(peer, effects);
     this.#failSent(peer, `the connection to ${name} broke (${reason})`, effects);
     if (this.#lanes.linkDown(peer, effects)) return;

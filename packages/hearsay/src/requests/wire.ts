@@ -10,6 +10,9 @@
  *
  *     asker    cancel ───────────────▶            the answer is no longer needed
  *
+ *     asker            ◀────────────── leaving    see `Departures`
+ *              released ─────────────▶
+ *
  * @module
  */
 import { bool, bytes, channelMessage, int, optional, text, uint32 } from "../codec/index.ts";
@@ -92,6 +95,16 @@ export interface CancelMessage {
   readonly id: number;
 }
 
+/** The sender leaves the cluster, and wants no further requests. */
+export interface LeavingMessage {
+  readonly type: "leaving";
+}
+
+/** The sender has all its answers from the node that leaves. */
+export interface ReleasedMessage {
+  readonly type: "released";
+}
+
 /** A message of `Requests`. */
 export type RequestsMessage =
   | RequestMessage
@@ -100,7 +113,9 @@ export type RequestsMessage =
   | AnswerEnd
   | RefusalMessage
   | MoreMessage
-  | CancelMessage;
+  | CancelMessage
+  | LeavingMessage
+  | ReleasedMessage;
 
 const id = int(0);
 const value = { payload: bytes(MAX_REQUEST_BYTES), isJson: bool() };
@@ -147,6 +162,15 @@ const MORE = /* @__PURE__ */ channelMessage<MoreMessage>(REQUESTS_CHANNEL, 6, "m
 
 const CANCEL = /* @__PURE__ */ channelMessage<CancelMessage>(REQUESTS_CHANNEL, 7, "cancel", { id });
 
+const LEAVING = /* @__PURE__ */ channelMessage<LeavingMessage>(REQUESTS_CHANNEL, 8, "leaving", {});
+
+const RELEASED = /* @__PURE__ */ channelMessage<ReleasedMessage>(
+  REQUESTS_CHANNEL,
+  9,
+  "released",
+  {},
+);
+
 /** The messages of `Requests`. */
 export const REQUESTS_MESSAGES: readonly MessageType<RequestsMessage>[] = [
   REQUEST,
@@ -156,4 +180,6 @@ export const REQUESTS_MESSAGES: readonly MessageType<RequestsMessage>[] = [
   REFUSAL,
   MORE,
   CANCEL,
+  LEAVING,
+  RELEASED,
 ];

@@ -67,10 +67,15 @@ export class Handlers {
     this.#end(handling);
   }
 
+  /** Whether no request is running. */
+  get isIdle(): boolean {
+    return this.#running.size === 0;
+  }
+
   /** Resolves when no request is running. */
   idle(): Promise<void> {
     return new Promise((resolve) => {
-      if (this.#running.size === 0) resolve();
+      if (this.isIdle) resolve();
       else this.#idle.push(resolve);
     });
   }
@@ -87,7 +92,7 @@ export class Handlers {
   /** Returns false for one that has ended already, or was cancelled. */
   #end(handling: number): boolean {
     const wasRunning = this.#running.delete(handling);
-    if (this.#running.size === 0) for (const resolve of this.#idle.splice(0)) resolve();
+    if (this.isIdle) for (const resolve of this.#idle.splice(0)) resolve();
     return wasRunning;
   }
 

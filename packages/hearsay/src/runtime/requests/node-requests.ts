@@ -22,6 +22,7 @@ import type { Question } from "./asked-requests.ts";
 import { Handlers } from "./handlers.ts";
 import type { HandlerPorts } from "./handlers.ts";
 import { OwnedRequests } from "./owned-requests.ts";
+import { Pauses } from "./pauses.ts";
 import { afterLostAttempt, isLost } from "./request-error.ts";
 import { checkShortText, resolveRequestOptions } from "./request-options.ts";
 import type { RequestHandler, RequestOptions } from "./request-options.ts";
@@ -29,6 +30,8 @@ import { encodeValue } from "./request-value.ts";
 
 /** How long a node that leaves lets its handlers run. */
 const LAST_ANSWERS_MS = 10_000;
+/** How long it then waits for members to confirm that they have their answers. */
+const DRAIN_MS = 1000;
 
 export interface NodeRequestsPorts extends Omit<HandlerPorts, "isMine"> {
   readonly clock: Pick<Clock, "now" | "wake">;
@@ -43,6 +46,8 @@ export class NodeRequests implements Facet {
   readonly #handlers: Handlers;
   readonly #asked: AskedRequests;
   readonly #owned: OwnedRequests;
+  readonly #pauses: Pauses;
+  readonly #onDrained: (() => void)[] = [];
 
   constructor(ports: NodeRequestsPorts) {
     this.#ports = ports;
@@ -53,7 +58,8 @@ export class NodeRequests implements Facet {
       isMine: (name, key) => ports.ring(name).isMine(key),
     });
     this.#asked = new AskedRequests((command) => ports.command(command));
-    this.#owned = new OwnedRequests(this.#asked, ports.clock);
+    this.#pauses = new Pauses(ports.clock);
+    this.#owned = new OwnedRequests(this.#asked, ports.clock, this.#pauses);
   }
 
   handle(name: string, handler: RequestHandler): Unsubscribe {
@@ -126,25 +132,41 @@ export class NodeRequests implements Facet {
       case "requestPartWanted":
         this.#handlers.makeRoom(told.handling);
         return true;
+      case "requestsDrained":
+        for (const resolve of this.#onDrained.splice(0)) resolve();
+        return true;
       default:
         return this.#asked.deliver(told);
     }
   }
 
-  /** Others no longer send requests to this node, and wait for the answers to those that they have sent. */
-  async left(): Promise<void> {
-    const { clock } = this.#ports;
-    let cancel = (): void => {};
-    const overdue = new Promise<void>((resolve) => {
-      cancel = clock.wake(later(clock.now(), LAST_ANSWERS_MS), resolve);
-    });
-    await Promise.race([this.#handlers.idle(), overdue]);
-    cancel();
+  /** Waits until the handlers have ended, and the other members have their answers. */
+  left(): Promise<void> {
+    // It only fails if the node is stopped meanwhile. The node has left all the same.
+    return this.#finish().catch(() => {});
   }
 
   close(error: Error): void {
     this.#asked.failAll(error);
     this.#handlers.cancelAll();
+    this.#pauses.close(error);
+  }
+
+  async #finish(): Promise<void> {
+    const { clock } = this.#ports;
+    const endsAt = later(clock.now(), LAST_ANSWERS_MS);
+    // Requests that were on their way can begin while the node drains.
+    do {
+      await this.#pauses.wait(endsAt - clock.now(), this.#handlers.idle());
+      if (!this.#handlers.isIdle) return;
+      await this.#pauses.wait(DRAIN_MS, this.#drain());
+    } while (!this.#handlers.isIdle && clock.now() < endsAt);
+  }
+
+  #drain(): Promise<void> {
+    const drained = new Promise<void>((resolve) => this.#onDrained.push(resolve));
+    this.#ports.command({ type: "drain" });
+    return drained;
   }
 
   #question(

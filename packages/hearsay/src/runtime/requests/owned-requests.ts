@@ -14,6 +14,7 @@ import type { Clock } from "../host/clock.ts";
 import type { Ring } from "../ownership/ring.ts";
 import type { AnswerStream } from "./answer-stream.ts";
 import type { AskedRequests, Question } from "./asked-requests.ts";
+import type { Pauses } from "./pauses.ts";
 import { afterLostAttempt, isLost, RequestError } from "./request-error.ts";
 import type { ResolvedRequestOptions } from "./request-options.ts";
 
@@ -32,11 +33,13 @@ const PASSING: ReadonlySet<unknown> = new Set<NoOwnerReason>(["notReady", "pause
 
 export class OwnedRequests {
   readonly #asked: AskedRequests;
-  readonly #clock: Pick<Clock, "now" | "wake">;
+  readonly #clock: Pick<Clock, "now">;
+  readonly #pauses: Pauses;
 
-  constructor(asked: AskedRequests, clock: Pick<Clock, "now" | "wake">) {
+  constructor(asked: AskedRequests, clock: Pick<Clock, "now">, pauses: Pauses) {
     this.#asked = asked;
     this.#clock = clock;
+    this.#pauses = pauses;
   }
 
   /** Settles with the answer of the owner. */
@@ -85,15 +88,9 @@ export class OwnedRequests {
         if (!mayAskAgain) throw isRetry ? afterLostAttempt(error) : error;
         isRetry ||= isLost(error);
         if (isLate) throw outOfTime(error, timeoutMs, isRetry);
-        await untilAborted(this.#pause(pauseMs), { signal });
+        await untilAborted(this.#pauses.wait(pauseMs), { signal });
       }
     }
-  }
-
-  #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      this.#clock.wake(later(this.#clock.now(), ms), resolve);
-    });
   }
 }
 
