@@ -80,7 +80,8 @@ export class ClusterMember<Metadata> {
   }
 
   /**
-   * Opens the sockets, and then contacts the seeds in the background until one answers.
+   * Opens the sockets, and then contacts the seeds in the background until one answers. Publications, and Serf's events and
+   * queries, wait for the first attempt, for two seconds at most.
    * @throws HearsayError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_UNAVAILABLE`, `ERR_SOCKET`,
    * `ERR_STATE`, or `ERR_TENANT` if two protocols of the node want the same name or letter
    */

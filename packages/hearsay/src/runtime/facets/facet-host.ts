@@ -24,6 +24,8 @@ export interface FacetHost {
     command: (id: number) => Command & { readonly id: number },
     done: (error?: Error) => void,
   ): void;
+  /** Resolves when the first attempt to join has ended; `undefined` if it is not under way. */
+  firstJoin(): Promise<void> | undefined;
   trouble(error: Error): void;
   /** A function of the application's has thrown; `what` names it. */
   threw(what: string, error: unknown): void;

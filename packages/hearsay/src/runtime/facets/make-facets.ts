@@ -111,6 +111,7 @@ function makeTopics(
       const sleeper = host.running?.broadcast?.sleeper;
       if (sleeper !== undefined) host.running?.driver.command(sleeper, { type: "wake" });
     },
+    firstJoin: () => host.firstJoin(),
     hasLink: () => host.running?.broadcast?.hasLink === true,
     order: (command) => {
       const { driver, broadcast } = host.running ?? {};

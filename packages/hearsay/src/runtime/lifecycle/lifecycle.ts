@@ -131,6 +131,10 @@ export class Lifecycle implements FacetHost {
     });
   }
 
+  firstJoin(): Promise<void> | undefined {
+    return this.facets.readiness.firstJoin();
+  }
+
   trouble(error: Error): void {
     this.#troubles.tell(error);
   }
@@ -160,6 +164,7 @@ export class Lifecycle implements FacetHost {
         hasOthers: () => this.#hasOthers(),
         isFirst: () => this.facets.readiness.first(),
         unanswered: (failed: JoinResult["failed"], retryMs: number) => {
+          this.facets.readiness.tried();
           this.#troubles.tellSeldom("seeds", () => noSeedAnswered(failed, retryMs));
         },
         threw: (what: string, error: unknown) => this.threw(what, error),
@@ -221,7 +226,8 @@ export class Lifecycle implements FacetHost {
     const wasRunning = this.#running !== undefined;
     this.#state = "stopped";
     try {
-      if (wasRunning) await this.facets.flush();
+      // A simulated process that was killed saves nothing, and its timers would never end the wait.
+      if (wasRunning && this.#ports.clock.isEnded !== true) await this.facets.flush();
     } finally {
       await this.#end();
     }

@@ -24,11 +24,17 @@ export interface ReadinessPorts {
   readonly changed: () => void;
 }
 
+/** How long a message for all members waits for the node's first attempt to join. */
+const FIRST_JOIN_MS = 2000;
+
 export class Readiness implements Facet {
   readonly #ports: ReadinessPorts;
   readonly #gate = new Gate();
   #by: ReadyBy | undefined;
   #cancel: () => void = () => {};
+  /** There while the first attempt to join is under way. */
+  #firstJoin: Gate | undefined;
+  #cancelFirstJoin: (() => void) | undefined;
 
   constructor(ports: ReadinessPorts) {
     this.#ports = ports;
@@ -47,9 +53,28 @@ export class Readiness implements Facet {
   start(): void {
     const { clock, hasSeeds, aloneAfterMs } = this.#ports;
     if (!hasSeeds) return this.first();
+    if (this.#by === undefined) this.#firstJoin = new Gate();
     if (aloneAfterMs === Infinity) return;
     const at = later(clock.now(), aloneAfterMs);
     this.#cancel = clock.wake(at, () => this.#become("alone"));
+  }
+
+  /**
+   * Resolves when the first attempt to join has ended, or has taken too long; `undefined` if it is not under way. Until then, a
+   * message for all members would reach none.
+   */
+  firstJoin(): Promise<void> | undefined {
+    if (this.#firstJoin === undefined) return undefined;
+    const { clock } = this.#ports;
+    this.#cancelFirstJoin ??= clock.wake(later(clock.now(), FIRST_JOIN_MS), () => this.tried());
+    return this.#firstJoin.opened();
+  }
+
+  /** An attempt to join has ended, with or without success. */
+  tried(): void {
+    this.#cancelFirstJoin?.();
+    this.#firstJoin?.open();
+    this.#firstJoin = undefined;
   }
 
   /** There is no other seed that could know more. */
@@ -69,6 +94,7 @@ export class Readiness implements Facet {
 
   close(error: Error): void {
     this.#cancel();
+    this.tried();
     this.#gate.close(error);
   }
 
@@ -77,6 +103,7 @@ export class Readiness implements Facet {
     if (before !== undefined && (before !== "alone" || by !== "joined")) return;
     this.#by = by;
     this.#cancel();
+    this.tried();
     this.#ports.changed();
     if (before !== undefined) return;
     this.#gate.open();

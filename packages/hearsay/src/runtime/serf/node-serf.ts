@@ -117,7 +117,7 @@ export class NodeSerf implements Facet {
     const { coalesce = false } = options;
     checkFlag("coalesce", coalesce);
     const bytes = bytesOf(payload);
-    await this.#request((id) => ({ type: "event", id, name, payload: bytes, coalesce }));
+    await this.#requestOfAll((id) => ({ type: "event", id, name, payload: bytes, coalesce }));
   }
 
   /**
@@ -312,7 +312,7 @@ export class NodeSerf implements Facet {
       this.#queries.set(id, query);
       return { type: "query", id, name, payload, filter, acks, relayFactor, timeoutMs };
     };
-    void abortable(() => this.#request(command), options)
+    void abortable(() => this.#requestOfAll(command), options)
       .then(
         (unanswered) => query.end(unanswered as readonly string[]),
         (error: unknown) => query.fail(error),
@@ -323,6 +323,11 @@ export class NodeSerf implements Facet {
 
   #request(command: (id: number) => SerfCommand): Promise<unknown> {
     return this.#host.request(TENANT, command);
+  }
+
+  /** For a command that sends to all members: right after its start, the node may know none yet. */
+  #requestOfAll(command: (id: number) => SerfCommand): Promise<unknown> {
+    return this.#host.firstJoin()?.then(() => this.#request(command)) ?? this.#request(command);
   }
 
   #questionOf({ key, ...asked }: SerfQueryEvent): SerfQuestion {

@@ -1,9 +1,9 @@
 /**
  * Publications on their way from an application to the links, in the order in which they were published.
  *
- *     publish ──▶ is there a link? ──▶ have the links room? ──▶ machine
- *                 waits for one,       waits for room
- *                 `LINK_WAIT_MS` at most
+ *     publish ──▶ is the node joining? ──▶ is there a link? ──▶ have the links room? ──▶ machine
+ *                 waits for its first      waits for one,       waits for room
+ *                 attempt                  `LINK_WAIT_MS` at most
  *
  * Where no other live member carries topics, there is nothing to wait for.
  * @module
@@ -25,6 +25,8 @@ export interface TopicCarrier {
 export interface OutletPorts {
   /** @throws HearsayError `ERR_STATE` while the node does not run */
   carrier(): TopicCarrier;
+  /** Resolves when the node's first attempt to join has ended; `undefined` if it is not under way. */
+  firstJoin(): Promise<void> | undefined;
   /** Calls back once after so many ms; returns what cancels it. */
   after(ms: number, callback: () => void): () => void;
 }
@@ -53,6 +55,7 @@ export class Outlet {
   #cancel: (() => void) | undefined;
   /** Cancels the next look at congested links: some are left behind without an event. */
   #lookAgain: (() => void) | undefined;
+  #awaitsJoin = false;
   /** A subscriber that gets a publication may publish, or cause a link to open. */
   #isReleasing = false;
 
@@ -108,7 +111,16 @@ export class Outlet {
     this.#bytes = 0;
   }
 
+  #isJoining(): boolean {
+    const joined = this.#ports.firstJoin();
+    if (joined === undefined) return false;
+    if (!this.#awaitsJoin) void joined.then(() => this.release());
+    this.#awaitsJoin = true;
+    return true;
+  }
+
   #isOpen(carrier: TopicCarrier): boolean {
+    if (this.#isJoining()) return false;
     if (carrier.isCongested) {
       this.#lookAgain ??= this.#ports.after(LOOK_MS, () => {
         this.#lookAgain = undefined;

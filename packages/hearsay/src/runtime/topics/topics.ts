@@ -22,6 +22,8 @@ export interface TopicsPorts {
   carrier(delivery: Delivery): TopicCarrier;
   /** A topic has been opened: links are needed. */
   wake(): void;
+  /** Resolves when the node's first attempt to join has ended; `undefined` if it is not under way. */
+  firstJoin(): Promise<void> | undefined;
   /** Whether this node has a link that carries topics. */
   hasLink(): boolean;
   /** Says whether messages on a topic are delivered in order. */
@@ -231,6 +233,7 @@ export class Topics implements Facet {
     if (known !== undefined) return known;
     const outlet = new Outlet({
       carrier: () => this.#ports.carrier(delivery),
+      firstJoin: () => this.#ports.firstJoin(),
       after: (ms, callback) => this.#ports.after(ms, callback),
     });
     this.#outlets.set(delivery, outlet);

@@ -122,6 +122,7 @@ export class TopicCrowd implements TopicStage {
     return new Topics({
       carrier,
       wake: () => crowd.command(node, tenants.sleeper as string, { type: "wake" }),
+      firstJoin: () => undefined,
       hasLink: () => tenants.hasLink,
       order: (command) => crowd.command(node, tenants.carrier("tree").name, command),
       now: () => crowd.now,

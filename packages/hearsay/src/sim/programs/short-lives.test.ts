@@ -1,0 +1,105 @@
+/** Nodes that act right after their start, or leave while others ask them: scripts, and instances in a deployment. */
+import { describe, expect, test } from "vitest";
+import type { HearsayNode } from "../../runtime/index.ts";
+import { VirtualCluster } from "./virtual-cluster.ts";
+
+const network = { latencyMs: [5, 40] } as const;
+
+describe("right after its start, a node with seeds", () => {
+  async function withScript(act: (script: HearsayNode) => Promise<unknown>): Promise<unknown[]> {
+    const cluster = new VirtualCluster({ seed: 1, network });
+    const heard: unknown[] = [];
+    await cluster.run(async () => {
+      const server = await cluster.launch({ name: "server" });
+      server.topic("news").subscribe(({ value }) => heard.push(value));
+      server.serf.on("event", ({ name }) => heard.push(name));
+      server.serf.on("query", (query) => void query.respond("here"));
+      const script = await cluster.launch({ name: "script", seeds: ["server"] });
+      await act(script);
+      await script.leave();
+      await script.stop();
+      await cluster.sleep("1s");
+    });
+    return heard;
+  }
+
+  test.each(["tree", "flood", "rumor", "mail"] as const)("publishes by %s", async (delivery) => {
+    const heard = await withScript((script) => script.topic("news", { delivery }).publish(7));
+    expect(heard).toEqual([7]);
+  });
+
+  test("sends Serf's events", async () => {
+    expect(await withScript((script) => script.serf.event("deploy"))).toEqual(["deploy"]);
+  });
+
+  test("gets answers to a query", async () => {
+    await withScript(async (script) => {
+      const answers = await script.serf.query("who", "", { timeoutMs: 500 }).all();
+      expect(answers.map(({ from }) => from)).toEqual(["server"]);
+    });
+  });
+
+  test("waits for a silent seed once, for two seconds", async () => {
+    const cluster = new VirtualCluster({ seed: 1, network });
+    await cluster.run(async () => {
+      await cluster.launch({ name: "server" });
+      cluster.pause("server");
+      const script = await cluster.launch({ name: "script", seeds: ["server"] });
+      const began = cluster.now();
+      for (let i = 0; i < 3; i++) await script.topic("news").publish(i);
+      expect(cluster.now() - began).toBeCloseTo(2000);
+    });
+  });
+});
+
+describe("requests", () => {
+  test.each([1, 2, 3, 4, 5])("all get their answer during a deployment: seed %i", async (seed) => {
+    const cluster = new VirtualCluster({ seed, network });
+    await cluster.run(async () => {
+      const options = { preset: "local", seeds: ["a"] } as const;
+      const [a, b, c] = await cluster.form(["a", "b", "c"], options, (node, platform) => {
+        node.handle("orders", (value) => platform.sleep(30).then(() => value));
+      });
+      const numbers = Array.from({ length: 300 }, (_, i) => i);
+      const answers = numbers.map((i) => {
+        return cluster.sleep(10 * i).then(() => a.request("orders", `${i}`, i));
+      });
+      const deployed = (async () => {
+        for (const node of [b, c]) {
+          await cluster.sleep(500);
+          await node.leave();
+          await node.stop();
+        }
+      })();
+      expect(await Promise.all(answers)).toEqual(numbers);
+      await deployed;
+    });
+  });
+
+  test("delay a leave by a second if the asking member stands still", async () => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const [a, b] = await cluster.form(["a", "b"], { preset: "local" });
+      b.handle("echo", (value) => value);
+      await a.requestTo("b", "echo", 1);
+      cluster.pause(a);
+      const began = cluster.now();
+      await b.leave();
+      expect(cluster.now() - began).toBeGreaterThan(1000);
+      expect(cluster.now() - began).toBeLessThan(2000);
+    });
+  });
+
+  test.each(["stop", "kill"])("that wait for an owner end with %s", async (end) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      await cluster.launch({ name: "server" });
+      cluster.pause("server");
+      const node = await cluster.launch({ name: "a", seeds: ["server"] });
+      const outcome = node.request("orders", "key", 1).catch((error: unknown) => error);
+      await cluster.sleep(100);
+      await (end === "stop" ? node.stop() : cluster.kill(node));
+      expect(await outcome).toMatchObject({ code: "ERR_STATE" });
+    });
+  });
+});
