@@ -299,3 +299,17 @@ describe("a node", () => {
     expect(() => make("odd", { topics: { overlay: "mesh" as never } })).toThrow(/topics.overlay/);
   });
 });
+
+test("a large message arrives although its node stops at once", async () => {
+  const listeners = await cluster(3, "files");
+  let heard = 0;
+  for (const node of listeners) node.topic("files").subscribe(() => heard++);
+  for (const name of ["first", "second"]) {
+    const script = make(name, { seeds: listeners.map(({ address }) => address) });
+    await script.start();
+    await script.ready();
+    await script.topic("files").publish("x".repeat(900_000));
+    await script.stop();
+  }
+  await vi.waitFor(() => expect(heard).toBe(6), { timeout: 10_000 });
+});

@@ -39,6 +39,8 @@ export type MapMutation =
   | { readonly type: "takeUp" }
   /** Sends the writes that were gathered. `isMany` if there are many, perhaps in several maps. */
   | { readonly type: "spread"; readonly isMany?: boolean }
+  /** From now on, the present rows of a key wait for copies as a write does. They are sent with the next `offer`. */
+  | { readonly type: "await"; readonly key: string; readonly awaited: AwaitedCopies }
   /** Sends these writes once more to nodes that can confirm them. */
   | { readonly type: "offer"; readonly tickets: readonly number[] }
   /** Hands what this node has added to a counter over to one other node. `mapKept` when that has it, or there is nothing to do. */

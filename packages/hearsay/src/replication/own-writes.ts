@@ -15,7 +15,7 @@ import { MANY_WRITES } from "./map-events.ts";
 import { GatheredWrites } from "./gathered-writes.ts";
 import type { SavedGatheredWrites } from "./gathered-writes.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
-import type { MapEvent, MapMutation, MapWrite } from "./map-events.ts";
+import type { AwaitedCopies, MapEvent, MapMutation, MapWrite } from "./map-events.ts";
 import type { MapCodec } from "./map-words.ts";
 
 /** The map, as its writes see it. */
@@ -70,6 +70,9 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
       case "spread":
         this.#spread(turn, asked.isMany);
         return undefined;
+      case "await":
+        this.#await(asked.key, asked.awaited, turn);
+        return undefined;
       case "offer":
         this.#offer(asked.tickets, turn);
         return undefined;
@@ -81,7 +84,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
       default:
         throw optionError(
           "mutation",
-          "set, delete, add, load, takeUp, spread, offer, handOver or unawait",
+          "set, delete, add, load, takeUp, spread, await, offer, handOver or unawait",
           (asked as MapMutation).type,
         );
     }
@@ -142,6 +145,13 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     }
     turn.spread(bytes, awaited);
     return undefined;
+  }
+
+  #await(key: string, awaited: AwaitedCopies, turn: StoreTurn): void {
+    const [row] = this.#store.map.rowsAt(key);
+    if (row === undefined) return this.#tellKept(awaited.ticket, turn);
+    this.#awaited.checkRoom();
+    this.#awaited.add({ ...awaited, key, dot: { replica: row.replica, number: row.number } });
   }
 
   #spread(turn: StoreTurn, isMany: boolean | undefined): void {

@@ -177,8 +177,8 @@ const GROUPS: readonly Group[] = [
   {
     title: "map.set(key, value, options)",
     from: [
-      ["runtime/maps/map-writes.ts", "WriteOptions"],
-      ["runtime/maps/map-writes.ts", "SetOptions"],
+      ["runtime/maps/write-options.ts", "WriteOptions"],
+      ["runtime/maps/write-options.ts", "SetOptions"],
     ],
   },
   {

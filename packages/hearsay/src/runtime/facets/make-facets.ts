@@ -69,7 +69,7 @@ export function makeFacets(
       trouble: (error) => host.trouble(error),
     }),
     readiness,
-    topics: topics && makeTopics(options, ports, host, undecodable),
+    topics: topics && makeTopics(options, ports, host, undecodable, nodeRequests),
     aggregates: aggregates && makeAggregates(options, ports, host),
     state: state && makeState(options, state, ports, host, undecodable),
     maps: sharedMaps,
@@ -96,6 +96,7 @@ function makeTopics(
   { clock, rng }: Ports,
   host: FacetHost,
   undecodable: Undecodable,
+  requests: NodeRequests | undefined,
 ): Topics {
   const carriers = new Map<Delivery, TopicCarrier>();
   return new Topics({
@@ -122,6 +123,10 @@ function makeTopics(
     after: (ms, callback) => clock.wake(later(clock.now(), ms), callback),
     backlogBytes: () => {
       return clock.isEnded === true ? undefined : host.running?.machine.linkBacklogBytes;
+    },
+    received: async (timeoutMs) => {
+      const neighbours = host.running?.broadcast?.view(() => 0).neighbours ?? [];
+      await Promise.all(neighbours.map(async ({ name }) => requests?.roundTrip(name, timeoutMs)));
     },
     undecodable: (topic, origin, err) => {
       undecodable({ topic, origin, err }, "a message on a topic does not decode");
@@ -212,6 +217,7 @@ function makeMaps(
     snapshots: mapHost.snapshots,
     rng: ports.rng,
     trouble: (error) => host.trouble(error),
+    firstJoin: () => host.firstJoin(),
     ready: (map, from) => host.tell({ type: "mapReady", map, from }),
     undecodable: (map, key, err) => {
       undecodable({ map, key, err }, "a value of a map does not decode");

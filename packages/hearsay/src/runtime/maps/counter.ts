@@ -11,8 +11,8 @@
 import { decodeUtf8 } from "../../codec/index.ts";
 import { checkInteger } from "../../kernel/index.ts";
 import type { MapRowChange } from "../../replication/index.ts";
-import { checkWriteOptions } from "./map-writes.ts";
-import type { WriteOptions } from "./map-writes.ts";
+import { checkWriteOptions } from "./write-options.ts";
+import type { WriteOptions } from "./write-options.ts";
 import { SharedValue } from "./shared-value.ts";
 import type { SharedPorts } from "./shared-value.ts";
 

@@ -19,7 +19,7 @@ import {
 } from "../../kernel/index.ts";
 import type { AbortSignalLike } from "../../kernel/index.ts";
 import type { RequestHandler, RequestOptions } from "../requests/request-options.ts";
-import { checkTtl } from "./map-writes.ts";
+import { checkTtl } from "./write-options.ts";
 
 /** The name of these requests, and of the ring that says who owns which key. */
 export const UPDATE_REQUESTS = "hearsay.maps";

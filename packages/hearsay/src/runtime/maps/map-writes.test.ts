@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
 import type { Instant } from "../../kernel/index.ts";
 import type { MapCommand } from "../../replication/index.ts";
-import { checkWriteOptions, MapWrites } from "./map-writes.ts";
+import { MapWrites } from "./map-writes.ts";
 import type { WritingHost } from "./map-writes.ts";
+import { checkWriteOptions } from "./write-options.ts";
 
 test("a program that awaits one write after the other waits for the event loop now and then", async () => {
   const commands: MapCommand[] = [];

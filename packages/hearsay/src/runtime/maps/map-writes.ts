@@ -11,94 +11,12 @@
  *
  * @module
  */
-import {
-  assertNever,
-  checkInteger,
-  checkNames,
-  earlier,
-  HearsayError,
-  later,
-  NEVER,
-} from "../../kernel/index.ts";
-import type { AbortOptions, Instant } from "../../kernel/index.ts";
+import { assertNever, earlier, HearsayError, later, NEVER } from "../../kernel/index.ts";
+import type { Instant } from "../../kernel/index.ts";
 import { ASK_MS, MANY_WRITES, mutationOf } from "../../replication/index.ts";
 import type { MapCommand, MapHost, MapWrite } from "../../replication/index.ts";
-
-/** Options of a write to a shared map, set or counter. */
-export interface WriteOptions extends AbortOptions {
-  /**
-   * Other nodes that must have the write before the promise resolves. With 1, the write survives
-   * the crash of any one node. @default 0: resolves when the write is set on this node and on its
-   * way
-   */
-  readonly copies?: number;
-  /**
-   * Ms to wait for the copies. Then the promise rejects with `ERR_TIMEOUT`, and the write stays.
-   * @default 10000
-   */
-  readonly timeoutMs?: number;
-}
-
-const WRITE_OPTIONS: Readonly<Record<keyof WriteOptions, true>> = {
-  copies: true,
-  timeoutMs: true,
-  signal: true,
-};
-
-/** Ms that a node which leaves waits for another one to go on with its counters. */
-const HAND_OVER_MS = 500;
-
-/** Options of a value that is set. */
-export interface SetOptions extends WriteOptions {
-  /**
-   * Ms after which the value is deleted on all nodes. Range 1..31,536,000,000, a year. @default it
-   * stays
-   */
-  readonly ttlMs?: number | undefined;
-}
-
-const SET_OPTIONS: Readonly<Record<keyof SetOptions, true>> = { ...WRITE_OPTIONS, ttlMs: true };
-const MOST_TTL_MS = 31_536_000_000;
-
-/** Options of a write, checked. */
-export interface CheckedWriteOptions extends AbortOptions {
-  readonly copies: number;
-  readonly timeoutMs: number;
-  readonly ttlMs: number | undefined;
-}
-
-const USUAL: CheckedWriteOptions = { copies: 0, timeoutMs: 10_000, ttlMs: undefined };
-
-/** @throws HearsayError `ERR_OPTION` */
-export function checkWriteOptions(asked: WriteOptions | undefined): CheckedWriteOptions {
-  if (asked === undefined) return USUAL;
-  checkNames(asked, WRITE_OPTIONS, "options");
-  return checked(asked);
-}
-
-/** The same for a value that can have a time to live. @throws HearsayError `ERR_OPTION` */
-export function checkSetOptions(asked: SetOptions | undefined): CheckedWriteOptions {
-  if (asked === undefined) return USUAL;
-  checkNames(asked, SET_OPTIONS, "options");
-  return checked(asked);
-}
-
-function checked({ copies, timeoutMs, ttlMs, signal }: SetOptions): CheckedWriteOptions {
-  if (copies !== undefined) checkInteger("copies", copies, 0, 4096);
-  if (timeoutMs !== undefined) checkInteger("timeoutMs", timeoutMs, 1, 3_600_000);
-  if (ttlMs !== undefined) checkTtl(ttlMs);
-  return {
-    copies: copies ?? USUAL.copies,
-    timeoutMs: timeoutMs ?? USUAL.timeoutMs,
-    ttlMs,
-    signal,
-  };
-}
-
-/** @throws HearsayError `ERR_OPTION` */
-export function checkTtl(ttlMs: number): void {
-  checkInteger("ttlMs", ttlMs, 1, MOST_TTL_MS);
-}
+import { RecentWrites } from "./recent-writes.ts";
+import type { CheckedWriteOptions } from "./write-options.ts";
 
 /** A write without its copies. */
 export type AskedWrite = OmitAwaited<MapWrite>;
@@ -110,6 +28,8 @@ export interface WritingHost extends MapHost {
   nextTurn(callback: () => void): void;
 }
 
+/** Ms that a node which leaves waits for another one to go on with its counters. */
+const HAND_OVER_MS = 500;
 /** Writes in one turn of the event loop, after which a program waits for the next turn. */
 const WRITES_IN_TURN = 100;
 /** After a pause of this length, a write is a lone one. */
@@ -136,6 +56,7 @@ interface Awaited {
 export class MapWrites {
   readonly #host: WritingHost;
   readonly #awaited = new Map<number, Awaited>();
+  readonly #recent = new RecentWrites();
   #tickets: number;
   #lastAt: Instant | undefined;
   /** Writes since the event loop last went on. */
@@ -169,7 +90,8 @@ export class MapWrites {
     const isDone =
       copies === 0
         ? this.#command(writeOf(this.#host, store, asked, undefined, pace))
-        : this.#keep(store, asked, options, pace);
+        : this.#keep(store, options, (awaited) => writeOf(this.#host, store, asked, awaited, pace));
+    if (copies === 0) this.#recent.add(store, this.#keyOf(store, asked), this.#host.now());
     if (this.#inTurn < WRITES_IN_TURN) return isDone;
     this.#turn ??= new Promise((resolve) => (this.#endTurn = resolve));
     return isDone === undefined ? this.#turn : both(isDone, this.#turn);
@@ -182,6 +104,29 @@ export class MapWrites {
       this.#host.command(mutationOf(this.#host, store, { type: "spread", isMany }));
     }
     this.#gathered.clear();
+  }
+
+  /** The stores with writes that perhaps no other node has yet. */
+  get unconfirmed(): readonly string[] {
+    return this.#recent.stores(this.#host.now());
+  }
+
+  /** Asks for one copy of each recent write to a store. Resolves with the number of keys that got none in time. */
+  async confirm(store: string, timeoutMs: number): Promise<number> {
+    const tickets: number[] = [];
+    const kept = Array.from(this.#recent.take(store), (key) => {
+      return this.#keep(store, { copies: 1, timeoutMs }, (awaited) => {
+        tickets.push(awaited.ticket);
+        return mutationOf(this.#host, store, { type: "await", key, awaited });
+      });
+    });
+    this.#offer(store, tickets);
+    return (await Promise.allSettled(kept)).filter(({ status }) => status === "rejected").length;
+  }
+
+  /** A counter has one row for each replica. */
+  #keyOf(store: string, asked: AskedWrite): string {
+    return asked.type === "add" ? (this.#host.store(store)?.map.replica ?? "") : asked.key;
   }
 
   #paceOf(store: string): MapWrite["pace"] {
@@ -206,6 +151,8 @@ export class MapWrites {
 
   /** Hands what this node has added to a counter over to another node. Resolves after a moment in any case. */
   async handOver(store: string): Promise<void> {
+    // The sum must be offered only once.
+    this.#recent.take(store);
     const ticket = ++this.#tickets;
     const taken = new Promise<void>((resolve) => {
       // If nobody takes it, others keep the sum under the name of this node.
@@ -235,6 +182,7 @@ export class MapWrites {
 
   /** A map was closed here: its writes wait no longer. */
   abandon(store: string, error: Error): void {
+    this.#recent.take(store);
     for (const [ticket, awaited] of this.#awaited) {
       if (awaited.store === store) this.#fail(ticket, error);
     }
@@ -248,9 +196,8 @@ export class MapWrites {
   /** Resolves when there are enough copies. */
   #keep(
     store: string,
-    asked: AskedWrite,
-    { copies, timeoutMs }: CheckedWriteOptions,
-    pace: MapWrite["pace"],
+    { copies, timeoutMs }: Pick<CheckedWriteOptions, "copies" | "timeoutMs">,
+    command: (awaited: NonNullable<MapWrite["awaited"]>) => MapCommand,
   ): Promise<void> {
     const ticket = ++this.#tickets;
     const late = (): Error => {
@@ -264,8 +211,7 @@ export class MapWrites {
       const asksAt = later(startedAt, this.#patienceMs(ASK_MS / 4));
       this.#await(ticket, { store, resolve, reject, startedAt, asksAt, endsAt, late });
     });
-    const write = writeOf(this.#host, store, asked, { ticket, copies }, pace);
-    this.#host.command(write, (error) => {
+    this.#host.command(command({ ticket, copies }), (error) => {
       if (error !== undefined) this.#fail(ticket, error);
     });
     return kept;

@@ -25,8 +25,9 @@ import { KindReports, wordsOf } from "./kind-reports.ts";
 import type { ResolvedMaps } from "./map-options.ts";
 import { MapUpdates } from "./map-updates.ts";
 import type { HeldMap, UpdateRequests } from "./map-updates.ts";
-import { checkWriteOptions, MapWrites } from "./map-writes.ts";
+import { MapWrites } from "./map-writes.ts";
 import type { AskedWrite, WritingHost } from "./map-writes.ts";
+import { checkWriteOptions } from "./write-options.ts";
 import { ReplicatedMap } from "./map.ts";
 import type { MergeValues } from "./map.ts";
 import { OpenMap } from "./open-map.ts";
@@ -59,6 +60,8 @@ export interface MapsPorts {
   readonly snapshots: Snapshots | undefined;
   readonly rng: Rng;
   readonly trouble: (error: HearsayError) => void;
+  /** Resolves when the node's first attempt to join has ended; `undefined` if it is not under way. */
+  readonly firstJoin: () => Promise<void> | undefined;
   /** A map is ready; `from` is the node from which it has everything. */
   readonly ready: (map: string, from: string | undefined) => void;
   readonly undecodable: (map: string, key: string, error: unknown) => void;
@@ -73,6 +76,9 @@ export interface MapsPorts {
 const MAX_MAPS = 1024;
 /** After this time without a message of another node that has it, a map that is only held can make room for another. */
 const HELD_MS = 60_000;
+/** How long a node waits for a copy of its latest writes. One that stops without a leave often does so together with the others. */
+const COPIES_AT_LEAVE_MS = 1000;
+const COPIES_AT_STOP_MS = 250;
 const MAP_OPTIONS: Readonly<Record<keyof MapOptions<unknown>, true>> = {
   encoding: true,
   conflict: true,
@@ -209,16 +215,14 @@ export class Maps implements Facet {
     }
   }
 
-  /** Other nodes go on with what this one has added to counters. */
-  async leaving(): Promise<void> {
-    this.#writes.spread();
-    await Promise.all(Array.from(this.#open.values(), (open) => this.#handOver(open)));
+  leaving(): Promise<void> {
+    return this.#passOn(COPIES_AT_LEAVE_MS);
   }
 
   /** Writes the last snapshots, before the node stops. */
   async flush(): Promise<void> {
-    await this.leaving();
     this.#ended = new HearsayError("ERR_STATE", "the node is stopping");
+    await this.#passOn(COPIES_AT_STOP_MS);
     this.#stopAsking();
     await new Promise<void>((resolve) => this.#hosted.end(resolve));
     await this.snapshots?.close();
@@ -228,6 +232,27 @@ export class Maps implements Facet {
     this.#ended = error;
     for (const open of this.#open.values()) open.close(error);
     this.#writes.close(error);
+  }
+
+  /** Other nodes get the latest writes of this one, and go on with what it has added to counters. */
+  async #passOn(timeoutMs: number): Promise<void> {
+    this.#writes.spread();
+    const stores = this.#writes.unconfirmed;
+    if (stores.length > 0) await Promise.all(stores.map((one) => this.#confirm(one, timeoutMs)));
+    await Promise.all(Array.from(this.#open.values(), (open) => this.#handOver(open)));
+  }
+
+  async #confirm(name: string, timeoutMs: number): Promise<void> {
+    const { host, firstJoin, trouble } = this.#ports;
+    await firstJoin();
+    const store = host.store(name);
+    if (store === undefined || host.others === 0) return;
+    if (store.holders.length === 0 && !store.search.isOn) return;
+    const keys = await this.#writes.confirm(name, timeoutMs);
+    if (keys === 0 || store.holders.length === 0) return;
+    const what = `${JSON.stringify(readStoreName(name)?.name ?? name)} (keys: ${keys})`;
+    const message = `this node ends, and no other has confirmed its latest writes to ${what}: write with { copies: 1 } to be sure`;
+    trouble(new HearsayError("ERR_TIMEOUT", message));
   }
 
   /** A map of which this node owns a key. It opens the map if no program has. */

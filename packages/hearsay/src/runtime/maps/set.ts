@@ -8,8 +8,8 @@
  * @module
  */
 import type { MapRowChange } from "../../replication/index.ts";
-import { checkSetOptions, checkWriteOptions } from "./map-writes.ts";
-import type { SetOptions, WriteOptions } from "./map-writes.ts";
+import { checkSetOptions, checkWriteOptions } from "./write-options.ts";
+import type { SetOptions, WriteOptions } from "./write-options.ts";
 import { checkText } from "./map.ts";
 import { SharedValue } from "./shared-value.ts";
 import type { SharedPorts } from "./shared-value.ts";

@@ -13,7 +13,8 @@ import type { KindLabel, MapEvent, MapRowChange, MapStore } from "../../replicat
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
 import type { ChangeValues, UpdateOptions } from "./map-updates.ts";
-import type { AskedWrite, CheckedWriteOptions } from "./map-writes.ts";
+import type { AskedWrite } from "./map-writes.ts";
+import type { CheckedWriteOptions } from "./write-options.ts";
 
 /** A map, set or counter that a node has open. */
 export interface MapView {

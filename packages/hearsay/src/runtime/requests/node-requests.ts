@@ -118,6 +118,11 @@ export class NodeRequests implements Facet {
     return this.#asked.stream({ ...question, to: member, isRetry: false }, limits);
   }
 
+  /** Resolves when a member has read all that was sent to it on the link, or does not answer. A refusal proves that, too. */
+  async roundTrip(member: string, timeoutMs: number): Promise<void> {
+    await this.requestTo(member, "hearsay.round-trip", undefined, { timeoutMs }).catch(() => {});
+  }
+
   start(): void {}
 
   deliver(event: NodeEvent): boolean {

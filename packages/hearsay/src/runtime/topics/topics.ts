@@ -35,12 +35,14 @@ export interface TopicsPorts {
   after(ms: number, callback: () => void): () => void;
   /** Bytes that the links have taken and not handed on; `undefined` when the node or its process has ended. */
   backlogBytes(): number | undefined;
+  /** Resolves when the neighbours have read what the links have taken, or after this time. */
+  received(timeoutMs: number): Promise<void>;
   undecodable(topic: string, origin: string, error: unknown): void;
   onError(error: unknown): void;
   readonly buffer: EventBuffer;
 }
 
-/** How long a node that stops waits until its publications are on their way, and how often it looks. */
+/** How long a node that stops waits until its neighbours have its publications, and how often it looks. */
 const FLUSH_MS = 1000;
 const FLUSH_STEP_MS = 5;
 /**
@@ -153,11 +155,12 @@ export class Topics implements Facet {
   }
 
   async flush(): Promise<void> {
-    // The last publications may wait for others, to travel with them.
-    let isDone = this.#outlets.size === 0;
-    for (let ms = 0; ms < FLUSH_MS && !isDone; ms += FLUSH_STEP_MS) {
+    if (this.#outlets.size === 0) return;
+    for (let leftMs = FLUSH_MS; leftMs > 0; leftMs -= FLUSH_STEP_MS) {
+      // The last publications may wait for others, to travel with them.
       await new Promise<void>((resolve) => this.#ports.after(FLUSH_STEP_MS, resolve));
-      isDone = this.#isFlushed;
+      // The links are reset at the end, and the operating system then drops what it has not sent.
+      if (this.#isFlushed) return this.#ports.received(leftMs);
     }
   }
 

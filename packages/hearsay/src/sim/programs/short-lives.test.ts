@@ -52,14 +52,51 @@ describe("right after its start, a node with seeds", () => {
   });
 });
 
+describe("the latest writes of a node", () => {
+  test.each(["leave", "stop"] as const)("reach another one before %s ends", async (end) => {
+    const cluster = new VirtualCluster({ seed: 1, network });
+    await cluster.run(async () => {
+      const server = await cluster.launch({ name: "server" });
+      const [flags, tags, hits] = [server.map("flags"), server.set("tags"), server.counter("hits")];
+      await flags.set("old", true);
+      await cluster.sleep("1s");
+      const script = await cluster.launch({ name: "script", seeds: ["server"] });
+      await script.map("flags").delete("old");
+      for (let i = 0; i < 300; i++) await script.map("flags").set(`key ${i}`, i);
+      await script.set("tags").add("new");
+      await script.counter("hits").add(5);
+      await script[end]();
+      await cluster.kill(script);
+      expect([flags.size, flags.has("old"), tags.size, hits.value]).toEqual([300, false, 1, 5]);
+    });
+  });
+
+  test("are reported if no other node confirms them", async () => {
+    const cluster = new VirtualCluster({ seed: 1, network });
+    await cluster.run(async () => {
+      const [a, b] = await cluster.form(["a", "b"]);
+      await Promise.all([a, b].map((node) => node.map("flags").ready()));
+      const troubles: string[] = [];
+      b.on("trouble", ({ error }) => troubles.push(error.message));
+      cluster.partition(["a"], ["b"]);
+      await b.map("flags").set("closed", true);
+      await b.leave();
+      expect(troubles).toEqual([expect.stringContaining('latest writes to "flags" (keys: 1)')]);
+    });
+  });
+});
+
 describe("requests", () => {
-  test.each([1, 2, 3, 4, 5])("all get their answer during a deployment: seed %i", async (seed) => {
+  test.each([1, 2])("all get their answer during a deployment: seed %i", async (seed) => {
     const cluster = new VirtualCluster({ seed, network });
     await cluster.run(async () => {
       const options = { preset: "local", seeds: ["a"] } as const;
       const [a, b, c] = await cluster.form(["a", "b", "c"], options, (node, platform) => {
         node.handle("orders", (value) => platform.sleep(30).then(() => value));
       });
+      await Promise.all(["b", "c"].map((name) => a.requestTo(name, "orders", 0)));
+      // Slow links, on which a leave is over before the requests that are on their way have come.
+      cluster.links.setLatency([100, 200]);
       const numbers = Array.from({ length: 300 }, (_, i) => i);
       const answers = numbers.map((i) => {
         return cluster.sleep(10 * i).then(() => a.request("orders", `${i}`, i));

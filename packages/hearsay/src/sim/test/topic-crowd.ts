@@ -123,6 +123,7 @@ export class TopicCrowd implements TopicStage {
       carrier,
       wake: () => crowd.command(node, tenants.sleeper as string, { type: "wake" }),
       firstJoin: () => undefined,
+      received: async () => {},
       hasLink: () => tenants.hasLink,
       order: (command) => crowd.command(node, tenants.carrier("tree").name, command),
       now: () => crowd.now,
