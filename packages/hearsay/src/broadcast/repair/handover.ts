@@ -9,7 +9,7 @@
  */
 import { later } from "../../kernel/index.ts";
 import type { Instant, PeerId, TenantEffects } from "../../kernel/index.ts";
-import type { Kept, RecentLog } from "./recent-log.ts";
+import type { Kept, OriginDigest, RecentLog } from "./recent-log.ts";
 import { handedSize, MAX_DIGESTED } from "./wire.ts";
 import type { Handed, RepairDigest, RepairMessage } from "./wire.ts";
 
@@ -49,23 +49,29 @@ export class Handover {
     this.#packetBytes = packetBytes;
   }
 
-  /** A new neighbour is given what has been published lately, also what may still be on its way to it. */
+  /**
+   * A new neighbour is given what has been published lately, also what may still be on its way to it. If not all of that fits, it
+   * gets what is next to the numbers that it has or will get: an ordered topic would wait at a gap.
+   */
   giveNew(
     digest: RepairDigest,
     to: PeerId,
     now: Instant,
     effects: TenantEffects<RepairMessage>,
   ): void {
-    let count = 0;
-    let bytes = 0;
+    const theirs = new Map(digest.origins.map((one) => [one.origin, one]));
+    const missed: Kept[] = [];
+    const history: Kept[] = [];
     this.#log.delta(digest, now, (kept) => {
       if (now - kept.since > NEW_MS) return true;
-      const handed = handOver(kept, now);
-      bytes += handedSize(handed);
-      if (++count > MAX_NEW || bytes > MAX_NEW_BYTES) return false;
-      effects.sendLinked(to, { type: "delta", more: false, publications: [handed] });
+      (follows(kept, theirs.get(kept.origin)) ? missed : history).push(kept);
       return true;
     });
+    const count = countWithinLimits([...missed, ...history.toReversed()], now);
+    const latest = history.slice(history.length - Math.max(0, count - missed.length));
+    for (const kept of [...latest, ...missed.slice(0, count)]) {
+      effects.sendLinked(to, { type: "delta", more: false, publications: [handOver(kept, now)] });
+    }
   }
 
   /** What fits a packet goes in datagrams, in some packets at most. */
@@ -131,6 +137,22 @@ export class Handover {
   restore(owed: SavedHandover): void {
     for (const [peer, publications] of owed) this.#owed.set(peer, publications);
   }
+}
+
+/** Whether a node with this digest has had an earlier publication of the same run. */
+function follows({ epoch, number }: Kept, theirs: OriginDigest | undefined): boolean {
+  if (theirs?.epoch !== epoch) return false;
+  return theirs.floor > 0 || (theirs.ranges[0] ?? Infinity) < number;
+}
+
+/** How many of these a new neighbour gets at once. */
+function countWithinLimits(all: readonly Kept[], now: Instant): number {
+  let bytes = 0;
+  const beyond = all.findIndex((kept, i) => {
+    bytes += handedSize(handOver(kept, now));
+    return i === MAX_NEW || bytes > MAX_NEW_BYTES;
+  });
+  return beyond === -1 ? all.length : beyond;
 }
 
 function handOver(kept: Kept, now: Instant): Handed {

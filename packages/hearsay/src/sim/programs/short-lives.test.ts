@@ -140,3 +140,50 @@ describe("requests", () => {
     });
   });
 });
+
+describe("an ordered topic with more messages than a new neighbour gets at once", () => {
+  const options = { order: "sender", history: false } as const;
+
+  test("is not late at a node that joins", async () => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const [a] = await cluster.form(["a"]);
+      const publish = async (count: number): Promise<void> => {
+        for (let i = 0; i < count; i++) {
+          await a.topic("times", options).publish(cluster.now());
+          await cluster.sleep(2);
+        }
+      };
+      await publish(5000);
+      const topic = (await cluster.launch({ name: "c", seeds: ["a"] })).topic<number>(
+        "times",
+        options,
+      );
+      const delays: number[] = [];
+      topic.subscribe(({ value }) => delays.push(cluster.now() - value));
+      await topic.ready();
+      await publish(1500);
+      await cluster.until(() => delays.length >= 1500);
+      expect(Math.max(...delays)).toBeLessThan(500);
+    });
+  });
+
+  test("is complete at a node that was cut off", async () => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const [a, b] = await cluster.form(["a", "b"], { preset: "local" });
+      const heard: unknown[] = [];
+      b.topic("numbers", options).subscribe(({ value }) => heard.push(value));
+      await a.topic("numbers", options).publish(0);
+      await cluster.until(() => heard.length === 1);
+      cluster.partition(["a"], ["b"]);
+      await cluster.sleep("1m");
+      const numbers = Array.from({ length: 2500 }, (_, i) => i);
+      for (const i of numbers.slice(1)) await a.topic("numbers", options).publish(i);
+      cluster.repair();
+      await a.join(b.address);
+      await cluster.sleep("30s");
+      expect(heard).toEqual(numbers);
+    });
+  });
+});
