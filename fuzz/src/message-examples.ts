@@ -62,6 +62,8 @@ const FIELDS: Readonly<Record<string, object>> = {
   answer: { id: 1, payload: Uint8Array.of(1, 2), isJson: false },
   part: { id: 1, payload: Uint8Array.of(1, 2), isJson: false },
   refusal: { id: 1, code: "ERR_HANDLER", words: "no", hasRun: true },
+  leaving: {},
+  released: {},
   more: { id: 1, bytes: 4096 },
   "j end": { id: 1 },
   "j cancel": { id: 1 },
