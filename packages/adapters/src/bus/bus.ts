@@ -16,7 +16,7 @@ import { randomUUID } from "node:crypto";
 import type { HearsayNode, ReceivedRequest } from "hearsay";
 import type { Platform } from "../node/platform.ts";
 import type { ProgramNode } from "../node/program-node.ts";
-import { Inbound, Outbound } from "./parcels.ts";
+import { Inbound, Outbound, readHeader, withHeader } from "./parcels.ts";
 
 /** Callbacks of a bus. */
 export interface BusListener {
@@ -70,7 +70,8 @@ const LISTEN_MS = 86_400_000;
 const GREET_AGAIN_MS = 1000;
 /** Lost instances whose last parcel is remembered: one that was only cut off goes on after it. */
 const MOST_LOST_SENDERS = 1000;
-const HEADER_BYTES = 44;
+/** How long a bus that ends waits until the other instances have its last messages, ms. */
+const FINISH_MS = 2000;
 
 export class Bus {
   readonly #node: HearsayNode;
@@ -92,6 +93,9 @@ export class Bus {
   /** Cancel timers. */
   readonly #timers = new Set<() => void>();
   #isClosed = false;
+  #hasPublished = false;
+  /** Called when a parcel is confirmed, or an instance is lost. */
+  #onProgress: (() => void)[] = [];
 
   /** The node may not have started yet. `name` is that of the bus: instances with the same one hear each other. */
   constructor(
@@ -125,14 +129,8 @@ export class Bus {
   }
 
   /** Resolves when this node knows its cluster, and all members have said whether they are instances; or after a time. */
-  async metWithin(ms: number): Promise<void> {
-    let cancel = (): void => {};
-    const patience = new Promise<void>((resolve) => {
-      cancel = this.#platform.setTimeout(resolve, ms);
-    });
-    // A node that does not start says so by itself.
-    await Promise.race([this.#meetAll().catch(() => {}), patience]);
-    cancel();
+  metWithin(ms: number): Promise<void> {
+    return this.#within(ms, this.#meetAll());
   }
 
   /** The other instances. */
@@ -146,6 +144,7 @@ export class Bus {
 
   /** To all other instances. */
   publish(message: Uint8Array): void {
+    this.#hasPublished = true;
     for (const name of this.#instances.keys()) this.send(name, message);
   }
 
@@ -161,12 +160,43 @@ export class Bus {
     process.nextTick(() => this.#flush(name, instance));
   }
 
+  /** Closes the bus when the other instances have all messages, or after a time. */
+  async finish(): Promise<void> {
+    // Frameworks send their last message in this turn.
+    await new Promise((resolve) => setImmediate(resolve));
+    await this.#within(FINISH_MS, this.#allDelivered());
+    this.close();
+  }
+
   close(): void {
     this.#isClosed = true;
     for (const end of this.#ends) end();
     for (const release of this.#held) release();
     for (const cancel of this.#timers) cancel();
     this.#instances.clear();
+  }
+
+  async #within(ms: number, work: Promise<void>): Promise<void> {
+    let cancel = (): void => {};
+    const patience = new Promise<void>((resolve) => {
+      cancel = this.#platform.setTimeout(resolve, ms);
+    });
+    // A node that does not start says so by itself.
+    await Promise.race([work.catch(() => {}), patience]);
+    cancel();
+  }
+
+  async #allDelivered(): Promise<void> {
+    // A script can end before it has met the others. Its listener sends them what they have missed.
+    if (this.#hasPublished) await this.#meetAll();
+    const isBusy = ({ outbound, underWay }: Instance): boolean => outbound.bytes + underWay > 0;
+    while ([...this.#instances.values()].some(isBusy)) {
+      await new Promise<void>((resolve) => this.#onProgress.push(resolve));
+    }
+  }
+
+  #progress(): void {
+    for (const resolve of this.#onProgress.splice(0)) resolve();
   }
 
   async #meetAll(): Promise<void> {
@@ -283,6 +313,7 @@ export class Bus {
     const lost = [...this.#senders.keys()].filter((from) => from !== name && !this.has(from));
     for (const from of lost.slice(0, -MOST_LOST_SENDERS)) this.#senders.delete(from);
     this.#listener.down(name);
+    this.#progress();
   }
 
   /** An instance that takes no messages begins anew: what waits for it is lost. */
@@ -314,6 +345,7 @@ export class Bus {
       // The instance is gone, as far as this one can tell.
     }
     instance.underWay--;
+    this.#progress();
     if (this.#instances.get(name) !== instance) return;
     if (run === instance.run) this.#flush(name, instance);
     else this.#giveUp(name);
@@ -354,24 +386,6 @@ export class Bus {
       for (const message of sender.inbound.push(next)) this.#listener.message(message, from);
     }
   }
-}
-
-function withHeader(session: string, number: number, bytes: Uint8Array): Uint8Array {
-  const parcel = new Uint8Array(HEADER_BYTES + bytes.length);
-  new TextEncoder().encodeInto(session, parcel);
-  new DataView(parcel.buffer).setFloat64(HEADER_BYTES - 8, number);
-  parcel.set(bytes, HEADER_BYTES);
-  return parcel;
-}
-
-function readHeader(parcel: Uint8Array) {
-  const session = new TextDecoder().decode(parcel.subarray(0, HEADER_BYTES - 8));
-  const view = new DataView(parcel.buffer, parcel.byteOffset, parcel.byteLength);
-  return {
-    session,
-    number: view.getFloat64(HEADER_BYTES - 8),
-    bytes: parcel.subarray(HEADER_BYTES),
-  };
 }
 
 function codeOf(error: unknown): string {

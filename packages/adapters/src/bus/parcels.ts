@@ -7,6 +7,8 @@
  */
 
 const LENGTH_BYTES = 4;
+/** A session as a UUID, and the number of the parcel. */
+const HEADER_BYTES = 44;
 
 /** Messages that wait for one receiver. */
 export class Outbound {
@@ -89,4 +91,26 @@ function joined(parts: readonly Uint8Array[], size: number): Uint8Array {
     at += part.length;
   }
   return all;
+}
+
+export function withHeader(session: string, number: number, bytes: Uint8Array): Uint8Array {
+  const parcel = new Uint8Array(HEADER_BYTES + bytes.length);
+  new TextEncoder().encodeInto(session, parcel);
+  new DataView(parcel.buffer).setFloat64(HEADER_BYTES - 8, number);
+  parcel.set(bytes, HEADER_BYTES);
+  return parcel;
+}
+
+export function readHeader(parcel: Uint8Array): {
+  session: string;
+  number: number;
+  bytes: Uint8Array;
+} {
+  const session = new TextDecoder().decode(parcel.subarray(0, HEADER_BYTES - 8));
+  const view = new DataView(parcel.buffer, parcel.byteOffset, parcel.byteLength);
+  return {
+    session,
+    number: view.getFloat64(HEADER_BYTES - 8),
+    bytes: parcel.subarray(HEADER_BYTES),
+  };
 }

@@ -58,3 +58,31 @@ test("bentocache: others hear of the first write, with which a cache begins to l
   await expect.poll(() => caches[0]?.get({ key: "price" })).toBeUndefined();
   for (const cache of caches) await cache.disconnectAll();
 });
+
+test("cacheable: a script that deletes a key and ends at once is heard", async () => {
+  const provider = createProvider(nodes[0]!, { name: "script" });
+  const server = new Cacheable({ sync: { qified: provider } });
+  await server.primary.set("price", 1);
+  const own = { name: "script", bind: "127.0.0.1:0", seeds: [nodes[0]!.address] };
+  const qified = createProvider(own, { name: "script" });
+  await new Cacheable({ sync: { qified } }).delete("price");
+  await qified.disconnect();
+  await expect.poll(() => server.get("price"), { timeout: 10_000 }).toBeUndefined();
+  await provider.disconnect();
+});
+
+test("cacheable: what an instance has set arrives although it disconnects at once", async () => {
+  const providers = nodes.slice(0, 2).map((node) => createProvider(node, { name: "large" }));
+  const [writer, reader] = providers.map((qified) => new Cacheable({ sync: { qified } }));
+  await expect
+    .poll(() => writer!.set("first", 1).then(() => reader!.get("first")), { timeout: 10_000 })
+    .toBe(1);
+  // More than can be under way at once.
+  const value = "x".repeat(9_000_000);
+  await writer!.set("large", value);
+  await providers[0]!.disconnect();
+  await expect
+    .poll(async () => (await reader!.get("large")) === value, { timeout: 10_000 })
+    .toBe(true);
+  await providers[1]!.disconnect();
+});

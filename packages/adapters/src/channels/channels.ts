@@ -63,9 +63,7 @@ export class Channels {
   }
 
   async close(): Promise<void> {
-    // What was published in this turn goes out first.
-    await new Promise((resolve) => setImmediate(resolve));
-    this.#bus.close();
+    await this.#bus.finish();
     await this.#program.release();
   }
 }

@@ -83,9 +83,7 @@ export class HearsayTransporter extends Transporters.Base {
 
   override async disconnect(): Promise<void> {
     this.connected = false;
-    // What the broker has said at last goes out first.
-    await new Promise((resolve) => setImmediate(resolve));
-    this.#bus?.close();
+    await this.#bus?.finish();
     await this.#program?.release();
   }
 

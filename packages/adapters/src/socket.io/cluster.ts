@@ -57,9 +57,7 @@ export class Cluster {
   /** The last namespace ends the bus, and the node if it is the adapter's own. */
   async close(name: string): Promise<void> {
     if (!this.#namespaces.delete(name) || this.#namespaces.size > 0) return;
-    // What the namespace has said at last goes out first.
-    await new Promise((resolve) => setImmediate(resolve));
-    this.#bus.close();
+    await this.#bus.finish();
     await this.#program.release();
   }
 
