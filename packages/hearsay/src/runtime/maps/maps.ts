@@ -22,11 +22,13 @@ import type { TopicEncoding } from "../topics/topic-encoding.ts";
 import { ClockReports } from "./clock-reports.ts";
 import { ReplicatedCounter } from "./counter.ts";
 import { KindReports, wordsOf } from "./kind-reports.ts";
+import { LastWrites } from "./last-writes.ts";
+import type { LastWritesPorts } from "./last-writes.ts";
 import type { ResolvedMaps } from "./map-options.ts";
 import { MapUpdates } from "./map-updates.ts";
 import type { HeldMap, UpdateRequests } from "./map-updates.ts";
 import { MapWrites } from "./map-writes.ts";
-import type { AskedWrite, WritingHost } from "./map-writes.ts";
+import type { AskedWrite } from "./map-writes.ts";
 import { checkWriteOptions } from "./write-options.ts";
 import { ReplicatedMap } from "./map.ts";
 import type { MergeValues } from "./map.ts";
@@ -54,14 +56,10 @@ export interface MapOptions<V> {
   readonly merge?: MergeValues<V>;
 }
 
-export interface MapsPorts {
+export interface MapsPorts extends LastWritesPorts {
   readonly options: ResolvedMaps;
-  readonly host: WritingHost;
   readonly snapshots: Snapshots | undefined;
   readonly rng: Rng;
-  readonly trouble: (error: HearsayError) => void;
-  /** Resolves when the node's first attempt to join has ended; `undefined` if it is not under way. */
-  readonly firstJoin: () => Promise<void> | undefined;
   /** A map is ready; `from` is the node from which it has everything. */
   readonly ready: (map: string, from: string | undefined) => void;
   readonly undecodable: (map: string, key: string, error: unknown) => void;
@@ -76,9 +74,6 @@ export interface MapsPorts {
 const MAX_MAPS = 1024;
 /** After this time without a message of another node that has it, a map that is only held can make room for another. */
 const HELD_MS = 60_000;
-/** How long a node waits for a copy of its latest writes. One that stops without a leave often does so together with the others. */
-const COPIES_AT_LEAVE_MS = 1000;
-const COPIES_AT_STOP_MS = 250;
 const MAP_OPTIONS: Readonly<Record<keyof MapOptions<unknown>, true>> = {
   encoding: true,
   conflict: true,
@@ -90,6 +85,7 @@ export class Maps implements Facet {
   readonly #ports: MapsPorts;
   readonly #hosted: HostedMaps;
   readonly #writes: MapWrites;
+  readonly #lastWrites: LastWrites;
   readonly #clocks: ClockReports;
   readonly #kinds: KindReports;
   /** By name in the cluster. */
@@ -109,6 +105,7 @@ export class Maps implements Facet {
       replica: () => `${rng.below(TWO_32).toString(36)}${rng.below(0x1_0000).toString(36)}`,
     });
     this.#writes = new MapWrites(host, rng.below(TWO_32));
+    this.#lastWrites = new LastWrites(ports, this.#writes);
     this.#clocks = new ClockReports(trouble);
     this.#kinds = new KindReports(trouble);
   }
@@ -216,13 +213,13 @@ export class Maps implements Facet {
   }
 
   leaving(): Promise<void> {
-    return this.#passOn(COPIES_AT_LEAVE_MS);
+    return this.#lastWrites.passOn(this.#open, "leave");
   }
 
   /** Writes the last snapshots, before the node stops. */
   async flush(): Promise<void> {
     this.#ended = new HearsayError("ERR_STATE", "the node is stopping");
-    await this.#passOn(COPIES_AT_STOP_MS);
+    await this.#lastWrites.passOn(this.#open, "stop");
     this.#stopAsking();
     await new Promise<void>((resolve) => this.#hosted.end(resolve));
     await this.snapshots?.close();
@@ -232,27 +229,6 @@ export class Maps implements Facet {
     this.#ended = error;
     for (const open of this.#open.values()) open.close(error);
     this.#writes.close(error);
-  }
-
-  /** Other nodes get the latest writes of this one, and go on with what it has added to counters. */
-  async #passOn(timeoutMs: number): Promise<void> {
-    this.#writes.spread();
-    const stores = this.#writes.unconfirmed;
-    if (stores.length > 0) await Promise.all(stores.map((one) => this.#confirm(one, timeoutMs)));
-    await Promise.all(Array.from(this.#open.values(), (open) => this.#handOver(open)));
-  }
-
-  async #confirm(name: string, timeoutMs: number): Promise<void> {
-    const { host, firstJoin, trouble } = this.#ports;
-    await firstJoin();
-    const store = host.store(name);
-    if (store === undefined || host.others === 0) return;
-    if (store.holders.length === 0 && !store.search.isOn) return;
-    const keys = await this.#writes.confirm(name, timeoutMs);
-    if (keys === 0 || store.holders.length === 0) return;
-    const what = `${JSON.stringify(readStoreName(name)?.name ?? name)} (keys: ${keys})`;
-    const message = `this node ends, and no other has confirmed its latest writes to ${what}: write with { copies: 1 } to be sure`;
-    trouble(new HearsayError("ERR_TIMEOUT", message));
   }
 
   /** A map of which this node owns a key. It opens the map if no program has. */
@@ -316,14 +292,6 @@ export class Maps implements Facet {
     return open.shared;
   }
 
-  /** Other nodes go on with what this one has added to a counter; `undefined` if there is nothing to wait for. */
-  #handOver({ kind, store }: OpenMap): Promise<void> | undefined {
-    const holders = this.#ports.host.store(store)?.holders ?? [];
-    return kind.label === "counter" && holders.length > 0
-      ? this.#writes.handOver(store)
-      : undefined;
-  }
-
   async #close(open: OpenMap, { keepSnapshot }: CloseOptions): Promise<void> {
     const isKept = keepSnapshot ?? this.#silentMs(open) >= HELD_MS;
     this.#open.delete(open.store);
@@ -331,7 +299,7 @@ export class Maps implements Facet {
     open.close(closed);
     this.#writes.spread();
     this.#writes.abandon(open.store, closed);
-    const handedOver = this.#handOver(open);
+    const handedOver = this.#lastWrites.handOver(open);
     if (handedOver !== undefined) await handedOver;
     await new Promise<void>((resolve) => this.#hosted.close(open.store, isKept, resolve));
   }

@@ -7,7 +7,7 @@ import type { Instant } from "../../kernel/index.ts";
 
 /** Older writes have been part of several comparisons. */
 const RECENT_MS = 3000;
-/** Recent writes of a map for which a node that ends waits, at least. Older ones reach others only by comparisons. */
+/** Keys of a map for which a node that ends asks for a copy: the latest so many, and up to as many before them. */
 const MAX_RECENT_WRITES = 8192;
 
 /** Keys in two generations, so that old ones are dropped together. */
