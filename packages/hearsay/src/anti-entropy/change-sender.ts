@@ -77,7 +77,6 @@ export class ChangeSender {
     const fanout = newsFanout === Infinity ? this.#sampler.size : newsFanout;
     const count = Math.max(fanout, wanted?.copies ?? 0);
     if (count === 0) return 0;
-    if (wanted?.toOne === true) return this.#tellOne(news, wanted.ticket, rng, effects);
     const offer = wanted && ({ ...news, type: "offer", ticket: wanted.ticket } as const);
     const peers = this.#sampler.sample(count, except, rng);
     let told = 0;
@@ -86,13 +85,5 @@ export class ChangeSender {
       if (this.#speaker.sendChange(message, isOneOfMany, peer, effects)) told++;
     }
     return told;
-  }
-
-  /** Offers a change to exactly one peer that reads offers. */
-  #tellOne(news: News, ticket: number, rng: Rng, effects: Effects): number {
-    const peers = this.#sampler.sample(this.#sampler.size, NO_PEER, rng);
-    const peer = peers.find((one) => this.#peers.understands(one, ROW_RANGES));
-    if (peer === undefined) return 0;
-    return this.#speaker.send({ ...news, type: "offer", ticket }, peer, effects) ? 1 : 0;
   }
 }

@@ -79,19 +79,12 @@ export interface Store {
  */
 export interface StoreCopies {
   /** What the last mutation waits for; `undefined` if it does not wait. */
-  readonly wanted:
-    | {
-        readonly ticket: number;
-        readonly copies: number;
-        /** Whether exactly one peer is to get it. @default false */
-        readonly toOne?: boolean;
-      }
-    | undefined;
+  readonly wanted: { readonly ticket: number; readonly copies: number } | undefined;
   /**
    * The name of this node, if it has everything in a delta, or later writes.
    * @throws DecodeError when the bytes are no delta
    */
-  confirm(delta: Uint8Array, turn: StoreTurn): string | undefined;
+  confirm(delta: Uint8Array): string | undefined;
   /** Another node has confirmed. */
   confirmed(ticket: number, holder: string, turn: StoreTurn): void;
 }

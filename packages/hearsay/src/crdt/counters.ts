@@ -10,8 +10,7 @@
  */
 import { checkInteger, HearsayError } from "../kernel/index.ts";
 import type { AbsorbedSum, Delta, RefusalReason, Row } from "./delta-crdt.ts";
-import { DotSet } from "./dots.ts";
-import { MAX_ABSORBED_SUMS } from "./limits.ts";
+import { runsOf } from "./dots.ts";
 import { OrderedStore } from "./ordered-store.ts";
 
 /** Greatest sum of a counter: the greatest safe integer. */
@@ -43,14 +42,29 @@ abstract class Counter extends OrderedStore<number> {
   }
 
   /** @throws HearsayError `ERR_STATE` when the sum of this replica would be no safe integer. */
-  protected add(amount: number, absorbed?: readonly AbsorbedSum[]): Delta<number> {
+  protected add(amount: number): Delta<number> {
     const { replica } = this;
-    const sum = this.of(replica) + amount;
-    if (Math.abs(sum) > MAX_SUM) {
-      throw new HearsayError("ERR_STATE", `amount: ${amount} more is more than a counter can hold`);
-    }
     // A sum that was lost with a state must not be less than one that others have.
-    return this.write(replica, this.seen.highest(replica) + 1, sum, absorbed && { absorbed });
+    return this.write(replica, this.seen.highest(replica) + 1, this.#sumWith(replica, amount));
+  }
+
+  /** Adds to a sum under another name, which only this replica writes. @throws HearsayError `ERR_STATE` */
+  protected addTo(name: string, amount: number): Delta<number> {
+    const known = this.row(name);
+    const row = sumRow(name, (known?.number ?? 0) + 1, this.#sumWith(name, amount));
+    this.put(row);
+    return { context: runsOf(row, known), rows: [row], floor: this.floor };
+  }
+
+  protected put(row: Row<number>): void {
+    this.join([row]);
+    this.seen.add(row.replica, row.number);
+  }
+
+  #sumWith(name: string, amount: number): number {
+    const sum = this.of(name) + amount;
+    if (Math.abs(sum) <= MAX_SUM) return sum;
+    throw new HearsayError("ERR_STATE", `amount: ${amount} more is more than a counter can hold`);
   }
 }
 
@@ -63,71 +77,12 @@ export class GCounter extends Counter {
   }
 }
 
-/** Counts up and down: sessions open, seats taken. It may fall below zero when replicas count down at once. */
+/**
+ * Counts up and down: sessions open, seats taken. It may fall below zero when replicas count down at once.
+ *
+ * A sum that has become part of another row is emptied. That is a deletion, and is forgotten like one.
+ */
 export class PNCounter extends Counter {
-  /**
-   * Ends the sum of this replica, for another one to go on with it. Until that has happened, this one cannot count.
-   *
-   *     ann 3, final    bob 5      bob takes over      ann 0    bob 8      ann is forgotten
-   *
-   * Send the result to one replica only: each one that is asked takes the sum over.
-   */
-  handOver(nowMs: number): Delta<number> | undefined {
-    const own = this.row(this.replica);
-    if (own === undefined || own.arrived !== undefined) return undefined;
-    return this.#writeRow(this.replica, own.value ?? 0, nowMs, own.absorbed);
-  }
-
-  /** Adds the final sum of another replica to that of this one, once. */
-  takeOver(rows: readonly Row<number>[], nowMs: number): Delta<number> | undefined {
-    const [row] = rows;
-    const isFinal = row?.arrived !== undefined && row.value !== 0 && row.replica !== this.replica;
-    const known = this.row(row?.key ?? "");
-    if (!isFinal || known?.number !== row.number || this.#isFinal()) return undefined;
-    const { replica, absorbed = [] } = row;
-    const taken = { replica, number: this.seen.highest(replica) + 1, arrived: nowMs };
-    const own = this.add(known.value ?? 0, [taken, ...absorbed]);
-    const emptied = this.#writeRow(row.replica, 0, nowMs);
-    const context = DotSet.from(own.context);
-    context.addAll(DotSet.from(emptied.context));
-    return { ...own, context: context.toRuns(), rows: [...own.rows, ...emptied.rows] };
-  }
-
-  /**
-   * These rows, and the emptied sums that they contain. A replica that has missed a takeover would otherwise count a sum twice: under
-   * its old name, and in every later row of its heir.
-   */
-  withImplied(rows: readonly Row<number>[]): readonly Row<number>[] {
-    const emptied = rows.flatMap(({ absorbed = [] }) => absorbed.map(emptiedRow));
-    return [...rows, ...emptied.filter((row) => !this.covers(row))];
-  }
-
-  /** Forgets replicas whose sums others have taken over; returns how many. */
-  forget(beforeMs: number): number {
-    const keys = Array.from(this.rows(), ({ key }) => key);
-    return this.forgetWhere(keys, (row) => this.isForgotten(row, beforeMs));
-  }
-
-  /** Whether a replica's sum was taken over before this time. */
-  isForgotten({ value, arrived }: Row<number>, beforeMs: number): boolean {
-    return value === 0 && arrived !== undefined && arrived < beforeMs;
-  }
-
-  /** Whether the sum of a replica was taken over, and that is forgotten. */
-  wasDeleted({ key, replica, number }: Row<number>): boolean {
-    return !this.holds(key) && this.seen.has(replica, number);
-  }
-
-  /** Deletes a sum that was taken over, at replicas that still have it. */
-  deleteAgain({ replica }: Row<number>, nowMs: number): void {
-    this.#writeRow(replica, 0, nowMs);
-  }
-
-  /** None is remembered. */
-  middleDeletionMs(): number {
-    return 0;
-  }
-
   /** @throws HearsayError `ERR_OPTION`, `ERR_STATE` */
   increment(amount = 1): Delta<number> {
     checkInteger("amount", amount, 1, MAX_SUM);
@@ -140,46 +95,48 @@ export class PNCounter extends Counter {
     return this.add(-amount);
   }
 
-  protected override add(amount: number, taken: readonly AbsorbedSum[] = []): Delta<number> {
-    if (this.#isFinal()) {
-      throw new HearsayError("ERR_STATE", "this node leaves: others go on with what it has added");
-    }
-    const remembered = [...taken, ...(this.row(this.replica)?.absorbed ?? [])].filter(
-      ({ replica }) => this.holds(replica),
-    );
-    const latest = remembered.sort((a, b) => b.arrived - a.arrived).slice(0, MAX_ABSORBED_SUMS);
-    return super.add(amount, latest.length === 0 ? undefined : latest);
+  /**
+   * These rows, and the emptied sums that they contain. Nodes up to commit 3613645 add the sum of a node that leaves to their own. A
+   * replica that has missed that would otherwise count it twice.
+   */
+  withImplied(rows: readonly Row<number>[]): readonly Row<number>[] {
+    const emptied = rows.flatMap(({ absorbed = [] }) => absorbed.map(emptiedRow));
+    return [...rows, ...emptied.filter((row) => !this.covers(row))];
   }
 
-  /** Whether this replica has handed its sum over, and no other has taken it yet. */
-  #isFinal(): boolean {
-    const own = this.row(this.replica);
-    return own?.arrived !== undefined && own.value !== 0;
+  /** Forgets sums that were emptied before this time; returns how many. */
+  forget(beforeMs: number): number {
+    const keys = Array.from(this.rows(), ({ key }) => key);
+    return this.forgetWhere(keys, (row) => this.isForgotten(row, beforeMs));
   }
 
-  /** A sum that ends, under the next number of its replica. */
-  #writeRow(
-    replica: string,
-    value: number,
-    arrived: number,
-    absorbed?: readonly AbsorbedSum[],
-  ): Delta<number> {
-    const number = this.seen.highest(replica) + 1;
-    const row = {
-      key: replica,
-      replica,
-      number,
-      order: number,
-      value,
-      arrived,
-      ...(absorbed && { absorbed }),
-    };
-    this.join([row]);
-    this.seen.add(replica, number);
-    return { context: [[replica, [number, number]]], rows: [row], floor: this.floor };
+  /** Whether a sum was emptied before this time. */
+  isForgotten({ value, arrived }: Row<number>, beforeMs: number): boolean {
+    return value === 0 && arrived !== undefined && arrived < beforeMs;
+  }
+
+  /** Whether a sum was emptied, and that is forgotten. */
+  wasDeleted({ key, replica, number }: Row<number>): boolean {
+    return !this.holds(key) && this.seen.has(replica, number);
+  }
+
+  /** Empties such a sum, at replicas that still have it. */
+  deleteAgain({ replica }: Row<number>, nowMs: number): void {
+    this.put(emptiedRow({ replica, number: this.seen.highest(replica) + 1, arrived: nowMs }));
+  }
+
+  /** Emptied sums are never forgotten early. */
+  middleDeletionMs(): number {
+    return 0;
   }
 }
 
-function emptiedRow({ replica, number, arrived }: AbsorbedSum): Row<number> {
-  return { key: replica, replica, number, order: number, value: 0, arrived };
+/** The row of a sum after so many additions. */
+export function sumRow(name: string, number: number, value: number): Row<number> {
+  return { key: name, replica: name, number, order: number, value };
+}
+
+/** The row of a sum that was emptied. */
+export function emptiedRow({ replica, number, arrived }: AbsorbedSum): Row<number> {
+  return { ...sumRow(replica, number, 0), arrived };
 }

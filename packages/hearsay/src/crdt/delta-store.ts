@@ -48,7 +48,7 @@ export interface RowsOutcome<V> {
 }
 
 /** The properties that only some rows have. */
-export type RowRest = Pick<Row<unknown>, "arrived" | "expires" | "absorbed">;
+export type RowRest = Pick<Row<unknown>, "arrived" | "expires">;
 
 /**
  * What others have acknowledged is taken in beyond `maxEntries`, up to so many times as much: the limit refuses what a replica

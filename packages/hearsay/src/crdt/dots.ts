@@ -183,14 +183,18 @@ export class DotSet {
     this.#last = replica;
   }
 
+  /** Drops all dots of a replica. */
+  drop(replica: string): void {
+    this.#runCount -= (this.#runs.get(replica)?.length ?? 0) / 2;
+    this.#runs.delete(replica);
+  }
+
   /** Drops the replicas that were renewed longest ago, down to `most`; never `kept`. */
   dropOldest(most: number, kept: string): void {
     if (this.#runs.size <= most) return;
-    for (const [replica, runs] of this.#runs) {
+    for (const replica of this.#runs.keys()) {
       if (this.#runs.size <= most) return;
-      if (replica === kept) continue;
-      this.#runs.delete(replica);
-      this.#runCount -= runs.length / 2;
+      if (replica !== kept) this.drop(replica);
     }
   }
 

@@ -4,7 +4,7 @@
  * @see docs/protocols/crdts.md
  * @module
  */
-export { GCounter, PNCounter } from "./counters.ts";
+export { emptiedRow, GCounter, PNCounter, sumRow } from "./counters.ts";
 export type {
   AbsorbedSum,
   Delta,

@@ -6,7 +6,7 @@ import { checkInteger, withDefaults } from "../kernel/index.ts";
 
 export interface CrdtLimits {
   /**
-   * Keys, elements, or replicas of a counter, with deleted ones that are remembered. More are
+   * Keys, elements, or replicas of a `PNCounter`, with deleted ones that are remembered. More are
    * refused with `ERR_QUEUE_FULL`; those of others are `tooManyEntries`. @default 1048576
    */
   readonly maxEntries: number;
@@ -66,5 +66,5 @@ export function resolveCrdtLimits(limits: Partial<CrdtLimits> = {}): CrdtLimits 
   return resolved;
 }
 
-/** Sums that a row of a counter names as taken over. Older ones are left out; a row with more is invalid (`tooMany`). */
+/** Sums that a row of a counter of an earlier version names as taken over. A row with more is invalid (`tooMany`). */
 export const MAX_ABSORBED_SUMS = 16;

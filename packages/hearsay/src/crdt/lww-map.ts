@@ -96,15 +96,6 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
     return !this.covers(row) && this.seen.has(row.replica, row.number);
   }
 
-  /** Rows have no owner, so there is nothing to hand over. */
-  handOver(): undefined {
-    return undefined;
-  }
-
-  takeOver(): undefined {
-    return undefined;
-  }
-
   /** Deletes a row that `wasDeleted`. This cancels the row and nothing later, and is remembered as if it were made at `nowMs`. */
   deleteAgain(row: Row<V>, nowMs: number): void {
     this.mutate(row.key, row.order + 1, undefined, DotSet.of([row]), true, { arrived: nowMs });

@@ -222,15 +222,6 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return !this.covers(row) && this.seen.has(row.replica, row.number);
   }
 
-  /** Rows have no owner, so there is nothing to hand over. */
-  handOver(): undefined {
-    return undefined;
-  }
-
-  takeOver(): undefined {
-    return undefined;
-  }
-
   /** Deletes a row that `wasDeleted`. This takes away the row and nothing else, and is remembered as if it were made at `nowMs`. */
   deleteAgain(row: SiblingRow<V>, nowMs: number): void {
     const { key, order, replica, number } = row;

@@ -57,6 +57,8 @@ export type ErrorCode =
   | "ERR_SNAPSHOT"
   /** The clock of this node, or of another one, is wrong. Synchronize the machines, for example by NTP. */
   | "ERR_CLOCK"
+  /** This node, or its snapshot, was separated from the others for very long, and a counter may have lost additions. Check its value. */
+  | "ERR_SEPARATED"
   /** A shared value is open as another kind, such as a map instead of a set. Use another name, or the same kind on every node. */
   | "ERR_KIND"
   /** This node names no owner for a key: it has not joined its cluster yet, or no member may own keys. The message says which. */

@@ -12,10 +12,11 @@
  */
 import { fingerprintOf, sameFingerprint } from "../anti-entropy/index.ts";
 import type { Comparison, StoreTurn } from "../anti-entropy/index.ts";
+import { utf8Size } from "../codec/index.ts";
 import { DotSet } from "../crdt/index.ts";
-import type { DotRuns } from "../crdt/index.ts";
+import type { Delta, DotRuns } from "../crdt/index.ts";
 import type { MapStore } from "./map-store.ts";
-import { wallOf, WORDS_OVERHEAD_BYTES } from "./map-words.ts";
+import { ROW_OVERHEAD_BYTES, wallOf, WORDS_OVERHEAD_BYTES } from "./map-words.ts";
 import type { MapWords } from "./map-words.ts";
 
 export class ContextComparison implements Comparison {
@@ -69,14 +70,33 @@ export class ContextComparison implements Comparison {
   ): Uint8Array | undefined {
     const store = this.#store;
     store.copies.report(holder, theirs, turn);
+    store.folding?.heardContext(theirs, turn);
     const own = store.map.context();
     const isBehind = !store.map.isFull && !DotSet.from(own).covers(DotSet.from(theirs));
     if (!isBehind) store.nothingMissing(holder, turn);
     const context = isBehind || asks ? own : undefined;
     const contextBytes = context === undefined ? 0 : store.codec.writeContext(own).length;
-    const part = store.deltaFor(theirs, turn.maxBytes - WORDS_OVERHEAD_BYTES - contextBytes);
+    const part = this.#deltaFor(theirs, turn.maxBytes - WORDS_OVERHEAD_BYTES - contextBytes);
     if (context === undefined && part === undefined) return undefined;
     return this.#say(turn, { context, ...part, asks: part !== undefined && store.asks });
+  }
+
+  /** What a node with this context lacks, in about `maxBytes`, and whether there is more. */
+  #deltaFor(
+    theirs: DotRuns,
+    maxBytes: number,
+  ): { delta: Delta<unknown>; more: boolean } | undefined {
+    const { map, kind } = this.#store;
+    let bytes = 0;
+    let more = false;
+    const delta = map.delta(theirs, map.limits.maxDeltaRows, (row) => {
+      const { key, value, absorbed = [] } = row;
+      bytes += ROW_OVERHEAD_BYTES * (1 + absorbed.length) + utf8Size(key) + kind.sizeOf(value);
+      more = bytes > maxBytes;
+      return !more;
+    });
+    more ||= delta.rows.length === map.limits.maxDeltaRows;
+    return delta.context.length === 0 ? undefined : { delta, more };
   }
 
   #say(turn: StoreTurn, said: Partial<MapWords>): Uint8Array {

@@ -8,6 +8,7 @@
  * @see docs/maps.md
  * @module
  */
+export { replicaOfSum } from "./counter/sum-names.ts";
 export { kindOf, KINDS } from "./kinds/kinds.ts";
 export { checkStoreName, KIND_NAMES, readStoreName, storeNameOf } from "./kinds/names.ts";
 export { LAST_WRITER } from "./kinds/last-writer.ts";

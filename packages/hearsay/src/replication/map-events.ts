@@ -43,8 +43,6 @@ export type MapMutation =
   | { readonly type: "await"; readonly key: string; readonly awaited: AwaitedCopies }
   /** Sends these writes once more to nodes that can confirm them. */
   | { readonly type: "offer"; readonly tickets: readonly number[] }
-  /** Hands what this node has added to a counter over to one other node. `mapKept` when that has it, or there is nothing to do. */
-  | { readonly type: "handOver"; readonly ticket: number }
   /** The application no longer waits for the copies of this write. */
   | { readonly type: "unawait"; readonly ticket: number };
 
@@ -84,6 +82,11 @@ export type MapEvent =
   | { readonly type: "storeUnknown"; readonly store: string }
   /** The map has twice as many keys as it may have, and refuses further ones of other nodes; or no longer does. */
   | { readonly type: "mapFull"; readonly map: string; readonly isFull: boolean }
+  /**
+   * Other nodes have folded the sums of a counter while this node, or its snapshot, was separated from them. `addedAgain` is what this
+   * node had added since.
+   */
+  | { readonly type: "mapSeparated"; readonly map: string; readonly addedAgain: number }
   /** The store has taken rows that are further in the future than clocks may differ. */
   | { readonly type: "mapFromFuture"; readonly map: string; readonly rows: number };
 

@@ -12,11 +12,13 @@
 import type { Store, StoreTurn } from "../anti-entropy/index.ts";
 import { HybridClock } from "../crdt/index.ts";
 import type { CrdtLimits, Delta, DotRuns, Row } from "../crdt/index.ts";
-import { utf8Size } from "../codec/index.ts";
 import { later, NEVER } from "../kernel/index.ts";
 import type { Instant, Saved } from "../kernel/index.ts";
 import { ClusterTime } from "./cluster-time.ts";
 import type { SavedClusterTime } from "./cluster-time.ts";
+import { FoldingCounter } from "./counter/folding-counter.ts";
+import { Folding } from "./counter/folding.ts";
+import type { FoldedStore, SavedFolding } from "./counter/folding.ts";
 import { Expiries } from "./expiries.ts";
 import { Forgetting } from "./forgetting.ts";
 import type { SavedForgetting } from "./forgetting.ts";
@@ -24,7 +26,7 @@ import { Holders } from "./holders.ts";
 import type { SavedHolders } from "./holders.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
 import type { MapEvent, MapMutation } from "./map-events.ts";
-import { MapCodec, ROW_OVERHEAD_BYTES, wallOf } from "./map-words.ts";
+import { MapCodec, wallOf } from "./map-words.ts";
 import { OwnWrites } from "./own-writes.ts";
 import type { SavedOwnWrites } from "./own-writes.ts";
 import { RowIndex } from "./row-index.ts";
@@ -65,6 +67,7 @@ interface SavedMapStore extends SavedOwnWrites {
   readonly isFull: boolean;
   /** None in recordings of earlier versions. */
   readonly search?: SavedSearch;
+  readonly folding?: SavedFolding;
 }
 
 interface KeptMap {
@@ -89,6 +92,8 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   readonly transfer: Transfer = new Transfer();
   readonly search: Search;
   readonly copies: OwnWrites<C>;
+  /** Only a counter has it. */
+  readonly folding: Folding | undefined;
   /** How often it has changed since this process made it. */
   changes = 0;
   /** The first node from which this one has got everything that it had. */
@@ -135,17 +140,20 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     this.codec = new MapCodec(kind.value, this.map.limits);
     this.#time = new ClusterTime(maxDriftMs);
     this.forgetting = new Forgetting(forgetAfterMs);
-    this.copies = new OwnWrites(
-      {
-        name,
-        kind,
-        map: this.map,
-        codec: this.codec,
-        clusterMs: (turn) => this.#clusterMs(turn),
-        changed: (keys, turn) => this.#tellChanges(keys, true, turn),
-      },
-      holder,
-    );
+    const { map, codec } = this;
+    const clusterMs = (turn: StoreTurn): number => this.#clusterMs(turn);
+    const folded: FoldedStore = {
+      name,
+      clusterMs,
+      isPartial: ({ now }) => this.search.isOn || this.transfer.isUnderWay(now),
+      changed: (keys, turn) => this.#tellChanges(keys, false, turn),
+    };
+    const folding =
+      map instanceof FoldingCounter ? new Folding(map, folded, forgetAfterMs) : undefined;
+    const changed = (keys: readonly string[], turn: StoreTurn): void =>
+      this.#tellChanges(keys, true, turn);
+    this.folding = folding;
+    this.copies = new OwnWrites({ name, kind, map, codec, folding, clusterMs, changed }, holder);
   }
 
   /** Whether it asks other nodes for their contexts: because writes wait for copies, or before its first comparison. */
@@ -225,6 +233,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   /** Merges rows of another node. Returns whether there was anything new. */
   takeRows(rows: readonly Row<unknown>[], turn: StoreTurn, context: DotRuns = []): boolean {
     const refusals = this.map.refusals;
+    this.folding?.meets(rows, turn);
     const all = this.map.withImplied?.(rows) ?? rows;
     const gained = this.#merge(this.#withoutDeleted(all, turn), context, turn);
     const now = this.map.refusals;
@@ -268,23 +277,6 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     return rows.map((row) => (isExpired(row) ? this.map.asExpired(row) : row));
   }
 
-  /** What a node with this context lacks, in about `maxBytes`, and whether there is more. */
-  deltaFor(
-    theirs: DotRuns,
-    maxBytes: number,
-  ): { delta: Delta<unknown>; more: boolean } | undefined {
-    let bytes = 0;
-    let more = false;
-    const delta = this.map.delta(theirs, this.map.limits.maxDeltaRows, (row) => {
-      const { key, value, absorbed = [] } = row;
-      bytes += ROW_OVERHEAD_BYTES * (1 + absorbed.length) + utf8Size(key) + this.kind.sizeOf(value);
-      more = bytes > maxBytes;
-      return !more;
-    });
-    more ||= delta.rows.length === this.map.limits.maxDeltaRows;
-    return delta.context.length === 0 ? undefined : { delta, more };
-  }
-
   /** A holder has sent a message that shows its wall clock. */
   heard(holder: string, wallMs: number, { now, wallMs: ours, ...turn }: StoreTurn): void {
     if (!this.isInStep && this.holders.length === 0) this.#time.follow();
@@ -300,6 +292,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
 
   /** This node lacks nothing that the holder has. `isSearching`: neither node knows yet whether a third one has more. */
   nothingMissing(holder: string, turn: StoreTurn, isSearching = false): void {
+    this.folding?.received(holder, turn);
     if (this.isInStep) return;
     if (isSearching && this.search.isOn) {
       if (this.search.met(holder)) tell(turn, { type: "mapSearched", map: this.name, holder });
@@ -328,6 +321,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     if (this.#isFull) this.#tellFull(turn);
     const expired = this.#expiries.expire(this.map, this.#clusterMs(turn));
     if (expired.length > 0) this.#tellChanges(expired, false, turn);
+    this.folding?.tend(turn);
     this.forget(turn);
   }
 
@@ -366,6 +360,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       offMs: this.#offMs,
       isFull: this.#isFull,
       search: this.search.save(),
+      ...(this.folding && { folding: this.folding.save() }),
     };
   }
 
@@ -384,6 +379,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     this.#offMs = from.offMs;
     this.#isFull = from.isFull;
     if (from.search !== undefined) this.search.restore(from.search);
+    if (from.folding !== undefined) this.folding?.restore(from.folding);
   }
 
   #takeUp(turn: StoreTurn): void {
@@ -392,7 +388,8 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     this.#kept = undefined;
     const { horizonMs } = this.forgetting;
     const nowMs = this.#clusterMs(turn);
-    const alive = saved.rows.filter((row) => !this.map.wasDeleted(row, horizonMs, nowMs));
+    const rows = this.folding?.load(saved.rows, turn) ?? saved.rows;
+    const alive = rows.filter((row) => !this.map.wasDeleted(row, horizonMs, nowMs));
     this.#merge(this.#withoutExpired(alive, nowMs), saved.context, turn);
     tell(turn, { type: "mapLoaded", map: this.name });
   }

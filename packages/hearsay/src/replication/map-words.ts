@@ -1,7 +1,7 @@
 /**
  * The messages of a comparison of two replicas.
  *
- *     rows       02 · [holder, wall, replica, to, talk, forgotten, asks, asks context, context or nil] · words about ranges, or nothing
+ *     rows       02 · [holder, wall, replica, to, talk, forgotten, asks, asks context, context or nil, total] · words about ranges, or nothing
  *     contexts   [holder, wall, sum high, sum low, context or nil, delta or nil, more, asks]
  *
  * See `RowComparison` and `ContextComparison`.
@@ -13,6 +13,7 @@ import type { StoreTurn } from "../anti-entropy/index.ts";
 import { contextField, deltaField, rowsField } from "../crdt/index.ts";
 import type { CrdtLimits, Delta, DotRuns, Row, ValueField } from "../crdt/index.ts";
 import { MAX_NAME_BYTES } from "../membership/index.ts";
+import { SUM_NAME_BYTES } from "./counter/sum-names.ts";
 
 export interface MapWords<V = unknown> {
   /** The sender. */
@@ -57,6 +58,8 @@ interface RowHead {
   readonly asksContext: boolean;
   /** The writes that the sender has seen, if it was asked. */
   readonly context: DotRuns | undefined;
+  /** The name of the sums that a counter has folded. The receiver folds them, too, before it compares any row. */
+  readonly total?: string | undefined;
 }
 
 /** First byte of words about rows. Words about contexts begin with the header of an array, which is greater. */
@@ -79,7 +82,7 @@ const MAX_REPLICA_BYTES = 64;
 /** Bytes of words beside context and delta, at most. */
 export const WORDS_OVERHEAD_BYTES: number = MAX_NAME_BYTES + 40;
 /** Bytes before the words about ranges, at most. */
-export const ROW_HEAD_BYTES: number = MAX_NAME_BYTES + 2 * MAX_REPLICA_BYTES + 36;
+export const ROW_HEAD_BYTES: number = MAX_NAME_BYTES + 2 * MAX_REPLICA_BYTES + SUM_NAME_BYTES + 38;
 /** Bytes of a row beside key and value, at most: names of replicas are short. */
 export const ROW_OVERHEAD_BYTES = 48;
 
@@ -101,17 +104,21 @@ export class MapCodec<V> {
     this.#delta = deltaField(value, limits);
     this.#context = contextField(limits);
     this.rows = rowsField(value, limits);
-    this.#head = record<RowHead>({
-      holder: text(MAX_NAME_BYTES),
-      wallMs: int(0, LAST_WALL_MS),
-      replica: text(MAX_REPLICA_BYTES),
-      to: text(MAX_REPLICA_BYTES),
-      talk: uint32(),
-      earlyMs: int(0, LAST_WALL_MS),
-      asks: bool(),
-      asksContext: bool(),
-      context: optional(this.#context),
-    });
+    this.#head = record<RowHead>(
+      {
+        holder: text(MAX_NAME_BYTES),
+        wallMs: int(0, LAST_WALL_MS),
+        replica: text(MAX_REPLICA_BYTES),
+        to: text(MAX_REPLICA_BYTES),
+        talk: uint32(),
+        earlyMs: int(0, LAST_WALL_MS),
+        asks: bool(),
+        asksContext: bool(),
+        context: optional(this.#context),
+        total: optional(text(SUM_NAME_BYTES)),
+      },
+      1,
+    );
     this.#words = record<MapWords<V>>({
       holder: text(MAX_NAME_BYTES),
       wallMs: int(0, LAST_WALL_MS),

@@ -11,6 +11,7 @@ import type { DotRuns, Row } from "../crdt/index.ts";
 import { optionError } from "../kernel/index.ts";
 import { AwaitedWrites } from "./awaited-writes.ts";
 import type { SavedAwaitedWrites } from "./awaited-writes.ts";
+import type { Folding } from "./counter/folding.ts";
 import { MANY_WRITES } from "./map-events.ts";
 import { GatheredWrites } from "./gathered-writes.ts";
 import type { SavedGatheredWrites } from "./gathered-writes.ts";
@@ -24,6 +25,7 @@ export interface WrittenMap<C extends SharedCrdt> {
   readonly kind: MapKind<unknown, C>;
   readonly map: C;
   readonly codec: MapCodec<unknown>;
+  readonly folding: Folding | undefined;
   /** The time of the cluster, in whole ms since 1970. */
   clusterMs(turn: StoreTurn): number;
   /** Reports changed keys, if there are any, and counts the change. */
@@ -76,33 +78,26 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
       case "offer":
         this.#offer(asked.tickets, turn);
         return undefined;
-      case "handOver":
-        return this.#handOver(asked.ticket, turn);
       case "unawait":
         this.#awaited.delete(asked.ticket);
         return undefined;
       default:
         throw optionError(
           "mutation",
-          "set, delete, add, load, takeUp, spread, await, offer, handOver or unawait",
+          "set, delete, add, load, takeUp, spread, await, offer or unawait",
           (asked as MapMutation).type,
         );
     }
   }
 
-  confirm(delta: Uint8Array, turn: StoreTurn): string | undefined {
+  confirm(delta: Uint8Array): string | undefined {
     const { codec, map } = this.#store;
     const { rows } = codec.readDelta(delta);
-    if (!rows.every((row) => map.covers(row))) return undefined;
-    const taken = map.takeOver(rows, this.#store.clusterMs(turn));
-    if (taken !== undefined) {
-      this.#store.changed([], turn);
-      turn.spread(codec.writeDelta(taken));
-    }
-    return this.#holder;
+    return rows.every((row) => map.covers(row)) ? this.#holder : undefined;
   }
 
   confirmed(ticket: number, holder: string, turn: StoreTurn): void {
+    this.#store.folding?.received(holder, turn);
     for (const kept of this.#awaited.confirmed(ticket, holder)) this.#tellKept(kept, turn);
   }
 
@@ -131,6 +126,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
       if (awaited !== undefined) this.#tellKept(awaited.ticket, turn);
       return undefined;
     }
+    if (asked.type === "add") this.#store.folding?.added(asked.amount);
     const { key, replica, number } = row;
     if (awaited !== undefined) this.#awaited.add({ ...awaited, key, dot: { replica, number } });
     this.#store.changed([key], turn);
@@ -173,25 +169,6 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
 
   #deltaOf(rows: readonly Row<unknown>[]): Uint8Array {
     return this.#store.codec.writeDelta({ context: DotSet.of(rows).toRuns(), rows, floor: 0 });
-  }
-
-  /**
-   * Gives what this node has added to one other node, which goes on with it. Not while writes wait for copies: they are offered
-   * again, to several nodes, and each of those would take the sum over.
-   */
-  #handOver(ticket: number, turn: StoreTurn): Uint8Array | undefined {
-    const { map, clusterMs } = this.#store;
-    const delta = this.areAwaited ? undefined : map.handOver(clusterMs(turn));
-    const [row] = delta?.rows ?? [];
-    if (delta === undefined || row === undefined) {
-      this.#tellKept(ticket, turn);
-      return undefined;
-    }
-    const { key, replica, number } = row;
-    this.#awaited.add({ ticket, copies: 1, key, dot: { replica, number } });
-    this.wanted = { ticket, copies: 1, toOne: true };
-    this.#store.changed([], turn);
-    return this.#store.codec.writeDelta(delta);
   }
 
   #tellKept(ticket: number, turn: StoreTurn): void {

@@ -63,6 +63,7 @@ export class RowComparison {
     if (heard.to !== "" && heard.to !== store.map.replica) return undefined;
     store.heard(holder, heard.wallMs, turn);
     store.forget(turn, heard.earlyMs);
+    if (heard.total !== undefined) store.folding?.heardTotal(heard.total, turn);
     if (heard.context !== undefined) store.forgetting.told(heard.talk, heard.context);
     if (store.rests(turn)) return undefined;
     if (ranges === undefined) {
@@ -107,7 +108,7 @@ export class RowComparison {
     ranges: Uint8Array | undefined,
     context?: DotRuns,
   ): Uint8Array {
-    const { search, isInStep, transfer, forgetting, codec, map } = this.#store;
+    const { search, isInStep, transfer, forgetting, folding, codec, map } = this.#store;
     const mayAsk = takes && ranges !== undefined;
     const lacks = transfer.isUnderWay(turn.now) || (!search.isWanted && !isInStep);
     const asks = search.isOn || (mayAsk && lacks);
@@ -124,6 +125,7 @@ export class RowComparison {
       asks,
       asksContext,
       context,
+      total: folding?.totalName,
     };
     return codec.writeRowWords({ ...head, ranges });
   }

@@ -57,13 +57,6 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   wasDeleted(row: Row<V>, beforeMs: number, nowMs: number): boolean;
   /** Deletes such a row, at nodes that still have it. */
   deleteAgain(row: Row<V>, nowMs: number): void;
-  /**
-   * What this replica has written, for another one to go on with; `undefined` if there is nothing that could be handed over.
-   * @throws HearsayError `ERR_STATE`
-   */
-  handOver(nowMs: number): Delta<V> | undefined;
-  /** Goes on with what another replica hands over in these rows; `undefined` if they hand nothing over. */
-  takeOver(rows: readonly Row<V>[], nowMs: number): Delta<V> | undefined;
   /** These rows of another node, and those that must be merged together with them. @default only these */
   withImplied?(rows: readonly Row<V>[]): readonly Row<V>[];
 }

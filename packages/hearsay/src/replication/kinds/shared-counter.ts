@@ -1,37 +1,49 @@
 /**
- * The counter: one row for each run of a node that has counted.
+ * The counter: one row for each recent process that has counted, and one for all earlier ones.
  * @module
  */
 import { encodeUtf8, int } from "../../codec/index.ts";
-import { NO_DELTA, PNCounter } from "../../crdt/index.ts";
-import type { Delta, ValueField } from "../../crdt/index.ts";
-import { optionError } from "../../kernel/index.ts";
+import { CRDT_DEFAULTS, NO_DELTA } from "../../crdt/index.ts";
+import type { CrdtLimits, Delta, ValueField } from "../../crdt/index.ts";
+import { checkInteger, optionError } from "../../kernel/index.ts";
+import { FoldingCounter } from "../counter/folding-counter.ts";
+import { SUM_NAME_BYTES } from "../counter/sum-names.ts";
 import type { MapRowChange, MapWrite } from "../map-events.ts";
 import type { KindOptions, MapKind } from "./map-kind.ts";
 import { KIND_NAMES } from "./names.ts";
 
 const SUM: ValueField<number> = () => int(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
 const SUM_BYTES = 9;
-export const SHARED_COUNTER: MapKind<number, PNCounter> = {
+export const SHARED_COUNTER: MapKind<number, FoldingCounter> = {
   ...KIND_NAMES.counter,
   value: SUM,
-  make: (options: KindOptions): PNCounter => new PNCounter(options),
-  write: (counter: PNCounter, asked: MapWrite): Delta<number> => {
+  make: (options: KindOptions) => new FoldingCounter({ ...options, limits: limitsOf(options) }),
+  write: (counter: FoldingCounter, asked: MapWrite, writeMs: number): Delta<number> => {
     if (asked.type !== "add") throw optionError("mutation", "add", asked.type);
     const { amount } = asked;
-    if (amount === 0) return NO_DELTA;
-    return amount > 0 ? counter.increment(amount) : counter.decrement(-amount);
+    checkInteger("amount", amount, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+    return amount === 0 ? NO_DELTA : counter.count(amount, writeMs);
   },
   sizeOf: () => SUM_BYTES,
   // Watchers get the total, not the sum of each node.
-  changes: (counter: PNCounter): MapRowChange[] => [{ key: "", values: totalOf(counter) }],
+  changes: (counter: FoldingCounter): MapRowChange[] => [{ key: "", values: totalOf(counter) }],
   keys: () => [],
   countOf: () => 0,
   values: totalOf,
   contested: () => [],
 };
 
+/** Limits that are meant for the keys of maps must leave room for the sums. */
+function limitsOf({ limits = {} }: KindOptions): Partial<CrdtLimits> {
+  const { maxEntries = 0, maxKeyBytes = CRDT_DEFAULTS.maxKeyBytes } = limits;
+  return {
+    ...limits,
+    maxEntries: Math.max(maxEntries, CRDT_DEFAULTS.maxEntries),
+    maxKeyBytes: Math.max(maxKeyBytes, SUM_NAME_BYTES),
+  };
+}
+
 /** As text: values are bytes. */
-function totalOf(counter: PNCounter): readonly Uint8Array[] {
+function totalOf(counter: FoldingCounter): readonly Uint8Array[] {
   return [encodeUtf8(String(counter.value()))];
 }

@@ -4,7 +4,7 @@
  */
 import { turnOf } from "../../anti-entropy/index.ts";
 import type { StoreTurn } from "../../anti-entropy/index.ts";
-import type { CrdtLimits } from "../../crdt/index.ts";
+import type { CrdtLimits, Delta } from "../../crdt/index.ts";
 import { Sfc32 } from "../../kernel/index.ts";
 import type { Instant, NodeEvent } from "../../kernel/index.ts";
 import { LAST_WRITER } from "../kinds/last-writer.ts";
@@ -56,17 +56,22 @@ export class Scene {
   }
 
   write(node: Node, key: string, bytes = 100): void {
-    const value = new Uint8Array(bytes).fill(1);
     const mutation: MapMutation =
       this.#kind.label === "counter"
         ? { type: "add", amount: bytes, awaited: undefined }
-        : { type: "set", key, value, awaited: undefined };
+        : { type: "set", key, value: new Uint8Array(bytes).fill(1), awaited: undefined };
     node.store.mutate(mutation, this.turnOf(node));
   }
 
   delete(node: Node, key: string): void {
     if (this.#kind.label === "counter") return;
     node.store.mutate({ type: "delete", key, awaited: undefined }, this.turnOf(node));
+  }
+
+  /** A node takes up a snapshot. */
+  load(node: Node, saved: Delta<unknown>): void {
+    node.store.mutate({ type: "load", saved, patienceMs: 0 }, this.turnOf(node));
+    node.store.mutate({ type: "takeUp" }, this.turnOf(node));
   }
 
   /** Time passes, and the nodes that run look after their maps. */

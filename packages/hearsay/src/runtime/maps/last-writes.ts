@@ -1,15 +1,10 @@
 /**
- * Passes on what only this node has, before it ends or closes a counter.
- *
- *     its latest writes ──▶ one other node confirms each
- *     its sum of a counter ──▶ one other node takes it over
- *
+ * Passes on what only this node has, before it ends: one other node confirms each of its latest writes.
  * @module
  */
 import { HearsayError } from "../../kernel/index.ts";
 import { readStoreName } from "../../replication/index.ts";
 import type { MapWrites, WritingHost } from "./map-writes.ts";
-import type { OpenMap } from "./open-map.ts";
 
 export interface LastWritesPorts {
   readonly host: WritingHost;
@@ -31,18 +26,11 @@ export class LastWrites {
   }
 
   /** Resolves when other nodes have everything, or the time is over. */
-  async passOn(open: ReadonlyMap<string, OpenMap>, before: "leave" | "stop"): Promise<void> {
+  async passOn(before: "leave" | "stop"): Promise<void> {
     this.#writes.spread();
-    const copies = this.#writes.unconfirmed.map((one) => this.#confirm(one, PATIENCE_MS[before]));
-    if (copies.length > 0) await Promise.all(copies);
-    await Promise.all(Array.from(open.values(), (one) => this.handOver(one)));
-  }
-
-  /** Another node goes on with what this one has added to a counter; `undefined` if there is nothing to wait for. */
-  handOver({ kind, store }: OpenMap): Promise<void> | undefined {
-    const holders = this.#ports.host.store(store)?.holders ?? [];
-    const hasHeir = kind.label === "counter" && holders.length > 0;
-    return hasHeir ? this.#writes.handOver(store) : undefined;
+    await Promise.all(
+      this.#writes.unconfirmed.map((one) => this.#confirm(one, PATIENCE_MS[before])),
+    );
   }
 
   async #confirm(name: string, timeoutMs: number): Promise<void> {

@@ -28,8 +28,6 @@ export interface WritingHost extends MapHost {
   nextTurn(callback: () => void): void;
 }
 
-/** Ms that a node which leaves waits for another one to go on with its counters. */
-const HAND_OVER_MS = 500;
 /** Writes in one turn of the event loop, after which a program waits for the next turn. */
 const WRITES_IN_TURN = 100;
 /** After a pause of this length, a write is a lone one. */
@@ -40,7 +38,7 @@ const LONGEST_PATIENCE_MS = 1000;
 /** Copies whose times count for the usual one, more or less. */
 const USUAL_OF = 8;
 
-/** A write that waits for copies, or a sum that is handed over. */
+/** A write that waits for copies. */
 interface Awaited {
   readonly store: string;
   readonly resolve: () => void;
@@ -91,7 +89,9 @@ export class MapWrites {
       copies === 0
         ? this.#command(writeOf(this.#host, store, asked, undefined, pace))
         : this.#keep(store, options, (awaited) => writeOf(this.#host, store, asked, awaited, pace));
-    if (copies === 0) this.#recent.add(store, this.#keyOf(store, asked), this.#host.now());
+    // The key "" of a counter stands for the sums of this node.
+    const key = asked.type === "add" ? "" : asked.key;
+    if (copies === 0) this.#recent.add(store, key, this.#host.now());
     if (this.#inTurn < WRITES_IN_TURN) return isDone;
     this.#turn ??= new Promise((resolve) => (this.#endTurn = resolve));
     return isDone === undefined ? this.#turn : both(isDone, this.#turn);
@@ -124,11 +124,6 @@ export class MapWrites {
     return (await Promise.allSettled(kept)).filter(({ status }) => status === "rejected").length;
   }
 
-  /** A counter has one row for each replica. */
-  #keyOf(store: string, asked: AskedWrite): string {
-    return asked.type === "add" ? (this.#host.store(store)?.map.replica ?? "") : asked.key;
-  }
-
   #paceOf(store: string): MapWrite["pace"] {
     const now = this.#host.now();
     const isLone = this.#lastAt === undefined || now - this.#lastAt > LONE_MS;
@@ -148,28 +143,6 @@ export class MapWrites {
     this.#turn = undefined;
     this.#endTurn();
   };
-
-  /** Hands what this node has added to a counter over to another node. Resolves after a moment in any case. */
-  async handOver(store: string): Promise<void> {
-    // The sum must be offered only once.
-    this.#recent.take(store);
-    const ticket = ++this.#tickets;
-    const taken = new Promise<void>((resolve) => {
-      // If nobody takes it, others keep the sum under the name of this node.
-      const end = {
-        resolve,
-        reject: () => resolve(),
-        late: () => new Error("nobody has answered"),
-      };
-      const startedAt = this.#host.now();
-      const endsAt = later(startedAt, HAND_OVER_MS);
-      this.#await(ticket, { ...end, store, startedAt, asksAt: NEVER, endsAt });
-    });
-    this.#host.command(mutationOf(this.#host, store, { type: "handOver", ticket }), (error) => {
-      if (error !== undefined) this.#fail(ticket, error);
-    });
-    await taken;
-  }
 
   /** Enough nodes have confirmed the write. */
   kept(ticket: number): void {

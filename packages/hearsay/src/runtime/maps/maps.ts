@@ -24,6 +24,7 @@ import { ReplicatedCounter } from "./counter.ts";
 import { KindReports, wordsOf } from "./kind-reports.ts";
 import { LastWrites } from "./last-writes.ts";
 import type { LastWritesPorts } from "./last-writes.ts";
+import { fullError, separatedError } from "./map-troubles.ts";
 import type { ResolvedMaps } from "./map-options.ts";
 import { MapUpdates } from "./map-updates.ts";
 import type { HeldMap, UpdateRequests } from "./map-updates.ts";
@@ -198,7 +199,10 @@ export class Maps implements Facet {
         this.#clocks.off(event.offMs);
         return true;
       case "mapFull":
-        if (event.isFull) this.#reportFull(event.map);
+        if (event.isFull) this.#ports.trouble(fullError(event.map));
+        return true;
+      case "mapSeparated":
+        this.#ports.trouble(separatedError(event.map, event.addedAgain));
         return true;
       case "mapFromFuture":
         this.#clocks.fromFuture(
@@ -213,13 +217,13 @@ export class Maps implements Facet {
   }
 
   leaving(): Promise<void> {
-    return this.#lastWrites.passOn(this.#open, "leave");
+    return this.#lastWrites.passOn("leave");
   }
 
   /** Writes the last snapshots, before the node stops. */
   async flush(): Promise<void> {
     this.#ended = new HearsayError("ERR_STATE", "the node is stopping");
-    await this.#lastWrites.passOn(this.#open, "stop");
+    await this.#lastWrites.passOn("stop");
     this.#stopAsking();
     await new Promise<void>((resolve) => this.#hosted.end(resolve));
     await this.snapshots?.close();
@@ -299,8 +303,6 @@ export class Maps implements Facet {
     open.close(closed);
     this.#writes.spread();
     this.#writes.abandon(open.store, closed);
-    const handedOver = this.#lastWrites.handOver(open);
-    if (handedOver !== undefined) await handedOver;
     await new Promise<void>((resolve) => this.#hosted.close(open.store, isKept, resolve));
   }
 
@@ -349,14 +351,6 @@ export class Maps implements Facet {
     if (this.#updates !== undefined) return this.#updates;
     const words = "updates need requests: remove the option `requests: false`";
     throw new HearsayError("ERR_STATE", words);
-  }
-
-  #reportFull(store: string): void {
-    const map = readStoreName(store)?.name ?? store;
-    const message = `map ${map} has twice as many keys as maps.limits.maxEntries allows: this node takes no new ones of others until some are deleted`;
-    this.#ports.trouble(
-      new HearsayError("ERR_QUEUE_FULL", message, { option: "limits.maxEntries" }),
-    );
   }
 
   async #openKept(): Promise<void> {

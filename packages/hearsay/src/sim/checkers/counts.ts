@@ -9,6 +9,7 @@
  */
 import type { PNCounter } from "../../crdt/index.ts";
 import type { NodeEvent } from "../../kernel/index.ts";
+import { replicaOfSum } from "../../replication/index.ts";
 import type { MapEvent, MapStore } from "../../replication/index.ts";
 
 type Changed = Extract<MapEvent, { readonly type: "mapChanged" }>;
@@ -44,12 +45,14 @@ export class Counts {
     this.looks++;
     const isLocal = (event as Changed).isLocal;
     for (const { replica, number, value = 0 } of store.map.save().rows) {
-      const name = `${replica}:${number}`;
-      if (isLocal && replica === store.map.replica) this.#counted.set(name, value);
+      if (replica === store.folding?.totalName) continue;
+      const [name, writer] = [`${replica}:${number}`, replicaOfSum(replica)];
+      if (isLocal && writer === store.map.replica) this.#counted.set(name, value);
       const before = had.get(replica) ?? 0;
-      if (number < before) return `has gone back from count ${before} of ${replica} to ${number}`;
+      if (number < before) return `has gone back from count ${before} of ${writer} to ${number}`;
       const counted = this.#counted.get(name);
-      if (counted !== value) return `has ${value} for ${name}, which has counted ${counted}`;
+      if (counted !== value)
+        return `has ${value} for ${writer}:${number}, which has counted ${counted}`;
       had.set(replica, number);
     }
     return undefined;
@@ -64,16 +67,29 @@ export class Counts {
       }
     }
     return live.flatMap((node) => {
-      const counter = this.#storeOf(node)?.map;
-      if (counter === undefined) return [];
+      const store = this.#storeOf(node);
+      if (store === undefined) return [];
+      const counter = store.map;
+      if (store.folding?.totalName !== undefined) return this.#wrongTotal(node, counter, latest);
       const wrong = [...latest].find(([replica, number]) => {
         return counter.of(replica) !== this.#counted.get(`${replica}:${number}`);
       });
       if (wrong === undefined) return [];
       const [replica, number] = wrong;
       const right = this.#counted.get(`${replica}:${number}`);
-      return [`${node} has ${counter.of(replica)} of ${replica}, which has counted ${right}`];
+      return [
+        `${node} has ${counter.of(replica)} of ${replicaOfSum(replica)}, which has counted ${right}`,
+      ];
     });
+  }
+
+  /** Sums that are folded can only be checked together. */
+  #wrongTotal(node: string, counter: PNCounter, latest: Had): string[] {
+    let right = 0;
+    for (const [replica, number] of latest) right += this.#counted.get(`${replica}:${number}`) ?? 0;
+    return counter.value() === right
+      ? []
+      : [`${node} counts ${counter.value()}, expected ${right}`];
   }
 
   /** The contents of the stores, for a report. */

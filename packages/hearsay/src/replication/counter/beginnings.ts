@@ -1,0 +1,33 @@
+/**
+ * When the processes that a counter knows began to count, in seconds since 1970. A sum is old if many of them began after it.
+ * @module
+ */
+
+export class Beginnings {
+  /** Ascending. */
+  readonly #times: number[] = [];
+
+  add(began: number): void {
+    this.#times.splice(this.countBefore(began + 1), 0, began);
+  }
+
+  dropBefore(time: number): void {
+    this.#times.splice(0, this.countBefore(time));
+  }
+
+  /** The time from which on `count` processes have begun, not counting those from `until` on; 0 if there are fewer. */
+  ofLatest(count: number, until: number = Infinity): number {
+    const end = until === Infinity ? this.#times.length : this.countBefore(until);
+    return this.#times[end - count] ?? 0;
+  }
+
+  countBefore(time: number): number {
+    let [low, high] = [0, this.#times.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.#times[middle] as number) < time) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}

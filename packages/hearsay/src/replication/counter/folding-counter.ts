@@ -1,0 +1,216 @@
+/**
+ * A counter that folds old sums into one total, so that processes that are gone take no room.
+ *
+ *     ──────────────────┬───────────────────────────────┬─────────────────▶ when each sum began
+ *      folded: one row  │ final: nobody adds to them    │ open: the last 256 processes
+ *                       └─ the last 1,024 processes at least ─────────────
+ *
+ * A process whose sum is final goes on in a new one. So all nodes that fold up to one time get the same total, without an
+ * agreement. If they have known different sums, the total with more additions stays.
+ * @see docs/decisions/0018-forgetting-deletions.md
+ * @module
+ */
+import { emptiedRow, PNCounter, sumRow } from "../../crdt/index.ts";
+import type { CrdtOptions, Delta, DotRuns, RefusalReason, Row } from "../../crdt/index.ts";
+import { Beginnings } from "./beginnings.ts";
+import {
+  beganAt,
+  compareTotals,
+  isFirstSum,
+  NO_TOTAL,
+  sumName,
+  totalName,
+  totalNamed,
+} from "./sum-names.ts";
+import type { Total } from "./sum-names.ts";
+
+/** Former processes whose sums a counter keeps. With a quarter more, it folds the oldest into one total. */
+export const MAX_KEPT_SUMS = 1024;
+
+/** The number of a row that empties a folded sum is a multiple of this. Earlier versions accept leaps of up to twice as much. */
+const EMPTYING_STEP = 0x8000_0000;
+
+/** What a later total has changed. */
+export interface Replacement {
+  /** Whether the total is not what this replica had in the sums that it replaces. */
+  readonly differs: boolean;
+  /** Whether it has replaced this replica's open sum. Its latest additions are then missing. */
+  readonly hasEndedOwn: boolean;
+}
+
+export class FoldingCounter extends PNCounter {
+  /** The names of this replica's last two sums, the latest first. */
+  ownSums: readonly string[] = [];
+  readonly #kept: number;
+  readonly #beginnings = new Beginnings();
+  #total = NO_TOTAL;
+
+  /** `kept` is a multiple of 8, and the same on all nodes. */
+  constructor(options: CrdtOptions, kept: number = MAX_KEPT_SUMS) {
+    super(options);
+    this.#kept = kept;
+  }
+
+  get total(): Total {
+    return this.#total;
+  }
+
+  /** Adds to this replica's open sum, or begins one. @throws HearsayError `ERR_STATE` */
+  count(amount: number, nowMs: number): Delta<number> {
+    const [own] = this.ownSums;
+    if (own !== undefined && this.#isOpen(own)) return this.addTo(own, amount);
+    // With a clock that is behind, the new sum must not be final at once.
+    const earliest = Math.max(this.#total.before, this.#beginnings.ofLatest(this.#kept / 8));
+    const began = Math.max(Math.floor(nowMs / 1000), earliest);
+    const name = sumName(began, this.replica, own === undefined);
+    const delta = this.addTo(name, amount);
+    this.ownSums = own === undefined ? [name] : [name, own];
+    return delta;
+  }
+
+  /** The total that would fold the oldest sums, if too many processes began before this time. */
+  dueTotal(beforeMs: number): Total | undefined {
+    const time = Math.floor(beforeMs / 1000);
+    if (this.#beginnings.countBefore(time) < this.#kept + this.#kept / 4) return undefined;
+    const before = this.#beginnings.ofLatest(this.#kept, time);
+    return before > this.#total.before ? this.#totalOf(before, before) : undefined;
+  }
+
+  /**
+   * Replaces old sums by a total; by one of its own final sums, if that has more additions. `undefined` if it has a better total
+   * already.
+   */
+  fold(total: Total): Replacement | undefined {
+    if (compareTotals(total, this.#total) <= 0) return undefined;
+    const { before } = total;
+    const [own] = this.ownSums;
+    const wasOpen = own !== undefined && this.#isOpen(own);
+    const whole = this.#totalOf(before, before);
+    const final = this.#totalOf(before, Math.min(before, this.#openFrom)) ?? total;
+    this.#total = compareTotals(final, total) > 0 ? final : total;
+    this.#beginnings.dropBefore(before);
+    const keys = Array.from(this.rows(), ({ key }) => key);
+    this.forgetWhere(keys, (row) => this.#isFolded(row.key) && row.arrived === undefined);
+    this.put(sumRow(totalName(this.#total), 1, this.#total.value));
+    this.tidySeen();
+    const isSame = whole?.additions === 0 || compareTotals(whole ?? NO_TOTAL, this.#total) === 0;
+    return { differs: !isSame, hasEndedOwn: wasOpen && !this.#isOpen(own) };
+  }
+
+  /** The best total among these rows. */
+  totalAmong(rows: readonly Row<number>[]): Total {
+    let best = NO_TOTAL;
+    for (const row of rows) {
+      const total = totalOfRow(row);
+      if (total !== undefined && compareTotals(total, best) > 0) best = total;
+    }
+    return best;
+  }
+
+  /** An empty counter like this one. */
+  another(): FoldingCounter {
+    return new FoldingCounter({ replica: this.replica, limits: this.limits }, this.#kept);
+  }
+
+  /** Nodes of an earlier version do not fold. Those that have seen these writes get a row that empties each folded sum. */
+  emptyFolded(theirs: DotRuns, nowMs: number): void {
+    for (const [name, runs] of theirs) {
+      const number = runs.at(-1) ?? 0;
+      const hasValue = this.#isFolded(name) && number % EMPTYING_STEP !== 0;
+      if (hasValue) this.deleteAgain(sumRow(name, number, 0), nowMs);
+    }
+  }
+
+  /** Also forgets that it has seen the sums that are folded: their names show that. */
+  override tidySeen(): void {
+    super.tidySeen();
+    for (const [name] of this.seen.inOrder()) {
+      if (this.#isFolded(name) && !this.holds(name)) this.seen.drop(name);
+    }
+  }
+
+  /** The key "" stands for this replica's latest sums. */
+  override rowsAt(key: string): readonly Row<number>[] {
+    return key === "" ? this.ownSums.flatMap((name) => super.rowsAt(name)) : super.rowsAt(key);
+  }
+
+  /** A total need not contain the latest additions to a sum that it has replaced. */
+  override covers(row: Row<number>): boolean {
+    return super.covers(row) && (isEmptied(row) || !this.#isFolded(row.key));
+  }
+
+  override isForgotten(row: Row<number>, beforeMs: number): boolean {
+    const hasNoTime = row.arrived === undefined && isEmptied(row) && this.#isFolded(row.key);
+    return hasNoTime || super.isForgotten(row, beforeMs);
+  }
+
+  override wasDeleted(row: Row<number>): boolean {
+    if (this.#isFolded(row.key)) return !isEmptied(row);
+    return beganAt(row.key) === undefined && super.wasDeleted(row);
+  }
+
+  override deleteAgain(row: Row<number>, nowMs: number): void {
+    if (!this.#isFolded(row.key)) return super.deleteAgain(row, nowMs);
+    const number = (Math.floor(row.number / EMPTYING_STEP) + 1) * EMPTYING_STEP;
+    if (number < Number.MAX_SAFE_INTEGER)
+      this.put(emptiedRow({ replica: row.key, number, arrived: nowMs }));
+  }
+
+  override restore(saved: Delta<number>): void {
+    this.#total = this.totalAmong(saved.rows);
+    super.restore(saved);
+  }
+
+  protected override replaced(known: Row<number> | undefined, row: Row<number> | undefined): void {
+    super.replaced(known, row);
+    if (known !== undefined || row === undefined || !isFirstSum(row.key)) return;
+    const began = beganAt(row.key);
+    if (began !== undefined && began >= this.#total.before) this.#beginnings.add(began);
+  }
+
+  /** A total is never changed, and only a row that empties it has a time. */
+  protected override refusal(row: Row<number>): RefusalReason | undefined {
+    const isTotal = totalNamed(row.key) !== undefined;
+    if (!isTotal && beganAt(row.key) === undefined) return super.refusal(row);
+    const isPlain = row.arrived === undefined && (!isTotal || totalOfRow(row) !== undefined);
+    return isPlain || isEmptied(row) ? super.refusal(row) : "illFormed";
+  }
+
+  /** Sums that began before this time are final. */
+  get #openFrom(): number {
+    return this.#beginnings.ofLatest(this.#kept / 4);
+  }
+
+  #isOpen(name: string): boolean {
+    return (beganAt(name) ?? 0) >= Math.max(this.#openFrom, this.#total.before);
+  }
+
+  #isFolded(name: string): boolean {
+    const total = totalNamed(name);
+    if (total !== undefined) return compareTotals(total, this.#total) < 0;
+    return (beganAt(name) ?? Infinity) < this.#total.before;
+  }
+
+  /** The present total and the sums that began before `until`; `undefined` if that is no safe integer. */
+  #totalOf(before: number, until: number): Total | undefined {
+    let { additions } = this.#total;
+    let sum = BigInt(this.#total.value);
+    for (const row of this.rows()) {
+      if ((beganAt(row.key) ?? Infinity) >= until || isEmptied(row)) continue;
+      additions = Math.min(additions + row.number, Number.MAX_SAFE_INTEGER);
+      sum += BigInt(row.value ?? 0);
+    }
+    const value = Number(sum);
+    return Number.isSafeInteger(value) ? { before, additions, value } : undefined;
+  }
+}
+
+function totalOfRow({ key, number, value }: Row<number>): Total | undefined {
+  const total = totalNamed(key);
+  return number === 1 && total?.value === value ? total : undefined;
+}
+
+/** Nodes of commit c5a98ea pass a row on without its time. */
+function isEmptied({ value, arrived, number }: Row<number>): boolean {
+  return value === 0 && (arrived !== undefined || number % EMPTYING_STEP === 0);
+}
