@@ -60,6 +60,13 @@ test.runIf(process.platform === "linux")("a directory with a long path has a loc
   expect([await lockOf(path).acquire(), await lockOf(path).acquire()]).toEqual(["held", "taken"]);
 });
 
+test.runIf(process.platform === "linux")("workers of node:cluster hold it themselves", () => {
+  const path = join(directory, "x".repeat(100));
+  const program = join(import.meta.dirname, "test", "lock-in-workers.mjs");
+  const { stdout } = spawnSync(process.execPath, [program, path], { encoding: "utf8" });
+  expect(stdout).toBe("written\nERR_SNAPSHOT\n");
+});
+
 test("a directory that is not there has none", async () => {
   expect(await lockOf(join(directory, "missing")).acquire()).toBe("unguarded");
 });

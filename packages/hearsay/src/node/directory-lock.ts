@@ -78,7 +78,8 @@ export class DirectoryLock {
     this.#server = server;
     await new Promise<void>((resolve, reject) => {
       server.once("error", reject);
-      server.listen(this.#path(this.#name), resolve);
+      // In a worker of `node:cluster`, the primary process would otherwise listen.
+      server.listen({ path: this.#path(this.#name), exclusive: true }, resolve);
     });
     // The lock alone keeps no process alive.
     server.unref();

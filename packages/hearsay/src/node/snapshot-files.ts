@@ -5,7 +5,7 @@
  *     flags.map.previous             the one before it
  *     flags.map.4711-1.new           the next, until it is on the disk; then it becomes flags.map
  *     flags.map.damaged              one that was damaged, for a person to look at
- *     .lock-1a2b3c4d5e6f             the socket of the process that uses the directory
+ *     .lock-1a2b3c4d5e6f             the socket of the process that uses the directory; none on Windows
  *
  * A crash in the middle of a write leaves a whole snapshot; what it leaves behind beside it is removed at the next
  * start. Files are readable by their owner alone.
@@ -17,6 +17,7 @@ import { HearsayError, optionError } from "../kernel/index.ts";
 import type { SnapshotStore } from "../replication/index.ts";
 import { disk } from "./builtins.ts";
 import { DirectoryLock } from "./directory-lock.ts";
+import { PipeLock } from "./pipe-lock.ts";
 
 const ENDING = ".map";
 const PREVIOUS = /\.map\.previous$/u;
@@ -28,7 +29,7 @@ const WRITE_BYTES = 1 << 18;
 
 export class SnapshotFiles implements SnapshotStore {
   readonly directory: string;
-  readonly #lock: DirectoryLock;
+  readonly #lock: DirectoryLock | PipeLock;
   #drafts = 0;
   /** While the directory is this process's. */
   #isReady = false;
@@ -40,7 +41,8 @@ export class SnapshotFiles implements SnapshotStore {
       throw optionError("snapshots", "the path of a directory", directory);
     }
     this.directory = directory;
-    this.#lock = new DirectoryLock(directory);
+    this.#lock =
+      process.platform === "win32" ? new PipeLock(directory) : new DirectoryLock(directory);
   }
 
   async maps(): Promise<string[]> {
