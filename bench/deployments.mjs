@@ -3,13 +3,13 @@
  *
  *     npm run build && node --expose-gc bench/deployments.mjs [instances=200] [a day=10] [days=365]
  *
- * Each instance sets one key that all its successors set again, sets and deletes a key of its own, and counts once. Then it leaves. The figures
- * are those of one node that stays: CPU time for each change that it receives, and its heap.
+ * Each instance sets one key that all its successors set again, sets and deletes a key of its own, and counts once. Then it is killed. The figures
+ * are those of one node that stays: CPU time for each change that it receives, folding included, its heap, and the bytes of its snapshots.
  */
-import { LWWMap, PNCounter, HybridClock, DotSet } from "hearsay/crdt";
+import { LWWMap, HybridClock, DotSet } from "hearsay/crdt";
 import { turnOf } from "hearsay/anti-entropy";
 import { Sfc32 } from "hearsay/kernel";
-import { kindOf, mapValue, MapStore } from "hearsay/replication";
+import { kindOf, mapValue, MapStore, writeMapSnapshot } from "hearsay/replication";
 import { printMachine, table } from "./measure.mjs";
 
 const DAY_MS = 86_400_000;
@@ -36,7 +36,6 @@ function take(store, delta) {
   store.merge(bytes, turn());
   spentNs += process.hrtime.bigint() - start;
   changes++;
-  return bytes;
 }
 
 function runInstance(slot, run) {
@@ -46,9 +45,13 @@ function runInstance(slot, run) {
   take(map, own.set(`slot ${slot}`, VALUE, wallMs));
   take(map, own.set(`run ${run}`, VALUE, wallMs));
   take(map, own.delete(`run ${run}`, wallMs));
-  const hits = new PNCounter({ replica });
-  take(counter, hits.increment(1));
-  counter.confirm(take(counter, hits.handOver(Math.floor(wallMs))), turn());
+  const { kind } = counter;
+  const hits = kind.make({ replica, clock });
+  take(counter, kind.write(hits, { type: "add", amount: 1, awaited: undefined }, wallMs));
+}
+
+function snapshotKb(store) {
+  return Math.round(Buffer.concat([...writeMapSnapshot(store, FIRST_MS)]).length / 1000);
 }
 
 function heapMb() {
@@ -64,7 +67,9 @@ for (let day = 1; day <= days; day++) {
   for (let deployment = 0; deployment < perDay; deployment++) {
     for (let slot = 0; slot < instances; slot++) runInstance(slot, runs++);
     now += DAY_MS / perDay;
+    const start = process.hrtime.bigint();
     for (const store of stores) store.tend(turn());
+    spentNs += process.hrtime.bigint() - start;
   }
   if (day === 1 || day === 7 || day === 30 || day === 90 || day === days) {
     const cpu = Number(spentNs) / changes / 1000;
@@ -77,6 +82,7 @@ for (let day = 1; day <= days; day++) {
         (heapMb() - before).toFixed(1),
         seen,
         map.size,
+        ...stores.map(snapshotKb),
         counter.map.value(),
       ].map(String),
     );
@@ -85,6 +91,16 @@ for (let day = 1; day <= days; day++) {
   }
 }
 table(
-  ["day", "runs so far", "CPU µs a change", "heap MB", "writers remembered", "keys", "counter"],
+  [
+    "day",
+    "runs so far",
+    "CPU µs a change",
+    "heap MB",
+    "writers remembered",
+    "keys",
+    "map KB",
+    "counter KB",
+    "counter",
+  ],
   rows,
 );

@@ -100,23 +100,35 @@ test("old and new nodes share maps and counters", { timeout: 600_000 }, async ()
   expect((await runTrial(trial, faults)).error).toBeUndefined();
 });
 
-test("an earlier node counts on after one of today's has taken over the sum of another", async () => {
+test("earlier nodes count right while today's fold the sums of 1,400 processes", async () => {
   const cluster = new VirtualCluster({
     seed: 1,
-    makeNode: (options, ports) => (options.name === "old" ? makeNode(options, ports) : undefined),
+    makeNode: (options, ports) =>
+      ["old", "away"].includes(options.name) ? makeNode(options, ports) : undefined,
   });
-  await cluster.run(async () => {
-    const [old, heir, leaving] = await cluster.form(["old", "heir", "leaving"]);
-    const [ofOld, ofHeir] = [old.counter("hits"), heir.counter("hits")];
-    await ofHeir.ready();
-    await leaving.counter("hits").add(5, { copies: 1 });
+  const story = async (): Promise<void> => {
+    const maps = { forgetAfterMs: 20_000, snapshots: "data" };
+    const nodes = await cluster.form(["new", "old", "away"], { preset: "local", maps });
+    const [today, , away] = nodes;
+    const values = (): number[] => nodes.map((node) => node.counter("hits").value);
+    for (const node of nodes) await node.counter("hits").add(10_000);
     await cluster.sleep("5s");
-    await leaving.leave();
-    await leaving.stop();
-    await ofHeir.add(1);
-    await cluster.until(() => ofOld.value === 6);
-    await ofOld.add(1);
+    await cluster.launch({ name: "busy", preset: "local", seeds: ["new"] });
+    cluster.partition(["away"], ["new", "old", "busy"]);
+    await away.counter("hits").add(500_000);
+    for (let i = 0; i < 1400; i++) {
+      const node = await cluster.restart("busy");
+      await node.counter("hits").add(1, { copies: 1 });
+    }
+    await cluster.sleep("60s");
+    await today.counter("hits").add(1);
     await cluster.sleep("10s");
-    expect([ofOld.value, ofHeir.value]).toEqual([7, 7]);
-  });
-});
+    const snapshot = Buffer.concat([...cluster.disk("new").copy().values()]);
+    expect(snapshot.toString("latin1")).toMatch(/=[\da-z]{7},[\da-z]+,[\da-z]+/u);
+    cluster.repair();
+    await away.join([today.address]);
+    await cluster.sleep("30s");
+    expect(values()).toEqual([531_401, 531_401, 531_401]);
+  };
+  await cluster.run(story, { within: "2h" });
+}, 600_000);

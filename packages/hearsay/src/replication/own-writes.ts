@@ -128,7 +128,10 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     }
     if (asked.type === "add") this.#store.folding?.added(asked.amount);
     const { key, replica, number } = row;
-    if (awaited !== undefined) this.#awaited.add({ ...awaited, key, dot: { replica, number } });
+    // An addition may be in another sum of this node by the time it is offered again.
+    const offered = asked.type === "add" ? "" : key;
+    if (awaited !== undefined)
+      this.#awaited.add({ ...awaited, key: offered, dot: { replica, number } });
     this.#store.changed([key], turn);
     if (asked.pace === "gathered") {
       this.#gathered.add(key, awaited?.ticket);

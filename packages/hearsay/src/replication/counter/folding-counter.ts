@@ -27,6 +27,9 @@ import type { Total } from "./sum-names.ts";
 /** Former processes whose sums a counter keeps. With a quarter more, it folds the oldest into one total. */
 export const MAX_KEPT_SUMS = 1024;
 
+/** At most so many times as many processes count as recent, whatever the clocks say. */
+const RECENT = 16;
+
 /** The number of a row that empties a folded sum is a multiple of this. Earlier versions accept leaps of up to twice as much. */
 const EMPTYING_STEP = 0x8000_0000;
 
@@ -60,7 +63,7 @@ export class FoldingCounter extends PNCounter {
     const [own] = this.ownSums;
     if (own !== undefined && this.#isOpen(own)) return this.addTo(own, amount);
     // With a clock that is behind, the new sum must not be final at once.
-    const earliest = Math.max(this.#total.before, this.#beginnings.ofLatest(this.#kept / 8));
+    const earliest = Math.max(this.#total.before, this.#beginnings.ofLatest(this.#kept / 8) + 1);
     const began = Math.max(Math.floor(nowMs / 1000), earliest);
     const name = sumName(began, this.replica, own === undefined);
     const delta = this.addTo(name, amount);
@@ -68,9 +71,12 @@ export class FoldingCounter extends PNCounter {
     return delta;
   }
 
-  /** The total that would fold the oldest sums, if too many processes began before this time. */
+  /** The total that would fold the oldest sums, if too many processes are not recent: they began before this time. */
   dueTotal(beforeMs: number): Total | undefined {
-    const time = Math.floor(beforeMs / 1000);
+    const time = Math.max(
+      Math.floor(beforeMs / 1000),
+      this.#beginnings.ofLatest(RECENT * this.#kept),
+    );
     if (this.#beginnings.countBefore(time) < this.#kept + this.#kept / 4) return undefined;
     const before = this.#beginnings.ofLatest(this.#kept, time);
     return before > this.#total.before ? this.#totalOf(before, before) : undefined;
@@ -114,11 +120,12 @@ export class FoldingCounter extends PNCounter {
 
   /** Nodes of an earlier version do not fold. Those that have seen these writes get a row that empties each folded sum. */
   emptyFolded(theirs: DotRuns, nowMs: number): void {
+    if (this.#total === NO_TOTAL) return;
     for (const [name, runs] of theirs) {
-      const number = runs.at(-1) ?? 0;
-      const hasValue = this.#isFolded(name) && number % EMPTYING_STEP !== 0;
-      if (hasValue) this.deleteAgain(sumRow(name, number, 0), nowMs);
+      if (this.#isFolded(name)) this.deleteAgain(sumRow(name, runs.at(-1) ?? 1, 0), nowMs);
     }
+    // A node that is told the number of such a row without the row would never accept it.
+    this.tidySeen();
   }
 
   /** Also forgets that it has seen the sums that are folded: their names show that. */
@@ -139,21 +146,18 @@ export class FoldingCounter extends PNCounter {
     return super.covers(row) && (isEmptied(row) || !this.#isFolded(row.key));
   }
 
-  override isForgotten(row: Row<number>, beforeMs: number): boolean {
-    const hasNoTime = row.arrived === undefined && isEmptied(row) && this.#isFolded(row.key);
-    return hasNoTime || super.isForgotten(row, beforeMs);
-  }
-
+  /** Also true of an emptied sum that has lost its time: it gets a new one. */
   override wasDeleted(row: Row<number>): boolean {
-    if (this.#isFolded(row.key)) return !isEmptied(row);
+    if (this.#isFolded(row.key)) return row.arrived === undefined || !isEmptied(row);
     return beganAt(row.key) === undefined && super.wasDeleted(row);
   }
 
   override deleteAgain(row: Row<number>, nowMs: number): void {
     if (!this.#isFolded(row.key)) return super.deleteAgain(row, nowMs);
-    const number = (Math.floor(row.number / EMPTYING_STEP) + 1) * EMPTYING_STEP;
-    if (number < Number.MAX_SAFE_INTEGER)
-      this.put(emptiedRow({ replica: row.key, number, arrived: nowMs }));
+    const least = isEmptied(row) ? row.number : row.number + 1;
+    const number = Math.ceil(least / EMPTYING_STEP) * EMPTYING_STEP;
+    if (number >= Number.MAX_SAFE_INTEGER) return;
+    this.put(emptiedRow({ replica: row.key, number, arrived: nowMs }));
   }
 
   override restore(saved: Delta<number>): void {

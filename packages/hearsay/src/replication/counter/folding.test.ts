@@ -216,6 +216,19 @@ test.each([-19_000, -40, 400])("a newcomer whose clock is off by %i days counts"
   expect(rowsOf(ann).length).toBeLessThan(3 * KEPT);
 });
 
+test("sums that began in the far future are folded when there are very many", () => {
+  const { scene, ann } = cluster();
+  for (let i = 0; i < 25 * KEPT; i++) {
+    const run = scene.start();
+    run.offMs = 400 * DAY_MS;
+    scene.add(run, 1);
+    ann.store.takeRows(run.store.map.save().rows, scene.turn);
+    scene.pass(0, ann);
+  }
+  expect(valueOf(ann)).toBe(scene.total);
+  expect(rowsOf(ann).length).toBeLessThan(18 * KEPT);
+});
+
 test("a store that is restored goes on as the saved one does", () => {
   const { scene, ann, bob } = cluster();
   scene.churn(2 * KEPT, ann, bob);
@@ -238,6 +251,20 @@ describe("sums of earlier versions", () => {
     scene.churn(100, ann);
     ann.store.takeRows([sumRow("old", 2, 6)], scene.turn);
     expect(valueOf(ann)).toBe(scene.total + 6);
+  });
+
+  test("their nodes are never told of an emptied sum without its row", () => {
+    const { scene, ann, bob } = cluster();
+    const stale = bob.store.map.context();
+    scene.churn(100, ann);
+    const [counter, { folding }] = [counterOf(ann), ann.store];
+    folding?.heardContext(stale, scene.turn);
+    const emptied = counter.delta(stale).rows.filter(({ value }) => value === 0);
+    expect(emptied.map(({ key }) => key).toSorted()).toEqual(stale.map(([name]) => name));
+    counter.forget(Infinity);
+    folding?.heardContext([], scene.turn);
+    const { rows, context } = counter.delta([]);
+    expect(context.map(([name]) => name)).toEqual(rows.map(({ key }) => key).toSorted());
   });
 
   test("count once when another node has taken them over", () => {

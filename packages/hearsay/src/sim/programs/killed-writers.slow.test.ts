@@ -56,6 +56,12 @@ test("1,800 killed processes leave little behind, and those that were away count
     await cluster.restart("off");
     await cluster.node("away").join([cluster.node("keeper").address]);
     await cluster.sleep("30s");
+
+    // Its first sum is older than the total.
+    await cluster.kill("busy");
+    cluster.stepClock("busy", "-2000h");
+    await add(await cluster.restart("busy"), 7);
+    await cluster.sleep("5s");
   };
   await cluster.run(story, { within: "2h" });
   expect(cluster.nodes.map((node) => node.counter("hits").value)).toEqual(Array(4).fill(total));
