@@ -97,7 +97,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
   }
 
   confirmed(ticket: number, holder: string, turn: StoreTurn): void {
-    this.#store.folding?.received(holder, turn);
+    this.#store.folding?.received(holder, turn, ticket);
     for (const kept of this.#awaited.confirmed(ticket, holder)) this.#tellKept(kept, turn);
   }
 
@@ -139,10 +139,10 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     }
     const bytes = codec.writeDelta(delta);
     if (asked.pace === undefined) {
-      this.wanted = awaited;
+      this.wanted = this.#toConfirm(awaited);
       return bytes;
     }
-    turn.spread(bytes, awaited);
+    turn.spread(bytes, awaited && this.#toConfirm(awaited));
     return undefined;
   }
 
@@ -157,7 +157,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     const { map, codec } = this.#store;
     for (const { rows, tickets } of this.#gathered.take(map, codec.rows, turn.packetBytes)) {
       if (rows.length === 0) continue;
-      turn.spread(this.#deltaOf(rows), this.#awaited.group(tickets), isMany);
+      turn.spread(this.#deltaOf(rows), this.#toConfirm(this.#awaited.group(tickets)), isMany);
     }
   }
 
@@ -168,6 +168,11 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
       if (key !== undefined) this.#gathered.add(key, ticket);
     }
     this.#spread(turn, tickets.length >= MANY_WRITES);
+  }
+
+  /** What the receivers of a change must confirm. */
+  #toConfirm(awaited: AwaitedCopies | undefined): AwaitedCopies | undefined {
+    return this.#store.folding?.sending(awaited) ?? awaited;
   }
 
   #deltaOf(rows: readonly Row<unknown>[]): Uint8Array {

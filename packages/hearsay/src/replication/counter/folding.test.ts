@@ -114,15 +114,20 @@ describe("after a separation", () => {
     expect(scene.separations).toEqual([750, 750]);
   });
 
-  test("an addition that was confirmed just before is not added again", () => {
-    const { scene, ann, bob } = cluster();
-    const asked = { type: "add", amount: 9, awaited: { ticket: 1, copies: 1 } } as const;
-    ann.store.merge(bob.store.mutate(asked, scene.turn) as Uint8Array, scene.turn);
-    bob.store.copies.confirmed(1, "ann", scene.turn);
-    scene.churn(100, ann);
-    scene.meet(bob, ann);
-    expect(valueOf(bob)).toBe(scene.total + 9);
-  });
+  test.each([undefined, { ticket: 1, copies: 1 }])(
+    "only what was not confirmed is added again, with awaited %o",
+    (awaited) => {
+      const { scene, ann, bob } = cluster();
+      const delta = bob.store.mutate({ type: "add", amount: 9, awaited }, scene.turn) as Uint8Array;
+      const ticket = bob.store.copies.wanted?.ticket as number;
+      ann.store.merge(delta, scene.turn);
+      scene.add(bob, 100);
+      bob.store.copies.confirmed(ticket, "ann", scene.turn);
+      scene.churn(100, ann);
+      scene.meet(bob, ann);
+      expect([valueOf(bob), scene.separations]).toEqual([scene.total + 9, [100]]);
+    },
+  );
 
   test("an addition to a sum that is folded gets no confirmation, and does not count twice", () => {
     const { scene, ann, bob } = cluster();

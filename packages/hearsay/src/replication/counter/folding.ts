@@ -11,7 +11,7 @@
  */
 import type { StoreTurn } from "../../anti-entropy/index.ts";
 import type { DotRuns, Row } from "../../crdt/index.ts";
-import type { MapEvent } from "../map-events.ts";
+import type { AwaitedCopies, MapEvent } from "../map-events.ts";
 import type { FoldingCounter } from "./folding-counter.ts";
 import { OwnAdditions } from "./own-additions.ts";
 import type { SavedOwnAdditions } from "./own-additions.ts";
@@ -32,6 +32,9 @@ export interface FoldedStore {
 export interface SavedFolding extends SavedOwnAdditions {
   readonly ownSums: readonly string[];
 }
+
+/** Above the tickets of the application, and below those of groups (`AwaitedWrites`). */
+const OWN_TICKETS = 0x20_0000_0000;
 
 export class Folding {
   readonly #counter: FoldingCounter;
@@ -58,9 +61,16 @@ export class Folding {
     this.#own.add(amount);
   }
 
-  /** Another node has everything that this one has added. */
-  received(holder: string, { wallMs }: StoreTurn): void {
-    if (this.#counter.ownSums.length > 0) this.#own.received(holder, wallMs);
+  /** This node sends its sum. Returns what receivers must confirm, also if the application waits for no copies. */
+  sending(awaited: AwaitedCopies | undefined): AwaitedCopies {
+    const wanted = awaited ?? { ticket: OWN_TICKETS + (this.#own.count % OWN_TICKETS), copies: 1 };
+    this.#own.sent(wanted.ticket);
+    return wanted;
+  }
+
+  /** Another node has what was sent with a ticket; without a ticket, everything that this one has added. */
+  received(holder: string, { wallMs }: StoreTurn, ticket?: number): void {
+    this.#own.received(holder, wallMs, ticket);
   }
 
   /** Folds the oldest sums if there are too many. */

@@ -13,10 +13,17 @@ const MAX_RECEIVERS = 4096;
 /** Several lost nodes are remembered, because the last one may come back. */
 const LOST_NODES = 16;
 
+/** Changes that may still be confirmed. */
+const UNCONFIRMED = 64;
+
+/** The additions up to some moment: how many, and their sum. */
+type Added = readonly [count: number, sum: number];
 type Received = readonly [added: number, atMs: number];
 
 export interface SavedOwnAdditions {
-  readonly added: number;
+  readonly added: Added;
+  readonly shared: Added;
+  readonly sent: readonly (readonly [ticket: number, added: Added])[];
   readonly received: readonly (readonly [holder: string, received: Received])[];
   readonly lost: readonly (readonly [holder: string, added: number])[];
   readonly ofEarlier: number;
@@ -24,7 +31,11 @@ export interface SavedOwnAdditions {
 
 export class OwnAdditions {
   readonly #lostAfterMs: number;
-  #added = 0;
+  #added: Added = [0, 0];
+  /** The most that any other node is known to have. */
+  #shared: Added = [0, 0];
+  /** By ticket. */
+  readonly #sent = new Map<number, Added>();
   /** In both, the node with the latest contact is the last. */
   readonly #received = new Map<string, Received>();
   readonly #lost = new Map<string, number>();
@@ -36,22 +47,38 @@ export class OwnAdditions {
     this.#lostAfterMs = lostAfterMs;
   }
 
-  add(amount: number): void {
-    this.#added += amount;
+  /** How many additions there were. */
+  get count(): number {
+    return this.#added[0];
   }
 
-  /** Another node has all additions so far. */
-  received(holder: string, wallMs: number): void {
+  add(amount: number): void {
+    const [count, sum] = this.#added;
+    this.#added = [count + 1, sum + amount];
+  }
+
+  /** All additions so far are sent to nodes that will confirm this ticket. */
+  sent(ticket: number): void {
+    this.#sent.set(ticket, this.#added);
+    const [oldest = ticket] = this.#sent.keys();
+    if (this.#sent.size > UNCONFIRMED) this.#sent.delete(oldest);
+  }
+
+  /** Another node has what was sent with a ticket; without a ticket, all additions so far. */
+  received(holder: string, wallMs: number, ticket?: number): void {
+    const added = ticket === undefined ? this.#added : this.#sent.get(ticket);
+    if (added === undefined || added[0] === 0) return;
+    if (added[0] > this.#shared[0]) this.#shared = added;
     this.#lost.delete(holder);
     this.#received.delete(holder);
-    this.#received.set(holder, [this.#added, wallMs]);
+    this.#received.set(holder, [this.#shared[1], wallMs]);
     this.#noteLost(wallMs);
   }
 
   /** What was added since the last contact with a node that is lost; everything, if none is. */
   sinceSeparation(wallMs: number): number {
     this.#noteLost(wallMs);
-    return this.#added - ([...this.#lost.values()].at(-1) ?? this.#ofEarlier);
+    return this.#added[1] - ([...this.#lost.values()].at(-1) ?? this.#ofEarlier);
   }
 
   #noteLost(wallMs: number): void {
@@ -68,12 +95,21 @@ export class OwnAdditions {
   }
 
   save(): SavedOwnAdditions {
-    const [received, lost] = [[...this.#received], [...this.#lost]];
-    return { added: this.#added, received, lost, ofEarlier: this.#ofEarlier };
+    const [sent, received, lost] = [[...this.#sent], [...this.#received], [...this.#lost]];
+    return {
+      added: this.#added,
+      shared: this.#shared,
+      sent,
+      received,
+      lost,
+      ofEarlier: this.#ofEarlier,
+    };
   }
 
-  restore({ added, received, lost, ofEarlier }: SavedOwnAdditions): void {
+  restore({ added, shared, sent, received, lost, ofEarlier }: SavedOwnAdditions): void {
     this.#added = added;
+    this.#shared = shared;
+    for (const [ticket, what] of sent) this.#sent.set(ticket, what);
     for (const [holder, what] of received) this.#received.set(holder, what);
     for (const [holder, what] of lost) this.#lost.set(holder, what);
     this.#ofEarlier = ofEarlier;

@@ -44,6 +44,7 @@ test("1,800 killed processes leave little behind, and those that were away count
     for (const node of cluster.nodes) await add(node, 10_000);
     await cluster.sleep("10s");
     await cluster.kill("off");
+    await add(cluster.node("away"), 300);
     cluster.partition(["away"], ["keeper", "busy"]);
     await add(cluster.node("away"), 500_000, 0);
     await redeploy(MAX_KEPT_SUMS);
