@@ -6,7 +6,7 @@
  *     a snapshot has a total ──────┘           └─ it differs: the node was separated for long. It adds again
  *                                                 what it has added since then, and reports `mapSeparated`
  *
- * @see docs/decisions/0018-forgetting-deletions.md
+ * @see docs/decisions/0029-counters-fold-old-sums.md
  * @module
  */
 import type { StoreTurn } from "../../anti-entropy/index.ts";

@@ -28,7 +28,8 @@ export interface MapsOptions {
   readonly maxDriftMs?: number;
   /**
    * Ms for which a deletion is remembered. Later, a node recognises deleted keys by the writes that
-   * it has seen. The same on every node. Range 1000..31,536,000,000. @default 86400000, a day
+   * it has seen. A counter keeps the sums of all processes of this time apart. The same on every node.
+   * Range 1000..31,536,000,000. @default 86400000, a day
    */
   readonly forgetAfterMs?: number;
   /** How often nodes compare their maps, and how much at a time. */

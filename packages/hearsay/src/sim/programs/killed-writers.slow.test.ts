@@ -27,7 +27,7 @@ test("1,800 killed processes leave little behind, and those that were away count
   };
   const open = (node: HearsayNode): void => {
     node.on("trouble", ({ error }) => {
-      if (error.code === "ERR_SEPARATED") troubles.push(node.name);
+      if ((error as { code?: unknown }).code === "ERR_SEPARATED") troubles.push(node.name);
     });
     node.counter("hits");
   };
