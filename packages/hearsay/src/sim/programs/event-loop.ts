@@ -75,7 +75,10 @@ export class EventLoop implements Clock {
     const timer = new LoopTimer(this, at, callback);
     this.#timers.add(timer);
     this.#schedule(timer);
-    return () => this.#forget(timer);
+    return () => {
+      this.#forget(timer);
+      timer.release();
+    };
   }
 
   /** Data that is due at the same time as a timer was received before it. */
@@ -128,6 +131,7 @@ export class EventLoop implements Clock {
   /** Ends the process. No callback runs any more. */
   end(): void {
     this.#state = "ended";
+    for (const timer of this.#timers) timer.release();
     this.#timers.clear();
     this.#lateTimers.length = 0;
     this.#waiting.length = 0;
@@ -230,7 +234,7 @@ export class EventLoop implements Clock {
 class LoopTimer implements Due {
   readonly #loop: EventLoop;
   readonly at: Instant;
-  readonly callback: () => void;
+  callback: () => void;
 
   constructor(loop: EventLoop, at: Instant, callback: () => void) {
     this.#loop = loop;
@@ -241,4 +245,11 @@ class LoopTimer implements Due {
   due(): void {
     this.#loop.ring(this);
   }
+
+  /** It stays on the timeline until it is due, and must not keep a process that has ended in memory. */
+  release(): void {
+    this.callback = doNothing;
+  }
 }
+
+function doNothing(): void {}
