@@ -31,6 +31,7 @@ export type { LWWOptions } from "./lww-map.ts";
 export { MVRegister } from "./mv-register.ts";
 export { ORMap, siblingField } from "./or-map.ts";
 export type { Sibling } from "./or-map.ts";
+export type { ReplacedWrite } from "./replaced-writes.ts";
 export { ORSet } from "./or-set.ts";
 export { joinSaved, readSnapshot, SNAPSHOT_FORMAT, snapshotPieces } from "./snapshot.ts";
 export type { Snapshot, SnapshotForm, SnapshotHead } from "./snapshot.ts";

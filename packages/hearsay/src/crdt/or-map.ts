@@ -30,13 +30,22 @@ import { LAST_STAMP, latestStamp, middleAge, stampMs, stampOf, timesOf } from ".
 import type { HybridClock } from "./hlc.ts";
 import { MAX_LEAP } from "./limits.ts";
 import type { LWWOptions } from "./lww-map.ts";
+import {
+  allReplaced,
+  isAscending,
+  KEPT_AFTER,
+  MAX_RECENT_AFTER,
+  numberOf,
+  recentlyReplaced,
+} from "./replaced-writes.ts";
+import type { ReplacedWrite } from "./replaced-writes.ts";
 import { ValueGuard } from "./values.ts";
 import type { ValueField } from "./values.ts";
 
 /** What one write has put at a key. */
 export interface Sibling<V> {
   /** What its writer had seen there: of each replica the greatest number; ascending by replica. */
-  readonly after: readonly Dot[];
+  readonly after: readonly ReplacedWrite[];
   /** `undefined` says that the key is deleted. */
   readonly value: V | undefined;
 }
@@ -54,17 +63,19 @@ const MAX_SIBLINGS = 256;
  * have seen their writes.
  */
 const MAX_AFTER = 4096;
-/** More than this are forgotten when all replicas have seen the write that lists them. */
-const KEPT_AFTER = 16;
 /** Bytes of a replica's name in a row of an `ORMap`. Longer ones are invalid (`tooLarge`). */
 const MAX_REPLICA_BYTES = 65_535;
 
-/** The field that siblings with such values travel in: `[[[replica, number], …], value or nil]`. */
+/** The field that siblings with such values travel in: `[[[replica, number, at], …], value or nil]`. */
 export function siblingField<V>(value: ValueField<V>): ValueField<Sibling<V>> {
-  const dot = record<Dot>({
-    replica: text(MAX_REPLICA_BYTES),
-    number: int(1, Number.MAX_SAFE_INTEGER),
-  });
+  const dot = record<ReplacedWrite>(
+    {
+      replica: text(MAX_REPLICA_BYTES),
+      number: int(1, Number.MAX_SAFE_INTEGER),
+      at: optional(int(0, Math.ceil(stampMs(LAST_STAMP) / 1000))),
+    },
+    1,
+  );
   return (maxBytes) => {
     return record<Sibling<V>>({ after: list(dot, MAX_AFTER), value: optional(value(maxBytes)) });
   };
@@ -133,22 +144,29 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
   }
 
   /**
-   * Puts a value in the place of all that is known of the key here.
+   * Puts a value in the place of all that is known of the key here. Give `forgottenMs` only if you check rows with `wasDeleted`:
+   * writes from before that time are then not all named.
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`
    */
-  set(key: string, value: V, wallMs: number, expires?: number): Delta<Sibling<V>> {
+  set(
+    key: string,
+    value: V,
+    wallMs: number,
+    expires?: number,
+    forgottenMs?: number,
+  ): Delta<Sibling<V>> {
     this.checkKey("key", key);
     this.#guard.check(value);
-    return this.#write(key, value, wallMs, expires);
+    return this.#write(key, value, wallMs, forgottenMs, expires);
   }
 
   /**
    * Removes the known values of a key; concurrent ones stay.
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
    */
-  delete(key: string, wallMs: number): Delta<Sibling<V>> {
+  delete(key: string, wallMs: number, forgottenMs?: number): Delta<Sibling<V>> {
     this.checkKey("key", key);
-    return this.has(key) ? this.#write(key, undefined, wallMs) : NO_DELTA;
+    return this.has(key) ? this.#write(key, undefined, wallMs, forgottenMs) : NO_DELTA;
   }
 
   /** `wallMs` is our wall clock: a row further ahead than clocks may differ is refused until the time has come. */
@@ -216,9 +234,10 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return { ...row, value: { after: row.value?.after ?? [], value: undefined } };
   }
 
-  /** Whether a row was deleted here, and the deletion is forgotten: it is older than `beforeMs`, it was seen, and is gone. */
+  /** Whether a row was deleted here, and the deletion is forgotten: it was seen, is gone, and is too old to be named by a later write. */
   wasDeleted(row: SiblingRow<V>, beforeMs: number, nowMs: number): boolean {
-    if (this.clock.isRecent(row.order, beforeMs, nowMs)) return false;
+    const isRecent = this.clock.isRecent(row.order, beforeMs, nowMs);
+    if (isRecent && !this.siblings(row.key).some((other) => mayLeaveOut(other, row))) return false;
     return !this.covers(row) && this.seen.has(row.replica, row.number);
   }
 
@@ -321,9 +340,18 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return [...changed];
   }
 
-  #write(key: string, value: V | undefined, wallMs: number, expires?: number): Delta<Sibling<V>> {
+  #write(
+    key: string,
+    value: V | undefined,
+    wallMs: number,
+    forgottenMs: number | undefined,
+    expires?: number,
+  ): Delta<Sibling<V>> {
     const siblings = this.siblings(key);
-    const after = seenAt(siblings);
+    const isRecent = (ms: number): boolean =>
+      this.clock.isRecent(stampOf(ms), forgottenMs ?? 0, wallMs);
+    const after =
+      forgottenMs === undefined ? allReplaced(siblings) : recentlyReplaced(siblings, isRecent);
     if (after.length > MAX_AFTER) {
       throw new HearsayError(
         "ERR_QUEUE_FULL",
@@ -373,6 +401,11 @@ function takesAway(row: SiblingRow<unknown>, other: SiblingRow<unknown>): boolea
   return numberOf(row.value?.after ?? [], other.replica) >= other.number;
 }
 
+/** Whether a row names so many writes that there was perhaps no room for an earlier one. */
+function mayLeaveOut(row: SiblingRow<unknown>, other: SiblingRow<unknown>): boolean {
+  return row.order > other.order && row.value?.after.length === MAX_RECENT_AFTER;
+}
+
 /** Whether one row is another, with the time at which it expires: nodes of an earlier version pass it on without. */
 function isKnown(row: SiblingRow<unknown>, other: SiblingRow<unknown>): boolean {
   return isSameDot(row, other) && (row.expires !== undefined || other.expires === undefined);
@@ -380,35 +413,6 @@ function isKnown(row: SiblingRow<unknown>, other: SiblingRow<unknown>): boolean 
 
 function isSameDot(a: Dot, b: Dot): boolean {
   return a.number === b.number && a.replica === b.replica;
-}
-
-/** The number of a replica in a list that ascends, or 0. */
-function numberOf(after: readonly Dot[], replica: string): number {
-  let low = 0;
-  let high = after.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((after[middle] as Dot).replica < replica) low = middle + 1;
-    else high = middle;
-  }
-  const found = after[low];
-  return found?.replica === replica ? found.number : 0;
-}
-
-/** All writes of a key, as far as its rows list them. */
-function seenAt(siblings: readonly SiblingRow<unknown>[]): Dot[] {
-  const numbers = new Map<string, number>();
-  for (const row of siblings) {
-    for (const { replica, number } of [...(row.value?.after ?? []), row]) {
-      numbers.set(replica, Math.max(numbers.get(replica) ?? 0, number));
-    }
-  }
-  const dots = [...numbers].map(([replica, number]) => ({ replica, number }));
-  return dots.sort((a, b) => (a.replica < b.replica ? -1 : 1));
-}
-
-function isAscending(after: readonly Dot[]): boolean {
-  return after.every(({ replica }, i) => i === 0 || (after[i - 1] as Dot).replica < replica);
 }
 
 /** The same order at every replica. */

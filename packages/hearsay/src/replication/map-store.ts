@@ -140,7 +140,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     this.codec = new MapCodec(kind.value, this.map.limits);
     this.#time = new ClusterTime(maxDriftMs);
     this.forgetting = new Forgetting(forgetAfterMs);
-    const { map, codec } = this;
+    const { map, codec, forgetting } = this;
     const clusterMs = (turn: StoreTurn): number => this.#clusterMs(turn);
     const folded: FoldedStore = {
       name,
@@ -153,7 +153,10 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     const changed = (keys: readonly string[], turn: StoreTurn): void =>
       this.#tellChanges(keys, true, turn);
     this.folding = folding;
-    this.copies = new OwnWrites({ name, kind, map, codec, folding, clusterMs, changed }, holder);
+    this.copies = new OwnWrites(
+      { name, kind, map, codec, forgetting, folding, clusterMs, changed },
+      holder,
+    );
   }
 
   /** Whether it asks other nodes for their contexts: because writes wait for copies, or before its first comparison. */

@@ -12,6 +12,7 @@ import { optionError } from "../kernel/index.ts";
 import { AwaitedWrites } from "./awaited-writes.ts";
 import type { SavedAwaitedWrites } from "./awaited-writes.ts";
 import type { Folding } from "./counter/folding.ts";
+import type { Forgetting } from "./forgetting.ts";
 import { MANY_WRITES } from "./map-events.ts";
 import { GatheredWrites } from "./gathered-writes.ts";
 import type { SavedGatheredWrites } from "./gathered-writes.ts";
@@ -25,6 +26,7 @@ export interface WrittenMap<C extends SharedCrdt> {
   readonly kind: MapKind<unknown, C>;
   readonly map: C;
   readonly codec: MapCodec<unknown>;
+  readonly forgetting: Forgetting;
   readonly folding: Folding | undefined;
   /** The time of the cluster, in whole ms since 1970. */
   clusterMs(turn: StoreTurn): number;
@@ -117,10 +119,10 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
 
   /** Returns no delta if nothing changes, as when a missing key is deleted. */
   #write(asked: MapWrite, turn: StoreTurn): Uint8Array | undefined {
-    const { kind, map, codec } = this.#store;
+    const { kind, map, codec, forgetting } = this.#store;
     const { awaited } = asked;
     if (awaited !== undefined) this.#awaited.checkRoom();
-    const delta = kind.write(map, asked, this.#store.clusterMs(turn));
+    const delta = kind.write(map, asked, this.#store.clusterMs(turn), forgetting.beforeMs);
     const [row] = delta.rows;
     if (row === undefined) {
       if (awaited !== undefined) this.#tellKept(awaited.ticket, turn);

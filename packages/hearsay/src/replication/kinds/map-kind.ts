@@ -88,10 +88,10 @@ export interface MapKind<V = unknown, C extends SharedCrdt<V> = SharedCrdt<V>> e
   make(options: KindOptions): C;
   /**
    * Changes the replicated type and returns the delta, which has no rows if nothing changes. `writeMs` is the time of the
-   * cluster.
+   * cluster. Deletions from before `forgottenMs` are forgotten.
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
    */
-  write(crdt: C, asked: MapWrite, writeMs: number): Delta<V>;
+  write(crdt: C, asked: MapWrite, writeMs: number, forgottenMs?: number): Delta<V>;
   /** About how many bytes the value of a row has. */
   sizeOf(value: V | undefined): number;
   /** The changes for the application when these keys of the replicated type have changed. */

@@ -14,17 +14,22 @@ import type { KindOptions, MapKind } from "./map-kind.ts";
 export type ObservedRemoveMap = ORMap<Uint8Array>;
 
 /** Approximate size of one earlier write that a value refers to. */
-const SEEN_BYTES = 24;
+const SEEN_BYTES = 28;
 
 /** Maps that keep all values of concurrent writes. */
 export const OBSERVED_REMOVE: MapKind<Sibling<Uint8Array>, ObservedRemoveMap> = {
   ...KIND_NAMES["observed-remove"],
   value: siblingField(mapValue),
   make: (options: KindOptions): ObservedRemoveMap => new ORMap({ ...options, value: mapValue }),
-  write: (map: ObservedRemoveMap, asked: MapWrite, writeMs: number): Delta<Sibling<Uint8Array>> => {
+  write: (
+    map: ObservedRemoveMap,
+    asked: MapWrite,
+    writeMs: number,
+    forgottenMs?: number,
+  ): Delta<Sibling<Uint8Array>> => {
     if (asked.type === "set")
-      return map.set(asked.key, asked.value, writeMs, expiresAt(asked, writeMs));
-    if (asked.type === "delete") return map.delete(asked.key, writeMs);
+      return map.set(asked.key, asked.value, writeMs, expiresAt(asked, writeMs), forgottenMs);
+    if (asked.type === "delete") return map.delete(asked.key, writeMs, forgottenMs);
     throw optionError("mutation", "set or delete", asked.type);
   },
   sizeOf: (sibling) => {

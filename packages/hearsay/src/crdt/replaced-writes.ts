@@ -1,0 +1,80 @@
+/**
+ * The earlier writes that a write of an `ORMap` names, and so replaces: the last one of each replica.
+ *
+ * A key that many short-lived processes write would name them all. So a node leaves out the writes that it would recognise as
+ * deleted without that: it has seen them, and no longer has them.
+ * @see docs/decisions/0018-forgetting-deletions.md
+ * @module
+ */
+import type { Row } from "./delta-crdt.ts";
+import type { Dot } from "./dots.ts";
+import { stampMs } from "./hlc.ts";
+
+/** A write that another one replaces. */
+export interface ReplacedWrite extends Dot {
+  /** Seconds since 1970 at which it was made, or later. Only long lists have it, and earlier versions leave it out. */
+  readonly at?: number | undefined;
+}
+
+type ListingRow = Row<{ readonly after: readonly ReplacedWrite[] }>;
+
+/** So many writes are named however old they are. */
+export const KEPT_AFTER = 16;
+/** Earlier writers of a key that a write to a set, or to a map with several values, names. The oldest are left out. */
+export const MAX_RECENT_AFTER = 1024;
+
+/** All writes of a key, as far as its rows list them; ascending by replica. */
+export function allReplaced(siblings: readonly ListingRow[]): Dot[] {
+  return byReplica(latestOfEach(siblings).map(({ replica, number }) => ({ replica, number })));
+}
+
+/** The same, without those that are not recent. The rows themselves are always named. */
+export function recentlyReplaced(
+  siblings: readonly ListingRow[],
+  isRecent: (ms: number) => boolean,
+): ReplacedWrite[] {
+  const all = latestOfEach(siblings);
+  if (all.length <= KEPT_AFTER) return allReplaced(siblings);
+  const writers = new Set(siblings.map(({ replica }) => replica));
+  const earlier = all.filter(({ replica }) => !writers.has(replica));
+  const kept = earlier
+    .sort((a, b) => b.at - a.at)
+    .filter(({ at }, place) => place < KEPT_AFTER || isRecent(1000 * at))
+    .slice(0, MAX_RECENT_AFTER - writers.size);
+  return byReplica([...kept, ...all.filter(({ replica }) => writers.has(replica))]);
+}
+
+/** The number of a replica in a list that ascends, or 0. */
+export function numberOf(after: readonly Dot[], replica: string): number {
+  let low = 0;
+  let high = after.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((after[middle] as Dot).replica < replica) low = middle + 1;
+    else high = middle;
+  }
+  const found = after[low];
+  return found?.replica === replica ? found.number : 0;
+}
+
+export function isAscending(after: readonly Dot[]): boolean {
+  return after.every(({ replica }, i) => i === 0 || (after[i - 1] as Dot).replica < replica);
+}
+
+type TimedWrite = Dot & { readonly at: number };
+
+function latestOfEach(siblings: readonly ListingRow[]): TimedWrite[] {
+  const latest = new Map<string, TimedWrite>();
+  for (const row of siblings) {
+    const rowAt = Math.ceil(stampMs(row.order) / 1000);
+    const writes: ReplacedWrite[] = [...(row.value?.after ?? []), row];
+    for (const { replica, number, at = rowAt } of writes) {
+      if (number > (latest.get(replica)?.number ?? 0)) latest.set(replica, { replica, number, at });
+    }
+  }
+  return [...latest.values()];
+}
+
+function byReplica<W extends Dot>(writes: W[]): W[] {
+  return writes.sort((a, b) => (a.replica < b.replica ? -1 : 1));
+}
