@@ -390,7 +390,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   ): Confirmed | undefined {
     this.#onNews({ type: "news", store, hops, delta }, from, now, rng, effects);
     const copies = this.#stores.get(store)?.store.copies;
-    const holder = guarded(effects, () => copies?.confirm(bytesOf(delta)));
+    const holder = guarded(effects, () => copies?.confirm(bytesOf(delta), now));
     return holder === undefined ? undefined : { type: "confirmed", store, ticket, holder };
   }
 

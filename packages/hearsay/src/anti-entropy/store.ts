@@ -84,7 +84,7 @@ export interface StoreCopies {
    * The name of this node, if it has everything in a delta, or later writes.
    * @throws DecodeError when the bytes are no delta
    */
-  confirm(delta: Uint8Array): string | undefined;
+  confirm(delta: Uint8Array, now: Instant): string | undefined;
   /** Another node has confirmed. */
   confirmed(ticket: number, holder: string, turn: StoreTurn): void;
 }

@@ -41,8 +41,8 @@ export type MapMutation =
   | { readonly type: "spread"; readonly isMany?: boolean }
   /** From now on, the present rows of a key wait for copies as a write does. They are sent with the next `offer`. */
   | { readonly type: "await"; readonly key: string; readonly awaited: AwaitedCopies }
-  /** Sends these writes once more to nodes that can confirm them. */
-  | { readonly type: "offer"; readonly tickets: readonly number[] }
+  /** Sends these writes once more to nodes that can confirm them. What fits into a packet goes to at least `peers` nodes. */
+  | { readonly type: "offer"; readonly tickets: readonly number[]; readonly peers?: number }
   /** The application no longer waits for the copies of this write. */
   | { readonly type: "unawait"; readonly ticket: number };
 

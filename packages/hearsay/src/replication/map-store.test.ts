@@ -81,13 +81,13 @@ describe.each([
     const { ann, bob, events, act, turn } = scene(kind);
     const delta = act({ type: "set", key: "x", value: VALUE, awaited: { ticket: 7, copies: 2 } });
     expect(ann.copies.wanted).toEqual({ ticket: 7, copies: 2 });
-    expect(bob.copies.confirm(delta)).toBe(undefined);
+    expect(bob.copies.confirm(delta, turn().now)).toBe(undefined);
     bob.merge(delta, turn());
     for (const holder of ["bob", "bob"]) ann.copies.confirmed(7, holder, turn());
-    expect([bob.copies.confirm(delta), events.some(({ type }) => type === "mapKept")]).toEqual([
-      "bob",
-      false,
-    ]);
+    expect([
+      bob.copies.confirm(delta, turn().now),
+      events.some(({ type }) => type === "mapKept"),
+    ]).toEqual(["bob", false]);
     ann.copies.confirmed(7, "cee", turn());
     expect(events).toContainEqual({ type: "mapKept", map: "map", ticket: 7 });
   });
@@ -101,7 +101,10 @@ describe.each([
     const [{ delta, wanted }] = spread as [Spread];
     expect(wanted).toMatchObject({ copies: 1 });
     bob.merge(delta, turn());
-    expect([bob.copies.confirm(delta), bob.values("x")]).toEqual(["bob", [encodeUtf8("2")]]);
+    expect([bob.copies.confirm(delta, turn().now), bob.values("x")]).toEqual([
+      "bob",
+      [encodeUtf8("2")],
+    ]);
   });
 
   test("takes a late confirmation for what was sent then", () => {

@@ -9,6 +9,7 @@ import type { StoreCopies, StoreTurn } from "../anti-entropy/index.ts";
 import { DotSet } from "../crdt/index.ts";
 import type { DotRuns, Row } from "../crdt/index.ts";
 import { optionError } from "../kernel/index.ts";
+import type { Instant } from "../kernel/index.ts";
 import { AwaitedWrites } from "./awaited-writes.ts";
 import type { SavedAwaitedWrites } from "./awaited-writes.ts";
 import type { Folding } from "./counter/folding.ts";
@@ -19,6 +20,7 @@ import type { SavedGatheredWrites } from "./gathered-writes.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
 import type { AwaitedCopies, MapEvent, MapMutation, MapWrite } from "./map-events.ts";
 import type { MapCodec } from "./map-words.ts";
+import { RecentWrites } from "./recent-writes.ts";
 
 /** The map, as its writes see it. */
 export interface WrittenMap<C extends SharedCrdt> {
@@ -44,6 +46,8 @@ export type OwnMutation = Exclude<MapMutation, { readonly type: "load" | "takeUp
 
 export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
   wanted: StoreCopies["wanted"];
+  /** What this node has confirmed to others. Only its host reads it, so it is not saved. */
+  readonly confirmedKeys: RecentWrites = new RecentWrites();
   readonly #store: WrittenMap<C>;
   readonly #holder: string;
   readonly #awaited = new AwaitedWrites();
@@ -78,7 +82,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
         this.#await(asked.key, asked.awaited, turn);
         return undefined;
       case "offer":
-        this.#offer(asked.tickets, turn);
+        this.#offer(asked.tickets, turn, asked.peers);
         return undefined;
       case "unawait":
         this.#awaited.delete(asked.ticket);
@@ -92,10 +96,12 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     }
   }
 
-  confirm(delta: Uint8Array): string | undefined {
+  confirm(delta: Uint8Array, now: Instant): string | undefined {
     const { codec, map } = this.#store;
     const { rows } = codec.readDelta(delta);
-    return rows.every((row) => map.covers(row)) ? this.#holder : undefined;
+    if (!rows.every((row) => map.covers(row))) return undefined;
+    for (const { key } of rows) this.confirmedKeys.add(key, now);
+    return this.#holder;
   }
 
   confirmed(ticket: number, holder: string, turn: StoreTurn): void {
@@ -155,21 +161,24 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     this.#awaited.add({ ...awaited, key, dot: { replica: row.replica, number: row.number } });
   }
 
-  #spread(turn: StoreTurn, isMany: boolean | undefined): void {
+  #spread(turn: StoreTurn, isMany: boolean | undefined, peers = 0): void {
     const { map, codec } = this.#store;
     for (const { rows, tickets } of this.#gathered.take(map, codec.rows, turn.packetBytes)) {
       if (rows.length === 0) continue;
-      turn.spread(this.#deltaOf(rows), this.#toConfirm(this.#awaited.group(tickets)), isMany);
+      const wanted = this.#toConfirm(this.#awaited.group(tickets));
+      const delta = this.#deltaOf(rows);
+      const copies = Math.max(delta.length > turn.packetBytes ? 0 : peers, wanted?.copies ?? 0);
+      turn.spread(delta, wanted && { ...wanted, copies }, isMany);
     }
   }
 
   /** Sends what there is of the keys of writes that wait: perhaps later writes have taken their place. */
-  #offer(tickets: readonly number[], turn: StoreTurn): void {
+  #offer(tickets: readonly number[], turn: StoreTurn, peers?: number): void {
     for (const ticket of tickets) {
       const key = this.#awaited.keyOf(ticket);
       if (key !== undefined) this.#gathered.add(key, ticket);
     }
-    this.#spread(turn, tickets.length >= MANY_WRITES);
+    this.#spread(turn, tickets.length >= MANY_WRITES, peers);
   }
 
   /** What the receivers of a change must confirm. */

@@ -135,7 +135,10 @@ describe("after a separation", () => {
     const asked = { type: "add", amount: 9, awaited: { ticket: 1, copies: 1 } } as const;
     const delta = bob.store.mutate(asked, scene.turn) as Uint8Array;
     ann.store.merge(delta, scene.turn);
-    expect([ann.store.copies.confirm(delta), valueOf(ann)]).toEqual([undefined, scene.total]);
+    expect([ann.store.copies.confirm(delta, scene.turn.now), valueOf(ann)]).toEqual([
+      undefined,
+      scene.total,
+    ]);
     scene.meet(bob, ann);
     expect([valueOf(ann), valueOf(bob)]).toEqual([scene.total + 9, scene.total + 9]);
   });

@@ -13,9 +13,8 @@
  */
 import { assertNever, earlier, HearsayError, later, NEVER } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
-import { ASK_MS, MANY_WRITES, mutationOf } from "../../replication/index.ts";
+import { ASK_MS, MANY_WRITES, mutationOf, RecentWrites } from "../../replication/index.ts";
 import type { MapCommand, MapHost, MapWrite } from "../../replication/index.ts";
-import { RecentWrites } from "./recent-writes.ts";
 import type { CheckedWriteOptions } from "./write-options.ts";
 
 /** A write without its copies. */
@@ -54,7 +53,7 @@ interface Awaited {
 export class MapWrites {
   readonly #host: WritingHost;
   readonly #awaited = new Map<number, Awaited>();
-  readonly #recent = new RecentWrites();
+  readonly #recent = new Map<string, RecentWrites>();
   #tickets: number;
   #lastAt: Instant | undefined;
   /** Writes since the event loop last went on. */
@@ -89,9 +88,7 @@ export class MapWrites {
       copies === 0
         ? this.#command(writeOf(this.#host, store, asked, undefined, pace))
         : this.#keep(store, options, (awaited) => writeOf(this.#host, store, asked, awaited, pace));
-    // The key "" of a counter stands for the sums of this node.
-    const key = asked.type === "add" ? "" : asked.key;
-    if (copies === 0) this.#recent.add(store, key, this.#host.now());
+    if (copies === 0) this.#remember(store, asked);
     if (this.#inTurn < WRITES_IN_TURN) return isDone;
     this.#turn ??= new Promise((resolve) => (this.#endTurn = resolve));
     return isDone === undefined ? this.#turn : both(isDone, this.#turn);
@@ -106,22 +103,35 @@ export class MapWrites {
     this.#gathered.clear();
   }
 
-  /** The stores with writes that perhaps no other node has yet. */
-  get unconfirmed(): readonly string[] {
-    return this.#recent.stores(this.#host.now());
+  /** What this node has written to a store without asking for copies. */
+  recentOf(store: string): RecentWrites | undefined {
+    return this.#recent.get(store);
   }
 
-  /** Asks for one copy of each recent write to a store. Resolves with the number of keys that got none in time. */
-  async confirm(store: string, timeoutMs: number): Promise<number> {
+  /** Asks `peers` nodes for one copy of each key. Resolves with the keys that got none in time. */
+  async confirm(
+    store: string,
+    keys: readonly string[],
+    peers: number,
+    timeoutMs: number,
+  ): Promise<string[]> {
     const tickets: number[] = [];
-    const kept = Array.from(this.#recent.take(store), (key) => {
+    const kept = keys.map((key) => {
       return this.#keep(store, { copies: 1, timeoutMs }, (awaited) => {
         tickets.push(awaited.ticket);
         return mutationOf(this.#host, store, { type: "await", key, awaited });
       });
     });
-    this.#offer(store, tickets);
-    return (await Promise.allSettled(kept)).filter(({ status }) => status === "rejected").length;
+    this.#offer(store, tickets, peers);
+    const outcomes = await Promise.allSettled(kept);
+    return keys.filter((_, i) => outcomes[i]?.status === "rejected");
+  }
+
+  #remember(store: string, asked: AskedWrite): void {
+    const recent = this.#recent.get(store) ?? new RecentWrites();
+    this.#recent.set(store, recent);
+    // The key "" of a counter stands for the sums of this node.
+    recent.add(asked.type === "add" ? "" : asked.key, this.#host.now());
   }
 
   #paceOf(store: string): MapWrite["pace"] {
@@ -155,7 +165,7 @@ export class MapWrites {
 
   /** A map was closed here: its writes wait no longer. */
   abandon(store: string, error: Error): void {
-    this.#recent.take(store);
+    this.#recent.delete(store);
     for (const [ticket, awaited] of this.#awaited) {
       if (awaited.store === store) this.#fail(ticket, error);
     }
@@ -238,8 +248,10 @@ export class MapWrites {
     this.#lookAt(next);
   }
 
-  #offer(store: string, tickets: readonly number[]): void {
-    this.#host.command(mutationOf(this.#host, store, { type: "offer", tickets }));
+  #offer(store: string, tickets: readonly number[], peers = 0): void {
+    this.#host.command(
+      mutationOf(this.#host, store, { type: "offer", tickets, ...(peers > 0 && { peers }) }),
+    );
     // Nodes of an earlier version confirm a write by their context.
     if (this.#host.store(store)?.comparesContexts) this.#host.command({ type: "reconcile", store });
   }

@@ -217,13 +217,13 @@ export class Maps implements Facet {
   }
 
   leaving(): Promise<void> {
-    return this.#lastWrites.passOn("leave");
+    return this.#lastWrites.passOn([...this.#open.keys()], "leave");
   }
 
   /** Writes the last snapshots, before the node stops. */
   async flush(): Promise<void> {
     this.#ended = new HearsayError("ERR_STATE", "the node is stopping");
-    await this.#lastWrites.passOn("stop");
+    await this.#lastWrites.passOn([...this.#open.keys()], "stop");
     this.#stopAsking();
     await new Promise<void>((resolve) => this.#hosted.end(resolve));
     await this.snapshots?.close();

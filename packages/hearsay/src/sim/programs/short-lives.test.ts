@@ -187,3 +187,25 @@ describe("an ordered topic with more messages than a new neighbour gets at once"
     });
   });
 });
+
+describe.each(["leave", "stop"] as const)("at %s, a node passes on the only copy", (end) => {
+  test("of a write that it has confirmed", async () => {
+    const cluster = new VirtualCluster({ seed: 1, network });
+    await cluster.run(async () => {
+      const maps = { antiEntropy: { intervalMs: 60_000 } };
+      const [keeper, writer, copy] = await cluster.form(["keeper", "writer", "copy"], { maps });
+      const open = (node: HearsayNode) => [node.map("jobs").ready(), node.counter("runs").ready()];
+      await Promise.all([keeper, writer, copy].flatMap(open));
+      cluster.partition([keeper], [writer, copy]);
+      await writer.map("jobs").set("done", true, { copies: 1 });
+      await writer.counter("runs").add(1, { copies: 1 });
+      await cluster.kill(writer);
+      await cluster.sleep(200);
+      cluster.repair();
+      await copy[end]();
+      await cluster.kill(copy);
+      await cluster.sleep(200);
+      expect([keeper.map("jobs").get("done"), keeper.counter("runs").value]).toEqual([true, 1]);
+    });
+  });
+});

@@ -1,0 +1,44 @@
+/**
+ * Keys of a map that were written lately, and that perhaps only this node has. A node that ends asks for one copy of each.
+ * @module
+ */
+import type { Instant } from "../kernel/index.ts";
+
+/** Older writes have been part of several comparisons. */
+const RECENT_MS = 3000;
+/** Keys of a map for which a node that ends asks for a copy: the latest so many, and up to as many before them. */
+const MAX_RECENT_WRITES = 8192;
+
+export class RecentWrites {
+  /** Two generations, so that old keys are dropped together. */
+  #older: ReadonlySet<string> = new Set();
+  #newer = new Set<string>();
+  /** When the newer generation began. */
+  #since = -Infinity;
+  #lastAt = -Infinity;
+
+  /** A key was written. */
+  add(key: string, now: Instant): void {
+    if (now - this.#since > RECENT_MS || this.#newer.size >= MAX_RECENT_WRITES) {
+      this.#older = this.hasAny(now) ? this.#newer : new Set();
+      this.#newer = new Set();
+      this.#since = now;
+    }
+    this.#newer.add(key);
+    this.#lastAt = now;
+  }
+
+  /** Whether the latest key is still recent. */
+  hasAny(now: Instant): boolean {
+    return now - this.#lastAt <= RECENT_MS;
+  }
+
+  /** Returns the keys, and forgets them. */
+  take(): ReadonlySet<string> {
+    const keys = new Set([...this.#older, ...this.#newer]);
+    this.#older = new Set();
+    this.#newer = new Set();
+    this.#lastAt = -Infinity;
+    return keys;
+  }
+}
