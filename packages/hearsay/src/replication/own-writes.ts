@@ -46,7 +46,7 @@ export type OwnMutation = Exclude<MapMutation, { readonly type: "load" | "takeUp
 
 export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
   wanted: StoreCopies["wanted"];
-  /** What this node has confirmed to others. Only its host reads it, so it is not saved. */
+  /** What this node has confirmed, or asked others to confirm. Only its host reads it, so it is not saved. */
   readonly confirmedKeys: RecentWrites = new RecentWrites();
   readonly #store: WrittenMap<C>;
   readonly #holder: string;
@@ -136,10 +136,12 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     }
     if (asked.type === "add") this.#store.folding?.added(asked.amount);
     const { key, replica, number } = row;
-    // An addition may be in another sum of this node by the time it is offered again.
-    const offered = asked.type === "add" ? "" : key;
-    if (awaited !== undefined)
+    if (awaited !== undefined) {
+      // An addition may be in another sum of this node by the time it is offered again.
+      const offered = asked.type === "add" ? "" : key;
       this.#awaited.add({ ...awaited, key: offered, dot: { replica, number } });
+      this.confirmedKeys.add(offered, turn.now);
+    }
     this.#store.changed([key], turn);
     if (asked.pace === "gathered") {
       this.#gathered.add(key, awaited?.ticket);

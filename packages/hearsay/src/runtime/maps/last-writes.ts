@@ -1,10 +1,10 @@
 /**
  * Passes on what perhaps only this node has, before it ends: one other node confirms each key.
  *
- *     its own latest writes ────────────┬──▶ offered to many nodes, because many may have ended without a word
- *     what it has confirmed to others ──┘
+ *     its latest writes without copies ─────────┬──▶ offered to many nodes, because many may have ended without a word
+ *     the latest copies, asked for or confirmed ┘
  *
- * The second matters when nodes end one after the other: a write with `copies: 1` would end with its only copy.
+ * Copies matter when nodes end one after the other: a write with `copies: 1` would end with its only copy.
  * @module
  */
 import { HearsayError, later } from "../../kernel/index.ts";
