@@ -61,6 +61,7 @@ function play(
     else if (type === "restart") {
       // Another node has all that this one knows. Its snapshot may be old, or that of another node.
       meet(i, i + 1);
+      meet(i + 1, i);
       nodes[i] = start();
       const rows = saved.get(other) ?? { context: [], rows: [], floor: 0 };
       at(i).store.mutate({ type: "load", saved: rows, patienceMs: 3000 }, scene.turn);

@@ -42,6 +42,22 @@ describe.each(WITH_KEYS.map((kind) => [kind.label, kind] as const))(
       },
     );
 
+    test("stays deleted when the node that deleted it ends, and the others never had it", () => {
+      const scene = new Scene(kind);
+      const [ann, bob, cee] = [scene.node("ann"), scene.node("bob"), scene.node("cee")];
+      scene.pass(0, ann, bob);
+      scene.compare(bob, ann);
+      scene.write(ann, "old");
+      scene.compare(cee, ann);
+      scene.delete(ann, "old");
+      scene.pass(0.001, ann, bob);
+      scene.compare(ann, bob);
+      scene.compare(bob, ann);
+      scene.pass(3, bob);
+      for (let i = 0; i < 2; i++) scene.compare(cee, bob);
+      expect([bob.store.size, cee.store.size]).toEqual([0, 0]);
+    });
+
     test("stays deleted when members come back one by one, each with a later value of it", () => {
       const scene = new Scene(kind);
       const [ann, bob, cee, dan] = ["ann", "bob", "cee", "dan"].map((name) => scene.node(name)) as [

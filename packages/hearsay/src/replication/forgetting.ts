@@ -7,7 +7,7 @@
  *       and is gone: deleted └ the same moment on all nodes
  *
  * A deletion that is forgotten leaves one trace: this node has seen the row, and no longer has it. So each node also learns what
- * the others have seen: from the first one that it is compared with, and later once in each step. It counts when this node
+ * the others have seen: from the first one that it is compared with, later once in each step, and sooner if it has missed rows. It counts when this node
  * has all rows which that one had when it said so.
  * @see docs/decisions/0018-forgetting-deletions.md
  * @module
@@ -21,6 +21,8 @@ const LONGEST_STEP_MS = 3_600_000;
 const LEAST_MS = 10_000;
 /** Steps in the time for which a deletion is remembered. */
 const STEPS = 16;
+/** A node that has missed rows asks what others have seen at most so often in a step: about once a minute. */
+const TICKS = 64;
 
 interface ToldContext {
   /** The conversation in which another node has said it. */
@@ -34,6 +36,9 @@ export interface SavedForgetting {
   readonly forgottenMs: number;
   readonly step: number;
   readonly learntAt: number;
+  readonly tick: number;
+  readonly learntTick: number;
+  readonly hasMissed: boolean;
   readonly told: ToldContext | undefined;
 }
 
@@ -48,6 +53,9 @@ export class Forgetting {
   #step = 0;
   /** The step in which this node has last learnt what another one has seen. */
   #learntAt = -1;
+  #tick = 0;
+  #learntTick = -1;
+  #hasMissed = false;
   #told: ToldContext | undefined;
 
   constructor(forgetAfterMs: number) {
@@ -76,12 +84,18 @@ export class Forgetting {
 
   /** Whether this node wants to learn what others have seen. */
   get wantsContext(): boolean {
-    return this.#learntAt !== this.#step;
+    return this.#learntAt !== this.#step || (this.#hasMissed && this.#learntTick !== this.#tick);
+  }
+
+  /** A comparison has brought rows. This node has not seen those that they replaced, and the nodes that have may end soon. */
+  missed(): void {
+    this.#hasMissed = true;
   }
 
   /** The cluster's time goes on, or back if it was wrong. Returns whether there is more to forget. */
   advance(clusterMs: number): boolean {
     this.#step = Math.max(0, Math.floor((clusterMs - this.#afterMs) / this.#stepMs));
+    this.#tick = Math.floor((clusterMs * TICKS) / this.#stepMs);
     const before = Math.max(this.#step * this.#stepMs, this.#earlyMs);
     const isLater = before > this.#beforeMs;
     this.#beforeMs = before;
@@ -109,6 +123,8 @@ export class Forgetting {
     if (told?.talk !== talk) return [];
     this.#told = undefined;
     this.#learntAt = this.#step;
+    this.#learntTick = this.#tick;
+    this.#hasMissed = false;
     return told.context;
   }
 
@@ -119,11 +135,18 @@ export class Forgetting {
       forgottenMs: this.#forgottenMs,
       step: this.#step,
       learntAt: this.#learntAt,
+      tick: this.#tick,
+      learntTick: this.#learntTick,
+      hasMissed: this.#hasMissed,
       told: this.#told,
     };
   }
 
-  restore({ beforeMs, earlyMs, forgottenMs, step, learntAt, told }: SavedForgetting): void {
+  restore(saved: SavedForgetting): void {
+    const { beforeMs, earlyMs, forgottenMs, step, learntAt, told } = saved;
+    this.#tick = saved.tick;
+    this.#learntTick = saved.learntTick;
+    this.#hasMissed = saved.hasMissed;
     this.#beforeMs = beforeMs;
     this.#earlyMs = earlyMs;
     this.#forgottenMs = forgottenMs;

@@ -151,6 +151,10 @@ function rangesOf(store: MapStore): RangeStore<Row<unknown>> {
     field: codec.rows,
     at: (slot) => index.at(slot),
     versionOf: rowVersion,
-    takeAll: (rows, turn) => store.takeRows(rows, turn),
+    takeAll: (rows, turn) => {
+      const gained = store.takeRows(rows, turn);
+      if (gained) store.forgetting.missed();
+      return gained;
+    },
   };
 }
