@@ -20,12 +20,12 @@ type ListingRow = Row<{ readonly after: readonly ReplacedWrite[] }>;
 
 /** So many writes are named however old they are. */
 export const KEPT_AFTER = 16;
-/** Earlier writers of a key that a write to a set, or to a map with several values, names. The oldest are left out. */
+/** Earlier writes that one write names in a set or an observed-remove map. Beyond it, the oldest are left out. */
 export const MAX_RECENT_AFTER = 1024;
 
 /** All writes of a key, as far as its rows list them; ascending by replica. */
 export function allReplaced(siblings: readonly ListingRow[]): Dot[] {
-  return byReplica(latestOfEach(siblings).map(({ replica, number }) => ({ replica, number })));
+  return withoutTimes(latestOfEach(siblings));
 }
 
 /** The same, without those that are not recent. The rows themselves are always named. */
@@ -34,7 +34,7 @@ export function recentlyReplaced(
   isRecent: (ms: number) => boolean,
 ): ReplacedWrite[] {
   const all = latestOfEach(siblings);
-  if (all.length <= KEPT_AFTER) return allReplaced(siblings);
+  if (all.length <= KEPT_AFTER) return withoutTimes(all);
   const writers = new Set(siblings.map(({ replica }) => replica));
   const earlier = all.filter(({ replica }) => !writers.has(replica));
   const kept = earlier
@@ -73,6 +73,10 @@ function latestOfEach(siblings: readonly ListingRow[]): TimedWrite[] {
     }
   }
   return [...latest.values()];
+}
+
+function withoutTimes(writes: readonly TimedWrite[]): Dot[] {
+  return byReplica(writes.map(({ replica, number }) => ({ replica, number })));
 }
 
 function byReplica<W extends Dot>(writes: W[]): W[] {

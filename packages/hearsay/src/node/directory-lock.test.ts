@@ -1,13 +1,14 @@
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { DirectoryLock } from "./directory-lock.ts";
+import { PipeLock } from "./pipe-lock.ts";
 
 let directory: string;
-let locks: DirectoryLock[] = [];
+let locks: (DirectoryLock | PipeLock)[] = [];
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "hearsay-"));
 });
@@ -69,4 +70,37 @@ test.runIf(process.platform === "linux")("workers of node:cluster hold it themse
 
 test("a directory that is not there has none", async () => {
   expect(await lockOf(join(directory, "missing")).acquire()).toBe("unguarded");
+});
+
+// On Linux, abstract sockets stand in for the pipes of Windows: a name has one listener, and ends with its process.
+describe.runIf(["linux", "win32"].includes(process.platform))("the lock on Windows", () => {
+  function pipeOf(path = directory): PipeLock {
+    const lock = new PipeLock(path, process.platform === "linux" ? "\0" : undefined);
+    locks.push(lock);
+    return lock;
+  }
+
+  test("goes to one of many that compete at once, and is free after its release", async () => {
+    const all = Array.from({ length: 4 }, () => pipeOf());
+    for (let round = 0; round < 3; round++) {
+      const outcomes = await Promise.all(all.map((lock) => lock.acquire()));
+      expect(outcomes.toSorted()).toEqual(["held", "taken", "taken", "taken"]);
+      for (const lock of all) lock.release();
+    }
+  });
+
+  test("is for one directory, by whatever path", async () => {
+    const [first, second, link] = [
+      join(directory, "a"),
+      join(directory, "b"),
+      join(directory, "c"),
+    ];
+    for (const path of [first, second]) mkdirSync(path);
+    symlinkSync(first, link, "junction");
+    const outcomes = [];
+    for (const path of [first, link, second, join(directory, "missing")]) {
+      outcomes.push(await pipeOf(path).acquire());
+    }
+    expect(outcomes).toEqual(["held", "taken", "held", "unguarded"]);
+  });
 });

@@ -7,8 +7,8 @@
  *       and is gone: deleted └ the same moment on all nodes
  *
  * A deletion that is forgotten leaves one trace: this node has seen the row, and no longer has it. So each node also learns what
- * the others have seen: from the first one that it is compared with, later once in each step, and sooner if it has missed rows. It counts when this node
- * has all rows which that one had when it said so.
+ * the others have seen: from the first one that it is compared with, later once in each step, and sooner if it has missed rows.
+ * It counts when this node has all rows which that one had when it said so.
  * @see docs/decisions/0018-forgetting-deletions.md
  * @module
  */

@@ -29,6 +29,6 @@ export { readMapSnapshot, writeMapSnapshot } from "./map-snapshot.ts";
 export { MapStore } from "./map-store.ts";
 export type { MapStoreConfig, MapStoreOptions } from "./map-store.ts";
 export { mapValue } from "./kinds/map-value.ts";
-export { MANY_WRITES } from "./map-events.ts";
+export { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
 export { RecentWrites } from "./recent-writes.ts";
 export type { SnapshotStore } from "./snapshot-store.ts";

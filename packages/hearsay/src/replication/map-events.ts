@@ -27,6 +27,9 @@ export type MapWrite = (
   readonly pace?: "frequent" | "gathered" | undefined;
 };
 
+/** In a counter, this key stands for the latest sums of this node, whose names change. */
+export const OWN_SUMS = "";
+
 /** What a store can be asked to do. */
 export type MapMutation =
   | MapWrite

@@ -14,7 +14,7 @@ import { AwaitedWrites } from "./awaited-writes.ts";
 import type { SavedAwaitedWrites } from "./awaited-writes.ts";
 import type { Folding } from "./counter/folding.ts";
 import type { Forgetting } from "./forgetting.ts";
-import { MANY_WRITES } from "./map-events.ts";
+import { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
 import { GatheredWrites } from "./gathered-writes.ts";
 import type { SavedGatheredWrites } from "./gathered-writes.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
@@ -138,7 +138,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     const { key, replica, number } = row;
     if (awaited !== undefined) {
       // An addition may be in another sum of this node by the time it is offered again.
-      const offered = asked.type === "add" ? "" : key;
+      const offered = asked.type === "add" ? OWN_SUMS : key;
       this.#awaited.add({ ...awaited, key: offered, dot: { replica, number } });
       this.confirmedKeys.add(offered, turn.now);
     }

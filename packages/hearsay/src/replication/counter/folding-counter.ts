@@ -2,8 +2,9 @@
  * A counter that folds old sums into one total, so that processes that are gone take no room.
  *
  *     ──────────────────┬───────────────────────────────┬─────────────────▶ when each sum began
- *      folded: one row  │ final: nobody adds to them    │ open: the last 256 processes
- *                       └─ the last 1,024 processes at least ─────────────
+ *           folded      │             final             │      open
+ *
+ * Only the sums of the last 256 processes are open, and take additions. The sums of the last 1,024 are never folded.
  *
  * A process whose sum is final goes on in a new one. So all nodes that fold up to one time get the same total, without an
  * agreement. If they have known different sums, the total with more additions stays.
@@ -12,6 +13,7 @@
  */
 import { emptiedRow, PNCounter, sumRow } from "../../crdt/index.ts";
 import type { CrdtOptions, Delta, DotRuns, RefusalReason, Row } from "../../crdt/index.ts";
+import { OWN_SUMS } from "../map-events.ts";
 import { Beginnings } from "./beginnings.ts";
 import {
   beganAt,
@@ -27,7 +29,7 @@ import type { Total } from "./sum-names.ts";
 /** Former processes whose sums a counter keeps. With a quarter more, it folds the oldest into one total. */
 export const MAX_KEPT_SUMS = 1024;
 
-/** At most so many times as many processes count as recent, whatever the clocks say. */
+/** Recent processes are not folded. Their number is limited to this multiple of the kept sums, because clocks can be wrong. */
 const RECENT = 16;
 
 /** The number of a row that empties a folded sum is a multiple of this. Earlier versions accept leaps of up to twice as much. */
@@ -83,8 +85,8 @@ export class FoldingCounter extends PNCounter {
   }
 
   /**
-   * Replaces old sums by a total; by one of its own final sums, if that has more additions. `undefined` if it has a better total
-   * already.
+   * Replaces old sums by a total. If its own final sums contain more additions, it uses their total instead. Returns `undefined`
+   * if it has a better total already.
    */
   fold(total: Total): Replacement | undefined {
     if (compareTotals(total, this.#total) <= 0) return undefined;
@@ -136,9 +138,8 @@ export class FoldingCounter extends PNCounter {
     }
   }
 
-  /** The key "" stands for this replica's latest sums. */
   override rowsAt(key: string): readonly Row<number>[] {
-    return key === "" ? this.ownSums.flatMap((name) => super.rowsAt(name)) : super.rowsAt(key);
+    return (key === OWN_SUMS ? this.ownSums : [key]).flatMap((name) => super.rowsAt(name));
   }
 
   /** A total need not contain the latest additions to a sum that it has replaced. */

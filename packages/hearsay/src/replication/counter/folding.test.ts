@@ -57,7 +57,7 @@ describe("processes that are gone", () => {
     expect([valueOf(ann), ann.store.folding?.totalName]).toEqual([scene.total, undefined]);
   });
 
-  test("living processes begin no new sums while nobody else begins", () => {
+  test("the number of sums stops growing when no new process counts", () => {
     const scene = new Counting();
     const keeper = scene.start();
     const nodes = Array.from({ length: KEPT }, () => scene.start());

@@ -26,10 +26,10 @@ export const SHARED_COUNTER: MapKind<number, FoldingCounter> = {
   },
   sizeOf: () => SUM_BYTES,
   // Watchers get the total, not the sum of each node.
-  changes: (counter: FoldingCounter): MapRowChange[] => [{ key: "", values: totalOf(counter) }],
+  changes: (counter: FoldingCounter): MapRowChange[] => [{ key: "", values: valuesOf(counter) }],
   keys: () => [],
   countOf: () => 0,
-  values: totalOf,
+  values: valuesOf,
   contested: () => [],
 };
 
@@ -44,6 +44,6 @@ function limitsOf({ limits = {} }: KindOptions): Partial<CrdtLimits> {
 }
 
 /** As text: values are bytes. */
-function totalOf(counter: FoldingCounter): readonly Uint8Array[] {
+function valuesOf(counter: FoldingCounter): readonly Uint8Array[] {
   return [encodeUtf8(String(counter.value()))];
 }

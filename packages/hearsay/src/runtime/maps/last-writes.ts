@@ -7,10 +7,10 @@
  * Copies matter when nodes end one after the other: a write with `copies: 1` would end with its only copy.
  * @module
  */
-import { HearsayError, later } from "../../kernel/index.ts";
-import type { Instant } from "../../kernel/index.ts";
-import { readStoreName } from "../../replication/index.ts";
+import { later } from "../../kernel/index.ts";
+import type { HearsayError, Instant } from "../../kernel/index.ts";
 import type { RecentWrites } from "../../replication/index.ts";
+import { unconfirmedError } from "./map-troubles.ts";
 import type { MapWrites, WritingHost } from "./map-writes.ts";
 
 export interface LastWritesPorts {
@@ -82,9 +82,6 @@ export class LastWrites {
     const isShared = store.holders.length > 0 || store.search.isOn || confirmed !== undefined;
     const missed = await this.#writes.confirm(name, keys, peers, isShared ? end - host.now() : 0);
     const count = missed.filter((key) => written.has(key)).length;
-    if (count === 0 || !isShared || store.holders.length === 0) return;
-    const what = `${JSON.stringify(readStoreName(name)?.name ?? name)} (keys: ${count})`;
-    const message = `this node ends, and no other has confirmed its latest writes to ${what}: write with { copies: 1 } to be sure`;
-    trouble(new HearsayError("ERR_TIMEOUT", message));
+    if (count > 0 && isShared && store.holders.length > 0) trouble(unconfirmedError(name, count));
   }
 }

@@ -1,22 +1,29 @@
 /**
- * What a node reports as `trouble` when a map or a counter is beyond its limits.
+ * What a node reports as `trouble` when a map or a counter may lose data.
  * @module
  */
 import { HearsayError } from "../../kernel/index.ts";
 import { readStoreName } from "../../replication/index.ts";
 
 export function fullError(store: string): HearsayError {
-  const message = `map ${nameOf(store)} has twice as many keys as maps.limits.maxEntries allows: this node takes no new ones of others until some are deleted`;
+  const message = `map ${shownName(store)} has twice as many keys as maps.limits.maxEntries allows: this node takes no new ones of others until some are deleted`;
   return new HearsayError("ERR_QUEUE_FULL", message, { option: "limits.maxEntries" });
 }
 
 export function separatedError(store: string, addedAgain: number): HearsayError {
-  const what = `counter ${nameOf(store)}: this node or its snapshot was separated from the others for so long that they have folded its sums`;
+  const what = `counter ${shownName(store)}: this node or its snapshot was separated from the others for so long that they have folded its sums`;
   const kept = addedAgain === 0 ? "" : ` It has added its own ${addedAgain} of that time again.`;
   const message = `${what}.${kept} Additions that only one side has seen may be lost: check the value`;
   return new HearsayError("ERR_SEPARATED", message);
 }
 
-function nameOf(store: string): string {
+export function unconfirmedError(store: string, keys: number): HearsayError {
+  const what = `${JSON.stringify(shownName(store))} (keys: ${keys})`;
+  const message = `this node ends, and no other has confirmed its latest writes to ${what}: write with { copies: 1 } to be sure`;
+  return new HearsayError("ERR_TIMEOUT", message);
+}
+
+/** The name that the application has given a store. */
+export function shownName(store: string): string {
   return readStoreName(store)?.name ?? store;
 }

@@ -13,7 +13,13 @@
  */
 import { assertNever, earlier, HearsayError, later, NEVER } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
-import { ASK_MS, MANY_WRITES, mutationOf, RecentWrites } from "../../replication/index.ts";
+import {
+  ASK_MS,
+  MANY_WRITES,
+  mutationOf,
+  OWN_SUMS,
+  RecentWrites,
+} from "../../replication/index.ts";
 import type { MapCommand, MapHost, MapWrite } from "../../replication/index.ts";
 import type { CheckedWriteOptions } from "./write-options.ts";
 
@@ -130,8 +136,7 @@ export class MapWrites {
   #remember(store: string, asked: AskedWrite): void {
     const recent = this.#recent.get(store) ?? new RecentWrites();
     this.#recent.set(store, recent);
-    // The key "" of a counter stands for the sums of this node.
-    recent.add(asked.type === "add" ? "" : asked.key, this.#host.now());
+    recent.add(asked.type === "add" ? OWN_SUMS : asked.key, this.#host.now());
   }
 
   #paceOf(store: string): MapWrite["pace"] {

@@ -24,7 +24,7 @@ import { ReplicatedCounter } from "./counter.ts";
 import { KindReports, wordsOf } from "./kind-reports.ts";
 import { LastWrites } from "./last-writes.ts";
 import type { LastWritesPorts } from "./last-writes.ts";
-import { fullError, separatedError } from "./map-troubles.ts";
+import { fullError, separatedError, shownName } from "./map-troubles.ts";
 import type { ResolvedMaps } from "./map-options.ts";
 import { MapUpdates } from "./map-updates.ts";
 import type { HeldMap, UpdateRequests } from "./map-updates.ts";
@@ -205,11 +205,7 @@ export class Maps implements Facet {
         this.#ports.trouble(separatedError(event.map, event.addedAgain));
         return true;
       case "mapFromFuture":
-        this.#clocks.fromFuture(
-          readStoreName(event.map)?.name ?? event.map,
-          event.rows,
-          this.#ports.host.now(),
-        );
+        this.#clocks.fromFuture(shownName(event.map), event.rows, this.#ports.host.now());
         return true;
       default:
         return false;
