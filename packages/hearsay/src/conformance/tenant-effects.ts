@@ -9,8 +9,8 @@ import type {
   MessageType,
   PeerId,
   Peers,
+  SessionEffects,
   TenantEffect,
-  TenantEffects,
   TenantWire,
 } from "../kernel/index.ts";
 import { writePlain } from "../recording/index.ts";
@@ -44,7 +44,8 @@ export class EffectsCheck {
         this.#checkDatagram(effect.message);
         break;
       case "sendLinked":
-        this.#checkPeer(effect.peer, "sendLinked");
+      case "post":
+        this.#checkPeer(effect.peer, effect.type);
         this.#checkMessage(effect.message);
         break;
       case "link":
@@ -132,7 +133,7 @@ export class EffectsCheck {
 }
 
 /** Asks for it in the tenant's place. */
-export function perform(effect: TenantEffect, effects: TenantEffects): void {
+export function perform(effect: TenantEffect, effects: SessionEffects): void {
   switch (effect.type) {
     case "send":
       return effects.send(effect.peer, effect.message, effect.second);
@@ -158,6 +159,13 @@ export function perform(effect: TenantEffect, effects: TenantEffects): void {
       return effects.awaitLink(effect.peer);
     case "unlink":
       return effects.unlink(effect.peer);
+    case "post":
+      return effects.post(effect.peer, effect.message, effect.flow, effect.ticket);
+    case "recall":
+    case "flush":
+      return effects[effect.type](effect.peer, effect.ticket);
+    case "expect":
+      return effects.expect(effect.peer, effect.isExpected);
     case "signal":
       return effects.signal(effect.signal);
     case "notify":

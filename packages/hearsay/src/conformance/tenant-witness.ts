@@ -16,8 +16,9 @@ import type {
   Peers,
   Rng,
   Saved,
+  SessionEffects,
+  SessionInput,
   Tenant,
-  TenantEffects,
   TenantInput,
   TenantWire,
 } from "../kernel/index.ts";
@@ -72,11 +73,21 @@ export class Witness implements Tenant {
     return writePlain(this.#tenant.save?.());
   }
 
-  handle(input: TenantInput, now: Instant, rng: Rng, effects: TenantEffects): void {
+  handle(input: TenantInput, now: Instant, rng: Rng, effects: SessionEffects): void {
     if ("exchange" in input) this.#onStream(input, now, rng, effects);
     else this.#pass(input, now, rng, effects);
     const { earlyTimeouts } = this.#trial.options;
     if (now < this.deadline && this.#trial.happens(earlyTimeouts)) this.#ringEarly(now);
+  }
+
+  handleSession(input: SessionInput, now: Instant, rng: Rng, effects: SessionEffects): void {
+    const asked = new RecordedEffects();
+    this.#tenant.handleSession?.(input, now, rng, asked);
+    for (const effect of asked.take()) {
+      this.#check.check(effect, false);
+      this.#trial.log.push(`${now} ms, ${this.#node}, ${input.type}: ${writePlain(effect)}`);
+      perform(effect, effects);
+    }
   }
 
   save(): SavedWitness {
@@ -94,7 +105,7 @@ export class Witness implements Tenant {
   }
 
   /** An input about a stream; or in its place the news that the stream has failed. */
-  #onStream(input: ExchangeInput, now: Instant, rng: Rng, effects: TenantEffects): void {
+  #onStream(input: ExchangeInput, now: Instant, rng: Rng, effects: SessionEffects): void {
     const { exchange, type } = input;
     if (this.#broken.has(exchange)) return;
     const mayFail = type !== "accepted" && type !== "failed";
@@ -111,7 +122,7 @@ export class Witness implements Tenant {
     this.#pass(input, now, rng, effects);
   }
 
-  #pass(input: TenantInput, now: Instant, rng: Rng, effects: TenantEffects): void {
+  #pass(input: TenantInput, now: Instant, rng: Rng, effects: SessionEffects): void {
     const { log } = this.#trial;
     const due = this.deadline;
     const asked = new RecordedEffects();

@@ -7,8 +7,10 @@
 import type { Address } from "./address.ts";
 import type { ExchangeId, PeerId } from "./ids.ts";
 import type { Message } from "./message.ts";
+import { MAIN_FLOW } from "./session.ts";
+import type { SessionEffects } from "./session.ts";
 import type { StreamPart } from "./stream-part.ts";
-import type { NodeEvent, NodeSignal, TenantEffects } from "./tenant.ts";
+import type { NodeEvent, NodeSignal } from "./tenant.ts";
 
 /** One call on `TenantEffects`, as a value. */
 export type TenantEffect<M extends Message = Message> =
@@ -29,12 +31,21 @@ export type TenantEffect<M extends Message = Message> =
   | { readonly type: "sendLinked"; readonly peer: PeerId; readonly message: M }
   | { readonly type: "awaitLink"; readonly peer: PeerId }
   | { readonly type: "unlink"; readonly peer: PeerId }
+  | {
+      readonly type: "post";
+      readonly peer: PeerId;
+      readonly message: M;
+      readonly flow: number;
+      readonly ticket: number;
+    }
+  | { readonly type: "recall" | "flush"; readonly peer: PeerId; readonly ticket: number }
+  | { readonly type: "expect"; readonly peer: PeerId; readonly isExpected: boolean }
   | { readonly type: "signal"; readonly signal: NodeSignal }
   | { readonly type: "notify"; readonly event: NodeEvent }
   | { readonly type: "drop"; readonly reason: string };
 
 /** Collects the effects of a protocol in a list, for tests. */
-export class RecordedEffects<M extends Message = Message> implements TenantEffects<M> {
+export class RecordedEffects<M extends Message = Message> implements SessionEffects<M> {
   #effects: TenantEffect<M>[] = [];
 
   /** The calls since the last one, in order. */
@@ -96,6 +107,22 @@ export class RecordedEffects<M extends Message = Message> implements TenantEffec
 
   unlink(peer: PeerId): void {
     this.#effects.push({ type: "unlink", peer });
+  }
+
+  post(peer: PeerId, message: M, flow: number = MAIN_FLOW, ticket = 0): void {
+    this.#effects.push({ type: "post", peer, message, flow, ticket });
+  }
+
+  recall(peer: PeerId, ticket: number): void {
+    this.#effects.push({ type: "recall", peer, ticket });
+  }
+
+  flush(peer: PeerId, ticket: number): void {
+    this.#effects.push({ type: "flush", peer, ticket });
+  }
+
+  expect(peer: PeerId, isExpected: boolean): void {
+    this.#effects.push({ type: "expect", peer, isExpected });
   }
 
   signal(signal: NodeSignal): void {

@@ -16,6 +16,7 @@ import type { Channel, ChannelSet, ExchangeId, PeerId } from "./ids.ts";
 import type { Message, MessageType } from "./message.ts";
 import type { Rng } from "./random.ts";
 import type { Saved } from "./saved.ts";
+import type { SessionEffects, SessionInput, SessionUse } from "./session.ts";
 import type { StreamPart } from "./stream-part.ts";
 import type { Instant } from "./time.ts";
 
@@ -44,6 +45,8 @@ export interface Tenant<M extends Message = Message, C extends Command = Command
    * Never re-entered: what it asks for is done after it has returned.
    */
   handle(input: TenantInput<M, C>, now: Instant, rng: Rng, effects: TenantEffects<M>): void;
+  /** Applies news of a session, under the rules of `handle`. Needed with `wire.sessions`. */
+  handleSession?(input: SessionInput, now: Instant, rng: Rng, effects: SessionEffects<M>): void;
   /** All of its state between two inputs. A node with a tenant that has no `save` cannot be written out. */
   save?(): Saved;
   /**
@@ -98,6 +101,8 @@ export interface TenantWire<M extends Message = Message> {
    * @default false
    */
   readonly isPaced?: boolean;
+  /** For a tenant that posts messages: see `SessionEffects`. */
+  readonly sessions?: SessionUse;
   /** Limits of its queue of news. @default those of the composition's option `queue` */
   readonly queue?: QueueLimits | undefined;
 }
@@ -144,6 +149,8 @@ export type TenantInput<M extends Message = Message, C extends Command = Command
       readonly from: Address;
       readonly peer: PeerId;
       readonly carrier: Carrier;
+      /** It came in a session, so the peer has sessions. The carrier is `link` then. */
+      readonly isPosted?: true;
     }
   | { readonly type: "command"; readonly command: C }
   | { readonly type: "signal"; readonly signal: NodeSignal }

@@ -2,7 +2,7 @@
  * Commands and events of requests.
  * @module
  */
-import type { ErrorCode } from "../kernel/index.ts";
+import type { ErrorCode, Thrown } from "../kernel/index.ts";
 import type { EncodedValue } from "./wire.ts";
 
 /** A request, as the asking node describes it. */
@@ -40,6 +40,8 @@ export type RequestsCommand =
       readonly code: ErrorCode;
       readonly words: string;
       readonly hasRun: boolean;
+      /** What the handler threw. */
+      readonly thrown?: Pick<Thrown, "name" | "code">;
     };
 
 /** A request of another member, or of this node itself. */

@@ -15,7 +15,13 @@
  * @see docs/requests.md, docs/decisions/0024-requests-on-links.md
  * @module
  */
-import { assertNever, LivingMembers, NO_PEER, unknownMemberWords } from "../kernel/index.ts";
+import {
+  assertNever,
+  cutText,
+  LivingMembers,
+  NO_PEER,
+  unknownMemberWords,
+} from "../kernel/index.ts";
 import type {
   ErrorCode,
   Instant,
@@ -41,7 +47,7 @@ import { roomFor, Lanes } from "./lanes.ts";
 import type { SavedLane } from "./lanes.ts";
 import { OwnRequests } from "./own-requests.ts";
 import type { SavedOwnRequests } from "./own-requests.ts";
-import { MAX_REQUEST_BYTES, REQUESTS_CHANNEL, REQUESTS_MESSAGES } from "./wire.ts";
+import { MAX_REQUEST_BYTES, MAX_WORDS_BYTES, REQUESTS_CHANNEL, REQUESTS_MESSAGES } from "./wire.ts";
 import type { EncodedValue, RequestMessage, RequestsMessage } from "./wire.ts";
 
 /** Options of `Requests`. */
@@ -269,7 +275,8 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     const { id, peer } = row;
     if (command.type === "end") return this.#post(peer, { type: "end", id }, now, effects);
     if (command.type === "refuse") {
-      const { code, words, hasRun } = command;
+      const { code, hasRun } = command;
+      const words = cutText(command.words, Math.floor(MAX_WORDS_BYTES / 3));
       return this.#post(peer, { type: "refusal", id, code, words, hasRun }, now, effects);
     }
     const { payload, isJson } = command;

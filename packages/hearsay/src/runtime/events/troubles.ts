@@ -8,7 +8,7 @@
  * Reports repeated troubles once a minute.
  * @module
  */
-import { HearsayError, Throttle } from "../../kernel/index.ts";
+import { describeThrown, HearsayError, Throttle } from "../../kernel/index.ts";
 import type { Emitter } from "./emitter.ts";
 import { SILENT } from "../host/clock.ts";
 import type { Logger, Ports } from "../host/clock.ts";
@@ -48,7 +48,7 @@ export class Troubles {
   /** A function of the application's has thrown; `what` names it: `a listener`. */
   threw(what: string, error: unknown): void {
     this.#logger.error({ err: error }, `${what} threw`);
-    const said = error instanceof Error ? error.message : String(error);
+    const said = describeThrown(error).message;
     const wrapped = new HearsayError("ERR_HANDLER", `${what} threw: ${said}`, { cause: error });
     const isHeard = this.#logger !== SILENT || this.#emitter.hears("trouble");
     this.#emitter.emit({ type: "trouble", error: wrapped });
@@ -58,7 +58,7 @@ export class Troubles {
   /** A listener of `trouble` has thrown an exception, which another `trouble` must not report. */
   listenerThrew(error: unknown): void {
     this.#logger.error({ err: error }, "a listener of trouble threw");
-    const said = error instanceof Error ? error.message : String(error);
+    const said = describeThrown(error).message;
     const message = `a listener of trouble threw: ${said}`;
     this.#giveToHost(new HearsayError("ERR_HANDLER", message, { cause: error }));
   }

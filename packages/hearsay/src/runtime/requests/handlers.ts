@@ -8,9 +8,9 @@
  *
  * @module
  */
-import { cutText, optionError } from "../../kernel/index.ts";
-import type { ErrorCode } from "../../kernel/index.ts";
-import { MAX_HANDLER_BYTES, MAX_WORDS_BYTES } from "../../requests/index.ts";
+import { describeThrown, optionError } from "../../kernel/index.ts";
+import type { ErrorCode, Thrown } from "../../kernel/index.ts";
+import { MAX_HANDLER_BYTES } from "../../requests/index.ts";
 import type { RequestReceived, RequestsCommand } from "../../requests/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import { checkShortText } from "./request-options.ts";
@@ -113,7 +113,8 @@ export class Handlers {
       if (isStream(answer)) await this.#sendParts(event, answer, running);
       else this.#answer(event, await answer);
     } catch (error) {
-      this.#refuse(handling, "ERR_HANDLER", wordsOf(error), true);
+      const { message, ...thrown } = describeThrown(error);
+      this.#refuse(handling, "ERR_HANDLER", message, true, thrown);
     }
   }
 
@@ -156,9 +157,22 @@ export class Handlers {
     return `${what}: answer in parts, by an async generator`;
   }
 
-  #refuse(handling: number, code: ErrorCode, words: string, hasRun: boolean): void {
+  #refuse(
+    handling: number,
+    code: ErrorCode,
+    words: string,
+    hasRun: boolean,
+    thrown?: Pick<Thrown, "name" | "code">,
+  ): void {
     if (!this.#end(handling)) return;
-    this.#ports.command({ type: "refuse", handling, code, words, hasRun });
+    this.#ports.command({
+      type: "refuse",
+      handling,
+      code,
+      words,
+      hasRun,
+      ...(thrown && { thrown }),
+    });
   }
 }
 
@@ -206,11 +220,4 @@ class RunningRequest implements ReceivedRequest {
 
 function isStream(answer: unknown): answer is AsyncIterable<unknown> {
   return typeof answer === "object" && answer !== null && Symbol.asyncIterator in answer;
-}
-
-/** What a handler has thrown, short enough to be sent. */
-function wordsOf(error: unknown): string {
-  const words = error instanceof Error ? error.message : String(error);
-  // A character has three bytes at most for each unit of its length.
-  return cutText(words, Math.floor(MAX_WORDS_BYTES / 3));
 }
