@@ -33,7 +33,7 @@ const DEFAULTS: CompositionConfig = {
   streamLifeMs: 120_000,
   maxAcceptedStreams: 128,
   maxAcceptedPerSource: 96,
-  maxLinks: 256,
+  maxLinks: 1024,
   maxFrameBytes: 1 << 20,
   maxLinkBacklogBytes: 4 << 20,
 };
@@ -43,7 +43,6 @@ const STREAMS_ONLY_DEFAULTS: CompositionConfig = {
   ...DEFAULTS,
   maxAcceptedStreams: 1024,
   maxAcceptedPerSource: 768,
-  maxLinks: 1024,
 };
 
 /**

@@ -8,7 +8,7 @@
  * @module
  */
 import { invariant, NEVER } from "../kernel/index.ts";
-import type { Instant, Rng, Tenant, TenantInput } from "../kernel/index.ts";
+import type { Instant, Rng, SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
 import type { NodeEffects } from "./host.ts";
 import { Drops } from "./stats.ts";
 import type { TenantDesk } from "./tenant-desk.ts";
@@ -20,9 +20,11 @@ import type { Turn } from "./turn.ts";
  */
 const MAX_PENDING_INPUTS = 1 << 22;
 
+type Input = TenantInput | { readonly type: "session"; readonly news: SessionInput };
+
 interface Pending {
   readonly tenant: number;
-  readonly input: TenantInput;
+  readonly input: Input;
 }
 
 /** One object serves all calls. */
@@ -70,7 +72,7 @@ export class CurrentTurn implements Turn {
   }
 
   /** Outside of any tenant the input is handled at once; inside, when that tenant has returned. */
-  deliver(tenant: number, input: TenantInput): void {
+  deliver(tenant: number, input: Input): void {
     if (this.#draining) {
       invariant(this.#pending.length < MAX_PENDING_INPUTS, "tenants signal each other without end");
       this.#pending.push({ tenant, input });
@@ -82,10 +84,29 @@ export class CurrentTurn implements Turn {
       this.#handle(tenant, input);
       if (this.#hasPending) this.#drain();
     } finally {
-      if (this.#hasPending) this.#pending.length = 0;
-      this.#hasPending = false;
-      this.#draining = false;
+      this.#drained();
     }
+  }
+
+  inform(tenant: number, news: SessionInput): void {
+    this.deliver(tenant, { type: "session", news });
+  }
+
+  together(work: () => void): void {
+    if (this.#draining) return work();
+    this.#draining = true;
+    try {
+      work();
+      this.#drain();
+    } finally {
+      this.#drained();
+    }
+  }
+
+  #drained(): void {
+    if (this.#hasPending) this.#pending.length = 0;
+    this.#hasPending = false;
+    this.#draining = false;
   }
 
   /** Grows while it is drained. */
@@ -100,11 +121,12 @@ export class CurrentTurn implements Turn {
     this.drops.add(reason);
   }
 
-  #handle(tenant: number, input: TenantInput): void {
+  #handle(tenant: number, input: Input): void {
     const desk = this.desks[tenant] as TenantDesk;
     const machine = this.#tenants[tenant] as Tenant;
     try {
-      machine.handle(input, this.now, this.rng, desk);
+      if (input.type !== "session") machine.handle(input, this.now, this.rng, desk);
+      else machine.handleSession?.(input.news, this.now, this.rng, desk);
     } finally {
       this.#deadlines[tenant] = machine.deadline;
     }

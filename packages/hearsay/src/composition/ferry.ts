@@ -24,6 +24,7 @@
  */
 import { later, NEVER, NO_CHANNELS, NO_PEER, STREAMS_ONLY } from "../kernel/index.ts";
 import type { Address, Instant, NodeSignal, PeerId, Peers } from "../kernel/index.ts";
+import { frameOf } from "./frames.ts";
 import type { Links } from "./links.ts";
 import type { Packet } from "./packet.ts";
 import type { Turn } from "./turn.ts";
@@ -114,7 +115,7 @@ export class Ferry {
   /** A link is up, ours or another's: what waits for it goes out. */
   linkUp(peer: PeerId, turn: Turn): void {
     const waiting = this.#crossings.get(peer)?.waiting.splice(0) ?? [];
-    for (const frame of waiting) this.#links.sendFrame(peer, frame, turn);
+    for (const frame of waiting) this.#links.sendFramed(peer, frame, false, turn);
   }
 
   /** A link is gone, or did not come up: what waits for it is lost, as packets may be. */
@@ -173,9 +174,10 @@ export class Ferry {
   }
 
   #cross(peer: PeerId, packet: Packet, turn: Turn): void {
-    const frame = new Uint8Array(1 + packet.size);
-    frame[0] = PACKET_FRAME;
-    packet.encodeInto(frame, 1);
+    const frame = frameOf(1 + packet.size, (target, at) => {
+      target[at] = PACKET_FRAME;
+      packet.encodeInto(target, at + 1);
+    });
     const known = this.#crossings.get(peer);
     const crossing = known ?? { usedAt: turn.now, waiting: [] };
     crossing.usedAt = turn.now;
@@ -186,7 +188,7 @@ export class Ferry {
     if (!isUp && crossing.waiting.length >= MAX_WAITING) return turn.drop("ferryFull");
     if (!isUp) crossing.waiting.push(frame);
     if (known === undefined || !isUp) this.#hold(peer, turn);
-    if (isUp) this.#links.sendFrame(peer, frame, turn);
+    if (isUp) this.#links.sendFramed(peer, frame, false, turn);
   }
 
   #hold(peer: PeerId, turn: Turn): void {

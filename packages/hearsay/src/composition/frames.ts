@@ -4,7 +4,7 @@
  */
 import { DecodeError, Slab } from "../kernel/index.ts";
 
-const HEADER_BYTES = 4;
+export const HEADER_BYTES = 4;
 const FRAMES = /* @__PURE__ */ new Slab();
 
 /** A frame around `size` bytes that `write` puts in place. */

@@ -1,9 +1,9 @@
 /**
- * The first frame on a link, each way: the sender's name and address, and the channels that it
- * reads.
+ * The first frame on a link, each way: the sender's name and address, the channels that it
+ * reads, and whether it has sessions.
  * @module
  */
-import { fixedBytes, Reader, record, text, uint16, Writer } from "../codec/index.ts";
+import { bool, bytes, fixedBytes, Reader, record, text, uint16, Writer } from "../codec/index.ts";
 import type { Field } from "../codec/index.ts";
 import {
   addressBytes,
@@ -20,6 +20,10 @@ export interface Hello {
   readonly name: string;
   readonly address: Address;
   readonly channels: ChannelSet;
+  /** False for 9fb040c and earlier. */
+  readonly hasSessions?: boolean;
+  /** A first frame of a session. It is read as if it came behind the hello, where an old node would refuse it. */
+  readonly opening?: Uint8Array | undefined;
 }
 
 interface HelloRecord {
@@ -27,10 +31,14 @@ interface HelloRecord {
   readonly ip: Uint8Array;
   readonly port: number;
   readonly channels: string;
+  readonly hasSessions: boolean;
+  readonly opening: Uint8Array | undefined;
 }
 
 /** Channels in a hello: the letters from a to z. */
 const MAX_CHANNELS = 26;
+/** Bytes of the frame in a hello. Longer ones are invalid (`tooLarge`). */
+const MAX_OPENING_BYTES = 256;
 
 /** New fields are added at the end; old nodes skip them. */
 const HELLO: Field<HelloRecord> = record<HelloRecord>({
@@ -38,6 +46,8 @@ const HELLO: Field<HelloRecord> = record<HelloRecord>({
   ip: fixedBytes(4, 16),
   port: uint16(),
   channels: text(MAX_CHANNELS),
+  hasSessions: bool(),
+  opening: bytes(MAX_OPENING_BYTES),
 });
 
 export function writeHello(hello: Hello): Uint8Array {
@@ -46,18 +56,20 @@ export function writeHello(hello: Hello): Uint8Array {
     ip: addressBytes(hello.address),
     port: addressPort(hello.address),
     channels: formatChannels(hello.channels),
+    hasSessions: hello.hasSessions ?? false,
+    opening: hello.opening,
   };
-  const bytes = new Uint8Array(HELLO.sizeOf(value));
-  HELLO.write(new Writer(bytes, 0), value);
-  return bytes;
+  const written = new Uint8Array(HELLO.sizeOf(value));
+  HELLO.write(new Writer(written, 0), value);
+  return written;
 }
 
 /** @throws DecodeError when the bytes are not a hello with a name and an address */
-export function readHello(bytes: Uint8Array): Hello {
-  const { name, ip, port, channels } = HELLO.read(new Reader(bytes));
+export function readHello(frame: Uint8Array): Hello {
+  const { name, ip, port, channels, hasSessions, opening } = HELLO.read(new Reader(frame));
   const address = formatAddress(ip, port);
   if (name === "" || address === undefined || port === 0) {
     throw new DecodeError("malformed", "a hello without a name or an address");
   }
-  return { name, address, channels: parseChannels(channels) };
+  return { name, address, channels: parseChannels(channels), hasSessions, opening };
 }

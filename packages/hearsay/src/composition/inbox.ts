@@ -3,7 +3,8 @@
  *
  *     datagram ─▶ layers ─┐
  *     link ─▶ ferried ────┴─▶ WireRegistry ─▶ decode ─▶ tenant
- *          └▶ one message ───▶
+ *          ├▶ one message ───▶
+ *          └▶ Sessions ──────▶
  *
  * A message that cannot be read is dropped and counted; the others of its packet are read.
  * @module
@@ -82,6 +83,25 @@ export class Inbox {
     this.#ferriedBy = peer;
     this.datagram(this.#peers.addressOf(peer), bytes.subarray(1));
     this.#ferriedBy = NO_PEER;
+  }
+
+  /** A message of a session. One that cannot be read costs no other. */
+  posted(peer: PeerId, bytes: Uint8Array): void {
+    let tenant: number;
+    let message: Message;
+    try {
+      const claim = this.#registry.claim(bytes, 0, bytes.length);
+      tenant = claim.tenant;
+      message = claim.type.decode(bytes, claim.type.prefix.length, bytes.length);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      return this.#turn.drop(error.reason);
+    }
+    if (this.#tenants[tenant]?.wire.sessions === undefined) return this.#turn.drop("misplacedType");
+    const from = this.#peers.addressOf(peer);
+    this.messagesReceived++;
+    const carrier = "link";
+    this.#turn.deliver(tenant, { type: "message", message, from, peer, carrier, isPosted: true });
   }
 
   /** One message of a datagram: the one place where reading it may fail. */

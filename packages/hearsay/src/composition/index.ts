@@ -10,6 +10,7 @@ export * from "./node-machine.ts";
 export type { SavedNode } from "./saved-node.ts";
 export { Outgoing, Packet } from "./packet.ts";
 export * from "./recording.ts";
+export type { BrokenLink, LinkBrokenEvent } from "./sessions/routes.ts";
 export type { NodeStats, QueueStats } from "./stats.ts";
 export { borrowedLetter } from "./tenant-conflicts.ts";
 export { EXCHANGE_OPENER, LINK_OPENER } from "./stream-router.ts";

@@ -16,6 +16,7 @@ export interface SavedLink {
   readonly awaiting: readonly number[];
   readonly peer: PeerId | undefined;
   readonly channels: ChannelSet;
+  readonly hasSessions: boolean;
   readonly up: boolean;
   readonly upAt: Instant;
   readonly backlogBytes: number;
@@ -32,6 +33,7 @@ export class Link {
   /** Known from the start when we dialed, else from the hello on. Retained once while it is set. */
   peer: PeerId | undefined;
   channels: ChannelSet = NO_CHANNELS;
+  hasSessions = false;
   up = false;
   upAt: Instant = NEVER;
   backlogBytes = 0;
@@ -48,7 +50,7 @@ export class Link {
     const { stream, dialed, peer, channels, up, upAt, backlogBytes, congested } = this;
     const [holders, awaiting] = [[...this.holders], [...this.awaiting]];
     const row = { stream, dialed, peer, channels, up, upAt, backlogBytes, congested };
-    return { ...row, frames: this.frames.save(), holders, awaiting };
+    return { ...row, hasSessions: this.hasSessions, frames: this.frames.save(), holders, awaiting };
   }
 
   static restored(saved: SavedLink, maxFrameBytes: number): Link {
@@ -58,6 +60,7 @@ export class Link {
     link.frames.restore(saved.frames);
     link.peer = saved.peer;
     link.channels = saved.channels;
+    link.hasSessions = saved.hasSessions;
     link.up = saved.up;
     link.upAt = saved.upAt;
     link.backlogBytes = saved.backlogBytes;

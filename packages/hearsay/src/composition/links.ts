@@ -27,7 +27,7 @@ import type {
   TenantInput,
 } from "../kernel/index.ts";
 import { Congestion } from "./congestion.ts";
-import { frame, frameOf } from "./frames.ts";
+import { frame, frameOf, HEADER_BYTES } from "./frames.ts";
 import { readHello, writeHello } from "./hello.ts";
 import type { Hello } from "./hello.ts";
 import { Link } from "./link.ts";
@@ -64,6 +64,10 @@ export interface LinkEvents {
   /** For a tenant or the ferry that holds a link or wants one. */
   tell(holder: number, input: LinkInput, turn: Turn): void;
   message(peer: PeerId, bytes: Uint8Array, turn: Turn): void;
+  /** A frame to go with the hello of a dial. */
+  opening(peer: PeerId): Uint8Array | undefined;
+  /** There are as many links as may be, and another is wanted: one that can be spared may be closed now. */
+  makeRoom(): void;
 }
 
 /**
@@ -142,6 +146,27 @@ export class Links implements StreamOwner {
     return this.#byPeer.get(peer)?.up === true;
   }
 
+  /** Whether the link is up, and its other end has sessions. */
+  hasSessions(peer: PeerId): boolean {
+    const link = this.#byPeer.get(peer);
+    return link !== undefined && link.up && link.hasSessions;
+  }
+
+  isDialed(peer: PeerId): boolean {
+    return this.#byPeer.get(peer)?.dialed === true;
+  }
+
+  /** Whether there is a link that no other holder wants. */
+  isOnlyFor(holder: number, peer: PeerId): boolean {
+    const holders = this.#byPeer.get(peer)?.holders;
+    return holders !== undefined && holders.size === (holders.has(holder) ? 1 : 0);
+  }
+
+  /** As `hold`, for a link that is there, and without an event. */
+  keep(holder: number, peer: PeerId): void {
+    this.#byPeer.get(peer)?.holders.add(holder);
+  }
+
   /** `holder`, a tenant or the ferry, wants a link to `peer`. */
   hold(holder: number, peer: PeerId, turn: Turn): void {
     const known = this.#byPeer.get(peer);
@@ -150,6 +175,7 @@ export class Links implements StreamOwner {
       if (known.up) this.#events.tell(holder, { type: "linkUp", peer }, turn);
       return;
     }
+    if (this.isFull) this.#events.makeRoom();
     if (this.isFull) {
       turn.drop("tooManyLinks");
       this.#events.tell(holder, { type: "linkDown", peer, reason: "overLimit" }, turn);
@@ -168,7 +194,13 @@ export class Links implements StreamOwner {
   release(holder: number, peer: PeerId, turn: Turn): void {
     const link = this.#byPeer.get(peer);
     if (link === undefined || !link.holders.delete(holder)) return;
-    if (link.holders.size > 0 || !link.dialed) return;
+    if (link.holders.size === 0 && link.dialed) this.close(peer, turn);
+  }
+
+  /** Closes the link behind what was sent on it, with all its holders. */
+  close(peer: PeerId, turn: Turn): void {
+    const link = this.#byPeer.get(peer);
+    if (link === undefined) return;
     if (link.up) this.#streams().finish(link.stream, turn);
     else this.#streams().abort(link.stream, turn);
     this.#end(link, "closed", turn);
@@ -194,10 +226,10 @@ export class Links implements StreamOwner {
     this.#streams().write(link.stream, this.#framed.bytes, turn);
   }
 
-  /** The same of bytes that are no tenant's message. */
-  sendFrame(peer: PeerId, bytes: Uint8Array, turn: Turn): void {
-    const link = this.#roomFor(peer, bytes.length, false, turn);
-    if (link !== undefined) this.#streams().write(link.stream, frame(bytes), turn);
+  /** The same of a whole frame, with its length. */
+  sendFramed(peer: PeerId, framed: Uint8Array, isPaced: boolean, turn: Turn): void {
+    const link = this.#roomFor(peer, framed.length - HEADER_BYTES, isPaced, turn);
+    if (link !== undefined) this.#streams().write(link.stream, framed, turn);
   }
 
   /** `tenant` wants to know when all that was sent has been handed on. */
@@ -222,7 +254,8 @@ export class Links implements StreamOwner {
 
   /** An accepted stream has opened as a link; its hello follows. */
   accept(stream: StreamId, turn: Turn): void {
-    if (this.#byStream.size >= this.#config.maxLinks) {
+    if (this.isFull) this.#events.makeRoom();
+    if (this.isFull) {
       turn.drop("tooManyLinks");
       return this.#streams().abort(stream, turn);
     }
@@ -231,7 +264,8 @@ export class Links implements StreamOwner {
 
   opened(stream: StreamId, turn: Turn): void {
     this.#streams().write(stream, Uint8Array.of(LINK_OPENER), turn);
-    this.#greet(stream, turn);
+    const peer = this.#byStream.get(stream)?.peer;
+    this.#greet(stream, turn, peer === undefined ? undefined : this.#events.opening(peer));
   }
 
   chunk(stream: StreamId, bytes: Uint8Array, turn: Turn): void {
@@ -287,14 +321,18 @@ export class Links implements StreamOwner {
     for (const [peer, stream] of spares) this.#spares.set(peer, linkOn(stream));
   }
 
-  #greet(stream: StreamId, turn: Turn): void {
-    this.#streams().write(stream, frame(writeHello(this.#self)), turn);
+  #greet(stream: StreamId, turn: Turn, opening?: Uint8Array): void {
+    const hello = writeHello({ ...this.#self, hasSessions: true, opening });
+    this.#streams().write(stream, frame(hello), turn);
   }
 
   #onHello(link: Link, hello: Hello, turn: Turn): void {
     link.channels = hello.channels;
+    link.hasSessions = hello.hasSessions === true;
     if (link.dialed) this.#onAnswer(link, hello, turn);
     else this.#onGreeting(link, hello, turn);
+    const isRead = link.up && hello.opening !== undefined && hello.opening.length > 0;
+    if (isRead) this.#events.message(link.peer as PeerId, hello.opening, turn);
   }
 
   /** The peer that we dialed answers. */

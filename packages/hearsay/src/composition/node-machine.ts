@@ -6,7 +6,7 @@
  *     ┌──────────────────────────────────▼──────────────────────────────────┐
  *     │ layers ─▶ WireRegistry ─▶ tenant ─┬─ send, gossip ─▶ Packer ────────┼─▶ datagram
  *     │ Streams ─▶ Exchanges, Links ──────┤  offer ─▶ TransmitQueue ─▶ ┘    │
- *     │                                   ├─ dial, write, link … ───────────┼─▶ open · write …
+ *     │               Sessions ◀─┘        ├─ dial, write, link, post … ─────┼─▶ open · write …
  *     │           other tenants ◀─ queue ─┴─ signal        notify ──────────┼─▶ notify
  *     └──────────────────────────────────────────────────────────────────────┘
  *
@@ -46,6 +46,10 @@ import { Outbox } from "./outbox.ts";
 import type { PeerTable } from "./peer-table.ts";
 import { checkTenants, saveTenant } from "./saved-node.ts";
 import type { SavedNode } from "./saved-node.ts";
+import { SESSIONS } from "./sessions/link-pool.ts";
+import type { BrokenLink } from "./sessions/routes.ts";
+import { Sessions } from "./sessions/sessions.ts";
+import { RELAY_FRAME, SESSION_FRAME } from "./sessions/wire.ts";
 import type { NodeStats } from "./stats.ts";
 import { Streams } from "./streams.ts";
 import { TenantDesk } from "./tenant-desk.ts";
@@ -81,6 +85,7 @@ export class NodeMachine {
   readonly #exchanges: Exchanges;
   readonly #links: Links;
   readonly #ferry: Ferry;
+  readonly #sessions: Sessions;
   readonly #turn: CurrentTurn;
   /** The latest news for tenants, or their default: see `news`. */
   #newsTold = true;
@@ -99,14 +104,19 @@ export class NodeMachine {
       up: (peer, turn) => this.#onLink({ type: "linkUp", peer }, turn),
       down: (peer, reason, turn) => this.#onLink({ type: "linkDown", peer, reason }, turn),
       tell: (holder, input, turn) => this.#tellHolder(holder, input, turn),
-      message: (peer, bytes) => this.#inbox.frame(peer, bytes),
+      message: (peer, bytes) => this.#onFrame(peer, bytes),
+      opening: (peer) => this.#sessions.opening(peer),
+      makeRoom: () => this.#sessions.makeRoom(),
     });
     const ferry = new Ferry(streamsOnly, peers, links);
     const queueing = { packetBytes, queue: config.queue };
     const outbox = new Outbox(queueing, tenants, registry, peers, ferry);
     const turn = new CurrentTurn(tenants);
     const paced = new Set([...tenants.keys()].filter((i) => tenants[i]?.wire.isPaced));
-    const shared = { peers, registry, outbox, exchanges, links, ferry, turn, paced };
+    const { maxFrameBytes, maxLinks } = config;
+    const deliver = (peer: PeerId, bytes: Uint8Array): void => this.#inbox.posted(peer, bytes);
+    const sessions = new Sessions({ tenants, peers, links, turn, maxFrameBytes, deliver });
+    const shared = { peers, registry, outbox, exchanges, links, ferry, sessions, turn, paced };
     const parts = { tenants: tenants.length, ...shared };
     for (const i of tenants.keys()) turn.desks.push(new TenantDesk(i, parts));
     this.name = name;
@@ -116,16 +126,20 @@ export class NodeMachine {
     this.#tenants = tenants;
     this.#inbox = new Inbox({ tenants, peers, registry, ferry, turn });
     this.#outbox = outbox;
-    this.#streams = new Streams(config, registry, { exchanges, links });
+    this.#streams = new Streams(config, registry, { exchanges, links }, () => {
+      return Math.min(sessions.members, maxLinks);
+    });
     this.#exchanges = exchanges;
     this.#links = links;
     this.#ferry = ferry;
+    this.#sessions = sessions;
     this.#turn = turn;
   }
 
   /** When the host must next deliver `timeout`; read again after every `handle`. */
   get deadline(): Instant {
-    return earlier(earlier(this.#streams.deadline, this.#ferry.deadline), this.#turn.deadline);
+    const shared = earlier(this.#streams.deadline, this.#ferry.deadline);
+    return earlier(earlier(shared, this.#sessions.deadline), this.#turn.deadline);
   }
 
   /** Counters since the start. */
@@ -180,6 +194,16 @@ export class NodeMachine {
     return this.#links.backlogBytes;
   }
 
+  /** Living members that this node reaches only through a third one, as far as it talks to them. @internal */
+  brokenLinks(): BrokenLink[] {
+    return this.#sessions.brokenLinks();
+  }
+
+  /** Names of the peers that have not acknowledged all that was posted to them. @internal */
+  unflushed(): string[] {
+    return this.#sessions.unflushed();
+  }
+
   /** Applies one input; everything that it causes inside the node is done when this returns. */
   handle(input: NodeInput, now: Instant, rng: Rng, host: NodeEffects): void {
     const turn = this.#turn;
@@ -215,6 +239,7 @@ export class NodeMachine {
       default:
         assertNever(input);
     }
+    this.#sessions.settle();
     this.#tellOfNews(turn);
     this.#peers.sweep();
   }
@@ -241,6 +266,7 @@ export class NodeMachine {
       exchanges: this.#exchanges.save(),
       links: this.#links.save(),
       ferry: this.#ferry.save(),
+      sessions: this.#sessions.save(),
     };
   }
 
@@ -263,6 +289,7 @@ export class NodeMachine {
     this.#exchanges.restore(saved.exchanges);
     this.#links.restore(saved.links);
     this.#ferry.restore(saved.ferry);
+    this.#sessions.restore(saved.sessions);
   }
 
   /** A tenant that learns of news may offer some, or send the last of it. */
@@ -270,6 +297,7 @@ export class NodeMachine {
     for (let told = this.#newsTold; told !== this.#outbox.hasNews; told = this.#newsTold) {
       this.#newsTold = !told;
       this.#toAll({ type: "news", waiting: !told }, turn);
+      this.#sessions.settle();
     }
   }
 
@@ -280,13 +308,21 @@ export class NodeMachine {
   #onTimeout(turn: Turn): void {
     if (this.#streams.deadline <= turn.now) this.#streams.timeout(turn);
     if (this.#ferry.deadline <= turn.now) this.#ferry.timeout(turn);
+    if (this.#sessions.deadline <= turn.now) this.#sessions.timeout();
     for (let i = 0; i < this.#tenants.length; i++) {
       if (this.#turn.deadlineOf(i) <= turn.now) turn.deliver(i, TIMEOUT);
     }
   }
 
+  /** @throws DecodeError */
+  #onFrame(peer: PeerId, bytes: Uint8Array): void {
+    if (bytes[0] === SESSION_FRAME || bytes[0] === RELAY_FRAME) this.#sessions.receive(peer, bytes);
+    else this.#inbox.frame(peer, bytes);
+  }
+
   /** All tenants that use links get their events. */
   #onLink(input: LinkInput, turn: Turn): void {
+    this.#sessions.handleLink(input, true);
     this.#tellHolder(FERRY, input, turn);
     for (const [i, { wire }] of this.#tenants.entries()) {
       if (wire.channel !== undefined) turn.deliver(i, input);
@@ -294,7 +330,8 @@ export class NodeMachine {
   }
 
   #tellHolder(holder: number, input: LinkInput, turn: Turn): void {
-    if (holder !== FERRY) turn.deliver(holder, input);
+    if (holder === SESSIONS) this.#sessions.handleLink(input, false);
+    else if (holder !== FERRY) turn.deliver(holder, input);
     else if (input.type === "linkUp") this.#ferry.linkUp(input.peer, turn);
     else if (input.type === "linkDown") this.#ferry.linkDown(input.peer, turn);
   }

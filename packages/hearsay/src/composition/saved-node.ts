@@ -8,6 +8,7 @@ import type { SavedExchange } from "./exchanges.ts";
 import type { SavedFerry } from "./ferry.ts";
 import type { SavedLinks } from "./links.ts";
 import type { SavedOutbox } from "./outbox.ts";
+import type { SavedSessions } from "./sessions/saved-sessions.ts";
 import type { SavedStreams } from "./streams.ts";
 
 export interface SavedNode {
@@ -23,6 +24,7 @@ export interface SavedNode {
   readonly exchanges: readonly SavedExchange[];
   readonly links: SavedLinks;
   readonly ferry: SavedFerry;
+  readonly sessions: SavedSessions;
 }
 
 /** @throws HearsayError `ERR_STATE` */

@@ -14,7 +14,7 @@ import { STREAM_OPENER, StreamInflater, TYPE_BYTE } from "../codec/index.ts";
 import { DecodeError } from "../kernel/index.ts";
 import type { StreamPart } from "../kernel/index.ts";
 import type { Stream } from "./stream.ts";
-import type { StreamAcceptors } from "./stream-owner.ts";
+import type { StreamAcceptors, StreamOwner } from "./stream-owner.ts";
 import type { Turn } from "./turn.ts";
 import type { WireRegistry } from "./wire-registry.ts";
 
@@ -23,11 +23,16 @@ export const EXCHANGE_OPENER: number = STREAM_OPENER.exchange;
 /** First byte of a link. */
 export const LINK_OPENER: number = STREAM_OPENER.link;
 
+/** Makes `owner` the owner of an accepted stream; false if it was closed instead. */
+type Admission = (stream: Stream, owner: StreamOwner, turn: Turn) => boolean;
+
 export class StreamRouter {
   readonly #registry: WireRegistry;
   readonly #acceptors: StreamAcceptors;
+  readonly #admit: Admission;
 
-  constructor(registry: WireRegistry, acceptors: StreamAcceptors) {
+  constructor(registry: WireRegistry, acceptors: StreamAcceptors, admit: Admission) {
+    this.#admit = admit;
     this.#registry = registry;
     this.#acceptors = acceptors;
   }
@@ -51,6 +56,7 @@ export class StreamRouter {
       const tenant = this.#registry.streamOwner(part.opener);
       if (tenant === undefined) return false;
       this.#assign(stream, tenant, turn);
+      if (stream.isGone) return true;
     }
     if (stream.owner?.part === undefined) return false;
     stream.compressible = false;
@@ -64,7 +70,7 @@ export class StreamRouter {
     if (stream.owner !== undefined) return stream.owner.chunk(stream.id, bytes, turn);
     const first = stream.head[0] ?? (bytes[0] as number);
     if (first === LINK_OPENER && stream.inflater === undefined) {
-      stream.owner = this.#acceptors.links;
+      this.#admit(stream, this.#acceptors.links, turn);
       this.#acceptors.links.accept(stream.id, turn);
       return this.#onPlain(stream, bytes.subarray(1), turn);
     }
@@ -95,7 +101,7 @@ export class StreamRouter {
   }
 
   #assign(stream: Stream, tenant: number, turn: Turn): void {
-    stream.owner = this.#acceptors.exchanges;
+    if (!this.#admit(stream, this.#acceptors.exchanges, turn)) return;
     this.#acceptors.exchanges.accept(stream.id, tenant, stream.from, turn);
   }
 

@@ -9,15 +9,10 @@
  * with a byte now and then. A stream that its owner keeps, a link, may live longer.
  * @module
  */
-import {
-  addressHost,
-  assertNever,
-  DecodeError,
-  Deadlines,
-  earlier,
-  later,
-} from "../kernel/index.ts";
+import { assertNever, DecodeError, Deadlines, earlier, later } from "../kernel/index.ts";
 import type { Address, Instant, StreamFailure, StreamId, StreamPart } from "../kernel/index.ts";
+import { AcceptedStreams } from "./accepted-streams.ts";
+import type { AcceptedLimits } from "./accepted-streams.ts";
 import type { StreamInput } from "./host.ts";
 import { Stream } from "./stream.ts";
 import type { SavedStream } from "./stream.ts";
@@ -26,15 +21,11 @@ import { StreamRouter } from "./stream-router.ts";
 import type { Turn } from "./turn.ts";
 import type { WireRegistry } from "./wire-registry.ts";
 
-export interface StreamsConfig {
+export interface StreamsConfig extends AcceptedLimits {
   /** Ms of silence after which a stream ends. */
   readonly streamTimeoutMs: number;
   /** Ms after which a stream ends that is not a link, also if it is busy. */
   readonly streamLifeMs: number;
-  /** Streams opened by others. More are closed (`tooManyStreams`). */
-  readonly maxAcceptedStreams: number;
-  /** Streams opened from one IP address. More are closed (`tooManyOfOneSource`). */
-  readonly maxAcceptedPerSource: number;
 }
 
 export interface SavedStreams {
@@ -50,14 +41,26 @@ export class Streams {
   readonly #rows = new Map<StreamId, Stream>();
   readonly #silence = new Deadlines<StreamId>();
   #dialed = 0;
-  #accepted = 0;
-  /** Accepted streams by the IP address that they are from. */
-  readonly #bySource = new Map<string, number>();
+  /** Accepted streams that are no links, as far as is known; and the exchanges among them. */
+  readonly #accepted: AcceptedStreams;
+  readonly #exchanges: AcceptedStreams;
+  readonly #expectedLinks: () => number;
 
-  constructor(config: StreamsConfig, registry: WireRegistry, acceptors: StreamAcceptors) {
+  /** @param expectedLinks how many members may dial a link at the same moment */
+  constructor(
+    config: StreamsConfig,
+    registry: WireRegistry,
+    acceptors: StreamAcceptors,
+    expectedLinks: () => number,
+  ) {
     this.#config = config;
-    this.#router = new StreamRouter(registry, acceptors);
+    this.#router = new StreamRouter(registry, acceptors, (stream, owner, turn) => {
+      return this.#admit(stream, owner, turn);
+    });
     this.#acceptors = acceptors;
+    this.#accepted = new AcceptedStreams(config);
+    this.#exchanges = new AcceptedStreams(config);
+    this.#expectedLinks = expectedLinks;
   }
 
   get deadline(): Instant {
@@ -148,7 +151,7 @@ export class Streams {
       const owner = saved.owner === undefined ? undefined : this.#acceptors[saved.owner];
       const stream = Stream.restored(saved, owner);
       this.#rows.set(stream.id, stream);
-      if (stream.id < 0) this.#count(stream.from, 1);
+      this.#count(stream, 1);
     }
     for (const [id, at] of silence) this.#silence.set(id, at);
     this.#dialed = dialed;
@@ -160,16 +163,29 @@ export class Streams {
   }
 
   #onAccepted(id: StreamId, from: Address, turn: Turn): void {
-    const { maxAcceptedStreams, maxAcceptedPerSource } = this.#config;
-    const fromThere = this.#bySource.get(addressHost(from)) ?? 0;
-    const isFull = this.#accepted >= maxAcceptedStreams;
-    if (isFull || fromThere >= maxAcceptedPerSource) {
-      turn.drop(isFull ? "tooManyStreams" : "tooManyOfOneSource");
-      turn.host.abort(id);
-      return;
+    const refusal = this.#accepted.refusal(from, this.#expectedLinks());
+    if (refusal !== undefined) {
+      turn.drop(refusal);
+      return turn.host.abort(id);
     }
-    this.#count(from, 1);
-    this.#add(new Stream({ id, from, endsAt: this.#endsAt(turn) }, undefined, false), turn);
+    const stream = new Stream({ id, from, endsAt: this.#endsAt(turn) }, undefined, false);
+    this.#count(stream, 1);
+    this.#add(stream, turn);
+  }
+
+  /** Gives an accepted stream to the owner that its first bytes name, if that has room. */
+  #admit(stream: Stream, owner: StreamOwner, turn: Turn): boolean {
+    const isLink = owner === this.#acceptors.links;
+    const refusal = isLink ? undefined : this.#exchanges.refusal(stream.from, 0);
+    if (refusal !== undefined) {
+      turn.drop(refusal);
+      this.abort(stream.id, turn);
+      return false;
+    }
+    this.#count(stream, -1);
+    stream.owner = owner;
+    this.#count(stream, 1);
+    return true;
   }
 
   #add(stream: Stream, turn: Turn): void {
@@ -186,13 +202,11 @@ export class Streams {
     this.#silence.set(stream.id, earlier(silentUntil, stream.endsAt));
   }
 
-  /** Another accepted stream from there, or one less. */
-  #count(from: Address, change: 1 | -1): void {
-    this.#accepted += change;
-    const source = addressHost(from);
-    const left = (this.#bySource.get(source) ?? 0) + change;
-    if (left === 0) this.#bySource.delete(source);
-    else this.#bySource.set(source, left);
+  /** A stream takes its place, or gives it up. */
+  #count({ id, from, owner }: Stream, change: 1 | -1): void {
+    if (id > 0 || owner === this.#acceptors.links) return;
+    this.#accepted.count(from, change);
+    if (owner !== undefined) this.#exchanges.count(from, change);
   }
 
   #onChunk(stream: Stream, bytes: Uint8Array, turn: Turn): void {
@@ -232,7 +246,7 @@ export class Streams {
     if (!this.#rows.delete(stream.id)) return false;
     stream.isGone = true;
     this.#silence.delete(stream.id);
-    if (stream.id < 0) this.#count(stream.from, -1);
+    this.#count(stream, -1);
     return true;
   }
 }

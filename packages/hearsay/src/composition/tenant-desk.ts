@@ -2,7 +2,7 @@
  * What one tenant sees of its node: `TenantEffects`, bound to the tenant and to the turn.
  * @module
  */
-import { NO_PEER } from "../kernel/index.ts";
+import { MAIN_FLOW, NO_PEER, Slab } from "../kernel/index.ts";
 import type {
   Address,
   ExchangeId,
@@ -11,14 +11,15 @@ import type {
   NodeSignal,
   PeerId,
   Peers,
+  SessionEffects,
   StreamPart,
-  TenantEffects,
 } from "../kernel/index.ts";
 import type { Exchanges } from "./exchanges.ts";
 import type { Ferry } from "./ferry.ts";
 import type { Links } from "./links.ts";
 import type { Outbox } from "./outbox.ts";
 import { Outgoing } from "./packet.ts";
+import type { Sessions } from "./sessions/sessions.ts";
 import type { Turn } from "./turn.ts";
 import type { WireRegistry } from "./wire-registry.ts";
 
@@ -31,12 +32,15 @@ export interface DeskParts {
   readonly exchanges: Exchanges;
   readonly links: Links;
   readonly ferry: Ferry;
+  readonly sessions: Sessions;
   readonly turn: Turn;
   /** Indexes of tenants whose messages on links are never dropped for lack of room. */
   readonly paced: ReadonlySet<number>;
 }
 
-export class TenantDesk implements TenantEffects {
+const POSTED = /* @__PURE__ */ new Slab();
+
+export class TenantDesk implements SessionEffects {
   readonly #tenant: number;
   readonly #tenants: number;
   readonly #peers: Peers;
@@ -45,10 +49,14 @@ export class TenantDesk implements TenantEffects {
   readonly #exchanges: Exchanges;
   readonly #links: Links;
   readonly #ferry: Ferry;
+  readonly #sessions: Sessions;
   readonly #turn: Turn;
   readonly #isPaced: boolean;
   /** The last message that was sent on a link: most go to several peers. */
   #linked: Outgoing | undefined;
+  /** The same of posted messages: all their sessions keep the same bytes. */
+  #posted: Message | undefined;
+  #postedBytes: Uint8Array | undefined;
 
   constructor(tenant: number, parts: DeskParts) {
     this.#tenant = tenant;
@@ -59,6 +67,7 @@ export class TenantDesk implements TenantEffects {
     this.#exchanges = parts.exchanges;
     this.#links = parts.links;
     this.#ferry = parts.ferry;
+    this.#sessions = parts.sessions;
     this.#turn = parts.turn;
     this.#isPaced = parts.paced.has(tenant);
   }
@@ -120,7 +129,30 @@ export class TenantDesk implements TenantEffects {
     this.#links.release(this.#tenant, peer, this.#turn);
   }
 
+  post(peer: PeerId, message: Message, flow: number = MAIN_FLOW, ticket = 0): void {
+    if (this.#posted !== message || this.#postedBytes === undefined) {
+      const type = this.#registry.typeOf(this.#tenant, message);
+      this.#postedBytes = POSTED.room(type.sizeOf(message));
+      type.encodeInto(message, this.#postedBytes, 0);
+      this.#posted = message;
+    }
+    this.#sessions.post(this.#tenant, peer, this.#postedBytes, flow, ticket);
+  }
+
+  recall(peer: PeerId, ticket: number): void {
+    this.#sessions.recall(this.#tenant, peer, ticket);
+  }
+
+  flush(peer: PeerId, ticket: number): void {
+    this.#sessions.flush(this.#tenant, peer, ticket);
+  }
+
+  expect(peer: PeerId, isExpected: boolean): void {
+    this.#sessions.expect(this.#tenant, peer, isExpected);
+  }
+
   signal(signal: NodeSignal): void {
+    this.#sessions.handleSignal(signal);
     this.#ferry.handleSignal(signal, this.#turn);
     this.#outbox.handleSignal(signal, this.#turn);
     for (let other = 0; other < this.#tenants; other++) {

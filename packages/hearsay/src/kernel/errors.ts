@@ -75,6 +75,8 @@ export type ErrorCode =
   | "ERR_HANDLER"
   /** A process with another key or label sends to this node. Give both the same, or keep it away by a firewall. */
   | "ERR_STRANGER"
+  /** TCP between this node and a living member does not work, so a third member passes their messages on. Check firewall and routes. */
+  | "ERR_LINK_BROKEN"
   /** Two nodes have the same name. Give one of them another. */
   | "ERR_NAME_TAKEN";
 

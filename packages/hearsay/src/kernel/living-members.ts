@@ -19,6 +19,11 @@ export class LivingMembers {
     return this.#byName.size;
   }
 
+  /** All of them. */
+  get peers(): Iterable<PeerId> {
+    return this.#byName.values();
+  }
+
   /** The member with this name. */
   get(name: string): PeerId | undefined {
     return this.#byName.get(name);

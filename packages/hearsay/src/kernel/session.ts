@@ -25,6 +25,8 @@ export interface SessionUse {
    * the session ends with the link. Otherwise the tenant gets `sessionDown` with the reason `incapable`.
    */
   readonly isReadByOldPeers: boolean;
+  /** Links that the node dials for the sessions of all tenants. Beyond it, peers take turns. @default 512 */
+  readonly maxLinks?: number;
 }
 
 /** Why a session has ended. */

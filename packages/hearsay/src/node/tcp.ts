@@ -32,7 +32,7 @@ export interface TcpOptions {
   readonly bind: string;
   /**
    * Accepted streams at a time; beyond, they are reset and counted as `acceptedStreams`.
-   * @default 1024
+   * @default 4096
    */
   readonly maxAcceptedStreams?: number;
   /**
@@ -44,7 +44,7 @@ export interface TcpOptions {
   readonly lingerMs?: number;
 }
 
-const DEFAULT_ACCEPTED_STREAMS = 1_024;
+const DEFAULT_ACCEPTED_STREAMS = 4_096;
 const DEFAULT_UNSENT_BYTES = 32 << 20;
 const DEFAULT_LINGER_MS = 10_000;
 /** Dials that the system may hold for us between two turns of the loop. */

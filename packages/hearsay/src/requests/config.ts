@@ -6,30 +6,36 @@ import { checkInteger, withDefaults } from "../kernel/index.ts";
 
 /** Limits of requests between members. */
 export interface RequestsConfig {
-  /** Running requests of this node. More are refused with `ERR_QUEUE_FULL`. @default 65536 */
+  /**
+   * Running requests of this node to one member; to all members together, eight times as many. More are refused with
+   * `ERR_QUEUE_FULL`. @default 65536
+   */
   readonly maxRequests: number;
   /**
-   * Requests of others that this node handles at the same time. More are refused
+   * Requests that one handler of this node has at the same time; all handlers together, eight times as many. More are refused
    * (`tooManyHandled`), and fail with `ERR_QUEUE_FULL` at the sender. @default 16384
    */
   readonly maxHandled: number;
   /**
-   * Bytes of requests and answers that wait for links. More are refused with `ERR_QUEUE_FULL`.
-   * @default 64 MiB
+   * Bytes of requests and answers for one member that it has not acknowledged. More are refused with `ERR_QUEUE_FULL`, until half of
+   * them have arrived. @default 64 MiB
    */
   readonly maxWaitingBytes: number;
   /**
-   * Members to which this node keeps a link for its own requests. Beyond it, a link without
-   * requests is closed; otherwise the request fails with `ERR_QUEUE_FULL`. @default 192
+   * Links that this node opens for requests, channels and writes. Beyond it, members take turns: that costs time, and loses nothing.
+   * @default 512
    */
   readonly maxMembers: number;
 }
+
+/** The limit of a whole node, in limits of one member or handler: so many can hang before the others notice. */
+export const SHARES = 8;
 
 const DEFAULTS: RequestsConfig = {
   maxRequests: 65_536,
   maxHandled: 16_384,
   maxWaitingBytes: 64 << 20,
-  maxMembers: 192,
+  maxMembers: 512,
 };
 
 /**

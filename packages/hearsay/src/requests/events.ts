@@ -16,13 +16,21 @@ export interface RequestCommand extends EncodedValue {
   readonly key: string | undefined;
   readonly isStream: boolean;
   readonly isRetry: boolean;
-  /** Ms that the answer may take. For an answer in parts: ms for each part. */
+  /** Ms that the answer may take, with all attempts. For an answer in parts: ms for each part. */
   readonly timeoutMs: number;
+  /** Whether to ask again when the member was lost before it answered. @default false */
+  readonly retry?: boolean;
+  /** Whether `to` is the owner of the key. Before each further attempt, `requestOwnerWanted` asks for it again. @default false */
+  readonly isOwned?: boolean;
+  /** Why the key has no owner at the moment; `to` is empty then. */
+  readonly noOwner?: string | undefined;
 }
 
 /** What an application asks of `Requests`. */
 export type RequestsCommand =
   | RequestCommand
+  /** The answer to `requestOwnerWanted`. */
+  | (Pick<RequestCommand, "id" | "to" | "noOwner"> & { readonly type: "route" })
   /** Cancels the request. No event follows. */
   | { readonly type: "cancel"; readonly id: number }
   /** The application has read a part of so many bytes, so there is room for more. */
@@ -64,6 +72,7 @@ export type RequestsEvent =
   | { readonly type: "requestPartWanted"; readonly handling: number }
   | (EncodedValue & { readonly type: "requestAnswered"; readonly id: number })
   | RequestPart
+  | { readonly type: "requestOwnerWanted"; readonly id: number }
   | { readonly type: "requestEnded"; readonly id: number }
   | { readonly type: "requestsDrained" }
   | RequestFailed;
@@ -84,4 +93,8 @@ export interface RequestFailed {
   readonly message: string;
   /** Whether the handler may have run, or may still run. */
   readonly mayHaveRun: boolean;
+  /** The member that was asked last. */
+  readonly member?: string | undefined;
+  /** What the handler threw. */
+  readonly thrown?: Pick<Thrown, "name" | "code"> | undefined;
 }

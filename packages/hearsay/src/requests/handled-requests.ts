@@ -5,19 +5,26 @@
  * handler waits.
  * @module
  */
-import type { PeerId } from "../kernel/index.ts";
-import { STREAM_WINDOW_BYTES } from "./own-requests.ts";
-import type { RequestMessage } from "./wire.ts";
+import type { Instant, PeerId } from "../kernel/index.ts";
+import { SHARES } from "./config.ts";
+import type { RequestsCommand, RequestsEvent } from "./events.ts";
+import type { OwnRequestsParts } from "./own-requests.ts";
+import { SELF } from "./partners.ts";
+import type { Effects } from "./partners.ts";
+import { refusalOf, roomFor, STREAM_WINDOW_BYTES } from "./wire.ts";
+import type { RequestMessage, RequestsMessage } from "./wire.ts";
 
 interface HandledRequest {
   readonly handling: number;
   readonly peer: PeerId;
   /** The id of the request at the asking node. */
   readonly id: number;
-  readonly isStream: boolean;
+  readonly handler: string;
   /** Bytes that the asking node can take; below 0 after a large part. */
   roomBytes: number;
 }
+
+type Reply = Extract<RequestsCommand, { type: "answer" | "part" | "end" | "refuse" }>;
 
 export interface SavedHandledRequests {
   readonly rows: readonly Readonly<HandledRequest>[];
@@ -25,77 +32,72 @@ export interface SavedHandledRequests {
 }
 
 export class HandledRequests {
+  readonly #parts: OwnRequestsParts;
   readonly #rows = new Map<number, HandledRequest>();
   readonly #byPeer = new Map<PeerId, Map<number, HandledRequest>>();
+  /** How many each handler has. */
+  readonly #running = new Map<string, number>();
   #count = 0;
 
-  get size(): number {
-    return this.#rows.size;
+  constructor(parts: OwnRequestsParts) {
+    this.#parts = parts;
   }
 
-  /** Whether this node handles a request of this peer. */
-  isAskedBy(peer: PeerId): boolean {
-    return this.#byPeer.has(peer);
-  }
-
-  get(handling: number): Readonly<HandledRequest> | undefined {
-    return this.#rows.get(handling);
-  }
-
-  /**
-   * Adds a request. Returns its id here, or `undefined` if the asking node has already used its id.
-   */
-  add(peer: PeerId, { id, isStream }: RequestMessage): number | undefined {
-    if (this.#byPeer.get(peer)?.has(id) === true) return undefined;
+  receive(peer: PeerId, message: RequestMessage, now: Instant, effects: Effects): void {
+    const { name, peers, partners, config } = this.#parts;
+    const { id, handler, key, payload, isJson, isStream, isRetry } = message;
+    const running = this.#running.get(handler) ?? 0;
+    if (running >= config.maxHandled || this.#rows.size >= SHARES * config.maxHandled) {
+      effects.drop("tooManyHandled");
+      const words = `${name} handles ${this.#rows.size} requests already, ${running} of this name`;
+      return this.#send(peer, refusalOf(id, "ERR_QUEUE_FULL", words, false), now, effects);
+    }
+    if (this.#byPeer.get(peer)?.has(id) === true) return effects.drop("repeatedRequest");
     const handling = ++this.#count;
-    this.#insert({ handling, peer, id, isStream, roomBytes: STREAM_WINDOW_BYTES });
-    return handling;
+    this.#insert({ handling, peer, id, handler, roomBytes: STREAM_WINDOW_BYTES });
+    partners.count(peer, "handled", 1, effects);
+    const from = peer === SELF ? name : peers.nameOf(peer);
+    const type = "requestReceived";
+    tell({ type, handling, from, handler, key, payload, isJson, isStream, isRetry }, effects);
   }
 
-  end(handling: number): void {
-    const row = this.#rows.get(handling);
+  /** Sends what the handler has given. */
+  reply(reply: Reply, now: Instant, effects: Effects): void {
+    const row = this.#rows.get(reply.handling);
     if (row === undefined) return;
-    this.#rows.delete(handling);
-    const ofPeer = this.#byPeer.get(row.peer);
-    ofPeer?.delete(row.id);
-    if (ofPeer?.size === 0) this.#byPeer.delete(row.peer);
+    const { handling, peer } = row;
+    const message = this.#messageOf(reply, row);
+    if (message.type !== "part") this.#end(row, effects);
+    this.#send(peer, message, now, effects);
+    if (message.type !== "part") return;
+    row.roomBytes -= roomFor(message);
+    if (row.roomBytes > 0) tell({ type: "requestPartWanted", handling }, effects);
   }
 
-  /** The asking node has cancelled a request. Returns its id here. */
-  cancel(peer: PeerId, id: number): number | undefined {
-    const handling = this.#byPeer.get(peer)?.get(id)?.handling;
-    if (handling !== undefined) this.end(handling);
-    return handling;
-  }
-
-  /** Removes all requests of a peer, and returns their ids here. */
-  cancelAll(peer: PeerId): readonly number[] {
-    const all = [...(this.#byPeer.get(peer)?.values() ?? [])].map(({ handling }) => handling);
-    for (const handling of all) this.end(handling);
-    return all;
-  }
-
-  /** Counts a part that is sent. Returns whether there is room for the next. */
-  spend(handling: number, bytes: number): boolean {
-    const row = this.#rows.get(handling);
-    if (row === undefined) return false;
-    row.roomBytes -= bytes;
-    return row.roomBytes > 0;
-  }
-
-  /** The asking node has room again. Returns the id here if the handler was waiting for that. */
-  makeRoom(peer: PeerId, id: number, bytes: number): number | undefined {
+  /** The asking node has room again. */
+  onMore(peer: PeerId, id: number, bytes: number, effects: Effects): void {
     const row = this.#byPeer.get(peer)?.get(id);
-    if (row === undefined) return undefined;
+    if (row === undefined) return;
     const hadRoom = row.roomBytes > 0;
     row.roomBytes = Math.min(row.roomBytes + bytes, STREAM_WINDOW_BYTES);
-    return !hadRoom && row.roomBytes > 0 ? row.handling : undefined;
+    if (hadRoom || row.roomBytes <= 0) return;
+    tell({ type: "requestPartWanted", handling: row.handling }, effects);
+  }
+
+  onCancel(peer: PeerId, id: number, effects: Effects): void {
+    const row = this.#byPeer.get(peer)?.get(id);
+    if (row === undefined) return;
+    this.#end(row, effects);
+    tell({ type: "requestCancelled", handling: row.handling }, effects);
+  }
+
+  onSessionDown(peer: PeerId, effects: Effects): void {
+    for (const id of this.#byPeer.get(peer)?.keys() ?? []) this.onCancel(peer, id, effects);
+    this.#byPeer.delete(peer);
   }
 
   save(): SavedHandledRequests {
-    const rows: HandledRequest[] = [];
-    for (const row of this.#rows.values()) rows.push({ ...row });
-    return { rows, count: this.#count };
+    return { rows: Array.from(this.#rows.values(), (row) => ({ ...row })), count: this.#count };
   }
 
   restore({ rows, count }: SavedHandledRequests): void {
@@ -103,9 +105,43 @@ export class HandledRequests {
     this.#count = count;
   }
 
+  #messageOf(reply: Reply, { id, peer }: HandledRequest): RequestsMessage {
+    if (reply.type === "end") return { type: "end", id };
+    if (reply.type === "refuse") {
+      return refusalOf(id, reply.code, reply.words, reply.hasRun, reply.thrown);
+    }
+    const { name, partners, config } = this.#parts;
+    if (reply.type === "answer" && partners.get(peer)?.isFull === true) {
+      const words = `answers of ${config.maxWaitingBytes} bytes wait at ${name} already`;
+      return refusalOf(id, "ERR_QUEUE_FULL", words, true);
+    }
+    return { type: reply.type, id, payload: reply.payload, isJson: reply.isJson };
+  }
+
   #insert(row: HandledRequest): void {
     this.#rows.set(row.handling, row);
-    const ofPeer = this.#byPeer.get(row.peer) ?? new Map<number, HandledRequest>();
-    this.#byPeer.set(row.peer, ofPeer.set(row.id, row));
+    this.#running.set(row.handler, (this.#running.get(row.handler) ?? 0) + 1);
+    const ofPeer = this.#byPeer.get(row.peer);
+    if (ofPeer === undefined) this.#byPeer.set(row.peer, new Map([[row.id, row]]));
+    else ofPeer.set(row.id, row);
   }
+
+  #end({ handling, peer, id, handler }: HandledRequest, effects: Effects): void {
+    this.#rows.delete(handling);
+    this.#byPeer.get(peer)?.delete(id);
+    const running = (this.#running.get(handler) ?? 0) - 1;
+    if (running > 0) this.#running.set(handler, running);
+    else this.#running.delete(handler);
+    this.#parts.partners.count(peer, "handled", -1, effects);
+  }
+
+  #send(peer: PeerId, message: RequestsMessage, now: Instant, effects: Effects): void {
+    if (peer === SELF) this.#parts.toSelf(message, now, effects);
+    else effects.post(peer, message);
+  }
+}
+
+/** Reports an event. The parameter type makes the compiler check it. */
+function tell(event: RequestsEvent, effects: Effects): void {
+  effects.notify(event);
 }

@@ -1,5 +1,5 @@
 /**
- * Messages of requests on links, each `08 6a kind [fields]`.
+ * Messages of requests in sessions, each `08 6a kind [fields]`.
  *
  *     asker    request ──────────────▶            handler
  *                      ◀────────────── answer     or refusal
@@ -10,15 +10,15 @@
  *
  *     asker    cancel ───────────────▶            the answer is no longer needed
  *
- *     asker            ◀────────────── leaving    see `Departures`
+ *     asker            ◀────────────── leaving    see `Partners`
  *              released ─────────────▶
  *
  * @module
  */
 import { bool, bytes, channelMessage, int, optional, text, uint32 } from "../codec/index.ts";
 import type { WireMessage } from "../codec/index.ts";
-import { MAX_NAME_BYTES, registeredChannel } from "../kernel/index.ts";
-import type { Channel, MessageType } from "../kernel/index.ts";
+import { cutText, MAX_NAME_BYTES, registeredChannel } from "../kernel/index.ts";
+import type { Channel, ErrorCode, MessageType, Thrown } from "../kernel/index.ts";
 
 export const REQUESTS_CHANNEL: Channel = registeredChannel("requests");
 
@@ -30,6 +30,12 @@ export const MAX_REQUEST_KEY_BYTES = 1024;
 export const MAX_REQUEST_BYTES: number = 1 << 20;
 /** Bytes of a handler's error message that the asking member gets. The rest is cut off. */
 export const MAX_WORDS_BYTES = 4096;
+/** Bytes of the name and of the code of a handler's error. The rest is cut off. */
+const MAX_LABEL_BYTES = 384;
+/** Bytes of an answer in parts that may be under way, or wait for the application. */
+export const STREAM_WINDOW_BYTES: number = 256 << 10;
+/** What a part takes of that beside its payload. */
+const PART_BYTES = 128;
 
 /** An encoded value: `undefined` has no bytes. */
 export interface EncodedValue {
@@ -80,6 +86,11 @@ export interface RefusalMessage {
   readonly words: string;
   /** Whether the handler has begun to run. */
   readonly hasRun: boolean;
+  /** The name and the code of what the handler threw. Nodes of 9fb040c send and read neither. */
+  readonly thrownName?: string | undefined;
+  readonly thrownCode?: string | undefined;
+  /** Whether that code was a number. */
+  readonly isNumeric?: boolean | undefined;
 }
 
 /** The asking node has room for so many more bytes. */
@@ -153,6 +164,9 @@ const REFUSAL = /* @__PURE__ */ channelMessage<RefusalMessage>(REQUESTS_CHANNEL,
   code: text(MAX_NAME_BYTES),
   words: text(MAX_WORDS_BYTES),
   hasRun: bool(),
+  thrownName: optional(text(MAX_LABEL_BYTES)),
+  thrownCode: optional(text(MAX_LABEL_BYTES)),
+  isNumeric: optional(bool()),
 });
 
 const MORE = /* @__PURE__ */ channelMessage<MoreMessage>(REQUESTS_CHANNEL, 6, "more", {
@@ -183,3 +197,39 @@ export const REQUESTS_MESSAGES: readonly MessageType<RequestsMessage>[] = [
   LEAVING,
   RELEASED,
 ];
+
+/** Bytes that a part takes of its stream's window. */
+export function roomFor({ payload }: AnswerPart): number {
+  return PART_BYTES + (payload?.length ?? 0);
+}
+
+/** A refusal, with texts that fit. */
+export function refusalOf(
+  request: number,
+  code: ErrorCode,
+  words: string,
+  hasRun: boolean,
+  thrown?: Pick<Thrown, "name" | "code">,
+): RefusalMessage {
+  // A character has three bytes at most for each unit of its length.
+  const label = (given: string | number | undefined): string | undefined => {
+    return given === undefined ? undefined : cutText(String(given), MAX_LABEL_BYTES / 3);
+  };
+  return {
+    type: "refusal",
+    id: request,
+    code,
+    words: cutText(words, Math.floor(MAX_WORDS_BYTES / 3)),
+    hasRun,
+    thrownName: label(thrown?.name),
+    thrownCode: label(thrown?.code),
+    isNumeric: typeof thrown?.code === "number",
+  };
+}
+
+/** What the handler threw, if it did. */
+export function readThrown(refusal: RefusalMessage): Pick<Thrown, "name" | "code"> | undefined {
+  const { code, thrownName: name, thrownCode, isNumeric } = refusal;
+  if (code !== "ERR_HANDLER") return undefined;
+  return { name, code: isNumeric === true ? Number(thrownCode) : thrownCode };
+}

@@ -1,126 +1,115 @@
 /**
- * Requests of a node: to other members, and from them.
+ * Requests of a node: turns calls into commands of the machine, and its events into promises and streams.
  *
- *     request, stream ────────▶ OwnedRequests ─┐ to the owner of the key
- *     requestTo, streamFrom ───────────────────┴▶ AskedRequests ──▶ machine ──▶ another member
- *     handle ─────────────────▶ Handlers ◀─────── machine ◀── another member, or this node itself
+ *     request, requestTo, stream, streamFrom ──▶ machine ──▶ another member
+ *                    ring.owner(key) ◀─ which owner now? ─┘
+ *     handle ──▶ Handlers ◀──────────────────── machine ◀── another member, or this node itself
  *
- * `HearsayNode` documents each method.
+ * The machine has the time limit and all further attempts. `HearsayNode` documents each method.
  * @module
  */
-import { HearsayError, later } from "../../kernel/index.ts";
-import type { NodeEvent } from "../../kernel/index.ts";
+import { HearsayError } from "../../kernel/index.ts";
+import type { AbortSignalLike, NodeEvent } from "../../kernel/index.ts";
+import type { NoOwnerReason } from "../../ownership/index.ts";
 import { MAX_HANDLER_BYTES, MAX_REQUEST_KEY_BYTES } from "../../requests/index.ts";
-import type { EncodedValue, RequestsCommand, RequestsEvent } from "../../requests/index.ts";
+import type { RequestCommand, RequestFailed } from "../../requests/index.ts";
+import type { RequestsCommand, RequestsEvent } from "../../requests/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import type { Facet } from "../facets/facet.ts";
-import type { Clock } from "../host/clock.ts";
 import type { Ring } from "../ownership/ring.ts";
-import type { AnswerStream } from "./answer-stream.ts";
-import { AskedRequests } from "./asked-requests.ts";
-import type { Question } from "./asked-requests.ts";
+import { AnswerStream } from "./answer-stream.ts";
 import { Handlers } from "./handlers.ts";
 import type { HandlerPorts } from "./handlers.ts";
-import { OwnedRequests } from "./owned-requests.ts";
-import { Pauses } from "./pauses.ts";
-import { afterLostAttempt, isLost } from "./request-error.ts";
+import { RequestError } from "./request-error.ts";
 import { checkShortText, resolveRequestOptions } from "./request-options.ts";
 import type { RequestHandler, RequestOptions } from "./request-options.ts";
-import { encodeValue } from "./request-value.ts";
-
-/** How long a node that leaves lets its handlers run. */
-const LAST_ANSWERS_MS = 10_000;
-/** How long it then waits for members to confirm that they have their answers. */
-const DRAIN_MS = 1000;
+import { decodeValue, encodeArgument } from "./request-value.ts";
 
 export interface NodeRequestsPorts extends Omit<HandlerPorts, "isMine"> {
-  readonly clock: Pick<Clock, "now" | "wake">;
   /** The ring whose owners get the requests of a name. */
   ring(name: string): Ring;
   /** @throws HearsayError `ERR_STATE` while the node does not run */
   command(command: RequestsCommand): void;
 }
 
+/** A request with checked arguments. */
+interface Question {
+  readonly command: { -readonly [Field in keyof RequestCommand]: RequestCommand[Field] };
+  readonly signal: AbortSignalLike | undefined;
+}
+
+/** A request whose outcome the application waits for. */
+interface OpenRequest {
+  readonly command: RequestCommand;
+  readonly answer: AnswerStream<unknown> | ((value: unknown) => void);
+  readonly fail: (error: unknown) => void;
+  /** Takes the listener off the caller's signal. */
+  readonly release: (() => void) | undefined;
+}
+
+/** Why this node names no owner now and will soon: it joins, has come back from a pause, or has just become the owner. */
+const PASSING: ReadonlySet<unknown> = new Set<NoOwnerReason>(["notReady", "paused", "handover"]);
+
 export class NodeRequests implements Facet {
+  readonly handlers: Handlers;
   readonly #ports: NodeRequestsPorts;
-  readonly #handlers: Handlers;
-  readonly #asked: AskedRequests;
-  readonly #owned: OwnedRequests;
-  readonly #pauses: Pauses;
+  readonly #open = new Map<number, OpenRequest>();
   readonly #onDrained: (() => void)[] = [];
+  #count = 0;
 
   constructor(ports: NodeRequestsPorts) {
     this.#ports = ports;
-    this.#handlers = new Handlers({
-      command: (command) => ports.command(command),
-      maxValueBytes: () => ports.maxValueBytes(),
-      whenCaughtUp: (callback) => ports.whenCaughtUp(callback),
+    this.handlers = new Handlers({
+      ...ports,
       isMine: (name, key) => ports.ring(name).isMine(key),
     });
-    this.#asked = new AskedRequests((command) => ports.command(command));
-    this.#pauses = new Pauses(ports.clock);
-    this.#owned = new OwnedRequests(this.#asked, ports.clock, this.#pauses);
   }
 
   handle(name: string, handler: RequestHandler): Unsubscribe {
-    return this.#handlers.add(name, handler);
+    return this.handlers.add(name, handler);
   }
 
-  async request(
-    name: string,
-    key: string,
-    value: unknown,
-    options: RequestOptions,
-  ): Promise<unknown> {
-    const resolved = resolveRequestOptions(options);
-    const question = this.#question(name, key, value);
-    return this.#owned.ask(this.#ports.ring(name), { ...question, key }, resolved);
+  request(name: string, key: string, value: unknown, options: RequestOptions): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      this.#begin(this.#toOwner(name, key, value, options), resolve, reject);
+    });
   }
 
+  requestTo(to: string, name: string, value: unknown, options: RequestOptions): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      this.#begin(this.#toMember(to, name, value, options), resolve, reject);
+    });
+  }
+
+  /** The request is sent when the first value is asked for. */
   stream(
     name: string,
     key: string,
     value: unknown,
     options: RequestOptions,
   ): AsyncGenerator<unknown, undefined> {
-    const resolved = resolveRequestOptions(options);
-    const question = this.#question(name, key, value);
-    return this.#owned.stream(this.#ports.ring(name), { ...question, key }, resolved);
-  }
-
-  async requestTo(
-    member: string,
-    name: string,
-    value: unknown,
-    options: RequestOptions,
-  ): Promise<unknown> {
-    const { retry, ...limits } = resolveRequestOptions(options);
-    const question = { ...this.#question(name, undefined, value), to: member, isRetry: false };
-    try {
-      return await this.#asked.ask(question, limits);
-    } catch (error) {
-      if (!retry || !isLost(error)) throw error;
-      // The link may have broken under a member that lives. If it is gone, this says so at once.
-      return this.#asked.ask({ ...question, isRetry: true }, limits).catch((second: unknown) => {
-        throw afterLostAttempt(second);
-      });
-    }
+    const question = this.#toOwner(name, key, value, options);
+    const begin = (): AnswerStream<unknown> => this.#stream(question);
+    return (async function* () {
+      yield* begin();
+      return undefined;
+    })();
   }
 
   streamFrom(
-    member: string,
+    to: string,
     name: string,
     value: unknown,
     options: RequestOptions,
   ): AnswerStream<unknown> {
-    const limits = resolveRequestOptions(options);
-    const question = this.#question(name, undefined, value);
-    return this.#asked.stream({ ...question, to: member, isRetry: false }, limits);
+    return this.#stream(this.#toMember(to, name, value, options));
   }
 
-  /** Resolves when a member has read all that was sent to it on the link, or does not answer. A refusal proves that, too. */
-  async roundTrip(member: string, timeoutMs: number): Promise<void> {
-    await this.requestTo(member, "hearsay.round-trip", undefined, { timeoutMs }).catch(() => {});
+  /** Asks the other members to send no further requests. Resolves when they have all their answers, or this node has stopped. */
+  drain(): Promise<void> {
+    const drained = new Promise<void>((resolve) => this.#onDrained.push(resolve));
+    this.#ports.command({ type: "drain" });
+    return drained;
   }
 
   start(): void {}
@@ -129,75 +118,158 @@ export class NodeRequests implements Facet {
     const told = event as RequestsEvent;
     switch (told.type) {
       case "requestReceived":
-        this.#handlers.receive(told);
-        return true;
+        this.handlers.receive(told);
+        break;
       case "requestCancelled":
-        this.#handlers.cancel(told.handling);
-        return true;
+        this.handlers.cancel(told.handling);
+        break;
       case "requestPartWanted":
-        this.#handlers.makeRoom(told.handling);
-        return true;
+        this.handlers.makeRoom(told.handling);
+        break;
+      case "requestAnswered":
+        this.#onAnswer(told);
+        break;
+      case "requestPart":
+        streamOf(this.#open.get(told.id))?.push(told);
+        break;
+      case "requestEnded":
+        streamOf(this.#end(told.id))?.end();
+        break;
+      case "requestFailed":
+        this.#end(told.id)?.fail(errorOf(told));
+        break;
+      case "requestOwnerWanted":
+        this.#route(told.id);
+        break;
       case "requestsDrained":
         for (const resolve of this.#onDrained.splice(0)) resolve();
-        return true;
+        break;
       default:
-        return this.#asked.deliver(told);
+        return false;
     }
-  }
-
-  /** Waits until the handlers have ended, and the other members have their answers. */
-  left(): Promise<void> {
-    // It only fails if the node is stopped meanwhile. The node has left all the same.
-    return this.#finish().catch(() => {});
+    return true;
   }
 
   close(error: Error): void {
-    this.#asked.failAll(error);
-    this.#handlers.cancelAll();
-    this.#pauses.close(error);
+    for (const id of this.#open.keys()) this.#end(id)?.fail(error);
+    this.handlers.cancelAll();
+    for (const resolve of this.#onDrained.splice(0)) resolve();
   }
 
-  async #finish(): Promise<void> {
-    const { clock } = this.#ports;
-    const endsAt = later(clock.now(), LAST_ANSWERS_MS);
-    // Requests that were on their way can begin while the node drains.
-    do {
-      await this.#pauses.wait(endsAt - clock.now(), this.#handlers.idle());
-      if (!this.#handlers.isIdle) return;
-      await this.#pauses.wait(DRAIN_MS, this.#drain());
-    } while (!this.#handlers.isIdle && clock.now() < endsAt);
+  #toOwner(name: string, key: string, value: unknown, options: RequestOptions): Question {
+    checkShortText("key", key, MAX_REQUEST_KEY_BYTES);
+    const question = this.#toMember("", name, value, options);
+    question.command.key = key;
+    question.command.isOwned = true;
+    return question;
   }
 
-  #drain(): Promise<void> {
-    const drained = new Promise<void>((resolve) => this.#onDrained.push(resolve));
-    this.#ports.command({ type: "drain" });
-    return drained;
+  #toMember(to: string, handler: string, value: unknown, options: RequestOptions): Question {
+    const { timeoutMs, retry, signal } = resolveRequestOptions(options);
+    checkShortText("name", handler, MAX_HANDLER_BYTES);
+    const { payload, isJson } = encodeArgument(value, this.#ports.maxValueBytes());
+    const command = {
+      type: "request" as const,
+      id: ++this.#count,
+      to,
+      handler,
+      key: undefined,
+      payload,
+      isJson,
+      isStream: false,
+      isRetry: false,
+      timeoutMs,
+      retry,
+      isOwned: false,
+      noOwner: undefined,
+    };
+    return { command, signal };
   }
 
-  #question(
-    name: string,
-    key: string | undefined,
-    value: unknown,
-  ): Omit<Question, "to" | "isRetry"> {
-    checkShortText("name", name, MAX_HANDLER_BYTES);
-    if (key !== undefined) checkShortText("key", key, MAX_REQUEST_KEY_BYTES);
-    const encoded = encodeArgument(value);
-    const size = encoded.payload?.length ?? 0;
-    const limit = this.#ports.maxValueBytes();
-    if (size > limit) {
-      const message = `a value of ${size} bytes does not fit into ${limit}: send it in several requests`;
-      const details = { option: "value", expected: `at most ${limit} bytes`, received: size };
-      throw new HearsayError("ERR_MESSAGE_TOO_LARGE", message, details);
+  #stream(question: Question): AnswerStream<unknown> {
+    const { id } = question.command;
+    const stream = new AnswerStream<unknown>({
+      take: (bytes) => this.#ports.command({ type: "take", id, bytes }),
+      cancel: () => this.#cancel(id),
+    });
+    question.command.isStream = true;
+    this.#begin(question, stream, (error) => stream.fail(error));
+    return stream;
+  }
+
+  #begin(
+    { command, signal }: Question,
+    answer: OpenRequest["answer"],
+    fail: OpenRequest["fail"],
+  ): void {
+    const { id } = command;
+    if (signal?.aborted === true) return fail(signal.reason);
+    this.#open.set(id, { command, answer, fail, release: signal && this.#listen(id, signal) });
+    try {
+      if (command.isOwned === true) Object.assign(command, this.#ownerOf(command));
+      this.#ports.command(command);
+    } catch (error) {
+      this.#end(id)?.fail(error);
     }
-    return { handler: name, key, ...encoded };
+  }
+
+  #route(id: number): void {
+    const open = this.#open.get(id);
+    if (open === undefined) return;
+    try {
+      this.#ports.command({ type: "route", id, ...this.#ownerOf(open.command) });
+    } catch (error) {
+      this.#cancel(id)?.fail(error);
+    }
+  }
+
+  /** @throws HearsayError `ERR_NO_OWNER` if that will not change soon */
+  #ownerOf({ handler, key = "" }: RequestCommand): Pick<RequestCommand, "to" | "noOwner"> {
+    try {
+      return { to: this.#ports.ring(handler).owner(key), noOwner: undefined };
+    } catch (error) {
+      if (!(error instanceof HearsayError && PASSING.has(error.received))) throw error;
+      return { to: "", noOwner: error.message };
+    }
+  }
+
+  #onAnswer(event: Extract<RequestsEvent, { type: "requestAnswered" }>): void {
+    const open = this.#end(event.id);
+    if (open === undefined) return;
+    if (typeof open.answer !== "function") return open.answer.finish(event);
+    try {
+      open.answer(decodeValue(event));
+    } catch (error) {
+      open.fail(error);
+    }
+  }
+
+  #listen(id: number, signal: AbortSignalLike): () => void {
+    const abort = (): void => this.#cancel(id)?.fail(signal.reason);
+    signal.addEventListener("abort", abort);
+    return () => signal.removeEventListener("abort", abort);
+  }
+
+  #cancel(id: number): OpenRequest | undefined {
+    const open = this.#end(id);
+    if (open !== undefined) this.#ports.command({ type: "cancel", id });
+    return open;
+  }
+
+  #end(id: number): OpenRequest | undefined {
+    const open = this.#open.get(id);
+    this.#open.delete(id);
+    open?.release?.();
+    return open;
   }
 }
 
-function encodeArgument(value: unknown): EncodedValue {
-  try {
-    return encodeValue(value);
-  } catch (cause) {
-    const message = cause instanceof Error ? cause.message : String(cause);
-    throw new HearsayError("ERR_OPTION", message, { option: "value", cause });
-  }
+function streamOf(open: OpenRequest | undefined): AnswerStream<unknown> | undefined {
+  return typeof open?.answer === "function" ? undefined : open?.answer;
+}
+
+function errorOf({ code, message, member, mayHaveRun, thrown }: RequestFailed): RequestError {
+  const cause = thrown && Object.assign(new Error(message), { name: thrown.name ?? "Error" });
+  if (cause && thrown?.code !== undefined) Object.assign(cause, { code: thrown.code });
+  return new RequestError(code, message, member, mayHaveRun, cause);
 }

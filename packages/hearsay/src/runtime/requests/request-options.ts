@@ -9,7 +9,7 @@ import type { AbortOptions, AbortSignalLike } from "../../kernel/index.ts";
 /** Options of `request`, `requestTo`, `stream` and `streamFrom`. */
 export interface RequestOptions extends AbortOptions {
   /**
-   * How long the answer may take, in ms. In a stream, how long each value may take that the program waits for.
+   * How long the answer may take, in ms, with all attempts. In a stream, how long each value may take that the program waits for.
    * @default 10000
    */
   readonly timeoutMs?: number;
@@ -34,7 +34,8 @@ export interface ReceivedRequest {
 
 /**
  * Answers requests. What it returns, or resolves to, is the answer. An async generator answers with a stream of values.
- * What it throws reaches the member that asked, as the message of an error with the code `ERR_HANDLER`.
+ * What it throws reaches the member that asked, as an error with the code `ERR_HANDLER`: its `cause` has the message, `name` and
+ * `code` of what was thrown.
  */
 export type RequestHandler<Value = unknown, Answer = unknown> = (
   value: Value,

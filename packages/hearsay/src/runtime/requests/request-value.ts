@@ -2,6 +2,7 @@
  * Values of requests and answers: bytes stay bytes, all else is JSON.
  * @module
  */
+import { describeThrown, HearsayError } from "../../kernel/index.ts";
 import { jsonEncoding } from "../topics/topic-encoding.ts";
 import type { EncodedValue } from "../../requests/index.ts";
 
@@ -13,6 +14,24 @@ export function encodeValue(value: unknown): EncodedValue {
   // A copy: what has been sent does not change when the caller goes on to use its buffer.
   if (value instanceof Uint8Array) return { payload: new Uint8Array(value), isJson: false };
   return { payload: JSON_VALUES.encode(value), isJson: true };
+}
+
+/**
+ * The same for an argument of a call.
+ * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`
+ */
+export function encodeArgument(value: unknown, limit: number): EncodedValue {
+  let encoded: EncodedValue;
+  try {
+    encoded = encodeValue(value);
+  } catch (cause) {
+    throw new HearsayError("ERR_OPTION", describeThrown(cause).message, { option: "value", cause });
+  }
+  const size = encoded.payload?.length ?? 0;
+  if (size <= limit) return encoded;
+  const message = `a value of ${size} bytes does not fit into ${limit}: send it in several parts`;
+  const details = { option: "value", expected: `at most ${limit} bytes`, received: size };
+  throw new HearsayError("ERR_MESSAGE_TOO_LARGE", message, details);
 }
 
 /** @throws SyntaxError for bytes that are no JSON, where they should be */

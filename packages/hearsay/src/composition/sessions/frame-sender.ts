@@ -1,0 +1,57 @@
+/**
+ * Writes the frames of sessions to a route: the peer's link, or that of a relay.
+ * @module
+ */
+import type { PeerId, Peers } from "../../kernel/index.ts";
+import { frameOf } from "../frames.ts";
+import type { Links } from "../links.ts";
+import type { Turn } from "../turn.ts";
+import type { LinkPool } from "./link-pool.ts";
+import type { Session } from "./session.ts";
+import { FORWARD, frameSize, relayHeader, writeFrame } from "./wire.ts";
+import type { Header, Piece } from "./wire.ts";
+
+const NO_PIECES: readonly Piece[] = [];
+
+export class FrameSender {
+  readonly #peers: Peers;
+  readonly #links: Links;
+  readonly #pool: LinkPool;
+  readonly #turn: Turn;
+
+  constructor(peers: Peers, links: Links, pool: LinkPool, turn: Turn) {
+    this.#peers = peers;
+    this.#links = links;
+    this.#pool = pool;
+    this.#turn = turn;
+  }
+
+  /** Sends a frame of a session. It acknowledges what has come. */
+  send(
+    session: Session,
+    route: PeerId,
+    kind: number,
+    count = 0,
+    pieces: readonly Piece[] = NO_PIECES,
+  ): void {
+    if (route === session.owedOn) session.owedBytes = 0;
+    this.sendAs(session.peer, route, headerOf(session, kind, count), pieces);
+  }
+
+  /** Nothing is sent if the link of the route is not up. */
+  sendAs(peer: PeerId, route: PeerId, header: Header, pieces: readonly Piece[] = NO_PIECES): void {
+    if (!this.#links.hasSessions(route)) return;
+    const relayed = route === peer ? undefined : relayHeader(FORWARD, this.#peers.nameOf(peer));
+    const start = relayed?.length ?? 0;
+    const framed = frameOf(start + frameSize(pieces), (target, at) => {
+      if (relayed !== undefined) target.set(relayed, at);
+      writeFrame(header, pieces, target, at + start);
+    });
+    this.#pool.touch(route, relayed !== undefined);
+    this.#links.sendFramed(route, framed, pieces.length > 0, this.#turn);
+  }
+}
+
+export function headerOf({ id, otherId, received }: Session, kind: number, count: number): Header {
+  return { kind, from: id, to: otherId, received, count };
+}

@@ -1,0 +1,156 @@
+/**
+ * Reads the frames of sessions: finds their session, drops what has come before, and acknowledges the rest.
+ *
+ * Each end of a session has a number, drawn by lot, and a frame counts only at the end that it names. So neither a new process nor a
+ * node that has given a session up takes a piece a second time: it answers `reset`. Data is sent only when both numbers are known.
+ * @see RFC 9293, 3.5.1, half-open connections
+ * @module
+ */
+import { earlier, later, NEVER, NO_PEER } from "../../kernel/index.ts";
+import type { Instant, PeerId, SessionEnd } from "../../kernel/index.ts";
+import type { Turn } from "../turn.ts";
+import type { FrameSender } from "./frame-sender.ts";
+import type { Reassembly } from "./reassembly.ts";
+import type { Routes } from "./routes.ts";
+import { MESSAGE_BYTES } from "./send-queue.ts";
+import { isRelayed } from "./session.ts";
+import type { Session } from "./session.ts";
+import type { Shares } from "./shares.ts";
+import { DATA, PING, PONG, readHeader, readPieces, RESET, REST, unwrap } from "./wire.ts";
+import type { Header } from "./wire.ts";
+
+/** An acknowledgement waits so long for an answer that it can ride on, unless so many bytes have come. */
+const ACK_DELAY_MS = 20;
+const ACK_BYTES: number = 128 << 10;
+
+export interface ReceiverParts {
+  readonly sessions: ReadonlyMap<PeerId, Session>;
+  readonly sender: FrameSender;
+  readonly routes: Routes;
+  readonly shares: Shares;
+  readonly reassembly: Reassembly;
+  readonly turn: Turn;
+  /** A new session, if there may be one more. */
+  accept(peer: PeerId): Session | undefined;
+  wake(session: Session): void;
+  end(session: Session, reason: SessionEnd): void;
+  /** Hands a whole message to its tenant. */
+  deliver(peer: PeerId, message: Uint8Array): void;
+}
+
+export interface SavedReceiver {
+  readonly owing: readonly PeerId[];
+  readonly deadline: Instant;
+}
+
+export class Receiver {
+  deadline: Instant = NEVER;
+  readonly #parts: ReceiverParts;
+  /** Peers that may wait for an acknowledgement. */
+  readonly #owing = new Set<PeerId>();
+
+  constructor(parts: ReceiverParts) {
+    this.#parts = parts;
+  }
+
+  /** @throws DecodeError */
+  receive(peer: PeerId, route: PeerId, frame: Uint8Array): void {
+    const { routes, sender } = this.#parts;
+    const header = readHeader(frame);
+    const { kind, to, count } = header;
+    const session = this.#sessionOf(peer, route, header);
+    if (session === undefined) return;
+    if (kind === RESET) return this.#parts.end(session, "replaced");
+    session.isResting = kind === REST;
+    if (to !== 0) this.#onAcknowledged(session, header.received);
+    const isWorking = route === peer && to !== 0 && kind !== REST;
+    if (isWorking && session.route === NO_PEER) routes.take(session, route);
+    if (kind === DATA) this.#onData(session, route, count, frame);
+    else if (kind === PING) sender.send(session, route, PONG, count);
+    else if (kind === PONG) {
+      const { acknowledged } = session.queue;
+      routes.pong(session, route, unwrap(count, acknowledged) > acknowledged);
+    }
+  }
+
+  /** Sends the acknowledgements that have found no ride. */
+  timeout(): void {
+    this.deadline = NEVER;
+    for (const peer of this.#owing) {
+      const session = this.#parts.sessions.get(peer);
+      if (session !== undefined && session.owedBytes > 0) this.#acknowledge(session);
+    }
+    this.#owing.clear();
+  }
+
+  save(): SavedReceiver {
+    return { owing: [...this.#owing], deadline: this.deadline };
+  }
+
+  restore({ owing, deadline }: SavedReceiver): void {
+    for (const peer of owing) this.#owing.add(peer);
+    this.deadline = deadline;
+  }
+
+  /** The session that a frame belongs to. If there is none, the sender learns that. */
+  #sessionOf(peer: PeerId, route: PeerId, { kind, from, to }: Header): Session | undefined {
+    const { sessions, sender, accept } = this.#parts;
+    const isOpening = to === 0 && kind === PING;
+    const session = sessions.get(peer) ?? (isOpening ? accept(peer) : undefined);
+    if (session !== undefined && (to === session.id || isOpening)) {
+      if (session.otherId === 0 && kind !== RESET) session.otherId = from;
+      if (session.otherId === from) return session;
+    }
+    if (kind === RESET) return undefined;
+    if (to !== 0) sender.sendAs(peer, route, { kind: RESET, from: to, to: from, ...NO_COUNTS });
+    // An opening may be late, so it ends no session: the answer to this ping tells. After a reset, the peer has room for ours.
+    if (session && (isOpening || session.otherId === 0)) {
+      sender.send(session, route, PING, session.queue.acknowledged);
+    }
+    return undefined;
+  }
+
+  #onAcknowledged(session: Session, received: number): void {
+    const { queue } = session;
+    const count = unwrap(received, queue.acknowledged);
+    if (count <= queue.acknowledged) return;
+    const pieces = queue.acknowledge(count);
+    this.#parts.routes.progress(session);
+    if (!queue.isEmpty) this.#parts.wake(session);
+    for (const piece of pieces) this.#parts.shares.settle(session, piece);
+  }
+
+  #onData(session: Session, route: PeerId, first: number, frame: Uint8Array): void {
+    const { reassembly, routes, turn, deliver } = this.#parts;
+    const pieces = readPieces(frame);
+    if (pieces.length === 0) return;
+    const repeats = session.received - unwrap(first, session.received);
+    if (repeats < 0) return turn.drop("pieceAfterGap");
+    const { peer } = session;
+    // The peer has found that the link is broken, and a way round.
+    const isDetour = route !== peer && repeats < pieces.length && !isRelayed(session);
+    if (isDetour) routes.take(session, route);
+    session.usedAt = turn.now;
+    session.owedOn = route;
+    session.owedBytes += MESSAGE_BYTES * pieces.length + frame.length;
+    for (const piece of repeats === 0 ? pieces : pieces.slice(repeats)) {
+      session.received++;
+      if (piece.bytes.length === 0) session.owedBytes += ACK_BYTES;
+      const message = piece.bytes.length === 0 ? undefined : reassembly.add(peer, piece);
+      if (message !== undefined) deliver(peer, message);
+    }
+    if (reassembly.isFull) {
+      turn.drop("tooManyParts");
+      return this.#parts.end(session, "overLimit");
+    }
+    if (session.owedBytes >= ACK_BYTES) return this.#acknowledge(session);
+    this.#owing.add(peer);
+    this.deadline = earlier(this.deadline, later(turn.now, ACK_DELAY_MS));
+  }
+
+  #acknowledge(session: Session): void {
+    this.#parts.sender.send(session, session.owedOn, DATA);
+  }
+}
+
+const NO_COUNTS = { received: 0, count: 0 };

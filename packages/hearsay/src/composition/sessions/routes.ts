@@ -1,0 +1,301 @@
+/**
+ * Finds a route to the other end of each session that has something to send.
+ *
+ *     none ──ping on the peer's link──▶ pong ──▶ direct ──the link ends──▶ none
+ *       │                                          │ no acknowledgement for a second
+ *       └─refused, or no pong for a second──▶ ping through three members ──▶ pong ──▶ relayed ──pong on the peer's link──▶ direct
+ *                                                  └─refused, and they cannot reach it either──▶ the session ends
+ *
+ * A ping follows the pieces on its route, so its pong tells exactly whether some were lost. Nothing is sent again on a guess, and
+ * silence ends no session: that is left to the failure detector.
+ * @module
+ */
+import { Deadlines, later, NO_PEER } from "../../kernel/index.ts";
+import type { Instant, NodeEvent, PeerId, Peers } from "../../kernel/index.ts";
+import type { SessionEnd, StreamFailure } from "../../kernel/index.ts";
+import type { Links } from "../links.ts";
+import type { Turn } from "../turn.ts";
+import type { FrameSender } from "./frame-sender.ts";
+import { IDLE_MS } from "./link-pool.ts";
+import type { LinkPool } from "./link-pool.ts";
+import { isExpecting, isRelayed } from "./session.ts";
+import type { Search, Session } from "./session.ts";
+import { PING } from "./wire.ts";
+
+/** Silence after which other routes are tried: TCP's first retransmission timeout (RFC 6298). */
+const STALL_MS = 1000;
+/** The pause between two rounds of a search doubles up to this. */
+const LONGEST_ROUND_MS = 4000;
+/** The shortest time between two dials of one peer, so that a link that always breaks costs little. */
+const REDIAL_MS = 20;
+/** Members that are asked in each round, as many as SWIM asks to probe. */
+const RELAYS = 3;
+/** Round trips through a relay without one on the direct link, after which that counts as broken. A busy peer needs two for a dial. */
+const BROKEN_LOOKS = 3;
+
+/** A living member answers only through a third one. */
+export interface BrokenLink {
+  readonly member: string;
+  readonly relay: string;
+}
+
+/** A link has been found broken. */
+export interface LinkBrokenEvent extends NodeEvent, BrokenLink {
+  readonly type: "linkBroken";
+}
+
+export interface RoutesParts {
+  readonly peers: Peers;
+  readonly links: Links;
+  readonly pool: LinkPool;
+  readonly sender: FrameSender;
+  readonly turn: Turn;
+  readonly members: ReadonlySet<PeerId>;
+  readonly sessions: ReadonlyMap<PeerId, Session>;
+  /** The session may be able to send, or may need a route. */
+  wake(session: Session): void;
+  end(session: Session, reason: SessionEnd): void;
+}
+
+export interface SavedRoutes {
+  readonly timers: readonly (readonly [PeerId, Instant])[];
+  readonly detoured: readonly PeerId[];
+}
+
+export class Routes {
+  readonly #parts: RoutesParts;
+  readonly #timers = new Deadlines<PeerId>();
+  /** Sessions that use other members' links, or have asked for that. */
+  readonly #detoured = new Set<Session>();
+
+  constructor(parts: RoutesParts) {
+    this.#parts = parts;
+  }
+
+  get deadline(): Instant {
+    return this.#timers.next;
+  }
+
+  brokenLinks(): BrokenLink[] {
+    const isBroken = (one: Session): boolean => isRelayed(one) && one.relayedLooks >= BROKEN_LOOKS;
+    return [...this.#detoured].filter(isBroken).map((session) => this.#brokenLink(session));
+  }
+
+  /** Begins to look for a route. */
+  search(session: Session): void {
+    if (session.search !== undefined) return;
+    const { now } = this.#parts.turn;
+    session.search = { since: now, round: 0, isRefused: false, relays: [], hasWitness: false };
+    const pauseMs = session.dialedAt + REDIAL_MS - now;
+    if (pauseMs > 0 && !this.#parts.links.isUp(session.peer)) return this.#lookIn(session, pauseMs);
+    this.#round(session, session.search);
+  }
+
+  /** Pieces are under way, and were not before. */
+  watch(session: Session): void {
+    session.progressAt = this.#parts.turn.now;
+    if (this.#timers.get(session.peer) === Infinity) this.#lookIn(session, STALL_MS);
+  }
+
+  /** The peer has acknowledged more: the route works. */
+  progress(session: Session): void {
+    session.progressAt = this.#parts.turn.now;
+    if (session.search !== undefined && session.route !== NO_PEER) this.#found(session);
+  }
+
+  /** A pong has come on a route. `isLacking`: the peer lacks pieces that were sent ahead of the ping. */
+  pong(session: Session, route: PeerId, isLacking: boolean): void {
+    if (route === session.route) {
+      if (isLacking) session.queue.rewind();
+      session.hasRelayedPong = true;
+      this.progress(session);
+    } else if (route === session.peer || session.search !== undefined) this.take(session, route);
+  }
+
+  /** Sends on this route from now on, first all that is not acknowledged. */
+  take(session: Session, route: PeerId): void {
+    if (route === session.peer) session.relayedLooks = 0;
+    session.route = route;
+    session.hasRelayedPong = true;
+    session.isInDoubt = false;
+    session.progressAt = this.#parts.turn.now;
+    session.queue.rewind();
+    this.#found(session);
+  }
+
+  /** The link to a peer is up. */
+  linkUp(peer: PeerId): void {
+    const { sessions, links } = this.#parts;
+    const session = sessions.get(peer);
+    if (session?.search !== undefined) session.search.isRefused = false;
+    if (session && (session.search || isRelayed(session))) this.#ping(session, peer);
+    for (const other of this.#detoured) {
+      if (other.search?.relays.includes(peer) !== true) continue;
+      if (links.hasSessions(peer)) this.#ping(other, peer);
+      else this.relayFailed(other, peer, false);
+    }
+  }
+
+  /** The link to a peer has ended, or with a `failure` did not come up. */
+  linkDown(peer: PeerId, failure?: StreamFailure | "closed"): void {
+    const session = this.#parts.sessions.get(peer);
+    if (session?.route === peer) {
+      session.isInDoubt = !session.isResting && isExpecting(session);
+      this.#lose(session);
+    } else if (session?.search !== undefined) this.#dialFailed(session, session.search, failure);
+    for (const other of this.#detoured) if (other !== session) this.relayFailed(other, peer, false);
+  }
+
+  /** A member cannot pass on frames of this session. `isWitness`: because it does not reach the peer. */
+  relayFailed(session: Session, relay: PeerId, isWitness: boolean): void {
+    const { search } = session;
+    if (session.route === relay) {
+      session.isInDoubt = isExpecting(session);
+      return this.#lose(session);
+    }
+    if (search?.relays.includes(relay) !== true) return;
+    search.relays = search.relays.filter((other) => other !== relay);
+    search.hasWitness ||= isWitness;
+    if (search.isRefused && search.relays.length === 0) this.#parts.end(session, "refused");
+  }
+
+  timeout(): void {
+    for (;;) {
+      const peer = this.#timers.takeDue(this.#parts.turn.now);
+      if (peer === undefined) return;
+      this.#look(this.#parts.sessions.get(peer) as Session);
+    }
+  }
+
+  /** The session has ended, or needs no route. */
+  forget(session: Session): void {
+    session.search = undefined;
+    this.#timers.delete(session.peer);
+    this.#detoured.delete(session);
+  }
+
+  save(): SavedRoutes {
+    return { timers: this.#timers.entries(), detoured: Array.from(this.#detoured, (s) => s.peer) };
+  }
+
+  restore({ timers, detoured }: SavedRoutes): void {
+    for (const [peer, at] of timers) this.#timers.set(peer, at);
+    for (const peer of detoured) this.#detoured.add(this.#parts.sessions.get(peer) as Session);
+  }
+
+  #found(session: Session): void {
+    session.search = undefined;
+    if (isRelayed(session)) this.#detoured.add(session);
+    else this.#detoured.delete(session);
+    this.#lookIn(session, STALL_MS);
+    this.#parts.wake(session);
+  }
+
+  #lose(session: Session): void {
+    session.route = NO_PEER;
+    this.forget(session);
+    this.#parts.wake(session);
+  }
+
+  #look(session: Session): void {
+    const { search, queue, progressAt } = session;
+    const { now } = this.#parts.turn;
+    if (search !== undefined) {
+      if (search.isRefused && search.hasWitness) this.#parts.end(session, "refused");
+      else if (queue.isEmpty && !session.isInDoubt) this.#lose(session);
+      else this.#round(session, search);
+    } else if (!queue.isEmpty && later(progressAt, STALL_MS) <= now) this.search(session);
+    else if (isRelayed(session)) this.#tryDirect(session);
+    else if (!queue.isEmpty) this.#timers.set(session.peer, later(progressAt, STALL_MS));
+  }
+
+  #round(session: Session, search: Search): void {
+    const { turn, pool } = this.#parts;
+    const hasRoute = session.route !== NO_PEER;
+    const isLate = hasRoute || later(search.since, STALL_MS) <= turn.now;
+    const mayDetour = (isLate || session.relayedLooks > 0) && !pool.isWaiting(session.peer);
+    this.#reach(session, session.peer);
+    if (isRelayed(session)) this.#ping(session, session.route);
+    if (mayDetour) this.#askRelays(session, search);
+    this.#lookIn(session, Math.min(STALL_MS * Math.max(1, search.round++), LONGEST_ROUND_MS));
+  }
+
+  /** While frames go through a relay. */
+  #tryDirect(session: Session): void {
+    const { turn, pool, links } = this.#parts;
+    if (later(session.usedAt, IDLE_MS) <= turn.now) {
+      session.relayedLooks = 0;
+      return this.#lose(session);
+    }
+    const counts = session.hasRelayedPong && !pool.isWaiting(session.peer);
+    if (counts && ++session.relayedLooks === BROKEN_LOOKS) {
+      const event: LinkBrokenEvent = { type: "linkBroken", ...this.#brokenLink(session) };
+      turn.host.notify(event);
+      // TCP would take minutes to give it up, and as long to notice a repair.
+      if (links.isUp(session.peer)) links.drop(session.peer, turn);
+    }
+    session.hasRelayedPong = false;
+    this.#reach(session, session.peer);
+    this.#ping(session, session.route);
+    this.#lookIn(session, STALL_MS);
+  }
+
+  #dialFailed(session: Session, search: Search, failure?: StreamFailure | "closed"): void {
+    const { turn, links, end } = this.#parts;
+    if (failure === "overLimit" && links.isFull && links.size === 0) return end(session, failure);
+    // With the last two, another node has the address now.
+    const isRefused =
+      failure === "refused" || failure === "malformed" || failure === "undecryptable";
+    const wasRefused = search.isRefused;
+    search.isRefused = isRefused;
+    // A peer that has no room now is dialed by many: they must not all come back at once.
+    if (!isRefused) {
+      const spreadMs = Math.min(4 * REDIAL_MS * search.round, STALL_MS);
+      return this.#lookIn(session, REDIAL_MS + turn.rng.below(spreadMs + 1));
+    }
+    if (!this.#parts.members.has(session.peer) && !isRelayed(session))
+      return end(session, "refused");
+    if (!wasRefused) this.#askRelays(session, search);
+    if (search.relays.length === 0 && !isRelayed(session)) end(session, "refused");
+    else if (!wasRefused) this.#lookIn(session, STALL_MS);
+  }
+
+  /** Members with a link first, while they last: they answer soonest. */
+  #askRelays(session: Session, search: Search): void {
+    const { members, links, peers, turn } = this.#parts;
+    const others = [...members].filter((peer) => {
+      const isOld = links.isUp(peer) && !links.hasSessions(peer);
+      return peer !== session.peer && peers.channelsOf(peer) !== 0 && !isOld;
+    });
+    const linked = others.filter((peer) => links.isUp(peer));
+    const choice = search.round <= 1 && linked.length >= RELAYS ? linked : others;
+    const relays: PeerId[] = [];
+    while (relays.length < RELAYS && choice.length > 0) {
+      relays.push(...choice.splice(turn.rng.below(choice.length), 1));
+    }
+    search.relays = relays;
+    this.#detoured.add(session);
+    for (const relay of relays) this.#reach(session, relay);
+  }
+
+  /** Pings on a route now, or when its link is up. */
+  #reach(session: Session, route: PeerId): void {
+    const { links, pool, turn } = this.#parts;
+    if (links.isUp(route)) return this.#ping(session, route);
+    if (route === session.peer) session.dialedAt = turn.now;
+    pool.want(route);
+  }
+
+  #ping(session: Session, route: PeerId): void {
+    const mark = route === session.route ? session.queue.cursor : session.queue.acknowledged;
+    this.#parts.sender.send(session, route, PING, mark);
+  }
+
+  #lookIn(session: Session, ms: number): void {
+    this.#timers.set(session.peer, later(this.#parts.turn.now, ms));
+  }
+
+  #brokenLink({ peer, route }: Session): BrokenLink {
+    return { member: this.#parts.peers.nameOf(peer), relay: this.#parts.peers.nameOf(route) };
+  }
+}

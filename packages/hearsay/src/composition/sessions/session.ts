@@ -1,0 +1,120 @@
+/**
+ * This node's end of one session. `sessions.ts` and `routes.ts` have the rules.
+ * @module
+ */
+import { NO_PEER } from "../../kernel/index.ts";
+import type { Instant, PeerId } from "../../kernel/index.ts";
+import { SendQueue } from "./send-queue.ts";
+import type { SavedSendQueue } from "./send-queue.ts";
+
+/** What one tenant has in a session. */
+export interface Share {
+  /** Of its messages that are not acknowledged. */
+  bytes: number;
+  /** It has got `sessionFull`, and not yet `sessionFree`. */
+  isFull: boolean;
+  isExpecting: boolean;
+}
+
+/** The search for a route that works. */
+export interface Search {
+  readonly since: Instant;
+  round: number;
+  /** Whether the peer's address has refused the latest dial. */
+  isRefused: boolean;
+  /** Members that were asked to pass on a ping, and have not failed. */
+  relays: readonly PeerId[];
+  /** Whether one of them has said that it cannot reach the peer either. */
+  hasWitness: boolean;
+}
+
+interface SessionState {
+  readonly peer: PeerId;
+  /** The number of this end, drawn by lot. */
+  readonly id: number;
+  /** The number of the other end; 0 until it has been heard. It never changes after that. */
+  otherId: number;
+  /** The peer has no sessions. */
+  isOld: boolean;
+  /** Pieces that have come. */
+  received: number;
+  /** Bytes of those that are not acknowledged yet, and the route that they came on. */
+  owedBytes: number;
+  owedOn: PeerId;
+  /** The link that pieces are sent on: the peer's, or a relay's. `NO_PEER` while none is known to work. */
+  route: PeerId;
+  search: Search | undefined;
+  /** When the peer's link was last asked for. */
+  dialedAt: number;
+  /** When the peer last acknowledged something, or the wait for that began. */
+  progressAt: Instant;
+  /** When a piece last went or came. */
+  usedAt: Instant;
+  /** The link has ended without a word while something is expected: the peer may have crashed. */
+  isInDoubt: boolean;
+  /** One end has said that it closes the link on purpose. */
+  isResting: boolean;
+  /** Whether the relay has brought a pong since the last look, and how many looks found one while the direct link brought none. */
+  hasRelayedPong: boolean;
+  relayedLooks: number;
+}
+
+export interface SavedSession extends Readonly<SessionState> {
+  readonly queue: SavedSendQueue;
+  readonly shares: ReadonlyMap<number, Readonly<Share>>;
+}
+
+export interface Session extends SessionState {
+  readonly queue: SendQueue;
+  /** By tenant. */
+  readonly shares: Map<number, Share>;
+  /** Whether it is in the list of those to look at before the turn ends. */
+  isDue: boolean;
+}
+
+export function newSession(peer: PeerId, id: number, now: Instant): Session {
+  return {
+    peer,
+    id,
+    otherId: 0,
+    isOld: false,
+    received: 0,
+    owedBytes: 0,
+    owedOn: NO_PEER,
+    route: NO_PEER,
+    search: undefined,
+    dialedAt: -Infinity,
+    progressAt: now,
+    usedAt: now,
+    isInDoubt: false,
+    isResting: false,
+    hasRelayedPong: false,
+    relayedLooks: 0,
+    queue: new SendQueue(),
+    shares: new Map(),
+    isDue: false,
+  };
+}
+
+export function isRelayed({ route, peer }: Session): boolean {
+  return route !== NO_PEER && route !== peer;
+}
+
+export function isExpecting({ shares }: Session): boolean {
+  for (const share of shares.values()) if (share.isExpecting) return true;
+  return false;
+}
+
+export function saveSession({ queue, shares, search, isDue: _, ...state }: Session): SavedSession {
+  return { ...state, search: search && { ...search }, queue: queue.save(), shares: copy(shares) };
+}
+
+export function restoreSession({ queue, shares, search, ...state }: SavedSession): Session {
+  const session = newSession(state.peer, state.id, state.usedAt);
+  session.queue.restore(queue);
+  return Object.assign(session, state, { search: search && { ...search }, shares: copy(shares) });
+}
+
+function copy(shares: ReadonlyMap<number, Readonly<Share>>): Map<number, Share> {
+  return new Map(Array.from(shares, ([tenant, share]) => [tenant, { ...share }]));
+}

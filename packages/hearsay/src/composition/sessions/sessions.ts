@@ -1,0 +1,395 @@
+/**
+ * Sessions: one reliable, ordered channel to each peer, for all tenants of a node. `kernel/session.ts` has their promises.
+ *
+ *     tenant ─ post ─▶ SendQueue ─▶ Routes: which link? ─▶ LinkPool ─▶ link ─▶ (Relay) ─▶ Receiver ─▶ tenant
+ *                         ▲                                                                  │
+ *                         └────────────────────── acknowledgement ───────────────────────────┘
+ *
+ * Tenants and links call in at any moment, so those calls only take note. `settle` does the work when the node has handled its input.
+ * @see docs/protocols/sessions.md, docs/decisions/0030-sessions-outlive-links.md
+ * @module
+ */
+import { earlier, later, MAIN_FLOW, NEVER, NO_PEER } from "../../kernel/index.ts";
+import type { Instant, NodeSignal, PeerId, Peers, SessionEnd, Tenant } from "../../kernel/index.ts";
+import type { LinkInput, Links } from "../links.ts";
+import type { Turn } from "../turn.ts";
+import { FrameSender, headerOf } from "./frame-sender.ts";
+import { IDLE_MS, LinkPool, NEED, SESSIONS } from "./link-pool.ts";
+import { sendToOldPeer } from "./old-peers.ts";
+import { Reassembly } from "./reassembly.ts";
+import { Receiver } from "./receiver.ts";
+import { Relay } from "./relay.ts";
+import { Routes } from "./routes.ts";
+import type { BrokenLink } from "./routes.ts";
+import type { SavedSessions } from "./saved-sessions.ts";
+import { isExpecting, newSession, restoreSession, saveSession } from "./session.ts";
+import type { Session } from "./session.ts";
+import { Shares } from "./shares.ts";
+import * as wire from "./wire.ts";
+
+export interface SessionsParts {
+  readonly tenants: readonly Tenant[];
+  readonly peers: Peers;
+  readonly links: Links;
+  readonly turn: Turn;
+  readonly maxFrameBytes: number;
+  /** Hands a whole message to its tenant. */
+  readonly deliver: (peer: PeerId, message: Uint8Array) => void;
+}
+
+/** Bytes of a frame of pieces: one read of a socket. */
+const FRAME_BYTES: number = 64 << 10;
+/** A link with so many unsent bytes gets no more pieces: half of what makes topics wait for it. */
+const LINK_BYTES: number = 128 << 10;
+/** Sessions beyond one for each member. Peers that want another get no answer (`tooManySessions`). */
+const MAX_STRANGERS = 1024;
+/** Links that are dialed for sessions, unless a tenant names a limit. */
+const DEFAULT_LINKS = 512;
+
+export class Sessions {
+  readonly #parts: SessionsParts;
+  readonly #sessions = new Map<PeerId, Session>();
+  /** Living members. A node without tenants that use sessions keeps none: a simulated world has millions of such rows. */
+  readonly #members = new Set<PeerId>();
+  readonly #isUsed: boolean;
+  /** Bytes of the pieces in one frame. */
+  readonly #room: number;
+  readonly #pool: LinkPool;
+  readonly #sender: FrameSender;
+  readonly #shares: Shares;
+  readonly #reassembly = new Reassembly();
+  readonly #routes: Routes;
+  readonly #receiver: Receiver;
+  readonly #relay: Relay;
+  /** What `settle` has to do. */
+  readonly #noted: (() => void)[] = [];
+  readonly #due: Session[] = [];
+  /** Sessions that wait for a link to send what it has. */
+  readonly #blocked = new Set<Session>();
+  #sweepAt: Instant = NEVER;
+
+  constructor(parts: SessionsParts) {
+    const { tenants, peers, links, turn, deliver } = parts;
+    const uses = tenants.flatMap(({ wire: { sessions } }) => sessions ?? []);
+    const maxHeld = uses.find((use) => use.maxLinks !== undefined)?.maxLinks ?? DEFAULT_LINKS;
+    const user = {
+      needOf: (peer: PeerId) => this.#needOf(peer),
+      closing: (peer: PeerId) => this.#rest(peer),
+    };
+    const pool = new LinkPool(maxHeld, peers, links, user, turn);
+    const sender = new FrameSender(peers, links, pool, turn);
+    const shares = new Shares(tenants, turn);
+    const wake = (session: Session): void => this.#wake(session);
+    const end = (session: Session, reason: SessionEnd): void => this.#end(session, reason);
+    const shared = { sessions: this.#sessions, sender, turn, wake, end };
+    const routes = new Routes({ ...shared, peers, links, pool, members: this.#members });
+    const accept = (peer: PeerId): Session | undefined => this.#accept(peer);
+    const reassembly = this.#reassembly;
+    this.#parts = parts;
+    this.#isUsed = uses.length > 0;
+    this.#room = Math.min(FRAME_BYTES, parts.maxFrameBytes) - wire.MOST_HEADER_BYTES;
+    this.#pool = pool;
+    this.#sender = sender;
+    this.#shares = shares;
+    this.#routes = routes;
+    this.#receiver = new Receiver({ ...shared, routes, shares, reassembly, accept, deliver });
+    this.#relay = new Relay(peers, links, pool, turn);
+  }
+
+  get deadline(): Instant {
+    const timers = earlier(this.#routes.deadline, this.#receiver.deadline);
+    return earlier(timers, earlier(this.#pool.deadline, this.#sweepAt));
+  }
+
+  /** Living members, each of which may dial a link. */
+  get members(): number {
+    return this.#members.size;
+  }
+
+  brokenLinks(): BrokenLink[] {
+    return this.#routes.brokenLinks();
+  }
+
+  /** Names of the peers that have not acknowledged everything. */
+  unflushed(): string[] {
+    const busy = [...this.#sessions.values()].filter(({ queue }) => !queue.isEmpty);
+    return busy.map(({ peer }) => this.#parts.peers.nameOf(peer));
+  }
+
+  // Called by tenants.
+
+  post(tenant: number, peer: PeerId, message: Uint8Array, flow: number, ticket: number): void {
+    const session = this.#use(peer);
+    session.queue.post(tenant, flow, ticket, message);
+    if (this.#shares.add(session, tenant, message.length)) return;
+    this.#noted.push(() => this.#end(session, "overLimit"));
+  }
+
+  recall(tenant: number, peer: PeerId, ticket: number): void {
+    const session = this.#sessions.get(peer);
+    if (session === undefined) return;
+    const posted = session.queue.recall(tenant, MAIN_FLOW, ticket);
+    this.#parts.turn.inform(tenant, { type: "recalled", peer, ticket, wasSent: !posted });
+    if (posted !== undefined) this.#shares.remove(session, tenant, posted.bytes.length, true);
+  }
+
+  flush(tenant: number, peer: PeerId, ticket: number): void {
+    const session = this.#use(peer);
+    this.#shares.of(session, tenant);
+    session.queue.flush(tenant, ticket);
+  }
+
+  expect(tenant: number, peer: PeerId, isExpected: boolean): void {
+    const session = isExpected ? this.#use(peer) : this.#sessions.get(peer);
+    if (session !== undefined) this.#shares.of(session, tenant).isExpecting = isExpected;
+  }
+
+  handleSignal(signal: NodeSignal): void {
+    if (!this.#isUsed) return;
+    const { peer } = signal;
+    if (signal.type === "peerUp") this.#members.add(peer);
+    if (signal.type !== "peerDown") return;
+    this.#members.delete(peer);
+    // A member that leaves finishes its work first.
+    if (signal.reason !== "left") this.#noted.push(() => this.#onDeath(peer));
+  }
+
+  // Called by links.
+
+  /** A first ping, to go with the hello of a dial: it saves a round trip. */
+  opening(peer: PeerId): Uint8Array | undefined {
+    const session = this.#sessions.get(peer);
+    if (session === undefined) return undefined;
+    const frame = new Uint8Array(wire.HEADER_BYTES);
+    wire.writeFrame(headerOf(session, wire.PING, session.queue.acknowledged), [], frame, 0);
+    return frame;
+  }
+
+  /** `wasUp`: a link that is down had been up. */
+  handleLink(input: LinkInput, wasUp: boolean): void {
+    if (this.#sessions.size === 0 && this.#pool.isEmpty) return;
+    if (input.type === "linkUp") this.#pool.linkUp(input.peer);
+    if (input.type === "linkDown") this.#pool.linkDown(input.peer);
+    this.#noted.push(() => this.#onLink(input, wasUp));
+  }
+
+  makeRoom(): void {
+    this.#pool.makeRoom();
+  }
+
+  /** A frame of a session or of a relay has come on the link of this peer. @throws DecodeError */
+  receive(link: PeerId, bytes: Uint8Array): void {
+    if (this.#noted.length > 0) this.#doNoted();
+    if (!this.#parts.links.hasSessions(link)) return this.#parts.turn.drop("noLink");
+    this.#pool.touch(link, false);
+    if (bytes[0] === wire.SESSION_FRAME) return this.#receiver.receive(link, link, bytes);
+    const { kind, name, frame } = wire.readRelayed(bytes);
+    const peer = this.#named(name);
+    if (kind === wire.FORWARD) return this.#relay.forward(link, name, peer, frame);
+    if (peer === NO_PEER || peer === link) return this.#parts.turn.drop("stranger");
+    if (kind === wire.FORWARDED) return this.#receiver.receive(peer, link, frame);
+    const session = this.#sessions.get(peer);
+    const isWitness = kind === wire.UNREACHABLE;
+    if (session && (isWitness || session.route === link)) {
+      this.#routes.relayFailed(session, link, isWitness);
+    }
+  }
+
+  // Called by the node.
+
+  timeout(): void {
+    const { now } = this.#parts.turn;
+    if (this.#receiver.deadline <= now) this.#receiver.timeout();
+    this.#routes.timeout();
+    if (this.#sweepAt <= now) this.#sweep();
+  }
+
+  /** Sends what can be sent, and does all else that the input has left to do. */
+  settle(): void {
+    do {
+      while (this.#noted.length + this.#due.length > 0) {
+        this.#doNoted();
+        const session = this.#due.pop();
+        if (session !== undefined) this.#advance(session);
+      }
+      this.#pool.serve();
+    } while (this.#noted.length + this.#due.length > 0);
+    if (this.#sweepAt !== NEVER || (this.#sessions.size === 0 && this.#pool.isEmpty)) return;
+    this.#sweepAt = later(this.#parts.turn.now, IDLE_MS / 2);
+  }
+
+  save(): SavedSessions {
+    return {
+      sessions: Array.from(this.#sessions.values(), saveSession),
+      members: [...this.#members],
+      blocked: Array.from(this.#blocked, ({ peer }) => peer),
+      sweepAt: this.#sweepAt,
+      pool: this.#pool.save(),
+      reassembly: this.#reassembly.save(),
+      routes: this.#routes.save(),
+      receiver: this.#receiver.save(),
+      relay: this.#relay.save(),
+    };
+  }
+
+  restore(saved: SavedSessions): void {
+    for (const session of saved.sessions) this.#sessions.set(session.peer, restoreSession(session));
+    for (const peer of saved.members) this.#members.add(peer);
+    for (const peer of saved.blocked) this.#blocked.add(this.#sessions.get(peer) as Session);
+    this.#sweepAt = saved.sweepAt;
+    this.#pool.restore(saved.pool);
+    this.#reassembly.restore(saved.reassembly);
+    this.#routes.restore(saved.routes);
+    this.#receiver.restore(saved.receiver);
+    this.#relay.restore(saved.relay);
+  }
+
+  #use(peer: PeerId): Session {
+    const session = this.#sessions.get(peer) ?? this.#begin(peer);
+    this.#wake(session);
+    return session;
+  }
+
+  #accept(peer: PeerId): Session | undefined {
+    const hasRoom = this.#sessions.size < this.#members.size + MAX_STRANGERS;
+    if (hasRoom || this.#members.has(peer)) return this.#begin(peer);
+    this.#parts.turn.drop("tooManySessions");
+    return undefined;
+  }
+
+  #begin(peer: PeerId): Session {
+    const { peers, turn } = this.#parts;
+    const session = newSession(peer, 1 + turn.rng.below(0xffff_ffff), turn.now);
+    peers.retain(peer);
+    this.#sessions.set(peer, session);
+    return session;
+  }
+
+  #end(session: Session, reason: SessionEnd): void {
+    const { peer, route } = session;
+    if (this.#sessions.get(peer) !== session) return;
+    // A process that was only paused reads this behind the last pieces, and does not begin what they ask for.
+    if (reason !== "replaced") {
+      this.#sender.send(session, route === NO_PEER ? peer : route, wire.RESET);
+    }
+    this.#sessions.delete(peer);
+    this.#blocked.delete(session);
+    this.#routes.forget(session);
+    this.#reassembly.forget(peer);
+    this.#parts.peers.release(peer);
+    this.#parts.turn.together(() => {
+      for (const tenant of session.shares.keys()) this.#shares.close(session, tenant, reason);
+    });
+  }
+
+  #wake(session: Session): void {
+    if (!session.isDue) this.#due.push(session);
+    session.isDue = true;
+  }
+
+  #doNoted(): void {
+    for (let work = this.#noted.shift(); work !== undefined; work = this.#noted.shift()) work();
+  }
+
+  #advance(session: Session): void {
+    const { links, turn } = this.#parts;
+    const { peer, queue, route } = session;
+    session.isDue = false;
+    if (this.#sessions.get(peer) !== session) return;
+    if (route !== peer && links.isUp(peer) && !links.hasSessions(peer)) {
+      return this.#advanceOld(session);
+    }
+    if (route === NO_PEER) {
+      if (!queue.isEmpty || session.isInDoubt) this.#routes.search(session);
+      return;
+    }
+    if (!queue.isReady) return;
+    if (!queue.isUnderWay) this.#routes.watch(session);
+    session.usedAt = turn.now;
+    session.isResting = false;
+    while (queue.isReady && this.#hasRoom(session, route)) {
+      this.#sender.send(session, route, wire.DATA, queue.cursor, queue.take(this.#room));
+    }
+  }
+
+  #advanceOld(session: Session): void {
+    if (session.otherId !== 0) return this.#end(session, "replaced");
+    session.isOld = true;
+    this.#routes.forget(session);
+    const parts = { ...this.#parts, pool: this.#pool, shares: this.#shares };
+    sendToOldPeer(session, parts, () => this.#hasRoom(session, session.peer));
+  }
+
+  /** If not, the session goes on when the link has sent all that it has. */
+  #hasRoom(session: Session, link: PeerId): boolean {
+    const { links } = this.#parts;
+    if (links.backlogOf(link) < LINK_BYTES) return true;
+    links.awaitFree(SESSIONS, link);
+    this.#blocked.add(session);
+    return false;
+  }
+
+  #onLink(input: LinkInput, wasUp: boolean): void {
+    const { peer } = input;
+    const session = this.#sessions.get(peer);
+    if (input.type === "linkFree") {
+      for (const blocked of this.#blocked) this.#wake(blocked);
+      return this.#blocked.clear();
+    }
+    if (input.type === "linkUp") this.#routes.linkUp(peer);
+    else if (session?.isOld === true) this.#end(session, "linkDown");
+    else this.#routes.linkDown(peer, wasUp ? undefined : input.reason);
+    if (session !== undefined) this.#wake(session);
+    this.#relay.linkChanged(peer);
+  }
+
+  #onDeath(peer: PeerId): void {
+    const session = this.#sessions.get(peer);
+    if (session !== undefined) this.#end(session, "dead");
+    // The end of the link tells an old peer what `reset` tells a new one.
+    if (session?.isOld === true) this.#parts.links.close(peer, this.#parts.turn);
+    if (this.#sessions.has(peer)) return;
+    this.#pool.forget(peer);
+    this.#routes.linkDown(peer);
+    this.#relay.linkChanged(peer);
+  }
+
+  /** Closes idle links, and ends the sessions of peers that are no members and have gone. */
+  #sweep(): void {
+    const { links, turn } = this.#parts;
+    this.#sweepAt = NEVER;
+    this.#pool.closeIdle();
+    for (const session of this.#sessions.values()) {
+      const { peer, usedAt } = session;
+      const isGone = !links.isUp(peer) && later(usedAt, IDLE_MS) <= turn.now;
+      if (isGone && !this.#members.has(peer)) this.#end(session, "dead");
+    }
+  }
+
+  #needOf(peer: PeerId): number {
+    const session = this.#sessions.get(peer);
+    if (session === undefined) return NEED.none;
+    const isBusy = !session.queue.isEmpty || session.search !== undefined;
+    if (!isBusy && !isExpecting(session)) return NEED.none;
+    if (session.isOld) return NEED.pinned;
+    return isBusy ? NEED.busy : NEED.expecting;
+  }
+
+  #rest(peer: PeerId): void {
+    const session = this.#sessions.get(peer);
+    if (session === undefined || session.otherId === 0) return;
+    session.isResting = true;
+    this.#sender.send(session, peer, wire.REST);
+  }
+
+  /** The peer with this name that is a member, or has a session or a link. */
+  #named(name: string): PeerId {
+    const { peers, links } = this.#parts;
+    let known = NO_PEER;
+    for (let peer = peers.firstNamed(name); peer !== NO_PEER; peer = peers.nextNamed(peer)) {
+      if (this.#members.has(peer)) return peer;
+      if (this.#sessions.has(peer) || links.isUp(peer)) known = peer;
+    }
+    return known;
+  }
+}

@@ -1,0 +1,72 @@
+/**
+ * The books of each tenant in a session: what it has posted and is not acknowledged yet, and what it is told about that.
+ * @module
+ */
+import { invariant } from "../../kernel/index.ts";
+import type { SessionEnd, SessionUse, Tenant } from "../../kernel/index.ts";
+import type { Turn } from "../turn.ts";
+import { MESSAGE_BYTES } from "./send-queue.ts";
+import type { SentPiece } from "./send-queue.ts";
+import type { Session, Share } from "./session.ts";
+
+/** Bytes that a protocol may post to one peer beyond twice its own limit. More end the session (`overLimit`). */
+const MAX_OVERDRAFT_BYTES: number = 128 << 20;
+
+export class Shares {
+  readonly #tenants: readonly Tenant[];
+  readonly #turn: Turn;
+
+  constructor(tenants: readonly Tenant[], turn: Turn) {
+    this.#tenants = tenants;
+    this.#turn = turn;
+  }
+
+  useOf(tenant: number): SessionUse {
+    const use = this.#tenants[tenant]?.wire.sessions;
+    invariant(use !== undefined, "a tenant that uses sessions says so in `wire.sessions`");
+    return use;
+  }
+
+  of({ shares }: Session, tenant: number): Share {
+    let share = shares.get(tenant);
+    if (share === undefined) {
+      share = { bytes: 0, isFull: false, isExpecting: false };
+      shares.set(tenant, share);
+    }
+    return share;
+  }
+
+  /** Counts a message. Returns false if the tenant is far beyond its limit. */
+  add(session: Session, tenant: number, bytes: number): boolean {
+    const share = this.of(session, tenant);
+    const { fullBytes } = this.useOf(tenant);
+    share.bytes += MESSAGE_BYTES + bytes;
+    if (share.bytes < fullBytes) return true;
+    if (!share.isFull) this.#turn.inform(tenant, { type: "sessionFull", peer: session.peer });
+    share.isFull = true;
+    return share.bytes <= 2 * fullBytes + MAX_OVERDRAFT_BYTES;
+  }
+
+  /** A message, or a piece of one, waits no longer. */
+  remove(session: Session, tenant: number, bytes: number, isLast: boolean): void {
+    const share = this.of(session, tenant);
+    share.bytes -= isLast ? MESSAGE_BYTES + bytes : bytes;
+    if (!share.isFull || share.bytes > this.useOf(tenant).fullBytes / 2) return;
+    share.isFull = false;
+    this.#turn.inform(tenant, { type: "sessionFree", peer: session.peer });
+  }
+
+  /** The peer has this piece; or, if it has no sessions, its link has. */
+  settle(session: Session, { tenant, ticket, bytes, isLast }: SentPiece): void {
+    if (bytes.length > 0) return this.remove(session, tenant, bytes.length, isLast);
+    const { peer, isOld } = session;
+    this.#turn.inform(tenant, { type: "flushed", peer, ticket, isAcknowledged: !isOld });
+  }
+
+  /** The session is over for this tenant. */
+  close(session: Session, tenant: number, reason: SessionEnd): void {
+    session.shares.delete(tenant);
+    const unsent = session.queue.abandon(tenant);
+    this.#turn.inform(tenant, { type: "sessionDown", peer: session.peer, reason, unsent });
+  }
+}

@@ -1,0 +1,155 @@
+/**
+ * Frames of sessions on a link. Numbers have 32 bits, big-endian; counts wrap.
+ *
+ *     E4 kind from to received …      `from` and `to` name the two ends of the session; `received` counts the pieces that came
+ *
+ *        1 ping    mark               `to` is 0 until the other end is known; `mark` counts the pieces sent ahead of it
+ *        2 pong    mark               the answer, on the same route
+ *        3 data    first piece …      piece: flow, length (top bit: the message goes on), bytes; no piece: an acknowledgement
+ *        4 rest                       the link is closed on purpose
+ *        5 reset                      the sender does not have the session `from`, so `to` must end
+ *
+ *     E5 kind length name frame       through a third member; `length` has 8 bits
+ *
+ *        1 forward                    to the relay: pass the frame on to `name`
+ *        2 forwarded                  from the relay: `name` has sent the frame
+ *        3 unreachable                from the relay: it gets no link to `name`
+ *        4 dropped                    from the relay: its link to `name` has ended
+ *
+ * @module
+ */
+import { decodeUtf8, encodeUtf8 } from "../../codec/index.ts";
+import { DecodeError } from "../../kernel/index.ts";
+
+export const SESSION_FRAME = 0xe4;
+export const RELAY_FRAME = 0xe5;
+
+export const PING = 1;
+export const PONG = 2;
+export const DATA = 3;
+export const REST = 4;
+export const RESET = 5;
+
+export const FORWARD = 1;
+export const FORWARDED = 2;
+export const UNREACHABLE = 3;
+export const DROPPED = 4;
+
+export const HEADER_BYTES = 18;
+export const PIECE_HEADER_BYTES = 8;
+/** The same with the longest header of a relay before it. */
+export const MOST_HEADER_BYTES: number = HEADER_BYTES + 3 + 255;
+
+const CONTINUES = 0x8000_0000;
+
+/** The start of each frame of a session. */
+export interface Header {
+  readonly kind: number;
+  readonly from: number;
+  readonly to: number;
+  readonly received: number;
+  /** `mark` of a ping or pong; in data, how many pieces come before the first one. */
+  readonly count: number;
+}
+
+/** A message, or a part of one. A piece without bytes asks for an acknowledgement at once. */
+export interface Piece {
+  readonly flow: number;
+  readonly bytes: Uint8Array;
+  readonly isLast: boolean;
+}
+
+export function frameSize(pieces: readonly Piece[]): number {
+  let size = HEADER_BYTES;
+  for (const { bytes } of pieces) size += PIECE_HEADER_BYTES + bytes.length;
+  return size;
+}
+
+export function writeFrame(
+  header: Header,
+  pieces: readonly Piece[],
+  target: Uint8Array,
+  offset: number,
+): void {
+  target[offset] = SESSION_FRAME;
+  target[offset + 1] = header.kind;
+  writeNumber(target, offset + 2, header.from);
+  writeNumber(target, offset + 6, header.to);
+  writeNumber(target, offset + 10, header.received);
+  writeNumber(target, offset + 14, header.count);
+  let at = offset + HEADER_BYTES;
+  for (const { flow, bytes, isLast } of pieces) {
+    writeNumber(target, at, flow);
+    writeNumber(target, at + 4, isLast ? bytes.length : CONTINUES + bytes.length);
+    target.set(bytes, at + PIECE_HEADER_BYTES);
+    at += PIECE_HEADER_BYTES + bytes.length;
+  }
+}
+
+/** @throws DecodeError `truncated`, `malformed` */
+export function readHeader(frame: Uint8Array): Header {
+  if (frame.length < HEADER_BYTES) throw new DecodeError("truncated", "a frame of a session");
+  const from = readNumber(frame, 2);
+  if (frame[0] !== SESSION_FRAME || from === 0) {
+    throw new DecodeError("malformed", "a frame that names no session");
+  }
+  return {
+    kind: frame[1] as number,
+    from,
+    to: readNumber(frame, 6),
+    received: readNumber(frame, 10),
+    count: readNumber(frame, 14),
+  };
+}
+
+/** The pieces of a data frame, as views of it. @throws DecodeError `truncated` */
+export function readPieces(frame: Uint8Array): Piece[] {
+  const pieces: Piece[] = [];
+  for (let at = HEADER_BYTES; at < frame.length;) {
+    const start = at + PIECE_HEADER_BYTES;
+    const length = readNumber(frame, at + 4);
+    const end = start + (length % CONTINUES);
+    if (start > frame.length || end > frame.length) throw new DecodeError("truncated", "a piece");
+    const bytes = frame.subarray(start, end);
+    pieces.push({ flow: readNumber(frame, at), bytes, isLast: length < CONTINUES });
+    at = end;
+  }
+  return pieces;
+}
+
+/** The count nearest to `near` that has these 32 bits. */
+export function unwrap(wrapped: number, near: number): number {
+  return near + ((wrapped - near) | 0);
+}
+
+/** A frame to or from a relay. */
+export interface Relayed {
+  readonly kind: number;
+  readonly name: string;
+  readonly frame: Uint8Array;
+}
+
+export function relayHeader(kind: number, name: string): Uint8Array {
+  const text = encodeUtf8(name);
+  return Uint8Array.of(RELAY_FRAME, kind, text.length, ...text);
+}
+
+/** @throws DecodeError `truncated` */
+export function readRelayed(bytes: Uint8Array): Relayed {
+  const end = 3 + (bytes[2] ?? 0);
+  if (end > bytes.length) throw new DecodeError("truncated", "a frame of a relay");
+  const name = decodeUtf8(bytes.subarray(3, end));
+  return { kind: bytes[1] as number, name, frame: bytes.subarray(end) };
+}
+
+function writeNumber(target: Uint8Array, at: number, value: number): void {
+  target[at] = value >>> 24;
+  target[at + 1] = value >>> 16;
+  target[at + 2] = value >>> 8;
+  target[at + 3] = value;
+}
+
+function readNumber(bytes: Uint8Array, at: number): number {
+  const high = ((bytes[at] as number) << 24) | ((bytes[at + 1] as number) << 16);
+  return (high | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number)) >>> 0;
+}
