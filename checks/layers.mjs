@@ -47,6 +47,7 @@ export const library = {
       "membership",
       "messaging",
       "requests",
+      "channels",
       "overlay",
       "broadcast",
       "state",

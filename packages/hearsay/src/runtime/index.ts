@@ -83,3 +83,5 @@ export type { TopicEncoding } from "./topics/topic-encoding.ts";
 export type { TopicOptions } from "./topics/topic-options.ts";
 export * from "./host/transport.ts";
 export * from "./host/transport-pair.ts";
+export type { ChannelListener } from "./channels/listener-calls.ts";
+export { ReliableChannel } from "./channels/reliable-channel.ts";

@@ -12,6 +12,8 @@
 import type { Aggregate } from "./aggregates/aggregate.ts";
 import type { AggregateOptions, AggregateValue } from "./aggregates/aggregates.ts";
 import type { OverlayView } from "./topics/broadcast-tenants.ts";
+import type { ChannelListener } from "./channels/listener-calls.ts";
+import type { ReliableChannel } from "./channels/reliable-channel.ts";
 import type { Ports } from "./host/clock.ts";
 import type { Unsubscribe } from "./events/emitter.ts";
 import { Lifecycle } from "./lifecycle/lifecycle.ts";
@@ -122,6 +124,15 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
   ): AsyncIterableIterator<Part> {
     const requests = this.#life.facets.need("requests");
     return requests.streamFrom(member, name, value, options) as AsyncIterableIterator<Part>;
+  }
+
+  /**
+   * Opens a channel to the other members that have this name open. Each value arrives once and in the order of its sender, and a
+   * slow receiver makes the sender wait.
+   * @throws HearsayError `ERR_OPTION`, also for a name that is open already; `ERR_QUEUE_FULL` for too many, `ERR_STATE` after `stop`
+   */
+  channel<T = unknown>(name: string, listener: ChannelListener<T> = {}): ReliableChannel<T> {
+    return this.#life.facets.need("channels").open(name, listener);
   }
 
   /**

@@ -12,6 +12,7 @@ import type { Delivery } from "../topics/delivery-options.ts";
 import type { TopicCarrier } from "../topics/outlet.ts";
 import type { RunningNode } from "../lifecycle/running-node.ts";
 import type { Ports } from "../host/clock.ts";
+import { NodeChannels } from "../channels/node-channels.ts";
 import type { FacetHost } from "./facet-host.ts";
 import { Maps } from "../maps/index.ts";
 import type { ResolvedMaps } from "../maps/index.ts";
@@ -36,6 +37,7 @@ export interface MadeFacets {
   readonly state: NodeState | undefined;
   readonly maps: Maps | undefined;
   readonly requests: NodeRequests | undefined;
+  readonly channels: NodeChannels;
   readonly serf: NodeSerf | undefined;
   readonly readiness: Readiness;
   readonly rings: Rings;
@@ -54,7 +56,13 @@ export function makeFacets(
   const { topics, aggregates, state, maps, requests } = options;
   const sharedMaps = maps && makeMaps(options, maps, ports, host, undecodable);
   const { rings, readiness } = makeOwnership(options, ports, host, sharedMaps);
-  const nodeRequests = requests && makeRequests(ports, host, rings);
+  const nodeRequests = requests && makeRequests(host, rings);
+  const channels = new NodeChannels({
+    host,
+    clock: ports.clock,
+    readiness,
+    requests: nodeRequests,
+  });
   if (nodeRequests !== undefined) sharedMaps?.connect(nodeRequests);
   return {
     rings,
@@ -69,11 +77,12 @@ export function makeFacets(
       trouble: (error) => host.trouble(error),
     }),
     readiness,
-    topics: topics && makeTopics(options, ports, host, undecodable, nodeRequests),
+    topics: topics && makeTopics(options, ports, host, undecodable, channels),
     aggregates: aggregates && makeAggregates(options, ports, host),
     state: state && makeState(options, state, ports, host, undecodable),
     maps: sharedMaps,
     requests: nodeRequests,
+    channels,
     serf: areSerfs(options.applicationVersions)
       ? new NodeSerf(host, options.wire.encryption, options.serf.matchPattern)
       : undefined,
@@ -96,7 +105,7 @@ function makeTopics(
   { clock, rng }: Ports,
   host: FacetHost,
   undecodable: Undecodable,
-  requests: NodeRequests | undefined,
+  channels: NodeChannels,
 ): Topics {
   const carriers = new Map<Delivery, TopicCarrier>();
   return new Topics({
@@ -124,9 +133,9 @@ function makeTopics(
     backlogBytes: () => {
       return clock.isEnded === true ? undefined : host.running?.machine.linkBacklogBytes;
     },
-    received: async (timeoutMs) => {
+    received: async () => {
       const neighbours = host.running?.broadcast?.view(() => 0).neighbours ?? [];
-      await Promise.all(neighbours.map(async ({ name }) => requests?.roundTrip(name, timeoutMs)));
+      await Promise.all(neighbours.map(async ({ name }) => channels.flush(name)));
     },
     undecodable: (topic, origin, err) => {
       undecodable({ topic, origin, err }, "a message on a topic does not decode");
@@ -167,11 +176,10 @@ function makeAggregates(
   });
 }
 
-function makeRequests({ clock }: Ports, host: FacetHost, rings: Rings): NodeRequests {
+function makeRequests(host: FacetHost, rings: Rings): NodeRequests {
   const machine = (): Requests => host.need().requests as Requests;
   return new NodeRequests({
     command: (command) => host.need().driver.command(machine().name, command),
-    clock,
     ring: (name) => rings.followed(name),
     maxValueBytes: () => machine().maxValueBytes,
     whenCaughtUp: (callback) => host.need().driver.whenCaughtUp(callback),

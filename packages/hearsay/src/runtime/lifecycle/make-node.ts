@@ -4,6 +4,7 @@
  */
 import { Averaging, AVERAGING_CHANNEL } from "../../aggregation/index.ts";
 import type { AntiEntropy } from "../../anti-entropy/index.ts";
+import { Channels } from "../../channels/index.ts";
 import { borrowedLetter, NodeMachine, PeerTable } from "../../composition/index.ts";
 import { HEARTBEAT_CHANNEL, HeartbeatDetection } from "../../detection/index.ts";
 import type { HearsayError, Incarnation, Tenant } from "../../kernel/index.ts";
@@ -30,6 +31,7 @@ export interface MadeNode {
   readonly exchange: ThreeWayExchange | undefined;
   readonly antiEntropy: AntiEntropy | undefined;
   readonly requests: Requests | undefined;
+  readonly channels: Channels;
   readonly detection: HeartbeatDetection | undefined;
   /** `undefined` if the cluster's applications do not use Serf's protocol. */
   readonly serf: SerfLayer | undefined;
@@ -143,11 +145,13 @@ export function makeNode(
       config: configs.state,
     });
   if (exchange !== undefined) all.push(exchange);
+  const channels = new Channels(peers);
+  all.push(channels);
   const own = tenants(context);
   const warnings = own.map(borrowedLetter).filter((warning) => warning !== undefined);
   all.push(...own);
   const machine = new NodeMachine({ name, address, peers, tenants: all, envelopeBytes, config });
   const others = { broadcast, averaging, antiEntropy, requests, detection, exchange, serf };
   const ownTenants = own.map((tenant) => tenant.name);
-  return { machine, peers, membership, messaging, ...others, ownTenants, warnings };
+  return { machine, peers, membership, messaging, channels, ...others, ownTenants, warnings };
 }

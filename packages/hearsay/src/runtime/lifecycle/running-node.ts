@@ -4,6 +4,7 @@
  */
 import type { Averaging } from "../../aggregation/index.ts";
 import type { AntiEntropy } from "../../anti-entropy/index.ts";
+import type { Channels } from "../../channels/index.ts";
 import type { NodeMachine } from "../../composition/index.ts";
 import type { HeartbeatDetection } from "../../detection/index.ts";
 import { Sfc32 } from "../../kernel/index.ts";
@@ -40,6 +41,7 @@ export interface RunningNode {
   readonly exchange: ThreeWayExchange | undefined;
   readonly antiEntropy: AntiEntropy | undefined;
   readonly requests: Requests | undefined;
+  readonly channels: Channels;
   readonly detection: HeartbeatDetection | undefined;
   readonly serf: SerfLayer | undefined;
   readonly seeds: Seeds;

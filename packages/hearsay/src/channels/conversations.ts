@@ -1,0 +1,136 @@
+/**
+ * The conversations of a node: one for each open channel and each member that has it open too, or has not said yet.
+ * @module
+ */
+import type { PeerId } from "../kernel/index.ts";
+
+export interface Conversation {
+  readonly name: string;
+  readonly member: string;
+  readonly peer: PeerId;
+  /** Names this node's direction. */
+  readonly number: number;
+  /** Names the member's direction; 0 until it has opened that. */
+  otherNumber: number;
+  /** Whether a value was sent to this member by its name. */
+  isAddressed: boolean;
+  /** Values and bytes that were sent, and those that the member has handled. */
+  sent: number;
+  sentBytes: number;
+  handled: number;
+  handledBytes: number;
+  /** Bytes that have come; values and bytes that this node has handled; and the bytes of those that the member knows of. */
+  receivedBytes: number;
+  taken: number;
+  takenBytes: number;
+  reportedBytes: number;
+  /** The member waits until so many values are handled; 0 if it does not. */
+  asked: number;
+}
+
+export interface SavedConversations {
+  readonly names: readonly string[];
+  readonly conversations: readonly Readonly<Conversation>[];
+  readonly count: number;
+}
+
+export class Conversations {
+  /** By channel and member. */
+  readonly #channels = new Map<string, Map<string, Conversation>>();
+  readonly #byNumber = new Map<number, Conversation>();
+  /** Those that are up, by peer and `otherNumber`. */
+  readonly #incoming = new Map<PeerId, Map<number, Conversation>>();
+  #count = 0;
+
+  /** The open channels. */
+  get names(): Iterable<string> {
+    return this.#channels.keys();
+  }
+
+  open(name: string): void {
+    if (!this.#channels.has(name)) this.#channels.set(name, new Map());
+  }
+
+  close(name: string): void {
+    this.#channels.delete(name);
+  }
+
+  /** By member; `undefined` if the channel is not open. */
+  of(name: string): ReadonlyMap<string, Conversation> | undefined {
+    return this.#channels.get(name);
+  }
+
+  withPeer(peer: PeerId): Conversation[] {
+    return [...this.#byNumber.values()].filter((one) => one.peer === peer);
+  }
+
+  numbered(number: number): Conversation | undefined {
+    return this.#byNumber.get(number);
+  }
+
+  incoming(peer: PeerId, otherNumber: number): Conversation | undefined {
+    return this.#incoming.get(peer)?.get(otherNumber);
+  }
+
+  /** Whether any conversation with this peer is up. */
+  isUp(peer: PeerId): boolean {
+    return this.#incoming.has(peer);
+  }
+
+  begin(name: string, member: string, peer: PeerId): Conversation {
+    const number = ++this.#count;
+    const sending = { isAddressed: false, sent: 0, sentBytes: 0, handled: 0, handledBytes: 0 };
+    return this.#insert({
+      name,
+      member,
+      peer,
+      number,
+      otherNumber: 0,
+      ...sending,
+      ...NOTHING_CAME,
+    });
+  }
+
+  /** The member has opened its direction. */
+  hear(conversation: Conversation, otherNumber: number): void {
+    conversation.otherNumber = otherNumber;
+    const incoming = this.#incoming.get(conversation.peer) ?? new Map<number, Conversation>();
+    this.#incoming.set(conversation.peer, incoming.set(otherNumber, conversation));
+  }
+
+  /** The member's direction is over. */
+  unhear(conversation: Conversation): void {
+    const incoming = this.#incoming.get(conversation.peer);
+    incoming?.delete(conversation.otherNumber);
+    if (incoming?.size === 0) this.#incoming.delete(conversation.peer);
+    Object.assign(conversation, NOTHING_CAME, { otherNumber: 0 });
+  }
+
+  end(conversation: Conversation): void {
+    this.#channels.get(conversation.name)?.delete(conversation.member);
+    this.#byNumber.delete(conversation.number);
+    this.unhear(conversation);
+  }
+
+  save(): SavedConversations {
+    const conversations = Array.from(this.#byNumber.values(), (one) => ({ ...one }));
+    return { names: [...this.names], conversations, count: this.#count };
+  }
+
+  restore({ names, conversations, count }: SavedConversations): void {
+    for (const name of names) this.open(name);
+    for (const saved of conversations) {
+      const conversation = this.#insert({ ...saved });
+      if (saved.otherNumber !== 0) this.hear(conversation, saved.otherNumber);
+    }
+    this.#count = count;
+  }
+
+  #insert(conversation: Conversation): Conversation {
+    this.#channels.get(conversation.name)?.set(conversation.member, conversation);
+    this.#byNumber.set(conversation.number, conversation);
+    return conversation;
+  }
+}
+
+const NOTHING_CAME = { receivedBytes: 0, taken: 0, takenBytes: 0, reportedBytes: 0, asked: 0 };

@@ -1,0 +1,164 @@
+/**
+ * The channels of a node, and what the node itself asks of its sessions: to flush them, and which links are broken.
+ * @module
+ */
+import { MAX_CHANNEL_NAME_BYTES } from "../../channels/index.ts";
+import type { ChannelsCommand, ChannelsEvent } from "../../channels/index.ts";
+import type { LinkBrokenEvent } from "../../composition/index.ts";
+import { checkNames, HearsayError, later, optionError, Throttle } from "../../kernel/index.ts";
+import type { NodeEvent } from "../../kernel/index.ts";
+import type { Facet } from "../facets/facet.ts";
+import type { FacetHost } from "../facets/facet-host.ts";
+import type { Clock } from "../host/clock.ts";
+import type { Readiness } from "../ownership/readiness.ts";
+import type { NodeRequests } from "../requests/node-requests.ts";
+import { checkShortText } from "../requests/request-options.ts";
+import type { ChannelListener } from "./listener-calls.ts";
+import { ReliableChannel } from "./reliable-channel.ts";
+
+export interface NodeChannelsPorts {
+  readonly host: FacetHost;
+  readonly clock: Pick<Clock, "now" | "wake">;
+  readonly readiness: Readiness;
+  readonly requests: NodeRequests | undefined;
+}
+
+/** Channels of a node. More are refused with `ERR_QUEUE_FULL`. */
+const MAX_OPEN_CHANNELS = 1024;
+/** A broken link is reported once in this time, and so many of them. */
+const REPORT_MS = 600_000;
+const REPORTED_LINKS = 64;
+
+const LISTENER: Readonly<Record<keyof ChannelListener, true>> = {
+  message: true,
+  up: true,
+  down: true,
+};
+
+export class NodeChannels implements Facet {
+  readonly #ports: NodeChannelsPorts;
+  readonly #open = new Map<string, ReliableChannel<never>>();
+  readonly #flushes = new Map<number, (isAcknowledged: boolean) => void>();
+  readonly #reported = new Throttle(REPORT_MS, REPORTED_LINKS);
+  #count = 0;
+  #error: Error | undefined;
+
+  constructor(ports: NodeChannelsPorts) {
+    this.#ports = ports;
+  }
+
+  /** Of the open channels. */
+  get names(): string[] {
+    return [...this.#open.keys()];
+  }
+
+  /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_STATE` */
+  open<T>(name: string, listener: ChannelListener<T>): ReliableChannel<T> {
+    const { host, clock, readiness } = this.#ports;
+    checkShortText("name", name, MAX_CHANNEL_NAME_BYTES);
+    checkListener(listener);
+    if (this.#error !== undefined) throw this.#error;
+    if (this.#open.has(name)) throw optionError("name", "a channel that is not open yet", name);
+    if (this.#open.size >= MAX_OPEN_CHANNELS) {
+      const message = `${MAX_OPEN_CHANNELS} channels are open already: close some`;
+      throw new HearsayError("ERR_QUEUE_FULL", message);
+    }
+    const channel = new ReliableChannel<T>(name, listener, {
+      machine: () => host.running?.channels,
+      command: (command) => this.#command(command),
+      isReady: () => readiness.by !== undefined,
+      after: (ms, callback) => clock.wake(later(clock.now(), ms), callback),
+      threw: (what, error) => host.threw(what, error),
+      trouble: (error) => host.trouble(error),
+      closed: () => void this.#open.delete(name),
+    });
+    this.#open.set(name, channel as ReliableChannel<never>);
+    this.#command({ type: "open", name });
+    return channel;
+  }
+
+  async closeAll(): Promise<void> {
+    await Promise.all(Array.from(this.#open.values(), (channel) => channel.close()));
+  }
+
+  /** Resolves when a member has read all that was sent to it, in its session and on its link, or is gone. */
+  async flush(member = ""): Promise<void> {
+    if (this.#ports.host.running === undefined) return;
+    const id = ++this.#count;
+    const isAcknowledged = await new Promise<boolean>((resolve) => {
+      this.#flushes.set(id, resolve);
+      this.#command({ type: "flush", id, member });
+    });
+    if (isAcknowledged) return;
+    // A node of 9fb040c acknowledges nothing, but its refusal of a request proves that it has read what came before.
+    await this.#ports.requests?.requestTo(member, "hearsay.flush", undefined, {}).catch(() => {});
+  }
+
+  /** Members that have not acknowledged all that was sent in their sessions. */
+  unflushed(): string[] {
+    return this.#ports.host.running?.machine.unflushed() ?? [];
+  }
+
+  start(): void {
+    for (const name of this.#open.keys()) this.#command({ type: "open", name });
+    const wake = (): void => {
+      for (const channel of this.#open.values()) channel.wake();
+    };
+    this.#ports.readiness.ready({}).then(wake, () => {});
+  }
+
+  deliver(event: NodeEvent): boolean {
+    const told = event as ChannelsEvent | LinkBrokenEvent;
+    switch (told.type) {
+      case "channelValue":
+      case "channelUp":
+      case "channelDown":
+      case "channelProgress":
+        this.#open.get(told.name)?.deliver(told);
+        return true;
+      case "memberFlushed":
+        this.#flushes.get(told.id)?.(told.isAcknowledged);
+        this.#flushes.delete(told.id);
+        return true;
+      case "linkBroken":
+        this.#onBroken(told);
+        return true;
+      default:
+        return false;
+    }
+  }
+
+  close(error: Error): void {
+    this.#error = error;
+    for (const channel of this.#open.values()) channel.end(error);
+    for (const resolve of this.#flushes.values()) resolve(true);
+    this.#flushes.clear();
+  }
+
+  #command(command: ChannelsCommand): void {
+    const { running } = this.#ports.host;
+    running?.driver.command(running.channels.name, command);
+  }
+
+  #onBroken({ member, relay }: LinkBrokenEvent): void {
+    const { host, clock } = this.#ports;
+    if (!this.#reported.passes(member, clock.now())) return;
+    const address = host.running?.membership.member(member)?.address ?? "its address";
+    const what = `the link to ${member} is broken: it lives, but TCP to ${address} does not work`;
+    const cure = "Check the firewall and the routes between the two machines";
+    const message = `${what}. Requests, channels and writes go through ${relay} meanwhile. ${cure}`;
+    host.trouble(new HearsayError("ERR_LINK_BROKEN", message, { received: member }));
+  }
+}
+
+function checkListener(listener: ChannelListener<never>): void {
+  if (typeof listener !== "object" || listener === null) {
+    throw optionError("listener", "an object with the functions message, up and down", listener);
+  }
+  checkNames(listener, LISTENER);
+  for (const [name, given] of Object.entries(listener)) {
+    if (given !== undefined && typeof given !== "function") {
+      throw optionError(name, "a function", given);
+    }
+  }
+}

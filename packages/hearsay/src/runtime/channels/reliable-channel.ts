@@ -1,0 +1,261 @@
+/**
+ * A channel between the members that have one name open. Made by `node.channel`.
+ *
+ * Each value arrives once and in the order of its sender, whatever happens to connections, or the sender learns that it may not have.
+ * @see docs/channels.md
+ * @module
+ */
+import { MAX_CHANNEL_VALUE_BYTES } from "../../channels/index.ts";
+import type { ChannelDownEvent, ChannelEnd, Channels } from "../../channels/index.ts";
+import type { ChannelsEvent, ChannelValue } from "../../channels/index.ts";
+import { abortable, HearsayError, optionError } from "../../kernel/index.ts";
+import type { AbortOptions, ErrorCode } from "../../kernel/index.ts";
+import { encodeArgument } from "../requests/request-value.ts";
+import { ListenerCalls } from "./listener-calls.ts";
+import type { ChannelListener, ListenerPorts } from "./listener-calls.ts";
+
+/** What a channel needs of its node. @internal */
+export interface ChannelPorts extends ListenerPorts {
+  /** While the node runs. */
+  machine(): Channels | undefined;
+  /** Whether the node knows its cluster. */
+  isReady(): boolean;
+  after(ms: number, callback: () => void): () => void;
+  trouble(error: Error): void;
+  /** Frees the name. */
+  closed(): void;
+}
+
+/** How long `close` waits for members to confirm the last values. */
+const CLOSE_MS = 5000;
+/** Members whose losses the next `flush` reports. The oldest are forgotten. */
+const MAX_LOSSES = 1024;
+
+const ENDS: Readonly<Record<ChannelEnd, readonly [ErrorCode, string]>> = {
+  closed: ["ERR_SEND", "the channel was closed first"],
+  notOpen: ["ERR_NO_HANDLER", "it does not have the channel open: call node.channel there"],
+  dead: ["ERR_SEND", "it was declared dead"],
+  refused: ["ERR_SEND", "its process has ended"],
+  replaced: ["ERR_SEND", "it has restarted, or had declared this node dead"],
+  linkDown: ["ERR_SEND", "its connection broke"],
+  overLimit: ["ERR_QUEUE_FULL", "it is too far behind: await what publish returns"],
+  incapable: ["ERR_PEER_INCAPABLE", "it runs a version without channels: upgrade it"],
+};
+
+interface Wait {
+  readonly isOver: () => boolean;
+  readonly resolve: () => void;
+  readonly reject: (error: Error) => void;
+}
+
+export class ReliableChannel<T = unknown> {
+  /** The name that the channel was opened with. */
+  readonly name: string;
+  readonly #ports: ChannelPorts;
+  readonly #calls: ListenerCalls<T>;
+  readonly #hearsLosses: boolean;
+  readonly #waits = new Set<Wait>();
+  /** By member: what senders that wait for its room share. `undefined` stands for all. */
+  readonly #rooms = new Map<string | undefined, Promise<void>>();
+  readonly #losses = new Map<string, HearsayError>();
+  /** Values from before the node knew its cluster: resolves when they have been sent. */
+  #early: { readonly sends: (() => void)[]; bytes: number; sent: Promise<void> } | undefined;
+  #closing: Promise<void> | undefined;
+  #error: Error | undefined;
+
+  /** @internal */
+  constructor(name: string, listener: ChannelListener<T>, ports: ChannelPorts) {
+    this.name = name;
+    this.#ports = ports;
+    this.#calls = new ListenerCalls(listener, ports);
+    this.#hearsLosses = listener.down !== undefined;
+  }
+
+  /** Names of the other members that have this channel open. */
+  members(): string[] {
+    const up = this.#conversations().filter(({ otherNumber }) => otherNumber !== 0);
+    return up.map(({ member }) => member).sort();
+  }
+
+  /**
+   * Resolves when this node knows its cluster, and each member has said whether it has this channel open, or is gone.
+   * @throws HearsayError `ERR_STATE` if the channel closes before; the signal's reason if it is aborted
+   */
+  ready(options: AbortOptions = {}): Promise<void> {
+    return abortable(async () => {
+      await this.#until(() => this.#isNodeReady());
+      await this.#until(() => this.#conversations().every(({ otherNumber }) => otherNumber !== 0));
+    }, options);
+  }
+
+  /**
+   * Sends a value to one member: bytes arrive as bytes, all else as JSON. Resolves when there is room for the next one, not when it
+   * has arrived: see `flush`. Until the node knows its cluster, values wait here.
+   * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_PEER_INCAPABLE`, `ERR_QUEUE_FULL`, `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
+   */
+  send(member: string, value: T): Promise<void> {
+    if (typeof member === "string") return this.#post(member, value);
+    return Promise.reject(optionError("member", "the name of a member", member));
+  }
+
+  /**
+   * Sends a value to all other members that have this channel open. Resolves when all of them have room for the next one.
+   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_OPTION`, `ERR_STATE`
+   */
+  publish(value: T): Promise<void> {
+    return this.#post(undefined, value);
+  }
+
+  /**
+   * Resolves when a member, or without a name all members, have handled all that was sent to them so far.
+   * @throws HearsayError if values may have been lost since the last flush: `ERR_SEND`, `ERR_NO_HANDLER`, `ERR_PEER_INCAPABLE`,
+   *   `ERR_QUEUE_FULL`; `ERR_STATE` if the channel closes before; the signal's reason if it is aborted
+   */
+  flush(member?: string, options: AbortOptions = {}): Promise<void> {
+    return abortable(async () => {
+      if (member !== undefined && typeof member !== "string") {
+        throw optionError("member", "the name of a member, or undefined for all", member);
+      }
+      await this.#handled(member);
+      const names = member === undefined ? [...this.#losses.keys()] : [member];
+      const [loss] = names.flatMap((name) => this.#losses.get(name) ?? []);
+      for (const name of names) this.#losses.delete(name);
+      if (loss !== undefined) throw loss;
+    }, options);
+  }
+
+  /**
+   * Waits until the members have handled all that was sent, for five seconds at most, and closes the channel. What they have not
+   * confirmed by then is a `trouble`. It never rejects, and may be called twice.
+   */
+  close(): Promise<void> {
+    return (this.#closing ??= this.#close());
+  }
+
+  /** @internal */
+  deliver(event: Exclude<ChannelsEvent, { type: "memberFlushed" }>): void {
+    if (event.type === "channelValue") return this.#calls.add(event);
+    if (event.type === "channelUp") this.#calls.add(event);
+    if (event.type === "channelDown") this.#onDown(event);
+    this.wake();
+  }
+
+  /** @internal Something may have happened that a call waits for. */
+  wake(): void {
+    for (const wait of this.#waits) if (wait.isOver() && this.#waits.delete(wait)) wait.resolve();
+  }
+
+  /** @internal */
+  end(error: Error): void {
+    this.#error ??= error;
+    this.#calls.close();
+    for (const wait of this.#waits) wait.reject(error);
+    this.#waits.clear();
+  }
+
+  async #post(to: string | undefined, value: T): Promise<void> {
+    if (this.#closing !== undefined || this.#error !== undefined) throw this.#closed();
+    const encoded = encodeArgument(value, MAX_CHANNEL_VALUE_BYTES);
+    if (this.#early === undefined && this.#isNodeReady()) this.#give(to, encoded);
+    else await this.#giveLater(to, encoded);
+    const hasRoom = (): boolean => {
+      return this.#conversations(to).every((one) => this.#ports.machine()?.hasRoom(one));
+    };
+    if (hasRoom()) return;
+    // An end of the channel is no fault of this value, and whether it has arrived is for `flush` to say.
+    const forget = (): void => void this.#rooms.delete(to);
+    if (!this.#rooms.has(to)) this.#rooms.set(to, this.#until(hasRoom).then(forget, forget));
+    await this.#rooms.get(to);
+  }
+
+  #give(to: string | undefined, { payload, isJson }: ChannelValue): void {
+    const { name } = this;
+    const refusal = to === undefined ? undefined : this.#ports.machine()?.refusalOf(name, to);
+    if (refusal !== undefined) throw new HearsayError(refusal[0], `channel ${name}: ${refusal[1]}`);
+    this.#ports.command({ type: "send", name, to, payload, isJson });
+  }
+
+  async #giveLater(to: string | undefined, value: ChannelValue): Promise<void> {
+    const early = (this.#early ??= { sends: [], bytes: 0, sent: this.#sendEarly() });
+    if (early.bytes >= MAX_CHANNEL_VALUE_BYTES) {
+      const message = `channel ${this.name}: too much waits for the cluster already: await node.ready()`;
+      throw new HearsayError("ERR_QUEUE_FULL", message);
+    }
+    early.bytes += 512 + (value.payload?.length ?? 0);
+    let failure: unknown;
+    early.sends.push(() => {
+      try {
+        this.#give(to, value);
+      } catch (error) {
+        failure = error;
+      }
+    });
+    await early.sent;
+    if (failure !== undefined) throw failure;
+  }
+
+  async #sendEarly(): Promise<void> {
+    await this.#until(() => this.#isNodeReady());
+    for (const send of this.#early?.sends ?? []) send();
+    this.#early = undefined;
+  }
+
+  /** Resolves when each conversation has handled what it has now, or has ended. */
+  async #handled(member?: string): Promise<void> {
+    if (this.#error !== undefined) throw this.#error;
+    if (this.#early !== undefined) await this.#early.sent;
+    const open = this.#conversations(member).filter(({ handled, sent }) => handled < sent);
+    const marks = new Map(open.map(({ number, sent }) => [number, sent]));
+    if (marks.size > 0) this.#ports.command({ type: "ask", conversations: [...marks.keys()] });
+    await this.#until(() => {
+      return this.#conversations(member).every(
+        (one) => one.handled >= (marks.get(one.number) ?? 0),
+      );
+    });
+  }
+
+  async #close(): Promise<void> {
+    if (this.#error === undefined && this.#ports.machine() !== undefined) {
+      let cancel = (): void => {};
+      const late = new Promise<void>((resolve) => (cancel = this.#ports.after(CLOSE_MS, resolve)));
+      await Promise.race([this.#handled().catch(() => {}), late]);
+      cancel();
+    }
+    this.#calls.report();
+    this.end(this.#closed());
+    this.#ports.command({ type: "close", name: this.name });
+    this.#ports.closed();
+  }
+
+  #onDown(event: ChannelDownEvent): void {
+    const { member, lost, wasUp, reason } = event;
+    if (wasUp) this.#calls.add(event);
+    if (lost === 0) return;
+    const [code, why] = ENDS[reason];
+    const message = `channel ${this.name}: ${member} has not confirmed the last ${lost} of its values: ${why}`;
+    const error = new HearsayError(code, message, { received: member });
+    this.#losses.set(member, error);
+    const [oldest = member] = this.#losses.keys();
+    if (this.#losses.size > MAX_LOSSES) this.#losses.delete(oldest);
+    if (!wasUp || !this.#hearsLosses || this.#error !== undefined) this.#ports.trouble(error);
+  }
+
+  #until(isOver: () => boolean): Promise<void> {
+    if (this.#error !== undefined) return Promise.reject(this.#error);
+    if (isOver()) return Promise.resolve();
+    return new Promise((resolve, reject) => void this.#waits.add({ isOver, resolve, reject }));
+  }
+
+  #isNodeReady(): boolean {
+    return this.#ports.isReady() && this.#ports.machine() !== undefined;
+  }
+
+  #conversations(member?: string): ReturnType<Channels["conversationsOf"]> {
+    if (this.#error !== undefined) return [];
+    return this.#ports.machine()?.conversationsOf(this.name, member) ?? [];
+  }
+
+  #closed(): Error {
+    return this.#error ?? new HearsayError("ERR_STATE", `channel ${this.name} was closed`);
+  }
+}
