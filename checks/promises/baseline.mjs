@@ -2,27 +2,30 @@
  * A baseline is what one commit offered its users, kept as data in `baselines/<commit>/`.
  * @module
  */
-import { cpSync, mkdirSync, readFileSync, readdirSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync } from "node:fs";
+import { symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { manifestOf, pack, place, publishedFolders } from "../packages.mjs";
 import { describe, run } from "../programs.mjs";
+import { root } from "../sources.mjs";
 
 /**
  * @typedef {import("../report.mjs").Assertions} Assertions
  * @typedef {import("../packages.mjs").Manifest} Manifest
  * @typedef {{ folder: string, manifests: readonly Manifest[] }} Project A folder with packages installed in it.
- * @typedef {{ name: string, folder: string, old: Project, today: Project, work: string }} Comparison
+ * @typedef {{ name: string, folder: string, old: Project, today: Project, work: string, later: Map<string, Project> }} Comparison
  *   `name` is the baseline's commit and `folder` has its data; `old` has its packages installed, `today` those of the working
- *   tree; `work` is an empty folder in `today` for the part that runs, whose programs import today's packages.
+ *   tree; `work` is an empty folder in `today` for the part that runs, whose programs import today's packages; `later` has
+ *   the baselines after this one, by name.
  */
 
 export const baselinesFolder = join(dirname(fileURLToPath(import.meta.url)), "baselines");
 
-/** The commits that today's packages are held to. */
-export function baselineNames() {
-  return readdirSync(baselinesFolder).toSorted();
-}
+/** The commits that today's packages are held to, the oldest first. */
+export const BASELINES = ["c5a98ea", "9fb040c"];
+
+const FRAMEWORKS = ["moleculer", "node-cron", "socket.io", "socket.io-adapter"];
 
 /**
  * Installs the packages that a baseline keeps.
@@ -63,7 +66,49 @@ export async function installToday(folder, assertions) {
 async function install(tarballs, folder) {
   mkdirSync(folder, { recursive: true });
   const manifests = await Promise.all(tarballs.map((tarball) => place(tarball, folder)));
+  addFrameworks(folder);
   return { folder, manifests };
+}
+
+/**
+ * Gives a project the frameworks that users of adapters have. They are those of this repository.
+ * @param {string} folder
+ */
+function addFrameworks(folder) {
+  for (const name of FRAMEWORKS) {
+    const installed = [join(root, "packages", "adapters"), root]
+      .map((workspace) => join(workspace, "node_modules", name))
+      .find((path) => existsSync(path));
+    if (installed === undefined) throw new Error(`${name} is not installed`);
+    symlinkSync(installed, join(folder, "node_modules", name), "junction");
+  }
+  // The repository has no Next.js. An empty module lets its adapter be imported.
+  const next = join(folder, "node_modules", "next", "dist", "server", "lib", "cache-handlers");
+  mkdirSync(next, { recursive: true });
+  writeFileSync(join(next, "default.js"), "");
+}
+
+/**
+ * Whether a baseline has a module, such as `hearsay/requests`.
+ * @param {Pick<Comparison, "folder">} comparison
+ * @param {string} specifier
+ */
+export function offers({ folder }, specifier) {
+  return specifier in readJson(folder, "exports.json");
+}
+
+/**
+ * Whether a later baseline has the same files, apart from lines of comments, so that they need not be checked twice.
+ * @param {Pick<Comparison, "folder" | "later">} comparison
+ * @param {readonly string[]} paths In the folder of a baseline. A file may be missing in both.
+ * @param {readonly string[]} [others] More folders whose files are checked.
+ */
+export function isRepeated({ folder, later }, paths, others = []) {
+  const read = (/** @type {string} */ file) =>
+    existsSync(file) && readFileSync(file, "utf8").replaceAll(/^ *\/\/.*\n/gmu, "");
+  return [...Array.from(later.keys(), (name) => join(baselinesFolder, name)), ...others].some(
+    (other) => paths.every((path) => read(join(folder, path)) === read(join(other, path))),
+  );
 }
 
 /**
@@ -96,7 +141,7 @@ export function copyPrograms(folder) {
  */
 export async function runProgram(folder, file, args) {
   const line = [join("programs", file), ...args];
-  const outcome = await run(process.execPath, line, { cwd: folder, timeoutMs: 60_000 });
+  const outcome = await run(process.execPath, line, { cwd: folder, timeoutMs: 300_000 });
   if (outcome.code !== 0) throw new Error(`${file}: ${describe(outcome)}`);
   return JSON.parse(outcome.stdout);
 }

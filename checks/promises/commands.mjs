@@ -16,6 +16,9 @@ import { commandOf, readJson } from "./baseline.mjs";
 /** Stands for "any number of arguments", as JSON has no infinity. */
 const ANY_NUMBER = 1000;
 
+/** Most commands are in several baselines, and are asked once. @type {Map<string, ReturnType<typeof ask>>} */
+const helps = new Map();
+
 /**
  * @param {import("./baseline.mjs").Comparison} comparison
  * @param {import("./baseline.mjs").Assertions} assertions
@@ -26,7 +29,7 @@ export async function checkCommands({ name, folder, today }, assertions) {
   const file = commandOf(today);
   await each(Object.entries(promised), 2, async ([path, old]) => {
     const claim = `\`${path}\` takes what it took in ${name}`;
-    const outcome = await ask(file, path, ["--help"]);
+    const outcome = await helpOf(file, path);
     if (!isHelpOf(path, outcome.stdout)) {
       assertions.that(false, claim, `there is no such command\n${describe(outcome)}`);
       return;
@@ -154,4 +157,14 @@ function ask(file, path, args) {
   const command = path.split(" ").slice(1);
   const cwd = process.cwd();
   return run(process.execPath, [file, ...command, ...args], { cwd, timeoutMs: 60_000 });
+}
+
+/**
+ * @param {string} file
+ * @param {string} path
+ */
+function helpOf(file, path) {
+  const help = helps.get(`${file} ${path}`) ?? ask(file, path, ["--help"]);
+  helps.set(`${file} ${path}`, help);
+  return help;
 }

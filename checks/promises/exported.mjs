@@ -12,20 +12,26 @@ import { pathToFileURL } from "node:url";
  * @property {Record<string, number>} types With the number of parameters that each takes.
  * @property {Record<string, string[]>} words Of each type that is a choice of words, such as `ErrorCode`, or of objects with a
  *   `type`, such as `HearsayEvent["type"]`, all words that it allows.
+ * @property {Record<string, string>} [members] Of each type, the names of its methods and fields, with spaces between them.
+ *   Groups of options are listed too, as `NodeOptions.requests`. The baseline c5a98ea has none.
  */
 
+/** A file of our packages, and not of a package below them. */
+const OURS = /\/node_modules\/@?hearsay\/(?!.*node_modules)/u;
+
 /**
- * @param {string} library The folder of the package.
+ * @param {string} library The folder of the installed package.
  * @param {any} ts TypeScript's API.
  * @returns {Promise<Record<string, Exports>>} By the name of the module.
  */
 export async function exportsOf(library, ts) {
   const manifest = JSON.parse(readFileSync(join(library, "package.json"), "utf8"));
-  const modules = Object.entries(manifest.exports).flatMap(([path, { types }]) =>
-    types === undefined
-      ? []
-      : [{ name: manifest.name + path.slice(1), file: join(library, types) }],
-  );
+  const modules = Object.entries(manifest.exports).flatMap(([path, conditions]) => {
+    const code = codeOf(conditions);
+    if (!code.endsWith(".js")) return [];
+    const file = join(library, conditions.types ?? code.replace(/\.js$/u, ".d.ts"));
+    return [{ name: manifest.name + path.slice(1), file, code: join(library, code) }];
+  });
   const program = ts.createProgram(
     modules.map(({ file }) => file),
     {
@@ -37,7 +43,7 @@ export async function exportsOf(library, ts) {
     },
   );
   const checker = program.getTypeChecker();
-  const listed = modules.map(async ({ name, file }) => {
+  const listed = modules.map(async ({ name, file, code }) => {
     const module = checker.getSymbolAtLocation(program.getSourceFile(file));
     /** @type {any[]} */
     const symbols = checker.getExportsOfModule(module);
@@ -47,15 +53,56 @@ export async function exportsOf(library, ts) {
       return (origin.flags & ts.SymbolFlags.Type) === 0 ? [] : [{ name: symbol.name, origin }];
     });
     // Not from the compiler, which also calls a class a value where only its type is exported.
-    const values = Object.keys(await import(pathToFileURL(file.replace(/\.d\.ts$/u, ".js")).href));
+    const values = Object.keys(await import(pathToFileURL(code).href));
     const exported = {
       values: values.toSorted(),
       types: byName(types.map(({ name: type, origin }) => [type, parametersOf(origin)])),
       words: byName(types.flatMap(({ name: type, origin }) => wordsOf(type, origin, checker))),
+      members: byName(
+        types.flatMap(({ name: type, origin }) =>
+          membersOf(type, checker.getDeclaredTypeOfSymbol(origin), checker, ts),
+        ),
+      ),
     };
     return /** @type {const} */ ([name, exported]);
   });
   return Object.fromEntries(await Promise.all(listed));
+}
+
+/**
+ * The file that `import` loads.
+ * @param {any} conditions An entry of `exports` in a manifest.
+ * @returns {string}
+ */
+function codeOf(conditions) {
+  return typeof conditions === "string"
+    ? conditions
+    : codeOf(conditions.import ?? conditions.default);
+}
+
+/**
+ * The public names in a type that our packages declare; of a union, those of all its choices.
+ * @param {string} path
+ * @param {any} type
+ * @param {any} checker
+ * @param {any} ts
+ * @returns {[string, string][]}
+ */
+function membersOf(path, type, checker, ts) {
+  const isPublic = (/** @type {any} */ node) =>
+    OURS.test(node.getSourceFile().fileName) &&
+    (ts.getCombinedModifierFlags(node) & ts.ModifierFlags.NonPublicAccessibilityModifier) === 0;
+  /** @type {any[]} */
+  const members = (type.isUnion() ? type.types : [type])
+    .flatMap((/** @type {any} */ choice) => checker.getPropertiesOfType(choice))
+    .filter((/** @type {any} */ { name }) => /^[a-z]\w*$/iu.test(name))
+    .filter((/** @type {any} */ { declarations }) => declarations?.every(isPublic) === true);
+  if (members.length === 0) return [];
+  const hasGroups = /^\w*Options(?:\.\w+){0,2}$/u.test(path);
+  const groups = (hasGroups ? members : []).flatMap((member) =>
+    membersOf(`${path}.${member.name}`, checker.getTypeOfSymbol(member), checker, ts),
+  );
+  return [[path, [...new Set(members.map(({ name }) => name))].toSorted().join(" ")], ...groups];
 }
 
 /**

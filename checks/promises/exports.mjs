@@ -100,18 +100,18 @@ async function checkTypes(name, promised, work, assertions) {
     const own = errors.filter((line) => line.startsWith(`${file}(`) || !line.startsWith("types"));
     assertions.that(
       own.length === 0 && !isSilent,
-      `every type of ${specifier} in ${name} is there and takes as many parameters`,
+      `every type of ${specifier} in ${name} is there, with its parameters and members`,
       isSilent ? describe(outcome) : own.join("\n"),
     );
   }
 }
 
 /**
- * Uses every type once, and each word that a type allowed.
+ * Uses every type once, each word that a type allowed, and each member that it had.
  * @param {string} specifier
  * @param {Exports} exports
  */
-function typesProgram(specifier, { types, words }) {
+function typesProgram(specifier, { types, words, members = {} }) {
   const uses = Object.entries(types).map(([type, parameters]) => {
     const given = Array.from({ length: parameters }, () => "any").join(", ");
     return `export type Use${type} = entry.${type}${given && `<${given}>`};\n`;
@@ -119,5 +119,17 @@ function typesProgram(specifier, { types, words }) {
   const spoken = Object.entries(words).map(([type, allowed], index) => {
     return `export const words${index}: readonly entry.${type}[] = ${JSON.stringify(allowed)};\n`;
   });
-  return `import type * as entry from "${specifier}";\n${[...uses, ...spoken].join("")}`;
+  const named = Object.entries(members).map(([path, names], index) => {
+    const [type, ...groups] = path.split(".");
+    const holder = groups.reduce((outer, group) => `At<${outer}, "${group}">`, `Use${type}`);
+    const all = names.split(" ").map((member) => `"${member}"`);
+    // The compiler's message then has the path and what is missing.
+    const missing = `\`${path}.\${Exclude<${all.join(" | ")}, Keys<${holder}>>}\``;
+    return `export type Members${index} = Missing<${missing}>;\n`;
+  });
+  return `import type * as entry from "${specifier}";
+type Keys<T> = T extends unknown ? keyof T : never;
+type At<T, Key> = T extends unknown ? T[Key & keyof T] : never;
+type Missing<T extends never> = T;
+${[...uses, ...spoken, ...named].join("")}`;
 }

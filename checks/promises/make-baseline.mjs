@@ -15,6 +15,7 @@ import { baselinesFolder, commandOf, installOld } from "./baseline.mjs";
 import { readCommandLine } from "./commands.mjs";
 import { exportsOf } from "./exported.mjs";
 import { readHttp } from "./http.mjs";
+import { writeSerfFiles } from "./serf-files.mjs";
 import { writeStored } from "./write-stored.mjs";
 
 /**
@@ -30,6 +31,7 @@ const parts = {
   commands: listCommands,
   http: listHttp,
   stored,
+  serf,
 };
 
 /**
@@ -67,10 +69,13 @@ async function examples({ checkout, folder }) {
  * Needs TypeScript 5: version 7 has no API that lists exports.
  * @param {Making} making
  */
-async function listExports({ checkout, folder, work }) {
+async function listExports({ folder, work }) {
   await must("npm", ["install", "--silent", "--prefix", work, "typescript@5.9.3"], work);
   const ts = createRequire(join(work, "index.js"))("typescript");
-  write(folder, "exports.json", await exportsOf(join(checkout, "packages", "hearsay"), ts));
+  const project = await installOld(folder, join(work, "exports"));
+  const modules = join(project.folder, "node_modules");
+  const listed = project.manifests.map(({ name }) => exportsOf(join(modules, name), ts));
+  write(folder, "exports.json", Object.assign({}, ...(await Promise.all(listed))));
 }
 
 /** @param {Making} making */
@@ -89,6 +94,12 @@ async function listHttp({ folder, work }) {
 async function stored({ checkout, folder, work }) {
   const project = await installOld(folder, join(work, "stored"));
   await writeStored(project, checkout, join(folder, "stored"));
+}
+
+/** @param {Making} making */
+async function serf({ folder, work }) {
+  const project = await installOld(folder, join(work, "serf"));
+  await writeSerfFiles(project, join(folder, "stored", "serf"));
 }
 
 /**

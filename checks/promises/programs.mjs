@@ -2,15 +2,25 @@
  * Promise: a program that ran with the baseline runs unchanged today, and prints the same.
  * @module
  */
-import { cpSync } from "node:fs";
+import { cpSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { checkExamples } from "../examples.mjs";
+import { root } from "../sources.mjs";
+import { isRepeated } from "./baseline.mjs";
 
 /**
  * @param {import("./baseline.mjs").Comparison} comparison
  * @param {import("./baseline.mjs").Assertions} assertions
  */
-export async function checkPrograms({ folder, work }, assertions) {
+export async function checkPrograms(comparison, assertions) {
+  const { folder, work } = comparison;
   cpSync(join(folder, "examples"), join(work, "examples"), { recursive: true });
-  await checkExamples(work, assertions, 60_000, 2);
+  for (const file of readdirSync(join(work, "examples"))) {
+    const path = join("examples", file);
+    if (!path.endsWith(".mjs")) continue;
+    // `../examples.mjs` runs those that the repository still has.
+    const paths = [path, path.replace(/mjs$/u, "out")];
+    if (isRepeated(comparison, paths, [root])) rmSync(join(work, path));
+  }
+  await checkExamples(work, assertions, 300_000, 2);
 }

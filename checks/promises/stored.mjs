@@ -1,14 +1,15 @@
 /**
  * Promise: files that the baseline has written open today, with the same content: snapshots of maps, sets and counters, keyrings,
- * files of options, recordings and scenarios.
+ * files of options and of tags, Serf's snapshots, recordings and scenarios.
  * @module
  */
-import { cpSync, readFileSync, readdirSync } from "node:fs";
+import { cpSync, existsSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { startAgent } from "./agent.mjs";
-import { commandOf, copyPrograms, readJson, runProgram } from "./baseline.mjs";
+import { commandOf, copyPrograms, isRepeated, readJson, runProgram } from "./baseline.mjs";
 import { checkRecording } from "./recordings.mjs";
+import { checkSerfFiles } from "./serf-files.mjs";
 
 /** @typedef {import("./baseline.mjs").Assertions} Assertions */
 
@@ -16,7 +17,8 @@ import { checkRecording } from "./recordings.mjs";
  * @param {import("./baseline.mjs").Comparison} comparison
  * @param {Assertions} assertions
  */
-export async function checkStored({ name, folder, today, work }, assertions) {
+export async function checkStored(comparison, assertions) {
+  const { name, folder, today, work } = comparison;
   const stored = join(folder, "stored");
   const content = readJson(stored, "content.json");
   copyPrograms(work);
@@ -34,6 +36,13 @@ export async function checkStored({ name, folder, today, work }, assertions) {
   await checkAgent(name, today, work, content, assertions);
   for (const file of ["node.recording", "world.recording"]) {
     await checkRecording(name, commandOf(today), work, file, assertions);
+  }
+  // The agent of c5a98ea has no such files.
+  if (existsSync(join(work, "serf")))
+    await checkSerfFiles(name, today, join(work, "serf"), assertions);
+  for (const file of readdirSync(join(work, "scenarios"))) {
+    if (isRepeated(comparison, [join("stored", "scenarios", file)]))
+      rmSync(join(work, "scenarios", file));
   }
   await checkScenarios(name, work, assertions);
 }
