@@ -8,21 +8,30 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { each } from "../programs.mjs";
 import { Assertions } from "../report.mjs";
-import { baselineNames, baselinesFolder, installOld, installToday } from "./baseline.mjs";
+import { checkAdapters } from "./adapters.mjs";
+import { BASELINES, baselinesFolder, installOld, installToday } from "./baseline.mjs";
 import { checkCluster } from "./cluster.mjs";
 import { checkCommands } from "./commands.mjs";
 import { checkExports } from "./exports.mjs";
 import { checkHttp } from "./http.mjs";
+import { checkNodes } from "./nodes.mjs";
 import { checkPrograms } from "./programs.mjs";
 import { checkRecordings } from "./recordings.mjs";
+import { checkRolling } from "./rolling.mjs";
 import { checkStored } from "./stored.mjs";
 
-/** The longest first, as two run at a time. */
+/** Parts that run at a time. Clusters mostly wait. */
+const WIDTH = 3;
+
+/** The longest first. */
 const parts = {
-  commands: checkCommands,
-  programs: checkPrograms,
+  rolling: checkRolling,
   cluster: checkCluster,
+  commands: checkCommands,
+  nodes: checkNodes,
   stored: checkStored,
+  programs: checkPrograms,
+  adapters: checkAdapters,
   exports: checkExports,
   http: checkHttp,
 };
@@ -37,28 +46,36 @@ const assertions = new Assertions();
 const work = mkdtempSync(join(tmpdir(), "hearsay-promises-"));
 try {
   const today = await installToday(join(work, "today"), assertions);
-  for (const name of baselineNames()) {
+  const olds = await each(BASELINES, 2, async (name) => {
     const folder = join(baselinesFolder, name);
-    const old = await installOld(folder, join(work, `old-${name}`));
-    await each(Object.entries(parts), 2, async ([part, check]) => {
-      if (chosen.length > 0 && !chosen.includes(part)) return;
-      const started = performance.now();
-      const own = join(today.folder, `${name}-${part}`);
-      mkdirSync(own);
-      try {
-        await check({ name, folder, old, today, work: own }, assertions);
-      } catch (error) {
-        assertions.that(false, `the check of ${part} runs to its end`, String(error));
-      }
-      const seconds = Math.round((performance.now() - started) / 1000);
-      process.stdout.write(`${part} of ${name}: ${seconds} s\n`);
-    });
-  }
-  if (chosen.length === 0 || chosen.includes("recordings")) {
-    const own = join(today.folder, "recordings");
+    return { name, folder, old: await installOld(folder, join(work, `old-${name}`)) };
+  });
+  const jobs = Object.entries(parts).flatMap(([part, check]) =>
+    olds.map((baseline, index) => {
+      const later = new Map(olds.slice(index + 1).map(({ name, old }) => [name, old]));
+      /** @param {string} own */
+      const run = (own) => check({ ...baseline, today, later, work: own }, assertions);
+      return { part, title: `${part} of ${baseline.name}`, run };
+    }),
+  );
+  jobs.push({
+    part: "recordings",
+    title: "recordings",
+    run: (own) => checkRecordings(today, own, assertions),
+  });
+  await each(jobs, WIDTH, async ({ part, title, run }) => {
+    if (chosen.length > 0 && !chosen.includes(part)) return;
+    const started = performance.now();
+    const own = join(today.folder, title.replaceAll(" ", "-"));
     mkdirSync(own);
-    await checkRecordings(today, own, assertions);
-  }
+    try {
+      await run(own);
+    } catch (error) {
+      assertions.that(false, `the check of ${title} runs to its end`, String(error));
+    }
+    const seconds = Math.round((performance.now() - started) / 1000);
+    process.stdout.write(`${title}: ${seconds} s\n`);
+  });
 } finally {
   rmSync(work, { recursive: true, force: true });
 }

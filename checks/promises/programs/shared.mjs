@@ -48,3 +48,28 @@ export async function until(what, holds, boundMs = 30_000) {
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }
+
+/** Options of a call that no busy machine makes too slow. */
+export const PATIENT = { timeoutMs: 60_000 };
+
+/**
+ * The values of a stream.
+ * @param {AsyncIterable<unknown>} stream
+ * @param {number} [most] Leaves the loop after so many.
+ */
+export async function collect(stream, most = Infinity) {
+  const values = [];
+  for await (const value of stream) if (values.push(value) >= most) break;
+  return values;
+}
+
+/**
+ * @param {import("hearsay").HearsayNode} node
+ * @param {string} name Of a map.
+ * @param {string} key
+ */
+export function addOne(node, name, key) {
+  /** @type {import("hearsay").ReplicatedMap<number>} */
+  const map = node.map(name);
+  return map.add(key, 1, PATIENT);
+}

@@ -1,0 +1,227 @@
+/**
+ * Nodes of any build as processes of their own, on loopback, and the claims that a check makes about them.
+ * `programs/member.mjs` is the other end.
+ * @module
+ */
+import { fork } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { inspect, isDeepStrictEqual } from "node:util";
+import { copyPrograms } from "./baseline.mjs";
+import { PATIENT, until } from "./programs/shared.mjs";
+
+/**
+ * @typedef {import("./baseline.mjs").Project} Project
+ * @typedef {Pick<import("./baseline.mjs").Assertions, "that">} Assertions
+ * @typedef {object} Member
+ * @property {string} name
+ * @property {string} address
+ * @property {(action: string, ...args: unknown[]) => Promise<any>} call Runs an action of the program in the process.
+ * @property {() => Promise<void>} kill Ends the process and waits until it is gone.
+ */
+
+/** For a condition or an action. Longer than the time limit of calls, whose errors say more. */
+const BOUND_MS = PATIENT.timeoutMs + 15_000;
+
+const TIMING = {
+  // Nobody crashes here, so nobody may be declared dead, however busy the machine is.
+  suspicionMult: 64,
+  // News that gossip has missed comes soon.
+  pushPullIntervalMs: 3000,
+};
+
+/** One cluster, from its first member to its last. */
+export class Story {
+  /** The members that run. @type {Member[]} */
+  members = [];
+  #title;
+  #assertions;
+  #options;
+  /** @type {(() => Promise<void>)[]} */
+  #kills = [];
+  #log = "";
+  #isStuck = false;
+
+  /**
+   * @param {string} title
+   * @param {Assertions} assertions
+   * @param {object} [options] Of every node.
+   */
+  constructor(title, assertions, options = {}) {
+    this.#title = title;
+    this.#assertions = assertions;
+    // The label keeps out other clusters, which may get a port that this one has had.
+    this.#options = { bind: "127.0.0.1:0", label: randomUUID(), membership: TIMING, ...options };
+  }
+
+  /**
+   * Runs the steps, and ends all processes after them.
+   * @param {(story: Story) => Promise<void>} steps
+   */
+  async tell(steps) {
+    try {
+      await this.claim("runs to its end", () => steps(this));
+    } finally {
+      await Promise.all(this.#kills.map((kill) => kill()));
+    }
+  }
+
+  /**
+   * A claim holds unless its proof throws. The story goes on either way, but after a failure that took a whole time limit it
+   * skips further claims: each could take as long.
+   * @param {string} claim
+   * @param {() => Promise<unknown>} prove
+   */
+  async claim(claim, prove) {
+    if (this.#isStuck) return;
+    const started = performance.now();
+    try {
+      await prove();
+      this.#assertions.that(true, `${this.#title}: ${claim}`);
+    } catch (error) {
+      this.#assertions.that(false, `${this.#title}: ${claim}`, `${error}\n${this.#log}`);
+      this.#log = "";
+      this.#isStuck ||= performance.now() - started >= PATIENT.timeoutMs;
+    }
+  }
+
+  /**
+   * Starts a member, which joins through the latest one, and waits until all see each other.
+   * @param {Project} project
+   * @param {string} name
+   * @param {object} [options]
+   * @returns {Promise<Member>}
+   */
+  async start(project, name, options = {}) {
+    const file = join(project.folder, "programs", "member.mjs");
+    if (!existsSync(file)) copyPrograms(project.folder);
+    const seeds = this.members.slice(-1).map(({ address }) => address);
+    const { call, kill } = spawnMember(
+      file,
+      { ...this.#options, name, seeds, ...options },
+      (text) => (this.#log = `${this.#log}${name}: ${text}`.slice(-4000)),
+    );
+    this.#kills.push(kill);
+    const member = { name, address: await call("start"), call, kill };
+    this.members = [...this.members, member];
+    await this.#meet();
+    return member;
+  }
+
+  /** Waits until each member sees all as alive. */
+  async #meet() {
+    const names = this.members.map(({ name }) => name);
+    await this.everywhere(names, async ({ call }) => {
+      const states = await call("states");
+      return names.filter((name) => states[name] === "alive");
+    });
+  }
+
+  /**
+   * Lets a member leave, and waits until the others know it.
+   * @param {Member} member
+   */
+  async leave(member) {
+    this.members = this.members.filter((other) => other !== member);
+    await member.call("leave");
+    await member.kill();
+    await this.everywhere(
+      "left",
+      async ({ call }) => (await call("states"))[member.name] ?? "left",
+    );
+  }
+
+  /**
+   * Does something at all members at once.
+   * @template Result
+   * @param {(member: Member) => Promise<Result>} act
+   */
+  all(act) {
+    return Promise.all(this.members.map(act));
+  }
+
+  /**
+   * Waits until every member reads what is expected.
+   * @param {unknown} expected
+   * @param {(member: Member) => Promise<unknown>} read
+   */
+  async everywhere(expected, read) {
+    await this.all((member) => eventually(expected, () => read(member), `at ${member.name}`));
+  }
+}
+
+/**
+ * Throws unless two values are the same.
+ * @param {unknown} seen
+ * @param {unknown} expected
+ * @param {string} [what]
+ */
+export function same(seen, expected, what = "the result") {
+  if (isDeepStrictEqual(seen, expected)) return;
+  const brief = { maxStringLength: 40, maxArrayLength: 12, breakLength: Infinity };
+  const [wanted, got] = [expected, seen].map((value) => inspect(value, brief).slice(0, 600));
+  throw new Error(`${what}:\nexpected ${wanted}\ngot      ${got}`);
+}
+
+/**
+ * Waits until what is read is what is expected.
+ * @param {unknown} expected
+ * @param {() => Promise<unknown>} read
+ * @param {string} what
+ */
+export async function eventually(expected, read, what) {
+  const end = performance.now() + BOUND_MS;
+  /** @type {unknown} */
+  let seen;
+  const isOver = async () => {
+    seen = await read();
+    return isDeepStrictEqual(seen, expected) || performance.now() > end;
+  };
+  await until(what, isOver, Infinity);
+  same(seen, expected, `${what}, after ${BOUND_MS} ms`);
+}
+
+/**
+ * @param {string} file
+ * @param {{ name: string, seeds: string[] }} options Of the node.
+ * @param {(text: string) => void} log
+ * @returns {Pick<Member, "call" | "kill">}
+ */
+function spawnMember(file, options, log) {
+  const child = fork(file, [JSON.stringify(options)], {
+    execArgv: [],
+    serialization: "advanced",
+    stdio: ["ignore", "ignore", "pipe", "ipc"],
+  });
+  child.stderr?.setEncoding("utf8").on("data", log);
+  /** @type {Map<number, (answer: { value?: unknown, error?: { code?: string, message: string } }) => void>} */
+  const waiting = new Map();
+  let lastId = 0;
+  child.on("message", (/** @type {any} */ answer) => waiting.get(answer.id)?.(answer));
+  const closed = once(child, "close").then(() => {
+    for (const settle of waiting.values()) settle({ error: { message: "the process has ended" } });
+    return undefined;
+  });
+  return {
+    call: (action, ...args) =>
+      new Promise((resolve, reject) => {
+        const id = ++lastId;
+        const fail = (/** @type {string} */ message) => waiting.get(id)?.({ error: { message } });
+        const timer = setTimeout(fail, BOUND_MS, `no result within ${BOUND_MS} ms`);
+        waiting.set(id, ({ value, error }) => {
+          waiting.delete(id);
+          clearTimeout(timer);
+          if (error === undefined) return resolve(value);
+          const message = `${action} at ${options.name}: ${error.code ?? ""} ${error.message}`;
+          reject(Object.assign(new Error(message), error, { message }));
+        });
+        child.send({ id, action, args }, (error) => error && fail("the process has ended"));
+      }),
+    async kill() {
+      child.kill("SIGKILL");
+      await closed;
+    },
+  };
+}

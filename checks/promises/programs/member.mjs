@@ -1,0 +1,39 @@
+// A node in a process of its own, which does what its parent asks: see `../member.mjs`. The same text runs with every build.
+import { createNode } from "hearsay";
+import { adapterActions } from "./member-adapters.mjs";
+import { dataActions } from "./member-data.mjs";
+import { requestActions } from "./member-requests.mjs";
+import { trafficActions } from "./member-traffic.mjs";
+
+const node = createNode(JSON.parse(process.argv[2] ?? ""));
+node.on("trouble", ({ error }) => console.error(`trouble: ${error}`));
+
+/** @type {Record<string, (...args: any[]) => unknown>} */
+const actions = {
+  async start() {
+    await node.start();
+    return node.address;
+  },
+  states: () => Object.fromEntries(node.members().map(({ name, state }) => [name, state])),
+  async leave() {
+    await node.leave();
+    await node.stop();
+  },
+  ...dataActions(node),
+  // The nodes of c5a98ea have no requests.
+  ...(typeof node.handle === "function" ? requestActions(node) : {}),
+  ...trafficActions(node),
+  ...adapterActions(node),
+};
+
+process.on("message", async (/** @type {any} */ { id, action, args }) => {
+  try {
+    const act = actions[action];
+    if (act === undefined) throw new Error("no such action");
+    process.send?.({ id, value: await act(...args) });
+  } catch (error) {
+    const { code, message, member, mayHaveRun } = /** @type {any} */ (error);
+    process.send?.({ id, error: { code, message, member, mayHaveRun } });
+  }
+});
+process.on("disconnect", () => process.exit());
