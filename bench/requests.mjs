@@ -1,19 +1,22 @@
 /**
- * Requests between two processes, beside HTTP on connections that stay open.
+ * Requests between two processes, beside NATS (Debian's nats-server) and HTTP on connections that stay open.
  *
- *     npm run build && node bench/requests.mjs [seconds=3] [--rounds 3]
+ *     npm run build && node bench/requests.mjs [seconds=3] [--rounds 3] [--under-way 1,64,1000]
  *
  * One process asks, the other answers; both parse and write JSON. `under way` requests are open at any time: when one is
- * answered, the next is sent. The rounds of both ways alternate. CPU is user and system time of both processes for each request.
+ * answered, the next is sent. The rounds of all ways alternate. CPU is user and system time for each request, of both processes and
+ * of NATS's server.
  * @module
  */
 import { fork } from "node:child_process";
 import { Agent, createServer, request } from "node:http";
 import { fileURLToPath } from "node:url";
 import { createNode } from "hearsay";
+import { connect } from "nats";
+import { startBroker } from "./broker.mjs";
 import { printMachine, spread, table } from "./measure.mjs";
 
-const UNDER_WAY = [1, 64, 1000];
+const NO_BROKER = { port: 0, cpu: () => 0, end() {} };
 const WARM_UP_SECONDS = 1;
 const question = {
   symbol: "ACME",
@@ -24,14 +27,17 @@ const question = {
 const answer = ({ symbol, amounts }) => ({ symbol, cents: 1250 * amounts.length });
 
 async function lead(args) {
-  const at = args.indexOf("--rounds");
-  const rounds = Number(at < 0 ? 3 : args.splice(at, 2)[1]);
+  const flag = (name, otherwise) => {
+    return args.includes(name) ? args.splice(args.indexOf(name), 2)[1] : otherwise;
+  };
+  const rounds = Number(flag("--rounds", 3));
+  const loads = flag("--under-way", "1,64,1000").split(",").map(Number);
   const [seconds = 3] = args.map(Number);
   printMachine();
   const runs = new Map();
   for (let i = 0; i < rounds; i++) {
-    for (const underWay of UNDER_WAY) {
-      for (const way of ["hearsay", "http"]) {
+    for (const underWay of loads) {
+      for (const way of ["hearsay", "nats", "http"]) {
         const key = `${underWay} ${way}`;
         runs.set(key, [...(runs.get(key) ?? []), await round(way, underWay, seconds)]);
       }
@@ -45,16 +51,19 @@ async function lead(args) {
 }
 
 async function round(way, underWay, seconds) {
-  const answerer = fork(fileURLToPath(import.meta.url), ["answer", way]);
+  const broker =
+    way === "nats" ? await startBroker("nats-server", ["--addr", "127.0.0.1"]) : NO_BROKER;
+  const answerer = fork(fileURLToPath(import.meta.url), ["answer", way, broker.port]);
   const [{ at }] = await next(answerer);
   const asker = fork(fileURLToPath(import.meta.url), ["ask", way, at, underWay, seconds]);
   await next(asker);
-  const before = await cpuOf(answerer);
+  const before = (await cpuOf(answerer)) + broker.cpu();
   asker.send("go");
   const [figures] = await next(asker);
-  const cpu = (await cpuOf(answerer)) - before + figures.cpu;
+  const cpu = (await cpuOf(answerer)) + broker.cpu() - before + figures.cpu;
   answerer.kill();
   asker.kill();
+  await broker.end();
   return { ...figures, cpu: cpu / figures.count };
 }
 
@@ -66,7 +75,7 @@ async function cpuOf(child) {
   return cpu;
 }
 
-async function answerAll(way) {
+async function answerAll(way, port) {
   process.on("message", () => {
     const { user, system } = process.cpuUsage();
     process.send(user + system);
@@ -76,6 +85,13 @@ async function answerAll(way) {
     await node.start();
     node.handle("price", answer);
     return process.send({ at: node.address });
+  }
+  if (way === "nats") {
+    const client = await connect({ servers: `127.0.0.1:${port}` });
+    const callback = (_, asked) => asked.respond(JSON.stringify(answer(asked.json())));
+    client.subscribe("price", { callback });
+    await client.flush();
+    return process.send({ at: port });
   }
   const server = createServer(async (asked, reply) => {
     const parts = [];
@@ -87,7 +103,7 @@ async function answerAll(way) {
 }
 
 async function askAll(way, at, underWay, seconds) {
-  const ask = way === "hearsay" ? await askHearsay(at) : askHttp(at, underWay);
+  const ask = await { hearsay: askHearsay, nats: askNats, http: askHttp }[way](at, underWay);
   await measure(ask, underWay, WARM_UP_SECONDS);
   process.send("ready");
   await new Promise((resolve) => process.once("message", resolve));
@@ -99,6 +115,12 @@ async function askHearsay(at) {
   await node.start();
   await node.join(at);
   return () => node.requestTo("answerer", "price", question);
+}
+
+async function askNats(port) {
+  const client = await connect({ servers: `127.0.0.1:${port}`, noAsyncTraces: true });
+  const options = { timeout: 10_000 };
+  return async () => (await client.request("price", JSON.stringify(question), options)).json();
 }
 
 function askHttp(port, underWay) {
@@ -150,6 +172,6 @@ async function measure(ask, underWay, seconds) {
 }
 
 const [role, way, at, underWay, seconds] = process.argv.slice(2);
-if (role === "answer") await answerAll(way);
+if (role === "answer") await answerAll(way, at);
 else if (role === "ask") await askAll(way, at, Number(underWay), Number(seconds));
 else await lead(process.argv.slice(2));

@@ -39,6 +39,7 @@ export const isReport = object<ReportJson>({
   pauses: list(object({ ms: number, agoMs: number })),
   // Earlier agents do not send it.
   snapshots: optional(list(object({ map: text, act: oneOf("read", "write"), reason: text }))),
+  brokenLinks: optional(list(object({ member: text, relay: text }))),
 });
 
 /** As the library knows it. */

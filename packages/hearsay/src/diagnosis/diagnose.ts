@@ -14,7 +14,7 @@ import { splitHostPort } from "../kernel/index.ts";
 import type { Address } from "../kernel/index.ts";
 import { deaths, isThere, seconds } from "./deaths.ts";
 import type { Finding } from "./finding.ts";
-import { diagnosePath } from "./paths.ts";
+import { brokenLinks, diagnosePath } from "./paths.ts";
 import { refusalWords } from "./refusal.ts";
 import type { NodeReport, Observations } from "./report.ts";
 
@@ -39,6 +39,7 @@ export function diagnose(
   const found = [
     ...silent.map(agentSilent),
     ...reports.flatMap(pauses),
+    ...reports.flatMap(brokenLinks),
     ...reports.flatMap((report) =>
       report.paths.flatMap((path) => diagnosePath(report, path, reports)),
     ),

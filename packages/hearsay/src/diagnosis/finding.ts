@@ -24,6 +24,7 @@ export const FINDING_CODES = [
   "label-differs",
   "key-differs",
   "snapshots-fail",
+  "link-broken",
 ] as const;
 
 /** The stable code of a finding. docs/doctor.md says what each means. */

@@ -38,14 +38,29 @@ export function diagnosePath(
   // A dead member may have a successor with another name; two at one address are found by their
   // members' rows.
   if (stream === "closed" && (isDead || isShared)) return [];
-  if (packets.sent === 0) return stream === "answered" ? [] : [withoutPackets(pair, path)];
-  if (packets.answered === 0)
-    return [silence(pair, path, heardBy(path.name, report.name, reports))];
+  if (packets.sent === 0 && stream === "answered") return [];
+  if (packets.answered === 0) {
+    const theyHearUs = heardBy(path.name, report.name, reports);
+    const found = packets.sent === 0 ? withoutPackets(pair, path) : silence(pair, path, theyHearUs);
+    // The member answers through a third one, so its machine is not off.
+    const isRelayed = report.brokenLinks?.some(({ member }) => member === path.name) === true;
+    return isRelayed && found.code === "unreachable" ? [] : [found];
+  }
   const found: Finding[] = [];
   if (stream !== "answered") found.push(tcpBlocked(pair, path));
   if (packets.answered < FAIR_SHARE * packets.sent) found.push(packetsLost(pair, path));
   else if (largePackets.sent > 0 && largePackets.answered === 0) found.push(packetsCut(pair));
   return found;
+}
+
+/** Links that the node has found broken while it used them. */
+export function brokenLinks({ name, brokenLinks: links = [] }: NodeReport): Finding[] {
+  return links.map(({ member, relay }) => ({
+    code: "link-broken",
+    about: [name, member],
+    sentence: `The link between ${name} and ${member} is broken. Both live, and talk through ${relay}.`,
+    cure: "Let TCP pass between the two: look at firewalls, security groups and routes. Until then, their messages take longer.",
+  }));
 }
 
 type Pair = readonly [us: string, them: string];

@@ -35,6 +35,8 @@ export interface NodeReport {
    * them.
    */
   readonly snapshots?: readonly ReportedSnapshot[];
+  /** Living members that it talks to only through a third one. Earlier versions do not report them. */
+  readonly brokenLinks?: readonly { readonly member: string; readonly relay: string }[];
 }
 
 export interface ReportedSnapshot {

@@ -14,7 +14,10 @@ const MAX_DELAY_MS = 2 ** 31 - 1;
  */
 export const IO_TURNS = 16;
 
-/** Turns in which nothing has come, after which nothing waits: the first may have had no look at the sockets. */
+/** Datagrams that libuv reads in one turn. A turn with fewer has emptied the socket. */
+const TURN_DATAGRAMS = 32;
+
+/** Turns that have emptied it, after which nothing waits: the first may have had no look at the sockets. */
 const QUIET_TURNS = 2;
 
 /**
@@ -63,7 +66,7 @@ export class NodeClock implements Clock {
     const turn = (): void => {
       turns--;
       const now = received?.();
-      quiet = received !== undefined && now === before ? quiet + 1 : 0;
+      quiet = now !== undefined && now - (before ?? 0) < TURN_DATAGRAMS ? quiet + 1 : 0;
       before = now;
       if (turns === 0 || quiet === QUIET_TURNS) callback();
       else setImmediate(turn);

@@ -29,6 +29,8 @@ export interface TcpStreamOwner {
 const NOTHING = new Uint8Array(0);
 /** Writes up to this size are copied together: that costs less than a call of the socket for each. */
 const SMALL_BYTES = 4096;
+/** What libuv asks a socket for in one read. A shorter chunk has emptied the socket. */
+const READ_BYTES = 65_536;
 
 export class TcpStream implements TransportStream {
   readonly #socket: Socket;
@@ -59,8 +61,9 @@ export class TcpStream implements TransportStream {
       if (!this.#silent) this.#listener.opened();
     });
     socket.on("data", ({ buffer, byteOffset, length }: Uint8Array) => {
+      if (this.#silent) return;
       // Parts of a plain array cost less than those of a `Buffer`.
-      if (!this.#silent) this.#listener.chunk(new Uint8Array(buffer, byteOffset, length));
+      this.#listener.chunk(new Uint8Array(buffer, byteOffset, length), length < READ_BYTES);
     });
     socket.on("end", () => this.#probeEnd());
     // Stays for good: an 'error' event without a listener would end the process.

@@ -211,20 +211,24 @@ export function refusalOf(
   hasRun: boolean,
   thrown?: Pick<Thrown, "name" | "code">,
 ): RefusalMessage {
-  // A character has three bytes at most for each unit of its length.
   const label = (given: string | number | undefined): string | undefined => {
-    return given === undefined ? undefined : cutText(String(given), MAX_LABEL_BYTES / 3);
+    return given === undefined ? undefined : fitted(String(given), MAX_LABEL_BYTES);
   };
   return {
     type: "refusal",
     id: request,
     code,
-    words: cutText(words, Math.floor(MAX_WORDS_BYTES / 3)),
+    words: fitted(words, MAX_WORDS_BYTES),
     hasRun,
     thrownName: label(thrown?.name),
     thrownCode: label(thrown?.code),
     isNumeric: typeof thrown?.code === "number",
   };
+}
+
+/** Any text as one that UTF-8 can hold. A character has three bytes at most for each unit of its length. */
+function fitted(given: string, maxBytes: number): string {
+  return cutText(given, Math.floor(maxBytes / 3)).replaceAll(/\p{Surrogate}/gu, "\uFFFD");
 }
 
 /** What the handler threw, if it did. */

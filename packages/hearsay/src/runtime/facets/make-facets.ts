@@ -182,7 +182,7 @@ function makeRequests(host: FacetHost, rings: Rings): NodeRequests {
     command: (command) => host.need().driver.command(machine().name, command),
     ring: (name) => rings.followed(name),
     maxValueBytes: () => machine().maxValueBytes,
-    whenCaughtUp: (callback) => host.need().driver.whenCaughtUp(callback),
+    whenCaughtUp: (callback) => host.need().driver.whenRead(callback),
   });
 }
 

@@ -21,8 +21,8 @@ export interface Clock {
   /** Calls back when the code that runs now has ended, before any timer or packet. @default as `wake` */
   soon?(callback: () => void): void;
   /**
-   * Calls back after the packets that already wait have been delivered. A transport that knows how
-   * many it has received may call back earlier, when no more of them come.
+   * Calls back after the packets that already wait have been delivered. With `received`, the number of
+   * datagrams so far, it may call back earlier.
    */
   afterIo(callback: () => void, received?: () => number): void;
 }

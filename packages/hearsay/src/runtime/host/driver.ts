@@ -101,8 +101,10 @@ export class Driver implements TransportListener {
   /** Timers of refused nodes that still read the reason. */
   readonly #farewells = new Set<() => void>();
   #accepted = 0;
-  /** Inputs and refusals so far. */
-  #received = 0;
+  #datagrams = 0;
+  /** Whether the events of a chunk are being handed out, and the calls that wait for the end of their stream's data. */
+  #isReading = false;
+  #afterReading: (() => void)[] = [];
   /** Calls that wait until all has been read that came while this process stood still; `undefined` if it did not. */
   #catchingUp: (() => void)[] | undefined;
   #lateWakeUps = 0;
@@ -146,6 +148,15 @@ export class Driver implements TransportListener {
     else this.#catchingUp.push(callback);
   }
 
+  /**
+   * Calls back when what waits behind the message at hand has been read, such as its cancellation. That costs no turn of the event
+   * loop, unless this process has stood still and more may wait on the same stream.
+   */
+  whenRead(callback: () => void): void {
+    if (this.#isReading) this.#afterReading.push(callback);
+    else callback();
+  }
+
   /** Counters since the start. */
   stats(): DriverStats {
     return {
@@ -156,6 +167,7 @@ export class Driver implements TransportListener {
   }
 
   datagram(from: Address, bytes: Uint8Array): void {
+    this.#datagrams++;
     if (!this.#allows(from)) return this.#drop("notAllowed", from);
     let plain: Uint8Array;
     try {
@@ -186,11 +198,10 @@ export class Driver implements TransportListener {
   #listenerOf(stream: StreamId, other: Address): StreamListener {
     return {
       opened: () => this.#handle({ type: "opened", stream }),
-      chunk: (bytes) => {
+      chunk: (bytes, isAll) => {
         const plain = this.#unwrap(stream, other, (wrapped) => wrapped.open(bytes));
-        if (plain !== undefined && plain.length > 0) {
-          this.#handle({ type: "chunk", stream, bytes: plain });
-        }
+        if (plain !== undefined && plain.length > 0) this.#read(stream, plain);
+        if (isAll === true || this.#catchingUp === undefined) this.#endReading();
       },
       writable: () => this.#handle({ type: "writable", stream }),
       ended: () => {
@@ -203,6 +214,22 @@ export class Driver implements TransportListener {
         this.#handle({ type: "failed", stream, reason });
       },
     };
+  }
+
+  #read(stream: StreamId, bytes: Uint8Array): void {
+    this.#isReading = true;
+    try {
+      this.#handle({ type: "chunk", stream, bytes });
+    } finally {
+      this.#isReading = false;
+    }
+  }
+
+  #endReading(): void {
+    const calls = this.#afterReading;
+    if (calls.length === 0) return;
+    this.#afterReading = [];
+    for (const call of calls) call();
   }
 
   /** Removes the envelope of a stream; a stream that cannot be read ends. */
@@ -243,7 +270,6 @@ export class Driver implements TransportListener {
   }
 
   #drop(reason: string, from: Address): void {
-    this.#received++;
     this.troubles.refused(reason, from, this.#options.clock.now());
     this.#envelopeDrops.set(reason, (this.#envelopeDrops.get(reason) ?? 0) + 1);
     this.#options.onRefused?.(reason, from);
@@ -255,7 +281,6 @@ export class Driver implements TransportListener {
     if (machine === undefined || handler === undefined) return;
     const { clock, rng } = this.#options;
     const now = clock.now();
-    this.#received++;
     try {
       handler.handle(input, now, rng, this.#effects);
     } catch (error) {
@@ -316,10 +341,11 @@ export class Driver implements TransportListener {
         this.#catchingUp = undefined;
         this.#handle({ type: "timeout" });
         if (calls === undefined) return;
+        this.#endReading();
         for (const call of calls) call();
         this.#options.onCaughtUp?.();
       },
-      () => this.#received,
+      () => this.#datagrams,
     );
   }
 }

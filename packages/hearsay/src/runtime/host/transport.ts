@@ -52,8 +52,11 @@ export type TransportListener = DatagramListener & StreamAcceptor;
 export interface StreamListener {
   /** A stream that we opened is connected. */
   opened(): void;
-  /** Bytes in order; valid only during the call. */
-  chunk(bytes: Uint8Array): void;
+  /**
+   * Bytes in order; valid only during the call.
+   * @param isAll true if the transport knows that no further bytes of this stream wait to be read
+   */
+  chunk(bytes: Uint8Array, isAll?: boolean): void;
   /** All that was written has been handed to the system. */
   writable(): void;
   /** The other side has finished writing, and all its data was delivered. */

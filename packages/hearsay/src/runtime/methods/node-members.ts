@@ -143,7 +143,8 @@ export class NodeMembers<Metadata> {
       },
       now: () => this.#ports.clock.now(),
     });
-    return { ...report, snapshots: this.#life.facets.maps?.snapshots?.troubles ?? [] };
+    const snapshots = this.#life.facets.maps?.snapshots?.troubles ?? [];
+    return { ...report, snapshots, brokenLinks: this.#life.running?.machine.brokenLinks() ?? [] };
   }
 
   async #setAllTags(tags: Readonly<Record<string, string>>): Promise<void> {
