@@ -123,6 +123,22 @@ export class ClusterMember<Metadata> {
     return abortable(() => this.#life.stop(), options);
   }
 
+  /** Ends the program's work, leaves the cluster, and stops. */
+  async close(): Promise<void> {
+    await this.#life.endParts();
+    if (this.#life.running !== undefined) await this.leave();
+    await this.stop();
+  }
+
+  /**
+   * Calls `end` once when the node closes or stops, while it can still send, and waits for its promise. `leave()` does not call it.
+   * @param name names the part in the `trouble`, if it does not end in time
+   * @returns a function that removes it
+   */
+  onClose(name: string, end: () => void | Promise<void>): Unsubscribe {
+    return this.#life.onClose(name, end);
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
   }

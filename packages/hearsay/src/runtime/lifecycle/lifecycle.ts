@@ -45,6 +45,7 @@ export class Lifecycle implements FacetHost {
   readonly #ports: Ports;
   readonly #troubles: Troubles;
   readonly #commands = new OpenCommands();
+  readonly #parts = new Set<{ readonly name: string; readonly end: () => unknown }>();
   #state: State = "new";
   #running: RunningNode | undefined;
   #driver: Driver | undefined;
@@ -94,6 +95,26 @@ export class Lifecycle implements FacetHost {
   stop(): Promise<void> {
     this.#stopping ??= this.#stop();
     return this.#stopping;
+  }
+
+  onClose(name: string, end: () => void | Promise<void>): () => void {
+    const part = { name, end };
+    this.#parts.add(part);
+    return () => void this.#parts.delete(part);
+  }
+
+  async endParts(): Promise<void> {
+    const parts = [...this.#parts];
+    this.#parts.clear();
+    await Promise.all(
+      parts.map(async ({ name, end }) => {
+        try {
+          await end();
+        } catch (error) {
+          this.threw(`the end of ${name}`, error);
+        }
+      }),
+    );
   }
 
   async request<T>(
@@ -226,6 +247,7 @@ export class Lifecycle implements FacetHost {
     const wasRunning = this.#running !== undefined;
     this.#state = "stopped";
     try {
+      if (this.#parts.size > 0 && this.#ports.clock.isEnded !== true) await this.endParts();
       // A simulated process that was killed saves nothing, and its timers would never end the wait.
       if (wasRunning && this.#ports.clock.isEnded !== true) await this.facets.flush();
     } finally {
