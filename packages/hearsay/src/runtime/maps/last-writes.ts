@@ -8,16 +8,14 @@
  * @module
  */
 import { later } from "../../kernel/index.ts";
-import type { HearsayError, Instant } from "../../kernel/index.ts";
+import type { Instant } from "../../kernel/index.ts";
 import type { RecentWrites } from "../../replication/index.ts";
-import { unconfirmedError } from "./map-troubles.ts";
 import type { MapWrites, WritingHost } from "./map-writes.ts";
 
 export interface LastWritesPorts {
   readonly host: WritingHost;
   /** Resolves when the node's first attempt to join has ended; `undefined` if it is not under way. */
   readonly firstJoin: () => Promise<void> | undefined;
-  readonly trouble: (error: HearsayError) => void;
 }
 
 /** A store with keys that perhaps only this node has. */
@@ -27,8 +25,6 @@ interface Recent {
   readonly confirmed: RecentWrites | undefined;
 }
 
-/** How long a node waits for the copies, ms. One that stops without a leave often does so together with the others. */
-const PATIENCE_MS = { leave: 1000, stop: 250 } as const;
 /** Each key goes to so many nodes; to fewer, if there would be more than `OFFERS` in all. */
 const PEERS = 64;
 const OFFERS = 1024;
@@ -44,18 +40,34 @@ export class LastWrites {
     this.#writes = writes;
   }
 
-  /** Resolves when other nodes have everything of these stores, or the time is over. */
-  async passOn(stores: readonly string[], before: "leave" | "stop"): Promise<void> {
+  /** Whether one of these stores has something to pass on. */
+  hasAny(stores: readonly string[]): boolean {
+    return this.#recentOf(stores).length > 0;
+  }
+
+  /** Resolves when other nodes have everything of these stores, or the time is over: with the number of unconfirmed keys of each. */
+  async handOn(stores: readonly string[], limitMs: number): Promise<Map<string, number>> {
     const { host, firstJoin } = this.#ports;
+    const missed = new Map<string, number>();
     this.#writes.spread();
     let due = this.#recentOf(stores);
-    if (due.length === 0) return;
-    await firstJoin();
-    const end = later(host.now(), PATIENCE_MS[before]);
-    for (let round = 0; round < ROUNDS && host.now() < end && host.others !== 0; round++) {
-      await Promise.all(due.map((recent) => this.#askForCopies(recent, end)));
+    if (due.length === 0) return missed;
+    const end = later(host.now(), limitMs);
+    await this.#within(firstJoin(), limitMs);
+    for (let round = 0; round < ROUNDS && host.others !== 0; round++) {
+      await Promise.all(due.map((recent) => this.#askForCopies(recent, end, missed)));
+      if (host.now() >= end) break;
       due = this.#recentOf(stores);
     }
+    return missed;
+  }
+
+  #within(promise: Promise<void> | undefined, limitMs: number): Promise<void> | undefined {
+    if (promise === undefined) return undefined;
+    return new Promise((resolve) => {
+      const cancel = this.#ports.host.after(limitMs, resolve);
+      void promise.then(cancel).then(resolve);
+    });
   }
 
   #recentOf(stores: readonly string[]): Recent[] {
@@ -71,8 +83,12 @@ export class LastWrites {
     });
   }
 
-  async #askForCopies({ name, own, confirmed }: Recent, end: Instant): Promise<void> {
-    const { host, trouble } = this.#ports;
+  async #askForCopies(
+    { name, own, confirmed }: Recent,
+    end: Instant,
+    counts: Map<string, number>,
+  ): Promise<void> {
+    const { host } = this.#ports;
     const store = host.store(name);
     const written = own?.take() ?? new Set<string>();
     const keys = [...new Set([...written, ...(confirmed?.take() ?? [])])];
@@ -80,8 +96,13 @@ export class LastWrites {
     const peers = Math.min(PEERS, Math.floor(OFFERS / keys.length));
     // It does not wait for a map that perhaps no other node has open.
     const isShared = store.holders.length > 0 || store.search.isOn || confirmed !== undefined;
-    const missed = await this.#writes.confirm(name, keys, peers, isShared ? end - host.now() : 0);
+    const missed = await this.#writes.confirm(
+      name,
+      keys,
+      peers,
+      isShared ? Math.max(0, end - host.now()) : 0,
+    );
     const count = missed.filter((key) => written.has(key)).length;
-    if (count > 0 && isShared && store.holders.length > 0) trouble(unconfirmedError(name, count));
+    if (count > 0 && isShared && store.holders.length > 0) counts.set(name, count);
   }
 }

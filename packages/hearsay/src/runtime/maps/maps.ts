@@ -24,7 +24,7 @@ import { ReplicatedCounter } from "./counter.ts";
 import { KindReports, wordsOf } from "./kind-reports.ts";
 import { LastWrites } from "./last-writes.ts";
 import type { LastWritesPorts } from "./last-writes.ts";
-import { fullError, separatedError, shownName } from "./map-troubles.ts";
+import { fullError, separatedError, shownName, unconfirmedError } from "./map-troubles.ts";
 import type { ResolvedMaps } from "./map-options.ts";
 import { MapUpdates } from "./map-updates.ts";
 import type { HeldMap, UpdateRequests } from "./map-updates.ts";
@@ -61,6 +61,7 @@ export interface MapsPorts extends LastWritesPorts {
   readonly options: ResolvedMaps;
   readonly snapshots: Snapshots | undefined;
   readonly rng: Rng;
+  readonly trouble: (error: HearsayError) => void;
   /** A map is ready; `from` is the node from which it has everything. */
   readonly ready: (map: string, from: string | undefined) => void;
   readonly undecodable: (map: string, key: string, error: unknown) => void;
@@ -80,6 +81,8 @@ const MAP_OPTIONS: Readonly<Record<keyof MapOptions<unknown>, true>> = {
   conflict: true,
   merge: true,
 };
+/** How long a node waits for copies of its last writes, ms. One that stops without a leave often does so together with the others. */
+const PATIENCE_MS = { leave: 1000, stop: 250 } as const;
 const TWO_32 = 0x1_0000_0000;
 
 export class Maps implements Facet {
@@ -212,14 +215,28 @@ export class Maps implements Facet {
     }
   }
 
-  leaving(): Promise<void> {
-    return this.#lastWrites.passOn([...this.#open.keys()], "leave");
+  /**
+   * Passes on the last writes. Resolves as soon as other nodes have confirmed them, and at the latest after `limitMs`, with the names
+   * of the maps that still have unconfirmed writes.
+   */
+  async handOn(limitMs: number): Promise<readonly string[]> {
+    const missed = await this.#lastWrites.handOn([...this.#open.keys()], limitMs);
+    return Array.from(missed.keys(), shownName);
   }
 
-  /** Writes the last snapshots, before the node stops. */
+  leaving(): Promise<void> {
+    return this.#handOnOrReport([...this.#open.keys()], PATIENCE_MS.leave);
+  }
+
   async flush(): Promise<void> {
     this.#ended = new HearsayError("ERR_STATE", "the node is stopping");
-    await this.#lastWrites.passOn([...this.#open.keys()], "stop");
+    await this.#handOnOrReport([...this.#open.keys()], PATIENCE_MS.stop);
+    await this.save();
+  }
+
+  /** Writes the last snapshots, before the node stops. No map can be opened afterwards. */
+  async save(): Promise<void> {
+    this.#ended ??= new HearsayError("ERR_STATE", "the node is stopping");
     this.#stopAsking();
     await new Promise<void>((resolve) => this.#hosted.end(resolve));
     await this.snapshots?.close();
@@ -229,6 +246,12 @@ export class Maps implements Facet {
     this.#ended = error;
     for (const open of this.#open.values()) open.close(error);
     this.#writes.close(error);
+  }
+
+  async #handOnOrReport(stores: readonly string[], limitMs: number): Promise<void> {
+    if (this.#lastWrites.hasAny(stores)) await this.#ports.firstJoin();
+    const missed = await this.#lastWrites.handOn(stores, limitMs);
+    for (const [store, keys] of missed) this.#ports.trouble(unconfirmedError(store, keys));
   }
 
   /** A map of which this node owns a key. It opens the map if no program has. */
