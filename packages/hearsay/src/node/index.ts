@@ -8,6 +8,7 @@ import { NodeClock } from "./clock.ts";
 import { nativeCrc32 } from "./crc32.ts";
 import { entropyRng } from "./entropy.ts";
 import { DnsResolver } from "./resolver.ts";
+import { closeOnSignals } from "./signals.ts";
 import { SnapshotFiles } from "./snapshot-files.ts";
 import { chooseAddress } from "./advertised-address.ts";
 import { tcpAlone, udpTcp } from "./udp-tcp.ts";
@@ -47,6 +48,7 @@ export function nodePorts(): Ports {
       const detail = cause instanceof Error ? cause.stack : undefined;
       process.emitWarning(message, { type: "HearsayWarning", code, ...(detail && { detail }) });
     },
+    onSignal: closeOnSignals,
     crc32: nativeCrc32,
   };
 }

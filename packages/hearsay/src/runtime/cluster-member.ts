@@ -3,8 +3,9 @@
  *
  * This class is the interface and its documentation. The work is done in
  *
- *     Lifecycle        start, stop; commands to the machine and events from it
- *     NodeMembers      join, leave, tags, pings, explanations
+ *     Lifecycle        start; commands to the machine and events from it
+ *     WayOut           close, leave, stop
+ *     NodeMembers      join, tags, pings, explanations
  *     NodeMessages     send, broadcast
  *
  * @module
@@ -27,7 +28,7 @@ import { NodeMembers } from "./methods/node-members.ts";
 import type { PingResult } from "./methods/node-members.ts";
 import { NodeMessages } from "./methods/node-messages.ts";
 import type { SendOptions } from "./methods/node-messages.ts";
-import { checkEventBuffer } from "./options/resolve-options.ts";
+import { checkCloseTimeout, checkEventBuffer } from "./options/resolve-options.ts";
 import type { CheckedNodeOptions } from "./options/resolve-options.ts";
 import type { JoinResult } from "./lifecycle/seeds.ts";
 
@@ -101,42 +102,44 @@ export class ClusterMember<Metadata> {
   }
 
   /**
+   * Ends the node in order: ends adapters, jobs and handlers, hands on what only this node has, leaves the cluster, and stops. One
+   * `trouble` names what the deadline has cut short. You can call it at any time, twice, and from a handler or a job.
+   * @param options `timeoutMs` replaces the option `closeTimeoutMs`; a `signal` ends the wait, and the node closes all the same
+   * @throws HearsayError `ERR_OPTION`
+   */
+  async close(options: AbortOptions & { readonly timeoutMs?: number } = {}): Promise<void> {
+    const { timeoutMs = this.#options.closeTimeoutMs } = options;
+    checkCloseTimeout("timeoutMs", timeoutMs);
+    await abortable(() => this.#life.wayOut.close(timeoutMs), options);
+  }
+
+  /**
+   * Calls `end` once when the node closes or stops, while it can still send, and waits for its promise. The latest function runs
+   * first. `leave()` does not call them. If the node has begun to end, `end` is called at once.
+   * @param name names the part in the `trouble`, if it does not end in time
+   * @returns a function that removes `end`
+   * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
+   */
+  onClose(name: string, end: () => unknown): Unsubscribe {
+    return this.#life.wayOut.onClose(name, end);
+  }
+
+  /**
    * Leaves the cluster: other nodes see `leave`, not `fail`. Resolves when the news was sent often
    * enough, and the requests of others that this node handles are answered, or after a limit of
    * time; `false` if no other member got the news. The sockets stay open until `stop`.
    * @param options a `signal` ends the wait; the node leaves all the same
    */
   leave(options: AbortOptions = {}): Promise<boolean> {
-    return abortable(async () => {
-      await this.#life.facets.leaving();
-      const isKnown = await this.#members.leave();
-      await this.#life.facets.left();
-      return isKnown;
-    }, options);
+    return abortable(() => this.#life.wayOut.leave(), options);
   }
 
   /**
-   * Closes everything. Without `leave` before it, the others notice by themselves. Idempotent.
+   * Closes everything. Without `leave` before it, the others notice by themselves. Idempotent. During `close` it waits for that.
    * @param options a `signal` ends the wait, such as for a job that takes long to end; the node stops all the same
    */
   stop(options: AbortOptions = {}): Promise<void> {
-    return abortable(() => this.#life.stop(), options);
-  }
-
-  /** Ends the program's work, leaves the cluster, and stops. */
-  async close(): Promise<void> {
-    await this.#life.endParts();
-    if (this.#life.running !== undefined) await this.leave();
-    await this.stop();
-  }
-
-  /**
-   * Calls `end` once when the node closes or stops, while it can still send, and waits for its promise. `leave()` does not call it.
-   * @param name names the part in the `trouble`, if it does not end in time
-   * @returns a function that removes it
-   */
-  onClose(name: string, end: () => void | Promise<void>): Unsubscribe {
-    return this.#life.onClose(name, end);
+    return abortable(() => this.#life.wayOut.stop(), options);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -5,7 +5,7 @@
  *     methods                         the work behind these methods
  *     topics  maps  aggregates  serf  ownership  singles
  *                                     parts of a node that start and stop with it; facets/ connects them
- *     lifecycle                       start and stop; what a node's machine is made of
+ *     lifecycle                       start and the way out; what a node's machine is made of
  *     options                         checked options of a node
  *     events                          from the machine to the application: events, results of commands, troubles
  *     host                            the driver; the contracts of transport and clock

@@ -9,12 +9,6 @@ export interface Facet {
   start(): void;
   /** Takes an event of the node's machine; false if it is none of its own. */
   deliver(event: NodeEvent): boolean;
-  /** The node is about to leave the cluster: others go on with what only this node can do. */
-  leaving?(): Promise<void> | undefined;
-  /** The others know that this node has left: what they still wait for ends first. */
-  left?(): Promise<void>;
-  /** Saves state while the node still runs. */
-  flush?(): Promise<void>;
   /** The node was stopped: ends whatever waits. */
   close(error: Error): void;
 }

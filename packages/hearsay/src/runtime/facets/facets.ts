@@ -60,6 +60,14 @@ export class Facets {
     return this.#made.maps;
   }
 
+  get requests(): MadeFacets["requests"] {
+    return this.#made.requests;
+  }
+
+  get channels(): MadeFacets["channels"] | undefined {
+    return this.#made.channels;
+  }
+
   /** @throws HearsayError `ERR_STATE` for a facet that the options leave out */
   need<Name extends keyof MadeFacets>(name: Name): NonNullable<MadeFacets[Name]> {
     const facet = this.#made[name];
@@ -82,23 +90,6 @@ export class Facets {
   /** This process has stood still: the others may have lost it, and it may have lost them. */
   caughtUp(): void {
     this.#made.rings.caughtUp();
-  }
-
-  /** Jobs end first: meanwhile this node answers for its keys, which others take over only when it has left. */
-  async leaving(): Promise<void> {
-    const { singles } = this.#made;
-    for (const facet of [singles, ...this.#all.filter((other) => other !== singles)]) {
-      const ended = facet.leaving?.();
-      if (ended !== undefined) await ended;
-    }
-  }
-
-  async left(): Promise<void> {
-    for (const facet of this.#all) await facet.left?.();
-  }
-
-  async flush(): Promise<void> {
-    for (const facet of this.#all) await facet.flush?.();
   }
 
   close(error: Error): void {

@@ -69,6 +69,8 @@ export interface Ports {
    * it. @default it is dropped
    */
   readonly unheard?: (error: HearsayError) => void;
+  /** Calls back when the process is asked to end, until the returned function is called. @default it never is */
+  readonly onSignal?: (close: () => void) => () => void;
   /** @default a table in JavaScript */
   readonly crc32?: Crc32;
   /** What encryption stands on. Without both there is none. */

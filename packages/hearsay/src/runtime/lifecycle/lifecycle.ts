@@ -5,7 +5,7 @@
  *      │                 └─ a socket is refused, or stop ─▶ stopped
  *      └──────────────────stop────────────────────────────▶ stopped
  *
- * Whichever way a node comes to be stopped, nothing of it is left open.
+ * Whichever way a node comes to be stopped, nothing of it is left open. `WayOut` has the steps of `close`, `leave` and `stop`.
  *
  * @module
  */
@@ -16,7 +16,6 @@ import type { ConflictEvent } from "../../membership/index.ts";
 import type { Ports } from "../host/clock.ts";
 import type { Driver } from "../host/driver.ts";
 import { Emitter } from "../events/emitter.ts";
-import type { FacetHost } from "../facets/facet-host.ts";
 import { Facets } from "../facets/facets.ts";
 import { asHearsayEvent, payloadBytes } from "../events/node-events.ts";
 import type { HearsayEvent } from "../events/node-events.ts";
@@ -32,25 +31,28 @@ import type { RunningNode } from "./running-node.ts";
 import { noSeedAnswered } from "./seeds.ts";
 import type { JoinResult } from "./seeds.ts";
 import { Troubles } from "../events/troubles.ts";
+import { stopped, WayOut } from "./way-out.ts";
+import type { EndingNode } from "./way-out.ts";
 
 type State = "new" | "starting" | "running" | "stopped";
 
 type Options = Omit<ResolvedNodeOptions, "metadataCodec">;
 
-export class Lifecycle implements FacetHost {
+export class Lifecycle implements EndingNode {
   readonly wire: NodeWire;
   readonly emitter: Emitter<HearsayEvent>;
   readonly facets: Facets;
+  readonly wayOut: WayOut;
   readonly #options: Options;
   readonly #ports: Ports;
   readonly #troubles: Troubles;
   readonly #commands = new OpenCommands();
-  readonly #parts = new Set<{ readonly name: string; readonly end: () => unknown }>();
   #state: State = "new";
   #running: RunningNode | undefined;
   #driver: Driver | undefined;
   #starting: Promise<void> | undefined;
-  #stopping: Promise<void> | undefined;
+  #hasRun = false;
+  #ignoreSignals: (() => void) | undefined;
 
   constructor(options: Options, ports: Ports) {
     this.#options = options;
@@ -64,6 +66,7 @@ export class Lifecycle implements FacetHost {
     }, payloadBytes);
     this.#troubles = new Troubles(this.emitter, options.logger, ports);
     this.facets = new Facets(options, ports, this);
+    this.wayOut = new WayOut(this, ports.clock);
   }
 
   get running(): RunningNode | undefined {
@@ -92,29 +95,23 @@ export class Lifecycle implements FacetHost {
     return this.#starting;
   }
 
-  stop(): Promise<void> {
-    this.#stopping ??= this.#stop();
-    return this.#stopping;
+  halt(): void {
+    this.#state = "stopped";
   }
 
-  onClose(name: string, end: () => void | Promise<void>): () => void {
-    const part = { name, end };
-    this.#parts.add(part);
-    return () => void this.#parts.delete(part);
+  async release(): Promise<void> {
+    await this.#release();
+    // It rejects, and its caller handles that.
+    await this.#starting?.catch(() => {});
   }
 
-  async endParts(): Promise<void> {
-    const parts = [...this.#parts];
-    this.#parts.clear();
-    await Promise.all(
-      parts.map(async ({ name, end }) => {
-        try {
-          await end();
-        } catch (error) {
-          this.threw(`the end of ${name}`, error);
-        }
-      }),
-    );
+  finish(): void {
+    this.#commands.rejectAll(stopped());
+    this.emitter.close();
+    this.#ignoreSignals?.();
+    const { name, logger } = this.#options;
+    if (this.#hasRun) logger.info({ name }, "node stopped");
+    this.#hasRun = false;
   }
 
   async request<T>(
@@ -196,7 +193,9 @@ export class Lifecycle implements FacetHost {
     } catch (error) {
       const wasStopped = this.#isStopped();
       this.#state = "stopped";
-      await this.#end();
+      await this.#release();
+      // A stop that is under way has a trouble to report first.
+      if (!wasStopped) this.finish();
       throw wasStopped ? stopped() : error;
     }
   }
@@ -209,6 +208,16 @@ export class Lifecycle implements FacetHost {
     for (const warning of warnings) this.trouble(warning);
     seeds.start();
     this.facets.start();
+    this.#hasRun = true;
+    if (this.#options.closeOnSignals && !this.#isStopped()) this.#heedSignals();
+  }
+
+  #heedSignals(): void {
+    const { name, logger, closeTimeoutMs } = this.#options;
+    this.#ignoreSignals = this.#ports.onSignal?.(() => {
+      logger.info({ name }, "node closes at a signal");
+      this.wayOut.close(closeTimeoutMs).catch((error: Error) => this.trouble(error));
+    });
   }
 
   /** An address that was chosen may be the wrong one, and then the others lose this node again and again. */
@@ -243,32 +252,13 @@ export class Lifecycle implements FacetHost {
     return this.#state === "stopped";
   }
 
-  async #stop(): Promise<void> {
-    const wasRunning = this.#running !== undefined;
-    this.#state = "stopped";
-    try {
-      if (this.#parts.size > 0 && this.#ports.clock.isEnded !== true) await this.endParts();
-      // A simulated process that was killed saves nothing, and its timers would never end the wait.
-      if (wasRunning && this.#ports.clock.isEnded !== true) await this.facets.flush();
-    } finally {
-      await this.#end();
-    }
-    // It rejects, and the caller handles that.
-    await this.#starting?.catch(() => {});
-    const { name, logger } = this.#options;
-    if (wasRunning) logger.info({ name }, "node stopped");
-  }
-
-  /** Closes all that is open, and ends whatever waits. */
-  async #end(): Promise<void> {
+  async #release(): Promise<void> {
     const running = this.#running;
     this.#running = undefined;
     running?.seeds.stop();
     // Before the sockets close: a timer of a facet would find no node.
     this.facets.close(stopped());
     await this.#driver?.stop();
-    this.#commands.rejectAll(stopped());
-    this.emitter.close();
   }
 
   /**
@@ -302,8 +292,4 @@ export class Lifecycle implements FacetHost {
     this.emitter.emit(told);
     if (told.type === "conflict") this.#onConflict(told);
   }
-}
-
-function stopped(): HearsayError {
-  return new HearsayError("ERR_STATE", "the node was stopped");
 }

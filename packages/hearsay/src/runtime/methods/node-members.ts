@@ -69,15 +69,6 @@ export class NodeMembers<Metadata> {
     });
   }
 
-  async leave(): Promise<boolean> {
-    if (this.#life.running !== undefined) this.#life.facets.aggregates?.leave();
-    // Serf agents consider a member failed if its leave was not announced before.
-    if (this.#life.need().serf !== undefined) {
-      await this.#life.request("serf", (id) => ({ type: "announceLeave", id }));
-    }
-    return this.#life.request<boolean>("membership", (id) => ({ type: "leave", id }));
-  }
-
   async forceLeave(name: string): Promise<void> {
     await this.#life.request("membership", (id) => ({ type: "forceLeave", id, name }));
     if (this.#life.need().serf === undefined) return;

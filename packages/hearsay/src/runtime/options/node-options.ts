@@ -29,6 +29,9 @@ import type { Transport } from "../host/transport.ts";
 /** Port of memberlist and Serf. */
 export const DEFAULT_PORT = 7946;
 
+/** Below the 10 seconds after which Docker kills a container. */
+export const DEFAULT_CLOSE_TIMEOUT_MS = 8000;
+
 /** Options of `createNode`. Only `name` is required. */
 export interface NodeOptions<Metadata = unknown> extends WireOptions, MembershipHooks {
   /** Name of the node, unique in the cluster; 1 to 128 bytes. */
@@ -149,4 +152,14 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
    * never. @default 30000
    */
   readonly aloneAfterMs?: number;
+  /**
+   * Ms after which `close()` has ended, whatever is stuck. Handlers, jobs and adapters get 5/8 of
+   * it. Keep it below the time after which your platform kills the process. @default 8000
+   */
+  readonly closeTimeoutMs?: number;
+  /**
+   * Whether SIGTERM and SIGINT close the running node, and then end the process. A program that
+   * listens for the signal itself ends its process itself. @default false
+   */
+  readonly closeOnSignals?: boolean;
 }

@@ -45,6 +45,8 @@ const NODE: Names<NodeOptions> = {
   recording: true,
   seedRetryMs: true,
   aloneAfterMs: true,
+  closeTimeoutMs: true,
+  closeOnSignals: true,
   encryption: true,
   label: true,
   skipInboundLabelCheck: true,

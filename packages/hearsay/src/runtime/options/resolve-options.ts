@@ -48,7 +48,7 @@ import { resolveMaps } from "../maps/index.ts";
 import type { ResolvedMaps } from "../maps/index.ts";
 import { encodeMetadata, jsonCodec, METADATA_TAG } from "./metadata.ts";
 import type { MetadataCodec } from "./metadata.ts";
-import { DEFAULT_PORT } from "./node-options.ts";
+import { DEFAULT_CLOSE_TIMEOUT_MS, DEFAULT_PORT } from "./node-options.ts";
 import type { NodeOptions } from "./node-options.ts";
 import { checkOptionNames } from "./option-names.ts";
 import { checkStateOptions } from "../methods/node-state.ts";
@@ -96,6 +96,8 @@ export interface CheckedNodeOptions<Metadata = unknown> {
   readonly recording: RecordingOptions | undefined;
   readonly seedRetryMs: number;
   readonly aloneAfterMs: number;
+  readonly closeTimeoutMs: number;
+  readonly closeOnSignals: boolean;
 }
 
 /** The default of the option `eventBuffer`. */
@@ -117,6 +119,11 @@ export function checkNodeOptions<Metadata = unknown>(
   const { maxNameBytes } = resolveMembershipConfig(membership);
   const { tcpOnly = options.composition?.streamsOnly ?? false } = options;
   if (typeof tcpOnly !== "boolean") throw optionError("tcpOnly", "true or false", tcpOnly);
+  const { closeTimeoutMs = DEFAULT_CLOSE_TIMEOUT_MS, closeOnSignals = false } = options;
+  checkCloseTimeout("closeTimeoutMs", closeTimeoutMs);
+  if (typeof closeOnSignals !== "boolean") {
+    throw optionError("closeOnSignals", "true or false", closeOnSignals);
+  }
   const codec = checkCodec(options.metadataCodec ?? jsonCodec<Metadata>());
   const metadata = metadataTag(options, codec);
   const cluster = options.cluster === undefined ? undefined : checkCluster(options.cluster);
@@ -150,6 +157,8 @@ export function checkNodeOptions<Metadata = unknown>(
     recording: options.recording === undefined ? undefined : checkRecording(options.recording),
     seedRetryMs: checkSeedRetry(options.seedRetryMs ?? 1000),
     aloneAfterMs: checkAloneAfter(options.aloneAfterMs ?? 30_000),
+    closeTimeoutMs,
+    closeOnSignals,
   };
 }
 
@@ -179,6 +188,11 @@ export function checkEventBuffer(buffer: EventBuffer): EventBuffer {
   checkInteger("eventBuffer.maxEvents", buffer.maxEvents, 1, 1 << 20);
   checkInteger("eventBuffer.maxBytes", buffer.maxBytes, 1024, 1 << 30);
   return buffer;
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+export function checkCloseTimeout(option: string, ms: number): void {
+  checkInteger(option, ms, 0, 3_600_000);
 }
 
 /** @throws HearsayError `ERR_OPTION` */

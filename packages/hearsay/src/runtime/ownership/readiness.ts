@@ -25,7 +25,7 @@ export interface ReadinessPorts {
 }
 
 /** How long a message for all members waits for the node's first attempt to join. */
-const FIRST_JOIN_MS = 2000;
+export const FIRST_JOIN_MS = 2000;
 
 export class Readiness implements Facet {
   readonly #ports: ReadinessPorts;

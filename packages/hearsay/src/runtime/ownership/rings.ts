@@ -215,7 +215,7 @@ export class Rings implements Facet {
   }
 
   /** From now on others own the keys of this node, which it learns before they do. */
-  leaving(): undefined {
+  leave(): void {
     this.#isLeaving = true;
     this.changed();
   }

@@ -13,6 +13,7 @@ import type { ErrorCode, Thrown } from "../../kernel/index.ts";
 import { MAX_HANDLER_BYTES } from "../../requests/index.ts";
 import type { RequestReceived, RequestsCommand } from "../../requests/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
+import { Work } from "../lifecycle/work.ts";
 import { checkShortText } from "./request-options.ts";
 import type { ReceivedRequest, RequestHandler } from "./request-options.ts";
 import { decodeValue, encodeValue } from "./request-value.ts";
@@ -34,8 +35,8 @@ export class Handlers {
   readonly #ports: HandlerPorts;
   readonly #byName = new Map<string, RequestHandler>();
   readonly #running = new Map<number, RunningRequest>();
-  /** Callbacks for the moment when none is running. */
-  #idle: (() => void)[] = [];
+  /** The running requests as an ending node waits for them, and what ends each wait. */
+  readonly #awaited = new Map<number, { readonly work: Work; readonly end: () => void }>();
 
   constructor(ports: HandlerPorts) {
     this.#ports = ports;
@@ -59,7 +60,7 @@ export class Handlers {
     const running = new RunningRequest(event);
     this.#running.set(event.handling, running);
     // What was cancelled while this process stood still comes with its cancellation behind it, and must not begin.
-    this.#ports.whenCaughtUp(() => void this.#run(event, running));
+    this.#ports.whenCaughtUp(() => running.begin(this.#run(event, running)));
   }
 
   cancel(handling: number): void {
@@ -67,16 +68,11 @@ export class Handlers {
     this.#end(handling);
   }
 
-  /** Whether no request is running. */
-  get isIdle(): boolean {
-    return this.#running.size === 0;
-  }
-
-  /** Resolves when no request is running. */
-  idle(): Promise<void> {
-    return new Promise((resolve) => {
-      if (this.isIdle) resolve();
-      else this.#idle.push(resolve);
+  /** The requests that are running, except those with one name. */
+  running(except: string): Work[] {
+    const all = [...this.#running].filter(([, { handler }]) => handler !== except);
+    return all.map(([handling, running]) => {
+      return this.#awaited.get(handling)?.work ?? this.#asWork(handling, running);
     });
   }
 
@@ -89,11 +85,27 @@ export class Handlers {
     for (const handling of this.#running.keys()) this.cancel(handling);
   }
 
+  #asWork(handling: number, running: RunningRequest): Work {
+    const name = `handler ${JSON.stringify(running.handler)}`;
+    let end = (): void => {};
+    const ended = new Promise<void>((resolve) => void (end = resolve));
+    const giveUp = (): void => {
+      if (!this.#running.has(handling)) return;
+      this.#refuse(handling, "ERR_UNANSWERED", `the node closed before its ${name} ended`, true);
+      running.cancel();
+    };
+    const work = new Work({ name, ended, call: () => running.call, giveUp });
+    this.#awaited.set(handling, { work, end });
+    return work;
+  }
+
   /** Returns false for one that has ended already, or was cancelled. */
   #end(handling: number): boolean {
-    const wasRunning = this.#running.delete(handling);
-    if (this.isIdle) for (const resolve of this.#idle.splice(0)) resolve();
-    return wasRunning;
+    if (this.#awaited.size > 0) {
+      this.#awaited.get(handling)?.end();
+      this.#awaited.delete(handling);
+    }
+    return this.#running.delete(handling);
   }
 
   async #run(event: RequestReceived, running: RunningRequest): Promise<void> {
@@ -185,8 +197,11 @@ class RunningRequest implements ReceivedRequest {
   /** Made when it is asked for: most handlers never look at it, and it costs more than all else. */
   #controller: AbortController | undefined;
   #hasRoom: (() => void) | undefined;
+  readonly #handler: string;
+  #call: Promise<void> | undefined;
 
-  constructor({ from, key, isRetry }: RequestReceived) {
+  constructor({ from, key, isRetry, handler }: RequestReceived) {
+    this.#handler = handler;
     this.from = from;
     this.key = key;
     this.isRetry = isRetry;
@@ -198,6 +213,19 @@ class RunningRequest implements ReceivedRequest {
       if (this.isCancelled) this.#controller.abort();
     }
     return this.#controller.signal;
+  }
+
+  get handler(): string {
+    return this.#handler;
+  }
+
+  /** Awaits the handler, and has no other waiter: see `Work`. */
+  get call(): Promise<void> | undefined {
+    return this.#call;
+  }
+
+  begin(call: Promise<void>): void {
+    this.#call = call;
   }
 
   cancel(): void {

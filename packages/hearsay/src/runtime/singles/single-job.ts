@@ -13,9 +13,11 @@
 import { abortable, HearsayError } from "../../kernel/index.ts";
 import type { AbortOptions, Instant } from "../../kernel/index.ts";
 import { Rendezvous } from "../../ownership/index.ts";
+import { Work } from "../lifecycle/work.ts";
 import type { Ring } from "../ownership/ring.ts";
 import { RequestError } from "../requests/request-error.ts";
 import type { ReceivedRequest } from "../requests/request-options.ts";
+import { JobCall } from "./job-call.ts";
 import type { ResolvedSingleOptions, SingleFunction } from "./single-options.ts";
 import { readAnswer } from "./single-words.ts";
 import type { SingleAnswer, SingleQuestion } from "./single-words.ts";
@@ -65,10 +67,13 @@ export class SingleJob {
   readonly #outsiders = new Map<string, number>();
   /** Callbacks for the end of the run. */
   readonly #watchers = new Set<() => void>();
+  readonly #pauses = new Set<() => void>();
   #isOver = false;
   /** Ends the present wait. */
   #wake: () => void = () => {};
   readonly #life: Promise<void>;
+  #call: JobCall | undefined;
+  #work: Work | undefined;
 
   constructor(
     name: string,
@@ -106,6 +111,17 @@ export class SingleJob {
     return this.stop();
   }
 
+  /** @internal Ends the job, for a node that ends. */
+  endAsWork(): Work {
+    const ended = this.#end();
+    return (this.#work ??= new Work({
+      name: `job ${JSON.stringify(this.name)}`,
+      ended,
+      call: () => this.#call?.promise,
+      giveUp: () => this.#call?.giveUp(),
+    }));
+  }
+
   /** @internal Members or the ring have changed; `left` are no longer in the ring. */
   refresh(left: readonly string[] = []): void {
     this.#noteOutsiders(left);
@@ -116,7 +132,7 @@ export class SingleJob {
 
   /** @internal Sends the token of this run to a member, until it answers. If it runs the job as well, the greater token goes on. */
   async meet(member: string): Promise<void> {
-    const { ask, after, isLiving } = this.#ports;
+    const { ask, isLiving } = this.#ports;
     const question = { type: "runs", job: this.name, token: this.#token } as const;
     const runs = (): boolean =>
       this.#run?.signal.aborted === false && this.#token === question.token;
@@ -127,7 +143,7 @@ export class SingleJob {
         return;
       } catch (error) {
         if (hasNoJobs(error) || !runs()) return;
-        await new Promise<void>((resolve) => after(ASK_AGAIN_MS, resolve));
+        await this.#pause(ASK_AGAIN_MS);
       }
     }
   }
@@ -185,6 +201,7 @@ export class SingleJob {
     if (!this.#isOver) {
       this.#isOver = true;
       this.#run?.abort(new HearsayError("ERR_STATE", `job ${this.name} was stopped on this node`));
+      for (const end of this.#pauses) end();
       this.#wake();
     }
     return this.#life;
@@ -264,33 +281,11 @@ export class SingleJob {
     this.#watchers.clear();
   }
 
+  /** Returns whether the function has thrown. */
   async #runOnce(signal: AbortSignal): Promise<boolean> {
-    let hasThrown = false;
-    let hasEnded = false;
-    const { threw, trouble, after } = this.#ports;
-    const run = (async () => this.#function({ signal, token: this.#token }))()
-      .catch((error: unknown) => {
-        hasThrown = true;
-        if (!signal.aborted) threw(error);
-      })
-      .finally(() => {
-        hasEnded = true;
-      });
     const { stopWithinMs } = this.#options;
-    let cancel = (): void => {};
-    let onAbort = (): void => {};
-    const overdue = new Promise<void>((resolve) => {
-      onAbort = () => void (cancel = after(stopWithinMs, resolve));
-    });
-    signal.addEventListener("abort", onAbort);
-    await Promise.race([run, overdue]);
-    signal.removeEventListener("abort", onAbort);
-    cancel();
-    if (!hasEnded) {
-      const message = `job ${this.name} has not ended ${stopWithinMs} ms after its signal was aborted: another member can start it now`;
-      trouble(new HearsayError("ERR_TIMEOUT", message));
-    }
-    return hasThrown;
+    this.#call = new JobCall(this.name, stopWithinMs, this.#ports);
+    return this.#call.run(this.#function, { signal, token: this.#token });
   }
 
   /** Waits until the holder no longer runs the job, or is gone. */
@@ -332,6 +327,19 @@ export class SingleJob {
     const { now } = this.#ports;
     const end = now() + ms;
     while (isOn() && now() < end) await this.#wait(Math.min(end - now(), WATCH_MS));
+  }
+
+  /** Lets time pass, until the job is over here: no timer may outlive the node. */
+  #pause(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        cancel();
+        this.#pauses.delete(end);
+        resolve();
+      };
+      const cancel = this.#ports.after(ms, end);
+      this.#pauses.add(end);
+    });
   }
 
   /** Lets time pass, until something happens. */

@@ -7,6 +7,7 @@ import type { NodeEvent, Rng } from "../../kernel/index.ts";
 import type { MemberEvent } from "../../membership/index.ts";
 import type { Facet } from "../facets/facet.ts";
 import type { Clock } from "../host/clock.ts";
+import type { Work } from "../lifecycle/work.ts";
 import type { Rings } from "../ownership/rings.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 import { SingleJob } from "./single-job.ts";
@@ -99,20 +100,14 @@ export class Singles implements Facet {
     return false;
   }
 
-  /** Others start the jobs of this node when their functions have ended here. */
-  leaving(): Promise<void> | undefined {
+  /** Aborts the jobs of this node. Others start each when its function has ended here. */
+  endAll(): Work[] {
     this.#isOver = true;
-    return this.#jobs.size === 0 ? undefined : this.flush();
-  }
-
-  async flush(): Promise<void> {
-    this.#isOver = true;
-    await Promise.all([...this.#jobs.values()].map((job) => job.stop()));
+    return [...this.#jobs.values()].map((job) => job.endAsWork());
   }
 
   close(): void {
-    this.#isOver = true;
-    for (const job of this.#jobs.values()) void job.stop();
+    for (const job of this.endAll()) job.giveUp();
   }
 
   #refresh(): void {

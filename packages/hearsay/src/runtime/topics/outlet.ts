@@ -55,6 +55,8 @@ export class Outlet {
   #cancel: (() => void) | undefined;
   /** Cancels the next look at congested links: some are left behind without an event. */
   #lookAgain: (() => void) | undefined;
+  /** Callbacks for the moment when nothing waits. */
+  readonly #onEmpty: (() => void)[] = [];
   #awaitsJoin = false;
   /** A subscriber that gets a publication may publish, or cause a link to open. */
   #isReleasing = false;
@@ -66,6 +68,12 @@ export class Outlet {
   /** Publications that wait. */
   get size(): number {
     return this.#waiting.length;
+  }
+
+  /** Resolves when no publication waits. */
+  emptied(): Promise<void> {
+    if (this.#waiting.length === 0) return Promise.resolve();
+    return new Promise((resolve) => this.#onEmpty.push(resolve));
   }
 
   /**
@@ -102,6 +110,7 @@ export class Outlet {
     }
     this.#waiting.splice(0, sent);
     this.#isReleasing = false;
+    if (this.#waiting.length === 0) for (const resolve of this.#onEmpty.splice(0)) resolve();
   }
 
   close(error: Error): void {
@@ -109,6 +118,7 @@ export class Outlet {
     this.#lookAgain?.();
     for (const { reject } of this.#waiting.splice(0)) reject(error);
     this.#bytes = 0;
+    for (const resolve of this.#onEmpty.splice(0)) resolve();
   }
 
   #isJoining(): boolean {

@@ -37,8 +37,8 @@ export interface TopicPorts {
   ): Promise<void> | undefined;
   /** Resolves when the node has a link that carries topics. */
   ready(): Promise<void>;
-  /** The topic is closed here: its place is free. */
-  close(topic: string): void;
+  /** The topic is closed here: its place is free. Resolves when the neighbours have its publications. */
+  close(topic: string): Promise<void>;
   now(): Instant;
   /** Something was published that the encoding does not read. */
   undecodable(topic: string, origin: string, error: unknown): void;
@@ -77,6 +77,7 @@ export class Topic<T = unknown> {
   #since: Instant = NEVER;
   /** Why nothing can be published any more. */
   #ended: string | undefined;
+  #closed: Promise<void> | undefined;
   #delivered = 0;
   #subscribers = 0;
 
@@ -111,12 +112,15 @@ export class Topic<T = unknown> {
   /**
    * Closes the topic at this node, for all users here: iterators end, and handlers are not called
    * any more. It no longer counts among the open topics, and can be opened again with other
-   * options.
+   * options. All that happens at once. Publications that wait still go out.
+   * @returns a promise that resolves when the neighbours have all publications, or are gone. It never rejects.
    */
-  close(): void {
-    if (this.#ended !== undefined) return;
-    this.end(`topic ${this.name} was closed: open it again first`);
-    this.#ports.close(this.name);
+  close(): Promise<void> {
+    if (this.#ended === undefined) {
+      this.end(`topic ${this.name} was closed: open it again first`);
+      this.#closed = this.#ports.close(this.name);
+    }
+    return this.#closed ?? Promise.resolve();
   }
 
   /** Calls `handler` for every message from now on, until you call the returned function. */

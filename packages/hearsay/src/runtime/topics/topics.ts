@@ -33,18 +33,17 @@ export interface TopicsPorts {
   readonly defaultOrder: "none" | "sender";
   /** Calls back once after so many ms; returns what cancels it. */
   after(ms: number, callback: () => void): () => void;
-  /** Bytes that the links have taken and not handed on; `undefined` when the node or its process has ended. */
-  backlogBytes(): number | undefined;
-  /** Resolves when the neighbours have read what the links have taken, or after this time. */
-  received(timeoutMs: number): Promise<void>;
+  /** Calls back at once, or when the machine has caught up after this process stood still. */
+  whenCaughtUp(callback: () => void): void;
+  /** The members to which this node has links that carry topics. */
+  neighbours(): readonly string[];
+  /** Resolves when a member has acknowledged all that was sent to it, or is gone. */
+  flush(member: string): Promise<void>;
   undecodable(topic: string, origin: string, error: unknown): void;
   onError(error: unknown): void;
   readonly buffer: EventBuffer;
 }
 
-/** How long a node that stops waits until its neighbours have its publications, and how often it looks. */
-const FLUSH_MS = 1000;
-const FLUSH_STEP_MS = 5;
 /**
  * Open topics, and as many known ones of others. More are refused with `ERR_QUEUE_FULL`; those of
  * others are not listed.
@@ -71,6 +70,11 @@ export class Topics implements Facet {
   readonly #portsOfTopics: TopicPorts;
   /** Publications that wait for a link. */
   readonly #expectant = new Set<Expectant>();
+  /** Publications since the start, and how many of them the neighbours have confirmed. */
+  #published = 0;
+  #confirmed = 0;
+  /** Neighbours that have not confirmed yet. */
+  readonly #awaited = new Set<string>();
   /** Why nothing more can be opened: the node was stopped. */
   #ended: Error | undefined;
 
@@ -154,14 +158,32 @@ export class Topics implements Facet {
     }
   }
 
-  async flush(): Promise<void> {
-    if (this.#outlets.size === 0) return;
-    for (let leftMs = FLUSH_MS; leftMs > 0; leftMs -= FLUSH_STEP_MS) {
-      // The last publications may wait for others, to travel with them.
-      await new Promise<void>((resolve) => this.#ports.after(FLUSH_STEP_MS, resolve));
-      // The links are reset at the end, and the operating system then drops what it has not sent.
-      if (this.#isFlushed) return this.#ports.received(leftMs);
-    }
+  /** Resolves when the neighbours have what this node has published, or are gone. It has no limit of time. */
+  async handOn(): Promise<void> {
+    const published = this.#published;
+    if (published === this.#confirmed) return;
+    const ports = this.#ports;
+    await Promise.all([...this.#outlets.values()].map((outlet) => outlet.emptied()));
+    // The last publications of a burst leave when the machine wakes next.
+    await new Promise<void>((resolve) => ports.after(1, () => ports.whenCaughtUp(resolve)));
+    // The links are reset at the end, and the operating system then drops what it has not sent.
+    const flushes = ports.neighbours().map(async (member) => {
+      this.#awaited.add(member);
+      await ports.flush(member);
+      this.#awaited.delete(member);
+    });
+    await Promise.all(flushes);
+    this.#confirmed = Math.max(this.#confirmed, published);
+  }
+
+  /** What `handOn` still waits for, in words. */
+  unconfirmed(): string[] {
+    const waiting = this.views().filter((view) => view.waiting > 0);
+    const words = [
+      ...waiting.map(({ name }) => `publications on ${JSON.stringify(name)}`),
+      ...Array.from(this.#awaited, (member) => `messages to ${member}`),
+    ];
+    return words.length > 0 ? words : ["the latest publications"];
   }
 
   close(error: Error): void {
@@ -169,12 +191,6 @@ export class Topics implements Facet {
     for (const outlet of this.#outlets.values()) outlet.close(error);
     for (const { reject } of this.#expectant) reject(error);
     for (const topic of this.#open.values()) topic.end(error.message);
-  }
-
-  get #isFlushed(): boolean {
-    const bytes = this.#ports.backlogBytes();
-    if (bytes === undefined) return true;
-    return bytes === 0 && [...this.#outlets.values()].every(({ size }) => size === 0);
   }
 
   #onDelivered(event: Delivered): void {
@@ -206,11 +222,11 @@ export class Topics implements Facet {
     if (order === "sender") this.#ports.order({ type: "order", topic: name, isOrdered, history });
   }
 
-  #close(name: string): void {
+  #close(name: string): Promise<void> {
     const topic = this.#open.get(name);
-    if (topic === undefined) return;
     this.#open.delete(name);
-    this.#order(topic, false);
+    if (topic !== undefined) this.#order(topic, false);
+    return this.handOn();
   }
 
   #ready(): Promise<void> {
@@ -228,6 +244,7 @@ export class Topics implements Facet {
     const limit = Math.min(MAX_PAYLOAD_BYTES, maxPayloadBytes);
     checkPayload(bytes, limit, "publish it in parts, or publish where it can be fetched");
     const payload = PAYLOADS.copyOf(bytes);
+    this.#published++;
     return this.#outlet(delivery).publish({ type: "publish", topic, payload, askAfterMs });
   }
 

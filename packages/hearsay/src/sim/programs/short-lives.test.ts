@@ -81,7 +81,7 @@ describe("the latest writes of a node", () => {
       cluster.partition(["a"], ["b"]);
       await b.map("flags").set("closed", true);
       await b.leave();
-      expect(troubles).toEqual([expect.stringContaining('latest writes to "flags" (keys: 1)')]);
+      expect(troubles).toEqual([expect.stringContaining('latest writes to "flags"')]);
     });
   });
 });

@@ -123,7 +123,8 @@ export class TopicCrowd implements TopicStage {
       carrier,
       wake: () => crowd.command(node, tenants.sleeper as string, { type: "wake" }),
       firstJoin: () => undefined,
-      received: async () => {},
+      neighbours: () => [],
+      flush: async () => {},
       hasLink: () => tenants.hasLink,
       order: (command) => crowd.command(node, tenants.carrier("tree").name, command),
       now: () => crowd.now,
@@ -133,7 +134,7 @@ export class TopicCrowd implements TopicStage {
         this.#alarms.add(alarm);
         return () => this.#alarms.delete(alarm);
       },
-      backlogBytes: () => 0,
+      whenCaughtUp: (callback) => callback(),
       undecodable: (_topic, _origin, error) => fail(error),
       onError: fail,
       buffer: { maxEvents: 1, maxBytes: 1 },

@@ -1,0 +1,88 @@
+/**
+ * The deadline of a node that closes. It cuts every wait on the way out, also those of a `leave` or `stop` that began earlier.
+ * @module
+ */
+import { later, NEVER } from "../../kernel/index.ts";
+import type { Instant } from "../../kernel/index.ts";
+import type { Clock } from "../host/clock.ts";
+
+/** When a wait ends at the latest: whichever comes first. */
+export interface Limit {
+  /** Its own limit. */
+  readonly at: Instant;
+  /** The share of the time of `close` after which the next step must begin, 0 to 1. */
+  readonly share: number;
+}
+
+interface Wait {
+  arm(): void;
+  fail(error: unknown): void;
+}
+
+export class Deadline {
+  readonly #clock: Clock;
+  readonly #waits = new Set<Wait>();
+  #span: { readonly from: Instant; readonly ms: number } | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** The time that `close` has; `undefined` before it is called. */
+  get timeoutMs(): number | undefined {
+    return this.#span?.ms;
+  }
+
+  /** The first call counts. */
+  set(timeoutMs: number): void {
+    this.#span ??= { from: this.#clock.now(), ms: timeoutMs };
+    for (const wait of this.#waits) wait.arm();
+  }
+
+  limit(share: number, ownMs: number = Infinity): Limit {
+    return { at: ownMs === Infinity ? NEVER : later(this.#clock.now(), ownMs), share };
+  }
+
+  leftMs(limit: Limit): number {
+    return Math.max(0, this.#endOf(limit) - this.#clock.now());
+  }
+
+  /** Resolves with `true` when the promise does, and with `false` at the limit. */
+  wait(promise: Promise<unknown>, limit: Limit): Promise<boolean> {
+    return new Promise((resolve, reject) => {
+      let cancel = (): void => {};
+      const end = (): void => {
+        cancel();
+        this.#waits.delete(wait);
+      };
+      const settle = (isInTime: boolean): void => {
+        end();
+        resolve(isInTime);
+      };
+      const wait: Wait = {
+        arm: () => {
+          cancel();
+          cancel = this.#clock.wake(this.#endOf(limit), () => settle(false));
+        },
+        fail: (error) => {
+          end();
+          reject(error as Error);
+        },
+      };
+      this.#waits.add(wait);
+      wait.arm();
+      promise.then(() => settle(true), wait.fail);
+    });
+  }
+
+  /** Rejects all present waits. */
+  interrupt(error: Error): void {
+    for (const wait of this.#waits) wait.fail(error);
+  }
+
+  #endOf({ at, share }: Limit): Instant {
+    const span = this.#span;
+    const end = span === undefined ? at : Math.min(at, later(span.from, share * span.ms));
+    return Math.max(end, this.#clock.now()) as Instant;
+  }
+}

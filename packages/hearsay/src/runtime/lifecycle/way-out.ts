@@ -1,0 +1,347 @@
+/**
+ * The one way out of a cluster. `close` takes all steps in this order; `leave` and `stop` take theirs.
+ *
+ *                                                                  close, until    leave, at most   stop, at most
+ *     1  end jobs                                                  5 s             stopWithinMs     stopWithinMs
+ *        end parts (`onClose`), and the handlers that run now      5 s             ·                2 s, parts only
+ *     2  hand on messages and writes                               6 s             ·                ·
+ *     3  give up the keys; hand on what was begun since step 1     6.5 s           1 s              ·
+ *     4  say goodbye                                               7 s             5 s + 5 s        ·
+ *     5  send the last answers                                     7.25 s          10 s + 1 s       ·
+ *     6  hand on the last messages, then the last writes           7.5 s           ·                1 s + 250 ms
+ *     7  save snapshots, close the sockets                         8 s             ·                no limit
+ *
+ * A step ends as soon as it is done. The times of `close` count from its call, so a step that is stuck leaves time for all after it.
+ *
+ * Others take over the keys of this node only when they have its goodbye. So it answers for its keys during steps 1 and 2, which may be
+ * long, and step 3, in which their requests wait, is short.
+ * @see docs/guides/shutdown.md
+ * @module
+ */
+import { HearsayError } from "../../kernel/index.ts";
+import type { Unsubscribe } from "../events/emitter.ts";
+import type { FacetHost } from "../facets/facet-host.ts";
+import type { Facets } from "../facets/facets.ts";
+import type { Clock } from "../host/clock.ts";
+import { DEFAULT_CLOSE_TIMEOUT_MS } from "../options/node-options.ts";
+import { FIRST_JOIN_MS } from "../ownership/readiness.ts";
+import { SINGLE_REQUESTS } from "../singles/single-words.ts";
+import { Deadline } from "./deadline.ts";
+import type { Limit } from "./deadline.ts";
+import { Parts } from "./parts.ts";
+import { Ending } from "./ending.ts";
+import type { Work } from "./work.ts";
+
+/** What the way out does with its node. */
+export interface EndingNode extends FacetHost {
+  readonly facets: Facets;
+  /** From now on it cannot start. */
+  halt(): void;
+  /** Ends the facets at once, and resolves when the sockets are closed. */
+  release(): Promise<void>;
+  /** Rejects the commands that are open, and ends the events. */
+  finish(): void;
+}
+
+/** When each wait of `close` ends, in ms of the default time. Another time stretches all alike. */
+const UNTIL_MS = {
+  partsInTurn: 4500,
+  work: 5000,
+  handOn: 6000,
+  laterWork: 6250,
+  keys: 6500,
+  intent: 6750,
+  goodbye: 7000,
+  answers: 7250,
+  lastWrites: 7500,
+  snapshots: 7900,
+  sockets: 8000,
+} as const;
+
+/** How long `stop` waits for the parts of the program. */
+const PARTS_MS = { inTurn: 1500, all: 2000 } as const;
+/** How long `leave` lets handlers run after the goodbye. */
+const LAST_HANDLERS_MS = 10_000;
+/** How long a node waits for members to confirm something, unless step 2 gives it more. */
+const CONFIRM_MS = 1000;
+/** The same for the last writes. A node that stops without a leave often does so together with the others. */
+const LAST_WRITES_MS = 250;
+/** How long `close` waits for a join that is under way: a seed that has just learned of this node should get the goodbye. */
+const JOIN_MS = 250;
+
+export class WayOut {
+  readonly #node: EndingNode;
+  readonly #clock: Clock;
+  readonly #deadline: Deadline;
+  readonly #parts: Parts;
+  /** The run of `close` or `stop`, whichever came first. */
+  #final: Ending | undefined;
+  #isClosing = false;
+
+  constructor(node: EndingNode, clock: Clock) {
+    this.#node = node;
+    this.#clock = clock;
+    this.#deadline = new Deadline(clock);
+    this.#parts = new Parts((what, error) => node.threw(what, error));
+  }
+
+  onClose(name: string, end: () => unknown): Unsubscribe {
+    return this.#parts.add(name, end);
+  }
+
+  async close(timeoutMs: number): Promise<void> {
+    this.#deadline.set(timeoutMs);
+    if (this.#final !== undefined || this.#node.running === undefined) return this.stop();
+    this.#isClosing = true;
+    await this.#end("close", async (ending) => {
+      const isKnown = await this.#closeSteps(ending);
+      await this.#lastSteps(ending);
+      return isKnown;
+    }).follow();
+  }
+
+  async leave(): Promise<boolean> {
+    this.#node.need();
+    const closing = (): Ending | undefined => (this.#isClosing ? this.#final : undefined);
+    try {
+      return await (closing() ?? this.#beginLeave()).follow();
+    } catch (error) {
+      // A `close` has overtaken it, and has said the goodbye.
+      const overtaker = closing();
+      if (overtaker === undefined) throw error;
+      return overtaker.follow();
+    }
+  }
+
+  async stop(): Promise<void> {
+    // A simulated process that was killed hands on nothing, and its timers would never end the waits.
+    if (this.#isKilled) this.#deadline.interrupt(stopped());
+    const steps = async (ending: Ending): Promise<boolean> => {
+      const isRunning = this.#node.running !== undefined;
+      this.#node.halt();
+      await Promise.all([this.#endJobs(ending), this.#endParts(ending, PARTS_MS)]);
+      if (isRunning) await this.#lastSteps(ending);
+      return false;
+    };
+    await (this.#final ?? this.#end("stop", steps)).follow();
+  }
+
+  /** Steps 1 to 5. */
+  async #closeSteps(ending: Ending): Promise<boolean> {
+    const handlers = this.#handlers();
+    await Promise.all([
+      this.#endJobs(ending),
+      this.#endParts(ending, { inTurn: Infinity, all: Infinity }),
+      this.#endWork(ending, handlers, this.#limit("work")),
+      // What is there already need not wait for a stuck job: the platform may kill the process sooner.
+      this.#handOnWrites(ending, this.#limit("work")),
+    ]);
+    await this.#handOn(ending, this.#limit("handOn"));
+    const joined = this.#node.firstJoin();
+    if (joined !== undefined) await this.#deadline.wait(joined, this.#limit("handOn", JOIN_MS));
+    this.#node.facets.need("rings").leave();
+    await ending.work(this.#handlers(), this.#limit("laterWork", CONFIRM_MS));
+    await this.#handOn(ending, this.#limit("keys", CONFIRM_MS));
+    const isKnown = await this.#sayGoodbye(ending);
+    await this.#sendLastAnswers(ending, this.#limit("goodbye"));
+    return isKnown;
+  }
+
+  /** Steps 1 and 3 to 5. */
+  async #leaveSteps(ending: Ending): Promise<boolean> {
+    const jobs = this.#endJobs(ending);
+    // Without jobs, the node has given up its keys when `leave` returns.
+    if (jobs !== undefined) await jobs;
+    this.#node.need();
+    this.#node.facets.need("rings").leave();
+    await Promise.all([
+      this.#handOnPublications(ending, this.#limit("keys", CONFIRM_MS)),
+      this.#handOnWrites(ending, this.#limit("keys", CONFIRM_MS + this.#joinMs)),
+    ]);
+    const isKnown = await this.#sayGoodbye(ending);
+    try {
+      await this.#sendLastAnswers(ending, this.#limit("goodbye", LAST_HANDLERS_MS));
+    } catch (error) {
+      // A node that was stopped meanwhile has left all the same.
+      if (this.#node.running !== undefined) throw error;
+    }
+    this.#report(ending);
+    return isKnown;
+  }
+
+  /** Step 6, and the snapshots of step 7. */
+  async #lastSteps(ending: Ending): Promise<void> {
+    const limit = this.#limit("answers", CONFIRM_MS);
+    await Promise.all([this.#handOnPublications(ending, limit), this.#endChannels(ending, limit)]);
+    await this.#handOnWrites(ending, this.#limit("lastWrites", LAST_WRITES_MS + this.#joinMs));
+    this.#node.halt();
+    const saved = this.#node.facets.maps?.save();
+    if (saved === undefined || (await this.#deadline.wait(saved, this.#limit("snapshots")))) return;
+    ending.cut(["the snapshots of maps"]);
+  }
+
+  /** Runs steps, and then closes the sockets, whatever has happened. */
+  #end(method: "close" | "stop", steps: (ending: Ending) => Promise<boolean>): Ending {
+    // The steps call the program, which may call `close` again.
+    const ending = (this.#final = new Ending(method, this.#clock, this.#deadline));
+    const all = async (): Promise<boolean> => {
+      try {
+        return !this.#isKilled && (await steps(ending));
+      } catch (error) {
+        if (this.#isKilled) return false;
+        throw error;
+      } finally {
+        await this.#closeSockets(ending);
+      }
+    };
+    ending.run(all());
+    return ending;
+  }
+
+  #beginLeave(): Ending {
+    const ending = new Ending("leave", this.#clock, this.#deadline);
+    ending.run(this.#leaveSteps(ending));
+    return ending;
+  }
+
+  #endJobs(ending: Ending): Promise<void> | undefined {
+    const jobs = this.#node.facets.need("singles").endAll();
+    if (jobs.length === 0) return undefined;
+    // A job that waits for this run must not keep the others from starting it.
+    return this.#endWork(ending, jobs, this.#limit("work"), (job) => job.giveUp());
+  }
+
+  /** One after the other. If one is stuck, the rest end beside it. */
+  async #endParts(ending: Ending, ownMs: Record<"inTurn" | "all", number>): Promise<void> {
+    const inTurn = this.#limit("partsInTurn", ownMs.inTurn);
+    const limit = this.#limit("work", ownMs.all);
+    const late: Work[] = [];
+    for (const part of this.#parts.endEach()) {
+      late.push(...(late.length > 0 ? [part] : await ending.work([part], inTurn)));
+    }
+    await this.#endWork(ending, late, limit);
+  }
+
+  async #endWork(
+    ending: Ending,
+    all: readonly Work[],
+    limit: Limit,
+    excused?: (work: Work) => void,
+  ): Promise<void> {
+    const stuck = await ending.work(all, limit, excused);
+    ending.cut(stuck.map(({ name }) => name));
+    for (const work of stuck) work.giveUp();
+  }
+
+  async #handOn(ending: Ending, limit: Limit): Promise<void> {
+    await Promise.all([
+      this.#handOnPublications(ending, limit),
+      this.#endChannels(ending, limit),
+      this.#handOnWrites(ending, limit),
+    ]);
+  }
+
+  async #handOnPublications(ending: Ending, limit: Limit): Promise<void> {
+    const { topics } = this.#node.facets;
+    if (topics === undefined || (await this.#deadline.wait(topics.handOn(), limit))) return;
+    ending.cut(topics.unconfirmed());
+  }
+
+  /** Closes the program's channels. `close` also waits for all else that was sent, such as answers. */
+  async #endChannels(ending: Ending, limit: Limit): Promise<void> {
+    const { channels } = this.#node.facets;
+    if (channels === undefined) return;
+    const members = (): readonly string[] => (this.#isClosing ? channels.unflushed() : []);
+    const flushes = members().map((member) => channels.flush(member));
+    if (await this.#deadline.wait(Promise.all([channels.closeAll(), ...flushes]), limit)) return;
+    ending.cut(Array.from(channels.names, (name) => `channel ${JSON.stringify(name)}`));
+    ending.cut(members().map((member) => `messages to ${member}`));
+  }
+
+  async #handOnWrites(ending: Ending, limit: Limit): Promise<void> {
+    const unconfirmed = this.#node.facets.maps?.handOn(this.#deadline.leftMs(limit));
+    if (unconfirmed === undefined) return;
+    // It keeps its limit by itself, and only then knows the names.
+    const isDone = await this.#deadline.wait(unconfirmed, this.#limit("snapshots"));
+    const names = isDone ? (await unconfirmed).map((name) => JSON.stringify(name)) : ["maps"];
+    ending.cut(names.map((name) => `the latest writes to ${name}`));
+  }
+
+  /** Returns whether another member got it. Each protocol has a limit of its own for it. */
+  async #sayGoodbye(ending: Ending): Promise<boolean> {
+    const node = this.#node;
+    const { serf } = node.need();
+    node.facets.aggregates?.leave();
+    if (serf !== undefined) {
+      // Serf agents consider a member failed if its leave was not announced before.
+      const announced = node.request("serf", (id) => ({ type: "announceLeave", id }));
+      const isAnnounced = await this.#deadline.wait(announced, this.#limit("intent"));
+      if (!isAnnounced) ending.cut(["the goodbye to Serf agents"]);
+    }
+    const isKnown = node.request("membership", (id) => ({ type: "leave", id }));
+    if (await this.#deadline.wait(isKnown, this.#limit("goodbye"))) return (await isKnown) === true;
+    ending.cut(["the goodbye"]);
+    return false;
+  }
+
+  async #sendLastAnswers(ending: Ending, limit: Limit): Promise<void> {
+    const { requests } = this.#node.facets;
+    if (requests === undefined) return;
+    const seen = new Set<Work>();
+    const fresh = (): Work[] => this.#handlers().filter((work) => !seen.has(work));
+    // Requests that were on their way can begin while the node drains.
+    do {
+      const handlers = fresh();
+      for (const work of handlers) seen.add(work);
+      ending.cut((await ending.work(handlers, limit)).map(({ name }) => name));
+      const left = this.#handlers().filter((work) => seen.has(work));
+      // After `leave` they may still answer, and their members still wait.
+      if (!this.#isClosing && left.length > 0) return;
+      for (const work of left) work.giveUp();
+      await this.#deadline.wait(requests.drain(), this.#limit("answers", CONFIRM_MS));
+    } while (fresh().length > 0 && this.#deadline.leftMs(limit) > 0);
+    ending.cut(fresh().map(({ name }) => name));
+  }
+
+  async #closeSockets(ending: Ending): Promise<void> {
+    try {
+      this.#node.halt();
+      const released = this.#node.release();
+      this.#deadline.interrupt(stopped());
+      if (this.#isKilled) return await released;
+      const isClosed = await this.#deadline.wait(released, this.#limit("sockets"));
+      if (!isClosed) ending.cut(["the closing of the sockets"]);
+      this.#report(ending);
+    } catch (error) {
+      if (!this.#isKilled) throw error;
+    } finally {
+      this.#node.finish();
+    }
+  }
+
+  #report({ trouble }: Ending): void {
+    if (trouble !== undefined) this.#node.trouble(trouble);
+  }
+
+  /** The running handlers, without those that only wait for the end of a job. */
+  #handlers(): Work[] {
+    return this.#node.facets.requests?.handlers.running(SINGLE_REQUESTS) ?? [];
+  }
+
+  #limit(step: keyof typeof UNTIL_MS, ownMs?: number): Limit {
+    return this.#deadline.limit(UNTIL_MS[step] / DEFAULT_CLOSE_TIMEOUT_MS, ownMs);
+  }
+
+  /** Writes wait for the first attempt to join. */
+  get #joinMs(): number {
+    return this.#node.firstJoin() === undefined ? 0 : FIRST_JOIN_MS;
+  }
+
+  get #isKilled(): boolean {
+    return this.#clock.isEnded === true;
+  }
+}
+
+export function stopped(): HearsayError {
+  return new HearsayError("ERR_STATE", "the node was stopped");
+}
