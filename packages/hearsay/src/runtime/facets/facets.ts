@@ -64,10 +64,6 @@ export class Facets {
     return this.#made.requests;
   }
 
-  get channels(): MadeFacets["channels"] | undefined {
-    return this.#made.channels;
-  }
-
   /** @throws HearsayError `ERR_STATE` for a facet that the options leave out */
   need<Name extends keyof MadeFacets>(name: Name): NonNullable<MadeFacets[Name]> {
     const facet = this.#made[name];

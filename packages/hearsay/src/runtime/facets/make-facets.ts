@@ -130,13 +130,14 @@ function makeTopics(
     now: () => clock.now(),
     defaultOrder: topics?.order ?? "none",
     after: (ms, callback) => clock.wake(later(clock.now(), ms), callback),
-    backlogBytes: () => {
-      return clock.isEnded === true ? undefined : host.running?.machine.linkBacklogBytes;
+    whenCaughtUp: (callback) => {
+      if (host.running === undefined) callback();
+      else host.running.driver.whenCaughtUp(callback);
     },
-    received: async () => {
-      const neighbours = host.running?.broadcast?.view(() => 0).neighbours ?? [];
-      await Promise.all(neighbours.map(async ({ name }) => channels.flush(name)));
+    neighbours: () => {
+      return host.running?.broadcast?.view(() => 0).neighbours.map(({ name }) => name) ?? [];
     },
+    flush: (member) => channels.flush(member),
     undecodable: (topic, origin, err) => {
       undecodable({ topic, origin, err }, "a message on a topic does not decode");
     },

@@ -141,7 +141,8 @@ export class WayOut {
     if (joined !== undefined) await this.#deadline.wait(joined, this.#limit("handOn", JOIN_MS));
     this.#node.facets.need("rings").leave();
     await ending.work(this.#handlers(), this.#limit("laterWork", CONFIRM_MS));
-    await this.#handOn(ending, this.#limit("keys", CONFIRM_MS));
+    const limit = this.#limit("keys", CONFIRM_MS);
+    await Promise.all([this.#handOn(ending, limit), this.#endChannels(ending, limit)]);
     const isKnown = await this.#sayGoodbye(ending);
     await this.#sendLastAnswers(ending, this.#limit("goodbye"));
     return isKnown;
@@ -172,7 +173,11 @@ export class WayOut {
   /** Step 6, and the snapshots of step 7. */
   async #lastSteps(ending: Ending): Promise<void> {
     const limit = this.#limit("answers", CONFIRM_MS);
-    await Promise.all([this.#handOnPublications(ending, limit), this.#endChannels(ending, limit)]);
+    await Promise.all([
+      this.#handOnPublications(ending, limit),
+      this.#endChannels(ending, limit),
+      this.#isClosing && this.#flushSessions(ending, limit),
+    ]);
     await this.#handOnWrites(ending, this.#limit("lastWrites", LAST_WRITES_MS + this.#joinMs));
     this.#node.halt();
     const saved = this.#node.facets.maps?.save();
@@ -236,7 +241,7 @@ export class WayOut {
   async #handOn(ending: Ending, limit: Limit): Promise<void> {
     await Promise.all([
       this.#handOnPublications(ending, limit),
-      this.#endChannels(ending, limit),
+      this.#flushSessions(ending, limit),
       this.#handOnWrites(ending, limit),
     ]);
   }
@@ -247,15 +252,17 @@ export class WayOut {
     ending.cut(topics.unconfirmed());
   }
 
-  /** Closes the program's channels. `close` also waits for all else that was sent, such as answers. */
+  async #flushSessions(ending: Ending, limit: Limit): Promise<void> {
+    const channels = this.#node.facets.need("channels");
+    const flushes = channels.unflushed().map((member) => channels.flush(member));
+    if (await this.#deadline.wait(Promise.all(flushes), limit)) return;
+    ending.cut(channels.unflushed().map((member) => `messages to ${member}`));
+  }
+
   async #endChannels(ending: Ending, limit: Limit): Promise<void> {
-    const { channels } = this.#node.facets;
-    if (channels === undefined) return;
-    const members = (): readonly string[] => (this.#isClosing ? channels.unflushed() : []);
-    const flushes = members().map((member) => channels.flush(member));
-    if (await this.#deadline.wait(Promise.all([channels.closeAll(), ...flushes]), limit)) return;
-    ending.cut(Array.from(channels.names, (name) => `channel ${JSON.stringify(name)}`));
-    ending.cut(members().map((member) => `messages to ${member}`));
+    const channels = this.#node.facets.need("channels");
+    if (await this.#deadline.wait(channels.closeAll(), limit)) return;
+    ending.cut(channels.names.map((name) => `channel ${JSON.stringify(name)}`));
   }
 
   async #handOnWrites(ending: Ending, limit: Limit): Promise<void> {

@@ -354,6 +354,20 @@ describe("the order of calls", () => {
     }));
 });
 
+test.each(["close", "stop"] as const)("%s hands on what waits in a channel", (method) =>
+  withTrio(async ({ cluster, a, b, troubles }) => {
+    const heard: unknown[] = [];
+    b.channel("log", { message: (value) => void heard.push(value) });
+    const log = a.channel<number>("log", {});
+    await cluster.sleep("2s");
+    const numbers = Array.from({ length: 500 }, (_, i) => i);
+    for (const i of numbers) void log.send("b", i);
+    await a[method]();
+    expect(heard).toEqual(numbers);
+    expect(troubles).toEqual([]);
+  }),
+);
+
 describe("parts", () => {
   test("end at stop and not at leave, the latest first, also if one throws", () =>
     withTrio(async ({ cluster, a, troubles }) => {
