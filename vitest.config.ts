@@ -1,6 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { configDefaults, defineConfig } from "vitest/config";
 import type { TestProjectInlineConfiguration } from "vitest/config";
+import { PATIENCE_MS } from "./scripts/gate.mjs";
 import { plainExports } from "./scripts/plain-exports.mjs";
 
 const packages = fileURLToPath(new URL("./packages/", import.meta.url));
@@ -120,6 +121,8 @@ export default defineConfig(({ mode }) => ({
   test: {
     reporters: ["default", "./scripts/summary-reporter.mjs"],
     exclude,
+    setupFiles: ["./scripts/test-setup.mjs"],
+    expect: { poll: { timeout: PATIENCE_MS } },
     // Each process loads the modules once, for all test files that it runs. That halves the CPU time.
     isolate: false,
     maxWorkers: "100%",

@@ -1,0 +1,80 @@
+/**
+ * What tests and checks need to know about the run that they are in.
+ *
+ * The gate fails only when a change is wrong: its seeds are fixed, and it asks whether something
+ * happens, not how soon. The nightly run has fresh seeds, full sizes and bounds on time.
+ * `HEARSAY_NIGHTLY=<seed>` makes any run a nightly one.
+ * @module
+ */
+import { spawnSync } from "node:child_process";
+
+const given = process.env["HEARSAY_NIGHTLY"] ?? "";
+if (!/^\d{0,9}$/u.test(given)) {
+  throw new Error(`HEARSAY_NIGHTLY must be a seed of at most nine digits, and is "${given}"`);
+}
+
+export const isNightly = given !== "";
+
+/** The seed of property tests and fuzzing, and the first seed of campaigns. */
+export const SEED = isNightly ? Number(given) : 1;
+
+/** How long a test waits for something that must happen. Only a test that fails waits so long. */
+export const PATIENCE_MS = 30_000;
+
+/**
+ * A size, such as a number of runs, that is smaller in the gate.
+ * @template T
+ * @param {T} gate
+ * @param {T} nightly
+ * @returns {T}
+ */
+export function sized(gate, nightly) {
+  return isNightly ? nightly : gate;
+}
+
+/**
+ * Seeds for a claim that must hold with every seed. `HEARSAY_SEEDS` overrides their number.
+ * @param {number} gate How many the gate runs.
+ * @param {number} nightly How many the nightly run does.
+ * @returns {number[]}
+ */
+export function seeds(gate, nightly) {
+  const length = Number(process.env["HEARSAY_SEEDS"] ?? sized(gate, nightly));
+  return Array.from({ length }, (_, i) => SEED + i);
+}
+
+/**
+ * A bound on real time that is part of a claim. A busy machine can miss any such bound, so only the
+ * nightly run holds the code to it.
+ * @param {number} ms
+ * @param {number} [patienceMs] What the gate allows at least.
+ * @returns {number}
+ */
+export function promptly(ms, patienceMs = PATIENCE_MS) {
+  return sized(Math.max(ms, patienceMs), ms);
+}
+
+/**
+ * Whether tests must be skipped because this machine lacks something. With `CI=true` it throws
+ * instead.
+ * @param {string | undefined} why What is missing; `undefined` if nothing is.
+ * @returns {boolean}
+ */
+export function lacks(why) {
+  if (why === undefined) return false;
+  if (process.env["CI"] === "true") throw new Error(`${why}, and with CI=true nothing is skipped`);
+  process.stderr.write(`SKIPPED: ${why}\n`);
+  return true;
+}
+
+/**
+ * Like `lacks`, for a program on the PATH: `test.skipIf(lacksProgram("zsh"))`. `.ci/run` must
+ * install it.
+ * @param {string} program
+ * @param {string} [source] The package of Debian that has it.
+ * @returns {boolean}
+ */
+export function lacksProgram(program, source = program) {
+  const isThere = spawnSync("sh", ["-c", 'command -v "$0"', program]).status === 0;
+  return lacks(isThere ? undefined : `${program} is not installed (Debian: ${source})`);
+}
