@@ -2,12 +2,13 @@
  * The files in deploy/ say what the agent understands: variables, ports, routes, statuses.
  * @module
  */
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
+import { lacksProgram } from "../../../../scripts/gate.mjs";
 import { createApi } from "../http/api.ts";
 import { AGENT_OPTIONS } from "../configuration/agent-options.ts";
 import { DEFAULT_HTTP } from "../configuration/options.ts";
@@ -90,14 +91,11 @@ describe("the systemd unit", () => {
     rmSync(dirname(config), { recursive: true });
   });
 
-  it.skipIf(spawnSync("systemd-analyze", ["--version"]).error !== undefined)(
-    "is what systemd understands",
-    () => {
-      const said = execFileSync("systemd-analyze", ["verify", fileURLToPath(UNIT)], {
-        encoding: "utf8",
-        stdio: ["ignore", "pipe", "pipe"],
-      });
-      expect(said).toBe("");
-    },
-  );
+  it.skipIf(lacksProgram("systemd-analyze", "systemd"))("is what systemd understands", () => {
+    const said = execFileSync("systemd-analyze", ["verify", fileURLToPath(UNIT)], {
+      encoding: "utf8",
+      stdio: ["ignore", "pipe", "pipe"],
+    });
+    expect(said).toBe("");
+  });
 });

@@ -104,6 +104,7 @@ it.runIf(existsSync("/proc/self/status"))(
       commands.push(agent);
       // Node itself always has a handler for SIGTERM. The agent's is there before that for SIGHUP.
       await until(() => expect(handles(agent.child.pid as number, 1)).toBe(true));
+      // Real time: the claim holds at any moment.
       await setTimeout(waitMs);
       agent.child.kill("SIGTERM");
       expect(await agent.ended, `after ${waitMs} ms`).toEqual({ status: 0, signal: null });
@@ -122,7 +123,8 @@ it(
     const PATH = `${folder}:${process.env["PATH"]}`;
     const agent = new Command(["agent", ...QUIET], { PATH, NOTIFY_SOCKET: "/run/x" });
     commands.push(agent);
-    await until(() => expect(existsSync(notified)).toBe(true));
+    await agent.shows(/\n/u);
+    await until(() => expect(readFileSync(notified, "utf8")).toContain("\n"));
     const { address } = JSON.parse(agent.stdout) as { address: string };
     expect(readFileSync(notified, "utf8")).toBe(`/run/x --ready --status=a is up at ${address}\n`);
     agent.child.kill("SIGUSR1");

@@ -99,5 +99,5 @@ describe("hearsay doctor", () => {
     const none = await doctor("--http", at);
     expect(none).toMatchObject({ status: 1, stdout: "" });
     expect(none.stderr).toMatch(/^hearsay: no agent answers at /u);
-  }, 20_000);
+  });
 });

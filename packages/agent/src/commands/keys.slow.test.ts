@@ -53,6 +53,11 @@ async function fingerprints(agent: Agent): Promise<string[]> {
   return keysSchema.parse(JSON.parse(stdout)).keys.map(({ fingerprint }) => fingerprint);
 }
 
+async function packetsReceived({ http }: Agent): Promise<number> {
+  const metrics = await (await fetch(`http://${http}/metrics`)).text();
+  return Number(/^hearsay_packets_received_total (\d+)$/mu.exec(metrics)?.[1]);
+}
+
 /**
  * On a busy machine any member may be suspected for a moment. The monitor shows whether one was
  * declared dead.
@@ -92,7 +97,10 @@ describe("two encrypted agents", () => {
 
       // After some more probes they still see each other. A node with only the old key receives
       // nothing.
-      await new Promise((resolve) => setTimeout(resolve, 3000));
+      for (const agent of [a, b]) {
+        const before = await packetsReceived(agent);
+        await until(async () => expect(await packetsReceived(agent)).toBeGreaterThan(before + 2));
+      }
       for (const agent of [a, b]) await agree(agent);
       const stranger = await startAgent("c", OLD);
       const joining = new Command(["join", a.address, "--http", stranger.http]);

@@ -1,7 +1,7 @@
 /** Commands of state, between two agents on real sockets. */
 import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { runCommand } from "../cli.ts";
 import { createApi } from "../http/api.ts";
 import { serveHttp } from "../http/server.ts";
@@ -40,9 +40,11 @@ const said = (stdout: string) => ({ status: 0, stdout, stderr: "" });
 
 describe("hearsay state", () => {
   it("sets a key at one agent, and reads, lists and watches it at the other", async () => {
+    const changes = vi.spyOn(nodes[1]!.state, "changes");
+    onTestFinished(() => changes.mockRestore());
     const watching = state(1, "watch", "a", "--key", "zone", "--count", "2");
     const watchingJson = state(1, "watch", "--count", "1", "--json");
-    await new Promise((resolve) => setTimeout(resolve, 200));
+    await until(() => expect(changes).toHaveBeenCalledTimes(2));
     expect(await state(0, "set", "zone", "eu")).toEqual(said("zone of a is set\n"));
     expect(await state(0, "set", "load", '{"one":0.5}')).toEqual(said("load of a is set\n"));
     await until(() => expect(nodes[1]!.state.of("a").size).toBe(2));
@@ -57,8 +59,10 @@ describe("hearsay state", () => {
   });
 
   it("sets a key for a while", async () => {
-    expect((await state(0, "set", "lease", "mine", "--ttl-ms", "300")).status).toBe(0);
+    const lease = (ttlMs: string) => state(0, "set", "lease", "mine", "--ttl-ms", ttlMs);
+    expect((await lease("600000")).status).toBe(0);
     expect((await state(0, "get", "a", "lease")).stdout).toBe("mine\n");
+    expect((await lease("300")).status).toBe(0);
     await until(() => expect(nodes[0]!.state.get("a", "lease")).toBeUndefined());
   });
 

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { lacksProgram } from "../../../../scripts/gate.mjs";
 import { runCommand } from "../cli.ts";
 
 let folder: string;
@@ -44,9 +45,7 @@ const CASES: [line: string, completed: string][] = [
   ["hearsay sim run --tr", "--trace"],
 ];
 
-const hasShell = (shell: string): boolean => spawnSync(shell, ["--version"]).status === 0;
-
-describe.runIf(hasShell("bash"))("bash", () => {
+describe.skipIf(lacksProgram("bash"))("bash", () => {
   const program = `
     source "$1"; shift
     read -ra COMP_WORDS <<< "$1"
@@ -60,7 +59,7 @@ describe.runIf(hasShell("bash"))("bash", () => {
   });
 });
 
-describe.runIf(hasShell("fish"))("fish", () => {
+describe.skipIf(lacksProgram("fish"))("fish", () => {
   const program = `source $argv[1]; complete -C $argv[2] | string split -f 1 \\t`;
 
   it.each([...CASES, ["hearsay agent --config one", "one file.json"]] as typeof CASES)(
@@ -71,7 +70,7 @@ describe.runIf(hasShell("fish"))("fish", () => {
   );
 });
 
-describe.runIf(hasShell("zsh"))("zsh", () => {
+describe.skipIf(lacksProgram("zsh"))("zsh", () => {
   // A shell in a terminal of its own: completion exists in no other.
   const program = `
     zmodload zsh/zpty

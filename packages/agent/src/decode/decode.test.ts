@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, describe, expect, it } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { runCommand } from "../cli.ts";
 import { errorSchema } from "../http/errors.ts";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
@@ -168,7 +169,7 @@ describe("keys and labels", () => {
   });
 });
 
-it("hostile lines give an answer each, whatever they are", { timeout: 60_000 }, async () => {
+it("hostile lines give an answer each, whatever they are", async () => {
   const seeds = [
     "memberlist-head-label-enc.json",
     "memberlist-head-plain.json",
@@ -206,7 +207,7 @@ it("hostile lines give an answer each, whatever they are", { timeout: 60_000 }, 
         expect(status).toBe(errors.length > 0 ? 1 : 0);
       },
     ),
-    { numRuns: 200 },
+    { numRuns: sized(50, 200) },
   );
 });
 

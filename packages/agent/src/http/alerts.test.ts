@@ -3,11 +3,11 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
+import { lacksProgram } from "../../../../scripts/gate.mjs";
 import { FAKE_STATS } from "../test/fake-node.ts";
 import { metricsText } from "./metrics.ts";
 
 const folder = fileURLToPath(new URL("../../../../deploy/prometheus/", import.meta.url));
-const hasPromtool = spawnSync("promtool", ["--version"]).status === 0;
 
 test("a new agent has each counter and label that the rules name", () => {
   const stats = { ...FAKE_STATS, envelopeDrops: {} };
@@ -27,7 +27,7 @@ test("a new agent has each counter and label that the rules name", () => {
   }
 });
 
-test.skipIf(!hasPromtool)(
+test.skipIf(lacksProgram("promtool", "prometheus"))(
   "the rules fire for what an operator must know, and for nothing else",
   () => {
     const { status, stderr } = spawnSync(

@@ -76,7 +76,7 @@ test("a script that hangs is ended, and what waits at the end is counted", async
   await node.start();
   await node.serf.event("hang");
   await node.serf.event("next");
-  await vi.waitFor(() => expect(debug).toHaveBeenCalledTimes(1), 5000);
+  await vi.waitFor(() => expect(debug).toHaveBeenCalledTimes(1));
   expect(readFileSync(file, "utf8")).toBe("cleaned up\nnext\n");
   expect(warnings).toMatchObject([[{ name: "hang", failure: "ended after 0.3 s" }, {}]]);
   await node.serf.event("hang", "1");

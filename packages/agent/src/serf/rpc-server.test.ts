@@ -146,13 +146,19 @@ test("what a client follows ends with it, even if it went before it was answered
 
 test("a client that reads late gets all answers, however large", async () => {
   const tags = new Map([["a", "x".repeat(1 << 20)]]);
-  vi.spyOn(node, "members").mockReturnValue([{ ...node.local, tags }]);
+  const members = vi.spyOn(node, "members").mockReturnValue([{ ...node.local, tags }]);
   const { socket, send, next } = client();
   const count = 24;
   send(...GREETING);
   for (let i = 0; i < count; i++) send({ Command: "members", Seq: i });
   socket.pause();
-  await new Promise((resolve) => setTimeout(resolve, 100));
+  // The server answers until the socket is full, and then waits.
+  let answered = 0;
+  await vi.waitUntil(() => {
+    const before = answered;
+    answered = members.mock.calls.length;
+    return answered > 0 && answered === before;
+  });
   for (let i = 0; i < 2; i++) await next();
   for (let Seq = 0; Seq < count; Seq++) {
     expect(await next()).toEqual({ Seq, Error: "" });

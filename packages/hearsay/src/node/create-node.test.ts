@@ -61,9 +61,7 @@ describe("a cluster of two", () => {
     });
     expect(states(early)).toEqual(["early alive"]);
     await start("seed", { bind: address, seeds: [address] });
-    await expect
-      .poll(() => states(early), { timeout: 5000 })
-      .toEqual(["early alive", "seed alive"]);
+    await expect.poll(() => states(early)).toEqual(["early alive", "seed alive"]);
   });
 
   test("sees a graceful leave as left, at once", async () => {

@@ -49,7 +49,7 @@ describe("two nodes with the same key", () => {
     await b.send("a", bytes("by stream"), { reliable: true });
     // More than one frame, and more than a TCP segment.
     await b.send("a", new Uint8Array(300_000).fill(65), { reliable: true });
-    await expect.poll(() => heard.length, { timeout: 5000 }).toBe(3);
+    await expect.poll(() => heard.length).toBe(3);
     expect(heard.map((text) => text.slice(0, 11)).toSorted()).toEqual([
       "AAAAAAAAAAA",
       "by datagram",

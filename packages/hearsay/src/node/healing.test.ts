@@ -36,11 +36,11 @@ test("a node that died, was forgotten and comes back knowing nobody is fetched, 
   await b.join(a.address);
   const { address } = b;
   await b.stop();
-  await expect.poll(() => states(a), { timeout: 5000 }).toEqual(["a alive"]);
-  await expect.poll(() => a.explain("b")?.lost?.tries ?? 0, { timeout: 5000 }).toBeGreaterThan(0);
+  await expect.poll(() => states(a)).toEqual(["a alive"]);
+  await expect.poll(() => a.explain("b")?.lost?.tries ?? 0).toBeGreaterThan(0);
   const again = await start("b", { bind: address });
-  await expect.poll(() => states(again), { timeout: 5000 }).toEqual(["a alive", "b alive"]);
-  await expect.poll(() => states(a), { timeout: 5000 }).toEqual(["a alive", "b alive"]);
+  await expect.poll(() => states(again)).toEqual(["a alive", "b alive"]);
+  await expect.poll(() => states(a)).toEqual(["a alive", "b alive"]);
   const told = a.explainInWords("b").join("\n");
   expect(told).toMatch(/this node suspected b: no answer to probe \d+ within 0\.1 s, nor over TCP/);
   expect(told).toMatch(/b was marked dead: suspected by a, not refuted within 0\.2 s/);
@@ -54,10 +54,10 @@ test("seeds are asked again when everybody is lost, at whatever address they res
   const b = await start("b", { seeds: [address] });
   await expect.poll(() => states(b)).toEqual(["a alive", "b alive"]);
   await a.stop();
-  await expect.poll(() => states(b), { timeout: 5000 }).toEqual(["b alive"]);
+  await expect.poll(() => states(b)).toEqual(["b alive"]);
   // Another node now: only a seed is asked whatever its name.
   await start("z", { bind: address });
-  await expect.poll(() => states(b), { timeout: 5000 }).toEqual(["b alive", "z alive"]);
+  await expect.poll(() => states(b)).toEqual(["b alive", "z alive"]);
 });
 
 test("a node that is turned away is no member, and its join fails where the merge is refused", async () => {
@@ -78,7 +78,7 @@ test("an operator forces out one that has died, and nobody asks for it any more"
   await expect.poll(() => states(a)).toEqual(["a alive", "b alive"]);
   await expect(a.forceLeave("b")).rejects.toMatchObject({ code: "ERR_STATE" });
   await b.stop();
-  await expect.poll(() => states(a), { timeout: 5000 }).not.toContain("b alive");
+  await expect.poll(() => states(a)).not.toContain("b alive");
   await a.forceLeave("b");
   expect(a.explain("b")?.lost).toBeUndefined();
   await expect(a.forceLeave("nobody")).rejects.toMatchObject({ code: "ERR_UNKNOWN_MEMBER" });
@@ -92,7 +92,7 @@ test("two nodes of one name are a trouble that says where both are, told once", 
   await first.join(a.address);
   const second = await start("b");
   await second.join(a.address);
-  await expect.poll(() => troubles.length, { timeout: 10_000 }).toBe(1);
+  await expect.poll(() => troubles.length).toBe(1);
   expect(troubles[0]).toContain(
     `two nodes have the name b: one at ${first.address}, one at ${second.address}`,
   );

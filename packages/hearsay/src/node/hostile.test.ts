@@ -5,6 +5,7 @@ import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import { afterEach, expect, test } from "vitest";
+import { promptly } from "../../../../scripts/gate.mjs";
 import { createNode, HearsayError } from "../entry/index.ts";
 import type { HearsayNode, NodeOptions } from "../entry/index.ts";
 import { addressHost, addressPort, Sfc32 } from "../kernel/index.ts";
@@ -115,7 +116,8 @@ test("under a flood the members stay the same, and honest pings are answered (`n
     workerData,
   });
   let [answered, asked] = [0, 0];
-  for (const end = Date.now() + 2500; Date.now() < end; asked++) {
+  while (asked < 100 || a.stats().packetsReceived < 10_000) {
+    asked++;
     answered += await b.ping("a").then(
       () => 1,
       () => 0,
@@ -148,12 +150,12 @@ test("streams that are held open are cut: silent ones, slow ones, and more than 
   const header = [0x06, 0x83, 0xa5, ...ascii("Nodes"), 0x00, 0xac, ...ascii("UserStateLen")];
   const trickle = setInterval(() => slow.write(Uint8Array.of(header.shift() ?? 0)), 100);
   await expect.poll(() => a.stats().drops["tooManyOfOneSource"]).toBeGreaterThanOrEqual(12);
-  await expect.poll(() => Object.keys(cutAfterMs).length, { timeout: 5000 }).toBe(20);
+  await expect.poll(() => Object.keys(cutAfterMs).length).toBe(20);
   clearInterval(trickle);
   const slowest = Math.max(...cutAfterMs);
   expect(slowest).toBe(cutAfterMs[0]);
   expect(slowest).toBeGreaterThan(800);
-  expect(slowest).toBeLessThan(3000);
+  expect(slowest).toBeLessThan(promptly(3000));
   await expect.poll(() => a.stats().streams).toBe(0);
   expect((await b.ping("a")).rttMs).toBeGreaterThanOrEqual(0);
 });

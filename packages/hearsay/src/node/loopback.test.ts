@@ -7,11 +7,10 @@ import {
   streamConformance,
   transportConformance,
 } from "../conformance/index.ts";
+import { pause } from "../conformance/test/pause.ts";
 import { TcpStreams } from "./tcp.ts";
 import { UdpDatagrams } from "./udp.ts";
 import { udpTcp } from "./udp-tcp.ts";
-
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 const hasIpv6 = await new Promise<boolean>((resolve) => {
   const socket = createSocket("udp6");

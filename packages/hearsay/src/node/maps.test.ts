@@ -14,9 +14,12 @@ import { createNode } from "../entry/index.ts";
 import type { HearsayNode, MapsOptions, NodeOptions } from "../entry/index.ts";
 
 /** In another millisecond. */
-const later = () => new Promise((done) => void setTimeout(done, 3));
+function later(): Promise<unknown> {
+  const then = Date.now() + 2;
+  return vi.waitUntil(() => Date.now() > then, { interval: 1 });
+}
 
-const until = <T>(look: () => T) => vi.waitFor(look, { timeout: 10_000, interval: 10 });
+const until = <T>(look: () => T) => vi.waitFor(look, { interval: 10 });
 
 describe("a map", () => {
   let nodes: HearsayNode[];
@@ -216,6 +219,7 @@ describe("a map", () => {
     await until(() => expect(troubles).toHaveLength(1));
     expect(troubles[0]).toMatch(/cannot be read: it stays as it is, and the node tries again/);
     await a.map("flags").set("x", 2);
+    // Real time: several attempts at a snapshot fail meanwhile, and more of them change nothing.
     await new Promise((done) => void setTimeout(done, 100));
     expect(troubles).toHaveLength(1);
     expect(a.map("flags").get("x")).toBe(2);

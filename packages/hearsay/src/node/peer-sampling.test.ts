@@ -38,12 +38,16 @@ test("nodes on one host fill their views with each other, and exchange them", as
   }
   for (const name of names) {
     const others = names.filter((other) => other !== name).join("");
-    await expect.poll(() => views.get(name)?.(), { timeout: 5000 }).toBe(others);
+    await expect.poll(() => views.get(name)?.()).toBe(others);
   }
-  // A second of exchanges: some 20 of its own for each, and as many that others begin.
-  await new Promise((resolve) => setTimeout(resolve, 1000));
+  // Some 20 exchanges of its own for each, and as many that others begin.
+  for (const { node, before } of nodes.map((one) => ({ node: one, before: one.stats() }))) {
+    await expect
+      .poll(() => node.stats().packetsReceived)
+      .toBeGreaterThan(before.packetsReceived + 40);
+  }
   for (const node of nodes) {
     expect(node.stats().drops).not.toHaveProperty("unclaimed");
-    expect(views.get(node.name)?.()).toHaveLength(3);
+    await expect.poll(views.get(node.name) as () => string).toHaveLength(3);
   }
 });

@@ -10,7 +10,6 @@ import { entropyRng } from "./entropy.ts";
 import { DnsResolver } from "./resolver.ts";
 
 const clock = new NodeClock();
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 afterEach(() => void vi.useRealTimers());
 
@@ -75,7 +74,7 @@ describe("NodeClock", () => {
     const rung = vi.fn<() => void>();
     clock.wake(clock.now(), rung)();
     clock.wake(NEVER, rung)();
-    await pause(20);
+    await new Promise<void>((resolve) => clock.wake((clock.now() + 20) as Instant, resolve));
     expect(rung).not.toHaveBeenCalled();
   });
 
@@ -92,7 +91,8 @@ describe("NodeClock", () => {
   test("now is monotonic milliseconds; the epoch is whole seconds since 1970", () => {
     const first = clock.now();
     expect(clock.now()).toBeGreaterThanOrEqual(first);
-    expect(clock.epochSeconds()).toBe(Math.floor(Date.now() / 1_000));
+    const [before, seconds, after] = [Date.now(), clock.epochSeconds(), Date.now()];
+    expect([before, after].map((ms) => Math.floor(ms / 1_000))).toContain(seconds);
   });
 });
 

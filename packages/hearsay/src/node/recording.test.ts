@@ -52,7 +52,6 @@ async function start(name: string, options: Partial<NodeOptions> = {}) {
 
 const bytes = (words: string): Uint8Array => new TextEncoder().encode(words);
 const states = (node: HearsayNode) => node.members().map(({ name, state }) => `${name} ${state}`);
-const seen = { timeout: 8000 };
 
 /** Runs a recording to its end; what the node told meanwhile. */
 function replay(text: string, tenants?: NodeOptions["tenants"]) {
@@ -77,7 +76,7 @@ describe("a recording of a node on real sockets", () => {
     const b = await start("b", { ...common, seeds: [a.node.address] });
     const c = await start("c", { ...common, seeds: [a.node.address] });
     for (const { node } of [a, b, c]) {
-      await expect.poll(() => states(node), seen).toEqual(["a alive", "b alive", "c alive"]);
+      await expect.poll(() => states(node)).toEqual(["a alive", "b alive", "c alive"]);
     }
     await b.node.send("a", bytes("a secret of theirs"));
     await c.node.send("a", new Uint8Array(200_000).fill(65), { reliable: true });
@@ -86,11 +85,11 @@ describe("a recording of a node on real sockets", () => {
     expect((await a.node.ping("b")).rttMs).toBeGreaterThan(0);
     const { address } = b.node;
     await b.node.stop();
-    await expect.poll(() => a.told, seen).toContain("fail b");
+    await expect.poll(() => a.told).toContain("fail b");
     const again = await start("b", { ...common, bind: address, seeds: [a.node.address] });
-    await expect.poll(() => states(again.node), seen).toEqual(["a alive", "b alive", "c alive"]);
+    await expect.poll(() => states(again.node)).toEqual(["a alive", "b alive", "c alive"]);
     await c.node.leave();
-    await expect.poll(() => a.told, seen).toContain("leave c");
+    await expect.poll(() => a.told).toContain("leave c");
     const last = new Map([a, b, c, again].map((one) => [one, one.node.name]));
     const members = a.node.members();
     await Promise.all([a, c, again].map(({ node }) => node.stop()));
@@ -117,7 +116,7 @@ describe("a recording of a node on real sockets", () => {
         .slice(4, -4);
       expect(all).not.toContain(shifted);
     }
-  }, 60_000);
+  });
 
   test("replays with tenants and judgements of the application's own", async () => {
     let asked = 0;
@@ -134,8 +133,8 @@ describe("a recording of a node on real sockets", () => {
     const b = await start("b", { ...hooks, seeds: [a.node.address] });
     const waves: string[] = [];
     a.node.on("tenant", ({ event }) => waves.push((event as { what?: string }).what ?? ""));
-    await expect.poll(() => waves, seen).toContain("answer");
-    await expect.poll(() => waves, seen).toContain("whisper");
+    await expect.poll(() => waves).toContain("answer");
+    await expect.poll(() => waves).toContain("whisper");
     await Promise.all([a, b].map(({ node }) => node.stop()));
     expect(asked).toBeGreaterThan(0);
     for (const { tapes } of [a, b]) {
@@ -143,12 +142,12 @@ describe("a recording of a node on real sockets", () => {
         expect(replay(text, hooks.tenants).replayer.length).toBeGreaterThan(10);
       }
     }
-  }, 60_000);
+  });
 
   test("says where a machine does something else", async () => {
     const a = await start("a");
     const b = await start("b", { seeds: [a.node.address] });
-    await expect.poll(() => states(a.node), seen).toEqual(["a alive", "b alive"]);
+    await expect.poll(() => states(a.node)).toEqual(["a alive", "b alive"]);
     await Promise.all([a, b].map(({ node }) => node.stop()));
     const recording = readRecording(a.tapes.texts[0] as string);
     const records = recording.records.map((record) => structuredClone(record));

@@ -2,6 +2,7 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { createNode } from "../entry/index.ts";
 import type { HearsayNode, NodeOptions, StateChange } from "../entry/index.ts";
+import { VirtualCluster } from "../sim/index.ts";
 
 const nodes: HearsayNode[] = [];
 
@@ -9,8 +10,9 @@ afterEach(async () => {
   await Promise.all(nodes.splice(0).map((node) => node.stop()));
 });
 
+const state = { intervalMs: 100, eagerMs: 20 };
+
 function make(name: string, options: Partial<NodeOptions> = {}): HearsayNode {
-  const state = { intervalMs: 100, eagerMs: 20 };
   const node = createNode({ name, bind: "127.0.0.1:0", preset: "local", state, ...options });
   nodes.push(node);
   return node;
@@ -25,12 +27,9 @@ async function cluster(count: number, options: Partial<NodeOptions> = {}): Promi
     if (i > 0) await node.join((made[0] as HearsayNode).address);
     made.push(node);
   }
-  await vi.waitFor(
-    () => {
-      for (const node of made) expect(node.members()).toHaveLength(count);
-    },
-    { timeout: 8000 },
-  );
+  await vi.waitFor(() => {
+    for (const node of made) expect(node.members()).toHaveLength(count);
+  });
   return made;
 }
 
@@ -50,23 +49,18 @@ describe("node.state", () => {
       ["zone", "eu"],
       ["load", { one: 0.5 }],
     ]);
-    await vi.waitFor(
-      () => {
-        for (const node of made) {
-          expect(node.state.get("n0", "zone")).toBe("eu");
-          expect(node.state.of("n0").get("load")).toEqual({ one: 0.5 });
-        }
-      },
-      { timeout: 8000 },
-    );
+    await vi.waitFor(() => {
+      for (const node of made) {
+        expect(node.state.get("n0", "zone")).toBe("eu");
+        expect(node.state.of("n0").get("load")).toEqual({ one: 0.5 });
+      }
+    });
     a.state.delete("load");
-    await vi.waitFor(() => expect(c.state.get("n0", "load")).toBeUndefined(), { timeout: 8000 });
+    await vi.waitFor(() => expect(c.state.get("n0", "load")).toBeUndefined());
     expect(c.state.members()).toMatchObject([{ member: "n0", keys: 1 }]);
     await a.stop();
-    await vi.waitFor(() => expect(b.state.of("n0").size).toBe(0), { timeout: 10_000 });
-    await vi.waitFor(() => expect(heard.at(-1)).toMatchObject({ reason: "memberGone" }), {
-      timeout: 5000,
-    });
+    await vi.waitFor(() => expect(b.state.of("n0").size).toBe(0));
+    await vi.waitFor(() => expect(heard.at(-1)).toMatchObject({ reason: "memberGone" }));
     expect(heard.map(({ type, key }) => `${type} ${key}`)).toEqual([
       "set zone",
       "set load",
@@ -79,16 +73,22 @@ describe("node.state", () => {
     expect(read).toEqual(["set", "delete"]);
   });
 
-  test("brings a large value on a stream, and ends a key with a time to live", async () => {
+  test("brings a large value on a stream", async () => {
     const [a, b] = (await cluster(2)) as [HearsayNode, HearsayNode];
     a.state.set("large", "x".repeat(50_000));
-    a.state.set("lease", 1, { ttlMs: 1500 });
-    await vi.waitFor(() => expect(b.state.get<string>("n0", "large")?.length).toBe(50_000), {
-      timeout: 8000,
+    await vi.waitFor(() => expect(b.state.get<string>("n0", "large")?.length).toBe(50_000));
+  });
+
+  test("ends a key with a time to live", async () => {
+    const virtual = new VirtualCluster({ seed: 1 });
+    await virtual.run(async () => {
+      const [a, b] = await virtual.form(["n0", "n1"], { preset: "local", state });
+      await a.state.set("lease", 1, { ttlMs: 1500 });
+      await virtual.sleep(1000);
+      expect(b.state.get("n0", "lease")).toBe(1);
+      await virtual.sleep(1000);
+      for (const node of [a, b]) expect(node.state.get("n0", "lease")).toBeUndefined();
     });
-    expect(b.state.get("n0", "lease")).toBe(1);
-    await vi.waitFor(() => expect(b.state.get("n0", "lease")).toBeUndefined(), { timeout: 4000 });
-    expect(a.state.get("n0", "lease")).toBeUndefined();
   });
 
   test("refuses what it cannot keep, with a code", async () => {

@@ -1,5 +1,6 @@
 import { connect, createServer } from "node:net";
 import type { AddressInfo, Socket } from "node:net";
+import { setImmediate as turn } from "node:timers/promises";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { addressPort, parseAddress } from "../kernel/index.ts";
 import type { Address } from "../kernel/index.ts";
@@ -8,7 +9,6 @@ import { TcpStreams } from "./tcp.ts";
 import type { TcpOptions } from "./tcp.ts";
 
 const FREE = "127.0.0.1:0";
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 class Heard implements StreamListener {
   stream: TransportStream | undefined;
@@ -61,6 +61,13 @@ function dial(transport: TcpStreams, to: Address): Heard {
   return heard;
 }
 
+/** Waits until no socket is left, and the last one has had its turn to tell of its end. */
+async function closed(transport: TcpStreams): Promise<void> {
+  await vi.waitFor(() => expect(transport.openStreams).toBe(0));
+  await turn();
+  await turn();
+}
+
 /** A peer that is not a hearsay node: it accepts, and then does what the test says. */
 async function stranger(onSocket: (socket: Socket) => void): Promise<Address> {
   const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }, onSocket);
@@ -110,24 +117,25 @@ describe("limits", () => {
     const near = dial(transport, at);
     await vi.waitFor(() => expect(near.events).toEqual(["opened", "ended"]));
     near.stream?.write(new Uint8Array(24 << 20));
+    const finishedAt = performance.now();
     near.stream?.finish();
-    await pause(30);
     expect(transport.openStreams).toBe(1);
-    await vi.waitFor(() => expect(transport.openStreams).toBe(0), { timeout: 3_000 });
+    await vi.waitFor(() => expect(transport.openStreams).toBe(0), { interval: 5 });
+    expect(performance.now() - finishedAt).toBeGreaterThan(30);
     expect(near.events).toEqual(["opened", "ended"]);
   });
 });
 
 describe("what the network does is heard, never thrown", () => {
   test("a reset right behind data is no end", async () => {
-    const { door, address } = await bound();
+    const { transport, door, address } = await bound();
     const socket = connect({ host: "127.0.0.1", port: addressPort(address) });
     await new Promise((resolve) => socket.on("connect", resolve));
-    await pause(20);
+    await vi.waitFor(() => expect(door.accepted).toHaveLength(1));
     socket.write(new Uint8Array(8 << 20));
     socket.resetAndDestroy();
     await vi.waitFor(() => expect(door.accepted[0]?.events).not.toEqual([]));
-    await pause(50);
+    await closed(transport);
     expect(door.accepted[0]?.events).toEqual(["reset"]);
   });
 
@@ -136,7 +144,7 @@ describe("what the network does is heard, never thrown", () => {
     async (to) => {
       const { transport } = await bound();
       const near = dial(transport, parseAddress(to));
-      await vi.waitFor(() => expect(near.events).toEqual(["refused"]), { timeout: 5_000 });
+      await vi.waitFor(() => expect(near.events).toEqual(["refused"]));
       expect(transport.openStreams).toBe(0);
     },
   );
@@ -152,7 +160,7 @@ describe("what the network does is heard, never thrown", () => {
     const timer = setInterval(() => near.stream?.write(new Uint8Array(100_000)), 1);
     onTestFinished(() => clearInterval(timer));
     await vi.waitFor(() => expect(near.events).toContain("reset"));
-    await pause(50);
+    await closed(transport);
     expect(near.events.filter((event) => event === "reset")).toHaveLength(1);
     expect(transport.openStreams).toBe(0);
   });
@@ -170,6 +178,7 @@ describe("what the network does is heard, never thrown", () => {
           near.stream?.finish();
           setImmediate(() => near.stream?.abort());
         },
+        // Real time: an abort is right at any moment.
         (): unknown => setTimeout(() => near.stream?.abort(), 5),
       ];
       steps[round % steps.length]?.();

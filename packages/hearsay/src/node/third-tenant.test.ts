@@ -43,12 +43,8 @@ test("a tenant given to createNode waves, asks, links and spreads news on real s
       `whisper ${other}`,
       "answer",
     ].sort();
-  await expect
-    .poll(() => [...(heard.get("a") as Set<string>)].sort(), { timeout: 5000 })
-    .toEqual(expected("b"));
-  await expect
-    .poll(() => [...(heard.get("b") as Set<string>)].sort(), { timeout: 5000 })
-    .toEqual(expected("a"));
+  await expect.poll(() => [...(heard.get("a") as Set<string>)].sort()).toEqual(expected("b"));
+  await expect.poll(() => [...(heard.get("b") as Set<string>)].sort()).toEqual(expected("a"));
 });
 
 test("a command reaches a protocol of one's own, and no other", async () => {

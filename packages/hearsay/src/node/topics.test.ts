@@ -29,15 +29,12 @@ async function cluster(
     made.push(node);
   }
   for (const node of made) node.topic(topic);
-  await vi.waitFor(
-    () => {
-      for (const node of made) {
-        expect(node.members()).toHaveLength(count);
-        expect(node.overlay()?.neighbours.length).toBeGreaterThan(0);
-      }
-    },
-    { timeout: 8000 },
-  );
+  await vi.waitFor(() => {
+    for (const node of made) {
+      expect(node.members()).toHaveLength(count);
+      expect(node.overlay()?.neighbours.length).toBeGreaterThan(0);
+    }
+  });
   return made;
 }
 
@@ -57,11 +54,11 @@ describe.each(["randomLinks", "hyparview"] as const)("a topic over %s", (overlay
     }
     await made[3]!.topic<Price>("prices").publish({ symbol: "ACME", cents: 1250 });
     const wanted = made.map(({ name }) => `${name}: ACME 1250 of n3`);
-    await vi.waitFor(() => expect(heard.toSorted()).toEqual(wanted), { timeout: 5000 });
+    await vi.waitFor(() => expect(heard.toSorted()).toEqual(wanted));
     for (let i = 1; i <= 20; i++) {
       await made[i % 6]!.topic<Price>("prices").publish({ symbol: "X", cents: i });
     }
-    await vi.waitFor(() => expect(heard).toHaveLength(21 * 6), { timeout: 5000 });
+    await vi.waitFor(() => expect(heard).toHaveLength(21 * 6));
   });
 });
 
@@ -170,7 +167,7 @@ describe("a topic", () => {
     // Ten times what a link may have waiting, without a pause.
     const published = Array.from({ length: 40 }, () => topic.publish(new Uint8Array(60_000)));
     await Promise.all(published);
-    await vi.waitFor(() => expect(bytes).toBe(40 * 60_000), { timeout: 5000 });
+    await vi.waitFor(() => expect(bytes).toBe(40 * 60_000));
     expect(made[0]!.stats().drops["linkBacklogFull"]).toBeUndefined();
   });
 });
@@ -190,10 +187,10 @@ describe("a delivery", () => {
       // Five nodes with two links each are connected, which a flood needs.
       await vi.waitFor(() => {
         for (const node of made) expect(node.overlay()!.neighbours.length).toBeGreaterThan(1);
-      }, 10_000);
+      });
       await made[2]!.topic<string>("t").publish("x");
       const wanted = made.map(({ name }) => `${name} x`);
-      await vi.waitFor(() => expect(heard.toSorted()).toEqual(wanted), { timeout: 5000 });
+      await vi.waitFor(() => expect(heard.toSorted()).toEqual(wanted));
     },
   );
 
@@ -211,7 +208,7 @@ describe("a delivery", () => {
         code: "ERR_MESSAGE_TOO_LARGE",
       });
     }
-    await vi.waitFor(() => expect(sizes).toEqual([1000, 1000]), { timeout: 5000 });
+    await vi.waitFor(() => expect(sizes).toEqual([1000, 1000]));
   });
 
   test("in order of the sender delivers what was published first, first", async () => {
@@ -221,7 +218,7 @@ describe("a delivery", () => {
     const topic = made[0]!.topic<number>("t");
     const numbers = Array.from({ length: 100 }, (_, i) => i);
     await Promise.all(numbers.map((number) => topic.publish(number)));
-    await vi.waitFor(() => expect(heard).toEqual(numbers), { timeout: 5000 });
+    await vi.waitFor(() => expect(heard).toEqual(numbers));
   });
 
   test("by the tree brings whoever comes late what is still remembered", async () => {
@@ -232,7 +229,7 @@ describe("a delivery", () => {
     late.topic<number>("t").subscribe(({ value }) => heard.push(value));
     await late.start();
     await late.join(made[1]!.address);
-    await vi.waitFor(() => expect(heard.toSorted()).toEqual([1, 2, 3]), { timeout: 8000 });
+    await vi.waitFor(() => expect(heard.toSorted()).toEqual([1, 2, 3]));
   });
 
   test("that nobody knows is refused by name", () => {
@@ -277,13 +274,13 @@ describe("a node", () => {
     await Promise.all([a.start(), b.start()]);
     await b.join(a.address);
     b.topic("t");
-    await vi.waitFor(() => expect(told).toEqual(["up b randomLinks"]), { timeout: 5000 });
+    await vi.waitFor(() => expect(told).toEqual(["up b randomLinks"]));
     expect(a.overlay()?.neighbours).toEqual([
       { name: "b", address: b.address, push: "eager", backlogBytes: 0 },
     ]);
     await b.leave();
     await b.stop();
-    await vi.waitFor(() => expect(told).toEqual(["up b randomLinks", "down b"]), { timeout: 5000 });
+    await vi.waitFor(() => expect(told).toEqual(["up b randomLinks", "down b"]));
   });
 
   test("without topics says so, and one that does not run does not publish", async () => {
@@ -311,5 +308,5 @@ test("a large message arrives although its node stops at once", async () => {
     await script.topic("files").publish("x".repeat(900_000));
     await script.stop();
   }
-  await vi.waitFor(() => expect(heard).toBe(6), { timeout: 10_000 });
+  await vi.waitFor(() => expect(heard).toBe(6));
 });

@@ -1,4 +1,5 @@
-import { describe, expect, onTestFinished, test } from "vitest";
+import { setImmediate as turn } from "node:timers/promises";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { parseAddress } from "../kernel/index.ts";
 import type { Address } from "../kernel/index.ts";
 import type { DatagramListener } from "../runtime/index.ts";
@@ -6,7 +7,6 @@ import { UdpDatagrams } from "./udp.ts";
 import type { UdpOptions } from "./udp.ts";
 
 const FREE = "127.0.0.1:0";
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 class Heard implements DatagramListener {
   readonly datagrams: { readonly from: Address; readonly text: string }[] = [];
@@ -28,31 +28,37 @@ async function bound(options: Partial<UdpOptions> = {}) {
   return { transport, heard, address: await transport.bind(heard) };
 }
 
+/** What has arrived, as soon as this text has: loopback keeps the order. */
+async function textsUpTo(last: string, { datagrams }: Heard): Promise<string[]> {
+  await vi.waitFor(() => expect(datagrams.at(-1)?.text).toBe(last));
+  return datagrams.map(({ text }) => text);
+}
+
 describe("what cannot be sent", () => {
   test("too many in flight are lost, counted, and told once in a while", async () => {
     const receiver = await bound();
     const { transport, heard } = await bound({ maxSendsInFlight: 4 });
     for (let i = 0; i < 20; i++) transport.send(receiver.address, Buffer.from("x"));
     expect(heard.troubles, "nothing inside send").toEqual([]);
-    await pause(50);
-    expect(receiver.heard.datagrams).toHaveLength(4);
+    await expect.poll(() => receiver.heard.datagrams).toHaveLength(4);
     expect(transport.troubles.get("sendsInFlight")).toBe(16);
     expect(heard.troubles).toHaveLength(1);
     expect(heard.troubles[0]).toMatchObject({ code: "ERR_SEND" });
     expect(heard.troubles[0]?.message).toContain("maxSendsInFlight");
     // The slots are free again.
     transport.send(receiver.address, Buffer.from("y"));
-    await pause(20);
-    expect(receiver.heard.datagrams).toHaveLength(5);
+    expect(await textsUpTo("y", receiver.heard)).toHaveLength(5);
   });
 
   test("a second report of a kind says how many were not reported", async () => {
     const { transport, heard } = await bound();
+    vi.useFakeTimers({ toFake: ["performance"] });
+    onTestFinished(() => void vi.useRealTimers());
     const elsewhere = parseAddress("[::1]:9");
     for (let i = 0; i < 10; i++) transport.send(elsewhere, Buffer.from("x"));
-    await pause(1_050);
+    vi.advanceTimersByTime(1_050);
     transport.send(elsewhere, Buffer.from("x"));
-    await pause(5);
+    await turn();
     expect(heard.troubles.map((error) => error.message)).toEqual([
       "a datagram to [::1]:9: the socket is IPv4",
       "a datagram to [::1]:9: the socket is IPv4 (and 9 more of this kind since the last report)",
@@ -66,8 +72,8 @@ describe("what cannot be sent", () => {
     transport.send(parseAddress("127.0.0.1:0"), Buffer.from("to port 0"));
     transport.send(parseAddress("255.255.255.255:9"), Buffer.from("to all"));
     transport.send(address, Buffer.from("to myself"));
-    await pause(50);
-    expect(heard.troubles.length).toBeGreaterThanOrEqual(3);
+    await textsUpTo("to myself", heard);
+    await expect.poll(() => heard.troubles.length).toBeGreaterThanOrEqual(3);
     expect(heard.troubles.every((error) => "code" in error && error.code === "ERR_SEND")).toBe(
       true,
     );
@@ -81,12 +87,11 @@ describe("what cannot be sent", () => {
     const { transport, heard, address } = await bound();
     for (let i = 0; i < 5; i++) {
       transport.send(gone.address, Buffer.from("anybody?"));
-      // oxlint-disable-next-line no-await-in-loop -- the refusal must have come back before the next
-      await pause(5);
+      // On loopback the refusal is back as soon as the datagram has gone out.
+      await turn();
     }
     transport.send(address, Buffer.from("still here"));
-    await pause(20);
-    expect(heard.datagrams).toHaveLength(1);
+    expect(await textsUpTo("still here", heard)).toHaveLength(1);
   });
 });
 
@@ -95,8 +100,7 @@ test("an address written as a mapped IPv4 address is reached over IPv4", async (
   const { transport } = await bound();
   const port = receiver.address.split(":")[1];
   transport.send(parseAddress(`[::ffff:127.0.0.1]:${port}`), Buffer.from("mapped"));
-  await pause(20);
-  expect(receiver.heard.datagrams).toHaveLength(1);
+  expect(await textsUpTo("mapped", receiver.heard)).toHaveLength(1);
 });
 
 test("a burst of 1,000 small datagrams in one turn fits into the receive buffer", async () => {
@@ -104,10 +108,11 @@ test("a burst of 1,000 small datagrams in one turn fits into the receive buffer"
   const { transport } = await bound();
   expect(receiver.transport.receiveBufferBytes).toBeGreaterThan(64 << 10);
   for (let i = 0; i < 1_000; i++) transport.send(receiver.address, Buffer.from(`${i}`));
-  await pause(100);
   // On a system whose limit is the usual 208 KiB, some 270 of them fit.
   const fits = Math.min(1_000, Math.floor(receiver.transport.receiveBufferBytes / 1_536));
-  expect(receiver.heard.datagrams.length).toBeGreaterThanOrEqual(Math.min(200, fits));
+  await expect
+    .poll(() => receiver.heard.datagrams.length)
+    .toBeGreaterThanOrEqual(Math.min(200, fits));
 });
 
 describe("bind says what is wrong and what to do", () => {

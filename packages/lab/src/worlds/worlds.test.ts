@@ -1,11 +1,8 @@
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { compare } from "./compare.ts";
 import { storyOf } from "./story.ts";
 import { tellReally } from "./real.ts";
 import { tellVirtually } from "./virtual.ts";
-
-// Clusters in virtual time need no clock, but a busy machine may be slow.
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 const STORY = storyOf(6, 30);
 
@@ -30,6 +27,7 @@ test("a comparison shows what differs", () => {
 
 test("a telling on sockets can be stopped", async () => {
   const controller = new AbortController();
+  // Real time: the story takes half a minute, and may be stopped at any moment of it.
   setTimeout(() => controller.abort(), 300);
   expect(await tellReally(STORY, controller.signal)).toBeUndefined();
 });

@@ -1,10 +1,10 @@
+import { setImmediate as turn } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { transportConformance } from "../../conformance/index.ts";
+import { pause } from "../../conformance/test/pause.ts";
 import { Ear, StreamEar } from "../../conformance/transport-scene.ts";
 import { parseAddress } from "../../kernel/index.ts";
 import { MEMORY_DATAGRAM_BYTES, MemoryNetwork, MEMORY_STREAM_BYTES } from "./memory-network.ts";
-
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 describe.each([
   ["microtasks", queueMicrotask],
@@ -58,7 +58,7 @@ describe("MemoryNetwork", () => {
     const b = await station(network);
     a.transport.send(b.address, Uint8Array.of(1));
     a.transport.send(b.address, Uint8Array.of(2));
-    await pause(0);
+    await turn();
     expect(b.ear.datagrams.map(({ bytes }) => bytes[0])).toEqual([2]);
     expect(network.lost).toBe(1);
   });
@@ -70,7 +70,7 @@ describe("MemoryNetwork", () => {
     const buffer = Buffer.from("before");
     a.transport.send(b.address, buffer);
     buffer.write("after!");
-    await pause(0);
+    await turn();
     expect(Buffer.from(b.ear.datagrams[0]?.bytes ?? []).toString()).toBe("before");
   });
 
@@ -78,7 +78,7 @@ describe("MemoryNetwork", () => {
     const network = new MemoryNetwork({ defer: queueMicrotask });
     const a = await station(network);
     a.transport.send(a.address, new Uint8Array(MEMORY_DATAGRAM_BYTES + 1));
-    await pause(0);
+    await turn();
     expect(a.ear.troubles).toMatchObject([{ code: "ERR_SEND" }]);
     expect(a.ear.datagrams).toEqual([]);
   });
@@ -89,10 +89,10 @@ describe("MemoryNetwork", () => {
     const b = await station(network);
     const near = new StreamEar();
     const stream = a.transport.open(b.address, near);
-    await pause(0);
+    await turn();
     stream.write(new Uint8Array(MEMORY_STREAM_BYTES));
     stream.write(new Uint8Array(1));
-    await pause(0);
+    await turn();
     expect(near.text).toBe("opened failed:overLimit");
     expect(b.ear.accepted[0]?.text).toBe("failed:reset");
   });

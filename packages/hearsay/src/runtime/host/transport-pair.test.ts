@@ -1,12 +1,12 @@
+import { setImmediate as turn } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { transportConformance } from "../../conformance/index.ts";
+import { pause } from "../../conformance/test/pause.ts";
 import { Ear, StreamEar } from "../../conformance/transport-scene.ts";
 import { HearsayError } from "../../kernel/index.ts";
 import { MemoryNetwork } from "./memory-network.ts";
 import { pairTransports } from "./transport-pair.ts";
 import type { DatagramTransport, StreamTransport, Transport } from "./transport.ts";
-
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Halves on two networks, as UDP and TCP are two. */
 function halves(taken: number) {
@@ -95,12 +95,12 @@ test("a half that is up alone hears nothing: the stream is reset", async () => {
   });
   const ear = new Ear();
   const bound = transport.bind(ear);
-  await pause(0);
+  await turn();
   const dialer = streamNet.transport("10.0.0.2:7");
   await dialer.bind(new Ear());
   const near = new StreamEar();
   dialer.open("10.0.0.1:7" as Awaited<typeof bound>, near);
-  await pause(0);
+  await turn();
   expect(near.failures).toBe(1);
   expect(ear.accepted).toEqual([]);
   release();
