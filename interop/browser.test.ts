@@ -1,14 +1,12 @@
 /** The simulator prints the same in a browser as in Node, to the last byte. */
 import { expect, test } from "vitest";
-import { missingChromium } from "./test/chromium.ts";
+import { lacksChromium } from "./test/chromium.ts";
 import { BrowserPage } from "./test/page.ts";
 import { clusterStory, crowdStory, stormStory } from "./test/story.mjs";
 
 type Story = (...args: readonly unknown[]) => string;
 
-if (missingChromium !== undefined) console.warn(`interop in a browser ${missingChromium}`);
-
-test.skipIf(missingChromium !== undefined)(
+test.skipIf(lacksChromium)(
   "the same seed gives the same trace in Node and in Chromium",
   async () => {
     const browser = await BrowserPage.open();
@@ -45,7 +43,6 @@ test.skipIf(missingChromium !== undefined)(
       await browser.close();
     }
   },
-  60_000,
 );
 
 function firstDifference(a: string, b: string): string {

@@ -8,7 +8,8 @@ import { readFileSync } from "node:fs";
 import { Command, until } from "@hearsay/terminal/test/processes";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { missingChromium, openChromium } from "./test/chromium.ts";
+import { promptly } from "../scripts/gate.mjs";
+import { lacksChromium, openChromium } from "./test/chromium.ts";
 import { SmallAgent } from "./test/small-agent.ts";
 import type { SmallMember } from "./test/small-agent.ts";
 
@@ -22,9 +23,7 @@ interface Agent {
   readonly command: Command;
 }
 
-if (missingChromium !== undefined) process.stderr.write(`${missingChromium}\n`);
-
-describe.skipIf(missingChromium !== undefined)("the dashboard", () => {
+describe.skipIf(lacksChromium)("the dashboard", () => {
   const agents: Agent[] = [];
   let browser: Browser;
   let page: Page;
@@ -98,7 +97,7 @@ describe.skipIf(missingChromium !== undefined)("the dashboard", () => {
     await says(/^All 3 members are alive\.$/);
     c.command.child.kill("SIGKILL");
     await until(async () => expect(await stateOf(a, "c")).toBe("dead"));
-    await says(/^1 of 3 members is dead: c died \d+ s ago\.$/, 1000);
+    await says(/^1 of 3 members is dead: c died \d+ s ago\.$/, promptly(1000));
     expect(await page.title()).toBe("1 of 3 members is dead: c · a");
     await page.getByRole("button", { name: /^c dead/ }).click();
     await page.locator(".story").getByText("Under suspicion").waitFor();

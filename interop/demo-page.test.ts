@@ -3,9 +3,9 @@
  */
 import { Command, until } from "@hearsay/terminal/test/processes";
 import { describe, expect, it } from "vitest";
-import { missingChromium, openChromium } from "./test/chromium.ts";
+import { lacksChromium, openChromium } from "./test/chromium.ts";
 
-describe.skipIf(missingChromium !== undefined)("the page of the demo", () => {
+describe.skipIf(lacksChromium)("the page of the demo", () => {
   it("cuts the network, heals it, pauses and kills, and the demo goes on while it is open", async () => {
     const demo = new Command(["demo", "--nodes", "4"]);
     const browser = await openChromium();

@@ -4,14 +4,11 @@
  */
 import { afterEach, expect, test } from "vitest";
 import { HearsayCommand } from "./test/hearsay-command.ts";
-import { missingNamespaces, Namespaces } from "./test/namespaces.ts";
+import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
 import { TellingProcess } from "./test/telling-process.ts";
 import type { TellingOptions } from "./test/telling-process.ts";
 import { until } from "./test/until.ts";
 
-if (missingNamespaces !== undefined) console.warn(`interop in namespaces ${missingNamespaces}`);
-
-const TEST_MS = 120_000;
 const KEYS = { k1: "EREREREREREREREREREREQ==", k2: "IiIiIiIiIiIiIiIiIiIiIg==" };
 
 /** The output of `hearsay doctor --json`. */
@@ -102,7 +99,7 @@ async function pair(): Promise<{ ward: Ward; agent: HearsayCommand; b: TellingPr
   return { ward, agent, b };
 }
 
-test.skipIf(missingNamespaces !== undefined)(
+test.skipIf(lacksNamespaces)(
   "what a firewall drops is found: UDP, TCP, one way, large packets, all; and nothing where nothing is dropped",
   async () => {
     const { ward: sick } = await pair();
@@ -130,10 +127,9 @@ test.skipIf(missingNamespaces !== undefined)(
     expect(await found(`ip saddr ${a} ip daddr ${b} counter drop`)).toEqual(["one-way a b"]);
     expect(await found(`ip saddr ${b} ip daddr ${a} counter drop`)).toEqual(["unreachable a b"]);
   },
-  TEST_MS,
 );
 
-test.skipIf(missingNamespaces !== undefined)(
+test.skipIf(lacksNamespaces)(
   "a process that is stopped is told from one whose machine is gone, and has stood still when it goes on",
   async () => {
     const { ward: sick, agent, b } = await pair();
@@ -146,7 +142,6 @@ test.skipIf(missingNamespaces !== undefined)(
     agent.kill("SIGCONT");
     expect((await sick.diagnosis()).codes).toContain("loop-blocked a");
   },
-  TEST_MS,
 );
 
 /**
@@ -155,7 +150,7 @@ test.skipIf(missingNamespaces !== undefined)(
  */
 const BUSY = `setInterval(() => { for (const end = Date.now() + 1500; Date.now() < end;); }, 2200).unref()`;
 
-test.skipIf(missingNamespaces !== undefined)(
+test.skipIf(lacksNamespaces)(
   "an agent whose event loop something blocks again and again says so itself",
   async () => {
     ward = new Ward(2);
@@ -167,10 +162,9 @@ test.skipIf(missingNamespaces !== undefined)(
       return isFound;
     });
   },
-  TEST_MS,
 );
 
-test.skipIf(missingNamespaces !== undefined)(
+test.skipIf(lacksNamespaces)(
   "mistakes in the options are found: one name twice, one address twice, another label, another key",
   async () => {
     ward = new Ward(6);
@@ -192,5 +186,4 @@ test.skipIf(missingNamespaces !== undefined)(
       ].every((pattern) => codes.some((code) => pattern.test(code)));
     });
   },
-  TEST_MS,
 );

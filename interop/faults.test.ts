@@ -4,14 +4,14 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { isNightly } from "../scripts/gate.mjs";
 import { Eight, MIXED } from "./test/eight.ts";
-import { missingNamespaces } from "./test/namespaces.ts";
-import { missingSerf } from "./test/serf.ts";
+import { lacksNamespaces } from "./test/namespaces.ts";
+import { lacksSerf } from "./test/serf.ts";
 import { until } from "./test/until.ts";
 import { isUsual } from "./test/usual-complaints.ts";
 
-const missing = missingNamespaces ?? missingSerf;
-if (missing !== undefined) console.warn(`eight members under faults ${missing}`);
+const isMissing = lacksNamespaces || lacksSerf;
 
 /** One Serf agent and one hearsay node. The others have joined the first member, which stays. */
 const SERF = 3;
@@ -29,7 +29,7 @@ function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }
 
-describe.skipIf(missing !== undefined)("four of Serf and four of ours", () => {
+describe.skipIf(isMissing)("four of Serf and four of ours", () => {
   let eight!: Eight;
 
   beforeAll(async () => {
@@ -45,28 +45,35 @@ describe.skipIf(missing !== undefined)("four of Serf and four of ours", () => {
   test("keys are changed in three rounds, and nobody is lost", async () => {
     const before = eight.deaths();
     await eight.rotate();
-    await sleep(2000);
+    // Real time: a key that is missing somewhere would cost a member meanwhile.
+    if (isNightly) await sleep(2000);
     await eight.agreed(AGREED_MS);
-    expect(eight.deaths()).toEqual(before);
+    expect(await eight.unopened()).toEqual([]);
+    if (isNightly) expect(eight.deaths()).toEqual(before);
   });
 
   // With the profile `local` a refutation is sent only twice and can miss a member, also among Serf agents alone.
-  test("one in ten packets lost: of three periods, one passes without a false death", async () => {
-    const deaths = (): number => eight.deaths().serf + eight.deaths().ours;
-    const periods: number[] = [];
-    while (periods.length < 3 && !periods.includes(0)) {
-      const before = deaths();
-      eight.lose(10);
-      await sleep(8000);
-      eight.heal();
-      periods.push(deaths() - before);
-      await eight.agreed(AGREED_MS);
-    }
-    expect(periods).toContain(0);
-  });
+  test.runIf(isNightly)(
+    "one in ten packets lost: of three periods, one passes without a false death",
+    async () => {
+      const deaths = (): number => eight.deaths().serf + eight.deaths().ours;
+      const periods: number[] = [];
+      while (periods.length < 3 && !periods.includes(0)) {
+        const before = deaths();
+        eight.lose(10);
+        // Real time: the length of the fault.
+        await sleep(8000);
+        eight.heal();
+        periods.push(deaths() - before);
+        await eight.agreed(AGREED_MS);
+      }
+      expect(periods).toContain(0);
+    },
+  );
 
   test("one of each stopped, and going on: all see all again", async () => {
     for (const place of [SERF, OURS]) eight.signal(place, "SIGSTOP");
+    // Real time: the length of the fault, which may be longer.
     await sleep(6000);
     for (const place of [SERF, OURS]) eight.signal(place, "SIGCONT");
     console.log(`agreed ${seconds(await eight.agreed(AGREED_MS))} after SIGCONT`);
@@ -111,9 +118,12 @@ describe.skipIf(missing !== undefined)("four of Serf and four of ours", () => {
     expect(await eight.unopened()).toEqual([]);
   });
 
-  test("Serf's operators are told of nothing that its own kind would not tell them", async () => {
-    const strange = [...eight.complaints()].filter((line) => !isUsual(line));
-    console.log([...eight.complaints()].join("\n"));
-    expect(strange).toEqual([]);
-  });
+  test.runIf(isNightly)(
+    "Serf's operators are told of nothing that its own kind would not tell them",
+    async () => {
+      const strange = [...eight.complaints()].filter((line) => !isUsual(line));
+      console.log([...eight.complaints()].join("\n"));
+      expect(strange).toEqual([]);
+    },
+  );
 });

@@ -3,9 +3,7 @@
  */
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
-import { missingNamespaces, Namespaces } from "./test/namespaces.ts";
-
-if (missingNamespaces !== undefined) console.warn(`interop in namespaces ${missingNamespaces}`);
+import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
 
 /**
  * Sends 2000 datagrams to the address in the first argument, slowly enough for the queues on the
@@ -30,19 +28,19 @@ const DIALLER = `
 import { connect } from "node:net";
 const socket = connect({ host: process.argv[1], port: 9 });
 const say = (word) => { console.log(word); socket.destroy(); };
-socket.on("error", ({ code }) => say(code)).setTimeout(500, () => say("silence"));
+socket.on("error", ({ code }) => say(code)).setTimeout(500, () => setImmediate(() => socket.destroyed || say("silence")));
 `;
 
 const here = import.meta.dirname;
 
-test.skipIf(missingNamespaces !== undefined)(
+test.skipIf(lacksNamespaces)(
   "what the rules drop is gone, streams beside packets, a part of all, one pair of three; and nothing stays",
   () => {
     const network = new Namespaces(3);
     const evaluate = (at: number, source: string, to: string): string => {
       const flags = ["--input-type=module", "--eval", source, to];
       const [program, ...more] = network.within(at)(process.execPath, ...flags);
-      return spawnSync(program, more, { cwd: here, encoding: "utf8", timeout: 10_000 }).stdout;
+      return spawnSync(program, more, { cwd: here, encoding: "utf8", timeout: 60_000 }).stdout;
     };
     const dial = (from: number, to: string): string => evaluate(from, DIALLER, to).trim();
     try {

@@ -3,14 +3,14 @@
  * about them. This test writes docs/results/operators-day.md with `-u`.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { missingNamespaces, Namespaces } from "./test/namespaces.ts";
+import { isNightly } from "../scripts/gate.mjs";
+import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
 import { OperatorsMachine } from "./test/operators-machine.ts";
 import type { Sight } from "./test/operators-machine.ts";
-import { missingSerf } from "./test/serf.ts";
+import { lacksSerf } from "./test/serf.ts";
 import { until } from "./test/until.ts";
 
-const isMissing = missingNamespaces !== undefined || missingSerf !== undefined;
-if (missingNamespaces !== undefined) console.warn(`interop in namespaces ${missingNamespaces}`);
+const isMissing = lacksNamespaces || lacksSerf;
 
 const TABLE = new URL("../docs/results/operators-day.md", import.meta.url).pathname;
 const HEAD = `<!-- Made by: npx vitest run interop/operators-day -u -->
@@ -186,14 +186,14 @@ function shows(column: keyof Sight, seen: string, expected: string): boolean {
 /**
  * Serf's agents are a cluster of their own, which hearsay cannot influence, and their gossip can miss a member: one that misses
  * the intent to leave lists the member as failed. So a difference in their columns is only a warning. It usually lasts, and later
- * steps do not wait for them.
+ * steps do not wait for them. Nor does the gate.
  */
 let serfDiffers = false;
 
 async function expectStep(machine: OperatorsMachine, step: Step): Promise<void> {
   const { what, serfMembers, serfLog = "", ...ours } = step;
   await expectSight(what, machine, { doctor: "", ...ours });
-  if (serfDiffers) return;
+  if (serfDiffers || !isNightly) return;
   await expectSight(what, machine, { serfMembers, serfLog }).catch((error: Error) => {
     serfDiffers = true;
     console.warn(`Serf differs from the table: ${error.message}`);

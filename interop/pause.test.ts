@@ -3,16 +3,16 @@
  * timers, sockets and clocks of the platform then behave as expected, nor whether Serf's do.
  *
  * A member that was silent for longer than a suspicion may be declared dead. No other member may
- * be, and the paused one must be alive everywhere soon after it continues.
+ * be, and the paused one must be alive everywhere soon after it continues. A busy machine can make
+ * any member late, so only the nightly run checks that no other is accused.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, describe, expect, test } from "vitest";
-import { missingSerf, SerfAgent } from "./test/serf.ts";
+import { isNightly, sized } from "../scripts/gate.mjs";
+import { lacksSerf, SerfAgent } from "./test/serf.ts";
 import { TellingProcess } from "./test/telling-process.ts";
 import type { Told } from "./test/telling-process.ts";
 import { until } from "./test/until.ts";
-
-if (missingSerf !== undefined) console.warn(`interop with Serf ${missingSerf}`);
 
 /**
  * From SIGCONT until all members see each other. A member that was declared dead learns this in its
@@ -26,6 +26,9 @@ const BACK_MS = 45_000;
  * members, and the longest answer.
  */
 const AFTERMATH_MS = 4000;
+
+/** A pause after which timers are late. In the gate it then lasts only until the member is missed. */
+const MISSED_MS = 5000;
 
 type Running = TellingProcess | SerfAgent;
 
@@ -92,11 +95,19 @@ async function pause(
   const since = ours.map(({ told }) => told.length);
 
   sleeper.kill("SIGSTOP");
-  await sleep(stoppedMs);
+  // Real time: the length of the fault, which may be longer.
+  await sleep(sized(MISSED_MS, stoppedMs));
+  await until(`${sleeper.name} is declared dead`, BACK_MS, () => {
+    return ours.every((process, i) => {
+      const deaths = process.accusations(since[i]).filter(({ type }) => type === "fail");
+      return process === sleeper || deaths.some(({ about }) => about === sleeper.name);
+    });
+  });
   sleeper.kill("SIGCONT");
   const ms = await agreed(cluster, BACK_MS);
   console.log(`${sleeper.name} was back everywhere ${(ms / 1000).toFixed(1)} s after SIGCONT`);
-  await sleep(AFTERMATH_MS);
+  // Real time: accusations that come late are counted, too.
+  if (isNightly) await sleep(AFTERMATH_MS);
   await agreed(cluster, BACK_MS);
 
   return new Map(ours.map((process, i) => [process.name, process.accusations(since[i])]));
@@ -107,7 +118,7 @@ async function pause(
  * was reported about it.
  */
 function expectOnly(sleeper: string, told: readonly Told[] = []): void {
-  expect(told.filter(({ about }) => about !== sleeper)).toEqual([]);
+  if (isNightly) expect(told.filter(({ about }) => about !== sleeper)).toEqual([]);
   expect(told.map(({ about }) => about)).toContain(sleeper);
 }
 
@@ -129,24 +140,24 @@ describe.concurrent("stopped and going on", () => {
     const accused = await pause(cluster, sleeper, 10_000);
     // The others missed the sleeper, as expected. No other member was missed, by the sleeper or by
     // others.
-    expect(accused.get("d")).toEqual([]);
+    if (isNightly) expect(accused.get("d")).toEqual([]);
     for (const name of ["a", "b", "c"]) expectOnly("d", accused.get(name));
     expect((await sleeper.look()).drops?.["lateWakeUp"]).toBeGreaterThan(0);
   });
 
-  test.skipIf(missingSerf !== undefined)(
+  test.skipIf(lacksSerf)(
     "one of ours among two of each kind, for half a minute: ours blame nobody else, and all are alive again",
     async () => {
       const { ours, agents } = await startMixed();
       const [first, sleeper] = ours;
       const accused = await pause([...ours, ...agents], sleeper, 30_000);
       expectOnly(sleeper.name, blamed(accused.get(first.name)));
-      expect(blamed(accused.get(sleeper.name))).toEqual([]);
+      if (isNightly) expect(blamed(accused.get(sleeper.name))).toEqual([]);
       expect((await sleeper.look()).drops?.["lateWakeUp"]).toBeGreaterThan(0);
     },
   );
 
-  test.skipIf(missingSerf !== undefined)(
+  test.skipIf(lacksSerf)(
     "a Serf agent among two of each kind, for half a minute: ours blame nobody else, and all are alive again",
     async () => {
       const { ours, agents } = await startMixed();

@@ -8,13 +8,13 @@ import { createRequire } from "node:module";
 import { until } from "@hearsay/terminal/test/processes";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { missingChromium, openChromium } from "./test/chromium.ts";
+import { lacksChromium, openChromium } from "./test/chromium.ts";
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 const SERVER = fileURLToPath(new URL("../scripts/playground.mjs", import.meta.url));
 const HEARSAY = fileURLToPath(new URL("../packages/agent/bin/hearsay.js", import.meta.url));
 
-describe.skipIf(missingChromium !== undefined)("the playground", () => {
+describe.skipIf(lacksChromium)("the playground", () => {
   let server: ChildProcess;
   let browser: Browser;
   let url = "";

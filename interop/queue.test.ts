@@ -1,26 +1,22 @@
 /**
  * A campaign on a real Redis, with workers in processes of their own. One dies during its work.
  */
-import { execFile, spawn, spawnSync } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
+import { lacksProgram, sized } from "../scripts/gate.mjs";
 import { freePort } from "../scripts/free-port.mjs";
 import { until } from "./test/until.ts";
 
 const PROGRAM = fileURLToPath(new URL("../packages/agent/bin/hearsay.js", import.meta.url));
 const run = promisify(execFile);
+const SEEDS = sized(10, 30);
 
-const missingRedis =
-  spawnSync("redis-server", ["--version"]).error === undefined
-    ? undefined
-    : "skipped: `redis-server` is not installed (Debian: apt-get install redis-server)";
-if (missingRedis !== undefined) console.warn(`interop on a queue ${missingRedis}`);
-
-test.skipIf(missingRedis !== undefined)(
+test.skipIf(lacksProgram("redis-server"))(
   "a worker that dies in the middle of a seed loses none: the report is that of a run on this machine",
   async () => {
     const folder = mkdtempSync(join(tmpdir(), "hearsay-queue-"));
@@ -39,7 +35,7 @@ test.skipIf(missingRedis !== undefined)(
         return stdout.startsWith("PONG");
       });
       workers.push(worker(), worker());
-      const args = ["sim", "campaign", "--seeds", "30", "--nodes", "12..24", "--json"];
+      const args = ["sim", "campaign", "--seeds", `${SEEDS}`, "--nodes", "12..24", "--json"];
       const campaign = run(process.execPath, [PROGRAM, ...args, "--queue", url]);
       // Both run a seed, and one of them dies.
       const active = ["-p", `${port}`, "llen", "bull:hearsay-seeds:active"];
@@ -54,11 +50,10 @@ test.skipIf(missingRedis !== undefined)(
         return Object.assign(JSON.parse(text) as object, { speed: {} });
       });
       expect(queued).toEqual(own);
-      expect(queued).toMatchObject({ seeds: 30, missing: 0 });
+      expect(queued).toMatchObject({ seeds: SEEDS, missing: 0 });
     } finally {
       for (const process of [...workers, redis]) process.kill("SIGKILL");
       rmSync(folder, { recursive: true, force: true });
     }
   },
-  120_000,
 );

@@ -11,14 +11,12 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { HearsayCommand } from "./test/hearsay-command.ts";
-import { missingNamespaces, Namespaces } from "./test/namespaces.ts";
-import { missingSerf } from "./test/serf.ts";
+import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
+import { lacksSerf } from "./test/serf.ts";
 import { until } from "./test/until.ts";
 import type { CommandLine } from "./test/within.ts";
 
-const isMissing = missingSerf !== undefined || missingNamespaces !== undefined;
-if (missingSerf !== undefined) console.warn(`interop with Serf ${missingSerf}`);
-if (missingNamespaces !== undefined) console.warn(`interop in namespaces ${missingNamespaces}`);
+const isMissing = lacksSerf || lacksNamespaces;
 
 const HEARSAY = fileURLToPath(new URL("../packages/agent/bin/hearsay.js", import.meta.url));
 const PROGRAMS: readonly CommandLine[] = [["serf"], [process.execPath, HEARSAY]];
@@ -118,7 +116,6 @@ describe.skipIf(isMissing)("serf agent and hearsay agent with the same flags", (
       const [theirs, ours] = await Promise.all([outcome(0, row), outcome(1, row)]);
       expect(ours).toEqual(theirs);
     },
-    60_000,
   );
 
   test("several agents share a machine if Serf's ports differ", async () => {

@@ -13,10 +13,9 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { freePort } from "../scripts/free-port.mjs";
-import { missingSerf, SerfAgent } from "./test/serf.ts";
+import { lacksSerf, SerfAgent } from "./test/serf.ts";
+import { QUERY } from "./test/chance.ts";
 import { until } from "./test/until.ts";
-
-if (missingSerf !== undefined) console.warn(`interop with Serf ${missingSerf}`);
 
 const KEY = "MDEyMzQ1Njc4OWFiY2RlZg==";
 const NEXT_KEY = "ZmVkY2JhOTg3NjU0MzIxMA==";
@@ -119,7 +118,7 @@ const TABLE: readonly (readonly string[])[] = [
   ["leave"],
 ];
 
-describe.skipIf(missingSerf !== undefined)("serf's command line", () => {
+describe.skipIf(lacksSerf)("serf's command line", () => {
   let theirs: SerfAgent;
   let ours: ChildProcess;
   let rpc: string;
@@ -188,7 +187,7 @@ describe.skipIf(missingSerf !== undefined)("serf's command line", () => {
       );
       return rows.every(({ status }) => status === 0);
     });
-  }, 70_000);
+  });
 
   afterAll(() => {
     theirs?.kill();
@@ -202,17 +201,16 @@ describe.skipIf(missingSerf !== undefined)("serf's command line", () => {
     expect(own).toEqual(expected?.filter((name) => !NOT_OURS.has(name)));
   });
 
-  test.each(TABLE.map((line) => [line.join(" ").slice(0, 60), line] as const))(
-    "serf %s",
-    async (_, words) => {
+  for (const words of TABLE) {
+    const isQuery = words[0] === "query" || words[0] === "reachability";
+    test(`serf ${words.join(" ").slice(0, 60)}`, isQuery ? QUERY : {}, async () => {
       const line = words.map((word) => (word === "MEMBER" ? theirs.address : word));
       // One after another, because some change the cluster.
       const expected = await run(theirs.rpc, line);
       expect(await run(rpc, line)).toEqual(expected);
       if (words[0] === "force-leave") await rejoin();
-    },
-    40_000,
-  );
+    });
+  }
 });
 
 /** Without the parts that differ between any two agents. */

@@ -5,19 +5,18 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { isNightly } from "../scripts/gate.mjs";
 import { freePort } from "../scripts/free-port.mjs";
 import { HearsayCommand } from "./test/hearsay-command.ts";
-import { missingSerf, SerfAgent } from "./test/serf.ts";
+import { lacksSerf, SerfAgent } from "./test/serf.ts";
+import { QUERY } from "./test/chance.ts";
 import { until } from "./test/until.ts";
-
-if (missingSerf !== undefined) console.warn(`interop with Serf ${missingSerf}`);
 
 /** Both hold changes of members for up to three seconds. What gossip misses comes with a state exchange, every 30 s. */
 const TOLD_MS = 45_000;
 
-describe.skipIf(missingSerf !== undefined)("event handlers", () => {
+describe.skipIf(lacksSerf)("event handlers", () => {
   const folder = mkdtempSync(join(tmpdir(), "hearsay-handlers-"));
   const agents: { kill(signal: "SIGKILL"): void }[] = [];
   let theirs: SerfAgent;
@@ -44,9 +43,18 @@ describe.skipIf(missingSerf !== undefined)("event handlers", () => {
     await until(`both handlers have ${words}`, TOLD_MS, () => {
       return ["theirs", "ours"].every((name) => runs(name).some((run) => run.includes(words)));
     });
-    await sleep(500);
     // One of the handlers may still be writing.
     await vi.waitFor(() => expect(runs("ours"), what).toEqual(runs("theirs")), TOLD_MS);
+  };
+
+  /** Waits until the handlers of agents have run for the joins of these members, and have ended. */
+  const haveJoined = (members: Record<string, readonly string[]>): Promise<number> => {
+    return until("the handlers have the joins", TOLD_MS, async () => {
+      return Object.entries(members).every(([name, joined]) => {
+        const text = readFileSync(join(folder, name), "utf8");
+        return text.endsWith("\n.\n") && joined.every((one) => text.includes(`\n${one}\t`));
+      });
+    });
   };
 
   beforeAll(async () => {
@@ -63,13 +71,12 @@ describe.skipIf(missingSerf !== undefined)("event handlers", () => {
     theirs = await SerfAgent.start("theirs", tags, "-profile=lan", ...flags("theirs"));
     agents.push(theirs);
     await until("ours runs", 20_000, () => ours.stdout.includes(bind));
-    // In one go, so both hear of the same members at the same time.
-    await sleep(4000);
+    await haveJoined({ theirs: ["theirs"], ours: ["ours"] });
     await Promise.all([theirs.join(other.address), theirs.join(bind)]);
     await until("all know all", TOLD_MS, async () => (await other.members()).length === 3);
-    await sleep(4000);
+    await haveJoined({ theirs: ["other", "ours"], ours: ["other", "theirs"] });
     for (const name of ["theirs", "ours"]) rmSync(join(folder, name));
-  }, 60_000);
+  });
 
   afterAll(() => {
     for (const agent of agents) agent.kill("SIGKILL");
@@ -86,22 +93,27 @@ describe.skipIf(missingSerf !== undefined)("event handlers", () => {
     await areSame("an event without payload", "SERF_USER_EVENT=empty");
   });
 
-  test("of events that may be combined, the latest", async () => {
+  // Only events that arrive within one second are combined.
+  test.runIf(isNightly)("of events that may be combined, the latest", async () => {
     for (const version of ["1", "2", "3"]) await other.coalescedEvent("deploy", version);
     await areSame("combined events", "SERF_USER_EVENT=deploy");
     expect(runs("ours").filter((run) => run.includes("deploy"))).toHaveLength(1);
   });
 
-  test("answers have both outputs, and none comes from a handler that fails or is silent", async () => {
-    const answers = await other.query("load", "-timeout=3s");
-    expect(answers["ours"]).toBe("web east\nwarned\n");
-    expect(answers["ours"]).toBe(answers["theirs"]);
-    expect(await other.query("fails", "-timeout=2s")).toEqual({});
-    expect(await other.query("quiet", "-timeout=2s")).toEqual({});
-    await areSame("queries", "SERF_QUERY_NAME=quiet");
-  });
+  test(
+    "answers have both outputs, and none comes from a handler that fails or is silent",
+    QUERY,
+    async () => {
+      const answers = await other.query("load", "-timeout=3s");
+      expect(answers["ours"]).toBe("web east\nwarned\n");
+      expect(answers["ours"]).toBe(answers["theirs"]);
+      expect(await other.query("fails", "-timeout=2s")).toEqual({});
+      expect(await other.query("quiet", "-timeout=2s")).toEqual({});
+      await areSame("queries", "SERF_QUERY_NAME=quiet");
+    },
+  );
 
-  test("members join, change, fail, leave and are removed", { timeout: 120_000 }, async () => {
+  test("members join, change, fail, leave and are removed", async () => {
     // With the profile `local`, Serf sends the intent to leave only twice, and it can miss a member.
     const flags = ["-profile=lan", `-join=${other.address}`];
     const third = await SerfAgent.start("third", { role: "a\tb" }, ...flags);
@@ -116,5 +128,7 @@ describe.skipIf(missingSerf !== undefined)("event handlers", () => {
     await areSame("another joins", "fourth\t");
     fourth.kill();
     await areSame("a member fails", "SERF_EVENT=member-failed");
+    await other.event("last");
+    await areSame("nothing else has run", "SERF_USER_EVENT=last");
   });
 });

@@ -9,12 +9,10 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { HearsayCommand } from "./test/hearsay-command.ts";
-import { missingNamespaces, Namespaces } from "./test/namespaces.ts";
+import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
 import { freePort } from "../scripts/free-port.mjs";
-import { missingSerf, SerfAgent } from "./test/serf.ts";
+import { lacksSerf, SerfAgent } from "./test/serf.ts";
 import { until } from "./test/until.ts";
-
-if (missingSerf !== undefined) console.warn(`interop with Serf ${missingSerf}`);
 
 const KEY = "MDEyMzQ1Njc4OWFiY2RlZg==";
 const NEXT_KEY = "ZmVkY2JhOTg3NjU0MzIxMA==";
@@ -39,7 +37,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-describe.skipIf(missingSerf !== undefined)("with the files of Serf's agent", () => {
+describe.skipIf(lacksSerf)("with the files of Serf's agent", () => {
   test("an agent of ours takes its place, and gives it back", async () => {
     const [address, rpc] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
     const place = { name: "moving", address, rpc };
@@ -122,7 +120,7 @@ describe.skipIf(missingSerf !== undefined)("with the files of Serf's agent", () 
     expect((await serf.member("x"))?.status).toBe("alive");
   });
 
-  test.skipIf(missingNamespaces !== undefined)("both find each other on a network", async () => {
+  test.skipIf(lacksNamespaces)("both find each other on a network", async () => {
     const network = new Namespaces(4);
     const serf = async (name: string, at: number, cluster: string): Promise<SerfAgent> => {
       const place = { address: `${network.address(at)}:7946`, within: network.within(at) };
@@ -158,7 +156,7 @@ describe.skipIf(missingSerf !== undefined)("with the files of Serf's agent", () 
       const asked = await serf("theirs", 1, "bank");
       await ours("asking", 2, "bank");
       await seesOnly(asked, "asking", "theirs");
-      // hearsay does not ask again in this minute.
+      // Real time: after this, hearsay does not ask again in this minute, so it must be Serf that finds it.
       await sleep(ASKS_MS);
       await seesOnly(await serf("new", 3, "shop"), "new", "waiting");
     } finally {

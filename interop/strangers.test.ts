@@ -10,11 +10,10 @@ import { HearsayError } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import { afterEach, describe, expect, test } from "vitest";
 import { listed, MixedCluster } from "./test/mixed-cluster.ts";
-import { missingSerf } from "./test/serf.ts";
+import { lacksSerf } from "./test/serf.ts";
 import type { SerfAgent } from "./test/serf.ts";
+import { probing } from "./test/chance.ts";
 import { until } from "./test/until.ts";
-
-if (missingSerf !== undefined) console.warn(`interop with Serf ${missingSerf}`);
 
 const cluster = new MixedCluster();
 const troubles: Error[] = [];
@@ -67,8 +66,8 @@ async function expectUnharmed(
   { ours, agent }: { ours: HearsayNode; agent: SerfAgent },
   ...strangers: (HearsayNode | SerfAgent)[]
 ): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve, AFTERMATH_MS));
-  for (const member of [ours, agent]) expect(await listed(member)).toEqual(TOGETHER);
+  await probing([ours], AFTERMATH_MS);
+  for (const member of [ours, agent]) await expect.poll(() => listed(member)).toEqual(TOGETHER);
   for (const stranger of strangers) expect(await listed(stranger)).toHaveLength(1);
   for (const stranger of [agent, ...strangers]) {
     if ("log" in stranger) expect(stranger.log).not.toContain("panic");
@@ -82,7 +81,7 @@ const NO_KEY = "No installed keys could decrypt the message";
 const NOT_ENCRYPTED = "Encryption is configured but remote state is not encrypted";
 const ENCRYPTED = "Remote state is encrypted and encryption is not configured";
 
-describe.skipIf(missingSerf !== undefined)("strangers beside serf agents", () => {
+describe.skipIf(lacksSerf)("strangers beside serf agents", () => {
   test("a wrong key joins nobody, whoever dials, and both users are told", async () => {
     const hosts = await host(newKey(32));
     const wrong = await cluster.node("wrong", { encryption: { keys: [newKey(32)] } });

@@ -6,13 +6,12 @@ import { bytesEncoding } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { listed, MixedCluster } from "./test/mixed-cluster.ts";
-import { missingSerf } from "./test/serf.ts";
+import { lacksSerf } from "./test/serf.ts";
 import type { SerfAgent } from "./test/serf.ts";
+import { probing } from "./test/chance.ts";
 import { until } from "./test/until.ts";
 
-if (missingSerf !== undefined) console.warn(`topics beside Serf ${missingSerf}`);
-
-describe.skipIf(missingSerf !== undefined).each(["randomLinks", "hyparview"] as const)(
+describe.skipIf(lacksSerf).each(["randomLinks", "hyparview"] as const)(
   "topics over %s beside serf agents",
   (overlay) => {
     const cluster = new MixedCluster();
@@ -58,9 +57,9 @@ describe.skipIf(missingSerf !== undefined).each(["randomLinks", "hyparview"] as 
         return [...heard.values()].every((bytes) => bytes === total);
       });
       // Two more rounds of probes and gossip, in which an error would show.
-      await new Promise((resolve) => setTimeout(resolve, 3000));
+      await probing(ours, 3000);
       for (const agent of theirs) {
-        expect(agent.complaints).toEqual([]);
+        expect(agent.alarms).toEqual([]);
         expect((await listed(agent)).every((line) => line.endsWith(" alive"))).toBe(true);
       }
     });

@@ -13,7 +13,6 @@ import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { Namespaces } from "./namespaces.ts";
 import { SerfAgent } from "./serf.ts";
@@ -37,7 +36,6 @@ export const SERF_ALONE: readonly Kind[] = MIXED.map(() => "serf");
 
 const GHOSTS = fileURLToPath(new URL("ghosts.mjs", import.meta.url));
 const PORT = 7946;
-const TOLD_MS = 250;
 /** CPU ticks of the system in a second. */
 const TICKS = 100;
 /** Last parts of the addresses to which members move, in turn. */
@@ -176,12 +174,10 @@ export class Eight {
       const changed = this.#members.map((member) => {
         if (member instanceof SerfAgent) return member.keys(`-${change}`, key);
         member.key(change, key);
-        return undefined;
+        // It reads its commands in order, so it has the key when it answers.
+        return member.look();
       });
       await Promise.all(changed);
-      // hearsay nodes get the command through a pipe and do not answer, so the next round must
-      // wait.
-      await sleep(TOLD_MS);
     }
     this.#key = next;
   }

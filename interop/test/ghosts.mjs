@@ -87,6 +87,7 @@ for (let at = 0; at < count; at += TOLD_TOGETHER) {
     const [address, port] = to.split(":");
     ghosts[0]?.socket.send(sealed(packet), Number(port), address);
   }
+  // Real time: a pace that the receivers can follow; a slower one does no harm.
   await new Promise((resolve) => setTimeout(resolve, 20));
 }
 process.stdout.write("told\n");

@@ -20,6 +20,7 @@
  */
 import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
+import { lacks, lacksProgram } from "../../scripts/gate.mjs";
 import type { Within } from "./within.ts";
 
 /** A namespace with one address. */
@@ -159,29 +160,20 @@ function run([program, ...more]: readonly string[], input = ""): string {
   throw new Error(`${[program, ...more].join(" ")}: ${why}`);
 }
 
-/**
- * Why tests in namespaces cannot run here, or `undefined`. It tries to create some, with every kind
- * of rule.
- */
-export const missingNamespaces: string | undefined = whyMissing();
+export const lacksNamespaces: boolean =
+  lacksProgram("ip", "iproute2") || lacksProgram("nft", "nftables") || lacks(whyMissing());
 
+/** It tries to create a namespace, with every kind of rule. */
 function whyMissing(): string | undefined {
-  if (process.platform !== "linux") return "skipped: network namespaces are Linux's";
-  if (process.getuid?.() !== 0) return "skipped: only root may make network namespaces";
-  for (const [program, parcel] of [
-    ["ip", "iproute2"],
-    ["nft", "nftables"],
-  ] as const) {
-    if (spawnSync(program, ["-V"]).error !== undefined)
-      return `skipped: \`${program}\` is not installed (Debian: apt-get install ${parcel})`;
-  }
+  if (process.platform !== "linux") return "network namespaces are Linux's";
+  if (process.getuid?.() !== 0) return "only root may make network namespaces";
   let network: Namespaces | undefined;
   try {
     network = new Namespaces(1);
     network.rules("ip protocol udp numgen random mod 100 < 30 counter drop");
     return undefined;
   } catch (error) {
-    return `skipped: this machine makes no network namespaces (${(error as Error).message})`;
+    return `this machine makes no network namespaces (${(error as Error).message})`;
   } finally {
     network?.remove();
   }

@@ -1,22 +1,20 @@
 /**
  * Real Serf agents, as processes with ports of their own on loopback.
  */
-import { execFile, spawn, spawnSync } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { promisify } from "node:util";
 import { freePort } from "../../scripts/free-port.mjs";
+import { isNightly, lacksProgram } from "../../scripts/gate.mjs";
 import { until } from "./until.ts";
+import { isLateness } from "./usual-complaints.ts";
 import type { Within } from "./within.ts";
 
 const HERE: Within = (...line) => line;
 
 const run = promisify(execFile);
 
-/** Why the tests beside Serf cannot run here, or `undefined`. */
-export const missingSerf: string | undefined =
-  spawnSync("serf", ["version"]).error === undefined
-    ? undefined
-    : "skipped: `serf` is not installed (Debian: apt-get install serf)";
+export const lacksSerf: boolean = lacksProgram("serf");
 
 export interface SerfMember {
   readonly name: string;
@@ -117,6 +115,19 @@ export class SerfAgent {
   /** Lines of the log that would alarm an operator. */
   get complaints(): string[] {
     return this.#log.split("\n").filter((line) => /\[(ERR|WARN)\]|panic/.test(line));
+  }
+
+  /** The complaints that fail a test. In the gate, those about a late answer do not. */
+  get alarms(): string[] {
+    return this.complaints.filter((line) => isNightly || !isLateness(line));
+  }
+
+  /** Waits until a member has answered a probe of this agent. It must keep coordinates: they are the proof. */
+  async probed(name: string): Promise<void> {
+    await until(`${name} answers a probe of ${this.name}`, 30_000, async () => {
+      await this.#ask("rtt", name);
+      return true;
+    });
   }
 
   /** As `serf members` prints them. */

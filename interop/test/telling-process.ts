@@ -9,6 +9,7 @@ import { until } from "./until.ts";
 import type { Within } from "./within.ts";
 
 const PROGRAM = `
+import { createInterface } from "node:readline";
 import { createNode } from "hearsay";
 const node = createNode(JSON.parse(process.argv[1]));
 const tell = (line) => process.stdout.write(JSON.stringify(line) + "\\n");
@@ -19,8 +20,8 @@ for (const type of ["join", "suspect", "alive", "update", "leave", "fail", "udpB
 }
 await node.start();
 tell({ type: "started", about: node.address });
-process.stdin.on("data", (data) => {
-  const [word, key] = data.toString().trim().split(" ");
+createInterface({ input: process.stdin }).on("line", (line) => {
+  const [word, key] = line.split(" ");
   if (word === "leave") return node.leave().then(() => process.exit());
   if (key !== undefined) return word === "remove" ? node.keys.remove(key) : node.keys[word](key);
   const alive = node.members().filter(({ state }) => state === "alive");
@@ -85,7 +86,7 @@ export class TellingProcess {
     const since = this.told.length;
     const answer = (): Told | undefined =>
       this.told.slice(since).find(({ type }) => type === "alive members");
-    this.#child.stdin?.write("?");
+    this.#child.stdin?.write("?\n");
     await until(`${this.name} answers`, 5000, () => answer() !== undefined);
     return answer() as Told;
   }
