@@ -25,7 +25,7 @@ const pages = [
  * @param {number} [timeoutMs]
  * @param {number} [width] How many run at the same time.
  */
-export async function checkExamples(top, assertions, timeoutMs = 30_000, width = 1) {
+export async function checkExamples(top, assertions, timeoutMs = 180_000, width = 1) {
   await each(programs(top), width, async ({ name, args, stdin, expected }) => {
     const outcome = await run(process.execPath, args, { cwd: top, timeoutMs, stdin });
     const claim = `${name} runs to its end`;

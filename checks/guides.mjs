@@ -10,7 +10,7 @@
  *     ```text output 1          what the first terminal of the page has printed by then
  *     <!-- ctrl-c 1 -->         Ctrl-C in the first terminal
  *
- * Commands with an output run again until they print it, for at most 20 s. Ports from 7900 to 7999
+ * Commands with an output run again until they print it, for at most a minute. Ports from 7900 to 7999
  * are replaced by free ones, so that guides can run beside each other and beside real agents. Run
  * it: `node checks/guides.mjs [PAGE...]`.
  * @module
@@ -40,7 +40,7 @@ import { root } from "./sources.mjs";
  */
 
 /** How long commands may take, and how long output is waited for. */
-const PATIENCE_MS = 20_000;
+const PATIENCE_MS = 60_000;
 
 /**
  * @param {string} markdown

@@ -9,7 +9,7 @@ afterEach(() => {
 });
 
 /** What the check prints about a page. */
-async function verdict(page: string, patienceMs = 10_000): Promise<string> {
+async function verdict(page: string, patienceMs?: number): Promise<string> {
   let printed = "";
   vi.spyOn(process.stdout, "write").mockImplementation((text) => {
     printed += String(text);

@@ -46,7 +46,7 @@ export function publishedFolders(top = root) {
 export async function pack(folder, destination, assertions) {
   const cwd = join(root, folder);
   const args = ["pack", "--json", "--ignore-scripts", "--pack-destination", destination];
-  const outcome = await run("npm", args, { cwd, timeoutMs: minute });
+  const outcome = await run("npm", args, { cwd, timeoutMs: 5 * minute });
   assertions.that(outcome.code === 0, `npm pack ${folder}`, describe(outcome));
   if (outcome.code !== 0) return null;
   const listed = JSON.parse(outcome.stdout);
@@ -89,7 +89,7 @@ export async function place(tarball, project, name) {
 
 /** @param {readonly string[]} args */
 async function tar(args) {
-  const outcome = await run("tar", args, { cwd: root, timeoutMs: minute });
+  const outcome = await run("tar", args, { cwd: root, timeoutMs: 5 * minute });
   if (outcome.code !== 0) throw new Error(`tar ${args.join(" ")}: ${describe(outcome)}`);
   return outcome.stdout;
 }

@@ -22,6 +22,7 @@ export function run(command, args, { cwd, timeoutMs, stdin = "", env = process.e
     let stdout = "";
     let stderr = "";
     let timedOut = false;
+    // Real time: a limit for programs that hang.
     const timer = setTimeout(() => {
       timedOut = true;
       child.kill("SIGKILL");

@@ -11,6 +11,7 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { extname, join, normalize } from "node:path";
 import { chromium } from "playwright-core";
+import { lacksProgram } from "../scripts/gate.mjs";
 import { Assertions, runsAs } from "./report.mjs";
 import { root } from "./sources.mjs";
 
@@ -108,8 +109,9 @@ if (runsAs(import.meta.url)) {
     });
     assertions.that(status === 0, "the site builds");
   }
-  const { stdout, status } = spawnSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" });
-  if (status === 0) await read(stdout.trim(), assertions);
-  else process.stdout.write("site: Chromium is not installed, so no page was opened\n");
+  if (!lacksProgram("chromium")) {
+    const { stdout } = spawnSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" });
+    await read(stdout.trim(), assertions);
+  }
   assertions.conclude("site");
 }

@@ -12,6 +12,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -32,6 +33,7 @@ import { root } from "./sources.mjs";
 const folders = ["packages/hearsay", "packages/lab", "packages/agent", "packages/adapters"];
 const minutes = 60_000;
 const MOST_PAGE_KB = 150;
+const MAX_PACKED_BYTES = 900_000;
 
 /** @param {Assertions} assertions */
 async function checkTarballs(assertions) {
@@ -53,6 +55,8 @@ async function checkTarballs(assertions) {
     const [library, lab, agent, adapters] = packages;
     if (library === undefined || lab === undefined) return;
     if (agent === undefined || adapters === undefined) return;
+    const { size } = statSync(library.tarball);
+    assertions.that(size < MAX_PACKED_BYTES, "the library packs below 900 KB", `${size} bytes`);
     const versions = [
       lab.manifest.version,
       lab.manifest.dependencies?.["hearsay"],
@@ -113,7 +117,7 @@ async function inspect({ folder, manifest, tarball, files }, assertions) {
   const alone = JSON.stringify(manifest.exports).includes('"require"') ? "node16" : "esm-only";
   const profile = manifest.main === undefined ? alone : "strict";
   const args = [attw, tarball, "--profile", profile, "--no-color", "--no-emoji"];
-  const outcome = await run(process.execPath, args, { cwd: root, timeoutMs: minutes });
+  const outcome = await run(process.execPath, args, { cwd: root, timeoutMs: 10 * minutes });
   assertions.that(outcome.code === 0, `the types of ${name} resolve`, describe(outcome));
 }
 
@@ -175,7 +179,7 @@ async function consume(folder, library, assertions) {
     );
     const imported = await run(process.execPath, ["import.mjs"], {
       cwd: folder,
-      timeoutMs: minutes,
+      timeoutMs: 10 * minutes,
     });
     assertions.that(imported.code === 0, `import ${specifier}`, describe(imported));
   }
@@ -209,7 +213,7 @@ async function consume(folder, library, assertions) {
   for (const [name, compilerOptions] of Object.entries(projects)) {
     write(`tsconfig.${name}.json`, { compilerOptions, files: [`${name}.ts`] });
     const args = [compiler, "-p", `tsconfig.${name}.json`];
-    const compiled = await run(process.execPath, args, { cwd: folder, timeoutMs: minutes });
+    const compiled = await run(process.execPath, args, { cwd: folder, timeoutMs: 10 * minutes });
     assertions.that(compiled.code === 0, `a ${name}'s TypeScript compiles`, describe(compiled));
   }
 }

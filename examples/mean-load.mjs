@@ -22,7 +22,7 @@ for (const [i, node] of nodes.entries()) if (i > 0) node.aggregate("jobs", () =>
 
 let result = await asking.next();
 // The first results may not include all nodes.
-while (Math.round(result.count ?? 0) !== 5 || Math.abs(result.mean - 30) > 0.5) {
+while (Math.abs((result.count ?? 0) - 5) > 0.05 || Math.abs(result.mean - 30) > 0.5) {
   result = await asking.next();
 }
 console.log(`${Math.round(result.count)} nodes have ${Math.round(result.sum / 10) * 10} jobs`);

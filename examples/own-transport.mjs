@@ -148,6 +148,7 @@ class BusStream {
 
 const cases = transportConformance({
   make: (at) => new BusTransport(at),
+  // Real time: the suite polls with this, or watches that nothing comes.
   pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
 });
 for (const { name, run } of cases) {

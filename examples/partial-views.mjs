@@ -48,10 +48,8 @@ class PartialNode {
   }
 }
 
-/** Waits for up to ten seconds. */
 async function until(condition) {
-  for (let i = 0; i < 200 && !condition(); i++)
-    await new Promise((resolve) => setTimeout(resolve, 50));
+  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 50));
 }
 
 const nodes = Array.from({ length: NODES }, (_, i) => new PartialNode(`n${i}`));

@@ -16,7 +16,7 @@ const show = ({ type, member, key, value, reason }) =>
 
 web.state.set("zone", "eu-1");
 show(await next());
-web.state.set("lease", { job: 7 }, { ttlMs: 300 });
+web.state.set("lease", { job: 7 }, { ttlMs: 3000 });
 show(await next());
 console.log(Object.fromEntries(watcher.state.of("web-1")));
 

@@ -3,7 +3,7 @@
  * Run it: `node checks/installs/check.mjs`, or only some parts of it: `node checks/installs/check.mjs jest git`.
  * @module
  */
-import { mkdirSync, mkdtempSync, rmSync, statSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pack } from "../packages.mjs";
@@ -34,8 +34,6 @@ const parts = {
   paths: checkPaths,
 };
 
-const MAX_PACKED_BYTES = 900_000;
-
 const chosen = process.argv.slice(2);
 const unknown = chosen.filter((part) => !(part in parts));
 if (unknown.length > 0) {
@@ -48,8 +46,6 @@ try {
   const agent = await pack("packages/agent", work, assertions);
   const adapters = await pack("packages/adapters", work, assertions);
   if (library !== null && agent !== null && adapters !== null) {
-    const { size } = statSync(library.tarball);
-    assertions.that(size < MAX_PACKED_BYTES, "the library packs below 900 KB", `${size} bytes`);
     await each(Object.entries(parts), 2, async ([part, check]) => {
       if (chosen.length > 0 && !chosen.includes(part)) return;
       const started = performance.now();

@@ -108,7 +108,7 @@ export async function checkNext({ folder, library, adapters }, assertions) {
     two.signal("SIGSTOP");
     project.write("price.txt", "3");
     await one.ask("/change", "POST");
-    // The others take it for dead by then.
+    // Real time: the others take it for dead by then, and a longer pause changes nothing.
     await sleep(12_000);
     two.signal("SIGCONT");
     await see("an instance that stood still learns what it has missed", "price 3", PATIENCE_MS);

@@ -3,6 +3,7 @@
  * @module
  */
 import { join } from "node:path";
+import { lacks } from "../../scripts/gate.mjs";
 import { IMPORTED, PRINT, REQUIRED } from "./meeting.mjs";
 import { Project } from "./project.mjs";
 
@@ -29,10 +30,8 @@ export async function checkNodes({ folder, library }, assertions) {
     const prefix = join(folder, `node-${version}`);
     const create = ["create", "--yes", "--prefix", prefix, "--channel", "conda-forge"];
     const outcome = await project.run(["micromamba", ...create, `nodejs=${version}`]);
-    if (outcome.code !== 0) {
-      process.stdout.write(`nodes: micromamba cannot install Node ${version}; not checked\n`);
+    if (lacks(outcome.code === 0 ? undefined : `micromamba cannot install Node ${version}`))
       continue;
-    }
     const node = join(prefix, "bin", "node");
     for (const file of ["import.mjs", "require.cjs"]) {
       await project.runs(`Node ${version} runs ${file}`, [node, file], /^hello$/mu);

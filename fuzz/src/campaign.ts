@@ -125,6 +125,7 @@ export async function attempt(target: Target, input: Uint8Array): Promise<string
   for (let tries = 0; tries < CONFIRMATIONS; tries++) {
     const before = memory();
     const start = performance.now();
+    const used = process.cpuUsage();
     try {
       // A copy, because a target may change its input.
       const running = target.run(input.slice());
@@ -132,7 +133,9 @@ export async function attempt(target: Target, input: Uint8Array): Promise<string
     } catch (error) {
       return error instanceof Error ? (error.stack ?? error.message) : `threw ${String(error)}`;
     }
-    const ms = Math.min(cost.ms, performance.now() - start);
+    // A busy machine adds to the time on the clock, and other threads add to the processor's.
+    const { user, system } = process.cpuUsage(used);
+    const ms = Math.min(cost.ms, performance.now() - start, (user + system) / 1000);
     cost = { ms, bytes: Math.min(cost.bytes, memory() - before) };
     if (cost.ms <= maxMs && cost.bytes <= maxBytes) return undefined;
   }

@@ -1,5 +1,5 @@
 /**
- * Gives every decoder a fixed number of hostile inputs, the same in every run. `npm run fuzz` runs
+ * Gives every decoder a fixed number of hostile inputs, the same in every run of the gate. `npm run fuzz` runs
  * for hours.
  */
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
@@ -20,12 +20,14 @@ import { packetSeeds } from "./targets/codec-targets.ts";
 import { TARGETS } from "./targets/index.ts";
 
 const SEED = 1;
-/** The seeds and some more; some seconds of CPU in total. */
-const INPUTS = 768;
+/** The seed of a nightly run. This folder is compiled, so it cannot import `scripts/gate.mjs`. */
+const NIGHTLY = process.env["HEARSAY_NIGHTLY"] || undefined;
+/** In the gate, the seeds and some more; some seconds of CPU in total. */
+const INPUTS = NIGHTLY === undefined ? 768 : 8192;
 
 describe("hostile input", () => {
   test.each(TARGETS)("$name: $reads", async (target) => {
-    const campaign = await Campaign.of(target, { seed: SEED });
+    const campaign = await Campaign.of(target, { seed: Number(NIGHTLY ?? SEED) });
     const { findings } = await campaign.run((so) => so.executions >= INPUTS);
     expect(findings.map(({ what, input }) => [what, Buffer.from(input).toString("hex")])).toEqual(
       [],
@@ -106,7 +108,10 @@ describe("the fuzz can fail", () => {
     const slow = {
       ...planted,
       maxMs: 5,
-      run: () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 8),
+      run() {
+        const [used, end] = [process.cpuUsage(), performance.now() + 8];
+        while (process.cpuUsage(used).user < 8000 || performance.now() < end);
+      },
     };
     expect(await attempt(slow, new Uint8Array(1))).toMatch(/where 5 ms/u);
     const kept: Uint8Array[] = [];
