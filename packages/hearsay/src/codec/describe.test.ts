@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { nodeAead } from "../node/index.ts";
 import { DecodeError } from "../kernel/index.ts";
 import { decodeTags } from "../membership/index.ts";
@@ -254,6 +255,6 @@ it("hostile bytes are described or refused, and nothing else happens", () => {
         reasonOf(() => JSON.stringify(describeIt(bytes, options)));
       }
     }),
-    { numRuns: 3000 },
+    { numRuns: sized(750, 3000) },
   );
 });

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { compress } from "./compress.ts";
 import { compoundHeaderSize, MAX_COMPOUND_PARTS, writeCompoundHeader } from "./compound.ts";
 import { DEFAULT_LAYER_LIMITS, readLayers } from "./layers.ts";
@@ -141,7 +142,7 @@ test("arbitrary bytes end in messages and drops, never in an error", () => {
       const lines = read(Uint8Array.from([...fromHex(layers.join("")), ...bytes]));
       expect(lines.length).toBeLessThanOrEqual(DEFAULT_LAYER_LIMITS.messages + 1);
     }),
-    { numRuns: 3000 },
+    { numRuns: sized(750, 3000) },
   );
 });
 

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { compress } from "./compress.ts";
 import { decodeLzw, encodeLzw, LzwDecoder } from "./lzw.ts";
 import { allocated, MIB, refusal } from "./test/limits.ts";
@@ -166,7 +167,7 @@ describe("the decoder", () => {
       fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
         refusal(() => decode(bytes, 10_000));
       }),
-      { numRuns: 3000 },
+      { numRuns: sized(750, 3000) },
     );
   });
 

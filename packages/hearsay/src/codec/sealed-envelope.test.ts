@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { PooledNonces } from "../node/aead.ts";
 import { NONCE_BYTES } from "./aead.ts";
 import { CompressingEnvelope } from "./compressing-envelope.ts";
@@ -175,7 +176,7 @@ describe("a sealed packet", () => {
           refusal(() => (envelopes[which] as PlainEnvelope).open(datagram));
         },
       ),
-      { numRuns: 1000 },
+      { numRuns: sized(250, 1000) },
     );
   });
 

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { DecodeError } from "../kernel/index.ts";
 import { MAX_SEALED_PART_BYTES } from "./sealed-sequence.ts";
 import type { Sealing } from "./sealed-envelope.ts";
@@ -383,7 +384,7 @@ describe("hostile bytes", () => {
           stream.close();
         },
       ),
-      { numRuns: 2000 },
+      { numRuns: sized(500, 2000) },
     );
   });
 

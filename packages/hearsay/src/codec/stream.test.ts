@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { compress } from "./compress.ts";
 import { text } from "./field.ts";
 import type { Reader } from "./reader.ts";
@@ -245,7 +246,7 @@ describe("a stream inflater", () => {
       fc.property(start, fc.uint8Array({ maxLength: 400 }), chunkSizes, (head, bytes, sizes) => {
         refusal(() => inflate(Uint8Array.from([...fromHex(head), ...bytes]), sizes));
       }),
-      { numRuns: 2000 },
+      { numRuns: sized(500, 2000) },
     );
   });
 });

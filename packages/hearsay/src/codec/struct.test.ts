@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import type { DecodeReason } from "../kernel/index.ts";
 import * as field from "./field.ts";
 import type { Field } from "./field.ts";
@@ -120,7 +121,7 @@ test.each([
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       refusal(() => layout.read(new Reader(bytes)));
     }),
-    { numRuns: 2000 },
+    { numRuns: sized(500, 2000) },
   );
 });
 
@@ -136,7 +137,7 @@ test.each([
       const end = cut % 3 === 0 ? cut % bytes.length : bytes.length;
       refusal(() => layout.read(new Reader(bytes, 0, end)));
     }),
-    { numRuns: 2000 },
+    { numRuns: sized(500, 2000) },
   );
 });
 

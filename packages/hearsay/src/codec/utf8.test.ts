@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { HearsayError } from "../kernel/index.ts";
 import { refusal } from "./test/limits.ts";
 import { decodeUtf8, encodeUtf8, utf8Size } from "./utf8.ts";
@@ -40,7 +41,7 @@ test("arbitrary bytes are read exactly as the platform's strict decoder reads th
       }
       expect(decodeUtf8(bytes)).toBe(expected);
     }),
-    { numRuns: 5000 },
+    { numRuns: sized(1250, 5000) },
   );
 });
 

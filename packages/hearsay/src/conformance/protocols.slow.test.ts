@@ -1,5 +1,6 @@
 /** The library's own protocols keep the contract that it asks others to keep. */
 import { describe, test } from "vitest";
+import { isNightly } from "../../../../scripts/gate.mjs";
 import { Averaging, AVERAGING_CHANNEL, PUSH_SUM_CHANNEL, PushSum } from "../aggregation/index.ts";
 import {
   DirectMail,
@@ -155,6 +156,13 @@ const SUBJECTS: Readonly<Record<string, TenantSubject>> = {
   },
 };
 
-describe.each(Object.entries(SUBJECTS))("%s", (_, subject) => {
-  test.each(tenantConformance(subject))("$name", ({ run }) => run());
+/** For protocols that a node runs only on request, the gate leaves the longest rules to the nightly run. */
+const ON_REQUEST = /toy|push-sum|detection|HyParView|peer sampling|flooding|rumor|direct mail/u;
+const LONGEST = /has a limit|at any point|before the deadline|saved and restored|damaged/u;
+
+describe.each(Object.entries(SUBJECTS))("%s", (protocol, subject) => {
+  const cases = tenantConformance(subject).filter(({ name }) => {
+    return isNightly || !ON_REQUEST.test(protocol) || !LONGEST.test(name);
+  });
+  test.each(cases)("$name", ({ run }) => run());
 });

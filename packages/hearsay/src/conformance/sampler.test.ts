@@ -1,5 +1,5 @@
 /** Every sampler passes the suite, and the suite can fail. */
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { PeerTable } from "../composition/index.ts";
 import { NO_PEER, parseAddress, RecordedEffects, Sfc32 } from "../kernel/index.ts";
 import type {
@@ -26,9 +26,6 @@ import { View } from "../overlay/view.ts";
 import { Crowd } from "../sim/index.ts";
 import { samplerConformance } from "./sampler.ts";
 import type { SamplerStage, SamplerSubject } from "./sampler.ts";
-
-// Chance takes many draws, and a busy machine may be slow.
-vi.setConfig({ testTimeout: 60_000 });
 
 function addressOf(i: number): Address {
   return parseAddress(`10.0.0.${i + 1}:7946`);

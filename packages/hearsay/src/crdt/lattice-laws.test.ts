@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { Reader, Writer } from "../codec/index.ts";
 import type { Delta } from "./delta-crdt.ts";
 import { CausalStability } from "./stability.ts";
@@ -95,7 +96,7 @@ function joined(subject: Subject, ...states: readonly Delta<unknown>[]): Player 
 function holds(subject: Subject, law: (played: Played) => void): void {
   fc.assert(
     fc.property(steps, (story) => law(play(subject, story))),
-    { numRuns: 50 },
+    { numRuns: sized(20, 50) },
   );
 }
 

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { HearsayError, NO_CHANNELS, parseChannels } from "../kernel/index.ts";
 import { refusal } from "../codec/test/limits.ts";
 import { fromHex, loadVectors, toHex, VECTOR_FILES } from "../codec/test/vectors.ts";
@@ -98,6 +99,6 @@ test("arbitrary metadata is refused with a reason, or is tags", () => {
       refusal(() => decodeTags(tagged));
       channelsIn(tagged);
     }),
-    { numRuns: 1000 },
+    { numRuns: sized(250, 1000) },
   );
 });

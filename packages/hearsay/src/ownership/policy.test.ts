@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { judgeSide, mayAgree, nextAgreed } from "./policy.ts";
 import type { RingPolicy, Sides } from "./policy.ts";
 
@@ -87,7 +88,7 @@ test("never two sides at once, whoever crashes, leaves or joins on either", () =
       });
       expect(acting.length).toBeLessThan(2);
     }),
-    { numRuns: 2000 },
+    { numRuns: sized(500, 2000) },
   );
 });
 

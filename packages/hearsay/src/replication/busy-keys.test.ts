@@ -53,5 +53,5 @@ describe.each(["observed-remove", "set"] as const)("%s", (label) => {
     const story = rewritten(MAX_RECENT_AFTER + 40, 20_000);
     expect(namedBy(story.keeper)).toEqual([MAX_RECENT_AFTER]);
     expectDeleted(story);
-  }, 60_000);
+  });
 });

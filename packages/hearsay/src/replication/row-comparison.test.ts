@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { KINDS } from "./kinds/kinds.ts";
 import { rowsOf, Scene } from "./test/scene.ts";
 import type { Node } from "./test/scene.ts";
@@ -34,7 +35,7 @@ describe.each(KINDS.map((kind) => [kind.label, kind] as const))("two replicas: %
           expect(rowsOf(ann)).toEqual(rowsOf(cee));
         },
       ),
-      { numRuns: 100 },
+      { numRuns: sized(25, 100) },
     );
   });
 });

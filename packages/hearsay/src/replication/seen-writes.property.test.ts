@@ -3,6 +3,7 @@
  * a row which never came.
  */
 import { describe, expect, test } from "vitest";
+import { seeds } from "../../../../scripts/gate.mjs";
 import { DotSet } from "../crdt/index.ts";
 import type { Row } from "../crdt/index.ts";
 import { Sfc32 } from "../kernel/index.ts";
@@ -11,7 +12,7 @@ import type { MapKind } from "./kinds/map-kind.ts";
 import { Scene } from "./test/scene.ts";
 import type { Node } from "./test/scene.ts";
 
-const SEEDS = Number(process.env["HEARSAY_SEEDS"] ?? 60);
+const SEEDS = seeds(20, 60);
 const STEPS = 80;
 
 interface Packet {
@@ -63,7 +64,7 @@ describe.each(KINDS.map((kind) => [kind.label, kind] as const))("%s", (_, kind) 
     ["", 1000],
     [", also when it becomes full", 2],
   ])("a node has every row that it counts as seen%s", (_name, maxEntries) => {
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const seed of SEEDS) {
       expect(play(kind, maxEntries, seed), `seed ${seed}`).toEqual([]);
     }
   });

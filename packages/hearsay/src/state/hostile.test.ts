@@ -148,7 +148,7 @@ describe("garbage", () => {
         expect(nodes.read(at, "b")).toBe("zone=us");
       }
     });
-    fc.assert(property, { numRuns: 150, seed: 3 });
+    fc.assert(property, { numRuns: 150 });
   });
 
   test("on a stream ends the stream", () => {
@@ -161,7 +161,7 @@ describe("garbage", () => {
       nodes.put("a", { type: "failed", exchange, reason: "reset" });
       expect(nodes.read("a", "a")).toBe("zone=eu");
     });
-    fc.assert(property, { numRuns: 100, seed: 3 });
+    fc.assert(property, { numRuns: 100 });
   });
 });
 
@@ -217,7 +217,7 @@ describe("Scuttlebutt's invariant", () => {
         }
       }
     });
-    fc.assert(property, { numRuns: 400, seed: 5 });
+    fc.assert(property, { numRuns: 400 });
   });
 
   test("is what the check above would miss if a delta left out an old key", () => {

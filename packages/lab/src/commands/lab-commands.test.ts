@@ -1,10 +1,7 @@
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { runCommand } from "../index.ts";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import { doRuns, EXPERIMENTS } from "../experiments/experiments.ts";
-
-// Clusters in virtual time need no clock, but a busy machine may be slow.
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 async function hearsay(...args: string[]): Promise<{ status: number; out: string; err: string }> {
   const terminal = new MemoryTerminal();

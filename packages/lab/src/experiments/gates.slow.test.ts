@@ -4,14 +4,12 @@
  * @module
  */
 import { suspicionTimeout } from "hearsay/membership";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { CONFIGURATIONS } from "./configurations.ts";
 import { doRuns } from "./experiments.ts";
 import type { Sample } from "./experiment.ts";
 import { sum, summary } from "../figures/statistics.ts";
-
-// Clusters in virtual time need no clock, but a busy machine may be slow.
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 async function run(experiment: string, parameters: object, seed = 1): Promise<Sample> {
   const [sample] = await doRuns([{ protocol: "swim", experiment, parameters, seed }]);
@@ -54,7 +52,7 @@ test("a quarter of all packets may be lost: SWIM calls the living dead, we do no
   const life = async (name: keyof typeof CONFIGURATIONS, seed: number): Promise<Sample> =>
     run("life", { ...parameters, membership: CONFIGURATIONS[name].membership }, seed);
   let falsePositivesOfSwim = 0;
-  for (const seed of [1, 2, 3]) {
+  for (const seed of sized([1], [1, 2, 3])) {
     const [swim, hearsay] = [await life("swim", seed), await life("hearsay", seed)];
     falsePositivesOfSwim += sum(swim["falsePositives"] ?? []);
     expect(sum(hearsay["falsePositives"] ?? [])).toBe(0);
@@ -64,7 +62,7 @@ test("a quarter of all packets may be lost: SWIM calls the living dead, we do no
     expect(sum(hearsay["restBytes"] ?? [])).toBeLessThan(120_000);
     expect(sum(hearsay["restBytes"] ?? [])).toBeLessThan(sum(swim["restBytes"] ?? []));
   }
-  expect(falsePositivesOfSwim).toBeGreaterThan(6);
+  expect(falsePositivesOfSwim).toBeGreaterThan(sized(2, 6));
 });
 
 test("a member at rest sends two datagrams a second, and some hundred bytes", async () => {

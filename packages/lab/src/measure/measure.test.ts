@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { runCommand } from "../index.ts";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import { asMarkdown, asText } from "../figures/tables.ts";
@@ -10,9 +10,6 @@ import { reportPlots } from "./plots.ts";
 import { measureAll } from "./report.ts";
 import type { Axes, Report } from "./report.ts";
 import { reportTables } from "./tables.ts";
-
-// Clusters in virtual time need no clock, but a busy machine may be slow.
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 const AXES: Axes = {
   configs: ["swim", "hearsay"],

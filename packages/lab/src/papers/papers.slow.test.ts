@@ -1,9 +1,8 @@
 /** The papers' cases, computed again: clusters in virtual time, so they need CPU time and no clock. */
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { runCommand } from "../index.ts";
-
-vi.setConfig({ testTimeout: 120_000 });
 
 async function hearsay(...args: string[]): Promise<{ status: number; out: string }> {
   const terminal = new MemoryTerminal();
@@ -17,7 +16,10 @@ test("SWIM's load does not depend on the size, and suspicion keeps a group toget
   expect(status).toBe(0);
 });
 
-test.each(["hyparview", "plumtree", "demers", "laws", "aggregation", "state"])(
+/** The others take a minute and a half together. */
+const SHORT = ["laws", "aggregation"];
+
+test.each(sized(SHORT, [...SHORT, "hyparview", "plumtree", "demers", "state"]))(
   "the cases of %s come out with fewer nodes and runs, too",
   async (paper) => {
     const { status, out } = await hearsay("papers", paper, "--quick");

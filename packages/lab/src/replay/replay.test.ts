@@ -41,7 +41,7 @@ beforeAll(async () => {
   await sees(a, "dead");
   await a.stop();
   writeFileSync(file, text);
-}, 60_000);
+});
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 

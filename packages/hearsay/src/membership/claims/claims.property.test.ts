@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../../../scripts/gate.mjs";
 import { parseAddress } from "../../kernel/index.ts";
 import type { Address } from "../../kernel/index.ts";
 import { suspicionTimeout } from "../formulas.ts";
@@ -166,7 +167,7 @@ test("after any sequence of claims the table is what a dumb model of the rules s
         expect(scene.view()).toEqual(model.view());
       }
     }),
-    { numRuns: 2000 },
+    { numRuns: sized(500, 2000) },
   );
 });
 
@@ -192,7 +193,7 @@ test("no claim lowers an incarnation, wakes the dead without a higher one, or tu
         }
       }
     }),
-    { numRuns: 1000 },
+    { numRuns: sized(250, 1000) },
   );
 });
 
@@ -215,6 +216,6 @@ test("events replayed are the member table, and every accepted claim is told on 
         if (name !== "a") expect(replayed.get(name)).toBe(state);
       }
     }),
-    { numRuns: 1000 },
+    { numRuns: sized(250, 1000) },
   );
 });

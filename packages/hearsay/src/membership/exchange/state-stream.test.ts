@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../../../scripts/gate.mjs";
 import { Writer } from "../../codec/index.ts";
 import { DecodeError, encode, Sfc32 } from "../../kernel/index.ts";
 import type { ProbeSeq, StreamPart } from "../../kernel/index.ts";
@@ -133,7 +134,7 @@ test("random bytes end in a message, in waiting or in a decode error", () => {
         }
       }
     }),
-    { numRuns: 2000 },
+    { numRuns: sized(500, 2000) },
   );
 });
 

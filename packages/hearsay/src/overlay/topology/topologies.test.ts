@@ -1,4 +1,4 @@
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { NO_PEER, Sfc32 } from "../../kernel/index.ts";
 import type { PeerId } from "../../kernel/index.ts";
 import { asymmetry, clustering, components, inDegrees, paths, spread } from "../graph.ts";
@@ -15,9 +15,6 @@ import {
   SpatialSampler,
   spatialWeights,
 } from "./index.ts";
-
-// Large graphs on a busy machine take their time.
-vi.setConfig({ testTimeout: 60_000 });
 
 function sorted(graph: Graph): number[][] {
   return graph.map((neighbours) => neighbours.toSorted((a, b) => a - b));

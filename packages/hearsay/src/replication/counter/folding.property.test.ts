@@ -1,11 +1,12 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { seeds } from "../../../../../scripts/gate.mjs";
 import { rowsOf } from "../test/scene.ts";
 import type { Node } from "../test/scene.ts";
 import { Counting, KEPT, valueOf } from "./test/counting.ts";
 
 const NODES = 4;
-const RUNS = Number(process.env["HEARSAY_SEEDS"] ?? 25);
+const RUNS = seeds(10, 25).length;
 
 const step = fc.record({
   type: fc.constantFrom("add", "add", "compare", "compare", "kill", "copy", "pass"),

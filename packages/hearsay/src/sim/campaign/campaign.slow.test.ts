@@ -1,13 +1,18 @@
 import { beforeAll, describe, expect, test } from "vitest";
+import { isNightly, seeds } from "../../../../../scripts/gate.mjs";
 import { allCheckers } from "../checkers/watch.ts";
 import { runCampaignSeed } from "./campaign.ts";
 import type { SeedReport } from "./campaign.ts";
 import { FAULTS } from "./faults.ts";
 import { RARE_FAULTS } from "./rare-faults.ts";
 
+/** Enough seeds for every class of faults. The nightly run adds fresh ones. */
 const SEEDS = 64;
-/** All seeds need half a minute on an idle core; a busy machine must not fail them. */
-const PATIENCE_MS = 600_000;
+
+test.runIf(isNightly).each(seeds(1, 64))("fresh seed %i finds nothing that must not be", (seed) => {
+  const { violation, scenario } = runCampaignSeed(seed, { nodes: [2, 24] });
+  expect(violation, scenario).toBeUndefined();
+});
 
 describe("a campaign of 64 seeds", () => {
   const reports: SeedReport[] = [];
@@ -16,7 +21,7 @@ describe("a campaign of 64 seeds", () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       reports.push(runCampaignSeed(seed, { nodes: [2, 24] }));
     }
-  }, PATIENCE_MS);
+  });
 
   test("finds nothing that must not be", () => {
     for (const { violation, seed, scenario } of reports) {

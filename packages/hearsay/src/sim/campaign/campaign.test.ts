@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../../scripts/gate.mjs";
 import { HearsayError } from "../../kernel/index.ts";
 import { planSeed, runCampaignSeed } from "./campaign.ts";
 import { planOf } from "./plan.ts";
@@ -47,7 +48,7 @@ test("one seed in eight has topics, and keeps what they promise; with them a see
   const seeds = Array.from({ length: 64 }, (_, i) => i + 1);
   const topical = seeds.filter((seed) => / topics=/.test(planOf(seed).text));
   expect(topical.length).toBeGreaterThan(3);
-  for (const seed of topical.slice(0, 3)) {
+  for (const seed of topical.slice(0, sized(1, 3))) {
     const report = runCampaignSeed(seed, { nodes: [4, 12], topics: true });
     expect(report.violation).toBeUndefined();
     expect(report.scenario).toMatch(/^publish n\d+$/m);
@@ -61,7 +62,7 @@ test("one seed in eight has state, and keeps what it promises; with it a seed te
   const seeds = Array.from({ length: 64 }, (_, i) => i + 1);
   const telling = seeds.filter((seed) => / state=on/.test(planOf(seed).text));
   expect(telling.length).toBeGreaterThan(3);
-  for (const seed of telling.slice(0, 3)) {
+  for (const seed of telling.slice(0, sized(1, 3))) {
     const report = runCampaignSeed(seed, { nodes: [4, 12] });
     expect(report.violation).toBeUndefined();
     expect(report.scenario).toMatch(/^tell n\d+/m);
@@ -152,7 +153,7 @@ test("one seed in eight has second opinions, which are right in the end; with th
   const seeds = Array.from({ length: 64 }, (_, i) => i + 1);
   const doubted = seeds.filter((seed) => / detector=/.test(planOf(seed).text));
   expect(doubted.length).toBeGreaterThan(3);
-  for (const seed of seeds.slice(0, 6)) {
+  for (const seed of seeds.slice(0, sized(3, 6))) {
     const report = runCampaignSeed(seed, { nodes: [4, 12], detector: true });
     expect(report.violation, report.scenario).toBeUndefined();
   }

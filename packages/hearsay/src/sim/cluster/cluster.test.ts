@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../../scripts/gate.mjs";
 import { parseAddress, Sfc32, shuffle } from "../../kernel/index.ts";
 import { suspicionTimeout } from "../../membership/formulas.ts";
 import { MEMBERSHIP_PRESETS } from "../../membership/index.ts";
@@ -258,7 +259,7 @@ test("a node that hears random bytes stays what it was", () => {
 });
 
 describe("safety under random kills, pauses and joins", () => {
-  test.each(Array.from({ length: 10 }, (_, i) => [i + 1]))("seed %i", (seed) => {
+  test.each(Array.from({ length: sized(3, 10) }, (_, i) => [i + 1]))("seed %i", (seed) => {
     const rng = new Sfc32(seed, 1);
     const cluster = clusterOf(names(8), { seed });
     const { world } = cluster;

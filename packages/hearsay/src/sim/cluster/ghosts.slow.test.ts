@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../../scripts/gate.mjs";
 import { Sfc32 } from "../../kernel/index.ts";
 import type { MembershipEvent, MembershipOptions } from "../../membership/index.ts";
 import { Cluster } from "./cluster.ts";
@@ -74,14 +75,14 @@ describe("ghosts", () => {
     return [cluster, sightings];
   }
 
-  test("none in 24 hours of churn", () => {
-    const [cluster, sightings] = churn(24, { preset: "lan" });
+  test(`none in ${sized(6, 24)} hours of churn`, () => {
+    const [cluster, sightings] = churn(sized(6, 24), { preset: "lan" });
     expect(cluster.runUntilAgreed(5 * MINUTE_MS)).toBe(true);
     expect([...sightings, ...ghosts(cluster)]).toEqual([]);
-  }, 60_000);
+  });
 
   test("without a memory of the forgotten there would be some", () => {
     const [cluster] = churn(6, { preset: "lan", maxForgotten: 0 });
     expect(ghosts(cluster).length).toBeGreaterThan(0);
-  }, 60_000);
+  });
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../../scripts/gate.mjs";
 import { parseAddress } from "../../kernel/index.ts";
 import type { Incarnation } from "../../kernel/index.ts";
 import { pushPullScale } from "../../membership/formulas.ts";
@@ -71,9 +72,9 @@ function healing(n: number, seed: number, split: Split, ms: number): number {
 
 describe.each(Object.entries(SPLITS))("a cluster %s", (_, split) => {
   test.each([
-    [3, 10 * MINUTE_MS, 10],
-    [5, 10 * MINUTE_MS, 5],
-    [16, 10 * MINUTE_MS, 2],
+    [3, 10 * MINUTE_MS, sized(3, 10)],
+    [5, 10 * MINUTE_MS, sized(2, 5)],
+    [16, 10 * MINUTE_MS, sized(1, 2)],
     [32, 10 * MINUTE_MS, 1],
     [5, 2 * HOUR_MS, 1],
   ])("of %i nodes meets again after %i ms, for %i seeds", (n, ms, seeds) => {
@@ -81,7 +82,7 @@ describe.each(Object.entries(SPLITS))("a cluster %s", (_, split) => {
   });
 
   test("meets again after a minute, when some remember each other yet and others do not", () => {
-    for (let seed = 1; seed <= 5; seed++) healing(8, seed, split, MINUTE_MS);
+    for (let seed = 1; seed <= sized(2, 5); seed++) healing(8, seed, split, MINUTE_MS);
   });
 });
 
@@ -99,7 +100,7 @@ test("the dead on the lists delay the meeting by no more than their turns take",
 });
 
 test("a tenth of the packets may be lost on the way", () => {
-  for (let seed = 1; seed <= 5; seed++) {
+  for (let seed = 1; seed <= sized(2, 5); seed++) {
     const cluster = clusterOf(names(8), { seed, network: { latencyMs: [1, 10], loss: 0.1 } });
     const { world } = cluster;
     world.partition([names(8).slice(0, 4), names(8).slice(4)]);
@@ -147,7 +148,7 @@ describe("rates are bounded", () => {
 
 describe("seeds", () => {
   test("bring together what has never met, though nobody is lost", () => {
-    for (let seed = 1; seed <= 5; seed++) {
+    for (let seed = 1; seed <= sized(2, 5); seed++) {
       const cluster = new Cluster({ seed, seeds: ["a", "c"], membership: { preset: "lan" } });
       for (const name of ["a", "b", "c", "d"]) cluster.add(name);
       cluster.world.partition([
@@ -181,7 +182,7 @@ describe("seeds", () => {
 });
 
 test("without seeds, the others fetch a node that has restarted and knows nobody", () => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= sized(3, 10); seed++) {
     const cluster = clusterOf(names(5), { seed });
     const { world } = cluster;
     world.crash("n5");
@@ -221,7 +222,7 @@ describe("a node that comes back", () => {
   };
 
   test("at a new address is taken over at once, long before its old self is declared dead", () => {
-    for (let seed = 1; seed <= 10; seed++) {
+    for (let seed = 1; seed <= sized(3, 10); seed++) {
       const cluster = clusterOf(names(5), { seed });
       const { world } = cluster;
       world.run(5 * SECOND_MS);
@@ -304,4 +305,4 @@ test("two hundred nodes join one at the same moment: it has no room for all, and
     return known.type === "joined" ? [known.contacted.length] : [];
   });
   expect(outcomes).toEqual(Array.from({ length: 200 }, () => 1));
-}, 60_000);
+});

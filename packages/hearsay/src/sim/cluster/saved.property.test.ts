@@ -75,30 +75,26 @@ function trouble(cluster: Cluster, names: readonly string[], round: number, rng:
   }
 }
 
-test.each([1, 2, 3, 4, 5, 6])(
-  "seed %i: written out or not, it is the same story",
-  (seed) => {
-    const { text, cluster, names } = tell(seed, () => false);
-    const rng = new Sfc32(seed, 1);
-    const renewed = tell(seed, () => rng.below(300) === 0);
-    expect(renewed.renewals).toBeGreaterThan(1);
-    expect(renewed.text === text, "the traces are the same").toBe(true);
-    const recording = readRecording(text);
-    for (const name of names) {
-      const address = cluster.world.addressOf(name);
-      const make = () => {
-        const peers = new PeerTable();
-        const [now, firstIncarnation] = [0 as Instant, 1 as Incarnation];
-        const own = { name, address, peers, config: CONFIG, hasSeeds: true };
-        const membership = new Membership({ ...own, firstIncarnation, now });
-        return { peers, machine: new NodeMachine({ name, address, peers, tenants: [membership] }) };
-      };
-      const replayer = new Replayer(recording, make, { name });
-      for (let step = replayer.step(); step !== undefined; step = replayer.step()) {
-        expect(step.difference, `${name}, input ${step.number}`).toBeUndefined();
-      }
-      expect(replayer.number).toBeGreaterThan(0);
+test.each([1, 2, 3, 4, 5, 6])("seed %i: written out or not, it is the same story", (seed) => {
+  const { text, cluster, names } = tell(seed, () => false);
+  const rng = new Sfc32(seed, 1);
+  const renewed = tell(seed, () => rng.below(300) === 0);
+  expect(renewed.renewals).toBeGreaterThan(1);
+  expect(renewed.text === text, "the traces are the same").toBe(true);
+  const recording = readRecording(text);
+  for (const name of names) {
+    const address = cluster.world.addressOf(name);
+    const make = () => {
+      const peers = new PeerTable();
+      const [now, firstIncarnation] = [0 as Instant, 1 as Incarnation];
+      const own = { name, address, peers, config: CONFIG, hasSeeds: true };
+      const membership = new Membership({ ...own, firstIncarnation, now });
+      return { peers, machine: new NodeMachine({ name, address, peers, tenants: [membership] }) };
+    };
+    const replayer = new Replayer(recording, make, { name });
+    for (let step = replayer.step(); step !== undefined; step = replayer.step()) {
+      expect(step.difference, `${name}, input ${step.number}`).toBeUndefined();
     }
-  },
-  60_000,
-);
+    expect(replayer.number).toBeGreaterThan(0);
+  }
+});

@@ -132,21 +132,17 @@ describe("all nodes of a cluster, written out and read back", () => {
   test.each([
     ["encoded packets, a table of peers each", { wire: "bytes", peers: "each" }],
     ["objects, one table of peers", { wire: "objects", peers: "shared" }],
-  ] as const)(
-    "go on as if nothing had been, at random steps: %s",
-    (_, world) => {
-      const seed = 11;
-      const expected = story({ seed, world, renews: never });
-      const rng = new Sfc32(5);
-      const got = story({ seed, world, renews: (odds) => rng.below(odds) === 0 });
-      expect(got.renewals).toBeGreaterThan(20);
-      expect(got.events).toEqual(expected.events);
-      expect(got.counts).toEqual(expected.counts);
-      expect(got.ends).toEqual(expected.ends);
-      expect(got.steps).toBe(expected.steps);
-    },
-    60_000,
-  );
+  ] as const)("go on as if nothing had been, at random steps: %s", (_, world) => {
+    const seed = 11;
+    const expected = story({ seed, world, renews: never });
+    const rng = new Sfc32(5);
+    const got = story({ seed, world, renews: (odds) => rng.below(odds) === 0 });
+    expect(got.renewals).toBeGreaterThan(20);
+    expect(got.events).toEqual(expected.events);
+    expect(got.counts).toEqual(expected.counts);
+    expect(got.ends).toEqual(expected.ends);
+    expect(got.steps).toBe(expected.steps);
+  });
 
   test("have had something to forget: what the story is about was under way", () => {
     const { events } = story({ seed: 11, renews: never });
@@ -220,4 +216,4 @@ test("overlays and broadcasts, too, go on as if nothing had been", () => {
   expect(got.stats).toEqual(expected.stats);
   const types = new Set(expected.events.map(({ event }) => event.type));
   for (const type of ["neighbourUp", "neighbourDown", "delivered"]) expect(types).toContain(type);
-}, 60_000);
+});

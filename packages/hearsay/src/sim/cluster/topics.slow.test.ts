@@ -8,8 +8,6 @@ import { way } from "../network/place.ts";
 import { topicTenants } from "../carried/topic-tenants.ts";
 
 const N = 14;
-/** Minutes of virtual time, on a machine that has other things to do. */
-const TEST_MS = 60_000;
 const names = Array.from({ length: N }, (_, i) => `n${i + 1}`);
 
 interface Play {
@@ -94,6 +92,5 @@ for (const overlay of [RANDOM_LINKS, HYPARVIEW] as const) {
       expect(missing).toEqual([]);
       expect(looks).toBeGreaterThan(180 * 9);
     },
-    TEST_MS,
   );
 }

@@ -1,5 +1,5 @@
 /** What averaging and push-sum promise, in crowds: in rounds and running free, with loss and churn. */
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { Averaging, PushSum, quantileOf } from "../../aggregation/index.ts";
 import type {
   AggregateResult,
@@ -13,9 +13,6 @@ import { DEADLINE, EPOCH, WANTED_UNTIL } from "../../aggregation/course-table.ts
 import type { Command, Instant, PeerId } from "../../kernel/index.ts";
 import { Crowd } from "./crowd.ts";
 import type { CrowdContext, CrowdOptions } from "./crowd.ts";
-
-// Crowds need no clock, but a busy machine may be slow.
-vi.setConfig({ testTimeout: 120_000 });
 
 const N = 500;
 const CYCLE = 100;

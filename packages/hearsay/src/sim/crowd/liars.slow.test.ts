@@ -1,5 +1,6 @@
 /** Neighbours that lie: what honest nodes tell each other arrives all the same, and lies cost what limits allow. */
 import { expect, test } from "vitest";
+import { sized } from "../../../../../scripts/gate.mjs";
 import { Plumtree } from "../../broadcast/index.ts";
 import type { Delivered } from "../../broadcast/index.ts";
 import { later } from "../../kernel/index.ts";
@@ -17,8 +18,8 @@ import { HyParView } from "../../overlay/index.ts";
 import { Crowd } from "./crowd.ts";
 import type { CrowdContext } from "./crowd.ts";
 
-const N = 80;
-const LIARS = 4;
+const N = sized(40, 80);
+const LIARS = sized(1, 4);
 const LIE_MS = 100;
 const MAX_MISSING = 256;
 
@@ -154,53 +155,42 @@ function crowdOf(lies: { plumtree?: Lie; hyparview?: Lie }, gone = 0) {
   return { crowd, got, honest, publish };
 }
 
-/** Floods of lies cost time, here and there. */
-const TEST_MS = 180_000;
+test("announcements of nothing, grafts for nothing and ids used twice keep no honest word from anybody", () => {
+  const { crowd, got, honest, publish } = crowdOf({ plumtree: PLUMTREE_LIES });
+  // The liars claim number 1 of n0: it is taken before they do, as it would be in a cluster that has begun honestly.
+  for (const [i, node] of honest.slice(0, 7).entries()) publish(node, 10 + i);
+  const names = honest.map((node) => crowd.peers.nameOf(node));
+  for (const [i, node] of honest.slice(1, 7).entries()) {
+    const reached = got.get(`${crowd.peers.nameOf(node)} 1 ${11 + i}`) ?? new Set();
+    expect(names.filter((name) => !reached.has(name))).toEqual([]);
+  }
+  expect(crowd.drops["graftOfUnknown"]).toBeGreaterThan(100);
+  expect(crowd.drops["tooManyMissing"]).toBeGreaterThan(1000);
+  for (const node of honest) {
+    const { missing } = (crowd.tenant(node, 1) as Plumtree).save();
+    expect(missing.missing.length).toBeLessThanOrEqual(MAX_MISSING);
+  }
+});
 
-test(
-  "announcements of nothing, grafts for nothing and ids used twice keep no honest word from anybody",
-  () => {
-    const { crowd, got, honest, publish } = crowdOf({ plumtree: PLUMTREE_LIES });
-    // The liars claim number 1 of n0: it is taken before they do, as it would be in a cluster that has begun honestly.
-    for (const [i, node] of honest.slice(0, 7).entries()) publish(node, 10 + i);
-    const names = honest.map((node) => crowd.peers.nameOf(node));
-    for (const [i, node] of honest.slice(1, 7).entries()) {
-      const reached = got.get(`${crowd.peers.nameOf(node)} 1 ${11 + i}`) ?? new Set();
-      expect(names.filter((name) => !reached.has(name))).toEqual([]);
-    }
-    expect(crowd.drops["graftOfUnknown"]).toBeGreaterThan(100);
-    expect(crowd.drops["tooManyMissing"]).toBeGreaterThan(1000);
-    for (const node of honest) {
-      const { missing } = (crowd.tenant(node, 1) as Plumtree).save();
-      expect(missing.missing.length).toBeLessThanOrEqual(MAX_MISSING);
-    }
-  },
-  TEST_MS,
-);
-
-test(
-  "views full of the dead do not take the place of neighbours, and everybody is still reached",
-  () => {
-    const dead: { name: string; address: Address }[] = [];
-    const { crowd, got, honest, publish } = crowdOf({ hyparview: hyparviewLies(dead) }, 40);
-    for (let node = N as PeerId; node < N + 40; node++) {
-      dead.push({ name: crowd.peers.nameOf(node), address: crowd.peers.addressOf(node) });
-    }
-    crowd.run(30_000);
-    for (const node of honest) {
-      const { active, passive } = crowd.tenant(node, 0) as HyParView;
-      expect(active.members.filter((peer) => peer >= N)).toEqual([]);
-      expect(passive.members.length).toBeLessThanOrEqual(30);
-    }
-    for (const node of honest.slice(0, 5)) publish(node, 7);
-    for (const node of honest.slice(0, 5)) {
-      const reached = got.get(`${crowd.peers.nameOf(node)} 1 7`) ?? new Set();
-      const names = honest.map((one) => crowd.peers.nameOf(one));
-      expect(names.filter((name) => !reached.has(name))).toEqual([]);
-    }
-    // Passive views are theirs by now: the page on HyParView says so.
-    const spares = honest.flatMap((node) => (crowd.tenant(node, 0) as HyParView).passive.members);
-    expect(spares.some((peer) => peer >= N)).toBe(true);
-  },
-  TEST_MS,
-);
+test("views full of the dead do not take the place of neighbours, and everybody is still reached", () => {
+  const dead: { name: string; address: Address }[] = [];
+  const { crowd, got, honest, publish } = crowdOf({ hyparview: hyparviewLies(dead) }, 40);
+  for (let node = N as PeerId; node < N + 40; node++) {
+    dead.push({ name: crowd.peers.nameOf(node), address: crowd.peers.addressOf(node) });
+  }
+  crowd.run(30_000);
+  for (const node of honest) {
+    const { active, passive } = crowd.tenant(node, 0) as HyParView;
+    expect(active.members.filter((peer) => peer >= N)).toEqual([]);
+    expect(passive.members.length).toBeLessThanOrEqual(30);
+  }
+  for (const node of honest.slice(0, 5)) publish(node, 7);
+  for (const node of honest.slice(0, 5)) {
+    const reached = got.get(`${crowd.peers.nameOf(node)} 1 7`) ?? new Set();
+    const names = honest.map((one) => crowd.peers.nameOf(one));
+    expect(names.filter((name) => !reached.has(name))).toEqual([]);
+  }
+  // Passive views are theirs by now: the page on HyParView says so.
+  const spares = honest.flatMap((node) => (crowd.tenant(node, 0) as HyParView).passive.members);
+  expect(spares.some((peer) => peer >= N)).toBe(true);
+});

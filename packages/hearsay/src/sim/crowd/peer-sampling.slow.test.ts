@@ -1,5 +1,5 @@
 /** Peer sampling in crowds: what becomes of the graph of all views, whatever is done to it. */
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { NO_PEER, Sfc32 } from "../../kernel/index.ts";
 import type { PeerId } from "../../kernel/index.ts";
 import {
@@ -18,9 +18,6 @@ import {
 import type { Graph, PeerSamplingOptions, SamplingPreset } from "../../overlay/index.ts";
 import { Crowd } from "./crowd.ts";
 import type { CrowdOptions } from "./crowd.ts";
-
-// Crowds need no clock, but a busy machine may be slow.
-vi.setConfig({ testTimeout: 60_000 });
 
 const N = 240;
 const VIEW = 12;

@@ -29,7 +29,6 @@ test.each([
   [150, 0.05, 0.2],
 ])(
   "%i ms one way and a loss of %f: results are about right, and say how far they are off",
-  { timeout: 300_000 },
   async (latencyMs, loss, tolerance) => {
     const results = await resultsAt(latencyMs, loss);
     expect(results.length).toBeGreaterThan(10 * NODES);

@@ -4,11 +4,12 @@
  * @module
  */
 import { expect, test } from "vitest";
+import { seeds } from "../../../../../scripts/gate.mjs";
 import type { HearsayNode } from "../../runtime/index.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
 const NAMES = ["a", "b", "c", "d"];
-const SEEDS = Array.from({ length: Number(process.env["HEARSAY_SEEDS"] ?? 60) }, (_, i) => i + 1);
+const SEEDS = seeds(15, 60);
 
 class Deployments {
   /** Values that cannot be true. */

@@ -3,6 +3,7 @@
  * @module
  */
 import { expect, test } from "vitest";
+import { SEED, sized } from "../../../../../scripts/gate.mjs";
 import type { HearsayNode, RingPolicy } from "../../runtime/index.ts";
 import { runCampaign } from "../campaign/program-campaign.ts";
 import type { Trial } from "../campaign/trial.ts";
@@ -187,9 +188,14 @@ test("under random faults, no policy lets two nodes own a key", async () => {
   const ofTheNetwork = ["partition", "isolation", "cut", "repair"];
   const ofProcesses = ["pause", "resume", "crash", "restart", "leave", "newcomer"];
   const faults = [...ofTheNetwork, ...ofProcesses];
-  const report = await runCampaign(trial, { seeds: 30, nodes: [3, 5], faults });
+  const report = await runCampaign(trial, {
+    seeds: sized(8, 30),
+    firstSeed: SEED,
+    nodes: [3, 5],
+    faults,
+  });
   expect(report.faults).toMatchObject({ cut: expect.any(Number), pause: expect.any(Number) });
-}, 280_000);
+});
 
 test("all keys have owners throughout a long deployment with new names", async () => {
   const cluster = new VirtualCluster({ seed: 1 });

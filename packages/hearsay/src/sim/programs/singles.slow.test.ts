@@ -3,6 +3,7 @@
  * @module
  */
 import { expect, test } from "vitest";
+import { SEED, sized } from "../../../../../scripts/gate.mjs";
 import { runCampaign } from "../campaign/program-campaign.ts";
 import type { Trial } from "../campaign/trial.ts";
 import type { VirtualCluster } from "./virtual-cluster.ts";
@@ -36,6 +37,7 @@ test("whatever happens, one member runs the job in the end, and no token is used
       },
     };
   };
-  const report = await runCampaign(trial, { seeds: 40 });
-  expect(report.seeds).toBe(40);
-}, 280_000);
+  const seeds = sized(10, 40);
+  const report = await runCampaign(trial, { seeds, firstSeed: SEED });
+  expect(report.seeds).toBe(seeds);
+});

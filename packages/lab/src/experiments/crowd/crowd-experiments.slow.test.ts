@@ -1,13 +1,10 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, expect, test, vi } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import { runCommand } from "../../index.ts";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import { doRuns, EXPERIMENTS } from "../experiments.ts";
-
-// Clusters in virtual time need no clock, but a busy machine may be slow.
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 const folder = mkdtempSync(join(tmpdir(), "hearsay-experiment-"));
 afterAll(() => rmSync(folder, { recursive: true }));
