@@ -41,7 +41,7 @@ test("polls go on after vitest's one second", async () => {
   const end = performance.now() + 1200;
   const isOver = (): boolean => performance.now() > end;
   await Promise.all([
-    expect.poll(isOver).toBe(true),
+    (async () => await expect.poll(isOver).toBe(true))(),
     vi.waitFor(() => expect(isOver()).toBe(true)),
     vi.waitUntil(isOver),
   ]);
