@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { configDefaults, defineConfig } from "vitest/config";
 import type { TestProjectInlineConfiguration } from "vitest/config";
-import { PATIENCE_MS } from "./scripts/gate.mjs";
+import { isNightly, PATIENCE_MS, sized } from "./scripts/gate.mjs";
 import { plainExports } from "./scripts/plain-exports.mjs";
 
 const packages = fileURLToPath(new URL("./packages/", import.meta.url));
@@ -20,10 +20,13 @@ const sources = [
 /** In `packages/` and `checks/`. The rule for what is slow is in CONTRIBUTING.md. */
 const SLOW = "**/*.slow.test.ts";
 
-const exclude = [...configDefaults.exclude, "**/dist/**"];
+const NIGHTLY = "**/*.nightly.test.ts";
+
+const NOT_SOURCES = [...configDefaults.exclude, "**/dist/**"];
+const exclude = [...NOT_SOURCES, NIGHTLY];
 
 /** A bound for tests that hang, not for slow ones: a busy machine must not fail a test. */
-const bound = { testTimeout: 180_000, hookTimeout: 180_000 };
+const bound = { testTimeout: 300_000, hookTimeout: 300_000 };
 
 const quick: TestProjectInlineConfiguration[] = [
   {
@@ -47,80 +50,79 @@ const quick: TestProjectInlineConfiguration[] = [
   },
 ];
 
+/** Slow tests in `packages/` with real sockets and processes. */
+const PROCESSES = ["agent/src", "adapters/src", "hearsay/src/node"].map((folder) => {
+  return `packages/${folder}/${SLOW}`;
+});
+
+/** Tests in `interop/` that only compute. */
+const COMPUTING = ["browser", "playground", "queue"].map((name) => `interop/${name}.test.ts`);
+
+/** No clock decides their results, so CI runs them at a low priority beside those that wait. */
+const computing = { testTimeout: 900_000, hookTimeout: 900_000, sequence: { groupOrder: 1 } };
+
 /**
- * Tests in `interop/` that keep the processor busy, or measure times. On a busy machine real failure detectors suspect members that
- * are alive, so these files run one at a time, after all others.
+ * They wait most of the time, each for a cluster with ports or a network of its own. The nightly
+ * run has bounds on time, and needs a quiet machine.
  */
-const BUSY = [
-  "both-worlds",
-  "browser",
-  "dashboard",
-  "demo-page",
-  "doctor",
-  "playground",
-  "queue",
-].map((name) => `interop/${name}.test.ts`);
+const waiting = { ...bound, maxWorkers: sized(7, 2), sequence: { groupOrder: 2 } };
 
-/** Real sockets, and processes of other programs. No alias: they run the built packages that users run. */
-const interop: TestProjectInlineConfiguration[] = [
-  {
-    extends: true,
-    test: {
-      ...bound,
-      name: "interop",
-      include: ["interop/**/*.test.ts"],
-      exclude: [...exclude, ...BUSY],
-      // They wait most of the time, each for a cluster with ports or a network of its own.
-      maxWorkers: 4,
-      isolate: true,
-      sequence: { groupOrder: 3 },
-    },
-  },
-  {
-    extends: true,
-    test: {
-      ...bound,
-      name: "interop-busy",
-      include: BUSY,
-      fileParallelism: false,
-      isolate: true,
-      sequence: { groupOrder: 4 },
-    },
-  },
-];
-
-/** Groups run one after the other, and all after the quick tests, which are group 0. */
+/**
+ * Groups run one after the other, and all after the quick tests, which are group 0. Projects
+ * without an alias run the built packages that users run.
+ */
 const slow: TestProjectInlineConfiguration[] = [
   {
     extends: true,
     resolve: { alias: sources },
     test: {
-      ...bound,
+      ...computing,
       name: "slow",
       include: [`packages/*/src/${SLOW}`, `checks/${SLOW}`],
-      // More than there are cores in CI: a third of the time passes in tests that wait for processes of their own.
-      maxWorkers: 3,
-      sequence: { groupOrder: 1 },
+      exclude: [...exclude, ...PROCESSES],
+    },
+  },
+  { extends: true, test: { ...computing, name: "fuzz", include: ["fuzz/**/*.test.ts"], exclude } },
+  {
+    extends: true,
+    test: { ...computing, name: "interop-busy", include: COMPUTING, isolate: true },
+  },
+  {
+    extends: true,
+    test: {
+      ...waiting,
+      name: "interop",
+      isolate: true,
+      include: ["interop/**/*.test.ts"],
+      exclude: [...exclude, ...COMPUTING],
     },
   },
   {
-    // No alias: the fuzzer runs the built packages that users run, and measures coverage on plain files.
     extends: true,
-    test: {
-      ...bound,
-      name: "fuzz",
-      include: ["fuzz/**/*.test.ts"],
-      sequence: { groupOrder: 2 },
-    },
+    resolve: { alias: sources },
+    test: { ...waiting, name: "processes", include: PROCESSES, exclude },
   },
-  ...interop,
 ];
+
+const nightly: TestProjectInlineConfiguration = {
+  extends: true,
+  test: {
+    ...computing,
+    name: "nightly",
+    include: [NIGHTLY],
+    exclude: NOT_SOURCES,
+    fileParallelism: false,
+    isolate: true,
+    sequence: { groupOrder: 3 },
+  },
+};
+
+if (isNightly) slow.push(nightly);
 
 export default defineConfig(({ mode }) => ({
   plugins: [plainExports],
   test: {
     reporters: ["default", "./scripts/summary-reporter.mjs"],
-    exclude,
     setupFiles: ["./scripts/test-setup.mjs"],
     expect: { poll: { timeout: PATIENCE_MS } },
     // Each process loads the modules once, for all test files that it runs. That halves the CPU time.

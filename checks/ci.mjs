@@ -1,15 +1,15 @@
 /**
  * The whole examination of a clone: no step is skipped because another failed. The log ends with the names of what failed, and
- * the sum: `N passed, N failed`. Run it: `npm run check` or `.ci/run`.
+ * the sum: `N passed, N failed`. Run it: `npm run check` or `.ci/run` for the gate, `npm run test:nightly` for all in full.
  *
  * Node built-ins only: the first step is what installs everything else.
  * @module
  */
 import { spawn } from "node:child_process";
+import { randomInt } from "node:crypto";
 import { join } from "node:path";
 import { root } from "../scripts/bootstrap.mjs";
 import { conclusion, sum, tally } from "./conclusion.mjs";
-import { each } from "./programs.mjs";
 import { runsAs } from "./report.mjs";
 
 /** @typedef {import("./conclusion.mjs").Step} Step */
@@ -17,43 +17,67 @@ import { runsAs } from "./report.mjs";
 
 const tool = (/** @type {string} */ name) => join("node_modules", ".bin", name);
 
+/** @type {(name: string, ...line: string[]) => Step} */
+const check = (name, ...line) => ({ name, command: ["node", ...line], counts: true });
+
+/** @type {(name: string, ...projects: string[]) => Step} */
+const tests = (name, ...projects) => {
+  const chosen = projects.length === 0 ? [] : ["--", ...projects.map((one) => `--project=${one}`)];
+  return { name, command: ["npm", "test", ...chosen], counts: true, needsPassed: true };
+};
+
+/** It installs and builds, so it runs before all others. */
+const first = tests("tests");
+
 /**
- * One after the other. The tests install, build, and need the whole machine: on a busy one, failure detectors suspect members that
- * are alive. The next two write what other steps read.
- * @type {readonly Step[]}
+ * Lanes that wait for real clusters most of the time. The steps of a lane run one after the other.
+ * @type {readonly (readonly Step[])[]}
  */
-const alone = [
-  { name: "tests", command: ["npm", "test"], counts: true, needsPassed: true },
-  { name: "slow tests", command: ["npm", "run", "test:slow"], counts: true, needsPassed: true },
-  { name: "typecheck", command: ["npm", "run", "typecheck"], counts: false },
-  { name: "build", command: ["npm", "run", "build"], counts: false },
+const waiting = [
+  [tests("tests in real time", "interop", "processes")],
+  [
+    check("promises", "checks/promises/check.mjs"),
+    check("guides", "checks/guides.mjs"),
+    check("examples", "checks/examples.mjs"),
+  ],
 ];
 
 /**
- * Two at a time, the longest first: they often wait for a registry, a browser or a cluster.
+ * Lanes that compute. In the gate they get the processor when the others do not need it: on a busy
+ * machine, failure detectors suspect members that are alive.
+ * @type {readonly (readonly Step[])[]}
+ */
+const computing = [
+  [tests("slow tests", "slow", "fuzz", "interop-busy")],
+  [
+    { name: "typecheck", command: ["npm", "run", "typecheck"], counts: false },
+    // A line for each problem, with its place.
+    { name: "lint", command: [tool("oxlint"), "--deny-warnings", "--format=unix"], counts: false },
+    { name: "format", command: [tool("oxfmt"), "--check"], counts: false },
+    {
+      name: "unused code",
+      command: [tool("knip"), "--no-progress", "--no-config-hints"],
+      counts: false,
+    },
+    check("documentation", "checks/documented.mjs"),
+    check("layers", "checks/layers.mjs"),
+    check("names", "checks/names.mjs"),
+    check("banned tokens", "checks/banned.mjs"),
+    check("waits", "checks/waits.mjs"),
+    check("docs", "checks/docs.mjs"),
+    check("tarballs", "checks/tarballs.mjs"),
+  ],
+];
+
+/**
+ * Only in the nightly run: matters of probability, and steps that fetch tools from registries.
  * @type {readonly Step[]}
  */
-const beside = [
-  { name: "site", command: ["node", "checks/site.mjs"], counts: true },
-  { name: "installs", command: ["node", "checks/installs/check.mjs"], counts: true },
-  { name: "promises", command: ["node", "checks/promises/check.mjs"], counts: true },
-  { name: "examples", command: ["node", "checks/examples.mjs"], counts: true },
-  { name: "guides", command: ["node", "checks/guides.mjs"], counts: true },
-  { name: "agent installs", command: ["node", "checks/installs/agent.mjs"], counts: true },
-  { name: "tarballs", command: ["node", "checks/tarballs.mjs"], counts: true },
-  {
-    name: "unused code",
-    command: [tool("knip"), "--no-progress", "--no-config-hints"],
-    counts: false,
-  },
-  // A line for each problem, with its place.
-  { name: "lint", command: [tool("oxlint"), "--deny-warnings", "--format=unix"], counts: false },
-  { name: "documentation", command: ["node", "checks/documented.mjs"], counts: true },
-  { name: "format", command: [tool("oxfmt"), "--check"], counts: false },
-  { name: "layers", command: ["node", "checks/layers.mjs"], counts: true },
-  { name: "names", command: ["node", "checks/names.mjs"], counts: true },
-  { name: "banned tokens", command: ["node", "checks/banned.mjs"], counts: true },
-  { name: "docs", command: ["node", "checks/docs.mjs"], counts: true },
+const nightly = [
+  tests("nightly tests", "nightly"),
+  check("installs", "checks/installs/check.mjs"),
+  check("agent installs", "checks/installs/agent.mjs"),
+  check("site", "checks/site.mjs"),
 ];
 
 /**
@@ -85,22 +109,60 @@ function perform(step, show) {
   });
 }
 
-async function main() {
-  const print = (/** @type {string} */ text) => process.stdout.write(text);
-  const title = (/** @type {Step} */ { name, command }) => `\n== ${name}: ${command.join(" ")}\n`;
-  /** @type {Result[]} */
+const print = (/** @type {string} */ text) => void process.stdout.write(text);
+const title = (/** @type {Step} */ { name, command }) => `\n== ${name}: ${command.join(" ")}\n`;
+
+/**
+ * Runs steps while nothing else runs, and prints their output as it comes.
+ * @param {readonly Step[]} steps
+ */
+async function alone(steps) {
   const results = [];
-  for (const step of alone) {
+  for (const step of steps) {
     print(title(step));
     results.push(await perform(step, print));
   }
-  const others = await each(beside, 2, async (step) => {
+  return results;
+}
+
+/**
+ * Runs a lane beside others, and prints the output of each step at its end.
+ * @param {readonly Step[]} steps
+ */
+async function beside(steps) {
+  const results = [];
+  for (const step of steps) {
     print(`-- ${step.name} begins\n`);
     const result = await perform(step, () => {});
     print(title(step) + result.output);
-    return result;
-  });
-  results.push(...others);
+    results.push(result);
+  }
+  return results;
+}
+
+/** @type {(step: Step) => Step} */
+const yielding = (step) => ({ ...step, command: ["nice", "-n", "10", ...step.command] });
+
+async function runGate() {
+  const results = await alone([first]);
+  // With this variable, Node needs three times as long to start. Nothing after the installation asks a registry.
+  delete process.env["NODE_EXTRA_CA_CERTS"];
+  const lanes = [...waiting, ...computing.map((lane) => lane.map(yielding))];
+  return [...results, ...(await Promise.all(lanes.map(beside))).flat()];
+}
+
+/** One step at a time, because tests have bounds on time. */
+async function runNightly() {
+  const seed = (process.env["HEARSAY_NIGHTLY"] ||= String(randomInt(1, 1e9)));
+  const again = `The seed of this run: HEARSAY_NIGHTLY=${seed}\n`;
+  print(again);
+  const results = await alone([first, ...waiting.flat(), ...computing.flat(), ...nightly]);
+  print(`\n${again}`);
+  return results;
+}
+
+async function main() {
+  const results = await (process.argv.includes("--nightly") ? runNightly() : runGate());
   print(`\n${conclusion(results).join("\n")}\n`);
   process.exitCode = sum(results.map(tally)).failed === 0 ? 0 : 1;
 }
