@@ -2,6 +2,8 @@
 import { afterEach, expect, test } from "vitest";
 import { createNode } from "../entry/index.ts";
 import type { HearsayNode, NodeOptions } from "../entry/index.ts";
+import { VirtualCluster } from "../sim/index.ts";
+import { holds } from "../sim/test/holds.ts";
 
 const nodes: HearsayNode[] = [];
 
@@ -30,22 +32,28 @@ async function start(name: string, options: Partial<NodeOptions> = {}): Promise<
 
 const states = (node: HearsayNode) => node.members().map(({ name, state }) => `${name} ${state}`);
 
+// In virtual time: a node that is late waits longer for answers, and then tells other times.
 test("a node that died, was forgotten and comes back knowing nobody is fetched, and the story is told", async () => {
-  const a = await start("a");
-  const b = await start("b");
-  await b.join(a.address);
-  const { address } = b;
-  await b.stop();
-  await expect.poll(() => states(a)).toEqual(["a alive"]);
-  await expect.poll(() => a.explain("b")?.lost?.tries ?? 0).toBeGreaterThan(0);
-  const again = await start("b", { bind: address });
-  await expect.poll(() => states(again)).toEqual(["a alive", "b alive"]);
-  await expect.poll(() => states(a)).toEqual(["a alive", "b alive"]);
-  const told = a.explainInWords("b").join("\n");
-  expect(told).toMatch(/this node suspected b: no answer to probe \d+ within 0\.1 s, nor over TCP/);
-  expect(told).toMatch(/b was marked dead: suspected by a, not refuted within 0\.2 s/);
-  expect(a.explain("nobody")).toBeUndefined();
-  expect(a.explainInWords("nobody")).toEqual([]);
+  const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [0.1, 1] } });
+  const soon = (look: () => void) => holds(cluster, look, 5000);
+  await cluster.run(async () => {
+    const a = await cluster.launch({ name: "a", membership: QUICK });
+    const b = await cluster.launch({ name: "b", membership: QUICK });
+    await b.join(a.address);
+    await cluster.kill(b);
+    await soon(() => expect(states(a)).toEqual(["a alive"]));
+    await soon(() => expect(a.explain("b")?.lost?.tries ?? 0).toBeGreaterThan(0));
+    const again = await cluster.restart("b");
+    for (const node of [again, a])
+      await soon(() => expect(states(node)).toEqual(["a alive", "b alive"]));
+    const told = a.explainInWords("b").join("\n");
+    expect(told).toMatch(
+      /this node suspected b: no answer to probe \d+ within 0\.1 s, nor over TCP/,
+    );
+    expect(told).toMatch(/b was marked dead: suspected by a, not refuted within 0\.2 s/);
+    expect(a.explain("nobody")).toBeUndefined();
+    expect(a.explainInWords("nobody")).toEqual([]);
+  });
 });
 
 test("seeds are asked again when everybody is lost, at whatever address they resolve to", async () => {
