@@ -8,6 +8,7 @@ import { createRequire } from "node:module";
 import { until } from "@hearsay/terminal/test/processes";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { isNightly, sized } from "../scripts/gate.mjs";
 import { lacksChromium, openChromium } from "./test/chromium.ts";
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
@@ -40,7 +41,8 @@ describe.skipIf(lacksChromium)("the playground", () => {
     return page;
   }
 
-  it("leads from the first frame of the tour to the last, and back", async () => {
+  // It computes every story of the tour again, as `tour.slow.test.ts` does without a browser.
+  it.runIf(isNightly)("leads from the first frame of the tour to the last, and back", async () => {
     const page = await open();
     const titles: string[] = [];
     const title = page.locator("h1");
@@ -149,24 +151,23 @@ describe.skipIf(lacksChromium)("the playground", () => {
     await page.close();
   });
 
-  it.each([
-    ["#crash/4", ".views"],
-    ["#tree/5", ".tree"],
-    ["#rumor/2", ".choices"],
-    ["#load/1", ".bar"],
-    ["#free", ".settings"],
-  ])(
-    "fits a phone, and has nothing serious for those who cannot see it: %s",
-    async (hash, part) => {
-      const page = await open(hash, 360);
-      await page.locator(part).first().waitFor();
-      expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(360);
-      await page.evaluate(AXE);
-      const found = await page.evaluate(
-        "axe.run().then(({ violations }) => violations.filter(({ impact }) => impact === 'serious' || impact === 'critical').map(({ id }) => id))",
-      );
-      expect(found).toEqual([]);
-      await page.close();
-    },
-  );
+  it.each(
+    [
+      ["#crash/4", ".views"],
+      ["#free", ".settings"],
+      ["#tree/5", ".tree"],
+      ["#rumor/2", ".choices"],
+      ["#load/1", ".bar"],
+    ].slice(0, sized(2, 5)) as [string, string][],
+  )("fits a phone, and has nothing serious for those who cannot see it: %s", async (hash, part) => {
+    const page = await open(hash, 360);
+    await page.locator(part).first().waitFor();
+    expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(360);
+    await page.evaluate(AXE);
+    const found = await page.evaluate(
+      "axe.run().then(({ violations }) => violations.filter(({ impact }) => impact === 'serious' || impact === 'critical').map(({ id }) => id))",
+    );
+    expect(found).toEqual([]);
+    await page.close();
+  });
 });

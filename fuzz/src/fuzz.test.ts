@@ -22,13 +22,14 @@ import { TARGETS } from "./targets/index.ts";
 const SEED = 1;
 /** The seed of a nightly run. This folder is compiled, so it cannot import `scripts/gate.mjs`. */
 const NIGHTLY = process.env["HEARSAY_NIGHTLY"] || undefined;
-/** In the gate, the seeds and some more; some seconds of CPU in total. */
-const INPUTS = NIGHTLY === undefined ? 768 : 8192;
+/** How many changed inputs follow the seeds of a target. */
+const MUTATIONS = NIGHTLY === undefined ? 128 : 8192;
 
 describe("hostile input", () => {
   test.each(TARGETS)("$name: $reads", async (target) => {
     const campaign = await Campaign.of(target, { seed: Number(NIGHTLY ?? SEED) });
-    const { findings } = await campaign.run((so) => so.executions >= INPUTS);
+    const inputs = (await target.seeds()).length + MUTATIONS;
+    const { findings } = await campaign.run((so) => so.executions >= inputs);
     expect(findings.map(({ what, input }) => [what, Buffer.from(input).toString("hex")])).toEqual(
       [],
     );

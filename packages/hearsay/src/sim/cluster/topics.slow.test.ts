@@ -1,5 +1,6 @@
 /** What topics promise, over whole nodes in virtual time, while everything around them goes wrong. */
 import { expect, test } from "vitest";
+import { sized } from "../../../../../scripts/gate.mjs";
 import { Sfc32 } from "../../kernel/index.ts";
 import { HYPARVIEW, RANDOM_LINKS } from "../../overlay/index.ts";
 import { Promises } from "../checkers/index.ts";
@@ -83,8 +84,9 @@ const FAULTS = [
   ["all of this happens at once", { loss: 0.3, churn: true, cuts: true }],
 ] as const;
 
+// The gate runs the last case, which has all faults.
 for (const overlay of [RANDOM_LINKS, HYPARVIEW] as const) {
-  test.each(FAULTS)(
+  test.each(FAULTS.slice(sized(-1, 0)))(
     `over ${overlay}, everybody who stays gets everything, once, while %s`,
     (_, faults) => {
       const { looks, missing, wrong } = play({ seed: 3, overlay, ...faults });
