@@ -2,6 +2,8 @@
 import { afterEach, expect, test } from "vitest";
 import { createNode } from "../entry/index.ts";
 import type { HearsayNode, NodeOptions } from "../entry/index.ts";
+import { VirtualCluster } from "../sim/index.ts";
+import { holds } from "../sim/test/holds.ts";
 
 const nodes: HearsayNode[] = [];
 
@@ -30,22 +32,28 @@ async function start(name: string, options: Partial<NodeOptions> = {}): Promise<
 
 const states = (node: HearsayNode) => node.members().map(({ name, state }) => `${name} ${state}`);
 
+// In virtual time: a node that is late waits longer for answers, and then tells other times.
 test("a node that died, was forgotten and comes back knowing nobody is fetched, and the story is told", async () => {
-  const a = await start("a");
-  const b = await start("b");
-  await b.join(a.address);
-  const { address } = b;
-  await b.stop();
-  await expect.poll(() => states(a), { timeout: 5000 }).toEqual(["a alive"]);
-  await expect.poll(() => a.explain("b")?.lost?.tries ?? 0, { timeout: 5000 }).toBeGreaterThan(0);
-  const again = await start("b", { bind: address });
-  await expect.poll(() => states(again), { timeout: 5000 }).toEqual(["a alive", "b alive"]);
-  await expect.poll(() => states(a), { timeout: 5000 }).toEqual(["a alive", "b alive"]);
-  const told = a.explainInWords("b").join("\n");
-  expect(told).toMatch(/this node suspected b: no answer to probe \d+ within 0\.1 s, nor over TCP/);
-  expect(told).toMatch(/b was marked dead: suspected by a, not refuted within 0\.2 s/);
-  expect(a.explain("nobody")).toBeUndefined();
-  expect(a.explainInWords("nobody")).toEqual([]);
+  const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [0.1, 1] } });
+  const soon = (look: () => void) => holds(cluster, look, 5000);
+  await cluster.run(async () => {
+    const a = await cluster.launch({ name: "a", membership: QUICK });
+    const b = await cluster.launch({ name: "b", membership: QUICK });
+    await b.join(a.address);
+    await cluster.kill(b);
+    await soon(() => expect(states(a)).toEqual(["a alive"]));
+    await soon(() => expect(a.explain("b")?.lost?.tries ?? 0).toBeGreaterThan(0));
+    const again = await cluster.restart("b");
+    for (const node of [again, a])
+      await soon(() => expect(states(node)).toEqual(["a alive", "b alive"]));
+    const told = a.explainInWords("b").join("\n");
+    expect(told).toMatch(
+      /this node suspected b: no answer to probe \d+ within 0\.1 s, nor over TCP/,
+    );
+    expect(told).toMatch(/b was marked dead: suspected by a, not refuted within 0\.2 s/);
+    expect(a.explain("nobody")).toBeUndefined();
+    expect(a.explainInWords("nobody")).toEqual([]);
+  });
 });
 
 test("seeds are asked again when everybody is lost, at whatever address they resolve to", async () => {
@@ -54,10 +62,10 @@ test("seeds are asked again when everybody is lost, at whatever address they res
   const b = await start("b", { seeds: [address] });
   await expect.poll(() => states(b)).toEqual(["a alive", "b alive"]);
   await a.stop();
-  await expect.poll(() => states(b), { timeout: 5000 }).toEqual(["b alive"]);
+  await expect.poll(() => states(b)).toEqual(["b alive"]);
   // Another node now: only a seed is asked whatever its name.
   await start("z", { bind: address });
-  await expect.poll(() => states(b), { timeout: 5000 }).toEqual(["b alive", "z alive"]);
+  await expect.poll(() => states(b)).toEqual(["b alive", "z alive"]);
 });
 
 test("a node that is turned away is no member, and its join fails where the merge is refused", async () => {
@@ -78,7 +86,7 @@ test("an operator forces out one that has died, and nobody asks for it any more"
   await expect.poll(() => states(a)).toEqual(["a alive", "b alive"]);
   await expect(a.forceLeave("b")).rejects.toMatchObject({ code: "ERR_STATE" });
   await b.stop();
-  await expect.poll(() => states(a), { timeout: 5000 }).not.toContain("b alive");
+  await expect.poll(() => states(a)).not.toContain("b alive");
   await a.forceLeave("b");
   expect(a.explain("b")?.lost).toBeUndefined();
   await expect(a.forceLeave("nobody")).rejects.toMatchObject({ code: "ERR_UNKNOWN_MEMBER" });
@@ -92,7 +100,7 @@ test("two nodes of one name are a trouble that says where both are, told once", 
   await first.join(a.address);
   const second = await start("b");
   await second.join(a.address);
-  await expect.poll(() => troubles.length, { timeout: 10_000 }).toBe(1);
+  await expect.poll(() => troubles.length).toBe(1);
   expect(troubles[0]).toContain(
     `two nodes have the name b: one at ${first.address}, one at ${second.address}`,
   );
