@@ -65,6 +65,8 @@ export const reportSchema = z.object({
     z.object({ reason: z.string(), from: z.string(), count: z.number(), agoMs: z.number() }),
   ),
   pauses: z.array(z.object({ ms: z.number(), agoMs: z.number() })),
+  /** Living members that the agent talks to only through a third one. */
+  brokenLinks: z.array(z.object({ member: z.string(), relay: z.string() })).optional(),
   /** Maps whose snapshots cannot be read or written at present. */
   snapshots: z
     .array(z.object({ map: z.string(), act: z.enum(["read", "write"]), reason: z.string() }))
@@ -99,6 +101,7 @@ function reportJson(report: NodeReport): z.input<typeof reportSchema> {
     conflicts: [...report.conflicts],
     refusals: [...report.refusals],
     pauses: [...report.pauses],
+    brokenLinks: [...(report.brokenLinks ?? [])],
     snapshots: [...(report.snapshots ?? [])],
   };
 }

@@ -11,7 +11,7 @@
  * @module
  */
 import { bool, bytes, channelMessage, int, text } from "../codec/index.ts";
-import { registeredChannel } from "../kernel/index.ts";
+import { registeredChannel, Slab } from "../kernel/index.ts";
 import type { Channel, MessageType } from "../kernel/index.ts";
 
 export const CHANNELS_LETTER: Channel = registeredChannel("messaging");
@@ -46,7 +46,7 @@ export const CHANNELS_MESSAGES: readonly MessageType<ChannelsMessage>[] = [
   channelMessage<Numbered<"decline">>(CHANNELS_LETTER, 17, "decline", { number }),
   channelMessage<Value>(CHANNELS_LETTER, 18, "value", {
     number,
-    payload: bytes(MAX_CHANNEL_VALUE_BYTES),
+    payload: bytes(MAX_CHANNEL_VALUE_BYTES, /* @__PURE__ */ new Slab()),
     isJson: bool(),
   }),
   channelMessage<Ask>(CHANNELS_LETTER, 19, "ask", { number, count: int(0) }),

@@ -65,6 +65,11 @@ export function encodeUtf8(text: string): Uint8Array {
  * @throws DecodeError `notUtf8` for anything that a strict encoder would not have written
  */
 export function decodeUtf8(bytes: Uint8Array, start = 0, end: number = bytes.length): string {
+  const length = end - start;
+  if (length >= LONG_BYTES && length <= CALL_BYTES && isAscii(bytes, start, end)) {
+    const codes = length === bytes.length ? bytes : bytes.subarray(start, end);
+    return String.fromCharCode.apply(undefined, codes as unknown as number[]);
+  }
   let text = "";
   let at = start;
   // Names are nearly always ASCII and short: eight characters a step, no per-character strings.
@@ -99,6 +104,16 @@ export function decodeUtf8(bytes: Uint8Array, start = 0, end: number = bytes.len
     text += String.fromCodePoint(code);
   }
   return text;
+}
+
+/** From this length on, one call for the whole text costs less than joining parts; up to this length, its arguments fit the stack. */
+const LONG_BYTES = 24;
+const CALL_BYTES = 4096;
+
+function isAscii(bytes: Uint8Array, start: number, end: number): boolean {
+  let bits = 0;
+  for (let i = start; i < end; i++) bits |= bytes[i] as number;
+  return bits < 0x80;
 }
 
 /** Smallest code point that needs so many continuation bytes. */

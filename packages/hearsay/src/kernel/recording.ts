@@ -8,9 +8,8 @@ import type { Address } from "./address.ts";
 import type { ExchangeId, PeerId } from "./ids.ts";
 import type { Message } from "./message.ts";
 import { MAIN_FLOW } from "./session.ts";
-import type { SessionEffects } from "./session.ts";
 import type { StreamPart } from "./stream-part.ts";
-import type { NodeEvent, NodeSignal } from "./tenant.ts";
+import type { NodeEvent, NodeSignal, SessionEffects } from "./tenant.ts";
 
 /** One call on `TenantEffects`, as a value. */
 export type TenantEffect<M extends Message = Message> =

@@ -8,8 +8,6 @@
  * @module
  */
 import type { PeerId } from "./ids.ts";
-import type { Message } from "./message.ts";
-import type { TenantEffects } from "./tenant.ts";
 
 /** The flow for short messages that steer others: no later message of any flow overtakes them. */
 export const CONTROL_FLOW = 0;
@@ -72,23 +70,3 @@ export type SessionInput =
       readonly ticket: number;
       readonly wasSent: boolean;
     };
-
-/** The effects that a node gives to each of its tenants. A tenant that uses sessions declares its `handle` with these. */
-export interface SessionEffects<M extends Message = Message> extends TenantEffects<M> {
-  /**
-   * Sends a message of any size up to 64 MiB. It arrives as the input `message`, with `isPosted`. Flows take turns, so a long one
-   * delays no other.
-   * @param flow a number of the tenant's own, below 2^24 @default `MAIN_FLOW`
-   * @param ticket names the message in `recall` and `unsent`; above 0, and greater than those before it in its flow
-   */
-  post(peer: PeerId, message: M, flow?: number, ticket?: number): void;
-  /** Takes back a message of the main flow, if none of it has been sent. */
-  recall(peer: PeerId, ticket: number): void;
-  /** Asks for `flushed` when the peer has read all that any tenant has posted to it, or has sent on the link that is up. */
-  flush(peer: PeerId, ticket: number): void;
-  /**
-   * Says whether this tenant waits for something from the peer. Meanwhile the link is kept if there is room, so that the end of the
-   * peer's process is noticed at once.
-   */
-  expect(peer: PeerId, isExpected: boolean): void;
-}

@@ -16,7 +16,7 @@ import type { Channel, ChannelSet, ExchangeId, PeerId } from "./ids.ts";
 import type { Message, MessageType } from "./message.ts";
 import type { Rng } from "./random.ts";
 import type { Saved } from "./saved.ts";
-import type { SessionEffects, SessionInput, SessionUse } from "./session.ts";
+import type { SessionInput, SessionUse } from "./session.ts";
 import type { StreamPart } from "./stream-part.ts";
 import type { Instant } from "./time.ts";
 
@@ -237,6 +237,26 @@ export interface TenantEffects<M extends Message = Message> {
   notify<E extends NodeEvent>(event: E): void;
   /** Counts something that was not done; `reason` is a stable name. */
   drop(reason: string): void;
+}
+
+/** The effects that a node gives to each of its tenants. A tenant that uses sessions declares its `handle` with these. */
+export interface SessionEffects<M extends Message = Message> extends TenantEffects<M> {
+  /**
+   * Sends a message of any size up to 64 MiB. It arrives as the input `message`, with `isPosted`. Flows take turns, so a long one
+   * delays no other.
+   * @param flow a number of the tenant's own, below 2^24 @default `MAIN_FLOW`
+   * @param ticket names the message in `recall` and `unsent`; above 0, and greater than those before it in its flow
+   */
+  post(peer: PeerId, message: M, flow?: number, ticket?: number): void;
+  /** Takes back a message of the main flow, if none of it has been sent. */
+  recall(peer: PeerId, ticket: number): void;
+  /** Asks for `flushed` when the peer has read all that any tenant has posted to it, or has sent on the link that is up. */
+  flush(peer: PeerId, ticket: number): void;
+  /**
+   * Says whether this tenant waits for something from the peer. Meanwhile the link is kept if there is room, so that the end of the
+   * peer's process is noticed at once.
+   */
+  expect(peer: PeerId, isExpected: boolean): void;
 }
 
 /** Signals between tenants. */

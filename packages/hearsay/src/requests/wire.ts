@@ -17,7 +17,7 @@
  */
 import { bool, bytes, channelMessage, int, optional, text, uint32 } from "../codec/index.ts";
 import type { WireMessage } from "../codec/index.ts";
-import { cutText, MAX_NAME_BYTES, registeredChannel } from "../kernel/index.ts";
+import { cutText, MAX_NAME_BYTES, registeredChannel, Slab } from "../kernel/index.ts";
 import type { Channel, ErrorCode, MessageType, Thrown } from "../kernel/index.ts";
 
 export const REQUESTS_CHANNEL: Channel = registeredChannel("requests");
@@ -129,7 +129,7 @@ export type RequestsMessage =
   | ReleasedMessage;
 
 const id = int(0);
-const value = { payload: bytes(MAX_REQUEST_BYTES), isJson: bool() };
+const value = { payload: bytes(MAX_REQUEST_BYTES, /* @__PURE__ */ new Slab()), isJson: bool() };
 
 const REQUEST: WireMessage<RequestMessage> = channelMessage<RequestMessage>(
   REQUESTS_CHANNEL,

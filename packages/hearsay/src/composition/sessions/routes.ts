@@ -19,8 +19,8 @@ import type { FrameSender } from "./frame-sender.ts";
 import { IDLE_MS } from "./link-pool.ts";
 import type { LinkPool } from "./link-pool.ts";
 import { isExpecting, isRelayed } from "./session.ts";
-import type { Search, Session } from "./session.ts";
-import { PING } from "./wire.ts";
+import type { RouteSearch, Session } from "./session.ts";
+import { SESSION_PING } from "./wire.ts";
 
 /** Silence after which other routes are tried: TCP's first retransmission timeout (RFC 6298). */
 const STALL_MS = 1000;
@@ -209,7 +209,7 @@ export class Routes {
     else if (!queue.isEmpty) this.#timers.set(session.peer, later(progressAt, STALL_MS));
   }
 
-  #round(session: Session, search: Search): void {
+  #round(session: Session, search: RouteSearch): void {
     const { turn, pool } = this.#parts;
     const hasRoute = session.route !== NO_PEER;
     const isLate = hasRoute || later(search.since, STALL_MS) <= turn.now;
@@ -240,7 +240,7 @@ export class Routes {
     this.#lookIn(session, STALL_MS);
   }
 
-  #dialFailed(session: Session, search: Search, failure?: StreamFailure | "closed"): void {
+  #dialFailed(session: Session, search: RouteSearch, failure?: StreamFailure | "closed"): void {
     const { turn, links, end } = this.#parts;
     if (failure === "overLimit" && links.isFull && links.size === 0) return end(session, failure);
     // With the last two, another node has the address now.
@@ -261,7 +261,7 @@ export class Routes {
   }
 
   /** Members with a link first, while they last: they answer soonest. */
-  #askRelays(session: Session, search: Search): void {
+  #askRelays(session: Session, search: RouteSearch): void {
     const { members, links, peers, turn } = this.#parts;
     const others = [...members].filter((peer) => {
       const isOld = links.isUp(peer) && !links.hasSessions(peer);
@@ -288,7 +288,7 @@ export class Routes {
 
   #ping(session: Session, route: PeerId): void {
     const mark = route === session.route ? session.queue.cursor : session.queue.acknowledged;
-    this.#parts.sender.send(session, route, PING, mark);
+    this.#parts.sender.send(session, route, SESSION_PING, mark);
   }
 
   #lookIn(session: Session, ms: number): void {

@@ -5,8 +5,8 @@
 import type { Instant, PeerId } from "../../kernel/index.ts";
 import type { SavedLinkPool } from "./link-pool.ts";
 import type { SavedReassembly } from "./reassembly.ts";
-import type { SavedReceiver } from "./receiver.ts";
-import type { SavedRelay } from "./relay.ts";
+import type { SavedReceiver } from "./frame-receiver.ts";
+import type { SavedForwarder } from "./forwarder.ts";
 import type { SavedRoutes } from "./routes.ts";
 import type { SavedSession } from "./session.ts";
 
@@ -19,5 +19,5 @@ export interface SavedSessions {
   readonly reassembly: SavedReassembly;
   readonly routes: SavedRoutes;
   readonly receiver: SavedReceiver;
-  readonly relay: SavedRelay;
+  readonly forwarder: SavedForwarder;
 }

@@ -8,7 +8,7 @@ import { SendQueue } from "./send-queue.ts";
 import type { SavedSendQueue } from "./send-queue.ts";
 
 /** What one tenant has in a session. */
-export interface Share {
+export interface TenantShare {
   /** Of its messages that are not acknowledged. */
   bytes: number;
   /** It has got `sessionFull`, and not yet `sessionFree`. */
@@ -17,7 +17,7 @@ export interface Share {
 }
 
 /** The search for a route that works. */
-export interface Search {
+export interface RouteSearch {
   readonly since: Instant;
   round: number;
   /** Whether the peer's address has refused the latest dial. */
@@ -43,7 +43,7 @@ interface SessionState {
   owedOn: PeerId;
   /** The link that pieces are sent on: the peer's, or a relay's. `NO_PEER` while none is known to work. */
   route: PeerId;
-  search: Search | undefined;
+  search: RouteSearch | undefined;
   /** When the peer's link was last asked for. */
   dialedAt: number;
   /** When the peer last acknowledged something, or the wait for that began. */
@@ -57,19 +57,19 @@ interface SessionState {
   /** Whether the relay has brought a pong since the last look, and how many looks found one while the direct link brought none. */
   hasRelayedPong: boolean;
   relayedLooks: number;
+  /** Whether it is in the list of those to look at before the turn ends. */
+  isDue: boolean;
 }
 
 export interface SavedSession extends Readonly<SessionState> {
   readonly queue: SavedSendQueue;
-  readonly shares: ReadonlyMap<number, Readonly<Share>>;
+  readonly shares: ReadonlyMap<number, Readonly<TenantShare>>;
 }
 
 export interface Session extends SessionState {
   readonly queue: SendQueue;
   /** By tenant. */
-  readonly shares: Map<number, Share>;
-  /** Whether it is in the list of those to look at before the turn ends. */
-  isDue: boolean;
+  readonly shares: Map<number, TenantShare>;
 }
 
 export function newSession(peer: PeerId, id: number, now: Instant): Session {
@@ -105,7 +105,7 @@ export function isExpecting({ shares }: Session): boolean {
   return false;
 }
 
-export function saveSession({ queue, shares, search, isDue: _, ...state }: Session): SavedSession {
+export function saveSession({ queue, shares, search, ...state }: Session): SavedSession {
   return { ...state, search: search && { ...search }, queue: queue.save(), shares: copy(shares) };
 }
 
@@ -115,6 +115,6 @@ export function restoreSession({ queue, shares, search, ...state }: SavedSession
   return Object.assign(session, state, { search: search && { ...search }, shares: copy(shares) });
 }
 
-function copy(shares: ReadonlyMap<number, Readonly<Share>>): Map<number, Share> {
+function copy(shares: ReadonlyMap<number, Readonly<TenantShare>>): Map<number, TenantShare> {
   return new Map(Array.from(shares, ([tenant, share]) => [tenant, { ...share }]));
 }

@@ -1,7 +1,7 @@
 /**
  * Sessions: one reliable, ordered channel to each peer, for all tenants of a node. `kernel/session.ts` has their promises.
  *
- *     tenant ─ post ─▶ SendQueue ─▶ Routes: which link? ─▶ LinkPool ─▶ link ─▶ (Relay) ─▶ Receiver ─▶ tenant
+ *     tenant ─ post ─▶ SendQueue ─▶ Routes: which link? ─▶ LinkPool ─▶ link ─▶ (Forwarder) ─▶ FrameReceiver ─▶ tenant
  *                         ▲                                                                  │
  *                         └────────────────────── acknowledgement ───────────────────────────┘
  *
@@ -17,8 +17,8 @@ import { FrameSender, headerOf } from "./frame-sender.ts";
 import { IDLE_MS, LinkPool, NEED, SESSIONS } from "./link-pool.ts";
 import { sendToOldPeer } from "./old-peers.ts";
 import { Reassembly } from "./reassembly.ts";
-import { Receiver } from "./receiver.ts";
-import { Relay } from "./relay.ts";
+import { FrameReceiver } from "./frame-receiver.ts";
+import { Forwarder } from "./forwarder.ts";
 import { Routes } from "./routes.ts";
 import type { BrokenLink } from "./routes.ts";
 import type { SavedSessions } from "./saved-sessions.ts";
@@ -59,8 +59,8 @@ export class Sessions {
   readonly #shares: Shares;
   readonly #reassembly = new Reassembly();
   readonly #routes: Routes;
-  readonly #receiver: Receiver;
-  readonly #relay: Relay;
+  readonly #receiver: FrameReceiver;
+  readonly #forwarder: Forwarder;
   /** What `settle` has to do. */
   readonly #noted: (() => void)[] = [];
   readonly #due: Session[] = [];
@@ -92,8 +92,8 @@ export class Sessions {
     this.#sender = sender;
     this.#shares = shares;
     this.#routes = routes;
-    this.#receiver = new Receiver({ ...shared, routes, shares, reassembly, accept, deliver });
-    this.#relay = new Relay(peers, links, pool, turn);
+    this.#receiver = new FrameReceiver({ ...shared, routes, shares, reassembly, accept, deliver });
+    this.#forwarder = new Forwarder(peers, links, pool, turn);
   }
 
   get deadline(): Instant {
@@ -160,8 +160,8 @@ export class Sessions {
   opening(peer: PeerId): Uint8Array | undefined {
     const session = this.#sessions.get(peer);
     if (session === undefined) return undefined;
-    const frame = new Uint8Array(wire.HEADER_BYTES);
-    wire.writeFrame(headerOf(session, wire.PING, session.queue.acknowledged), [], frame, 0);
+    const frame = new Uint8Array(wire.SESSION_HEADER_BYTES);
+    wire.writeFrame(headerOf(session, wire.SESSION_PING, session.queue.acknowledged), [], frame, 0);
     return frame;
   }
 
@@ -185,7 +185,7 @@ export class Sessions {
     if (bytes[0] === wire.SESSION_FRAME) return this.#receiver.receive(link, link, bytes);
     const { kind, name, frame } = wire.readRelayed(bytes);
     const peer = this.#named(name);
-    if (kind === wire.FORWARD) return this.#relay.forward(link, name, peer, frame);
+    if (kind === wire.FORWARD) return this.#forwarder.forward(link, name, peer, frame);
     if (peer === NO_PEER || peer === link) return this.#parts.turn.drop("stranger");
     if (kind === wire.FORWARDED) return this.#receiver.receive(peer, link, frame);
     const session = this.#sessions.get(peer);
@@ -228,7 +228,7 @@ export class Sessions {
       reassembly: this.#reassembly.save(),
       routes: this.#routes.save(),
       receiver: this.#receiver.save(),
-      relay: this.#relay.save(),
+      forwarder: this.#forwarder.save(),
     };
   }
 
@@ -241,7 +241,7 @@ export class Sessions {
     this.#reassembly.restore(saved.reassembly);
     this.#routes.restore(saved.routes);
     this.#receiver.restore(saved.receiver);
-    this.#relay.restore(saved.relay);
+    this.#forwarder.restore(saved.forwarder);
   }
 
   #use(peer: PeerId): Session {
@@ -340,7 +340,7 @@ export class Sessions {
     else if (session?.isOld === true) this.#end(session, "linkDown");
     else this.#routes.linkDown(peer, wasUp ? undefined : input.reason);
     if (session !== undefined) this.#wake(session);
-    this.#relay.linkChanged(peer);
+    this.#forwarder.linkChanged(peer);
   }
 
   #onDeath(peer: PeerId): void {
@@ -351,7 +351,7 @@ export class Sessions {
     if (this.#sessions.has(peer)) return;
     this.#pool.forget(peer);
     this.#routes.linkDown(peer);
-    this.#relay.linkChanged(peer);
+    this.#forwarder.linkChanged(peer);
   }
 
   /** Closes idle links, and ends the sessions of peers that are no members and have gone. */

@@ -5,9 +5,9 @@
 import { invariant } from "../../kernel/index.ts";
 import type { SessionEnd, SessionUse, Tenant } from "../../kernel/index.ts";
 import type { Turn } from "../turn.ts";
-import { MESSAGE_BYTES } from "./send-queue.ts";
+import { OVERHEAD_BYTES } from "./send-queue.ts";
 import type { SentPiece } from "./send-queue.ts";
-import type { Session, Share } from "./session.ts";
+import type { Session, TenantShare } from "./session.ts";
 
 /** Bytes that a protocol may post to one peer beyond twice its own limit. More end the session (`overLimit`). */
 const MAX_OVERDRAFT_BYTES: number = 128 << 20;
@@ -27,7 +27,7 @@ export class Shares {
     return use;
   }
 
-  of({ shares }: Session, tenant: number): Share {
+  of({ shares }: Session, tenant: number): TenantShare {
     let share = shares.get(tenant);
     if (share === undefined) {
       share = { bytes: 0, isFull: false, isExpecting: false };
@@ -40,7 +40,7 @@ export class Shares {
   add(session: Session, tenant: number, bytes: number): boolean {
     const share = this.of(session, tenant);
     const { fullBytes } = this.useOf(tenant);
-    share.bytes += MESSAGE_BYTES + bytes;
+    share.bytes += OVERHEAD_BYTES + bytes;
     if (share.bytes < fullBytes) return true;
     if (!share.isFull) this.#turn.inform(tenant, { type: "sessionFull", peer: session.peer });
     share.isFull = true;
@@ -50,7 +50,7 @@ export class Shares {
   /** A message, or a piece of one, waits no longer. */
   remove(session: Session, tenant: number, bytes: number, isLast: boolean): void {
     const share = this.of(session, tenant);
-    share.bytes -= isLast ? MESSAGE_BYTES + bytes : bytes;
+    share.bytes -= isLast ? OVERHEAD_BYTES + bytes : bytes;
     if (!share.isFull || share.bytes > this.useOf(tenant).fullBytes / 2) return;
     share.isFull = false;
     this.#turn.inform(tenant, { type: "sessionFree", peer: session.peer });

@@ -24,8 +24,8 @@ import { DecodeError } from "../../kernel/index.ts";
 export const SESSION_FRAME = 0xe4;
 export const RELAY_FRAME = 0xe5;
 
-export const PING = 1;
-export const PONG = 2;
+export const SESSION_PING = 1;
+export const SESSION_PONG = 2;
 export const DATA = 3;
 export const REST = 4;
 export const RESET = 5;
@@ -35,10 +35,10 @@ export const FORWARDED = 2;
 export const UNREACHABLE = 3;
 export const DROPPED = 4;
 
-export const HEADER_BYTES = 18;
+export const SESSION_HEADER_BYTES = 18;
 export const PIECE_HEADER_BYTES = 8;
 /** The same with the longest header of a relay before it. */
-export const MOST_HEADER_BYTES: number = HEADER_BYTES + 3 + 255;
+export const MOST_HEADER_BYTES: number = SESSION_HEADER_BYTES + 3 + 255;
 
 const CONTINUES = 0x8000_0000;
 
@@ -60,7 +60,7 @@ export interface Piece {
 }
 
 export function frameSize(pieces: readonly Piece[]): number {
-  let size = HEADER_BYTES;
+  let size = SESSION_HEADER_BYTES;
   for (const { bytes } of pieces) size += PIECE_HEADER_BYTES + bytes.length;
   return size;
 }
@@ -77,7 +77,7 @@ export function writeFrame(
   writeNumber(target, offset + 6, header.to);
   writeNumber(target, offset + 10, header.received);
   writeNumber(target, offset + 14, header.count);
-  let at = offset + HEADER_BYTES;
+  let at = offset + SESSION_HEADER_BYTES;
   for (const { flow, bytes, isLast } of pieces) {
     writeNumber(target, at, flow);
     writeNumber(target, at + 4, isLast ? bytes.length : CONTINUES + bytes.length);
@@ -88,7 +88,8 @@ export function writeFrame(
 
 /** @throws DecodeError `truncated`, `malformed` */
 export function readHeader(frame: Uint8Array): Header {
-  if (frame.length < HEADER_BYTES) throw new DecodeError("truncated", "a frame of a session");
+  if (frame.length < SESSION_HEADER_BYTES)
+    throw new DecodeError("truncated", "a frame of a session");
   const from = readNumber(frame, 2);
   if (frame[0] !== SESSION_FRAME || from === 0) {
     throw new DecodeError("malformed", "a frame that names no session");
@@ -105,7 +106,7 @@ export function readHeader(frame: Uint8Array): Header {
 /** The pieces of a data frame, as views of it. @throws DecodeError `truncated` */
 export function readPieces(frame: Uint8Array): Piece[] {
   const pieces: Piece[] = [];
-  for (let at = HEADER_BYTES; at < frame.length;) {
+  for (let at = SESSION_HEADER_BYTES; at < frame.length;) {
     const start = at + PIECE_HEADER_BYTES;
     const length = readNumber(frame, at + 4);
     const end = start + (length % CONTINUES);
@@ -123,7 +124,7 @@ export function unwrap(wrapped: number, near: number): number {
 }
 
 /** A frame to or from a relay. */
-export interface Relayed {
+export interface RelayedFrame {
   readonly kind: number;
   readonly name: string;
   readonly frame: Uint8Array;
@@ -135,7 +136,7 @@ export function relayHeader(kind: number, name: string): Uint8Array {
 }
 
 /** @throws DecodeError `truncated` */
-export function readRelayed(bytes: Uint8Array): Relayed {
+export function readRelayed(bytes: Uint8Array): RelayedFrame {
   const end = 3 + (bytes[2] ?? 0);
   if (end > bytes.length) throw new DecodeError("truncated", "a frame of a relay");
   const name = decodeUtf8(bytes.subarray(3, end));

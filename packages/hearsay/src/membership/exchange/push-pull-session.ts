@@ -46,7 +46,7 @@ export interface SessionNeeds {
   member(name: string): TellableMember | undefined;
 }
 
-export interface SessionEffects extends Pick<
+export interface PushPullSessionEffects extends Pick<
   TenantEffects,
   "write" | "writePart" | "finish" | "abort" | "drop"
 > {
@@ -71,7 +71,7 @@ const REFUSAL_WORDS: Readonly<Partial<Record<ExchangeFailure["reason"], string>>
   otherCluster: "this is a member of another cluster",
 };
 
-export interface SavedSession {
+export interface SavedPushPullSession {
   readonly id: ExchangeId;
   readonly role: "dialed" | "accepted";
   readonly address: Address;
@@ -115,16 +115,16 @@ export class PushPullSession {
     return this.#join;
   }
 
-  handleOpened(effects: SessionEffects): void {
+  handleOpened(effects: PushPullSessionEffects): void {
     this.#writer = this.#needs.openState(this.#join);
     this.#tellMore(effects);
   }
 
-  handleWritable(effects: SessionEffects): void {
+  handleWritable(effects: PushPullSessionEffects): void {
     if (this.#writer !== undefined) this.#tellMore(effects);
   }
 
-  handleChunk(chunk: Chunk, effects: SessionEffects): void {
+  handleChunk(chunk: Chunk, effects: PushPullSessionEffects): void {
     if (this.#heard !== undefined) return;
     let message: StreamMessage | undefined;
     try {
@@ -148,26 +148,26 @@ export class PushPullSession {
   }
 
   /** The other side says no more. */
-  handleEnded(effects: SessionEffects): void {
+  handleEnded(effects: PushPullSessionEffects): void {
     if (this.#heard === undefined) this.#break({ reason: "closed" }, effects);
   }
 
   /** The stream is gone. */
-  handleFailed(reason: StreamFailure, effects: SessionEffects): void {
+  handleFailed(reason: StreamFailure, effects: PushPullSessionEffects): void {
     effects.done(this, { reason });
   }
 
   /** There is no room for the incoming data. */
-  handleOverload(effects: SessionEffects): void {
+  handleOverload(effects: PushPullSessionEffects): void {
     this.#break({ reason: "overLimit" }, effects);
   }
 
   /** The session has taken too long. */
-  handleTimeout(effects: SessionEffects): void {
+  handleTimeout(effects: PushPullSessionEffects): void {
     this.#break({ reason: "timedOut" }, effects);
   }
 
-  save(): SavedSession {
+  save(): SavedPushPullSession {
     const heard = this.#heard;
     return {
       id: this.id,
@@ -181,7 +181,11 @@ export class PushPullSession {
     };
   }
 
-  static restored(saved: SavedSession, needs: SessionNeeds, rowsPerWrite: number): PushPullSession {
+  static restored(
+    saved: SavedPushPullSession,
+    needs: SessionNeeds,
+    rowsPerWrite: number,
+  ): PushPullSession {
     const session = new PushPullSession(saved.id, saved.role, saved.address, saved.join, needs);
     session.receivedBytes = saved.receivedBytes;
     session.#reader.restore(saved.reader);
@@ -200,7 +204,7 @@ export class PushPullSession {
     return session;
   }
 
-  #hear(state: RemoteState, effects: SessionEffects): void {
+  #hear(state: RemoteState, effects: PushPullSessionEffects): void {
     this.#heard = state;
     if (this.role === "accepted") this.#join = state.join;
     const failure = this.#needs.check(state, this);
@@ -210,7 +214,7 @@ export class PushPullSession {
     this.#tellMore(effects);
   }
 
-  #tellMore(effects: SessionEffects): void {
+  #tellMore(effects: PushPullSessionEffects): void {
     const writer = this.#writer as StateWriter;
     effects.writePart(this.id, writer.next());
     if (!writer.isDone) return;
@@ -219,14 +223,14 @@ export class PushPullSession {
   }
 
   /** Both states are on their way: the own one is sent, the other one is merged. */
-  #close(effects: SessionEffects): void {
+  #close(effects: PushPullSessionEffects): void {
     effects.finish(this.id);
     const isJoining = this.role === "dialed" && this.#join;
     effects.merge(this.#heard as RemoteState, this.address, isJoining);
     effects.done(this, undefined);
   }
 
-  #refuse(failure: ExchangeFailure, effects: SessionEffects): void {
+  #refuse(failure: ExchangeFailure, effects: PushPullSessionEffects): void {
     const { reason, detail = REFUSAL_WORDS[reason] ?? reason } = failure;
     if (this.role === "accepted") {
       const reply = { type: "err", error: `state refused: ${detail}` } as const;
@@ -237,7 +241,7 @@ export class PushPullSession {
     effects.done(this, failure);
   }
 
-  #answer(ping: Ping, effects: SessionEffects): void {
+  #answer(ping: Ping, effects: PushPullSessionEffects): void {
     if (ping.node === "" || ping.node === this.#needs.name) {
       const ack = { type: "ack", seq: ping.seq, payload: undefined } as const;
       effects.write(this.id, encode(ACK, ack));
@@ -246,7 +250,7 @@ export class PushPullSession {
     effects.done(this, undefined);
   }
 
-  #break(failure: ExchangeFailure, effects: SessionEffects): void {
+  #break(failure: ExchangeFailure, effects: PushPullSessionEffects): void {
     effects.abort(this.id);
     effects.done(this, failure);
   }

@@ -19,7 +19,11 @@ import type {
 import type { MembershipConfig } from "../config.ts";
 import { pushPullScale } from "../formulas.ts";
 import { PushPullSession } from "./push-pull-session.ts";
-import type { SavedSession, SessionEffects, SessionNeeds } from "./push-pull-session.ts";
+import type {
+  SavedPushPullSession,
+  PushPullSessionEffects,
+  SessionNeeds,
+} from "./push-pull-session.ts";
 import { NODE_STATE } from "../wire.ts";
 import type { PushNodeState } from "../wire.ts";
 import type { ExchangeFailure } from "./state-check.ts";
@@ -60,7 +64,7 @@ export interface PushPullEffects extends Pick<
 }
 
 export interface SavedPushPull {
-  readonly sessions: readonly SavedSession[];
+  readonly sessions: readonly SavedPushPullSession[];
   readonly deadlines: readonly (readonly [exchange: ExchangeId, at: Instant])[];
   readonly next: Instant;
   readonly followUpMs: number;
@@ -242,7 +246,7 @@ export class PushPull {
     this.#deadlines.set(session.id, later(now, this.#config.streamTimeoutMs));
   }
 
-  #sessionEffects(now: Instant, effects: PushPullEffects): SessionEffects {
+  #sessionEffects(now: Instant, effects: PushPullEffects): PushPullSessionEffects {
     return {
       write: (id, bytes) => effects.write(id, bytes),
       writePart: (id, part) => effects.writePart(id, part),

@@ -82,7 +82,7 @@ export class NodeChannels implements Facet {
   }
 
   /** Resolves when a member has read all that was sent to it, in its session and on its link, or is gone. */
-  async flush(member = ""): Promise<void> {
+  async flush(member: string): Promise<void> {
     if (this.#ports.host.running === undefined) return;
     const id = ++this.#count;
     const isAcknowledged = await new Promise<boolean>((resolve) => {

@@ -2,18 +2,22 @@
  * Values of requests and answers: bytes stay bytes, all else is JSON.
  * @module
  */
-import { describeThrown, HearsayError } from "../../kernel/index.ts";
-import { jsonEncoding } from "../topics/topic-encoding.ts";
+import { decodeUtf8, utf8Size, writeUtf8 } from "../../codec/index.ts";
+import { describeThrown, HearsayError, Slab } from "../../kernel/index.ts";
+import { jsonText } from "../topics/topic-encoding.ts";
 import type { EncodedValue } from "../../requests/index.ts";
 
-const JSON_VALUES = /* @__PURE__ */ jsonEncoding<unknown>();
+const TEXTS = /* @__PURE__ */ new Slab();
 
 /** @throws TypeError for what JSON would lose */
 export function encodeValue(value: unknown): EncodedValue {
   if (value === undefined) return { payload: undefined, isJson: false };
   // A copy: what has been sent does not change when the caller goes on to use its buffer.
   if (value instanceof Uint8Array) return { payload: new Uint8Array(value), isJson: false };
-  return { payload: JSON_VALUES.encode(value), isJson: true };
+  const text = jsonText(value);
+  const payload = TEXTS.room(utf8Size(text));
+  writeUtf8(text, payload, 0);
+  return { payload, isJson: true };
 }
 
 /**
@@ -36,5 +40,8 @@ export function encodeArgument(value: unknown, limit: number): EncodedValue {
 
 /** @throws SyntaxError for bytes that are no JSON, where they should be */
 export function decodeValue({ payload, isJson }: EncodedValue): unknown {
-  return isJson && payload !== undefined ? JSON_VALUES.decode(payload) : payload;
+  if (payload === undefined) return undefined;
+  if (isJson) return JSON.parse(decodeUtf8(payload));
+  // Short values share a buffer, which is not the application's.
+  return payload.length === payload.buffer.byteLength ? payload : payload.slice();
 }

@@ -12,6 +12,19 @@ const LOST = [Map, Set, WeakMap, WeakSet, Promise, RegExp, ArrayBuffer] as const
 
 /** The lost value and its path; `undefined` if nothing is lost. */
 export function lostInJson(value: unknown, path = "value"): string | undefined {
+  return isPlain(value) ? undefined : findLost(value, path);
+}
+
+/** Whether it is made of plain objects, arrays, texts and finite numbers alone, as most values are. That needs no paths. */
+function isPlain(value: unknown): boolean {
+  if (typeof value === "number") return Number.isFinite(value);
+  if (typeof value !== "object") return typeof value !== "bigint";
+  if (value === null || hasOwnForm(value)) return true;
+  if (Array.isArray(value)) return value.every(isPlain);
+  return Object.getPrototypeOf(value) === Object.prototype && Object.values(value).every(isPlain);
+}
+
+function findLost(value: unknown, path: string): string | undefined {
   if (typeof value === "number" && !Number.isFinite(value)) return `${path} is ${value}`;
   if (typeof value === "bigint") return `${path} is a bigint`;
   if (typeof value !== "object" || value === null || hasOwnForm(value)) return undefined;
@@ -29,9 +42,8 @@ function firstLost<K>(
   nameOf: (key: K) => string,
 ): string | undefined {
   for (const [key, value] of entries) {
-    // Most values are plain: their path is never made.
     if (typeof value === "string" || typeof value === "boolean") continue;
-    const lost = lostInJson(value, nameOf(key));
+    const lost = findLost(value, nameOf(key));
     if (lost !== undefined) return lost;
   }
   return undefined;

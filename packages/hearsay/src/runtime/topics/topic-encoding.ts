@@ -25,6 +25,15 @@ function jsonOf(value: unknown): string | undefined {
   }
 }
 
+/** @throws TypeError for what JSON would lose @internal */
+export function jsonText(value: unknown): string {
+  const text = jsonOf(value);
+  const lost = lostInJson(value);
+  if (text !== undefined && lost === undefined) return text;
+  const what = lost ?? `value is ${typeof value}`;
+  throw new TypeError(`JSON would lose this: ${what}. Convert it, or use another encoding`);
+}
+
 /**
  * Reads a value. Bytes that the value may keep are copied first: they can be part of a larger buffer, which is not the application's.
  */
@@ -35,15 +44,7 @@ export function decodeWith<T>(encoding: TopicEncoding<T>, bytes: Uint8Array): T 
 /** JSON, its values as `JSON.parse` gives them, unchecked. The default. */
 export function jsonEncoding<T>(): TopicEncoding<T> {
   const encoding: TopicEncoding<T> = {
-    encode: (value) => {
-      const text = jsonOf(value);
-      const lost = lostInJson(value);
-      if (text === undefined || lost !== undefined) {
-        const what = lost ?? `value is ${typeof value}`;
-        throw new TypeError(`JSON would lose this: ${what}. Convert it, or use another encoding`);
-      }
-      return encodeUtf8(text);
-    },
+    encode: (value) => encodeUtf8(jsonText(value)),
     decode: (bytes) => JSON.parse(decodeUtf8(bytes)) as T,
   };
   READERS.add(encoding);

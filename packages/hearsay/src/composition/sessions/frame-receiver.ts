@@ -12,11 +12,20 @@ import type { Turn } from "../turn.ts";
 import type { FrameSender } from "./frame-sender.ts";
 import type { Reassembly } from "./reassembly.ts";
 import type { Routes } from "./routes.ts";
-import { MESSAGE_BYTES } from "./send-queue.ts";
+import { OVERHEAD_BYTES } from "./send-queue.ts";
 import { isRelayed } from "./session.ts";
 import type { Session } from "./session.ts";
 import type { Shares } from "./shares.ts";
-import { DATA, PING, PONG, readHeader, readPieces, RESET, REST, unwrap } from "./wire.ts";
+import {
+  DATA,
+  SESSION_PING,
+  SESSION_PONG,
+  readHeader,
+  readPieces,
+  RESET,
+  REST,
+  unwrap,
+} from "./wire.ts";
 import type { Header } from "./wire.ts";
 
 /** An acknowledgement waits so long for an answer that it can ride on, unless so many bytes have come. */
@@ -43,7 +52,7 @@ export interface SavedReceiver {
   readonly deadline: Instant;
 }
 
-export class Receiver {
+export class FrameReceiver {
   deadline: Instant = NEVER;
   readonly #parts: ReceiverParts;
   /** Peers that may wait for an acknowledgement. */
@@ -66,8 +75,8 @@ export class Receiver {
     const isWorking = route === peer && to !== 0 && kind !== REST;
     if (isWorking && session.route === NO_PEER) routes.take(session, route);
     if (kind === DATA) this.#onData(session, route, count, frame);
-    else if (kind === PING) sender.send(session, route, PONG, count);
-    else if (kind === PONG) {
+    else if (kind === SESSION_PING) sender.send(session, route, SESSION_PONG, count);
+    else if (kind === SESSION_PONG) {
       const { acknowledged } = session.queue;
       routes.pong(session, route, unwrap(count, acknowledged) > acknowledged);
     }
@@ -95,7 +104,7 @@ export class Receiver {
   /** The session that a frame belongs to. If there is none, the sender learns that. */
   #sessionOf(peer: PeerId, route: PeerId, { kind, from, to }: Header): Session | undefined {
     const { sessions, sender, accept } = this.#parts;
-    const isOpening = to === 0 && kind === PING;
+    const isOpening = to === 0 && kind === SESSION_PING;
     const session = sessions.get(peer) ?? (isOpening ? accept(peer) : undefined);
     if (session !== undefined && (to === session.id || isOpening)) {
       if (session.otherId === 0 && kind !== RESET) session.otherId = from;
@@ -105,7 +114,7 @@ export class Receiver {
     if (to !== 0) sender.sendAs(peer, route, { kind: RESET, from: to, to: from, ...NO_COUNTS });
     // An opening may be late, so it ends no session: the answer to this ping tells. After a reset, the peer has room for ours.
     if (session && (isOpening || session.otherId === 0)) {
-      sender.send(session, route, PING, session.queue.acknowledged);
+      sender.send(session, route, SESSION_PING, session.queue.acknowledged);
     }
     return undefined;
   }
@@ -132,7 +141,7 @@ export class Receiver {
     if (isDetour) routes.take(session, route);
     session.usedAt = turn.now;
     session.owedOn = route;
-    session.owedBytes += MESSAGE_BYTES * pieces.length + frame.length;
+    session.owedBytes += OVERHEAD_BYTES * pieces.length + frame.length;
     for (const piece of repeats === 0 ? pieces : pieces.slice(repeats)) {
       session.received++;
       if (piece.bytes.length === 0) session.owedBytes += ACK_BYTES;

@@ -13,13 +13,20 @@ import { frameOf } from "../frames.ts";
 import type { Links } from "../links.ts";
 import type { Turn } from "../turn.ts";
 import type { LinkPool } from "./link-pool.ts";
-import { DATA, DROPPED, FORWARDED, HEADER_BYTES, relayHeader, UNREACHABLE } from "./wire.ts";
+import {
+  DATA,
+  DROPPED,
+  FORWARDED,
+  SESSION_HEADER_BYTES,
+  relayHeader,
+  UNREACHABLE,
+} from "./wire.ts";
 
 const NO_FRAME = new Uint8Array(0);
 
-export type SavedRelay = readonly (readonly [PeerId, ReadonlyMap<PeerId, Uint8Array>])[];
+export type SavedForwarder = readonly (readonly [PeerId, ReadonlyMap<PeerId, Uint8Array>])[];
 
-export class Relay {
+export class Forwarder {
   readonly #peers: Peers;
   readonly #links: Links;
   readonly #pool: LinkPool;
@@ -39,7 +46,8 @@ export class Relay {
     this.#pool.touch(from, true);
     if (to === NO_PEER || to === from) return this.#send(from, UNREACHABLE, name);
     if (this.#links.isUp(to)) return this.#pass(from, to, frame);
-    if (frame[1] === DATA || frame.length > HEADER_BYTES) return this.#send(from, DROPPED, name);
+    if (frame[1] === DATA || frame.length > SESSION_HEADER_BYTES)
+      return this.#send(from, DROPPED, name);
     const waiting = this.#waiting.get(to) ?? new Map<PeerId, Uint8Array>();
     this.#waiting.set(to, waiting.set(from, frame.slice()));
     this.#pool.want(to);
@@ -54,11 +62,11 @@ export class Relay {
     }
   }
 
-  save(): SavedRelay {
+  save(): SavedForwarder {
     return Array.from(this.#waiting, ([to, waiting]) => [to, new Map(waiting)]);
   }
 
-  restore(saved: SavedRelay): void {
+  restore(saved: SavedForwarder): void {
     for (const [to, waiting] of saved) this.#waiting.set(to, new Map(waiting));
   }
 
