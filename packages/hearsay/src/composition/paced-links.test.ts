@@ -1,4 +1,4 @@
-/** Tenants that wait for `linkFree` lose nothing on links, however much they have to say. */
+/** Sessions wait for their link, and lose nothing on it, however much they have to say. */
 import { expect, test } from "vitest";
 import { parseAddress, parseChannels, RecordedEffects, Sfc32 } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";

@@ -17,6 +17,7 @@ import { HEARTBEAT_CHANNEL, HeartbeatDetection } from "../detection/index.ts";
 import type { JudgementEvent } from "../detection/index.ts";
 import { channel } from "../kernel/index.ts";
 import type { Channel, Instant, NodeEvent, PeerSampler } from "../kernel/index.ts";
+import { Channels } from "../channels/index.ts";
 import { Messaging } from "../messaging/index.ts";
 import { HyParView, PeerSampling, RandomLinks, Speakers } from "../overlay/index.ts";
 import { mapMachine } from "../replication/index.ts";
@@ -55,6 +56,15 @@ const SUBJECTS: Readonly<Record<string, TenantSubject>> = {
       const to = "abcde"[choice % 5];
       if (choice % 2 === 0) return { type: "broadcast", payload };
       return { type: "send", id: choice, to, payload, reliable: choice % 3 === 0 };
+    },
+  },
+  channels: {
+    make: ({ peers }) => new Channels(peers),
+    command: (choice) => {
+      const name = `c${choice % 2}`;
+      if (choice % 5 < 2) return { type: choice % 25 === 0 ? "close" : "open", name };
+      if (choice % 7 === 0) return { type: "flush", id: choice, member: "abcde"[choice % 5] };
+      return { type: "send", name, payload: new Uint8Array(choice % 900), isJson: false };
     },
   },
   requests: {

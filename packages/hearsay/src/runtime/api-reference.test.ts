@@ -30,6 +30,11 @@ const GROUPS: readonly Group[] = [
     from: [["runtime/methods/node-keys.ts", "NodeKeys"]],
   },
   {
+    title: "Reliable channel",
+    intro: "`node.channel(name, listener)`. See [channels](channels.md).",
+    from: [["runtime/channels/reliable-channel.ts", "ReliableChannel"]],
+  },
+  {
     title: "Topic",
     intro: "`node.topic(name)`. See [topics](topics.md).",
     from: [["runtime/topics/topic.ts", "Topic"]],
