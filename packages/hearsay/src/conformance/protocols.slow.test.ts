@@ -172,6 +172,8 @@ const LONGEST = /has a limit|at any point|before the deadline|saved and restored
 
 describe.each(Object.entries(SUBJECTS))("%s", (protocol, subject) => {
   const cases = tenantConformance(subject).filter(({ name }) => {
+    // Channels have no letter of their own: none is left.
+    if (protocol === "channels" && name.includes("channel letter")) return false;
     return isNightly || !ON_REQUEST.test(protocol) || !LONGEST.test(name);
   });
   test.each(cases)("$name", ({ run }) => run());
