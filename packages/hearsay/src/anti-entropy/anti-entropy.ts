@@ -11,8 +11,8 @@
  * number of stores, of any kind that `make` can make; they share rounds, packets and limits. A node
  * without stores sleeps.
  *
- * Messages that fit a packet use datagrams. Larger ones use a stream, where the comparison then
- * stays. Each round has an upper limit; the rest waits for the next round, which continues where
+ * Messages that fit a packet use datagrams. A larger comparison uses a stream, where it then stays.
+ * Larger changes, and those that wait for copies, use sessions: see `Changes`. Each round has an upper limit; the rest waits for the next round, which continues where
  * differences remain.
  * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance, sections 1.2
  * and 1.3
@@ -20,7 +20,7 @@
  */
 import {
   assertNever,
-  DecodeError,
+  earlier,
   HearsayError,
   later,
   NEVER,
@@ -36,16 +36,21 @@ import type {
   PeerSampler,
   Rng,
   Saved,
+  SessionEffects,
+  SessionInput,
   Tenant,
-  TenantEffects,
   TenantInput,
   TenantWire,
 } from "../kernel/index.ts";
+import { Changes } from "./changes.ts";
+import type { SavedChanges } from "./changes.ts";
 import { resolveAntiEntropyConfig } from "./config.ts";
 import type { AntiEntropyConfig } from "./config.ts";
 import { HostedStores } from "./hosted-stores.ts";
 import type { SavedHostedStores, StoreRow } from "./hosted-stores.ts";
-import { ChangeSender } from "./change-sender.ts";
+import { guarded } from "./moment.ts";
+import type { Moment } from "./moment.ts";
+import { answerUnposted, unpostedAnswer } from "./old-peers.ts";
 import { Speaker } from "./speaker.ts";
 import type { SavedSpeaker } from "./speaker.ts";
 import type {
@@ -63,10 +68,12 @@ import {
   ENVELOPE_BYTES,
   MAX_STORE_NAME,
 } from "./wire.ts";
-import type { AntiEntropyMessage, Confirmed, News, Offer, Talk, TalkPart } from "./wire.ts";
+import type { AntiEntropyMessage, Talk, TalkPart } from "./wire.ts";
 
 /** Options of `AntiEntropy`. */
 export interface AntiEntropyOptions {
+  /** The name of this node, from which it chooses the peers for large changes. @default it chooses them by `epoch` */
+  readonly name?: string;
   /** The table of peers, which all protocols of a node share. */
   readonly peers: Peers;
   /** Peers for news and comparisons: those that read this channel. */
@@ -81,41 +88,59 @@ export interface AntiEntropyOptions {
   readonly capabilities?: readonly Channel[];
 }
 
-type Effects = TenantEffects<AntiEntropyMessage>;
+type Effects = SessionEffects<AntiEntropyMessage>;
 type MessageInput = Extract<TenantInput<AntiEntropyMessage>, { readonly type: "message" }>;
 
 interface SavedAntiEntropy {
   readonly stores: SavedHostedStores;
   readonly speaker: SavedSpeaker;
-  readonly deadline: Instant;
+  readonly changes: SavedChanges;
+  readonly roundAt: Instant;
   readonly wallOrigin: number | undefined;
 }
+
+/** Bytes of changes that wait for one peer. It gets further changes by comparison (`peerFull`), and further offers when there is room. */
+const MAX_POSTED_BYTES = 4 << 20;
 
 export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyCommand> {
   readonly name: string = "antiEntropy";
   readonly wire: TenantWire<AntiEntropyMessage>;
-  deadline: Instant = NEVER;
   readonly #config: AntiEntropyConfig;
   readonly #peers: Peers;
   readonly #sampler: PeerSampler;
   readonly #epoch: number;
   readonly #stores: HostedStores;
   readonly #speaker: Speaker;
-  readonly #news: ChangeSender;
+  readonly #changes: Changes;
+  #roundAt: Instant = NEVER;
   /** The wall clock when the host's clock was 0. */
   #wallOrigin: number | undefined;
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor({ peers, sampler, make, epoch, config, capabilities }: AntiEntropyOptions) {
+  constructor({ name, peers, sampler, make, epoch, config, capabilities }: AntiEntropyOptions) {
     const [channel, messages] = [ANTI_ENTROPY_CHANNEL, ANTI_ENTROPY_MESSAGES];
-    this.wire = { channel, messages, capabilities };
+    const sessions = { fullBytes: MAX_POSTED_BYTES, isReadByOldPeers: true };
+    this.wire = { channel, messages, capabilities, sessions };
     this.#peers = peers;
     this.#config = resolveAntiEntropyConfig(config);
     this.#sampler = sampler;
     this.#epoch = epoch;
     this.#stores = new HostedStores(make, this.#config.maxStores);
     this.#speaker = new Speaker(this.#config, peers);
-    this.#news = new ChangeSender(this.#config, peers, sampler, this.#speaker);
+    this.#changes = new Changes({
+      name: name ?? `${epoch}`,
+      config: this.#config,
+      peers,
+      sampler,
+      speaker: this.#speaker,
+      stores: this.#stores,
+      turn: (store, moment) => this.#turn(store, moment),
+      compare: (store, peer, moment) => this.#begin([this.#stores.find(store)], peer, moment),
+    });
+  }
+
+  get deadline(): Instant {
+    return earlier(this.#roundAt, this.#changes.deadline);
   }
 
   /** Names of the stores of this node. */
@@ -137,16 +162,18 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     return {
       stores: this.#stores.save(),
       speaker: this.#speaker.save(),
-      deadline: this.deadline,
+      changes: this.#changes.save(),
+      roundAt: this.#roundAt,
       wallOrigin: this.#wallOrigin,
     };
   }
 
   restore(saved: Saved): void {
-    const { stores, speaker, deadline, wallOrigin } = saved as SavedAntiEntropy;
+    const { stores, speaker, changes, roundAt, wallOrigin } = saved as SavedAntiEntropy;
     this.#stores.restore(stores);
     this.#speaker.restore(speaker);
-    this.deadline = deadline;
+    this.#changes.restore(changes);
+    this.#roundAt = roundAt;
     this.#wallOrigin = wallOrigin;
   }
 
@@ -157,260 +184,210 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     effects: Effects,
   ): void {
     this.#wallOrigin ??= 1000 * this.#epoch - now;
+    const moment: Moment = { now, rng, effects };
     switch (input.type) {
       case "message":
         if (input.peer === NO_PEER) return effects.drop("stranger");
-        return this.#onMessage(input, now, rng, effects);
+        return this.#onMessage(input, moment);
       case "timeout":
-        if (now >= this.deadline) this.#round(now, rng, effects);
-        return;
+        if (now >= this.#roundAt) this.#round(moment);
+        return this.#changes.timeout(moment);
       case "command":
-        return this.#onCommand(input.command, now, rng, effects);
+        return this.#onCommand(input.command, moment);
       case "accepted":
       case "opened":
       case "chunk":
       case "ended":
       case "failed":
-        return this.#onStream(input, now, rng, effects);
-      case "linkUp":
-      case "linkDown":
-        return this.#speaker.links.changed(input.peer, input.type === "linkUp");
+        return this.#onStream(input, moment);
+      case "signal":
+        return this.#changes.onSignal(input.signal, moment);
       default:
         return;
     }
   }
 
+  handleSession(input: SessionInput, now: Instant, rng: Rng, effects: Effects): void {
+    this.#changes.onSession(input, { now, rng, effects });
+  }
+
   /** On a busy node, a large message takes long to arrive: its store learns that the sender lives. */
-  #onStream(input: ExchangeInput, now: Instant, rng: Rng, effects: Effects): void {
+  #onStream(input: ExchangeInput, moment: Moment): void {
     const before = this.#speaker.talk(input.exchange);
-    this.#speaker.handle(input, effects, (message) => this.#onStreamed(message, now, rng, effects));
+    this.#speaker.handle(input, moment.effects, (message) => this.#onStreamed(message, moment));
     const talk = this.#speaker.talk(input.exchange);
     const name = (talk ?? before)?.store;
     if (name === undefined) return;
     const hasCome = input.type === "chunk" && talk?.continues === true;
-    this.#stores.get(name)?.store.streamed?.(this.#speaker.hasTalk(name), hasCome, now);
+    this.#stores.get(name)?.store.streamed?.(this.#speaker.hasTalk(name), hasCome, moment.now);
   }
 
-  #onCommand(command: AntiEntropyCommand, now: Instant, rng: Rng, effects: Effects): void {
+  #onCommand(command: AntiEntropyCommand, moment: Moment): void {
     switch (command.type) {
       case "mutate":
-        return this.#mutate(command, now, rng, effects);
+        return this.#mutate(command, moment);
       case "clock":
-        this.#wallOrigin = command.wallMs - now;
+        this.#wallOrigin = command.wallMs - moment.now;
         return;
       case "open":
-        return this.#open(command, now, rng, effects);
+        return this.#open(command, moment);
       case "close":
-        return this.#close(command.id, command.store, effects);
+        return this.#close(command.id, command.store, moment);
       case "reconcile":
-        return this.#reconcile(command, now, rng, effects);
+        return this.#reconcile(command, moment);
       default:
         assertNever(command);
     }
   }
 
-  #open(
-    { id, store, kind, options }: { readonly id: number } & StoreSpec,
-    now: Instant,
-    rng: Rng,
-    effects: Effects,
-  ): void {
-    this.#attempt(id, store, effects, () => {
+  #open({ id, store, kind, options }: { readonly id: number } & StoreSpec, moment: Moment): void {
+    this.#attempt(id, store, moment, () => {
       this.#stores.open({ store, kind, options });
       // Anywhere within an interval, so that a cluster started at once does not compare at once.
-      if (this.deadline === NEVER) {
-        this.deadline = later(now, 1 + rng.below(this.#config.intervalMs));
+      if (this.#roundAt === NEVER) {
+        this.#roundAt = later(moment.now, 1 + moment.rng.below(this.#config.intervalMs));
       }
-      tell(effects, { type: "storeOpened", id, store });
+      tell(moment, { type: "storeOpened", id, store });
+      this.#changes.opened(store, moment);
     });
   }
 
-  #close(id: number, store: string, effects: Effects): void {
+  #close(id: number, store: string, moment: Moment): void {
     this.#stores.close(store);
-    if (this.#stores.size === 0) this.deadline = NEVER;
-    tell(effects, { type: "storeClosed", id, store });
+    this.#changes.closed(store);
+    if (this.#stores.size === 0) this.#roundAt = NEVER;
+    tell(moment, { type: "storeClosed", id, store });
   }
 
   #mutate(
     { id, store, mutation, wallMs }: Extract<AntiEntropyCommand, { readonly type: "mutate" }>,
-    now: Instant,
-    rng: Rng,
-    effects: Effects,
+    moment: Moment,
   ): void {
-    this.#wallOrigin = wallMs - now;
-    this.#attempt(id, store, effects, () => {
+    this.#wallOrigin = wallMs - moment.now;
+    this.#attempt(id, store, moment, () => {
       const row = this.#stores.find(store);
-      const delta = row.store.mutate(mutation, this.#turn(store, now, rng, effects));
+      const delta = row.store.mutate(mutation, this.#turn(store, moment));
       const wanted = row.store.copies?.wanted;
-      const told = delta === undefined ? 0 : this.#news.start(store, delta, rng, effects, wanted);
-      tell(effects, { type: "mutated", id, store, told });
+      const told = delta === undefined ? 0 : this.#changes.start(store, delta, wanted, moment);
+      tell(moment, { type: "mutated", id, store, told });
     });
   }
 
   #reconcile(
     { id, store, peers = 1 }: Extract<AntiEntropyCommand, { readonly type: "reconcile" }>,
-    now: Instant,
-    rng: Rng,
-    effects: Effects,
+    moment: Moment,
   ): void {
-    this.#attempt(id, store, effects, () => {
+    this.#attempt(id, store, moment, () => {
       const row = this.#stores.find(store);
-      const chosen = this.#sampler.sample(peers, NO_PEER, rng);
-      for (const peer of chosen) this.#begin([row], peer, now, rng, effects);
-      tell(effects, { type: "reconciling", id, store, peers: chosen.length });
+      const chosen = this.#sampler.sample(peers, NO_PEER, moment.rng);
+      for (const peer of chosen) this.#begin([row], peer, moment);
+      tell(moment, { type: "reconciling", id, store, peers: chosen.length });
     });
   }
 
   /** An error of the caller is reported to the caller; nothing has changed then. */
-  #attempt(id: number, store: string, effects: Effects, act: () => void): void {
+  #attempt(id: number, store: string, moment: Moment, act: () => void): void {
     try {
       act();
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       const { code, message } = error;
-      tell(effects, { type: "storeRefused", id, store, code, message });
+      tell(moment, { type: "storeRefused", id, store, code, message });
     }
   }
 
   /** One round: some stores are compared with one peer. */
-  #round(now: Instant, rng: Rng, effects: Effects): void {
+  #round(moment: Moment): void {
     const { intervalMs, storesPerRound } = this.#config;
-    this.deadline = later(now, intervalMs);
-    this.#speaker.renew(effects, (message) => this.#onStreamed(message, now, rng, effects));
+    this.#roundAt = later(moment.now, intervalMs);
+    this.#changes.renew();
+    this.#speaker.renew(moment.effects, (message) => this.#onStreamed(message, moment));
     const chosen = this.#stores.takeTurns(storesPerRound);
-    for (const { spec, store } of chosen) store.tend?.(this.#turn(spec.store, now, rng, effects));
-    for (const peer of this.#sampler.sample(1, NO_PEER, rng)) {
-      this.#begin(chosen, peer, now, rng, effects);
+    for (const { spec, store } of chosen) store.tend?.(this.#turn(spec.store, moment));
+    for (const peer of this.#sampler.sample(1, NO_PEER, moment.rng)) {
+      this.#begin(chosen, peer, moment);
     }
   }
 
-  #begin(rows: readonly StoreRow[], peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
+  #begin(rows: readonly StoreRow[], peer: PeerId, moment: Moment): void {
     const { packetBytes } = this.#config;
     const parts: TalkPart[] = [];
     for (const { spec, comparison } of rows) {
       if (this.#speaker.isTalking(spec.store, peer)) continue;
       const room = packetBytes - ENVELOPE_BYTES - 3 * spec.store.length;
-      const turn = this.#turn(spec.store, now, rng, effects, room);
+      const turn = this.#turn(spec.store, moment, room);
       const words =
         comparison.beginWith === undefined
           ? comparison.begin(turn)
           : comparison.beginWith(this.#peers.channelsOf(peer), turn);
       if (words !== undefined) parts.push({ store: spec.store, step: 0, words });
     }
-    this.#speaker.say(parts, peer, effects);
+    this.#speaker.say(parts, peer, moment.effects);
   }
 
-  #onMessage(
-    { message, peer: from, carrier }: MessageInput,
-    now: Instant,
-    rng: Rng,
-    effects: Effects,
-  ): void {
+  #onMessage({ message, peer, carrier, isPosted }: MessageInput, moment: Moment): void {
+    const { effects } = moment;
     switch (message.type) {
       case "talk":
-        return this.#speaker.say(this.#answers(message, now, rng, effects), from, effects);
-      case "news":
-        return this.#onNews(message, from, now, rng, effects);
-      case "offer": {
-        const confirmed = this.#onOffer(message, from, now, rng, effects);
-        if (confirmed === undefined) return;
-        if (carrier === "link") effects.sendLinked(from, confirmed);
-        else this.#speaker.send(confirmed, from, effects);
+        this.#speaker.say(this.#answers(message, moment), peer, effects);
+        for (const { store, step } of message.parts) {
+          if (step <= 1) this.#changes.onHolder(store, peer, moment);
+        }
         return;
+      case "news":
+        return this.#changes.onNews(message, peer, moment);
+      case "offer": {
+        const answer = this.#changes.onOffer(message, peer, moment);
+        if (isPosted) return effects.post(peer, answer);
+        return answerUnposted(answer, peer, carrier, this.#speaker, moment);
       }
       case "confirmed":
-        return this.#onConfirmed(message, now, rng, effects);
+      case "declined":
+        return this.#changes.onAnswer(message, peer, isPosted ? "session" : carrier, moment);
       default:
         assertNever(message);
     }
   }
 
-  /** A message from a stream is answered there. */
-  #onStreamed(
-    message: AntiEntropyMessage,
-    now: Instant,
-    rng: Rng,
-    effects: Effects,
-  ): AntiEntropyMessage | undefined {
+  /** A message from a stream is answered there. Only earlier versions send changes on streams. */
+  #onStreamed(message: AntiEntropyMessage, moment: Moment): AntiEntropyMessage | undefined {
     switch (message.type) {
       case "talk": {
-        const parts = this.#answers(message, now, rng, effects);
+        const parts = this.#answers(message, moment);
         return parts.length === 0 ? undefined : { type: "talk", parts };
       }
       case "news":
-        this.#onNews(message, NO_PEER, now, rng, effects);
+        this.#changes.onNews(message, NO_PEER, moment);
         return undefined;
       case "offer":
-        return this.#onOffer(message, NO_PEER, now, rng, effects);
+        return unpostedAnswer(this.#changes.onOffer(message, NO_PEER, moment));
       case "confirmed":
-        this.#onConfirmed(message, now, rng, effects);
+      case "declined":
+        moment.effects.drop("unasked");
         return undefined;
       default:
         assertNever(message);
     }
   }
 
-  #answers({ parts }: Talk, now: Instant, rng: Rng, effects: Effects): TalkPart[] {
+  #answers({ parts }: Talk, moment: Moment): TalkPart[] {
     const { maxSteps } = this.#config;
     const answers: TalkPart[] = [];
     for (const { store, step, words } of parts) {
       const row = this.#stores.get(store);
-      if (row === undefined) this.#unknown(store, effects);
-      else if (step + 1 >= maxSteps) effects.drop("talkTooLong");
-      else if (this.#speaker.mayAnswer(effects)) {
-        const turn = this.#turn(store, now, rng, effects);
-        const answer = guarded(effects, () => row.comparison.answer(bytesOf(words), turn));
+      if (row === undefined) this.#changes.unknown(store, moment);
+      else if (step + 1 >= maxSteps) moment.effects.drop("talkTooLong");
+      else if (this.#speaker.mayAnswer(moment.effects)) {
+        const turn = this.#turn(store, moment);
+        const answer = guarded(moment, () => row.comparison.answer(bytesOf(words), turn));
         if (answer !== undefined) answers.push({ store, step: step + 1, words: answer });
       }
     }
     return answers;
   }
 
-  #unknown(store: string, effects: Effects): void {
-    effects.drop("unknownStore");
-    tell(effects, { type: "storeUnknown", store });
-  }
-
-  #onNews(news: News, from: PeerId, now: Instant, rng: Rng, effects: Effects): void {
-    const row = this.#stores.get(news.store);
-    if (row === undefined) return this.#unknown(news.store, effects);
-    const delta = bytesOf(news.delta);
-    const turn = this.#turn(news.store, now, rng, effects);
-    const gained = guarded(effects, () => row.store.merge(delta, turn)) ?? false;
-    if (gained) this.#news.passOn(news, from, rng, effects);
-  }
-
-  /** Takes up a change as news, and confirms it if it is here then. */
-  #onOffer(
-    { store, hops, delta, ticket }: Offer,
-    from: PeerId,
-    now: Instant,
-    rng: Rng,
-    effects: Effects,
-  ): Confirmed | undefined {
-    this.#onNews({ type: "news", store, hops, delta }, from, now, rng, effects);
-    const copies = this.#stores.get(store)?.store.copies;
-    const holder = guarded(effects, () => copies?.confirm(bytesOf(delta), now));
-    return holder === undefined ? undefined : { type: "confirmed", store, ticket, holder };
-  }
-
-  #onConfirmed(
-    { store, ticket, holder }: Confirmed,
-    now: Instant,
-    rng: Rng,
-    effects: Effects,
-  ): void {
-    const copies = this.#stores.get(store)?.store.copies;
-    copies?.confirmed(ticket, holder, this.#turn(store, now, rng, effects));
-  }
-
-  #turn(
-    store: string,
-    now: Instant,
-    rng: Rng,
-    effects: Effects,
-    packetBytes: number = this.#config.packetBytes,
-  ): StoreTurn {
+  #turn(store: string, moment: Moment, packetBytes: number = this.#config.packetBytes): StoreTurn {
+    const { now, rng, effects } = moment;
     return {
       now,
       wallMs: now + (this.#wallOrigin ?? 0),
@@ -419,23 +396,12 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       packetBytes,
       notify: (event) => effects.notify(event),
       drop: (reason) => effects.drop(reason),
-      spread: (delta, wanted, isOneOfMany) =>
-        this.#news.startBurst(store, delta, rng, effects, wanted, isOneOfMany),
+      spread: (delta, wanted, isOneOfMany = false) =>
+        this.#changes.startBurst(store, delta, wanted, isOneOfMany, moment),
     };
   }
 }
 
-/** A store's or comparison's own bytes: what it cannot read is the network's doing. */
-function guarded<T>(effects: Effects, act: () => T): T | undefined {
-  try {
-    return act();
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    effects.drop(error.reason);
-    return undefined;
-  }
-}
-
-function tell(effects: Effects, event: AntiEntropyEvent): void {
+function tell({ effects }: Moment, event: AntiEntropyEvent): void {
   effects.notify(event);
 }

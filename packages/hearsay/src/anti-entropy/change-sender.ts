@@ -1,89 +1,129 @@
 /**
- * Sends changes as news: to some peers at once, which pass them on.
+ * Sends changes: to some peers at once, which pass them on.
+ *
+ *     fits a packet ─────────────────────────▶ datagrams, to peers drawn by lot
+ *     larger, one of many, or waits for copies ─▶ sessions, to the partners of this node
+ *
  * @module
  */
-import { NO_PEER } from "../kernel/index.ts";
-import type { PeerId, Peers, PeerSampler, Rng, TenantEffects } from "../kernel/index.ts";
+import type { Instant, PeerId, Peers, PeerSampler, SessionInput } from "../kernel/index.ts";
 import type { AntiEntropyConfig } from "./config.ts";
+import type { Moment } from "./moment.ts";
+import { readableBy } from "./old-peers.ts";
+import type { Partners } from "./partners.ts";
 import type { Speaker } from "./speaker.ts";
-import type { StoreCopies } from "./store.ts";
-import { ROW_RANGES } from "./wire.ts";
-import type { AntiEntropyMessage, News } from "./wire.ts";
+import { sizeOfMessage } from "./wire.ts";
+import type { News, Offer } from "./wire.ts";
 
-type Effects = TenantEffects<AntiEntropyMessage>;
+export interface ChangeSenderParts {
+  readonly config: AntiEntropyConfig;
+  readonly peers: Peers;
+  readonly sampler: PeerSampler;
+  readonly partners: Partners;
+  readonly speaker: Speaker;
+}
+
+/** The latest answer of a peer that came on a connection. */
+interface Contact {
+  at: Instant;
+  isPosted: boolean;
+}
+
+export interface SavedChangeSender {
+  readonly full: readonly PeerId[];
+  readonly contacts: readonly (readonly [peer: PeerId, contact: Contact])[];
+}
+
+/** For so long after an answer, the connection to a peer is probably open. */
+const CONNECTED_MS = 10_000;
 
 export class ChangeSender {
-  readonly #config: AntiEntropyConfig;
-  readonly #peers: Peers;
-  readonly #sampler: PeerSampler;
-  readonly #speaker: Speaker;
+  readonly #parts: ChangeSenderParts;
+  /** Peers whose sessions take nothing more at present. */
+  readonly #full = new Set<PeerId>();
+  readonly #contacts = new Map<PeerId, Contact>();
 
-  constructor(config: AntiEntropyConfig, peers: Peers, sampler: PeerSampler, speaker: Speaker) {
-    this.#config = config;
-    this.#peers = peers;
-    this.#sampler = sampler;
-    this.#speaker = speaker;
+  constructor(parts: ChangeSenderParts) {
+    this.#parts = parts;
   }
 
-  /**
-   * Sends a change of this node, to at least as many peers as it waits for copies. Returns the
-   * number of peers.
-   */
-  start(
-    store: string,
-    delta: Uint8Array,
-    rng: Rng,
-    effects: Effects,
-    wanted?: StoreCopies["wanted"],
-  ): number {
-    const news: News = { type: "news", store, hops: this.#config.newsHops, delta };
-    return this.#tell(news, NO_PEER, rng, effects, wanted);
+  /** How many peers get a change at once. */
+  get fanout(): number {
+    const { config, sampler } = this.#parts;
+    return config.newsFanout === Infinity ? sampler.size : config.newsFanout;
   }
 
-  /**
-   * Sends many changes of this node that were collected. Each peer gets them from here, and does
-   * not pass them on: that would double the traffic, and comparisons repair what is lost. If there
-   * are many at once, peers to which all of them go get them on links.
-   */
-  startBurst(
-    store: string,
-    delta: Uint8Array,
-    rng: Rng,
-    effects: Effects,
-    wanted?: StoreCopies["wanted"],
-    isOneOfMany = false,
-  ): void {
-    const { newsFanout, newsHops } = this.#config;
-    const isToAll = this.#sampler.size <= newsFanout;
-    const news: News = { type: "news", store, hops: isToAll ? 0 : newsHops, delta };
-    this.#tell(news, NO_PEER, rng, effects, wanted, isOneOfMany && isToAll);
-  }
-
-  /** Passes on a change that was new here, unless it has come far enough. */
-  passOn(news: News, from: PeerId, rng: Rng, effects: Effects): void {
-    const hops = Math.min(news.hops, this.#config.newsHops) - 1;
-    if (hops >= 0) this.#tell({ ...news, hops }, from, rng, effects);
-  }
-
-  #tell(
-    news: News,
+  /** Sends a change for which this node awaits no answer. Returns the number of peers. */
+  tell(
+    change: News | Offer,
+    count: number,
     except: PeerId,
-    rng: Rng,
-    effects: Effects,
-    wanted?: StoreCopies["wanted"],
-    isOneOfMany = false,
+    isOneOfMany: boolean,
+    moment: Moment,
   ): number {
-    const { newsFanout } = this.#config;
-    const fanout = newsFanout === Infinity ? this.#sampler.size : newsFanout;
-    const count = Math.max(fanout, wanted?.copies ?? 0);
-    if (count === 0) return 0;
-    const offer = wanted && ({ ...news, type: "offer", ticket: wanted.ticket } as const);
-    const peers = this.#sampler.sample(count, except, rng);
+    const { config, peers, sampler, partners, speaker } = this.#parts;
     let told = 0;
-    for (const peer of peers) {
-      const message = offer && this.#peers.understands(peer, ROW_RANGES) ? offer : news;
-      if (this.#speaker.sendChange(message, isOneOfMany, peer, effects)) told++;
+    if (count === 0) return told;
+    if (!isOneOfMany && sizeOfMessage(change) <= config.packetBytes) {
+      for (const peer of sampler.sample(count, except, moment.rng)) {
+        if (speaker.send(readableBy(peer, peers, change), peer, moment.effects)) told++;
+      }
+      return told;
     }
+    const chosen = partners.order.slice(0, count + 1).filter((peer) => peer !== except);
+    for (const peer of chosen.slice(0, count)) if (this.#post(change, peer, moment)) told++;
     return told;
+  }
+
+  /**
+   * Posts an offer; false if there is no room for it now. A new connection takes two round trips, so a peer without one also gets a
+   * small offer in a datagram.
+   */
+  offer(offer: Offer, peer: PeerId, isOneOfMany: boolean, moment: Moment): boolean {
+    const { config, peers, speaker } = this.#parts;
+    if (!this.#post(offer, peer, moment)) return false;
+    const isConnected = moment.now - (this.#contacts.get(peer)?.at ?? -Infinity) <= CONNECTED_MS;
+    if (!isConnected && !isOneOfMany && sizeOfMessage(offer) <= config.packetBytes) {
+      speaker.send(readableBy(peer, peers, offer), peer, moment.effects);
+    }
+    return true;
+  }
+
+  /** A peer has answered an offer on a connection. */
+  answered(peer: PeerId, isPosted: boolean, now: Instant): void {
+    this.#contacts.set(peer, { at: now, isPosted });
+  }
+
+  /** Whether this peer is known to answer every offer. */
+  alwaysAnswers(peer: PeerId): boolean {
+    return this.#contacts.get(peer)?.isPosted === true;
+  }
+
+  handleSession({ type, peer }: SessionInput): void {
+    if (type === "sessionFull") this.#full.add(peer);
+    if (type === "sessionFree" || type === "sessionDown") this.#full.delete(peer);
+    if (type === "sessionDown") this.forget(peer);
+  }
+
+  /** The process of a peer may be another one from now on. */
+  forget(peer: PeerId): void {
+    this.#contacts.delete(peer);
+  }
+
+  save(): SavedChangeSender {
+    const contacts = Array.from(this.#contacts, ([peer, one]) => [peer, { ...one }] as const);
+    return { full: [...this.#full], contacts };
+  }
+
+  restore({ full, contacts }: SavedChangeSender): void {
+    for (const peer of full) this.#full.add(peer);
+    for (const [peer, contact] of contacts) this.#contacts.set(peer, { ...contact });
+  }
+
+  #post(change: News | Offer, peer: PeerId, { effects }: Moment): boolean {
+    const { peers, speaker } = this.#parts;
+    if (!this.#full.has(peer)) return speaker.post(readableBy(peer, peers, change), peer, effects);
+    effects.drop("peerFull");
+    return false;
   }
 }

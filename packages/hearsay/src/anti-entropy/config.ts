@@ -31,7 +31,7 @@ export interface AntiEntropyConfig {
    * 1024..16,777,216. @default 262144
    */
   readonly maxWordsBytes: number;
-  /** Bytes of one packet. Larger messages use a stream. Range 128..65,000. @default 1200 */
+  /** Bytes of one packet. Larger messages use a connection. Range 128..65,000. @default 1200 */
   readonly packetBytes: number;
   /**
    * Bytes sent in one round. The rest follows in the next round (`overBudget`). Range 1024 or more.

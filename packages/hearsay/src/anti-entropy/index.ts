@@ -30,11 +30,21 @@ export type {
   Store,
   StoreCopies,
   StoreMaker,
+  StoreOffering,
   StoreSpec,
   StoreTurn,
+  WantedCopies,
 } from "./store.ts";
 export { ANTI_ENTROPY_CHANNEL, ANTI_ENTROPY_MESSAGES, MAX_STORE_NAME, ROW_RANGES } from "./wire.ts";
-export type { AntiEntropyMessage, Confirmed, News, Offer, Talk, TalkPart } from "./wire.ts";
+export type {
+  AntiEntropyMessage,
+  Confirmed,
+  Declined,
+  News,
+  Offer,
+  Talk,
+  TalkPart,
+} from "./wire.ts";
 export { RangeComparison } from "./range-comparison.ts";
 export type { RangeOptions, RangeReply } from "./range-comparison.ts";
 export type { RangeStore } from "./range-store.ts";

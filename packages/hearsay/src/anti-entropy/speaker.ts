@@ -1,28 +1,25 @@
 /**
- * How messages get out: what fits a packet in a datagram, the rest over a stream, no more in a round than is allowed.
+ * How messages get out: what fits a packet in a datagram, the rest over a connection, no more in a round than is allowed.
  *
  *     words of several stores ──▶ │ a b c │ d e │ ──▶ packets          f, which is larger ──▶ a stream of its own
- *     changes ──▶ packets, or links where they are large or many
+ *     changes ──▶ packets or sessions: see `ChangeSender`
  *
  * @module
  */
-import type { ExchangeId, ExchangeInput, PeerId, Peers, TenantEffects } from "../kernel/index.ts";
+import type { ExchangeId, ExchangeInput, PeerId, Peers, SessionEffects } from "../kernel/index.ts";
 import { Allowance } from "./allowance.ts";
 import type { SavedAllowance } from "./allowance.ts";
-import { ChangeLinks } from "./change-links.ts";
-import type { SavedChangeLinks } from "./change-links.ts";
 import type { AntiEntropyConfig } from "./config.ts";
 import { TalkStreams } from "./talk-streams.ts";
 import type { Answer, SavedTalkStreams, StoreTalk } from "./talk-streams.ts";
 import { ENVELOPE_BYTES, MAX_TALKS, sizeOfMessage, talkPartSize } from "./wire.ts";
 import type { AntiEntropyMessage, TalkPart } from "./wire.ts";
 
-type Effects = TenantEffects<AntiEntropyMessage>;
+type Effects = SessionEffects<AntiEntropyMessage>;
 
 export interface SavedSpeaker {
   readonly allowance: SavedAllowance;
   readonly streams: SavedTalkStreams;
-  readonly links: SavedChangeLinks;
 }
 
 export class Speaker {
@@ -30,7 +27,6 @@ export class Speaker {
   readonly #peers: Peers;
   readonly #allowance: Allowance;
   readonly #streams: TalkStreams;
-  readonly links: ChangeLinks = new ChangeLinks();
 
   constructor(config: AntiEntropyConfig, peers: Peers) {
     this.#config = config;
@@ -42,7 +38,6 @@ export class Speaker {
   /** A new round: what may be said is counted from nothing. Streams that have waited for it go on. */
   renew(effects: Effects, answer: Answer): void {
     this.#allowance.renew();
-    this.links.renew(effects);
     this.#streams.resume(effects, this.#allowed(answer, effects), this.#hasRoom);
   }
 
@@ -75,24 +70,22 @@ export class Speaker {
     flush();
   }
 
-  /** By datagram or stream, as large as it is; false if it is not sent at all. */
+  /** In a datagram; a comparison that fits none over a stream. Returns false if it is not sent at all. */
   send(message: AntiEntropyMessage, peer: PeerId, effects: Effects): boolean {
     const size = this.#allowedSize(message, effects);
-    return size !== undefined && this.#send(message, size, peer, effects);
+    if (size === undefined) return false;
+    if (message.type === "talk" && size > this.#config.packetBytes) {
+      return this.#streams.dial(this.#peers.addressOf(peer), message, effects);
+    }
+    effects.send(peer, message);
+    return true;
   }
 
-  /** The same for a change, which takes a link if it is large, or one of many. */
-  sendChange(
-    message: AntiEntropyMessage,
-    isOneOfMany: boolean,
-    peer: PeerId,
-    effects: Effects,
-  ): boolean {
-    const size = this.#allowedSize(message, effects);
-    if (size === undefined) return false;
-    const isForLink = isOneOfMany || size > this.#config.packetBytes;
-    if (isForLink && this.links.send(peer, message, effects)) return true;
-    return this.#send(message, size, peer, effects);
+  /** In the session with the peer. Returns false if it is not sent at all. */
+  post(message: AntiEntropyMessage, peer: PeerId, effects: Effects): boolean {
+    if (this.#allowedSize(message, effects) === undefined) return false;
+    effects.post(peer, message);
+    return true;
   }
 
   /**
@@ -120,25 +113,15 @@ export class Speaker {
   }
 
   save(): SavedSpeaker {
-    const [allowance, streams] = [this.#allowance.save(), this.#streams.save()];
-    return { allowance, streams, links: this.links.save() };
+    return { allowance: this.#allowance.save(), streams: this.#streams.save() };
   }
 
-  restore({ allowance, streams, links }: SavedSpeaker): void {
-    this.links.restore(links);
+  restore({ allowance, streams }: SavedSpeaker): void {
     this.#allowance.restore(allowance);
     this.#streams.restore(streams);
   }
 
   readonly #hasRoom = (): boolean => this.#allowance.hasRoom(this.#config.maxWordsBytes);
-
-  #send(message: AntiEntropyMessage, size: number, peer: PeerId, effects: Effects): boolean {
-    if (size > this.#config.packetBytes) {
-      return this.#streams.dial(this.#peers.addressOf(peer), message, effects);
-    }
-    effects.send(peer, message);
-    return true;
-  }
 
   #allowed(answer: Answer, effects: Effects): Answer {
     return (message) => {

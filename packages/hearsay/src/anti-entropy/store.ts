@@ -29,7 +29,7 @@ export interface StoreTurn {
   readonly rng: Rng;
   /** Bytes of the words or the delta that are asked for, at most. */
   readonly maxBytes: number;
-  /** Bytes of a message that fits a packet; larger ones use a stream. */
+  /** Bytes of a message that fits a packet; larger ones need a connection. */
   readonly packetBytes: number;
   /** Sends an event to the application, for example about changes. */
   notify<E extends NodeEvent>(event: E): void;
@@ -72,6 +72,16 @@ export interface Store {
   readonly copies?: StoreCopies;
 }
 
+/** The copies that a change waits for. */
+export interface WantedCopies {
+  /** Names the change in the answers. */
+  readonly ticket: number;
+  /** How many other nodes must confirm it. */
+  readonly copies: number;
+  /** Whether the store is about to end. Its change then goes on to other members sooner. @default false */
+  readonly isLast?: boolean;
+}
+
 /**
  * Mutations that wait for copies on other nodes. A peer that reads offers confirms at once.
  *
@@ -79,7 +89,11 @@ export interface Store {
  */
 export interface StoreCopies {
   /** What the last mutation waits for; `undefined` if it does not wait. */
-  readonly wanted: { readonly ticket: number; readonly copies: number } | undefined;
+  readonly wanted: WantedCopies | undefined;
+  /** Whether this node is about to end, or to close the store. It then declines offers. @default false */
+  readonly isEnding?: boolean;
+  /** With it, offers go in sessions, and on to other members until they are confirmed. @default each offer is sent once, like news */
+  readonly offering?: StoreOffering;
   /**
    * The name of this node, if it has everything in a delta, or later writes.
    * @throws DecodeError when the bytes are no delta
@@ -87,6 +101,19 @@ export interface StoreCopies {
   confirm(delta: Uint8Array, now: Instant): string | undefined;
   /** Another node has confirmed. */
   confirmed(ticket: number, holder: string, turn: StoreTurn): void;
+}
+
+/** What the machine asks a store while it looks for peers that confirm an offer. */
+export interface StoreOffering {
+  /** Whether a mutation still waits for copies with this ticket. */
+  awaits(ticket: number): boolean;
+  /** The change with this ticket, or what has taken its place. */
+  delta(ticket: number): Uint8Array;
+  /**
+   * All members have answered, and too few have confirmed. `isHeldByEnding`: one of them has the change, but is about to end. As long as
+   * the store waits, members that join or open the store get the offer.
+   */
+  unplaced(ticket: number, isHeldByEnding: boolean, turn: StoreTurn): void;
 }
 
 /** How two stores find out what differs. It keeps nothing; its store keeps all. */

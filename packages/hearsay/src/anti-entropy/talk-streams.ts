@@ -14,7 +14,7 @@ import type { Reader } from "../codec/index.ts";
 import { DecodeError } from "../kernel/index.ts";
 import type { Address, ExchangeId, ExchangeInput, TenantEffects } from "../kernel/index.ts";
 import { readFrame, storeOfFrame, streamFrame } from "./wire.ts";
-import type { AntiEntropyMessage } from "./wire.ts";
+import type { AntiEntropyMessage, Talk } from "./wire.ts";
 
 /** Takes a message up and says what follows from it, if anything. */
 export type Answer = (message: AntiEntropyMessage) => AntiEntropyMessage | undefined;
@@ -72,8 +72,8 @@ export class TalkStreams {
   }
 
   /** Opens a stream and says the first words; false if there are too many already. */
-  dial(to: Address, message: AntiEntropyMessage, effects: Effects): boolean {
-    const store = message.type === "talk" ? message.parts[0]?.store : undefined;
+  dial(to: Address, message: Talk, effects: Effects): boolean {
+    const store = message.parts[0]?.store;
     if (store !== undefined && this.isTalking(store, to)) {
       effects.drop("talkUnderWay");
       return false;
@@ -86,8 +86,6 @@ export class TalkStreams {
     Object.assign(this.#remember(id), { store, to });
     effects.dial(id, to);
     effects.write(id, streamFrame(message));
-    // News needs no answer.
-    if (message.type === "news") this.#finish(id, effects);
     return true;
   }
 
@@ -121,7 +119,7 @@ export class TalkStreams {
       case "chunk":
         return this.#read(exchange, input.bytes, effects, answer, hasRoom);
       case "ended":
-        // What has come before the end, such as news, needs no room for an answer.
+        // What has come before the end, such as news of an earlier version, needs no room for an answer.
         this.#read(exchange, NO_BYTES, effects, answer, () => true);
         this.#finish(exchange, effects);
         return this.#forget(exchange);

@@ -1,10 +1,11 @@
 /**
- * Anti-entropy on the wire: in datagrams what fits one, over a stream what does not.
+ * Anti-entropy on the wire: in datagrams what fits one. Larger changes go in sessions, larger comparisons over a stream.
  *
  *     08 65 01 [[[store, step, words], …]]      talk      conversations, one of each store
  *     08 65 02 [store, hops, delta]             news      a change, told at once; to be passed on so often
  *     08 65 03 [store, hops, delta, ticket]     offer     the same, and the receiver confirms that it has it
  *     08 65 04 [store, ticket, holder]          confirmed
+ *     08 65 05 [store, ticket, is ending]       declined  only in answer to an offer that came in a session
  *
  *     stream:  E0 65   length u32 be  message   length u32 be  message …       one conversation, both sides in turn
  *
@@ -13,6 +14,7 @@
  * @module
  */
 import {
+  bool,
   bytes,
   channelMessage,
   int,
@@ -90,8 +92,17 @@ export interface Confirmed extends Message {
   readonly holder: string;
 }
 
+/** The other answer to an offer: the sender must find its copy elsewhere. */
+export interface Declined extends Message {
+  readonly type: "declined";
+  readonly store: string;
+  readonly ticket: number;
+  /** Whether the receiver has the write, but is about to end or to close the store. */
+  readonly isEnding: boolean;
+}
+
 /** A message of anti-entropy. */
-export type AntiEntropyMessage = Talk | News | Offer | Confirmed;
+export type AntiEntropyMessage = Talk | News | Offer | Confirmed | Declined;
 
 const NAME = text(MAX_STORE_NAME);
 const PART = record<TalkPart>({ store: NAME, step: int(0, 65_535), words: bytes(MAX_BYTES) });
@@ -122,8 +133,15 @@ export const CONFIRMED: WireMessage<Confirmed> = channelMessage<Confirmed>(
   { store: NAME, ticket: TICKET, holder: text(MAX_HOLDER_BYTES) },
 );
 
+const DECLINED: WireMessage<Declined> = channelMessage<Declined>(
+  ANTI_ENTROPY_CHANNEL,
+  5,
+  "declined",
+  { store: NAME, ticket: TICKET, isEnding: bool() },
+);
+
 /** By kind − 1. */
-const TYPES = [TALK, NEWS, OFFER, CONFIRMED] as const;
+const TYPES = [TALK, NEWS, OFFER, CONFIRMED, DECLINED] as const;
 
 /** The messages of anti-entropy. */
 export const ANTI_ENTROPY_MESSAGES: readonly MessageType<AntiEntropyMessage>[] = TYPES;

@@ -3,8 +3,7 @@
  *
  *     ticket 7   ann 12   2 copies   confirmed by bob     by bob and cee: done
  *
- * Writes that are sent together are confirmed together, under a number of their own for each time that they are sent: a confirmation
- * that comes late is for what was sent then.
+ * Writes that are sent together are confirmed together, under a number of their own.
  * @module
  */
 import { DotSet } from "../crdt/index.ts";
@@ -13,14 +12,13 @@ import { HearsayError } from "../kernel/index.ts";
 import type { AwaitedCopies as Awaited } from "./map-events.ts";
 
 interface AwaitedRow extends Awaited {
-  readonly key: string;
-  readonly dot: Dot;
+  /** Neither of the two, if the holder only has to confirm that it holds the map. */
+  readonly key: string | undefined;
+  readonly dot: Dot | undefined;
 }
 
 interface Waiting extends AwaitedRow {
   readonly holders: Set<string>;
-  /** How many groups have their number from this write. */
-  groups: number;
 }
 
 export interface SavedAwaitedWrites {
@@ -31,7 +29,7 @@ export interface SavedAwaitedWrites {
 /** Writes that wait for copies at the same time. More are refused with `ERR_QUEUE_FULL`. */
 const MAX_AWAITED = 65_536;
 /** Greater than any ticket. */
-const GROUP_STEP = 0x40_0000_0000;
+const FIRST_GROUP = 0x80_0000_0000;
 /** Groups beyond twice the writes that wait, after which those are dropped that nobody will confirm. */
 const SPARE_GROUPS = 1024;
 
@@ -54,12 +52,24 @@ export class AwaitedWrites {
   }
 
   add({ ticket, copies, key, dot }: AwaitedRow): void {
-    this.#waiting.set(ticket, { ticket, copies, key, dot, holders: new Set(), groups: 0 });
+    this.#waiting.set(ticket, { ticket, copies, key, dot, holders: new Set() });
   }
 
-  /** The key of a write that waits; `undefined` if it no longer does. */
-  keyOf(ticket: number): string | undefined {
-    return this.#waiting.get(ticket)?.key;
+  /** Whether this write waits, or one of this group. */
+  has(number: number): boolean {
+    const group = this.#groups.get(number);
+    return group?.some((ticket) => this.#waiting.has(ticket)) ?? this.#waiting.has(number);
+  }
+
+  /** The keys that wait under the number of a write or a group. */
+  keysOf(number: number): ReadonlySet<string> {
+    return new Set(
+      this.ticketsOf(number).flatMap((ticket) => this.#waiting.get(ticket)?.key ?? []),
+    );
+  }
+
+  ticketsOf(number: number): readonly number[] {
+    return this.#groups.get(number) ?? [number];
   }
 
   delete(ticket: number): void {
@@ -72,8 +82,7 @@ export class AwaitedWrites {
     const waiting = [...new Set(tickets)].flatMap((ticket) => this.#waiting.get(ticket) ?? []);
     const [first] = waiting;
     if (first === undefined) return undefined;
-    first.groups++;
-    const number = first.ticket + GROUP_STEP * first.groups;
+    const number = FIRST_GROUP + first.ticket;
     const sent = waiting.map(({ ticket }) => ticket);
     this.#groups.set(number, sent);
     if (this.#groups.size > 2 * this.#waiting.size + SPARE_GROUPS) this.#dropOldGroups();
@@ -83,7 +92,7 @@ export class AwaitedWrites {
 
   /** A holder has confirmed a write, or a group of them. Returns the tickets that have enough copies now. */
   confirmed(number: number, holder: string): number[] {
-    const waiting = (this.#groups.get(number) ?? [number]).flatMap((ticket) => {
+    const waiting = this.ticketsOf(number).flatMap((ticket) => {
       return this.#waiting.get(ticket) ?? [];
     });
     const done = waiting.filter((one) => this.#confirm(one, holder));
@@ -98,7 +107,8 @@ export class AwaitedWrites {
     const done: number[] = [];
     for (const waiting of this.#waiting.values()) {
       const { ticket, dot } = waiting;
-      if (seen.has(dot.replica, dot.number) && this.#confirm(waiting, holder)) done.push(ticket);
+      const isSeen = dot === undefined || seen.has(dot.replica, dot.number);
+      if (isSeen && this.#confirm(waiting, holder)) done.push(ticket);
     }
     return done;
   }

@@ -21,7 +21,7 @@ import type { MapCommand, MapHost, MapSnapshots } from "./map-host.ts";
 import type { MapStore, MapStoreConfig, MapStoreOptions } from "./map-store.ts";
 
 /** Time between two tries to find another node that holds a map. */
-export const ASK_MS = 200;
+const ASK_MS = 200;
 /** After this time without progress, the node waits for no other holder. */
 const PATIENCE_MS = 3000;
 /** It asks at least so often, also if it was too busy to do so in that time. */
@@ -82,6 +82,11 @@ export class HostedMap {
   /** Whether the map is still being opened. */
   get isOpening(): boolean {
     return this.#state === "opening";
+  }
+
+  /** Whether the map has been opened. */
+  get isReady(): boolean {
+    return this.#state === "open";
   }
 
   /** Opens the store. The node runs. */

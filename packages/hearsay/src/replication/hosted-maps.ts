@@ -45,10 +45,10 @@ export class HostedMaps {
     this.#options = options;
   }
 
-  /** Adds a map, and opens it as soon as the node runs. `onReady` is called once, with the error if that fails. */
+  /** Adds a map, and opens it as soon as the node runs. `onReady` is called once, with the error if that fails, unless the map is closed before. */
   open(name: string, kind: KindNames, onReady: (error?: Error) => void = () => {}): HostedMap {
     const map = new HostedMap(name, kind, this.#host, this.#options, (error) => {
-      onReady(error);
+      if (this.#maps.get(map.store) === map) onReady(error);
       this.changed(map.store);
       this.#tryEnd();
     });
@@ -73,6 +73,11 @@ export class HostedMaps {
     this.#maps.delete(store);
     if (map === undefined || !this.#isRunning) done();
     else map.close(isKept, done);
+  }
+
+  /** Whether a map is open, and has ended its search for other holders. */
+  isReady(store: string): boolean {
+    return this.#maps.get(store)?.isReady === true;
   }
 
   /** A store has everything that another node has: perhaps its map need not wait any longer. */

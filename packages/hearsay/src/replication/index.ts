@@ -16,8 +16,15 @@ export type { LastWriterMap } from "./kinds/last-writer.ts";
 export type { KindLabel, KindNames, MapKind, SharedCrdt } from "./kinds/map-kind.ts";
 export { OBSERVED_REMOVE } from "./kinds/observed-remove.ts";
 export type { ObservedRemoveMap } from "./kinds/observed-remove.ts";
-export type { AwaitedCopies, MapEvent, MapMutation, MapRowChange, MapWrite } from "./map-events.ts";
-export { ASK_MS, HostedMap } from "./hosted-map.ts";
+export type {
+  AwaitedCopies,
+  HandedOn,
+  MapEvent,
+  MapMutation,
+  MapRowChange,
+  MapWrite,
+} from "./map-events.ts";
+export { HostedMap } from "./hosted-map.ts";
 export type { HostedMapOptions } from "./hosted-map.ts";
 export { HostedMaps } from "./hosted-maps.ts";
 export type { HostedMapsOptions } from "./hosted-maps.ts";
@@ -29,6 +36,5 @@ export { readMapSnapshot, writeMapSnapshot } from "./map-snapshot.ts";
 export { MapStore } from "./map-store.ts";
 export type { MapStoreConfig, MapStoreOptions } from "./map-store.ts";
 export { mapValue } from "./kinds/map-value.ts";
-export { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
-export { RecentWrites } from "./recent-writes.ts";
+export { MANY_WRITES } from "./map-events.ts";
 export type { SnapshotStore } from "./snapshot-store.ts";

@@ -42,10 +42,15 @@ export type MapMutation =
   | { readonly type: "takeUp" }
   /** Sends the writes that were gathered. `isMany` if there are many, perhaps in several maps. */
   | { readonly type: "spread"; readonly isMany?: boolean }
-  /** From now on, the present rows of a key wait for copies as a write does. They are sent with the next `offer`. */
-  | { readonly type: "await"; readonly key: string; readonly awaited: AwaitedCopies }
-  /** Sends these writes once more to nodes that can confirm them. What fits into a packet goes to at least `peers` nodes. */
-  | { readonly type: "offer"; readonly tickets: readonly number[]; readonly peers?: number }
+  /**
+   * The store is about to end: it confirms nothing more, and asks for one copy of its latest keys. `mapHandedOn` follows. With
+   * `needsHolder`, another node must also confirm that it holds the map.
+   */
+  | { readonly type: "handOn"; readonly needsHolder: boolean }
+  /** The application no longer waits for `mapHandedOn`. */
+  | { readonly type: "giveUp" }
+  /** Whether the store is about to end. */
+  | { readonly type: "ending"; readonly isEnding: boolean }
   /** The application no longer waits for the copies of this write. */
   | { readonly type: "unawait"; readonly ticket: number };
 
@@ -53,6 +58,14 @@ export type MapMutation =
 export interface AwaitedCopies {
   readonly ticket: number;
   readonly copies: number;
+}
+
+/** What has become of the latest keys of a store that ends. */
+export interface HandedOn {
+  /** Whether a node that stays has confirmed all that perhaps only this node had. */
+  readonly isComplete: boolean;
+  /** Keys that this node has written without asking for copies, and that no other node has confirmed. */
+  readonly unconfirmed: number;
 }
 
 /** A changed key, with its encoded values. */
@@ -73,6 +86,8 @@ export type MapEvent =
       readonly isLocal: boolean;
     }
   | { readonly type: "mapKept"; readonly map: string; readonly ticket: number }
+  /** The latest keys have a copy on a node that stays, or no member can give them one. */
+  | ({ readonly type: "mapHandedOn"; readonly map: string } & HandedOn)
   /** The store has taken up its snapshot. */
   | { readonly type: "mapLoaded"; readonly map: string }
   /** For the first time, this node lacks nothing that another holder has. */
@@ -93,5 +108,5 @@ export type MapEvent =
   /** The store has taken rows that are further in the future than clocks may differ. */
   | { readonly type: "mapFromFuture"; readonly map: string; readonly rows: number };
 
-/** So many writes at once go out on links, if these are up. */
+/** So many writes at once go out in sessions: a burst of datagrams would overflow the buffer of the receiver. */
 export const MANY_WRITES = 16;

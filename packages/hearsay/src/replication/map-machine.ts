@@ -41,6 +41,7 @@ export function mapMachine(
   packetBytes: number,
 ): AntiEntropy {
   return new AntiEntropy({
+    name,
     peers,
     sampler: new Speakers(ANTI_ENTROPY_CHANNEL, peers, sampler),
     make: mapMaker(name),

@@ -93,13 +93,12 @@ describe.each([
   });
 
   test("offers a write again that waits, or what has taken its place", () => {
-    const { ann, bob, act, turn, spread } = scene(kind);
+    const { ann, bob, act, turn } = scene(kind);
     act({ type: "set", key: "x", value: VALUE, awaited: { ticket: 7, copies: 1 } });
     act({ type: "set", key: "x", value: encodeUtf8("2"), awaited: undefined });
     expect(ann.copies.wanted).toBe(undefined);
-    act({ type: "offer", tickets: [7] });
-    const [{ delta, wanted }] = spread as [Spread];
-    expect(wanted).toMatchObject({ copies: 1 });
+    expect(ann.copies.offering.awaits(7)).toBe(true);
+    const delta = ann.copies.offering.delta(7);
     bob.merge(delta, turn());
     expect([bob.copies.confirm(delta, turn().now), bob.values("x")]).toEqual([
       "bob",
@@ -107,7 +106,7 @@ describe.each([
     ]);
   });
 
-  test("takes a late confirmation for what was sent then", () => {
+  test("takes a confirmation for the writes that were sent together, and no others", () => {
     const { ann, act, turn, spread, events } = scene(kind);
     const write = (key: string, ticket: number): void => {
       act({ type: "set", key, value: VALUE, awaited: { ticket, copies: 1 }, pace: "gathered" });
@@ -115,7 +114,7 @@ describe.each([
     write("x", 7);
     act({ type: "spread" });
     write("y", 8);
-    act({ type: "offer", tickets: [7, 8] });
+    act({ type: "spread" });
     const [first, second] = spread.map(({ wanted }) => wanted?.ticket) as [number, number];
     const kept = (): unknown[] => events.filter(({ type }) => type === "mapKept");
     ann.copies.confirmed(first, "bob", turn());

@@ -153,8 +153,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     const changed = (keys: readonly string[], turn: StoreTurn): void =>
       this.#tellChanges(keys, true, turn);
     this.folding = folding;
+    const [heardAt, isInStep] = [(): Instant => this.heardAt, (): boolean => this.isInStep];
     this.copies = new OwnWrites(
-      { name, kind, map, codec, forgetting, folding, clusterMs, changed },
+      { name, kind, map, codec, forgetting, folding, heardAt, isInStep, clusterMs, changed },
       holder,
     );
   }
@@ -393,7 +394,8 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     const nowMs = this.#clusterMs(turn);
     const rows = this.folding?.load(saved.rows, turn) ?? saved.rows;
     const alive = rows.filter((row) => !this.map.wasDeleted(row, horizonMs, nowMs));
-    this.#merge(this.#withoutExpired(alive, nowMs), saved.context, turn);
+    const gained = this.#merge(this.#withoutExpired(alive, nowMs), saved.context, turn);
+    if (gained) this.copies.last.unlisted(turn.now);
     tell(turn, { type: "mapLoaded", map: this.name });
   }
 

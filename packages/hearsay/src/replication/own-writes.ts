@@ -2,10 +2,11 @@
  * What this node itself writes to a shared map, and which of its writes wait for copies on other nodes.
  *
  *     set ──▶ stamp ──▶ map ──▶ delta ──▶ other nodes ──▶ confirmed ──▶ mapKept
+ *     handOn ──▶ the latest keys ─────▶ other nodes ──▶ confirmed ──▶ mapHandedOn
  *
  * @module
  */
-import type { StoreCopies, StoreTurn } from "../anti-entropy/index.ts";
+import type { StoreCopies, StoreOffering, StoreTurn } from "../anti-entropy/index.ts";
 import { DotSet } from "../crdt/index.ts";
 import type { DotRuns, Row } from "../crdt/index.ts";
 import { optionError } from "../kernel/index.ts";
@@ -18,9 +19,10 @@ import { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
 import { GatheredWrites } from "./gathered-writes.ts";
 import type { SavedGatheredWrites } from "./gathered-writes.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
+import { LastKeys } from "./last-keys.ts";
+import type { SavedLastKeys } from "./last-keys.ts";
 import type { AwaitedCopies, MapEvent, MapMutation, MapWrite } from "./map-events.ts";
 import type { MapCodec } from "./map-words.ts";
-import { RecentWrites } from "./recent-writes.ts";
 
 /** The map, as its writes see it. */
 export interface WrittenMap<C extends SharedCrdt> {
@@ -30,6 +32,10 @@ export interface WrittenMap<C extends SharedCrdt> {
   readonly codec: MapCodec<unknown>;
   readonly forgetting: Forgetting;
   readonly folding: Folding | undefined;
+  /** When another holder has last sent a message. */
+  heardAt(): Instant;
+  /** Whether it has all that another holder had at some time. */
+  isInStep(): boolean;
   /** The time of the cluster, in whole ms since 1970. */
   clusterMs(turn: StoreTurn): number;
   /** Reports changed keys, if there are any, and counts the change. */
@@ -39,6 +45,8 @@ export interface WrittenMap<C extends SharedCrdt> {
 export interface SavedOwnWrites {
   readonly copies: SavedAwaitedWrites;
   readonly gathered: SavedGatheredWrites;
+  readonly lastKeys: SavedLastKeys;
+  readonly isEnding: boolean;
 }
 
 /** All mutations but those of snapshots. */
@@ -46,8 +54,19 @@ export type OwnMutation = Exclude<MapMutation, { readonly type: "load" | "takeUp
 
 export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
   wanted: StoreCopies["wanted"];
-  /** What this node has confirmed, or asked others to confirm. Only its host reads it, so it is not saved. */
-  readonly confirmedKeys: RecentWrites = new RecentWrites();
+  isEnding = false;
+  readonly last: LastKeys;
+  readonly offering: StoreOffering = {
+    awaits: (ticket) => this.#awaited.has(ticket),
+    delta: (ticket) => {
+      const keys = [...this.#awaited.keysOf(ticket)];
+      return this.#deltaOf(keys.flatMap((key) => this.#store.map.rowsAt(key)));
+    },
+    unplaced: (number, isHeldByEnding, turn) => {
+      const isLast = this.#awaited.ticketsOf(number).some((ticket) => this.last.has(ticket));
+      if (isLast) this.#endHandOn(turn, isHeldByEnding);
+    },
+  };
   readonly #store: WrittenMap<C>;
   readonly #holder: string;
   readonly #awaited = new AwaitedWrites();
@@ -57,6 +76,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
   constructor(store: WrittenMap<C>, holder: string) {
     this.#store = store;
     this.#holder = holder;
+    this.last = new LastKeys(() => store.heardAt());
   }
 
   /** Whether there are writes that wait for copies. */
@@ -78,11 +98,14 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
       case "spread":
         this.#spread(turn, asked.isMany);
         return undefined;
-      case "await":
-        this.#await(asked.key, asked.awaited, turn);
+      case "handOn":
+        this.#handOn(asked.needsHolder, turn);
         return undefined;
-      case "offer":
-        this.#offer(asked.tickets, turn, asked.peers);
+      case "giveUp":
+        this.#endHandOn(turn);
+        return undefined;
+      case "ending":
+        this.isEnding = asked.isEnding;
         return undefined;
       case "unawait":
         this.#awaited.delete(asked.ticket);
@@ -90,7 +113,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
       default:
         throw optionError(
           "mutation",
-          "set, delete, add, load, takeUp, spread, await, offer or unawait",
+          "set, delete, add, load, takeUp, spread, handOn, giveUp, ending or unawait",
           (asked as MapMutation).type,
         );
     }
@@ -100,7 +123,9 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     const { codec, map } = this.#store;
     const { rows } = codec.readDelta(delta);
     if (!rows.every((row) => map.covers(row))) return undefined;
-    for (const { key } of rows) this.confirmedKeys.add(key, now);
+    // An offer without rows asks whether this node holds the whole map.
+    if (rows.length === 0 && !this.#store.isInStep()) return undefined;
+    if (!this.isEnding) for (const { key } of rows) this.last.copied.add(key, now);
     return this.#holder;
   }
 
@@ -115,10 +140,13 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
   }
 
   save(): SavedOwnWrites {
-    return { copies: this.#awaited.save(), gathered: this.#gathered.save() };
+    const [copies, gathered] = [this.#awaited.save(), this.#gathered.save()];
+    return { copies, gathered, lastKeys: this.last.save(), isEnding: this.isEnding };
   }
 
-  restore({ copies, gathered }: SavedOwnWrites): void {
+  restore({ copies, gathered, lastKeys, isEnding }: SavedOwnWrites): void {
+    this.last.restore(lastKeys);
+    this.isEnding = isEnding;
     this.#awaited.restore(copies);
     this.#gathered.restore(gathered);
   }
@@ -136,12 +164,11 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     }
     if (asked.type === "add") this.#store.folding?.added(asked.amount);
     const { key, replica, number } = row;
-    if (awaited !== undefined) {
-      // An addition may be in another sum of this node by the time it is offered again.
-      const offered = asked.type === "add" ? OWN_SUMS : key;
+    // An addition may be in another sum of this node by the time it is offered again.
+    const offered = asked.type === "add" ? OWN_SUMS : key;
+    if (awaited !== undefined)
       this.#awaited.add({ ...awaited, key: offered, dot: { replica, number } });
-      this.confirmedKeys.add(offered, turn.now);
-    }
+    (awaited === undefined ? this.last.written : this.last.copied).add(offered, turn.now);
     this.#store.changed([key], turn);
     if (asked.pace === "gathered") {
       this.#gathered.add(key, awaited?.ticket);
@@ -156,31 +183,42 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     return undefined;
   }
 
-  #await(key: string, awaited: AwaitedCopies, turn: StoreTurn): void {
-    const [row] = this.#store.map.rowsAt(key);
-    if (row === undefined) return this.#tellKept(awaited.ticket, turn);
-    this.#awaited.checkRoom();
-    this.#awaited.add({ ...awaited, key, dot: { replica: row.replica, number: row.number } });
-  }
-
-  #spread(turn: StoreTurn, isMany: boolean | undefined, peers = 0): void {
+  #spread(turn: StoreTurn, isMany: boolean | undefined, isLast = false): void {
     const { map, codec } = this.#store;
     for (const { rows, tickets } of this.#gathered.take(map, codec.rows, turn.packetBytes)) {
       if (rows.length === 0) continue;
       const wanted = this.#toConfirm(this.#awaited.group(tickets));
-      const delta = this.#deltaOf(rows);
-      const copies = Math.max(delta.length > turn.packetBytes ? 0 : peers, wanted?.copies ?? 0);
-      turn.spread(delta, wanted && { ...wanted, copies }, isMany);
+      turn.spread(this.#deltaOf(rows), wanted && isLast ? { ...wanted, isLast } : wanted, isMany);
     }
   }
 
-  /** Sends what there is of the keys of writes that wait: perhaps later writes have taken their place. */
-  #offer(tickets: readonly number[], turn: StoreTurn, peers?: number): void {
-    for (const ticket of tickets) {
-      const key = this.#awaited.keyOf(ticket);
-      if (key !== undefined) this.#gathered.add(key, ticket);
+  #handOn(needsHolder: boolean, turn: StoreTurn): void {
+    this.isEnding = true;
+    this.#spread(turn, false);
+    const { map } = this.#store;
+    const keys = this.last.begin((key) => map.rowsAt(key).length > 0, turn);
+    for (const [key, ticket] of keys) {
+      const [row] = map.rowsAt(key);
+      const dot = row && { replica: row.replica, number: row.number };
+      this.#awaited.add({ ticket, copies: 1, key, dot });
+      this.#gathered.add(key, ticket);
     }
-    this.#spread(turn, tickets.length >= MANY_WRITES, peers);
+    const probe = needsHolder ? this.last.add(false) : undefined;
+    if (probe !== undefined) {
+      this.#awaited.add({ ticket: probe, copies: 1, key: undefined, dot: undefined });
+    }
+    if (!this.last.isWaiting) return this.#endHandOn(turn);
+    this.#spread(turn, keys.size >= MANY_WRITES, true);
+    if (probe === undefined || !this.last.has(probe)) return;
+    turn.spread(this.#deltaOf([]), { ticket: probe, copies: 1, isLast: true });
+  }
+
+  /** `isHeldByEnding`: all other holders end too, so a write that they have is as safe as it can be. */
+  #endHandOn(turn: StoreTurn, isHeldByEnding = false): void {
+    const { isComplete, unconfirmed } = this.last.outcome;
+    for (const ticket of this.last.end(turn.now)) this.#awaited.delete(ticket);
+    const outcome = { isComplete, unconfirmed: isHeldByEnding ? 0 : unconfirmed };
+    turn.notify<MapEvent>({ type: "mapHandedOn", map: this.#store.name, ...outcome });
   }
 
   /** What the receivers of a change must confirm. */
@@ -193,6 +231,8 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
   }
 
   #tellKept(ticket: number, turn: StoreTurn): void {
-    turn.notify<MapEvent>({ type: "mapKept", map: this.#store.name, ticket });
+    if (!this.last.confirmed(ticket)) {
+      turn.notify<MapEvent>({ type: "mapKept", map: this.#store.name, ticket });
+    } else if (!this.last.isWaiting) this.#endHandOn(turn);
   }
 }

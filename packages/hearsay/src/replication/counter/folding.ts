@@ -33,7 +33,7 @@ export interface SavedFolding extends SavedOwnAdditions {
   readonly ownSums: readonly string[];
 }
 
-/** Above the tickets of the application, and below those of groups (`AwaitedWrites`). */
+/** Above the tickets of the application, and below those of `LastKeys` and of groups (`AwaitedWrites`). */
 const OWN_TICKETS = 0x20_0000_0000;
 
 export class Folding {

@@ -1,15 +1,10 @@
 /**
- * Passes on what perhaps only this node has, before it ends: one other node confirms each key.
- *
- *     its latest writes without copies ─────────┬──▶ offered to many nodes, because many may have ended without a word
- *     the latest copies, asked for or confirmed ┘
- *
- * Copies matter when nodes end one after the other: a write with `copies: 1` would end with its only copy.
+ * Waits, within the caller's time limit, while the machine hands on the latest keys of a map.
+ * @see replication/last-keys.ts
  * @module
  */
-import { later } from "../../kernel/index.ts";
-import type { Instant } from "../../kernel/index.ts";
-import type { RecentWrites } from "../../replication/index.ts";
+import { mutationOf } from "../../replication/index.ts";
+import type { HandedOn, MapMutation } from "../../replication/index.ts";
 import type { MapWrites, WritingHost } from "./map-writes.ts";
 
 export interface LastWritesPorts {
@@ -18,91 +13,93 @@ export interface LastWritesPorts {
   readonly firstJoin: () => Promise<void> | undefined;
 }
 
-/** A store with keys that perhaps only this node has. */
-interface Recent {
-  readonly name: string;
-  readonly own: RecentWrites | undefined;
-  readonly confirmed: RecentWrites | undefined;
-}
+type Waiter = (outcome: HandedOn, isLate?: boolean) => void;
 
-/** Each key goes to so many nodes; to fewer, if there would be more than `OFFERS` in all. */
-const PEERS = 64;
-const OFFERS = 1024;
-/** Later rounds are for what it has confirmed meanwhile. Two nodes that end together would go on for ever. */
-const ROUNDS = 3;
+/** The longest wait for a map that no other node is known to hold. Members that hang or are of an earlier version do not decline. */
+const UNSHARED_MS = 250;
+const NOT_ASKED: HandedOn = { isComplete: false, unconfirmed: 0 };
 
 export class LastWrites {
   readonly #ports: LastWritesPorts;
   readonly #writes: MapWrites;
+  /** By store. A map can be closed while its node ends. */
+  readonly #waiters = new Map<string, Set<Waiter>>();
 
   constructor(ports: LastWritesPorts, writes: MapWrites) {
     this.#ports = ports;
     this.#writes = writes;
   }
 
-  /** Whether one of these stores has something to pass on. */
-  hasAny(stores: readonly string[]): boolean {
-    return this.#recentOf(stores).length > 0;
+  /** Whether a store has something to hand on. */
+  hasAny(store: string): boolean {
+    return this.#ports.host.store(store)?.copies.last.hasAny === true;
   }
 
-  /** Resolves when other nodes have everything of these stores, or the time is over: with the number of unconfirmed keys of each. */
-  async handOn(stores: readonly string[], limitMs: number): Promise<Map<string, number>> {
-    const { host, firstJoin } = this.#ports;
-    const missed = new Map<string, number>();
-    this.#writes.spread();
-    let due = this.#recentOf(stores);
-    if (due.length === 0) return missed;
-    const end = later(host.now(), limitMs);
-    await this.#within(firstJoin(), limitMs);
-    for (let round = 0; round < ROUNDS && host.others !== 0; round++) {
-      await Promise.all(due.map((recent) => this.#askForCopies(recent, end, missed)));
-      if (host.now() >= end) break;
-      due = this.#recentOf(stores);
+  /** A store that is about to end confirms no write of others. */
+  setEnding(store: string, isEnding: boolean): void {
+    if (this.#ports.host.store(store)?.copies.isEnding === !isEnding) {
+      this.#mutate(store, { type: "ending", isEnding });
     }
-    return missed;
   }
 
-  #within(promise: Promise<void> | undefined, limitMs: number): Promise<void> | undefined {
-    if (promise === undefined) return undefined;
-    return new Promise((resolve) => {
-      const cancel = this.#ports.host.after(limitMs, resolve);
-      void promise.then(cancel).then(resolve);
-    });
-  }
-
-  #recentOf(stores: readonly string[]): Recent[] {
-    const { host } = this.#ports;
-    return stores.flatMap((name) => {
-      const store = host.store(name);
-      if (store === undefined) return [];
-      // Time in which no other node has answered has spread nothing.
-      const [own, confirmed] = [this.#writes.recentOf(name), store.copies.confirmedKeys].map(
-        (recent) => (recent?.hasAny(store.heardAt) === true ? recent : undefined),
-      );
-      return own === undefined && confirmed === undefined ? [] : [{ name, own, confirmed }];
-    });
-  }
-
-  async #askForCopies(
-    { name, own, confirmed }: Recent,
-    end: Instant,
-    counts: Map<string, number>,
-  ): Promise<void> {
-    const { host } = this.#ports;
+  /**
+   * Resolves when a node that stays has the latest keys, when no member can take them, or after `limitMs`. With `needsHolder`, another
+   * node must also confirm that it holds the map.
+   */
+  handOn(name: string, limitMs: number, needsHolder = false): Promise<HandedOn> {
+    const { host, firstJoin } = this.#ports;
+    this.#writes.spread();
+    this.setEnding(name, true);
     const store = host.store(name);
-    const written = own?.take() ?? new Set<string>();
-    const keys = [...new Set([...written, ...(confirmed?.take() ?? [])])];
-    if (store === undefined || keys.length === 0) return;
-    const peers = Math.min(PEERS, Math.floor(OFFERS / keys.length));
-    // It does not wait for a map that perhaps no other node has open.
-    const isShared = store.holders.length > 0 || store.search.isOn || confirmed !== undefined;
-    const missed = await this.#writes.confirm(
-      name,
-      keys,
-      peers,
-      isShared ? Math.max(0, end - host.now()) : 0,
-    );
-    const count = missed.filter((key) => written.has(key)).length;
-    if (count > 0 && isShared && store.holders.length > 0) counts.set(name, count);
+    if (store === undefined || !(needsHolder || this.hasAny(name)))
+      return Promise.resolve(NOT_ASKED);
+    const { holders, search, copies } = store;
+    const isShared = holders.length > 0 || search.isOn || copies.last.copied.hasAny;
+    const joined = firstJoin();
+    const waiters = this.#waiters.get(name) ?? new Set();
+    this.#waiters.set(name, waiters);
+    let isLastMember = false;
+    return new Promise((resolve) => {
+      const waiter: Waiter = (outcome, isLate = false) => {
+        cancel();
+        waiters.delete(waiter);
+        if (waiters.size === 0) this.#waiters.delete(name);
+        // A map that only this node holds is no trouble, and neither is the end of the last member.
+        const mayBeShared = store.holders.length > 0 || (isLate && search.isOn);
+        resolve(mayBeShared && !isLastMember ? outcome : { ...outcome, unconfirmed: 0 });
+      };
+      const begin = (): void => {
+        isLastMember = host.others === 0;
+        if (waiters.has(waiter)) this.#mutate(name, { type: "handOn", needsHolder });
+      };
+      const ms = isShared || joined !== undefined ? limitMs : Math.min(limitMs, UNSHARED_MS);
+      const cancel = host.after(ms, () => {
+        waiter({ ...copies.last.outcome, isComplete: false }, true);
+        if (waiters.size === 0) this.#mutate(name, { type: "giveUp" });
+      });
+      waiters.add(waiter);
+      if (joined === undefined) begin();
+      else void joined.then(begin);
+    });
+  }
+
+  /** The machine has ended the hand-over of a store. */
+  handedOn(store: string, { isComplete, unconfirmed }: HandedOn): void {
+    for (const waiter of this.#waiters.get(store) ?? []) waiter({ isComplete, unconfirmed });
+  }
+
+  /** Ends the wait for a store at once. */
+  giveUp(store: string): void {
+    if (this.#waiters.has(store)) this.#mutate(store, { type: "giveUp" });
+  }
+
+  /** The node has stopped. */
+  close(): void {
+    for (const store of this.#waiters.keys()) this.handedOn(store, NOT_ASKED);
+  }
+
+  #mutate(store: string, mutation: MapMutation): void {
+    const { host } = this.#ports;
+    host.command(mutationOf(host, store, mutation));
   }
 }

@@ -17,9 +17,10 @@ export function separatedError(store: string, addedAgain: number): HearsayError 
   return new HearsayError("ERR_SEPARATED", message);
 }
 
-export function unconfirmedError(store: string, keys: number): HearsayError {
+export function unconfirmedError(store: string, keys: number, isClosed = false): HearsayError {
   const what = `${JSON.stringify(shownName(store))} (keys: ${keys})`;
-  const message = `this node ends, and no other has confirmed its latest writes to ${what}: write with { copies: 1 } to be sure`;
+  const why = isClosed ? "this node closes a map" : "this node ends";
+  const message = `${why}, and no other has confirmed its latest writes to ${what}: write with { copies: 1 } to be sure`;
   return new HearsayError("ERR_TIMEOUT", message);
 }
 

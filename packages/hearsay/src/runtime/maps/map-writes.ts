@@ -3,7 +3,7 @@
  *
  *     write ──▶ machine ──▶ set on this node                  copies 0: done
  *                 └──▶ other nodes ──▶ confirmed              copies 1: done
- *                 offers it again until timeoutMs             then ERR_TIMEOUT; the value stays set on this node
+ *                 too few within timeoutMs                    ERR_TIMEOUT; the value stays set on this node
  *
  * A write that is the only one in its turn of the event loop is sent at once. When a program writes more in a turn, all is sent
  * together at the end of the turn. After many writes, the next one waits for the next turn: a program that awaits one write after the
@@ -13,13 +13,7 @@
  */
 import { assertNever, earlier, HearsayError, later, NEVER } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
-import {
-  ASK_MS,
-  MANY_WRITES,
-  mutationOf,
-  OWN_SUMS,
-  RecentWrites,
-} from "../../replication/index.ts";
+import { MANY_WRITES, mutationOf } from "../../replication/index.ts";
 import type { MapCommand, MapHost, MapWrite } from "../../replication/index.ts";
 import type { CheckedWriteOptions } from "./write-options.ts";
 
@@ -37,20 +31,12 @@ export interface WritingHost extends MapHost {
 const WRITES_IN_TURN = 100;
 /** After a pause of this length, a write is a lone one. */
 const LONE_MS = 50;
-/** So many times the usual time for copies, and at most this time, a write waits before it is offered again. */
-const PATIENCE = 4;
-const LONGEST_PATIENCE_MS = 1000;
-/** Copies whose times count for the usual one, more or less. */
-const USUAL_OF = 8;
 
 /** A write that waits for copies. */
 interface Awaited {
   readonly store: string;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
-  readonly startedAt: Instant;
-  /** When it is offered to other nodes again. */
-  asksAt: Instant;
   readonly endsAt: Instant;
   /** Why it has failed when its time is over. */
   readonly late: () => Error;
@@ -59,7 +45,6 @@ interface Awaited {
 export class MapWrites {
   readonly #host: WritingHost;
   readonly #awaited = new Map<number, Awaited>();
-  readonly #recent = new Map<string, RecentWrites>();
   #tickets: number;
   #lastAt: Instant | undefined;
   /** Writes since the event loop last went on. */
@@ -71,11 +56,9 @@ export class MapWrites {
   #endTurn: () => void = () => {};
   /** Stores whose writes were gathered in this turn. */
   readonly #gathered = new Set<string>();
-  /** When the writes that wait are next looked at. */
+  /** When the next time limit may end. */
   #looksAt: Instant = NEVER;
   #cancelLook: () => void = () => {};
-  /** How long copies take, on average of the latest writes. */
-  #usualMs = 0;
 
   /** `firstTicket` is drawn by lot: an earlier run of this node may still get confirmations. */
   constructor(host: WritingHost, firstTicket: number) {
@@ -94,7 +77,6 @@ export class MapWrites {
       copies === 0
         ? this.#command(writeOf(this.#host, store, asked, undefined, pace))
         : this.#keep(store, options, (awaited) => writeOf(this.#host, store, asked, awaited, pace));
-    if (copies === 0) this.#remember(store, asked);
     if (this.#inTurn < WRITES_IN_TURN) return isDone;
     this.#turn ??= new Promise((resolve) => (this.#endTurn = resolve));
     return isDone === undefined ? this.#turn : both(isDone, this.#turn);
@@ -107,36 +89,6 @@ export class MapWrites {
       this.#host.command(mutationOf(this.#host, store, { type: "spread", isMany }));
     }
     this.#gathered.clear();
-  }
-
-  /** What this node has written to a store without asking for copies. */
-  recentOf(store: string): RecentWrites | undefined {
-    return this.#recent.get(store);
-  }
-
-  /** Asks `peers` nodes for one copy of each key. Resolves with the keys that got none in time. */
-  async confirm(
-    store: string,
-    keys: readonly string[],
-    peers: number,
-    timeoutMs: number,
-  ): Promise<string[]> {
-    const tickets: number[] = [];
-    const kept = keys.map((key) => {
-      return this.#keep(store, { copies: 1, timeoutMs }, (awaited) => {
-        tickets.push(awaited.ticket);
-        return mutationOf(this.#host, store, { type: "await", key, awaited });
-      });
-    });
-    this.#offer(store, tickets, peers);
-    const outcomes = await Promise.allSettled(kept);
-    return keys.filter((_, i) => outcomes[i]?.status === "rejected");
-  }
-
-  #remember(store: string, asked: AskedWrite): void {
-    const recent = this.#recent.get(store) ?? new RecentWrites();
-    this.#recent.set(store, recent);
-    recent.add(asked.type === "add" ? OWN_SUMS : asked.key, this.#host.now());
   }
 
   #paceOf(store: string): MapWrite["pace"] {
@@ -164,13 +116,11 @@ export class MapWrites {
     const awaited = this.#awaited.get(ticket);
     if (awaited === undefined) return;
     this.#awaited.delete(ticket);
-    this.#usualMs += (this.#host.now() - awaited.startedAt - this.#usualMs) / USUAL_OF;
     awaited.resolve();
   }
 
   /** A map was closed here: its writes wait no longer. */
   abandon(store: string, error: Error): void {
-    this.#recent.delete(store);
     for (const [ticket, awaited] of this.#awaited) {
       if (awaited.store === store) this.#fail(ticket, error);
     }
@@ -194,10 +144,9 @@ export class MapWrites {
       return new HearsayError("ERR_TIMEOUT", message, { option: "copies", received: copies });
     };
     const kept = new Promise<void>((resolve, reject) => {
-      const startedAt = this.#host.now();
-      const endsAt = later(startedAt, timeoutMs);
-      const asksAt = later(startedAt, this.#patienceMs(ASK_MS / 4));
-      this.#await(ticket, { store, resolve, reject, startedAt, asksAt, endsAt, late });
+      const endsAt = later(this.#host.now(), timeoutMs);
+      this.#awaited.set(ticket, { store, resolve, reject, endsAt, late });
+      this.#lookAt(endsAt);
     });
     this.#host.command(command({ ticket, copies }), (error) => {
       if (error !== undefined) this.#fail(ticket, error);
@@ -205,20 +154,10 @@ export class MapWrites {
     return kept;
   }
 
-  #await(ticket: number, awaited: Awaited): void {
-    this.#awaited.set(ticket, awaited);
-    this.#lookAt(earlier(awaited.asksAt, awaited.endsAt));
-  }
-
   #fail(ticket: number, error: Error): void {
     const awaited = this.#awaited.get(ticket);
     this.#awaited.delete(ticket);
     awaited?.reject(error);
-  }
-
-  /** How long a write waits before it is offered again. Others that are busy must not get everything twice. */
-  #patienceMs(leastMs: number): number {
-    return Math.min(Math.max(leastMs, PATIENCE * this.#usualMs), LONGEST_PATIENCE_MS);
   }
 
   #lookAt(at: Instant): void {
@@ -228,37 +167,19 @@ export class MapWrites {
     this.#cancelLook = this.#host.after(at - this.#host.now(), () => this.#look());
   }
 
-  /** Offers the writes again that too few nodes have confirmed, and gives up those whose time is over. */
+  /** Gives up the writes whose time is over. */
   #look(): void {
     const now = this.#host.now();
     let next: Instant = NEVER;
-    const offered = new Map<string, number[]>();
-    for (const [ticket, awaited] of this.#awaited) {
-      const { store, endsAt } = awaited;
-      if (now >= endsAt) {
+    for (const [ticket, { store, endsAt, late }] of this.#awaited) {
+      if (now < endsAt) next = earlier(next, endsAt);
+      else {
         this.#host.command(mutationOf(this.#host, store, { type: "unawait", ticket }));
-        this.#fail(ticket, awaited.late());
-        continue;
+        this.#fail(ticket, late());
       }
-      if (now >= awaited.asksAt) {
-        awaited.asksAt = later(now, this.#patienceMs(ASK_MS));
-        const tickets = offered.get(store);
-        if (tickets === undefined) offered.set(store, [ticket]);
-        else tickets.push(ticket);
-      }
-      next = earlier(next, earlier(awaited.asksAt, endsAt));
     }
-    for (const [store, tickets] of offered) this.#offer(store, tickets);
     this.#looksAt = NEVER;
     this.#lookAt(next);
-  }
-
-  #offer(store: string, tickets: readonly number[], peers = 0): void {
-    this.#host.command(
-      mutationOf(this.#host, store, { type: "offer", tickets, ...(peers > 0 && { peers }) }),
-    );
-    // Nodes of an earlier version confirm a write by their context.
-    if (this.#host.store(store)?.comparesContexts) this.#host.command({ type: "reconcile", store });
   }
 
   /**

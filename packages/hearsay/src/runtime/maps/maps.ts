@@ -22,6 +22,7 @@ import type { TopicEncoding } from "../topics/topic-encoding.ts";
 import { ClockReports } from "./clock-reports.ts";
 import { ReplicatedCounter } from "./counter.ts";
 import { KindReports, wordsOf } from "./kind-reports.ts";
+import { ClosingMaps } from "./closing-maps.ts";
 import { LastWrites } from "./last-writes.ts";
 import type { LastWritesPorts } from "./last-writes.ts";
 import { fullError, separatedError, shownName, unconfirmedError } from "./map-troubles.ts";
@@ -90,6 +91,7 @@ export class Maps implements Facet {
   readonly #hosted: HostedMaps;
   readonly #writes: MapWrites;
   readonly #lastWrites: LastWrites;
+  readonly #closing: ClosingMaps;
   readonly #clocks: ClockReports;
   readonly #kinds: KindReports;
   /** By name in the cluster. */
@@ -97,6 +99,8 @@ export class Maps implements Facet {
   #updates: MapUpdates | undefined;
   /** Why nothing more can be opened: the node stops, or has stopped. */
   #ended: Error | undefined;
+  /** Whether the node has begun to hand on its maps. It confirms no write of others from then on. */
+  #isEnding = false;
   /** Ends the wait for snapshots that could not be listed. */
   #stopAsking: () => void = () => {};
 
@@ -110,6 +114,7 @@ export class Maps implements Facet {
     });
     this.#writes = new MapWrites(host, rng.below(TWO_32));
     this.#lastWrites = new LastWrites(ports, this.#writes);
+    this.#closing = new ClosingMaps(ports, this.#hosted, this.#writes, this.#lastWrites);
     this.#clocks = new ClockReports(trouble);
     this.#kinds = new KindReports(trouble);
   }
@@ -195,6 +200,9 @@ export class Maps implements Facet {
       case "mapKept":
         this.#writes.kept(event.ticket);
         return true;
+      case "mapHandedOn":
+        this.#lastWrites.handedOn(event.map, event);
+        return true;
       case "storeUnknown":
         this.#heardOf(event.store);
         return true;
@@ -220,17 +228,16 @@ export class Maps implements Facet {
    * of the maps that still have unconfirmed writes.
    */
   async handOn(limitMs: number): Promise<readonly string[]> {
-    const missed = await this.#lastWrites.handOn([...this.#open.keys()], limitMs);
-    return Array.from(missed.keys(), shownName);
+    return Array.from((await this.#handOn(limitMs)).keys(), shownName);
   }
 
   leaving(): Promise<void> {
-    return this.#handOnOrReport([...this.#open.keys()], PATIENCE_MS.leave);
+    return this.#handOnOrReport(PATIENCE_MS.leave);
   }
 
   async flush(): Promise<void> {
     this.#ended = new HearsayError("ERR_STATE", "the node is stopping");
-    await this.#handOnOrReport([...this.#open.keys()], PATIENCE_MS.stop);
+    await this.#handOnOrReport(PATIENCE_MS.stop);
     await this.save();
   }
 
@@ -238,6 +245,7 @@ export class Maps implements Facet {
   async save(): Promise<void> {
     this.#ended ??= new HearsayError("ERR_STATE", "the node is stopping");
     this.#stopAsking();
+    await this.#closing.finish();
     await new Promise<void>((resolve) => this.#hosted.end(resolve));
     await this.snapshots?.close();
   }
@@ -246,11 +254,26 @@ export class Maps implements Facet {
     this.#ended = error;
     for (const open of this.#open.values()) open.close(error);
     this.#writes.close(error);
+    this.#lastWrites.close();
   }
 
-  async #handOnOrReport(stores: readonly string[], limitMs: number): Promise<void> {
-    if (this.#lastWrites.hasAny(stores)) await this.#ports.firstJoin();
-    const missed = await this.#lastWrites.handOn(stores, limitMs);
+  /** Resolves with the number of unconfirmed keys of each store that has some. */
+  async #handOn(limitMs: number): Promise<Map<string, number>> {
+    this.#isEnding = true;
+    const missed = new Map<string, number>();
+    const handOn = async (store: string): Promise<void> => {
+      const { unconfirmed } = await this.#lastWrites.handOn(store, limitMs);
+      // A map that is being closed reports for itself.
+      if (unconfirmed > 0 && this.#open.has(store)) missed.set(store, unconfirmed);
+    };
+    await Promise.all([...this.#open.keys(), ...this.#closing.stores].map(handOn));
+    return missed;
+  }
+
+  async #handOnOrReport(limitMs: number): Promise<void> {
+    const stores = [...this.#open.keys(), ...this.#closing.stores];
+    if (stores.some((store) => this.#lastWrites.hasAny(store))) await this.#ports.firstJoin();
+    const missed = await this.#handOn(limitMs);
     for (const [store, keys] of missed) this.#ports.trouble(unconfirmedError(store, keys));
   }
 
@@ -306,23 +329,33 @@ export class Maps implements Facet {
       open.close(this.#ended);
       return open.shared;
     }
-    this.#hosted.open(name, kind, (error) => {
-      if (error === undefined && this.#open.get(open.store) === open) {
-        this.#ports.ready(name, this.#ports.host.store(open.store)?.inStepWith);
-      }
-      open.settle(error);
-    });
+    const { store } = open;
+    if (!this.#closing.cancel(store)) {
+      this.#hosted.open(name, kind, (error) => this.#settle(store, error));
+    } else if (this.#hosted.isReady(store)) this.#settle(store);
+    this.#lastWrites.setEnding(store, this.#isEnding);
     return open.shared;
   }
 
-  async #close(open: OpenMap, { keepSnapshot }: CloseOptions): Promise<void> {
-    const isKept = keepSnapshot ?? this.#silentMs(open) >= HELD_MS;
+  /** A map is ready, or cannot be opened. */
+  #settle(store: string, error?: Error): void {
+    const open = this.#open.get(store);
+    if (open === undefined) return;
+    if (error === undefined)
+      this.#ports.ready(open.shared.name, this.#ports.host.store(store)?.inStepWith);
+    open.settle(error);
+  }
+
+  #close(open: OpenMap, options: CloseOptions): Promise<void> {
+    return this.#closing.close(open.store, this.#remove(open), options);
+  }
+
+  /** Takes a map from the program. Returns the error for what still waits. */
+  #remove(open: OpenMap): Error {
     this.#open.delete(open.store);
     const closed = new HearsayError("ERR_STATE", `${JSON.stringify(open.shared.name)} was closed`);
     open.close(closed);
-    this.#writes.spread();
-    this.#writes.abandon(open.store, closed);
-    await new Promise<void>((resolve) => this.#hosted.close(open.store, isKept, resolve));
+    return closed;
   }
 
   /** Closes a map that no program uses here, and that no other node has needed for a while. Returns whether there was one. */
@@ -334,7 +367,7 @@ export class Maps implements Facet {
       options.holdAll ? this.#silentMs(open) : host.now() - open.askedAt;
     const [oldest] = held.sort((a, b) => idleMs(b) - idleMs(a));
     if (oldest === undefined || idleMs(oldest) < HELD_MS) return false;
-    void this.#close(oldest, { keepSnapshot: true });
+    void this.#closing.drop(oldest.store, this.#remove(oldest), true);
     return true;
   }
 

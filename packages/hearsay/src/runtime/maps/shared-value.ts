@@ -40,8 +40,8 @@ export interface MapView {
 /** Options of `close`. */
 export interface CloseOptions {
   /**
-   * Whether the snapshot stays on this node's disk. @default only if no other node has it open:
-   * nothing else would have the data then
+   * Whether the snapshot stays on this node's disk. `false` deletes it in any case. @default it stays
+   * unless another node confirms that it holds the map and has the latest writes
    */
   readonly keepSnapshot?: boolean;
 }
@@ -158,8 +158,8 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   /**
-   * Closes it on this node: iterators and watchers end, and its memory is free. Other nodes keep theirs. The same name can be
-   * opened again, once the promise has resolved.
+   * Closes it on this node: iterators and watchers end, and its memory is free. Other nodes keep theirs. It waits up to a second
+   * until another node has the latest writes, and reports `trouble` if none confirms them. The same name can be opened again.
    * @throws HearsayError `ERR_OPTION`
    */
   async close(options: CloseOptions = {}): Promise<void> {

@@ -175,7 +175,7 @@ describe("a map keeps what was written", () => {
       expect(cluster.now() - startedAt).toBeLessThan(5);
       expect(nodes[0].stats().packetsSent - before).toBeLessThan(5);
       await cluster.until(() => maps.every((map) => map.get("89") === 2));
-      await cluster.sleep("70s");
+      await cluster.sleep("100s");
       expect(nodes.map((node) => node.stats().links)).toEqual([0, 0, 0]);
       await burst(3);
       await cluster.until(() => maps.every((map) => map.get("89") === 3));

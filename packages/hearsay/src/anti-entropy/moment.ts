@@ -1,0 +1,25 @@
+/**
+ * What the machine gets with an input, as one value for its parts.
+ * @module
+ */
+import { DecodeError } from "../kernel/index.ts";
+import type { Instant, Rng, SessionEffects } from "../kernel/index.ts";
+import type { AntiEntropyMessage } from "./wire.ts";
+
+/** Valid while the machine handles one input. */
+export interface Moment {
+  readonly now: Instant;
+  readonly rng: Rng;
+  readonly effects: SessionEffects<AntiEntropyMessage>;
+}
+
+/** Runs a store or a comparison on bytes of the network. Bytes that it cannot read are counted. */
+export function guarded<T>({ effects }: Moment, act: () => T): T | undefined {
+  try {
+    return act();
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    effects.drop(error.reason);
+    return undefined;
+  }
+}

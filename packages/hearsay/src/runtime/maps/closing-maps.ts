@@ -1,0 +1,91 @@
+/**
+ * Closes maps without a loss.
+ *
+ *     close ──▶ hand on the latest keys ─┬─ a holder that stays has confirmed them ──▶ delete the snapshot ─┬─▶ close the store
+ *                                        └─ none has ───────────────────────────────▶ write the snapshot ──┘
+ *
+ * A program that opens the map again meanwhile gets the same store.
+ * @module
+ */
+import type { HearsayError } from "../../kernel/index.ts";
+import type { HostedMaps } from "../../replication/index.ts";
+import type { LastWrites } from "./last-writes.ts";
+import { unconfirmedError } from "./map-troubles.ts";
+import type { MapWrites, WritingHost } from "./map-writes.ts";
+import type { CloseOptions } from "./shared-value.ts";
+
+export interface ClosingPorts {
+  readonly host: WritingHost;
+  readonly trouble: (error: HearsayError) => void;
+}
+
+/** How long `close` waits for a copy of the latest keys, ms. */
+const PATIENCE_MS = 1000;
+
+export class ClosingMaps {
+  readonly #ports: ClosingPorts;
+  readonly #hosted: HostedMaps;
+  readonly #writes: MapWrites;
+  readonly #lastWrites: LastWrites;
+  /** The stores that are being handed on, each with the error for its writes that still wait. */
+  readonly #handing = new Map<string, Error>();
+  readonly #underWay = new Set<Promise<void>>();
+
+  constructor(ports: ClosingPorts, hosted: HostedMaps, writes: MapWrites, lastWrites: LastWrites) {
+    this.#ports = ports;
+    this.#hosted = hosted;
+    this.#writes = writes;
+    this.#lastWrites = lastWrites;
+  }
+
+  /** The stores that are being handed on. */
+  get stores(): Iterable<string> {
+    return this.#handing.keys();
+  }
+
+  /** Writes that still wait for copies at the end reject with `closed`. */
+  close(store: string, closed: Error, { keepSnapshot }: CloseOptions): Promise<void> {
+    const done = this.#close(store, closed, keepSnapshot).finally(() =>
+      this.#underWay.delete(done),
+    );
+    this.#underWay.add(done);
+    return done;
+  }
+
+  /** Closes a store at once. */
+  drop(store: string, closed: Error, isKept: boolean): Promise<void> {
+    this.#writes.spread();
+    this.#writes.abandon(store, closed);
+    return new Promise((resolve) => this.#hosted.close(store, isKept, resolve));
+  }
+
+  /** A map is opened again. Returns whether its store is still there. */
+  cancel(store: string): boolean {
+    return this.#handing.delete(store);
+  }
+
+  /** The node stops, and its time to hand on is over. Resolves when all these maps are closed. */
+  async finish(): Promise<void> {
+    for (const store of this.stores) this.#lastWrites.giveUp(store);
+    await Promise.all(this.#underWay);
+  }
+
+  async #close(store: string, closed: Error, keepSnapshot: boolean | undefined): Promise<void> {
+    const { host, trouble } = this.#ports;
+    const isShared = (host.store(store)?.holders.length ?? 0) > 0;
+    const needsHolder = keepSnapshot === undefined && host.snapshots !== undefined && isShared;
+    if (!needsHolder && !this.#lastWrites.hasAny(store)) {
+      return this.drop(store, closed, keepSnapshot ?? true);
+    }
+    this.#handing.set(store, closed);
+    const { isComplete, unconfirmed } = await this.#lastWrites.handOn(
+      store,
+      PATIENCE_MS,
+      needsHolder,
+    );
+    if (unconfirmed > 0) trouble(unconfirmedError(store, unconfirmed, true));
+    if (this.#handing.get(store) !== closed) return;
+    this.#handing.delete(store);
+    await this.drop(store, closed, keepSnapshot ?? !(needsHolder && isComplete));
+  }
+}
