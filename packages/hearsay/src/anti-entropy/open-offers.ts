@@ -46,8 +46,8 @@ export interface OfferedStore {
   silent(peers: readonly PeerId[], moment: Moment): void;
   /** An offer is confirmed by these peers. `tookMs` is `undefined` if it had to go on to other members. */
   placed(holders: readonly PeerId[], tookMs: number | undefined): void;
-  /** All members have answered, and too few have confirmed. */
-  unplaced(ticket: number, isHeldByEnding: boolean, moment: Moment): void;
+  /** @see StoreOffering.unplaced */
+  unplaced(ticket: number, ending: number, isAnswered: boolean, moment: Moment): void;
 }
 
 /** How fast offers go on to other members. */
@@ -135,6 +135,7 @@ export class OpenOffers {
     this.#store.silent(peersIn(oldest, "waiting"), moment);
     // The oldest one may want more copies than there are members. It must not hold up the others.
     for (const offer of this.#offers.values()) {
+      if (!this.#store.awaits(offer.ticket)) continue;
       if (moment.now - offer.at < patienceMs || this.#goOn(offer, moment)) break;
     }
   }
@@ -151,11 +152,9 @@ export class OpenOffers {
 
   #goOnIfShort(moment: Moment): void {
     for (const offer of this.#offers.values()) {
-      if (!this.#store.awaits(offer.ticket)) this.#offers.delete(offer.ticket);
-      else {
-        if (isShort(offer)) this.#goOn(offer, moment);
-        return;
-      }
+      if (this.#store.awaits(offer.ticket) && isShort(offer)) this.#goOn(offer, moment);
+      if (this.#store.awaits(offer.ticket)) return;
+      this.#offers.delete(offer.ticket);
     }
   }
 
@@ -174,9 +173,8 @@ export class OpenOffers {
       return true;
     }
     const states = new Set(asked.values());
-    if (!states.has("waiting") && !states.has("postponed")) {
-      this.#store.unplaced(ticket, states.has("ending"), moment);
-    }
+    const isAnswered = !states.has("waiting") && !states.has("postponed");
+    this.#store.unplaced(ticket, peersIn(offer, "ending").length, isAnswered, moment);
     return false;
   }
 

@@ -168,8 +168,8 @@ export class StoreOffers {
         if (tookMs === undefined) this.#found = holders.filter((peer) => peers.has(peer));
         else this.#usualMs += (tookMs - this.#usualMs) / USUAL_OF;
       },
-      unplaced: (ticket, isHeldByEnding, moment) => {
-        offering.unplaced(ticket, isHeldByEnding, parts.turn(store, moment));
+      unplaced: (ticket, ending, isAnswered, moment) => {
+        offering.unplaced(ticket, ending, isAnswered, parts.turn(store, moment));
       },
     };
   }

@@ -110,10 +110,10 @@ export interface StoreOffering {
   /** The change with this ticket, or what has taken its place. */
   delta(ticket: number): Uint8Array;
   /**
-   * All members have answered, and too few have confirmed. `isHeldByEnding`: one of them has the change, but is about to end. As long as
-   * the store waits, members that join or open the store get the offer.
+   * All members have got the offer, and too few have confirmed. `ending` of them have the change, but are about to end. `isAnswered`:
+   * none is silent. As long as the store waits, members that join or open the store get the offer.
    */
-  unplaced(ticket: number, isHeldByEnding: boolean, turn: StoreTurn): void;
+  unplaced(ticket: number, ending: number, isAnswered: boolean, turn: StoreTurn): void;
 }
 
 /** How two stores find out what differs. It keeps nothing; its store keeps all. */

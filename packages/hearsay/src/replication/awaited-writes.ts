@@ -100,6 +100,16 @@ export class AwaitedWrites {
     return done.map(({ ticket }) => ticket);
   }
 
+  /** So many further holders have a write, or a group. Returns the tickets that have enough copies with them. */
+  settle(number: number, further: number): number[] {
+    const done = this.ticketsOf(number).filter((ticket) => {
+      const waiting = this.#waiting.get(ticket);
+      return waiting !== undefined && waiting.holders.size + further >= waiting.copies;
+    });
+    for (const ticket of done) this.delete(ticket);
+    return done;
+  }
+
   /** A holder has seen these writes. Returns the tickets that have enough copies now. */
   report(holder: string, context: DotRuns): number[] {
     if (this.#waiting.size === 0) return [];

@@ -62,9 +62,13 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
       const keys = [...this.#awaited.keysOf(ticket)];
       return this.#deltaOf(keys.flatMap((key) => this.#store.map.rowsAt(key)));
     },
-    unplaced: (number, isHeldByEnding, turn) => {
-      const isLast = this.#awaited.ticketsOf(number).some((ticket) => this.last.has(ticket));
-      if (isLast) this.#endHandOn(turn, isHeldByEnding);
+    unplaced: (number, ending, isAnswered, turn) => {
+      if (this.#awaited.ticketsOf(number).some((ticket) => this.last.has(ticket))) {
+        if (isAnswered) this.#endHandOn(turn, ending > 0);
+        return;
+      }
+      // When a whole cluster ends, its last writes must not wait for a node that stays.
+      for (const kept of this.#awaited.settle(number, ending)) this.#tellKept(kept, turn);
     },
   };
   readonly #store: WrittenMap<C>;

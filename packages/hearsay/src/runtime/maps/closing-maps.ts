@@ -83,7 +83,7 @@ export class ClosingMaps {
       PATIENCE_MS,
       needsHolder,
     );
-    if (unconfirmed > 0) trouble(unconfirmedError(store, unconfirmed, true));
+    if (unconfirmed > 0) trouble(unconfirmedError(store, unconfirmed));
     if (this.#handing.get(store) !== closed) return;
     this.#handing.delete(store);
     await this.drop(store, closed, keepSnapshot ?? !(needsHolder && isComplete));

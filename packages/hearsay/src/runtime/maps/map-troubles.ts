@@ -17,10 +17,9 @@ export function separatedError(store: string, addedAgain: number): HearsayError 
   return new HearsayError("ERR_SEPARATED", message);
 }
 
-export function unconfirmedError(store: string, keys: number, isClosed = false): HearsayError {
+export function unconfirmedError(store: string, keys: number): HearsayError {
   const what = `${JSON.stringify(shownName(store))} (keys: ${keys})`;
-  const why = isClosed ? "this node closes a map" : "this node ends";
-  const message = `${why}, and no other has confirmed its latest writes to ${what}: write with { copies: 1 } to be sure`;
+  const message = `this node closes a map, and no other has confirmed its latest writes to ${what}: write with { copies: 1 } to be sure`;
   return new HearsayError("ERR_TIMEOUT", message);
 }
 

@@ -25,7 +25,7 @@ import { KindReports, wordsOf } from "./kind-reports.ts";
 import { ClosingMaps } from "./closing-maps.ts";
 import { LastWrites } from "./last-writes.ts";
 import type { LastWritesPorts } from "./last-writes.ts";
-import { fullError, separatedError, shownName, unconfirmedError } from "./map-troubles.ts";
+import { fullError, separatedError, shownName } from "./map-troubles.ts";
 import type { ResolvedMaps } from "./map-options.ts";
 import { MapUpdates } from "./map-updates.ts";
 import type { HeldMap, UpdateRequests } from "./map-updates.ts";
@@ -82,8 +82,6 @@ const MAP_OPTIONS: Readonly<Record<keyof MapOptions<unknown>, true>> = {
   conflict: true,
   merge: true,
 };
-/** How long a node waits for copies of its last writes, ms. One that stops without a leave often does so together with the others. */
-const PATIENCE_MS = { leave: 1000, stop: 250 } as const;
 const TWO_32 = 0x1_0000_0000;
 
 export class Maps implements Facet {
@@ -225,20 +223,16 @@ export class Maps implements Facet {
 
   /**
    * Passes on the last writes. Resolves as soon as other nodes have confirmed them, and at the latest after `limitMs`, with the names
-   * of the maps that still have unconfirmed writes.
+   * of the maps that still have unconfirmed writes. From now on, the node declines the offers of others.
    */
   async handOn(limitMs: number): Promise<readonly string[]> {
-    return Array.from((await this.#handOn(limitMs)).keys(), shownName);
-  }
-
-  leaving(): Promise<void> {
-    return this.#handOnOrReport(PATIENCE_MS.leave);
-  }
-
-  async flush(): Promise<void> {
-    this.#ended = new HearsayError("ERR_STATE", "the node is stopping");
-    await this.#handOnOrReport(PATIENCE_MS.stop);
-    await this.save();
+    this.#isEnding = true;
+    const handOn = async (store: string): Promise<string[]> => {
+      const { unconfirmed } = await this.#lastWrites.handOn(store, limitMs);
+      // A map that is being closed reports for itself.
+      return unconfirmed > 0 && this.#open.has(store) ? [shownName(store)] : [];
+    };
+    return (await Promise.all([...this.#open.keys(), ...this.#closing.stores].map(handOn))).flat();
   }
 
   /** Writes the last snapshots, before the node stops. No map can be opened afterwards. */
@@ -255,26 +249,6 @@ export class Maps implements Facet {
     for (const open of this.#open.values()) open.close(error);
     this.#writes.close(error);
     this.#lastWrites.close();
-  }
-
-  /** Resolves with the number of unconfirmed keys of each store that has some. */
-  async #handOn(limitMs: number): Promise<Map<string, number>> {
-    this.#isEnding = true;
-    const missed = new Map<string, number>();
-    const handOn = async (store: string): Promise<void> => {
-      const { unconfirmed } = await this.#lastWrites.handOn(store, limitMs);
-      // A map that is being closed reports for itself.
-      if (unconfirmed > 0 && this.#open.has(store)) missed.set(store, unconfirmed);
-    };
-    await Promise.all([...this.#open.keys(), ...this.#closing.stores].map(handOn));
-    return missed;
-  }
-
-  async #handOnOrReport(limitMs: number): Promise<void> {
-    const stores = [...this.#open.keys(), ...this.#closing.stores];
-    if (stores.some((store) => this.#lastWrites.hasAny(store))) await this.#ports.firstJoin();
-    const missed = await this.#handOn(limitMs);
-    for (const [store, keys] of missed) this.#ports.trouble(unconfirmedError(store, keys));
   }
 
   /** A map of which this node owns a key. It opens the map if no program has. */

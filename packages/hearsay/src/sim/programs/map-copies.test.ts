@@ -79,15 +79,38 @@ describe.each([1, 2])("seed %i: a write gets its copy", (seed) => {
     }));
 });
 
-test("a holder that has left is no copy", async () => {
-  const cluster = new VirtualCluster({ seed: 1 });
-  await cluster.run(async () => {
-    const [a, b] = await cluster.form(["a", "b"]);
-    await Promise.all([a, b].map((node) => node.map("m").ready()));
-    const left = b.leave();
-    const written = a.map("m").set("k", 1, { copies: 1, timeoutMs: 500 });
-    await expect(written).rejects.toMatchObject({ code: "ERR_TIMEOUT" });
-    await left;
+describe("a holder that is about to end", () => {
+  test("is no copy while another member can confirm", async () => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const [a, b, c] = await cluster.form(["a", "b", "c"]);
+      await Promise.all([a, b, c].map((node) => node.map("m").ready()));
+      const left = b.leave();
+      cluster.pause(c, 50);
+      const began = cluster.now();
+      await a.map("m").set("k", 1, { copies: 1 });
+      expect(cluster.now() - began).toBeGreaterThanOrEqual(50);
+      await left;
+    });
+  });
+
+  test("confirms the writes of a handler while the whole cluster closes", async () => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const nodes = await cluster.form(["a", "b"], {}, (node, platform) => {
+        node.handle("save", async () => {
+          await platform.sleep(100);
+          await node.map("m").set(node.name, 1, { copies: 1, timeoutMs: 50 });
+          return "saved";
+        });
+      });
+      await Promise.all(nodes.map((node) => node.map("m").ready()));
+      const answers = [nodes[0].requestTo("b", "save", 0), nodes[1].requestTo("a", "save", 0)];
+      await cluster.sleep(50);
+      const closed = nodes.map((node) => node.close());
+      expect(await Promise.all(answers)).toEqual(["saved", "saved"]);
+      await Promise.all(closed);
+    });
   });
 });
 
