@@ -10,7 +10,7 @@ import type { Instant, PeerId, Peers, PeerSampler, SessionInput } from "../kerne
 import type { AntiEntropyConfig } from "./config.ts";
 import type { Moment } from "./moment.ts";
 import { readableBy } from "./old-peers.ts";
-import type { Partners } from "./partners.ts";
+import type { ChangePartners } from "./change-partners.ts";
 import type { Speaker } from "./speaker.ts";
 import { sizeOfMessage } from "./wire.ts";
 import type { News, Offer } from "./wire.ts";
@@ -19,7 +19,7 @@ export interface ChangeSenderParts {
   readonly config: AntiEntropyConfig;
   readonly peers: Peers;
   readonly sampler: PeerSampler;
-  readonly partners: Partners;
+  readonly partners: ChangePartners;
   readonly speaker: Speaker;
 }
 

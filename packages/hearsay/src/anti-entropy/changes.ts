@@ -15,8 +15,8 @@ import type { ChangeSenderParts, SavedChangeSender } from "./change-sender.ts";
 import type { HostedStores } from "./hosted-stores.ts";
 import { guarded } from "./moment.ts";
 import type { Moment } from "./moment.ts";
-import { Partners } from "./partners.ts";
-import type { SavedPartners } from "./partners.ts";
+import { ChangePartners } from "./change-partners.ts";
+import type { SavedChangePartners } from "./change-partners.ts";
 import { StoreOffers } from "./store-offers.ts";
 import type { SavedStoreOffers, StoreOffersParts } from "./store-offers.ts";
 import type { AntiEntropyEvent, WantedCopies } from "./store.ts";
@@ -32,7 +32,7 @@ export interface ChangesParts
 
 export interface SavedChanges {
   readonly deadline: Instant;
-  readonly partners: SavedPartners;
+  readonly partners: SavedChangePartners;
   readonly sender: SavedChangeSender;
   readonly offers: readonly (readonly [store: string, offers: SavedStoreOffers])[];
   readonly declined: readonly (readonly [store: string, peer: PeerId])[];
@@ -44,7 +44,7 @@ const MAX_DECLINED = 64;
 export class Changes {
   deadline: Instant = NEVER;
   readonly #parts: ChangesParts;
-  readonly #partners: Partners;
+  readonly #partners: ChangePartners;
   readonly #sender: ChangeSender;
   /** Of the stores that can wait for copies. */
   readonly #offers = new Map<string, StoreOffers>();
@@ -52,7 +52,7 @@ export class Changes {
 
   constructor(parts: ChangesParts) {
     this.#parts = parts;
-    this.#partners = new Partners(parts.name, parts.peers, parts.sampler);
+    this.#partners = new ChangePartners(parts.name, parts.peers, parts.sampler);
     this.#sender = new ChangeSender({ ...parts, partners: this.#partners });
   }
 

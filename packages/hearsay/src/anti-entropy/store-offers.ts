@@ -12,13 +12,13 @@ import type { Moment } from "./moment.ts";
 import { confirmingByContext } from "./old-peers.ts";
 import { OpenOffers } from "./open-offers.ts";
 import type { OfferedStore, OfferState, SavedOpenOffers } from "./open-offers.ts";
-import type { Partners } from "./partners.ts";
+import type { ChangePartners } from "./change-partners.ts";
 import type { StoreOffering, StoreTurn, WantedCopies } from "./store.ts";
 import type { Offer } from "./wire.ts";
 
 export interface StoreOffersParts {
   readonly peers: Peers;
-  readonly partners: Partners;
+  readonly partners: ChangePartners;
   readonly sender: ChangeSender;
   /** How often receivers pass on a change. */
   readonly hops: number;

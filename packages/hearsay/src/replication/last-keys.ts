@@ -32,7 +32,7 @@ export class LastKeys {
   /** What this node has confirmed, or has asked others to confirm. */
   readonly copied: RecentWrites;
   readonly #heardAt: () => Instant;
-  /** By ticket: whether the key is one of `written`. */
+  /** By ticket: whether the key is a recent one of `written`. */
   readonly #waiting = new Map<number, boolean>();
   #tickets = 0;
   #unlistedAt = -Infinity;
@@ -47,6 +47,11 @@ export class LastKeys {
   /** Whether there is something to hand on. */
   get hasAny(): boolean {
     return this.isWaiting || this.written.hasAny || this.copied.hasAny;
+  }
+
+  /** Whether some of it may be at this node alone. */
+  get hasRecent(): boolean {
+    return this.isWaiting || this.written.hasRecent || this.copied.hasRecent;
   }
 
   /** Whether keys wait for their copy. */
@@ -66,13 +71,13 @@ export class LastKeys {
     this.#unlistedAt = now;
   }
 
-  /** The recent keys wait for a copy from now on. Returns their tickets. */
+  /** The keys wait for a copy from now on. Returns their tickets. */
   begin(exists: (key: string) => boolean, { rng }: StoreTurn): ReadonlyMap<string, number> {
     // An earlier run of this node may still get confirmations.
     if (this.#tickets === 0) this.#tickets = FIRST_TICKET + rng.below(TWO_32);
-    const written = this.written.take();
-    const keys = [...new Set([...written, ...this.copied.take()])].filter(exists);
-    return new Map(keys.map((key) => [key, this.add(written.has(key))]));
+    const [written, copied] = [this.written.take(), this.copied.take()];
+    const keys = new Set([...written.recent, ...copied.recent, ...written.aged, ...copied.aged]);
+    return new Map([...keys].filter(exists).map((key) => [key, this.add(written.recent.has(key))]));
   }
 
   /** After `begin`: one more confirmation is needed. Returns its ticket. */

@@ -15,8 +15,8 @@ export interface LastWritesPorts {
 
 type Waiter = (outcome: HandedOn, isLate?: boolean) => void;
 
-/** The longest wait for a map that no other node is known to hold. Members that hang or are of an earlier version do not decline. */
-const UNSHARED_MS = 250;
+/** The longest wait for keys that have probably spread, or that no other node is known to want. Members that hang do not decline. */
+const SHORT_WAIT_MS = 250;
 const NOT_ASKED: HandedOn = { isComplete: false, unconfirmed: 0 };
 
 export class LastWrites {
@@ -55,6 +55,7 @@ export class LastWrites {
       return Promise.resolve(NOT_ASKED);
     const { holders, search, copies } = store;
     const isShared = holders.length > 0 || search.isOn || copies.last.copied.hasAny;
+    const isUrgent = needsHolder || (isShared && copies.last.hasRecent);
     const joined = firstJoin();
     const waiters = this.#waiters.get(name) ?? new Set();
     this.#waiters.set(name, waiters);
@@ -72,7 +73,7 @@ export class LastWrites {
         isLastMember = host.others === 0;
         if (waiters.has(waiter)) this.#mutate(name, { type: "handOn", needsHolder });
       };
-      const ms = isShared || joined !== undefined ? limitMs : Math.min(limitMs, UNSHARED_MS);
+      const ms = isUrgent || joined !== undefined ? limitMs : Math.min(limitMs, SHORT_WAIT_MS);
       const cancel = host.after(ms, () => {
         waiter({ ...copies.last.outcome, isComplete: false }, true);
         if (waiters.size === 0) this.#mutate(name, { type: "giveUp" });

@@ -23,7 +23,7 @@ async function withPair(tell: (pair: Pair) => Promise<void>): Promise<void> {
     for (const node of [a, b]) node.on("trouble", ({ error }) => troubles.push(error.message));
     await Promise.all([a, b].map((node) => node.map("m").ready()));
     await a.map("m").set("old", 1);
-    await cluster.sleep("10s");
+    await cluster.sleep("40s");
     const hasSnapshot = ({ name }: HearsayNode): boolean =>
       cluster.disk(name).files.includes("data/m");
     await tell({ cluster, a, b, troubles, hasSnapshot });

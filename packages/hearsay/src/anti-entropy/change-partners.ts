@@ -11,12 +11,12 @@ import { NO_PEER, Sfc32 } from "../kernel/index.ts";
 import type { PeerId, Peers, PeerSampler } from "../kernel/index.ts";
 import { HASHER } from "./fingerprint.ts";
 
-export interface SavedPartners {
+export interface SavedChangePartners {
   readonly order: readonly PeerId[];
   readonly members: number;
 }
 
-export class Partners {
+export class ChangePartners {
   readonly #name: string;
   readonly #peers: Peers;
   readonly #sampler: PeerSampler;
@@ -46,11 +46,11 @@ export class Partners {
     this.#members = -1;
   }
 
-  save(): SavedPartners {
+  save(): SavedChangePartners {
     return { order: [...this.#order], members: this.#members };
   }
 
-  restore({ order, members }: SavedPartners): void {
+  restore({ order, members }: SavedChangePartners): void {
     this.#order = order;
     this.#members = members;
   }
