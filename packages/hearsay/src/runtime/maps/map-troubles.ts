@@ -19,7 +19,7 @@ export function separatedError(store: string, addedAgain: number): HearsayError 
 
 export function unconfirmedError(store: string, keys: number): HearsayError {
   const what = `${JSON.stringify(shownName(store))} (keys: ${keys})`;
-  const message = `this node ends, and no other has confirmed its latest writes to ${what}: write with { copies: 1 } to be sure`;
+  const message = `this node closes a map, and no other has confirmed its latest writes to ${what}: write with { copies: 1 } to be sure`;
   return new HearsayError("ERR_TIMEOUT", message);
 }
 

@@ -22,9 +22,10 @@ import type { TopicEncoding } from "../topics/topic-encoding.ts";
 import { ClockReports } from "./clock-reports.ts";
 import { ReplicatedCounter } from "./counter.ts";
 import { KindReports, wordsOf } from "./kind-reports.ts";
+import { ClosingMaps } from "./closing-maps.ts";
 import { LastWrites } from "./last-writes.ts";
 import type { LastWritesPorts } from "./last-writes.ts";
-import { fullError, separatedError, shownName, unconfirmedError } from "./map-troubles.ts";
+import { fullError, separatedError, shownName } from "./map-troubles.ts";
 import type { ResolvedMaps } from "./map-options.ts";
 import { MapUpdates } from "./map-updates.ts";
 import type { HeldMap, UpdateRequests } from "./map-updates.ts";
@@ -81,8 +82,6 @@ const MAP_OPTIONS: Readonly<Record<keyof MapOptions<unknown>, true>> = {
   conflict: true,
   merge: true,
 };
-/** How long a node waits for copies of its last writes, ms. One that stops without a leave often does so together with the others. */
-const PATIENCE_MS = { leave: 1000, stop: 250 } as const;
 const TWO_32 = 0x1_0000_0000;
 
 export class Maps implements Facet {
@@ -90,6 +89,7 @@ export class Maps implements Facet {
   readonly #hosted: HostedMaps;
   readonly #writes: MapWrites;
   readonly #lastWrites: LastWrites;
+  readonly #closing: ClosingMaps;
   readonly #clocks: ClockReports;
   readonly #kinds: KindReports;
   /** By name in the cluster. */
@@ -97,6 +97,8 @@ export class Maps implements Facet {
   #updates: MapUpdates | undefined;
   /** Why nothing more can be opened: the node stops, or has stopped. */
   #ended: Error | undefined;
+  /** Whether the node has begun to hand on its maps. It confirms no write of others from then on. */
+  #isEnding = false;
   /** Ends the wait for snapshots that could not be listed. */
   #stopAsking: () => void = () => {};
 
@@ -110,6 +112,7 @@ export class Maps implements Facet {
     });
     this.#writes = new MapWrites(host, rng.below(TWO_32));
     this.#lastWrites = new LastWrites(ports, this.#writes);
+    this.#closing = new ClosingMaps(ports, this.#hosted, this.#writes, this.#lastWrites);
     this.#clocks = new ClockReports(trouble);
     this.#kinds = new KindReports(trouble);
   }
@@ -195,6 +198,9 @@ export class Maps implements Facet {
       case "mapKept":
         this.#writes.kept(event.ticket);
         return true;
+      case "mapHandedOn":
+        this.#lastWrites.handedOn(event.map, event);
+        return true;
       case "storeUnknown":
         this.#heardOf(event.store);
         return true;
@@ -217,27 +223,23 @@ export class Maps implements Facet {
 
   /**
    * Passes on the last writes. Resolves as soon as other nodes have confirmed them, and at the latest after `limitMs`, with the names
-   * of the maps that still have unconfirmed writes.
+   * of the maps that still have unconfirmed writes. From now on, the node declines the offers of others.
    */
   async handOn(limitMs: number): Promise<readonly string[]> {
-    const missed = await this.#lastWrites.handOn([...this.#open.keys()], limitMs);
-    return Array.from(missed.keys(), shownName);
-  }
-
-  leaving(): Promise<void> {
-    return this.#handOnOrReport([...this.#open.keys()], PATIENCE_MS.leave);
-  }
-
-  async flush(): Promise<void> {
-    this.#ended = new HearsayError("ERR_STATE", "the node is stopping");
-    await this.#handOnOrReport([...this.#open.keys()], PATIENCE_MS.stop);
-    await this.save();
+    this.#isEnding = true;
+    const handOn = async (store: string): Promise<string[]> => {
+      const { unconfirmed } = await this.#lastWrites.handOn(store, limitMs);
+      // A map that is being closed reports for itself.
+      return unconfirmed > 0 && this.#open.has(store) ? [shownName(store)] : [];
+    };
+    return (await Promise.all([...this.#open.keys(), ...this.#closing.stores].map(handOn))).flat();
   }
 
   /** Writes the last snapshots, before the node stops. No map can be opened afterwards. */
   async save(): Promise<void> {
     this.#ended ??= new HearsayError("ERR_STATE", "the node is stopping");
     this.#stopAsking();
+    await this.#closing.finish();
     await new Promise<void>((resolve) => this.#hosted.end(resolve));
     await this.snapshots?.close();
   }
@@ -246,12 +248,7 @@ export class Maps implements Facet {
     this.#ended = error;
     for (const open of this.#open.values()) open.close(error);
     this.#writes.close(error);
-  }
-
-  async #handOnOrReport(stores: readonly string[], limitMs: number): Promise<void> {
-    if (this.#lastWrites.hasAny(stores)) await this.#ports.firstJoin();
-    const missed = await this.#lastWrites.handOn(stores, limitMs);
-    for (const [store, keys] of missed) this.#ports.trouble(unconfirmedError(store, keys));
+    this.#lastWrites.close();
   }
 
   /** A map of which this node owns a key. It opens the map if no program has. */
@@ -306,23 +303,33 @@ export class Maps implements Facet {
       open.close(this.#ended);
       return open.shared;
     }
-    this.#hosted.open(name, kind, (error) => {
-      if (error === undefined && this.#open.get(open.store) === open) {
-        this.#ports.ready(name, this.#ports.host.store(open.store)?.inStepWith);
-      }
-      open.settle(error);
-    });
+    const { store } = open;
+    if (!this.#closing.cancel(store)) {
+      this.#hosted.open(name, kind, (error) => this.#settle(store, error));
+    } else if (this.#hosted.isReady(store)) this.#settle(store);
+    this.#lastWrites.setEnding(store, this.#isEnding);
     return open.shared;
   }
 
-  async #close(open: OpenMap, { keepSnapshot }: CloseOptions): Promise<void> {
-    const isKept = keepSnapshot ?? this.#silentMs(open) >= HELD_MS;
+  /** A map is ready, or cannot be opened. */
+  #settle(store: string, error?: Error): void {
+    const open = this.#open.get(store);
+    if (open === undefined) return;
+    if (error === undefined)
+      this.#ports.ready(open.shared.name, this.#ports.host.store(store)?.inStepWith);
+    open.settle(error);
+  }
+
+  #close(open: OpenMap, options: CloseOptions): Promise<void> {
+    return this.#closing.close(open.store, this.#remove(open), options);
+  }
+
+  /** Takes a map from the program. Returns the error for what still waits. */
+  #remove(open: OpenMap): Error {
     this.#open.delete(open.store);
     const closed = new HearsayError("ERR_STATE", `${JSON.stringify(open.shared.name)} was closed`);
     open.close(closed);
-    this.#writes.spread();
-    this.#writes.abandon(open.store, closed);
-    await new Promise<void>((resolve) => this.#hosted.close(open.store, isKept, resolve));
+    return closed;
   }
 
   /** Closes a map that no program uses here, and that no other node has needed for a while. Returns whether there was one. */
@@ -334,7 +341,7 @@ export class Maps implements Facet {
       options.holdAll ? this.#silentMs(open) : host.now() - open.askedAt;
     const [oldest] = held.sort((a, b) => idleMs(b) - idleMs(a));
     if (oldest === undefined || idleMs(oldest) < HELD_MS) return false;
-    void this.#close(oldest, { keepSnapshot: true });
+    void this.#closing.drop(oldest.store, this.#remove(oldest), true);
     return true;
   }
 
