@@ -10,6 +10,7 @@
  * ```
  * @module
  */
+import { PROCESS } from "../node/platform.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import type { SharedHits } from "../rate-limit/shared-hits.ts";
 import { sharedHits } from "../rate-limit/store-options.ts";
@@ -84,7 +85,7 @@ export class HearsayStore {
 }
 
 function clientHits(totalHits: number, leftMs: number): ClientHits {
-  return { totalHits, resetTime: new Date(Date.now() + leftMs) };
+  return { totalHits, resetTime: new Date(PROCESS.wallMs() + leftMs) };
 }
 
 /**

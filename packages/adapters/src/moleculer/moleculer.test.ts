@@ -3,9 +3,9 @@ import { Readable } from "node:stream";
 import { ServiceBroker } from "moleculer";
 import type { Context } from "moleculer";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import { createTransporter } from "../entry/moleculer.ts";
+import { startOnLoopback } from "../test/cluster.ts";
 
 const nodes: HearsayNode[] = [];
 const brokers: ServiceBroker[] = [];
@@ -13,10 +13,7 @@ const brokers: ServiceBroker[] = [];
 const heard: string[] = [];
 
 async function start(nodeID: string, namespace = ""): Promise<ServiceBroker> {
-  const seeds = nodes.slice(0, 1).map(({ address }) => address);
-  const node = createNode({ name: nodeID, bind: "127.0.0.1:0", preset: "local", seeds });
-  await node.start();
-  nodes.push(node);
+  const node = await startOnLoopback(nodeID, nodes);
   const transporter = createTransporter(node);
   const broker = new ServiceBroker({ nodeID, namespace, transporter, logger: false });
   broker.createService({
@@ -44,9 +41,7 @@ beforeAll(async () => {
   const one = await start("one");
   await Promise.all([start("two"), start("three")]);
   const found = () => one.registry.getServiceList({ onlyAvailable: true });
-  await vi.waitUntil(() => found().filter(({ name }) => name === "greeter").length === 3, {
-    timeout: 30_000,
-  });
+  await vi.waitUntil(() => found().filter(({ name }) => name === "greeter").length === 3);
 });
 
 afterAll(async () => {

@@ -1,7 +1,8 @@
 /** Several instances share what they revalidate. Each notes what its cache receives. */
-import { afterEach, expect, test } from "vitest";
-import { createNode } from "hearsay";
+import { expect, test } from "vitest";
 import type { HearsayNode } from "hearsay";
+import type { VirtualCluster } from "hearsay/sim";
+import { inVirtualTime } from "../test/cluster.ts";
 import type { TagDurations } from "./cache-handler.ts";
 import { SharedTags } from "./shared-tags.ts";
 
@@ -12,11 +13,8 @@ interface Instance {
   readonly told: string[];
 }
 
-const nodes: HearsayNode[] = [];
-
-async function open(name: string): Promise<Instance> {
-  const seeds = nodes.slice(0, 1).map(({ address }) => address);
-  const node = createNode({ name, bind: "127.0.0.1:0", preset: "local", seeds });
+async function open(cluster: VirtualCluster, name: string): Promise<Instance> {
+  const node = cluster.createNode({ name, seeds: ["one"] });
   const told: string[] = [];
   const updateTags = async (tags: string[], durations?: TagDurations) => {
     const kind = durations === undefined ? "" : `: ${durations.expire} s more`;
@@ -24,36 +22,33 @@ async function open(name: string): Promise<Instance> {
   };
   const shared = new SharedTags(node, "next", { updateTags });
   await node.start();
-  nodes.push(node);
   await shared.ready();
   return { node, shared, told };
 }
 
-afterEach(async () => {
-  await Promise.all(nodes.splice(0).map((node) => node.stop()));
-});
-
 test("all instances know when a revalidation is done, and count it once", async () => {
-  const [one, two] = [await open("one"), await open("two")];
-  await one.shared.update(["price", "stock"]);
-  expect(two.told.toSorted()).toEqual(["price", "stock"]);
-  await two.shared.update(["price"], { expire: 60 });
-  expect(one.told).toEqual(["price", "stock", "price: 60 s more"]);
-  await two.shared.update(["price"], { expire: Infinity });
-  const all = ["price", "price: 60 s more", "price: undefined s more", "stock"];
-  // By now the map has brought everything again.
-  const late = await open("late");
-  expect(late.told.toSorted()).toEqual(["price", "price: undefined s more", "stock"]);
-  expect([one.told.toSorted(), two.told.toSorted()]).toEqual([all, all]);
+  await inVirtualTime(async (cluster) => {
+    const [one, two] = [await open(cluster, "one"), await open(cluster, "two")];
+    await one.shared.update(["price", "stock"]);
+    expect(two.told.toSorted()).toEqual(["price", "stock"]);
+    await two.shared.update(["price"], { expire: 60 });
+    expect(one.told).toEqual(["price", "stock", "price: 60 s more"]);
+    await two.shared.update(["price"], { expire: Infinity });
+    const all = ["price", "price: 60 s more", "price: undefined s more", "stock"];
+    // By now the map has brought everything again.
+    const late = await open(cluster, "late");
+    expect(late.told.toSorted()).toEqual(["price", "price: undefined s more", "stock"]);
+    expect([one.told.toSorted(), two.told.toSorted()]).toEqual([all, all]);
+  });
 });
 
 test("tags of any length, and many at once, beside a member without Next.js", async () => {
-  const one = await open("one");
-  const other = createNode({ name: "other", bind: "127.0.0.1:0", seeds: [one.node.address] });
-  nodes.push(other);
-  await other.start();
-  const two = await open("two");
-  const tags = Array.from({ length: 100 }, (_, i) => `_N_T_/${"é".repeat(1024)}/${i}`);
-  await two.shared.update(tags);
-  expect(one.told.toSorted()).toEqual(tags.toSorted());
+  await inVirtualTime(async (cluster) => {
+    const one = await open(cluster, "one");
+    await cluster.launch({ name: "other", seeds: ["one"] });
+    const two = await open(cluster, "two");
+    const tags = Array.from({ length: 100 }, (_, i) => `_N_T_/${"é".repeat(1024)}/${i}`);
+    await two.shared.update(tags);
+    expect(one.told.toSorted()).toEqual(tags.toSorted());
+  });
 });

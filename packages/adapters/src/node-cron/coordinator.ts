@@ -88,7 +88,7 @@ export class Coordinator {
     const place = line.indexOf(name);
     if (place === -1) return false;
     // The others may have given up this instance, and run the task.
-    const isLate = Date.now() - timeOf(slot) > LATE_MS;
+    const isLate = this.#program.platform.wallMs() - timeOf(slot) > LATE_MS;
     const asked = isLate ? line.filter((member) => member !== name) : line.slice(0, place);
     const answers = await Promise.all(asked.map((member) => this.#runsAt(member, slot, decision)));
     return !answers.includes(true);
@@ -125,20 +125,20 @@ export class Coordinator {
       decision.yieldedTo.add(from);
       return false;
     }
-    const timer = setTimeout(() => {
+    const cancel = this.#program.platform.setTimeout(() => {
       if (decision.isAsked) return;
       decision.isAsked = true;
       decision.settle(false);
     }, SKEW_MS);
     const runs = await decision.settled;
-    clearTimeout(timer);
+    cancel();
     return runs;
   }
 
   #decisionOn(slot: string, ttlMs: number): Decision {
     const known = this.#decisions.get(slot);
     if (known !== undefined) return known;
-    const now = performance.now();
+    const now = this.#program.platform.now();
     for (const [old, { forgetAt }] of this.#decisions) {
       if (forgetAt > now && this.#decisions.size < MAX_DECISIONS) break;
       this.#decisions.delete(old);
@@ -160,9 +160,9 @@ export class Coordinator {
   }
 }
 
-/** The time in `name:ISO time`; one that cannot be read is on time. */
+/** The time in `name:ISO time`; one that cannot be read is never late. */
 function timeOf(slot: string): number {
   const [text] = /\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)?$/u.exec(slot) ?? [];
   const time = text === undefined ? Number.NaN : Date.parse(text);
-  return Number.isNaN(time) ? Date.now() : time;
+  return Number.isNaN(time) ? Infinity : time;
 }

@@ -6,6 +6,8 @@
 export interface Platform {
   /** Monotonic ms. */
   now(): number;
+  /** Ms since 1970. */
+  wallMs(): number;
   /** The returned function cancels the timer. */
   setTimeout(callback: () => void, ms: number): () => void;
 }
@@ -13,6 +15,7 @@ export interface Platform {
 /** Its timers keep no process alive. */
 export const PROCESS: Platform = {
   now: () => performance.now(),
+  wallMs: () => Date.now(),
   setTimeout(callback, ms) {
     const timer = setTimeout(callback, ms);
     // In a window of Electron, it is a number.

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import type { HearsayNode } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
+import { virtualProgram } from "../test/cluster.ts";
 import { countingInstances } from "./counting-instances.ts";
 import { SharedHits } from "./shared-hits.ts";
 import type { Growth } from "./window-growth.ts";
@@ -27,8 +28,7 @@ async function withInstances(
   await cluster.run(async () => {
     await cluster.form(["a", "b", "c", "d"], {}, (node, platform) => {
       prepare(node);
-      const alone = { node, platform, started: Promise.resolve(), release: async () => {} };
-      instances.push(new SharedHits(alone, "api"));
+      instances.push(new SharedHits(virtualProgram(node, platform), "api"));
     });
     await cluster.sleep("5s");
     const hit = async (instance: number, key = "client") => {

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { VirtualCluster } from "hearsay/sim";
 import type { NetworkOptions } from "hearsay/sim";
+import { virtualProgram } from "../test/cluster.ts";
 import { SharedHits } from "./shared-hits.ts";
 
 const LIMIT = 100;
@@ -20,8 +21,7 @@ async function withInstances<T>(
   const names = Array.from({ length: count }, (_, i) => `web-${i}`);
   return cluster.run(async () => {
     await cluster.form(names, {}, (node, platform) => {
-      const alone = { node, platform, started: Promise.resolve(), release: async () => {} };
-      instances.set(node.name, new SharedHits(alone, "api"));
+      instances.set(node.name, new SharedHits(virtualProgram(node, platform), "api"));
     });
     await cluster.sleep("20s");
     return program(instances, cluster);
@@ -66,10 +66,46 @@ test("a client beyond the limit is refused without waiting for others, and the c
     const ask = () => Promise.all(all.map((hits) => hits.add("client", WINDOW_MS, { limit: 4 })));
     expect((await ask()).map(({ total }) => total).toSorted()).toEqual([1, 2, 3, 4]);
     for (const { total } of await ask()) expect(total).toBeGreaterThan(4);
-    const before = cluster.now;
+    const before = cluster.now();
     for (const { total } of await ask()) expect(total).toBeGreaterThan(4);
-    expect(cluster.now).toBe(before);
+    expect(cluster.now()).toBe(before);
     await cluster.sleep("1s");
     expect((await all[0]?.get("client"))?.total).toBe(12);
+  });
+});
+
+test("20 clients get their limit and hardly more, whichever instance dies, stands still or comes back", async () => {
+  await withInstances(3, { latencyMs: 1 }, async (instances, cluster) => {
+    const limit = 500;
+    const clients = Array.from({ length: 20 }, (_, i) => ({ key: `client ${i}`, passed: 0 }));
+    const living = new Set(instances.keys());
+    const askFor = async (seconds: number): Promise<void> => {
+      for (let i = 0; i < 20 * seconds; i++) {
+        const hits = instances.get([...living][i % living.size]!)!;
+        for (const client of clients) {
+          void hits.add(client.key, 600_000).then(({ total }) => {
+            if (total <= limit) client.passed++;
+          });
+        }
+        await cluster.sleep(50);
+      }
+    };
+    await askFor(4);
+    living.delete("web-0");
+    await cluster.kill("web-0");
+    await askFor(4);
+    living.delete("web-1");
+    cluster.pause("web-1", "12s");
+    await askFor(12);
+    living.add("web-1");
+    await askFor(4);
+    await cluster.restart("web-0");
+    living.add("web-0");
+    await askFor(12);
+    await cluster.sleep("3s");
+    for (const client of clients) {
+      expect(client.passed).toBeGreaterThanOrEqual(limit);
+      expect(client.passed).toBeLessThanOrEqual(1.02 * limit);
+    }
   });
 });

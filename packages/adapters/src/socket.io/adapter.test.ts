@@ -1,14 +1,15 @@
 /** Three socket.io servers, each with a client and a node, as one cluster. */
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { createNode } from "hearsay";
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
 import type { HearsayNode } from "hearsay";
 import { Server } from "socket.io";
 import type { Socket as ServerSocket } from "socket.io";
 import { io as connect } from "socket.io-client";
 import type { Socket } from "socket.io-client";
+import { promptly } from "../../../../scripts/gate.mjs";
 import { createAdapter } from "../entry/socket.io.ts";
+import { startOnLoopback } from "../test/cluster.ts";
 
 interface Place {
   readonly node: HearsayNode;
@@ -17,11 +18,11 @@ interface Place {
   readonly socket: ServerSocket;
 }
 
+const nodes: HearsayNode[] = [];
 const places: Place[] = [];
 
-async function open(name: string, seeds: readonly string[]): Promise<Place> {
-  const node = createNode({ name, bind: "127.0.0.1:0", preset: "local", seeds });
-  await node.start();
+async function open(name: string): Promise<Place> {
+  const node = await startOnLoopback(name, nodes);
   const http = createServer();
   const io = new Server(http, { adapter: createAdapter(node) });
   await new Promise<void>((resolve) => http.listen(0, "127.0.0.1", resolve));
@@ -51,19 +52,11 @@ async function received(event: string, cause: () => void): Promise<unknown[][]> 
   return all;
 }
 
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
-
-async function until(isSo: () => Promise<boolean>): Promise<void> {
-  while (!(await isSo())) await sleep(10);
-}
-
 const countOf = ({ io }: Place) => io.of("/").adapter.serverCount();
 
 beforeAll(async () => {
-  places.push(await open("one", []));
-  const seed = places[0]?.node.address as string;
-  places.push(await open("two", [seed]), await open("three", [seed]));
-  for (const place of places) await until(async () => (await countOf(place)) === 3);
+  places.push(await open("one"), await open("two"), await open("three"));
+  for (const place of places) await vi.waitUntil(async () => (await countOf(place)) === 3);
 });
 
 beforeEach(() => {
@@ -106,14 +99,14 @@ test("a server that opens a namespace later knows the others that have it", asyn
   await received("nothing", () => {});
   const late = two.io.of("/shop-17").adapter;
   const counts = () => Promise.all([early.serverCount(), late.serverCount()]);
-  await expect.poll(counts, { timeout: 10_000 }).toEqual([2, 2]);
+  await expect.poll(counts).toEqual([2, 2]);
 });
 
 test("rooms, exceptions and local events", async () => {
   const [one, two, three] = places as [Place, Place, Place];
   await one.socket.join("a");
   three.io.in(two.socket.id).socketsJoin(["a", "b"]);
-  await until(async () => two.socket.rooms.has("b"));
+  await vi.waitUntil(() => two.socket.rooms.has("b"));
   expect(await received("x", () => three.io.to("a").emit("x", 1))).toEqual([[1], [1], []]);
   expect(await received("x", () => three.io.to("a").except("b").emit("x", 1))).toEqual([
     [1],
@@ -135,7 +128,7 @@ test("fetchSockets, acknowledgements and serverSideEmit ask all servers", async 
   for (const [i, { client }] of places.entries()) {
     client.once("ask", (answer: (value: number) => void) => answer(i));
   }
-  const answers = (await three.io.timeout(2000).emitWithAck("ask")) as number[];
+  const answers = (await three.io.timeout(promptly(2000)).emitWithAck("ask")) as number[];
   expect(answers.toSorted()).toEqual([0, 1, 2]);
   for (const { io, node } of places) {
     io.once("who", (answer: (name: string) => void) => answer(node.name));
@@ -150,7 +143,7 @@ test("a server that dies is counted no more, and nobody waits for it", async () 
   three.client.close();
   const began = performance.now();
   expect(await one.io.fetchSockets()).toHaveLength(2);
-  expect(performance.now() - began).toBeLessThan(2000);
-  await until(async () => (await countOf(two)) === 2);
+  expect(performance.now() - began).toBeLessThan(promptly(2000));
+  await vi.waitUntil(async () => (await countOf(two)) === 2);
   expect(await received("after", () => two.io.emit("after", 1))).toEqual([[1], [1], []]);
 });

@@ -1,24 +1,53 @@
-/** A cluster for the tests of a file: nodes on loopback that know each other when the first test begins. */
+/** Clusters for tests: in virtual time, or on loopback for frameworks that need sockets or timers of their own. */
 import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
-import { afterAll, beforeAll, vi } from "vitest";
+import { VirtualCluster } from "hearsay/sim";
+import type { NetworkOptions } from "hearsay/sim";
+import { vi } from "vitest";
+import { SEED } from "../../../../scripts/gate.mjs";
+import { PROCESS } from "../node/platform.ts";
+import type { Platform } from "../node/platform.ts";
+import { programNode } from "../node/program-node.ts";
+import type { ProgramNode } from "../node/program-node.ts";
 
-/** The nodes, in the order of their names; none before the tests begin. */
-export function clusterOf(...names: readonly string[]): readonly HearsayNode[] {
-  const nodes: HearsayNode[] = [];
-  beforeAll(async () => {
-    for (const name of names) {
-      const seeds = nodes.slice(0, 1).map(({ address }) => address);
-      const node = createNode({ name, bind: "127.0.0.1:0", preset: "local", seeds });
-      nodes.push(node);
-      await node.start();
-    }
-    await vi.waitUntil(() => nodes.every((node) => node.members().length === names.length), {
-      timeout: 10_000,
-    });
-  });
-  afterAll(async () => {
-    await Promise.all(nodes.map((node) => node.stop()));
-  });
-  return nodes;
+/** Runs a program in a virtual cluster. Adapters that it makes use the cluster's clock and timers. */
+export async function inVirtualTime<T>(
+  program: (cluster: VirtualCluster) => Promise<T>,
+  network: NetworkOptions = { latencyMs: 1 },
+): Promise<T> {
+  const cluster = new VirtualCluster({ seed: SEED, network });
+  const spies = [
+    vi.spyOn(PROCESS, "now").mockImplementation(() => cluster.now()),
+    vi.spyOn(PROCESS, "wallMs").mockImplementation(() => cluster.wallMs()),
+    vi.spyOn(PROCESS, "setTimeout").mockImplementation((...all) => cluster.setTimeout(...all)),
+  ];
+  try {
+    return await cluster.run(() => program(cluster));
+  } finally {
+    for (const spy of spies) spy.mockRestore();
+  }
+}
+
+/** The same with three nodes that know each other. */
+export function withThreeNodes(
+  program: (
+    nodes: readonly [HearsayNode, HearsayNode, HearsayNode],
+    cluster: VirtualCluster,
+  ) => Promise<void>,
+): Promise<void> {
+  return inVirtualTime(async (cluster) => program(await cluster.form(["a", "b", "c"]), cluster));
+}
+
+/** A virtual node with the timers of its own process, which stop when a test pauses or kills it. */
+export function virtualProgram(node: HearsayNode, platform: Platform): ProgramNode {
+  return { ...programNode(node), platform };
+}
+
+/** Starts a node on loopback, and adds it to `nodes`. The first of them is its seed. */
+export async function startOnLoopback(name: string, nodes: HearsayNode[]): Promise<HearsayNode> {
+  const seeds = nodes.slice(0, 1).map(({ address }) => address);
+  const node = createNode({ name, bind: "127.0.0.1:0", seeds });
+  await node.start();
+  nodes.push(node);
+  return node;
 }

@@ -12,18 +12,13 @@ interface Answer {
 
 export class Instances {
   readonly #program: string;
-  readonly #onReport: (name: string, report: unknown) => void;
   readonly #ports = new Map<string, number>();
   readonly #processes = new Map<string, ChildProcess>();
   readonly #open = new Map<number, (answer: unknown) => void>();
   #count = 0;
 
-  /**
-   * The program gets the name of its instance, a port, and the ports of all instances as arguments.
-   * @param onReport gets each `{ report }` that a program sends without a question
-   */
-  constructor(program: URL, onReport: (name: string, report: unknown) => void = () => {}) {
-    this.#onReport = onReport;
+  /** The program gets the name of its instance, a port, and the ports of all instances as arguments. */
+  constructor(program: URL) {
     this.#program = fileURLToPath(program);
   }
 
@@ -43,7 +38,6 @@ export class Instances {
       if (signal !== "SIGKILL") throw new Error(`${name} has ended by itself: ${code ?? signal}`);
     });
     child.on("message", (message: object) => {
-      if ("report" in message) return this.#onReport(name, message.report);
       const { id, answer } = message as Answer;
       this.#open.get(id)?.(answer);
       this.#open.delete(id);

@@ -11,15 +11,19 @@ const broker = new ServiceBroker({ nodeID: name, transporter, registry, logger: 
 const heard = [];
 broker.createService({
   name: "greeter",
-  actions: { hello: () => name },
+  actions: { hello: () => name, never: () => new Promise(() => {}) },
   events: { news: (ctx) => void heard.push(ctx.params) },
 });
 await broker.start();
 answerWith(async (question) => {
   if (question === "tell") return broker.broadcast("news", name);
-  if (question === "heard") return heard.splice(0).toSorted();
+  if (question === "heard") return heard.toSorted();
+  if (question === "brokers") {
+    const services = broker.registry.getServiceList({ onlyAvailable: true });
+    return services.flatMap((one) => (one.name === "greeter" ? [one.nodeID] : [])).toSorted();
+  }
   try {
-    return await broker.call("greeter.hello");
+    return await broker.call(`greeter.${question.action}`, {}, { nodeID: question.at });
   } catch (error) {
     return `failed: ${error.type}`;
   }

@@ -10,40 +10,31 @@ import {
   Sharding,
   ShardingConfig,
 } from "effect/cluster";
-import { afterAll, expect, test } from "vitest";
-import { createNode } from "hearsay";
-import type { HearsayNode } from "hearsay";
+import { expect, test } from "vitest";
+import { VirtualCluster } from "hearsay/sim";
 import { createRunners } from "../entry/effect-cluster.ts";
 
-const nodes: HearsayNode[] = [];
-
-async function start(name: string): Promise<HearsayNode> {
-  const seeds = nodes.slice(0, 1).map(({ address }) => address);
-  const tags = { role: "web" };
-  const node = createNode({ name, bind: "127.0.0.1:0", preset: "local", seeds, tags });
-  await node.start();
-  nodes.push(node);
-  return node;
-}
-
-afterAll(async () => {
-  await Promise.all(nodes.map((node) => node.stop()));
-});
-
 test("sharding learns that a runner is dead, and that it is back", async () => {
+  // Members live in virtual time, and Effect in real time.
+  const members = new VirtualCluster({ seed: 1 });
+  const start = async (name: string, address: RunnerAddress.RunnerAddress) => {
+    const node = await members.launch({ name, seeds: ["one"], tags: { role: "web" } });
+    const made = createRunners(node, address);
+    await members.run(() => made.ready);
+    await members.sleep("2s");
+    return made;
+  };
   const places = [1, 2, 3].map((port) => RunnerAddress.make("10.0.0.1", port));
   const [own, second, third] = places as [
     RunnerAddress.RunnerAddress,
     RunnerAddress.RunnerAddress,
     RunnerAddress.RunnerAddress,
   ];
-  const runners = createRunners(await start("one"), own);
-  await createRunners(await start("two"), second).ready;
-  await createRunners(await start("three"), third).ready;
-  expect(nodes[0]?.local.tags.get("role")).toBe("web");
-  await expect
-    .poll(() => places.map((place) => runners.isAlive(place)))
-    .toEqual([true, true, true]);
+  const runners = await start("one", own);
+  await start("two", second);
+  await start("three", third);
+  expect(members.node("one").local.tags.get("role")).toBe("web");
+  expect(places.map((place) => runners.isAlive(place))).toEqual([true, true, true]);
 
   const storage = Effect.runSync(RunnerStorage.makeMemory);
   for (const address of places) {
@@ -71,9 +62,10 @@ test("sharding learns that a runner is dead, and that it is back", async () => {
     ),
   );
   const fiber = Effect.runFork(Layer.launch(cluster));
-  await nodes[1]?.stop();
-  await expect.poll(healthy, { timeout: 30_000 }).toEqual([1, 3]);
-  await createRunners(await start("four"), second).ready;
-  await expect.poll(healthy, { timeout: 30_000 }).toEqual([1, 2, 3]);
+  await members.kill("two");
+  await members.until(() => !runners.isAlive(second));
+  await expect.poll(healthy).toEqual([1, 3]);
+  await start("four", second);
+  await expect.poll(healthy).toEqual([1, 2, 3]);
   await Effect.runPromise(Fiber.interrupt(fiber));
 });
