@@ -202,7 +202,6 @@ export const agent = {
 /**
  *     entry                                  one file for each subpath that a program may import
  *     socket.io  moleculer  rate-limit …      one folder for each kind of framework
- *     bus                                    messages between the instances of a program, in order, each once
  *     node                                   the node of a program, or one of the adapter's own
  * @type {Plan}
  */
@@ -210,7 +209,6 @@ const adapters = {
   sources: "packages/adapters/src",
   layers: [
     ["node"],
-    ["bus"],
     ["effect-cluster", "moleculer", "socket.io", "rate-limit", "channels", "node-cron", "next"],
     ["entry"],
   ],

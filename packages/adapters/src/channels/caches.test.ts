@@ -3,7 +3,7 @@ import { BentoCache, bentostore } from "bentocache";
 import { memoryDriver } from "bentocache/drivers/memory";
 import { Cacheable } from "cacheable";
 import type { HearsayNode } from "hearsay";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { hearsayBus } from "../entry/bentocache.ts";
 import { createProvider } from "../entry/cacheable.ts";
 import { inVirtualTime, startOnLoopback, withThreeNodes } from "../test/cluster.ts";
@@ -143,3 +143,18 @@ function bentoOn(node: HearsayNode) {
   const main = bentostore().useL1Layer(memoryDriver({})).useBus(bus);
   return new BentoCache({ default: "main", stores: { main } });
 }
+
+test("cacheable: others drop their copies of a value that cannot be sent", async () => {
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  await withThreeNodes(async (nodes, cluster) => {
+    const [writer, reader] = nodes.map(
+      (node) => new Cacheable({ sync: { qified: createProvider(node) } }),
+    );
+    await cluster.sleep(100);
+    await reader!.primary.set("price", 1);
+    await writer!.set("price", 2n);
+    await cluster.sleep(100);
+    expect(await reader!.get("price")).toBeUndefined();
+    expect(warn).toHaveBeenCalledOnce();
+  }).finally(() => warn.mockRestore());
+});

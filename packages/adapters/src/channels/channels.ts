@@ -4,9 +4,11 @@
  * An instance that was cut off, or stood still, drops its copies of what others have changed meanwhile.
  * @module
  */
-import { Bus } from "../bus/bus.ts";
-import { programNode } from "../node/program-node.ts";
-import type { NodeOrOptions, ProgramNode } from "../node/program-node.ts";
+import type { ReliableChannel } from "hearsay";
+import { reportOldInstances } from "../node/instances-of-9fb040c.ts";
+import { endWithNode, programNode } from "../node/program-node.ts";
+import type { NodeOrOptions } from "../node/program-node.ts";
+import { unsentReporter } from "../node/troubles.ts";
 import { RecentChanges } from "./recent-changes.ts";
 
 /** Options of a message bus for caches. */
@@ -29,45 +31,51 @@ export interface ChannelsUser {
 }
 
 export class Channels {
-  readonly #program: ProgramNode;
-  readonly #bus: Bus;
+  /** Sends the last messages, and closes the node if it is the adapter's own. */
+  readonly close: () => Promise<void>;
+  readonly #channel: ReliableChannel<Envelope>;
   readonly #user: ChannelsUser;
   readonly #changes: RecentChanges<Envelope>;
+  readonly #unsent: (error: unknown) => void;
+  #isClosing = false;
 
   constructor(node: NodeOrOptions, { name = "cache" }: ChannelsOptions, user: ChannelsUser) {
     const program = programNode(node);
-    const changes = new RecentChanges<Envelope>(() => program.platform.now());
-    this.#program = program;
+    const adapter = `channels ${name}`;
     this.#user = user;
-    this.#changes = changes;
-    this.#bus = new Bus(program, `channels ${name}`, {
-      up: (instance) => {
-        const wasLost = changes.isLost(instance);
-        for (const notice of changes.meet(instance)) this.#bus.send(instance, encode(notice));
-        if (wasLost) user.returned?.();
-      },
-      down: (instance) => changes.lose(instance),
-      message: (bytes) => {
-        const [channel, message] = JSON.parse(new TextDecoder().decode(bytes)) as Envelope;
-        user.receive(channel, message);
-      },
+    this.#changes = new RecentChanges<Envelope>(() => program.platform.now());
+    this.#unsent = unsentReporter(program, adapter);
+    this.#channel = program.node.channel<Envelope>(adapter, {
+      up: (instance) => this.#meet(instance),
+      down: (instance) => this.#changes.lose(instance),
+      message: ([channel, message]) => user.receive(channel, message),
+    });
+    const stopReporting = reportOldInstances(program, adapter);
+    this.close = endWithNode(program, adapter, () => {
+      this.#isClosing = true;
+      stopReporting();
+      return this.#channel.close();
     });
   }
 
-  /** To all other instances. */
+  /** To all other instances. A write never waits for them. */
   publish(channel: string, message: unknown): void {
-    this.#bus.publish(encode([channel, message]));
-    for (const [key, notice] of this.#user.dropping(channel, message)) {
-      this.#changes.add(key, notice);
+    const notices = [...this.#user.dropping(channel, message)];
+    for (const [key, notice] of notices) this.#changes.add(key, notice);
+    this.#channel.publish([channel, message]).catch((error: unknown) => {
+      this.#unsent(error);
+      // If the value is too large or is no JSON, the others must still drop their copies.
+      for (const [, notice] of notices) this.#channel.publish(notice).catch(this.#unsent);
+    });
+  }
+
+  #meet(instance: string): void {
+    // A closing channel takes no more. It still delivers what was published before the meeting.
+    if (this.#isClosing) return;
+    const wasLost = this.#changes.isLost(instance);
+    for (const notice of this.#changes.meet(instance)) {
+      this.#channel.send(instance, notice).catch(this.#unsent);
     }
+    if (wasLost) this.#user.returned?.();
   }
-
-  async close(): Promise<void> {
-    await this.#bus.finish();
-    await this.#program.release();
-  }
-}
-
-function encode(envelope: Envelope): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(envelope));
 }

@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 
 /** Where Effect reaches a runner. A `RunnerAddress` fits. */
@@ -20,21 +21,26 @@ export class Runners {
   readonly #program: ProgramNode;
   /** Resolves when this node knows its cluster, and the cluster its runner. */
   readonly ready: Promise<void>;
+  readonly #close: () => Promise<void>;
   #isReady = false;
+  #isClosed = false;
 
   constructor(program: ProgramNode, runner: RunnerPlace) {
     this.#program = program;
+    this.#close = endWithNode(program, RUNNER_TAG, () => {
+      this.#isClosed = true;
+    });
     this.ready = this.#announce(runner);
     // A node that does not start says so by itself.
     this.ready.catch(() => {});
   }
 
   /**
-   * Whether a runner is alive. Before this node knows its cluster, all are: a wrong "dead" moves shards from a runner that works on
-   * them.
+   * Whether a runner is alive. Before this node knows its cluster, and after `close`, all are: a wrong "dead" moves shards from a
+   * runner that works on them.
    */
   isAlive(runner: RunnerPlace): boolean {
-    if (!this.#isReady) return true;
+    if (!this.#isReady || this.#isClosed) return true;
     const address = textOf(runner);
     return this.#program.node.members().some(({ state, tags }) => {
       return (state === "alive" || state === "suspect") && tags.get(RUNNER_TAG) === address;
@@ -53,7 +59,7 @@ export class Runners {
 
   /** Ends the node, if it is not the program's own. */
   close(): Promise<void> {
-    return this.#program.release();
+    return this.#close();
   }
 
   async #announce(runner: RunnerPlace): Promise<void> {

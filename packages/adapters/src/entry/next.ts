@@ -38,19 +38,20 @@ const DEFAULT_MEMORY_BYTES: number = 50 << 20;
 /**
  * A value for the option `cacheHandlers` of Next.js: its own cache in memory, which hears what other instances revalidate.
  * Resolves when it knows what they have revalidated before. It starts no node in `next build` and `next dev`.
- * @param node a node that your program has started, or options of one that the handler makes and starts
+ * @param node a node that your program has started, or options of one that the handler makes and starts; `close()` ends that
  */
 export async function createCacheHandler(
   node: NodeOrOptions,
   { key = "next", maxMemoryBytes = DEFAULT_MEMORY_BYTES }: CacheHandlerOptions = {},
-): Promise<CacheHandler> {
+): Promise<CacheHandler & { close(): Promise<void> }> {
   const own = next.createDefaultCacheHandler(maxMemoryBytes);
   // A build ends, and who develops has one instance.
   const { NEXT_PHASE, NODE_ENV } = process.env;
-  if (NEXT_PHASE === "phase-production-build" || NODE_ENV === "development") return own;
+  if (NEXT_PHASE === "phase-production-build" || NODE_ENV === "development")
+    return { ...own, close: async () => {} };
   const program = programNode(node);
-  const tags = new SharedTags(program.node, key, own);
+  const tags = new SharedTags(program, key, own);
   await program.started;
   await tags.ready();
-  return { ...own, updateTags: (all, durations) => tags.update(all, durations) };
+  return { ...own, updateTags: (all, durations) => tags.update(all, durations), close: tags.close };
 }

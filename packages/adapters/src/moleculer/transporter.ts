@@ -1,17 +1,21 @@
 /**
  * A transporter of moleculer: carries packets between brokers, and reports which brokers are there.
  *
- *     broker a ── packet for b ──▶ bus ──▶ broker b
- *              ── packet for all ─▶ bus ──▶ every broker with the same namespace
- *     the bus finds an instance ──▶ exchange the services       it loses one ──▶ its services are gone, open calls fail
+ *     broker a ── packet for b ──▶ channel ──▶ broker b
+ *              ── packet for all ─▶ channel ──▶ every broker with the same namespace
+ *     the channel finds an instance ──▶ exchange the services       it loses one ──▶ its services are gone, open calls fail
  *
  * @module
  */
+import { HearsayError } from "hearsay";
+import type { ReliableChannel } from "hearsay";
 import { Transporters } from "moleculer";
 import type { ServiceBroker, Transit } from "moleculer";
-import { Bus } from "../bus/bus.ts";
-import { programNode } from "../node/program-node.ts";
-import type { NodeOrOptions, ProgramNode } from "../node/program-node.ts";
+import { reportOldInstances } from "../node/instances-of-9fb040c.ts";
+import { meetWithin } from "../node/meeting.ts";
+import { endWithNode, programNode } from "../node/program-node.ts";
+import type { NodeOrOptions } from "../node/program-node.ts";
+import { reportLoss, unsentReporter } from "../node/troubles.ts";
 
 /** How long a broker waits for others when it starts, ms. Those that come later are found, too. */
 const MEET_MS = 3000;
@@ -31,6 +35,13 @@ interface Registry {
   readonly nodes: { disconnected(nodeID: string, isUnexpected: boolean): void };
 }
 
+/** What `connect` makes. */
+interface Connection {
+  readonly channel: ReliableChannel<Uint8Array>;
+  readonly unsent: (error: unknown) => void;
+  readonly close: () => Promise<void>;
+}
+
 export class HearsayTransporter extends Transporters.Base {
   // What the base class has, and its types do not say.
   declare readonly broker: ServiceBroker;
@@ -41,8 +52,7 @@ export class HearsayTransporter extends Transporters.Base {
   readonly #makeNode: (name: string) => NodeOrOptions;
   readonly #key: string;
   readonly #topics = new Set<string>();
-  #program: ProgramNode | undefined;
-  #bus: Bus | undefined;
+  #connection: Connection | undefined;
 
   /** `makeNode` gets the broker's `nodeID`. */
   constructor(makeNode: (name: string) => NodeOrOptions, key: string) {
@@ -66,25 +76,41 @@ export class HearsayTransporter extends Transporters.Base {
   override async connect(): Promise<void> {
     const program = programNode(this.#makeNode(this.nodeID));
     await program.started;
-    this.#program = program;
-    this.#bus = new Bus(program, `moleculer ${this.#key}`, {
+    const name = `moleculer ${this.#key}`;
+    const channel = program.node.channel<Uint8Array>(name, {
       up: (nodeID) => {
         if (!this.connected) return;
         void this.transit.discoverNode(nodeID);
         // It may have asked while it could not be reached: a restarted broker has the name of the one before.
         void this.#registry.discoverer.sendLocalNodeInfo(nodeID);
       },
-      down: (nodeID) => this.#registry.nodes.disconnected(nodeID, true),
+      down: (nodeID, lost) => {
+        this.#registry.nodes.disconnected(nodeID, true);
+        reportLoss(program, name, nodeID, lost);
+      },
       message: (bytes) => this.#take(bytes),
     });
-    await this.#bus.metWithin(MEET_MS);
+    const stopReporting = reportOldInstances(program, name);
+    let isEnded = false;
+    const close = endWithNode(program, name, async () => {
+      // A broker may outlive its node, and must not wait for answers of the others then.
+      const others = this.connected ? channel.members() : [];
+      this.connected = false;
+      isEnded = true;
+      stopReporting();
+      await channel.close();
+      for (const nodeID of others) this.#registry.nodes.disconnected(nodeID, false);
+    });
+    this.#connection = { channel, close, unsent: unsentReporter(program, name) };
+    await meetWithin(channel, MEET_MS, program.platform);
+    if (isEnded)
+      throw new HearsayError("ERR_STATE", `node ${this.nodeID} closed while its broker connected`);
     await this.onConnected();
   }
 
   override async disconnect(): Promise<void> {
     this.connected = false;
-    await this.#bus?.finish();
-    await this.#program?.release();
+    await this.#connection?.close();
   }
 
   override async subscribe(cmd: string, nodeID?: string): Promise<void> {
@@ -96,13 +122,17 @@ export class HearsayTransporter extends Transporters.Base {
 
   override async subscribeBalancedEvent(): Promise<void> {}
 
+  /** A packet for one broker waits for room, so a stream goes at its receiver's pace. moleculer logs a rejection. */
   override async send(topic: string, data: Buffer, { packet }: SentPacket): Promise<void> {
     const target = packet?.target;
     const message = framed(topic, data);
-    if (target === undefined || target === null) this.#bus?.publish(message);
-    else if (target === this.nodeID) setImmediate(() => this.#take(message));
-    else if (this.#bus?.has(target) === true) this.#bus.send(target, message);
-    else throw new Error(`${target} cannot be reached: it has gone, or is cut off`);
+    // moleculer sends only after `connect`.
+    const { channel, unsent } = this.#connection as Connection;
+    if (target === undefined || target === null) {
+      // These packets describe the broker, and `up` repeats them. They must not make its start or end wait for the cluster.
+      if (channel.members().length > 0) channel.publish(message).catch(unsent);
+    } else if (target === this.nodeID) setImmediate(() => this.#take(message));
+    else await channel.send(target, message);
   }
 
   /** Takes a message if this broker listens to its topic. Brokers of another namespace have other topics. */

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import type { HearsayNode } from "hearsay";
 import type { VirtualCluster } from "hearsay/sim";
+import { programNode } from "../node/program-node.ts";
 import { inVirtualTime } from "../test/cluster.ts";
 import type { TagDurations } from "./cache-handler.ts";
 import { SharedTags } from "./shared-tags.ts";
@@ -20,7 +21,7 @@ async function open(cluster: VirtualCluster, name: string): Promise<Instance> {
     const kind = durations === undefined ? "" : `: ${durations.expire} s more`;
     told.push(...tags.map((tag) => tag + kind));
   };
-  const shared = new SharedTags(node, "next", { updateTags });
+  const shared = new SharedTags(programNode(node), "next", { updateTags });
   await node.start();
   await shared.ready();
   return { node, shared, told };

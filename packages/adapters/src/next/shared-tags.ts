@@ -10,6 +10,8 @@
  */
 import { createHash, randomUUID } from "node:crypto";
 import type { HearsayNode, ReplicatedMap } from "hearsay";
+import { endWithNode } from "../node/program-node.ts";
+import type { ProgramNode } from "../node/program-node.ts";
 import type { CacheHandler, TagDurations } from "./cache-handler.ts";
 
 /** Tags that were revalidated together. */
@@ -32,23 +34,34 @@ const MOST_TAGS = 64;
 const KEEP_MS: number = 90 * 86_400_000;
 
 export class SharedTags {
+  /** Hands on the last revalidations, and closes the node if it is the adapter's own. */
+  readonly close: () => Promise<void>;
   readonly #node: HearsayNode;
   readonly #name: string;
   readonly #own: Pick<CacheHandler, "updateTags">;
   readonly #map: ReplicatedMap<RevalidatedTag>;
   /** By keys of the map: the last revalidation that this instance has counted, as each arrives twice. */
   readonly #counted = new Map<string, string>();
+  readonly #updates = new Set<Promise<void>>();
 
   /** `own` is the cache of this instance. */
-  constructor(node: HearsayNode, key: string, own: Pick<CacheHandler, "updateTags">) {
+  constructor(program: ProgramNode, key: string, own: Pick<CacheHandler, "updateTags">) {
+    const { node } = program;
     this.#node = node;
     this.#name = `${key} tags`;
     this.#own = own;
-    node.handle<Revalidation>(this.#name, (revalidation) => this.#count(revalidation));
+    const unhandle = node.handle<Revalidation>(this.#name, (revalidation) =>
+      this.#count(revalidation),
+    );
     this.#map = node.map<RevalidatedTag>(this.#name);
     this.#map.watch((change) => {
       if (change.type === "delete") this.#counted.delete(change.key);
       else void this.#count({ ...change.value, tags: [change.value.tag] });
+    });
+    this.close = endWithNode(program, this.#name, async () => {
+      await Promise.allSettled(this.#updates);
+      unhandle();
+      await this.#map.close();
     });
   }
 
@@ -61,7 +74,13 @@ export class SharedTags {
    * Resolves when all living instances know, or after a second.
    * @throws HearsayError `ERR_QUEUE_FULL` if there are too many tags, `ERR_STATE` if the node does not run
    */
-  async update(tags: string[], durations?: TagDurations): Promise<void> {
+  update(tags: string[], durations?: TagDurations): Promise<void> {
+    const update = this.#update(tags, durations);
+    this.#updates.add(update);
+    return update.finally(() => this.#updates.delete(update));
+  }
+
+  async #update(tags: string[], durations?: TagDurations): Promise<void> {
     const id = randomUUID();
     const kind = durations === undefined ? { id } : { id, durations: withoutInfinity(durations) };
     await this.#count({ ...kind, tags });

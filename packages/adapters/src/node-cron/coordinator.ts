@@ -11,6 +11,7 @@
  * @module
  */
 import type { HearsayNode, Ring, RingOptions } from "hearsay";
+import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 
 /** Options of `createCoordinator`. The same on every instance. */
@@ -48,20 +49,29 @@ export class Coordinator {
   readonly #program: ProgramNode;
   readonly #name: string;
   readonly #ring: Ring;
-  readonly #unhandle: () => void;
+  readonly #close: () => Promise<void>;
   readonly #decisions = new Map<string, Decision>();
+  #isClosed = false;
 
   constructor(program: ProgramNode, { key = "node-cron", ...ring }: CoordinatorOptions) {
     this.#program = program;
     this.#name = `node-cron/${key}`;
     this.#ring = this.#node.ring(this.#name, ring);
-    this.#unhandle = this.#node.handle(this.#name, (slot: string, { from }) => {
+    const unhandle = this.#node.handle(this.#name, (slot: string, { from }) => {
       return this.#answer(slot, from);
+    });
+    this.#close = endWithNode(program, this.#name, () => {
+      unhandle();
+      this.#isClosed = true;
+      // Others that wait for a decision of this instance run the task.
+      for (const decision of this.#decisions.values()) decision.settle(false);
+      this.#ring.close();
     });
   }
 
   /** Whether this instance runs the task. `slot` is its name and time: `report:2026-12-24T03:00:00.000Z`. */
   async shouldRun(slot: string, ttlMs = 0): Promise<boolean> {
+    if (this.#isClosed) return false;
     const decision = this.#decisionOn(slot, ttlMs);
     if (!decision.isAsked) {
       decision.isAsked = true;
@@ -70,11 +80,9 @@ export class Coordinator {
     return decision.settled;
   }
 
-  /** Ends the node, if the coordinator has made it. Stop the tasks first. */
-  async close(): Promise<void> {
-    this.#unhandle();
-    this.#ring.close();
-    await this.#program.release();
+  /** Leaves all further runs to the other instances, and closes the node if the coordinator has made it. */
+  close(): Promise<void> {
+    return this.#close();
   }
 
   get #node(): HearsayNode {

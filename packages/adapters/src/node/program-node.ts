@@ -13,31 +13,33 @@ export type NodeOrOptions = HearsayNode | NodeOptions;
 export interface ProgramNode {
   readonly node: HearsayNode;
   readonly platform: Platform;
+  /** Whether the adapter has made the node. */
+  readonly isOwn: boolean;
   /** Rejects if the adapter's own node does not start. */
   readonly started: Promise<void>;
-  /** The adapter is done: ends the node if it is the adapter's own. Some frameworks end an adapter twice. */
-  release(): Promise<void>;
 }
 
 /** A node that does not start rejects unhandled, which ends the process as any server does that cannot start. */
 export function programNode(given: NodeOrOptions): ProgramNode {
-  if (isNode(given)) {
-    return {
-      node: given,
-      platform: PROCESS,
-      started: Promise.resolve(),
-      release: async () => {},
-    };
-  }
-  const node = createNode(given);
-  const started = node.start();
-  const end = async (): Promise<void> => {
-    await started;
-    await node.leave();
-    await node.stop();
-  };
+  const isOwn = !isNode(given);
+  const node = isOwn ? createNode(given) : given;
+  return { node, platform: PROCESS, isOwn, started: isOwn ? node.start() : Promise.resolve() };
+}
+
+/**
+ * Runs `end` once: when the node closes, or when the returned function is called. That function also closes the adapter's own node.
+ * Some frameworks call it twice.
+ */
+export function endWithNode(
+  { node, isOwn, started }: ProgramNode,
+  name: string,
+  end: () => void | Promise<void>,
+): () => Promise<void> {
   let ended: Promise<void> | undefined;
-  return { node, platform: PROCESS, started, release: () => (ended ??= end()) };
+  // The node waits for an end that is under way, so it forgets the adapter only afterwards.
+  const endOnce = (): Promise<void> => (ended ??= (async () => end())().finally(forget));
+  const forget = node.onClose(name, endOnce);
+  return isOwn ? () => started.then(() => node.close()) : endOnce;
 }
 
 /** Not by class alone: a program may load the library once by `import` and once by `require`. */

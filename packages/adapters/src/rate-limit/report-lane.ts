@@ -73,9 +73,11 @@ export class ReportLane {
     this.#cancelTelling ??= this.#platform.setTimeout(() => this.#sendNext(), TELL_AFTER_MS);
   }
 
-  /** Resolves when the reports that wait have been answered, or after a second. */
+  /** Resolves when all reports have been answered, or after a second. */
   async finish(): Promise<void> {
-    for (const key of this.#next.keys()) return void (await this.ask(key, 0));
+    // Answers come in the order of the reports, so one more for the last key waits for all.
+    const last = [...this.#underWay, this.#next].flatMap((batch) => [...batch.keys()]).at(-1);
+    if (last !== undefined) await this.ask(last, 0);
   }
 
   #add(key: string): Asker[] {

@@ -13,8 +13,12 @@
  * @module
  */
 import { randomUUID } from "node:crypto";
-import { Bus } from "../bus/bus.ts";
+import type { ReliableChannel } from "hearsay";
+import { reportOldInstances } from "../node/instances-of-9fb040c.ts";
+import { meetWithin } from "../node/meeting.ts";
+import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
+import { unsentReporter } from "../node/troubles.ts";
 import { countingInstances } from "./counting-instances.ts";
 import { HitCounts } from "./hit-counts.ts";
 import type { Copy, Hits, Report } from "./hit-counts.ts";
@@ -60,8 +64,11 @@ const ANSWER_MS = 10_000;
 const COPIES_AT_ONCE = 1000;
 
 export class SharedHits {
+  /** Hands on the hits of this instance, and closes the node if it is the store's own. */
+  readonly close: () => Promise<void>;
   readonly #program: ProgramNode;
-  readonly #bus: Bus;
+  readonly #channel: ReliableChannel<Notice>;
+  readonly #unsent: (error: unknown) => void;
   readonly #run: string = randomUUID();
   readonly #own = new Map<string, OwnCount>();
   readonly #counts: HitCounts;
@@ -70,10 +77,11 @@ export class SharedHits {
   #instances: readonly string[];
   /** Name of the handler of reports. */
   readonly #reports: string;
-  readonly #removeHandler: () => void;
   #stopSweeping: () => void = () => {};
   /** Until this instance has met the others. */
   #meeting: Promise<void> | undefined;
+  #hasHits = false;
+  #isClosing = false;
 
   /** Instances with the same name count together. */
   constructor(program: ProgramNode, name: string) {
@@ -81,20 +89,31 @@ export class SharedHits {
     this.#program = program;
     this.#counts = new HitCounts(() => platform.now());
     this.#instances = [node.name];
-    this.#reports = `rate limit ${name} reports`;
-    this.#removeHandler = node.handle<Reports, Hits[]>(this.#reports, ({ run, reports }) => {
+    const adapter = `rate limit ${name}`;
+    this.#unsent = unsentReporter(program, adapter);
+    this.#reports = `${adapter} reports`;
+    const unhandle = node.handle<Reports, Hits[]>(this.#reports, ({ run, reports }) => {
       return reports.map((report) => this.#counts.take(run, report));
     });
-    this.#bus = new Bus(program, `rate limit ${name}`, {
+    this.#channel = node.channel<Notice>(adapter, {
       up: () => this.#rearrange(),
       down: (instance) => {
         this.#lanes.delete(instance);
         this.#rearrange();
       },
-      message: (bytes) => this.#heed(JSON.parse(new TextDecoder().decode(bytes)) as Notice),
+      message: (notice) => this.#heed(notice),
+    });
+    const stopReporting = reportOldInstances(program, adapter);
+    this.close = endWithNode(program, adapter, async () => {
+      this.#stopSweeping();
+      stopReporting();
+      await this.#handOn();
+      this.#isClosing = true;
+      await this.#channel.close();
+      unhandle();
     });
     this.#sweep();
-    this.#meeting = this.#bus.metWithin(MEET_MS).then(() => {
+    this.#meeting = meetWithin(this.#channel, MEET_MS, platform).then(() => {
       this.#meeting = undefined;
     });
   }
@@ -105,6 +124,7 @@ export class SharedHits {
     windowMs: number,
     { change = 1, limit = Infinity, growth }: HitOptions = {},
   ): Promise<Hits> {
+    this.#hasHits = true;
     if (this.#meeting !== undefined) await this.#meeting;
     const now = this.#now();
     const own = this.#own.get(key) ?? { hits: 0, endsAt: 0, others: 0 };
@@ -157,13 +177,12 @@ export class SharedHits {
     this.#forgetAll();
   }
 
-  async close(): Promise<void> {
-    this.#stopSweeping();
-    // Others go on with the hits of this instance.
+  /** Others go on with the hits of this instance, also if it ends before it has met them. */
+  async #handOn(): Promise<void> {
+    if (!this.#hasHits) return;
+    await meetWithin(this.#channel, MEET_MS, this.#program.platform);
+    await this.#meeting;
     await Promise.all([...this.#lanes.values()].map((lane) => lane.finish()));
-    this.#removeHandler();
-    this.#bus.close();
-    await this.#program.release();
   }
 
   #now(): number {
@@ -205,7 +224,7 @@ export class SharedHits {
     const lane = new ReportLane(platform, {
       reportOf: (key) => this.#reportOf(key),
       learn: (report, hits) => this.#learn(instance, report, hits),
-      deliver: (reports) => {
+      deliver: async (reports) => {
         const sent: Reports = { run: this.#run, reports };
         return node.requestTo<Hits[]>(instance, this.#reports, sent, options);
       },
@@ -239,8 +258,9 @@ export class SharedHits {
 
   /** An instance has come or gone: those that count its share of the keys now learn what was counted. */
   #rearrange(): void {
+    if (this.#isClosing) return;
     const before = this.#instances;
-    this.#instances = [this.#program.node.name, ...this.#bus.instances];
+    this.#instances = [this.#program.node.name, ...this.#channel.members()];
     for (const key of this.#own.keys()) {
       for (const instance of this.#newcomers(key, before)) this.#laneTo(instance).tell(key);
     }
@@ -254,7 +274,8 @@ export class SharedHits {
     }
     for (const [instance, all] of copies) {
       for (let i = 0; i < all.length; i += COPIES_AT_ONCE) {
-        this.#bus.send(instance, encode({ copies: all.slice(i, i + COPIES_AT_ONCE) }));
+        const notice = { copies: all.slice(i, i + COPIES_AT_ONCE) };
+        this.#channel.send(instance, notice).catch(this.#unsent);
       }
     }
   }
@@ -268,7 +289,7 @@ export class SharedHits {
   }
 
   #publish(notice: Notice): void {
-    this.#bus.publish(encode(notice));
+    this.#channel.publish(notice).catch(this.#unsent);
   }
 
   #heed(notice: Notice): void {
@@ -296,8 +317,4 @@ export class SharedHits {
       this.#sweep();
     }, SWEEP_EVERY_MS);
   }
-}
-
-function encode(notice: Notice): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(notice));
 }

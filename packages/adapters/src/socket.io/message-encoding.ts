@@ -45,7 +45,7 @@ export function decodeMessage(bytes: Uint8Array): unknown {
   let at = COUNT_BYTES;
   for (let left = view.getUint32(0); left > 0; left--) {
     const end = at + COUNT_BYTES + view.getUint32(at);
-    // A copy, so that one attachment does not keep all messages of its parcel in memory.
+    // A copy, so that one attachment does not keep the whole message in memory.
     binaries.push(Buffer.from(bytes.subarray(at + COUNT_BYTES, end)));
     at = end;
   }

@@ -1,0 +1,43 @@
+/**
+ * Reports problems of an adapter that belong to no call of the program.
+ * @module
+ */
+import { HearsayError } from "hearsay";
+import type { ProgramNode } from "./program-node.ts";
+
+/** An adapter reports failed messages with the same code at most once in this time. */
+const REPEAT_MS = 60_000;
+
+/** Emits a `trouble`, and a warning of the process: no program listens to a node that an adapter has made. */
+export function reportTrouble({ node }: ProgramNode, error: HearsayError): void {
+  node.dispatchEvent({ type: "trouble", error });
+  process.emitWarning(error);
+}
+
+/** Makes the `catch` for messages that a framework does not wait for. */
+export function unsentReporter(program: ProgramNode, adapter: string): (cause: unknown) => void {
+  const reportedAt = new Map<string, number>();
+  return (cause) => {
+    const { code, message } = cause as HearsayError;
+    const now = program.platform.now();
+    if (now - (reportedAt.get(code) ?? -Infinity) < REPEAT_MS) return;
+    reportedAt.set(code, now);
+    const words = `the adapter "${adapter}" could not send a message: ${message}`;
+    reportTrouble(program, new HearsayError(code, words, { cause }));
+  };
+}
+
+/** Emits a `trouble` if an instance is gone before it has confirmed all messages. Deployments cause that, so there is no warning. */
+export function reportLoss(
+  { node }: ProgramNode,
+  adapter: string,
+  member: string,
+  lost: number,
+): void {
+  if (lost === 0) return;
+  const words = `${member} has not confirmed the last ${lost} messages of the adapter "${adapter}": it has ended, is cut off, or is too slow`;
+  node.dispatchEvent({
+    type: "trouble",
+    error: new HearsayError("ERR_SEND", words, { received: member }),
+  });
+}
