@@ -1,9 +1,9 @@
 /**
- * Promise: an instance with the baseline's adapters and one with today's work together.
+ * Promise: today's adapters name an instance of 9fb040c, with which they exchange no messages. Both sides go on working.
  * @module
  */
 import { offers } from "./baseline.mjs";
-import { Story, eventually } from "./member.mjs";
+import { Story, eventually, same } from "./member.mjs";
 
 /** @typedef {import("./member.mjs").Member} Member */
 
@@ -54,12 +54,24 @@ export async function checkAdapters(comparison, assertions) {
   if (!offers(comparison, "@hearsay/adapters/socket.io")) return;
   await new Story(`adapters of ${comparison.name} and of today`, assertions).tell(async (story) => {
     const old = await story.start(comparison.old, "old");
-    const today = await story.start(comparison.today, "new");
+    const one = await story.start(comparison.today, "one");
+    const two = await story.start(comparison.today, "two");
     await story.all(({ call }) => call("openAdapters"));
-    const claims = Object.entries(CLAIMS).flatMap(([claim, prove]) => [
-      story.claim(`from old to new: ${claim}`, () => prove(old, today)),
-      story.claim(`from new to old: ${claim}`, () => prove(today, old)),
-    ]);
+    await story.claim("each of the four adapters names the old instance once", async () => {
+      const count = async () => {
+        /** @type {string[]} */
+        const troubles = await one.call("troubles");
+        return troubles.filter((words) => words.startsWith("old runs the adapter")).length;
+      };
+      await eventually(4, count, "the troubles");
+    });
+    await story.claim("the old instance goes on alone", async () => {
+      await old.call("hit", "alone");
+      same([await old.call("hits", "alone"), await old.call("askServers")], [1, []]);
+    });
+    const claims = Object.entries(CLAIMS).map(([claim, prove]) => {
+      return story.claim(`between the new instances: ${claim}`, () => prove(one, two));
+    });
     await Promise.all(claims);
   });
 }

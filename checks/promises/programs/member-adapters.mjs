@@ -22,6 +22,9 @@ export function adapterActions(node) {
 
   /** @type {unknown[]} */
   const notices = [];
+  /** @type {string[]} */
+  const troubles = [];
+  node.on("trouble", ({ error }) => void troubles.push(error.message));
   /** @type {Record<string, (...args: any[]) => unknown>} */
   const actions = {
     async openAdapters() {
@@ -43,6 +46,7 @@ export function adapterActions(node) {
     },
     notify: (notice) => bus.publish("cache", notice),
     notices: () => notices,
+    troubles: () => troubles,
     hit: (key) => store.increment(key),
     hits: async (key) => (await store.get(key))?.totalHits,
     askServers: async () => (await io.serverSideEmitWithAck("who")).toSorted(),
