@@ -62,7 +62,7 @@ test("each second has one run, whichever instance dies, stands still or comes ba
 test("node-cron runs a distributed task when the coordinator lets it", async () => {
   const coordinator = createCoordinator({ name: "alone", bind: "127.0.0.1:0" });
   const shouldRun = vi.spyOn(coordinator, "shouldRun");
-  const run = vi.fn();
+  const run = vi.fn<() => void>();
   const options = { name: "tick", distributed: true, runCoordinator: coordinator };
   const task = cron.schedule("* * * * * *", run, { ...options, suppressMissedWarning: true });
   await expect.poll(() => run.mock.calls.length).toBeGreaterThan(0);

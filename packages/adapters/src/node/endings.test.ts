@@ -108,7 +108,7 @@ test("a process that sends and closes its node before it has met the others is h
 
 test("next: a revalidation that is under way when the node closes arrives", async () => {
   await withThreeNodes(async ([a, b]) => {
-    const updateTags = vi.fn(async () => {});
+    const updateTags = vi.fn<() => Promise<void>>(async () => {});
     const own = new SharedTags(programNode(a), "next", { updateTags: async () => {} });
     await Promise.all([
       own.ready(),

@@ -30,7 +30,7 @@ test("an old instance that greets gets an error each time, and is named once", a
 
 test("an old instance that has greeted before the adapter opened is named, and a new one is not", async () => {
   await withThreeNodes(async ([a, b, c], cluster) => {
-    const met = vi.fn();
+    const met = vi.fn<() => void>();
     b.handle("chat greeting", async function* () {
       yield met();
     });

@@ -76,7 +76,9 @@ export class ReportLane {
   /** Resolves when all reports have been answered, or after a second. */
   async finish(): Promise<void> {
     // Answers come in the order of the reports, so one more for the last key waits for all.
-    const last = [...this.#underWay, this.#next].flatMap((batch) => [...batch.keys()]).at(-1);
+    const last = [...this.#underWay, this.#next]
+      .flatMap((batch) => Array.from(batch.keys()))
+      .at(-1);
     if (last !== undefined) await this.ask(last, 0);
   }
 
