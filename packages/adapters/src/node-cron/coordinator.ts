@@ -11,6 +11,7 @@
  * @module
  */
 import type { HearsayNode, Ring, RingOptions } from "hearsay";
+import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 
 /** Options of `createCoordinator`. The same on every instance. */
@@ -48,20 +49,29 @@ export class Coordinator {
   readonly #program: ProgramNode;
   readonly #name: string;
   readonly #ring: Ring;
-  readonly #unhandle: () => void;
+  readonly #close: () => Promise<void>;
   readonly #decisions = new Map<string, Decision>();
+  #isClosed = false;
 
   constructor(program: ProgramNode, { key = "node-cron", ...ring }: CoordinatorOptions) {
     this.#program = program;
     this.#name = `node-cron/${key}`;
     this.#ring = this.#node.ring(this.#name, ring);
-    this.#unhandle = this.#node.handle(this.#name, (slot: string, { from }) => {
+    const unhandle = this.#node.handle(this.#name, (slot: string, { from }) => {
       return this.#answer(slot, from);
+    });
+    this.#close = endWithNode(program, this.#name, () => {
+      unhandle();
+      this.#isClosed = true;
+      // Others that wait for a decision of this instance run the task.
+      for (const decision of this.#decisions.values()) decision.settle(false);
+      this.#ring.close();
     });
   }
 
   /** Whether this instance runs the task. `slot` is its name and time: `report:2026-12-24T03:00:00.000Z`. */
   async shouldRun(slot: string, ttlMs = 0): Promise<boolean> {
+    if (this.#isClosed) return false;
     const decision = this.#decisionOn(slot, ttlMs);
     if (!decision.isAsked) {
       decision.isAsked = true;
@@ -70,11 +80,9 @@ export class Coordinator {
     return decision.settled;
   }
 
-  /** Ends the node, if the coordinator has made it. Stop the tasks first. */
-  async close(): Promise<void> {
-    this.#unhandle();
-    this.#ring.close();
-    await this.#program.release();
+  /** Leaves all further runs to the other instances, and closes the node if the coordinator has made it. */
+  close(): Promise<void> {
+    return this.#close();
   }
 
   get #node(): HearsayNode {
@@ -88,7 +96,7 @@ export class Coordinator {
     const place = line.indexOf(name);
     if (place === -1) return false;
     // The others may have given up this instance, and run the task.
-    const isLate = Date.now() - timeOf(slot) > LATE_MS;
+    const isLate = this.#program.platform.wallMs() - timeOf(slot) > LATE_MS;
     const asked = isLate ? line.filter((member) => member !== name) : line.slice(0, place);
     const answers = await Promise.all(asked.map((member) => this.#runsAt(member, slot, decision)));
     return !answers.includes(true);
@@ -125,20 +133,20 @@ export class Coordinator {
       decision.yieldedTo.add(from);
       return false;
     }
-    const timer = setTimeout(() => {
+    const cancel = this.#program.platform.setTimeout(() => {
       if (decision.isAsked) return;
       decision.isAsked = true;
       decision.settle(false);
     }, SKEW_MS);
     const runs = await decision.settled;
-    clearTimeout(timer);
+    cancel();
     return runs;
   }
 
   #decisionOn(slot: string, ttlMs: number): Decision {
     const known = this.#decisions.get(slot);
     if (known !== undefined) return known;
-    const now = performance.now();
+    const now = this.#program.platform.now();
     for (const [old, { forgetAt }] of this.#decisions) {
       if (forgetAt > now && this.#decisions.size < MAX_DECISIONS) break;
       this.#decisions.delete(old);
@@ -160,9 +168,9 @@ export class Coordinator {
   }
 }
 
-/** The time in `name:ISO time`; one that cannot be read is on time. */
+/** The time in `name:ISO time`; one that cannot be read is never late. */
 function timeOf(slot: string): number {
   const [text] = /\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)?$/u.exec(slot) ?? [];
   const time = text === undefined ? Number.NaN : Date.parse(text);
-  return Number.isNaN(time) ? Date.now() : time;
+  return Number.isNaN(time) ? Infinity : time;
 }
