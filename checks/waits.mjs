@@ -19,9 +19,6 @@ import { isTest, root, visit } from "./sources.mjs";
 const FOLDERS = ["packages", "interop", "fuzz", "checks", "examples"];
 const NOT_SOURCES = new Set(["node_modules", "build", "dist", "baselines"]);
 
-/** Tests that still have fixed sleeps. This list may only shrink. */
-const NOT_YET = ["packages/adapters/", "packages/hearsay/src/node/requests.test.ts"];
-
 const SLEEP =
   "wait for a condition or a later message, or use VirtualCluster; " +
   'if no delay can fail the test, say why in a comment "Real time: …"';
@@ -38,7 +35,6 @@ export function checkWaits(tree) {
 /** @param {string} file */
 function isExamined(file) {
   if (file.endsWith(".nightly.test.ts")) return false;
-  if (NOT_YET.some((start) => file.startsWith(start))) return false;
   return isTest(file) || /^(?:checks|examples)\//u.test(file);
 }
 

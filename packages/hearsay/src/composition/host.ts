@@ -25,7 +25,15 @@ export type NodeInput =
   | { readonly type: "datagram"; readonly from: Address; readonly bytes: Uint8Array }
   /** The same, never encoded: a simulator's short cut. */
   | { readonly type: "packet"; readonly from: Address; readonly packet: Packet }
-  | { readonly type: "command"; readonly tenant: string; readonly command: Command }
+  | {
+      readonly type: "command";
+      readonly tenant: string;
+      readonly command: Command;
+      /** Another input follows at once. What this one posts waits for it, so that many messages share a frame. */
+      readonly isOneOfMany?: boolean;
+    }
+  /** No further command follows at once. */
+  | { readonly type: "burstEnded" }
   | StreamInput;
 
 /** What happened on a stream. */

@@ -233,13 +233,15 @@ export class NodeMachine {
         turn.deliver(index, { type: "command", command: input.command });
         break;
       }
+      case "burstEnded":
+        break;
       case "start":
         this.#toAll({ type: "start", channels: this.channels }, turn);
         break;
       default:
         assertNever(input);
     }
-    this.#sessions.settle();
+    this.#sessions.settle(input.type === "command" && input.isOneOfMany === true);
     this.#tellOfNews(turn);
     this.#peers.sweep();
   }
@@ -297,7 +299,7 @@ export class NodeMachine {
     for (let told = this.#newsTold; told !== this.#outbox.hasNews; told = this.#newsTold) {
       this.#newsTold = !told;
       this.#toAll({ type: "news", waiting: !told }, turn);
-      this.#sessions.settle();
+      this.#sessions.settle(false);
     }
   }
 

@@ -69,6 +69,26 @@ function replay(text: string, tenants?: NodeOptions["tenants"]) {
 }
 
 describe("a recording of a node on real sockets", () => {
+  test("replays requests and channels exactly, from wherever it begins anew", async () => {
+    const sink = new Tapes();
+    const a = await start("a", { membership: {}, recording: { sink, maxBytes: 0x1_0000 } });
+    const b = await start("b", { membership: {} });
+    await b.node.join(a.node.address);
+    for (const { node } of [a, b]) node.handle("echo", (value) => value);
+    const [ours, theirs] = [a.node.channel("c"), b.node.channel("c")];
+    for (let round = 0; round < 3; round++) {
+      const values = Array.from({ length: 35 }, (_, i) => new Uint8Array(i === 7 ? 70_000 : i));
+      await Promise.all([
+        ...values.map((value) => a.node.requestTo("b", "echo", value)),
+        ...values.flatMap((value) => [ours.publish(value), theirs.publish(value)]),
+      ]);
+    }
+    await Promise.all([ours.flush(), theirs.flush()]);
+    await a.node.close();
+    expect(sink.texts.length).toBeGreaterThan(3);
+    for (const text of sink.texts) replay(text);
+  });
+
   test("replays exactly: joins, a crash, a restart, messages, streams, with encryption", async () => {
     const key = new Uint8Array(32).map((_, i) => 37 * i + 5);
     const common = { encryption: { keys: [key] }, label: "dc1", compression: true };

@@ -4,8 +4,8 @@ import { createNode } from "../entry/index.ts";
 import type { HearsayNode } from "../runtime/index.ts";
 
 async function pair(options: object = {}): Promise<[HearsayNode, HearsayNode]> {
-  const a = createNode({ name: "a", bind: "127.0.0.1:0", preset: "local", ...options });
-  const b = createNode({ name: "b", bind: "127.0.0.1:0", preset: "local", ...options });
+  const a = createNode({ name: "a", bind: "127.0.0.1:0", ...options });
+  const b = createNode({ name: "b", bind: "127.0.0.1:0", ...options });
   await Promise.all([a.start(), b.start()]);
   await b.join(a.address);
   return [a, b];
@@ -34,15 +34,16 @@ test.each([{}, { encryption: { keys: ["MTIzNDU2Nzg5MDEyMzQ1Ng=="] } }, { tcpOnly
 
 test("a node that stops ends the requests that it has made, and those to it", async () => {
   const [a, b] = await pair();
-  b.handle("never", () => new Promise(() => {}));
+  const asking: string[] = [];
+  b.handle("never", (_, { from }) => new Promise(() => asking.push(from)));
   const answers = Promise.allSettled([a, b].map((node) => node.requestTo("b", "never")));
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  await expect.poll(() => asking).toContain("a");
   await b.stop();
   expect(await answers).toMatchObject([
     {
       reason: {
         code: "ERR_UNANSWERED",
-        message: "no answer: the connection to b broke (reset)",
+        message: "no answer: b cannot be reached (refused)",
         mayHaveRun: true,
       },
     },
@@ -58,7 +59,7 @@ test.each([1, 900_000])("the last answer of a node that leaves arrives: %i bytes
     b.handle("slow", async () => {
       begin(undefined);
       await bLeft;
-      // The leave itself ends first, so that this answer is the last thing that the node does.
+      // Real time: the leave itself ends first, so that this answer is the last thing that the node does.
       await new Promise((resolve) => setTimeout(resolve, 600));
       return new Uint8Array(size);
     });

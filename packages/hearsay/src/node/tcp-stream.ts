@@ -41,6 +41,8 @@ export class TcpStream implements TransportStream {
   #untakenWrites = 0;
   /** Data written in one turn of the event loop is sent with one call of the system. */
   #corked = false;
+  /** The first large write of a turn goes at once: the peer works on it while this process makes the rest. */
+  #hasSentEarly = false;
   /** Small writes of this turn. */
   #small: Uint8Array[] = [];
   #smallBytes = 0;
@@ -103,6 +105,10 @@ export class TcpStream implements TransportStream {
     this.#writeSmall();
     this.#untakenWrites++;
     socket.write(bytes, this.#taken);
+    if (this.#hasSentEarly) return;
+    this.#hasSentEarly = true;
+    socket.uncork();
+    socket.cork();
   }
 
   /** Hands the small writes of this turn to the socket as one. */
@@ -141,6 +147,7 @@ export class TcpStream implements TransportStream {
 
   readonly #uncork = (): void => {
     this.#corked = false;
+    this.#hasSentEarly = false;
     if (!this.#silent) this.#writeSmall();
     this.#socket.uncork();
   };

@@ -55,9 +55,14 @@ export interface StateRecord {
 
 /** A node's input as it is recorded: packets in bytes, whatever they were. */
 export type RecordedInput =
-  | { readonly type: "start" | "timeout" }
+  | { readonly type: "start" | "timeout" | "burstEnded" }
   | { readonly type: "datagram"; readonly from: Address; readonly bytes: Uint8Array }
-  | { readonly type: "command"; readonly tenant: string; readonly command: Command }
+  | {
+      readonly type: "command";
+      readonly tenant: string;
+      readonly command: Command;
+      readonly isOneOfMany?: boolean;
+    }
   | { readonly type: "accepted"; readonly stream: StreamId; readonly from: Address }
   | { readonly type: "chunk"; readonly stream: StreamId; readonly bytes: Uint8Array }
   | { readonly type: "opened" | "writable" | "ended"; readonly stream: StreamId }

@@ -13,6 +13,7 @@ import type { SavedSession } from "./session.ts";
 export interface SavedSessions {
   readonly sessions: readonly SavedSession[];
   readonly members: readonly PeerId[];
+  readonly due: readonly PeerId[];
   readonly blocked: readonly PeerId[];
   readonly sweepAt: Instant;
   readonly pool: SavedLinkPool;

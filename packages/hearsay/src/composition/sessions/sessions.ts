@@ -204,8 +204,12 @@ export class Sessions {
     if (this.#sweepAt <= now) this.#sweep();
   }
 
-  /** Sends what can be sent, and does all else that the input has left to do. */
-  settle(): void {
+  /**
+   * Sends what can be sent, and does all else that the input has left to do.
+   * @param mayWait another input follows at once
+   */
+  settle(mayWait: boolean): void {
+    if (mayWait && this.#noted.length === 0) return;
     do {
       while (this.#noted.length + this.#due.length > 0) {
         this.#doNoted();
@@ -222,6 +226,7 @@ export class Sessions {
     return {
       sessions: Array.from(this.#sessions.values(), saveSession),
       members: [...this.#members],
+      due: this.#due.map(({ peer }) => peer),
       blocked: Array.from(this.#blocked, ({ peer }) => peer),
       sweepAt: this.#sweepAt,
       pool: this.#pool.save(),
@@ -235,6 +240,7 @@ export class Sessions {
   restore(saved: SavedSessions): void {
     for (const session of saved.sessions) this.#sessions.set(session.peer, restoreSession(session));
     for (const peer of saved.members) this.#members.add(peer);
+    for (const peer of saved.due) this.#due.push(this.#sessions.get(peer) as Session);
     for (const peer of saved.blocked) this.#blocked.add(this.#sessions.get(peer) as Session);
     this.#sweepAt = saved.sweepAt;
     this.#pool.restore(saved.pool);

@@ -137,7 +137,7 @@ export class NodeChannels implements Facet {
 
   #command(command: ChannelsCommand): void {
     const { running } = this.#ports.host;
-    running?.driver.command(running.channels.name, command);
+    running?.driver.post(running.channels.name, command);
   }
 
   #onBroken({ member, relay }: LinkBrokenEvent): void {

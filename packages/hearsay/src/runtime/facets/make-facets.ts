@@ -180,10 +180,10 @@ function makeAggregates(
 function makeRequests(host: FacetHost, rings: Rings): NodeRequests {
   const machine = (): Requests => host.need().requests as Requests;
   return new NodeRequests({
-    command: (command) => host.need().driver.command(machine().name, command),
+    command: (command) => host.need().driver.post(machine().name, command),
     ring: (name) => rings.followed(name),
     maxValueBytes: () => machine().maxValueBytes,
-    whenCaughtUp: (callback) => host.need().driver.whenRead(callback),
+    whenRead: (callback) => host.need().driver.whenRead(callback),
   });
 }
 

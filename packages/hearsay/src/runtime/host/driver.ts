@@ -36,6 +36,9 @@ const LATE_MS = 2;
 /** Lateness of a wake-up, in ms, from which on this process stood still. */
 const STOOD_STILL_MS = 250;
 
+/** A burst is sent in parts of so many commands, so that the peer can begin while this node makes the rest. */
+const BURST_COMMANDS = 32;
+
 /** How long a refused node may take to read the reason. */
 const FAREWELL_MS = 1000;
 
@@ -102,6 +105,8 @@ export class Driver implements TransportListener {
   readonly #farewells = new Set<() => void>();
   #accepted = 0;
   #datagrams = 0;
+  /** Commands given to `post` by the code that runs now. */
+  #burst = 0;
   /** Whether the events of a chunk are being handed out, and the calls that wait for the end of their stream's data. */
   #isReading = false;
   #afterReading: (() => void)[] = [];
@@ -131,6 +136,20 @@ export class Driver implements TransportListener {
   command(tenant: string, command: Command): void {
     this.#handle({ type: "command", tenant, command });
   }
+
+  /** The same for commands that come in bursts. What they post is sent together, when the code that runs now has ended. */
+  post(tenant: string, command: Command): void {
+    const { clock } = this.#options;
+    if (clock.soon === undefined) return this.command(tenant, command);
+    if (this.#burst++ === 0) clock.soon(this.#endBurst);
+    const isOneOfMany = this.#burst % BURST_COMMANDS !== 0;
+    this.#handle({ type: "command", tenant, command, isOneOfMany });
+  }
+
+  readonly #endBurst = (): void => {
+    this.#burst = 0;
+    this.#handle({ type: "burstEnded" });
+  };
 
   /** Nothing is sent or delivered from here on. */
   async stop(): Promise<void> {

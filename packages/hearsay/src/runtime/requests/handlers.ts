@@ -19,8 +19,8 @@ import type { ReceivedRequest, RequestHandler } from "./request-options.ts";
 import { decodeValue, encodeValue } from "./request-value.ts";
 
 export interface HandlerPorts {
-  /** Calls back at once, or when all has been read that came while this process stood still. */
-  whenCaughtUp(callback: () => void): void;
+  /** Calls back when what has come behind the request at hand has been read. */
+  whenRead(callback: () => void): void;
   command(command: RequestsCommand): void;
   /** Whether this node owns a key of the requests of a name. */
   isMine(name: string, key: string): boolean;
@@ -60,7 +60,7 @@ export class Handlers {
     const running = new RunningRequest(event);
     this.#running.set(event.handling, running);
     // What was cancelled while this process stood still comes with its cancellation behind it, and must not begin.
-    this.#ports.whenCaughtUp(() => running.begin(this.#run(event, running)));
+    this.#ports.whenRead(() => running.begin(this.#run(event, running)));
   }
 
   cancel(handling: number): void {
@@ -131,11 +131,11 @@ export class Handlers {
   }
 
   #answer({ handling }: RequestReceived, answer: unknown): void {
-    const value = encodeValue(answer);
-    const refusal = this.#tooLarge(value.payload);
+    const { payload, isJson } = encodeValue(answer);
+    const refusal = this.#tooLarge(payload);
     if (refusal !== undefined)
       return this.#refuse(handling, "ERR_MESSAGE_TOO_LARGE", refusal, true);
-    if (this.#end(handling)) this.#ports.command({ type: "answer", handling, ...value });
+    if (this.#end(handling)) this.#ports.command({ type: "answer", handling, payload, isJson });
   }
 
   async #sendParts(
