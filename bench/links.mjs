@@ -76,7 +76,7 @@ async function sockets(count) {
   return [[count, failed, after.files - alone.files, ...grown]];
 }
 
-async function one() {
+async function measured() {
   const node = createNode({ name: "n0", bind: "127.0.0.1:0" });
   serve(node);
   await node.start();
@@ -108,11 +108,14 @@ const COLUMNS = {
 };
 
 const [way = "simulated", sizes = "50,500"] = process.argv.slice(2);
-if (way === "one") await one();
+if (way === "one") await measured();
 else {
   printMachine();
   const rows = [];
   for (const count of sizes.split(","))
     rows.push(...(await { simulated, sockets }[way](Number(count))));
-  table(COLUMNS[way], rows);
+  table(
+    COLUMNS[way],
+    rows.map((row) => row.map(String)),
+  );
 }

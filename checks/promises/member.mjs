@@ -209,6 +209,7 @@ function spawnMember(file, options, log) {
       new Promise((resolve, reject) => {
         const id = ++lastId;
         const fail = (/** @type {string} */ message) => waiting.get(id)?.({ error: { message } });
+        // Real time: a bound for calls that hang.
         const timer = setTimeout(fail, BOUND_MS, `no result within ${BOUND_MS} ms`);
         waiting.set(id, ({ value, error }) => {
           waiting.delete(id);

@@ -11,6 +11,7 @@ import type { MakeNode } from "hearsay/sim";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { sharedState } from "../../packages/lab/src/sim/shared-state.ts";
 import type { SharedStateCheck } from "../../packages/lab/src/sim/shared-state.ts";
+import { isNightly } from "../../scripts/gate.mjs";
 import { baselinesFolder, installOld } from "./baseline.mjs";
 
 const folder = mkdtempSync(join(tmpdir(), "hearsay-earlier-"));
@@ -100,35 +101,39 @@ test("old and new nodes share maps and counters", { timeout: 600_000 }, async ()
   expect((await runTrial(trial, faults)).error).toBeUndefined();
 });
 
-test("earlier nodes count right while today's fold the sums of 1,400 processes", async () => {
-  const cluster = new VirtualCluster({
-    seed: 1,
-    makeNode: (options, ports) =>
-      ["old", "away"].includes(options.name) ? makeNode(options, ports) : undefined,
-  });
-  const story = async (): Promise<void> => {
-    const maps = { forgetAfterMs: 20_000, snapshots: "data" };
-    const nodes = await cluster.form(["new", "old", "away"], { preset: "local", maps });
-    const [today, , away] = nodes;
-    const values = (): number[] => nodes.map((node) => node.counter("hits").value);
-    for (const node of nodes) await node.counter("hits").add(10_000);
-    await cluster.sleep("5s");
-    await cluster.launch({ name: "busy", preset: "local", seeds: ["new"] });
-    cluster.partition(["away"], ["new", "old", "busy"]);
-    await away.counter("hits").add(500_000);
-    for (let i = 0; i < 1400; i++) {
-      const node = await cluster.restart("busy");
-      await node.counter("hits").add(1, { copies: 1 });
-    }
-    await cluster.sleep("60s");
-    await today.counter("hits").add(1);
-    await cluster.sleep("10s");
-    const snapshot = Buffer.concat([...cluster.disk("new").copy().values()]);
-    expect(snapshot.toString("latin1")).toMatch(/=[\da-z]{7},[\da-z]+,[\da-z]+/u);
-    cluster.repair();
-    await away.join([today.address]);
-    await cluster.sleep("30s");
-    expect(values()).toEqual([531_401, 531_401, 531_401]);
-  };
-  await cluster.run(story, { within: "2h" });
-}, 600_000);
+test.runIf(isNightly)(
+  "earlier nodes count right while today's fold the sums of 1,400 processes",
+  async () => {
+    const cluster = new VirtualCluster({
+      seed: 1,
+      makeNode: (options, ports) =>
+        ["old", "away"].includes(options.name) ? makeNode(options, ports) : undefined,
+    });
+    const story = async (): Promise<void> => {
+      const maps = { forgetAfterMs: 20_000, snapshots: "data" };
+      const nodes = await cluster.form(["new", "old", "away"], { preset: "local", maps });
+      const [today, , away] = nodes;
+      const values = (): number[] => nodes.map((node) => node.counter("hits").value);
+      for (const node of nodes) await node.counter("hits").add(10_000);
+      await cluster.sleep("5s");
+      await cluster.launch({ name: "busy", preset: "local", seeds: ["new"] });
+      cluster.partition(["away"], ["new", "old", "busy"]);
+      await away.counter("hits").add(500_000);
+      for (let i = 0; i < 1400; i++) {
+        const node = await cluster.restart("busy");
+        await node.counter("hits").add(1, { copies: 1 });
+      }
+      await cluster.sleep("60s");
+      await today.counter("hits").add(1);
+      await cluster.sleep("10s");
+      const snapshot = Buffer.concat([...cluster.disk("new").copy().values()]);
+      expect(snapshot.toString("latin1")).toMatch(/=[\da-z]{7},[\da-z]+,[\da-z]+/u);
+      cluster.repair();
+      await away.join([today.address]);
+      await cluster.sleep("30s");
+      expect(values()).toEqual([531_401, 531_401, 531_401]);
+    };
+    await cluster.run(story, { within: "2h" });
+  },
+  600_000,
+);

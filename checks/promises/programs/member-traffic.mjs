@@ -33,6 +33,7 @@ export function trafficActions(node) {
           `${kind} of ${node.name}: ${/** @type {any} */ (error).code} ${error}`,
         );
       }
+      // Real time: the pace of the traffic.
       await setTimeout(PAUSE_MS);
     }
   };

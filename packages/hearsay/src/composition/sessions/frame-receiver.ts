@@ -12,7 +12,7 @@ import type { Turn } from "../turn.ts";
 import type { FrameSender } from "./frame-sender.ts";
 import type { Reassembly } from "./reassembly.ts";
 import type { Routes } from "./routes.ts";
-import { OVERHEAD_BYTES } from "./send-queue.ts";
+import { BOOKKEEPING_BYTES } from "./send-queue.ts";
 import { isRelayed } from "./session.ts";
 import type { Session } from "./session.ts";
 import type { Shares } from "./shares.ts";
@@ -141,7 +141,7 @@ export class FrameReceiver {
     if (isDetour) routes.take(session, route);
     session.usedAt = turn.now;
     session.owedOn = route;
-    session.owedBytes += OVERHEAD_BYTES * pieces.length + frame.length;
+    session.owedBytes += BOOKKEEPING_BYTES * pieces.length + frame.length;
     for (const piece of repeats === 0 ? pieces : pieces.slice(repeats)) {
       session.received++;
       if (piece.bytes.length === 0) session.owedBytes += ACK_BYTES;

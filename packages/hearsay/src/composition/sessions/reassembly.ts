@@ -3,7 +3,7 @@
  * @module
  */
 import type { PeerId } from "../../kernel/index.ts";
-import { OVERHEAD_BYTES } from "./send-queue.ts";
+import { BOOKKEEPING_BYTES } from "./send-queue.ts";
 import type { Piece } from "./wire.ts";
 
 /** Bytes of all messages that have come in part. A session that brings more is ended (`tooManyParts`). */
@@ -56,11 +56,11 @@ export class Reassembly {
     const parts = flows.get(flow) ?? [];
     parts.push(part);
     this.#parts.set(peer, flows.set(flow, parts));
-    this.#bytes += OVERHEAD_BYTES + part.length;
+    this.#bytes += BOOKKEEPING_BYTES + part.length;
   }
 
   #release(parts: readonly Uint8Array[]): void {
-    for (const part of parts) this.#bytes -= OVERHEAD_BYTES + part.length;
+    for (const part of parts) this.#bytes -= BOOKKEEPING_BYTES + part.length;
   }
 }
 

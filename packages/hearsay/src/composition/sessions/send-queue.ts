@@ -13,7 +13,7 @@ import { PIECE_HEADER_BYTES } from "./wire.ts";
 import type { Piece } from "./wire.ts";
 
 /** What a message costs in memory beside its bytes, about. */
-export const OVERHEAD_BYTES = 128;
+export const BOOKKEEPING_BYTES = 128;
 /** Bytes under way, from which on a sender waits for acknowledgements: 10 MB a second at a round trip of 100 ms. */
 const WINDOW_BYTES: number = 1 << 20;
 /** Flows of one tenant. The number of a flow on the wire has the tenant's index above them. */
@@ -151,7 +151,7 @@ export class SendQueue {
     const news = count - this.#acknowledged;
     if (news <= 0 || news > this.#sent.length) return [];
     const pieces = this.#sent.splice(0, news);
-    for (const { bytes } of pieces) this.#sentBytes -= OVERHEAD_BYTES + bytes.length;
+    for (const { bytes } of pieces) this.#sentBytes -= BOOKKEEPING_BYTES + bytes.length;
     this.#acknowledged = count;
     this.#cursor = Math.max(this.#cursor, count);
     return pieces;
@@ -178,7 +178,7 @@ export class SendQueue {
     this.#flows = flows.map(([number]) => this.#flowOf(number) as Flow);
     this.#flushes = [...flushes];
     this.#sent = [...sent];
-    for (const { bytes } of sent) this.#sentBytes += OVERHEAD_BYTES + bytes.length;
+    for (const { bytes } of sent) this.#sentBytes += BOOKKEEPING_BYTES + bytes.length;
     [this.#posted, this.#acknowledged, this.#cursor] = counts;
   }
 
@@ -198,7 +198,7 @@ export class SendQueue {
   #cut(room: number): SentPiece {
     const piece = this.#endOfFlush() ?? this.#pieceOf(this.#flows[0] as Flow, room);
     this.#sent.push(piece);
-    this.#sentBytes += OVERHEAD_BYTES + piece.bytes.length;
+    this.#sentBytes += BOOKKEEPING_BYTES + piece.bytes.length;
     return piece;
   }
 

@@ -5,7 +5,7 @@
 import { invariant } from "../../kernel/index.ts";
 import type { SessionEnd, SessionUse, Tenant } from "../../kernel/index.ts";
 import type { Turn } from "../turn.ts";
-import { OVERHEAD_BYTES } from "./send-queue.ts";
+import { BOOKKEEPING_BYTES } from "./send-queue.ts";
 import type { SentPiece } from "./send-queue.ts";
 import type { Session, TenantShare } from "./session.ts";
 
@@ -40,7 +40,7 @@ export class Shares {
   add(session: Session, tenant: number, bytes: number): boolean {
     const share = this.of(session, tenant);
     const { fullBytes } = this.useOf(tenant);
-    share.bytes += OVERHEAD_BYTES + bytes;
+    share.bytes += BOOKKEEPING_BYTES + bytes;
     if (share.bytes < fullBytes) return true;
     if (!share.isFull) this.#turn.inform(tenant, { type: "sessionFull", peer: session.peer });
     share.isFull = true;
@@ -50,7 +50,7 @@ export class Shares {
   /** A message, or a piece of one, waits no longer. */
   remove(session: Session, tenant: number, bytes: number, isLast: boolean): void {
     const share = this.of(session, tenant);
-    share.bytes -= isLast ? OVERHEAD_BYTES + bytes : bytes;
+    share.bytes -= isLast ? BOOKKEEPING_BYTES + bytes : bytes;
     if (!share.isFull || share.bytes > this.useOf(tenant).fullBytes / 2) return;
     share.isFull = false;
     this.#turn.inform(tenant, { type: "sessionFree", peer: session.peer });

@@ -16,6 +16,7 @@ await b.ready();
 
 a.onClose("slow", async () => {
   say("a closes");
+  // Real time: the length of some work, which no assertion depends on.
   await (has("stuck") ? never() : sleep(1000));
   say("a has ended its part");
 });
@@ -25,6 +26,7 @@ const server = has("server") ? createServer().listen(0, "127.0.0.1") : undefined
 if (has("listener")) {
   process.once("SIGTERM", async () => {
     await a.close();
+    // Real time: the program goes on after its node has closed, for however long.
     await sleep(500);
     server?.close();
     say("the program ends");

@@ -196,7 +196,8 @@ async function talk(talker: Talker): Promise<void> {
     }
     ledger.open--;
   };
-  for (let step = 0; !ledger.isOver && !isEnded; step++) {
+  for (let step = 0; !ledger.isOver; step++) {
+    if (isEnded) return;
     await platform.sleep(step < 60 ? 200 * platform.random() : 1000 * platform.random());
     const members = channel.members();
     const to = members[Math.floor(platform.random() * members.length)];
