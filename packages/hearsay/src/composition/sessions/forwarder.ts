@@ -14,10 +14,10 @@ import type { Links } from "../links.ts";
 import type { Turn } from "../turn.ts";
 import type { LinkPool } from "./link-pool.ts";
 import {
-  DATA,
   DROPPED,
   FORWARDED,
   SESSION_HEADER_BYTES,
+  SESSION_PING,
   relayHeader,
   UNREACHABLE,
 } from "./wire.ts";
@@ -31,8 +31,8 @@ export class Forwarder {
   readonly #links: Links;
   readonly #pool: LinkPool;
   readonly #turn: Turn;
-  /** By receiver and sender: the latest frame without data that waits for the receiver's link. */
-  readonly #waiting = new Map<PeerId, Map<PeerId, Uint8Array>>();
+  /** By receiver and sender: the latest ping, until it is answered or the receiver's link has changed. */
+  readonly #pings = new Map<PeerId, Map<PeerId, Uint8Array>>();
 
   constructor(peers: Peers, links: Links, pool: LinkPool, turn: Turn) {
     this.#peers = peers;
@@ -45,29 +45,40 @@ export class Forwarder {
   forward(from: PeerId, name: string, to: PeerId, frame: Uint8Array): void {
     this.#pool.touch(from, true);
     if (to === NO_PEER || to === from) return this.#send(from, UNREACHABLE, name);
-    if (this.#links.isUp(to)) return this.#pass(from, to, frame);
-    if (frame[1] === DATA || frame.length > SESSION_HEADER_BYTES)
-      return this.#send(from, DROPPED, name);
-    const waiting = this.#waiting.get(to) ?? new Map<PeerId, Uint8Array>();
-    this.#waiting.set(to, waiting.set(from, frame.slice()));
-    this.#pool.want(to);
+    const answered = this.#pings.get(from);
+    if (answered?.delete(to) === true && answered.size === 0) this.#pings.delete(from);
+    const isPing = frame[1] === SESSION_PING && frame.length === SESSION_HEADER_BYTES;
+    if (isPing) this.#pings.set(to, (this.#pings.get(to) ?? new Map()).set(from, frame.slice()));
+    if (this.#links.isUp(to)) this.#pass(from, to, frame);
+    else if (isPing) this.#pool.want(to);
+    else this.#send(from, DROPPED, name);
+  }
+
+  /** The link to a peer has ended. Pings may have gone into it after the peer had crashed: a dial tells. */
+  linkEnded(to: PeerId): void {
+    if (this.#pings.has(to)) this.#pool.want(to);
   }
 
   /** The link to a peer is up, or will not come. */
-  linkChanged(to: PeerId): void {
-    const waiting = this.#waiting.get(to);
-    this.#waiting.delete(to);
-    for (const [from, frame] of waiting ?? []) {
+  linkDecided(to: PeerId): void {
+    const pings = this.#pings.get(to);
+    this.#pings.delete(to);
+    for (const [from, frame] of pings ?? []) {
       if (this.#links.isUp(from)) this.#pass(from, to, frame);
     }
   }
 
+  /** The peer was declared dead. */
+  forget(to: PeerId): void {
+    this.#pings.delete(to);
+  }
+
   save(): SavedForwarder {
-    return Array.from(this.#waiting, ([to, waiting]) => [to, new Map(waiting)]);
+    return Array.from(this.#pings, ([to, waiting]) => [to, new Map(waiting)]);
   }
 
   restore(saved: SavedForwarder): void {
-    for (const [to, waiting] of saved) this.#waiting.set(to, new Map(waiting));
+    for (const [to, waiting] of saved) this.#pings.set(to, new Map(waiting));
   }
 
   #pass(from: PeerId, to: PeerId, frame: Uint8Array): void {

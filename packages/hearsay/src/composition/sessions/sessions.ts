@@ -346,7 +346,8 @@ export class Sessions {
     else if (session?.isOld === true) this.#end(session, "linkDown");
     else this.#routes.linkDown(peer, wasUp ? undefined : input.reason);
     if (session !== undefined) this.#wake(session);
-    this.#forwarder.linkChanged(peer);
+    if (input.type === "linkDown" && wasUp) this.#forwarder.linkEnded(peer);
+    else this.#forwarder.linkDecided(peer);
   }
 
   #onDeath(peer: PeerId): void {
@@ -354,10 +355,10 @@ export class Sessions {
     if (session !== undefined) this.#end(session, "dead");
     // The end of the link tells an old peer what `reset` tells a new one.
     if (session?.isOld === true) this.#parts.links.close(peer, this.#parts.turn);
+    this.#forwarder.forget(peer);
     if (this.#sessions.has(peer)) return;
     this.#pool.forget(peer);
     this.#routes.linkDown(peer);
-    this.#forwarder.linkChanged(peer);
   }
 
   /** Closes idle links, and ends the sessions of peers that are no members and have gone. */

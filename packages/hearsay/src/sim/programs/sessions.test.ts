@@ -72,6 +72,22 @@ describe("a broken link between two living members", () => {
   });
 });
 
+test("a crash is noticed at once, also if the member that is asked notices it later", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const [a, b, c] = await cluster.form(["a", "b", "c"], {}, echo);
+    b.handle("never", () => new Promise(() => {}));
+    await Promise.all([c.requestTo("b", "echo"), a.requestTo("c", "echo")]);
+    const call = failure(a.requestTo("b", "never"));
+    await cluster.sleep("1s");
+    cluster.links.setLatency(50, way(["b"], ["c"]));
+    await cluster.kill("b");
+    const killed = cluster.now();
+    expect(await call).toMatchObject({ code: "ERR_UNANSWERED" });
+    expect(cluster.now() - killed).toBeLessThan(200);
+  });
+});
+
 describe("limits on links", () => {
   test("members take turns within requests.maxMembers, and all are answered", async () => {
     const cluster = new VirtualCluster({ seed: 1 });
