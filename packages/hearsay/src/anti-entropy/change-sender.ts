@@ -61,10 +61,10 @@ export class ChangeSender {
     isOneOfMany: boolean,
     moment: Moment,
   ): number {
-    const { config, peers, sampler, partners, speaker } = this.#parts;
+    const { peers, sampler, partners, speaker } = this.#parts;
     let told = 0;
     if (count === 0) return told;
-    if (!isOneOfMany && sizeOfMessage(change) <= config.packetBytes) {
+    if (!isOneOfMany && this.fitsPacket(change)) {
       for (const peer of sampler.sample(count, except, moment.rng)) {
         if (speaker.send(readableBy(peer, peers, change), peer, moment.effects)) told++;
       }
@@ -80,13 +80,26 @@ export class ChangeSender {
    * small offer in a datagram.
    */
   offer(offer: Offer, peer: PeerId, isOneOfMany: boolean, moment: Moment): boolean {
-    const { config, peers, speaker } = this.#parts;
+    const { peers, speaker } = this.#parts;
     if (!this.#post(offer, peer, moment)) return false;
-    const isConnected = moment.now - (this.#contacts.get(peer)?.at ?? -Infinity) <= CONNECTED_MS;
-    if (!isConnected && !isOneOfMany && sizeOfMessage(offer) <= config.packetBytes) {
+    if (!isOneOfMany && !this.isConnected(peer, moment.now) && this.fitsPacket(offer)) {
       speaker.send(readableBy(peer, peers, offer), peer, moment.effects);
     }
     return true;
+  }
+
+  /** Sends a small offer as news, which gets no answer. */
+  inform({ store, hops, delta }: Offer, peer: PeerId, { effects }: Moment): boolean {
+    return this.#parts.speaker.send({ type: "news", store, hops, delta }, peer, effects);
+  }
+
+  fitsPacket(change: News | Offer): boolean {
+    return sizeOfMessage(change) <= this.#parts.config.packetBytes;
+  }
+
+  /** Whether the connection to a peer is probably open. */
+  isConnected(peer: PeerId, now: Instant): boolean {
+    return now - (this.#contacts.get(peer)?.at ?? -Infinity) <= CONNECTED_MS;
   }
 
   /** A peer has answered an offer on a connection. */

@@ -52,7 +52,7 @@ export class StoreOffers {
   readonly #last: OpenOffers;
   /** Peers that have compared the store with this node, the latest last. */
   readonly #heard = new Set<PeerId>();
-  /** The peers that confirmed when the partners did not. They get the next offers at once. */
+  /** The peers that were the first to confirm the latest offer. They get the next one at once. */
   #found: readonly PeerId[] = [];
   #usualMs = 0;
 
@@ -82,8 +82,20 @@ export class StoreOffers {
     const asked = new Map<PeerId, OfferState>();
     let told = 0;
     const first = partners.order.slice(0, Math.max(sender.fanout, wanted.copies));
-    for (const peer of first.concat(this.#found)) {
+    const found = this.#found;
+    // Answers that a write does not need would slow down a program that awaits one write after the other.
+    const areFoundEnough =
+      !isOneOfMany &&
+      wanted.isLast !== true &&
+      found.length >= wanted.copies &&
+      found.every((peer) => sender.isConnected(peer, moment.now)) &&
+      sender.fitsPacket(offer);
+    for (const peer of found.concat(first)) {
       if (asked.has(peer)) continue;
+      if (areFoundEnough && !found.includes(peer)) {
+        if (sender.inform(offer, peer, moment)) told++;
+        continue;
+      }
       const isSent = sender.offer(offer, peer, isOneOfMany, moment);
       asked.set(peer, isSent ? "waiting" : "postponed");
       if (isSent) told++;
@@ -165,8 +177,8 @@ export class StoreOffers {
         }
       },
       placed: (holders, tookMs) => {
-        if (tookMs === undefined) this.#found = holders.filter((peer) => peers.has(peer));
-        else this.#usualMs += (tookMs - this.#usualMs) / USUAL_OF;
+        this.#found = holders.filter((peer) => peers.has(peer));
+        if (tookMs !== undefined) this.#usualMs += (tookMs - this.#usualMs) / USUAL_OF;
       },
       unplaced: (ticket, ending, isAnswered, moment) => {
         offering.unplaced(ticket, ending, isAnswered, parts.turn(store, moment));
