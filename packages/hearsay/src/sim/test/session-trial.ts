@@ -83,7 +83,9 @@ export function sessionTrial(seed: number, mood: "mild" | "wild", tally: Tally):
       const transport: Ports["transport"] = (...where) => {
         return withBreaks(ports.transport(...where), breakable);
       };
-      return new HearsayNode(resolveNodeOptions(options), { ...ports, transport });
+      const node = new HearsayNode(resolveNodeOptions(options), { ...ports, transport });
+      clocks.set(node, ports.clock);
+      return node;
     },
     program: (node, platform) => {
       const breakOne = (): void => {
@@ -97,7 +99,10 @@ export function sessionTrial(seed: number, mood: "mild" | "wild", tally: Tally):
       ledger.throwIfBroken();
       if (mood === "wild" || isCut) return;
       isCut = true;
-      cluster.setTimeout(() => cluster.links.block("tcp", between(["n1"], ["n2"])), seed % 3000);
+      cluster.setTimeout(
+        () => cluster.links.block("tcp", between(["n1"], ["n2"])),
+        (397 * seed) % 3000,
+      );
       cluster.setTimeout(() => cluster.links.unblock(), 16_000);
     },
     check: async (cluster) => {
@@ -123,8 +128,9 @@ async function settle(cluster: VirtualCluster, ledger: Ledger): Promise<void> {
   if (!isQuiet()) throw new Error(`lost: ${ledger.open} requests, and values ${owed().join(" ")}`);
 }
 
-/** Nodes whose `close` has ended without a trouble. */
+/** Nodes whose `close` has ended without a trouble, and not by a kill. */
 const closed = new WeakSet<HearsayNode>();
+const clocks = new WeakMap<HearsayNode, Ports["clock"]>();
 
 interface Talker {
   readonly node: HearsayNode;
@@ -208,7 +214,7 @@ async function talk(talker: Talker): Promise<void> {
     if (!talker.mayEnd || platform.random() > 0.01 || step > 40) continue;
     tally.endings++;
     await node.close();
-    if (isClean) closed.add(node);
+    if (isClean && clocks.get(node)?.isEnded !== true) closed.add(node);
     return;
   }
 }
