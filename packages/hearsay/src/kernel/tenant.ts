@@ -303,8 +303,8 @@ export type NodeSignal =
       /** Members that are gone do not list it either. */
       readonly prune?: true;
     }
-  /** A member may have more news for us than it gossips in time. */
-  | { readonly type: "backlog"; readonly peer: PeerId }
+  /** A member may have more news for us than it gossips in time. With `isStale`, gossip is over, and only its whole state has them. */
+  | { readonly type: "backlog"; readonly peer: PeerId; readonly isStale?: true }
   /** An overlay of this name keeps a link to the peer, or does so no more. */
   | { readonly type: "neighbourUp"; readonly peer: PeerId; readonly overlay: string }
   | { readonly type: "neighbourDown"; readonly peer: PeerId; readonly overlay: string };

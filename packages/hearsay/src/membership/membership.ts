@@ -297,7 +297,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
       case "signal":
         if (input.signal.type === "departed") {
           commands.handleDeparted(input.signal.name, now, input.signal.prune);
-        } else if (input.signal.type === "backlog") this.#fetchNews(input.signal.peer);
+        } else if (input.signal.type === "backlog") this.#fetchNews(input.signal, now);
         return;
       case "linkUp":
       case "linkDown":
@@ -363,9 +363,11 @@ export class Membership implements Tenant<Read, MembershipCommand> {
   }
 
   /** Members fill their acks with news. */
-  #fetchNews(peer: PeerId): void {
+  #fetchNews({ peer, isStale }: Extract<NodeSignal, { type: "backlog" }>, now: Instant): void {
     const member = this.#table.byPeer(peer);
-    if (member !== undefined) this.#pingSender.fetchNews(member);
+    if (member === undefined) return;
+    if (isStale === true) this.#parts.pushPull.hasten(member.address, now, this.#parts.exchanges);
+    else this.#pingSender.fetchNews(member);
   }
 
   /** Whether this accuses us of what we have contradicted already. */

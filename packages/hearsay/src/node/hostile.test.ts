@@ -149,7 +149,8 @@ test("streams that are held open are cut: silent ones, slow ones, and more than 
   const slow = sockets[0] as Socket;
   const header = [0x06, 0x83, 0xa5, ...ascii("Nodes"), 0x00, 0xac, ...ascii("UserStateLen")];
   const trickle = setInterval(() => slow.write(Uint8Array.of(header.shift() ?? 0)), 100);
-  await expect.poll(() => a.stats().drops["tooManyOfOneSource"]).toBeGreaterThanOrEqual(12);
+  // One more place is kept for a link of b.
+  await expect.poll(() => a.stats().drops["tooManyOfOneSource"]).toBeGreaterThanOrEqual(11);
   await expect.poll(() => Object.keys(cutAfterMs).length).toBe(20);
   clearInterval(trickle);
   const slowest = Math.max(...cutAfterMs);

@@ -185,6 +185,9 @@ export class OwnRequests {
     if (message.type === "part") return this.#onPart(call, message, effects);
     if (message.type === "refusal") {
       const { code, words, hasRun } = message;
+      // Gossip has had time, and the two still see different members: one of them has missed news.
+      const isStale = code === "ERR_NO_OWNER" && call.pauseMs === LONGEST_PAUSE_MS;
+      if (isStale && peer !== SELF) effects.signal({ type: "backlog", peer, isStale });
       const failure = { code: code as ErrorCode, message: words, mayHaveRun: hasRun };
       return this.#failAttempt(call, { ...failure, thrown: readThrown(message) }, now, effects);
     }

@@ -108,6 +108,9 @@ export class ClusterMember<Metadata> {
    * @throws HearsayError `ERR_OPTION`
    */
   async close(options: AbortOptions & { readonly timeoutMs?: number } = {}): Promise<void> {
+    if (typeof options !== "object" || options === null) {
+      throw optionError("options", "an object", options);
+    }
     const { timeoutMs = this.#options.closeTimeoutMs } = options;
     checkCloseTimeout("timeoutMs", timeoutMs);
     await abortable(() => this.#life.wayOut.close(timeoutMs), options);

@@ -4,7 +4,7 @@
  *     a ── forward to b ──▶ this node ── forwarded from a ──▶ b
  *       ◀── unreachable, dropped ──┘
  *
- * A relay keeps no state of their session, and may drop any frame: the two ends send again. It dials only members.
+ * A relay keeps none of their data, and may drop any frame: the two ends send again. It dials only members.
  * @module
  */
 import { NO_PEER } from "../../kernel/index.ts";
@@ -24,15 +24,18 @@ import {
 
 const NO_FRAME = new Uint8Array(0);
 
-export type SavedForwarder = readonly (readonly [PeerId, ReadonlyMap<PeerId, Uint8Array>])[];
+export type SavedForwarder = readonly (readonly [
+  PeerId,
+  ReadonlyMap<PeerId, Uint8Array | undefined>,
+])[];
 
 export class Forwarder {
   readonly #peers: Peers;
   readonly #links: Links;
   readonly #pool: LinkPool;
   readonly #turn: Turn;
-  /** By receiver and sender: the latest ping, until it is answered or the receiver's link has changed. */
-  readonly #pings = new Map<PeerId, Map<PeerId, Uint8Array>>();
+  /** By receiver: those that send to it through this node, each with its latest ping that has no answer yet. */
+  readonly #senders = new Map<PeerId, Map<PeerId, Uint8Array | undefined>>();
 
   constructor(peers: Peers, links: Links, pool: LinkPool, turn: Turn) {
     this.#peers = peers;
@@ -45,43 +48,57 @@ export class Forwarder {
   forward(from: PeerId, name: string, to: PeerId, frame: Uint8Array): void {
     this.#pool.touch(from, true);
     if (to === NO_PEER || to === from) return this.#send(from, UNREACHABLE, name);
-    const answered = this.#pings.get(from);
-    if (answered?.delete(to) === true && answered.size === 0) this.#pings.delete(from);
+    const answered = this.#senders.get(from);
+    if (answered?.has(to) === true) answered.set(to, undefined);
     const isPing = frame[1] === SESSION_PING && frame.length === SESSION_HEADER_BYTES;
-    if (isPing) this.#pings.set(to, (this.#pings.get(to) ?? new Map()).set(from, frame.slice()));
+    if (!isPing && !this.#links.isUp(to)) return this.#send(from, DROPPED, name);
+    const senders = this.#senders.get(to) ?? new Map<PeerId, Uint8Array | undefined>();
+    this.#senders.set(to, senders.set(from, isPing ? frame.slice() : senders.get(from)));
     if (this.#links.isUp(to)) this.#pass(from, to, frame);
-    else if (isPing) this.#pool.want(to);
-    else this.#send(from, DROPPED, name);
+    else this.#pool.want(to);
   }
 
-  /** The link to a peer has ended. Pings may have gone into it after the peer had crashed: a dial tells. */
+  /**
+   * The link to a peer has ended, perhaps with its process. Senders learn that before they send more. A ping may have gone into the
+   * link after a crash: a dial tells.
+   */
   linkEnded(to: PeerId): void {
-    if (this.#pings.has(to)) this.#pool.want(to);
+    for (const others of this.#senders.values()) others.delete(to);
+    const senders = this.#senders.get(to);
+    for (const [from, ping] of senders ?? []) {
+      if (ping !== undefined) continue;
+      senders?.delete(from);
+      this.#send(from, DROPPED, this.#peers.nameOf(to));
+    }
+    if (senders !== undefined && senders.size > 0) this.#pool.want(to);
+    else this.#senders.delete(to);
   }
 
   /** The link to a peer is up, or will not come. */
   linkDecided(to: PeerId): void {
-    const pings = this.#pings.get(to);
-    this.#pings.delete(to);
-    for (const [from, frame] of pings ?? []) {
-      if (this.#links.isUp(from)) this.#pass(from, to, frame);
+    const senders = this.#senders.get(to);
+    for (const [from, ping] of senders ?? []) {
+      senders?.set(from, undefined);
+      if (ping !== undefined) this.#pass(from, to, ping);
     }
+    if (!this.#links.isUp(to)) this.#senders.delete(to);
   }
 
   /** The peer was declared dead. */
   forget(to: PeerId): void {
-    this.#pings.delete(to);
+    this.#senders.delete(to);
   }
 
   save(): SavedForwarder {
-    return Array.from(this.#pings, ([to, waiting]) => [to, new Map(waiting)]);
+    return Array.from(this.#senders, ([to, senders]) => [to, new Map(senders)]);
   }
 
   restore(saved: SavedForwarder): void {
-    for (const [to, waiting] of saved) this.#pings.set(to, new Map(waiting));
+    for (const [to, senders] of saved) this.#senders.set(to, new Map(senders));
   }
 
   #pass(from: PeerId, to: PeerId, frame: Uint8Array): void {
+    if (!this.#links.isUp(from)) return;
     if (this.#links.hasSessions(to)) this.#send(to, FORWARDED, this.#peers.nameOf(from), frame);
     else this.#send(from, UNREACHABLE, this.#peers.nameOf(to));
   }

@@ -64,6 +64,7 @@ export class NodeChannels implements Facet {
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     const channel = new ReliableChannel<T>(name, listener, {
+      self: () => host.running?.machine.name,
       machine: () => host.running?.channels,
       command: (command) => this.#command(command),
       isReady: () => readiness.by !== undefined,
@@ -75,6 +76,11 @@ export class NodeChannels implements Facet {
     this.#open.set(name, channel as ReliableChannel<never>);
     this.#command({ type: "open", name });
     return channel;
+  }
+
+  /** Resolves when all members have handled what was sent on the channels so far, or are gone. */
+  async handOn(): Promise<void> {
+    await Promise.allSettled(Array.from(this.#open.values(), (channel) => channel.handled()));
   }
 
   async closeAll(): Promise<void> {
@@ -155,8 +161,10 @@ function checkListener(listener: ChannelListener<never>): void {
   if (typeof listener !== "object" || listener === null) {
     throw optionError("listener", "an object with the functions message, up and down", listener);
   }
-  checkNames(listener, LISTENER);
-  for (const [name, given] of Object.entries(listener)) {
+  // An instance of a class may have fields of its own.
+  if (Object.getPrototypeOf(listener) === Object.prototype) checkNames(listener, LISTENER);
+  for (const name of Object.keys(LISTENER) as (keyof ChannelListener)[]) {
+    const given: unknown = listener[name];
     if (given !== undefined && typeof given !== "function") {
       throw optionError(name, "a function", given);
     }

@@ -16,7 +16,8 @@ import type { ChannelListener, ListenerPorts } from "./listener-calls.ts";
 
 /** What a channel needs of its node. @internal */
 export interface ChannelPorts extends ListenerPorts {
-  /** While the node runs. */
+  /** Both while the node runs. */
+  self(): string | undefined;
   machine(): Channels | undefined;
   /** Whether the node knows its cluster. */
   isReady(): boolean;
@@ -28,6 +29,8 @@ export interface ChannelPorts extends ListenerPorts {
 
 /** How long `close` waits for members to confirm the last values. */
 const CLOSE_MS = 5000;
+/** Bytes that can be sent without a wait before the node knows its cluster. */
+const EARLY_BYTES: number = 1 << 20;
 /** Members whose losses the next `flush` reports. The oldest are forgotten. */
 const MAX_LOSSES = 1024;
 
@@ -58,8 +61,8 @@ export class ReliableChannel<T = unknown> {
   /** By member: what senders that wait for its room share. `undefined` stands for all. */
   readonly #rooms = new Map<string | undefined, Promise<void>>();
   readonly #losses = new Map<string, HearsayError>();
-  /** Values from before the node knew its cluster: resolves when they have been sent. */
-  #early: { readonly sends: (() => void)[]; bytes: number; sent: Promise<void> } | undefined;
+  /** Values from before the node knew its cluster. */
+  #early: { readonly values: [to: string | undefined, ChannelValue][]; bytes: number } | undefined;
   #closing: Promise<void> | undefined;
   #error: Error | undefined;
 
@@ -116,7 +119,7 @@ export class ReliableChannel<T = unknown> {
       if (member !== undefined && typeof member !== "string") {
         throw optionError("member", "the name of a member, or undefined for all", member);
       }
-      await this.#handled(member);
+      await this.handled(member);
       const names = member === undefined ? [...this.#losses.keys()] : [member];
       const [loss] = names.flatMap((name) => this.#losses.get(name) ?? []);
       for (const name of names) this.#losses.delete(name);
@@ -140,8 +143,23 @@ export class ReliableChannel<T = unknown> {
     this.wake();
   }
 
+  /** @internal Resolves when each conversation has handled what it has now, or has ended. */
+  async handled(member?: string): Promise<void> {
+    if (this.#error !== undefined) throw this.#error;
+    if (this.#early !== undefined) await this.#until(() => this.#early === undefined);
+    const open = this.#conversations(member).filter(({ handled, sent }) => handled < sent);
+    const marks = new Map(open.map(({ number, sent }) => [number, sent]));
+    if (marks.size > 0) this.#ports.command({ type: "ask", conversations: [...marks.keys()] });
+    await this.#until(() => {
+      return this.#conversations(member).every(
+        (one) => one.handled >= (marks.get(one.number) ?? 0),
+      );
+    });
+  }
+
   /** @internal Something may have happened that a call waits for. */
   wake(): void {
+    if (this.#early !== undefined && this.#isNodeReady()) this.#sendEarly(this.#early.values);
     for (const wait of this.#waits) if (wait.isOver() && this.#waits.delete(wait)) wait.resolve();
   }
 
@@ -149,6 +167,12 @@ export class ReliableChannel<T = unknown> {
   end(error: Error): void {
     this.#error ??= error;
     this.#calls.close();
+    const unsent = this.#early?.values.length ?? 0;
+    this.#early = undefined;
+    if (unsent > 0) {
+      const message = `channel ${this.name}: ${unsent} values were never sent: it ended before the node knew its cluster`;
+      this.#ports.trouble(new HearsayError("ERR_SEND", message));
+    }
     for (const wait of this.#waits) wait.reject(error);
     this.#waits.clear();
   }
@@ -157,8 +181,9 @@ export class ReliableChannel<T = unknown> {
     if (this.#closing !== undefined || this.#error !== undefined) throw this.#closed();
     const encoded = encodeArgument(value, MAX_CHANNEL_VALUE_BYTES);
     if (this.#early === undefined && this.#isNodeReady()) this.#give(to, encoded);
-    else await this.#giveLater(to, encoded);
+    else this.#keep(to, encoded);
     const hasRoom = (): boolean => {
+      if (this.#early !== undefined) return this.#early.bytes < EARLY_BYTES;
       return this.#conversations(to).every((one) => this.#ports.machine()?.hasRoom(one));
     };
     if (hasRoom()) return;
@@ -170,55 +195,46 @@ export class ReliableChannel<T = unknown> {
 
   #give(to: string | undefined, { payload, isJson }: ChannelValue): void {
     const { name } = this;
+    if (to !== undefined && to === this.#ports.self()) {
+      throw optionError("member", "the name of another member", to);
+    }
     const refusal = to === undefined ? undefined : this.#ports.machine()?.refusalOf(name, to);
     if (refusal !== undefined) throw new HearsayError(refusal[0], `channel ${name}: ${refusal[1]}`);
     this.#ports.command({ type: "send", name, to, payload, isJson });
   }
 
-  async #giveLater(to: string | undefined, value: ChannelValue): Promise<void> {
-    const early = (this.#early ??= { sends: [], bytes: 0, sent: this.#sendEarly() });
+  #keep(to: string | undefined, value: ChannelValue): void {
+    const early = (this.#early ??= { values: [], bytes: 0 });
     if (early.bytes >= MAX_CHANNEL_VALUE_BYTES) {
       const message = `channel ${this.name}: too much waits for the cluster already: await node.ready()`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
-    early.bytes += 512 + (value.payload?.length ?? 0);
-    let failure: unknown;
-    early.sends.push(() => {
+    early.bytes += 128 + (value.payload?.length ?? 0);
+    early.values.push([to, value]);
+  }
+
+  /** Their calls may have resolved long ago, so a refusal counts as a loss. */
+  #sendEarly(values: [to: string | undefined, ChannelValue][]): void {
+    const refused = new Map<string, HearsayError>();
+    this.#early = undefined;
+    for (const [to, value] of values) {
       try {
         this.#give(to, value);
       } catch (error) {
-        failure = error;
+        refused.set(to ?? "", error as HearsayError);
       }
-    });
-    await early.sent;
-    if (failure !== undefined) throw failure;
-  }
-
-  async #sendEarly(): Promise<void> {
-    await this.#until(() => this.#isNodeReady());
-    for (const send of this.#early?.sends ?? []) send();
-    this.#early = undefined;
-  }
-
-  /** Resolves when each conversation has handled what it has now, or has ended. */
-  async #handled(member?: string): Promise<void> {
-    if (this.#error !== undefined) throw this.#error;
-    if (this.#early !== undefined) await this.#early.sent;
-    const open = this.#conversations(member).filter(({ handled, sent }) => handled < sent);
-    const marks = new Map(open.map(({ number, sent }) => [number, sent]));
-    if (marks.size > 0) this.#ports.command({ type: "ask", conversations: [...marks.keys()] });
-    await this.#until(() => {
-      return this.#conversations(member).every(
-        (one) => one.handled >= (marks.get(one.number) ?? 0),
-      );
-    });
+    }
+    for (const [member, error] of refused) {
+      this.#losses.set(member, error);
+      this.#ports.trouble(error);
+    }
   }
 
   async #close(): Promise<void> {
     if (this.#error === undefined && this.#ports.machine() !== undefined) {
       let cancel = (): void => {};
       const late = new Promise<void>((resolve) => (cancel = this.#ports.after(CLOSE_MS, resolve)));
-      await Promise.race([this.#handled().catch(() => {}), late]);
+      await Promise.race([this.handled().catch(() => {}), late]);
       cancel();
     }
     this.#calls.report();

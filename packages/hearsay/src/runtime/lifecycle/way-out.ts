@@ -45,6 +45,7 @@ export interface EndingNode extends FacetHost {
 
 /** When each wait of `close` ends, in ms of the default time. Another time stretches all alike. */
 const UNTIL_MS = {
+  slowHandlers: 1000,
   partsInTurn: 4500,
   work: 5000,
   handOn: 6000,
@@ -132,7 +133,7 @@ export class WayOut {
     await Promise.all([
       this.#endJobs(ending),
       this.#endParts(ending, { inTurn: Infinity, all: Infinity }),
-      this.#endWork(ending, handlers, this.#limit("work")),
+      this.#endHandlers(ending, handlers),
       // What is there already need not wait for a stuck job: the platform may kill the process sooner.
       this.#handOnWrites(ending, this.#limit("work")),
     ]);
@@ -141,8 +142,7 @@ export class WayOut {
     if (joined !== undefined) await this.#deadline.wait(joined, this.#limit("handOn", JOIN_MS));
     this.#node.facets.need("rings").leave();
     await ending.work(this.#handlers(), this.#limit("laterWork", CONFIRM_MS));
-    const limit = this.#limit("keys", CONFIRM_MS);
-    await Promise.all([this.#handOn(ending, limit), this.#endChannels(ending, limit)]);
+    await this.#handOn(ending, this.#limit("keys", CONFIRM_MS));
     const isKnown = await this.#sayGoodbye(ending);
     await this.#sendLastAnswers(ending, this.#limit("goodbye"));
     return isKnown;
@@ -216,6 +216,13 @@ export class WayOut {
     return this.#endWork(ending, jobs, this.#limit("work"), (job) => job.giveUp());
   }
 
+  /** A slow handler takes no further keys: what it began now would be cut short. Those requests wait for the next owner. */
+  async #endHandlers(ending: Ending, handlers: readonly Work[]): Promise<void> {
+    const slow = await ending.work(handlers, this.#limit("slowHandlers"));
+    this.#node.facets.requests?.handlers.refuseKeys(slow);
+    await this.#endWork(ending, slow, this.#limit("work"));
+  }
+
   /** One after the other. If one is stuck, the rest end beside it. */
   async #endParts(ending: Ending, ownMs: Record<"inTurn" | "all", number>): Promise<void> {
     const inTurn = this.#limit("partsInTurn", ownMs.inTurn);
@@ -242,6 +249,8 @@ export class WayOut {
     await Promise.all([
       this.#handOnPublications(ending, limit),
       this.#flushSessions(ending, limit),
+      // What is left is named when the channels close, after the last handler.
+      this.#deadline.wait(this.#node.facets.need("channels").handOn(), limit),
       this.#handOnWrites(ending, limit),
     ]);
   }

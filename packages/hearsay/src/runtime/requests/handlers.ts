@@ -37,6 +37,7 @@ export class Handlers {
   readonly #running = new Map<number, RunningRequest>();
   /** The running requests as an ending node waits for them, and what ends each wait. */
   readonly #awaited = new Map<number, { readonly work: Work; readonly end: () => void }>();
+  readonly #withoutKeys = new Set<string>();
 
   constructor(ports: HandlerPorts) {
     this.#ports = ports;
@@ -74,6 +75,14 @@ export class Handlers {
     return all.map(([handling, running]) => {
       return this.#awaited.get(handling)?.work ?? this.#asWork(handling, running);
     });
+  }
+
+  /** The handlers of these requests take no further requests for keys. */
+  refuseKeys(slow: readonly Work[]): void {
+    for (const [handling, { work }] of this.#awaited) {
+      const name = slow.includes(work) ? this.#running.get(handling)?.handler : undefined;
+      if (name !== undefined) this.#withoutKeys.add(name);
+    }
   }
 
   /** There is room for another part of an answer. */
@@ -115,6 +124,9 @@ export class Handlers {
     if (handler === undefined) {
       const words = `no handler for ${JSON.stringify(name)}: call node.handle there`;
       return this.#refuse(handling, "ERR_NO_HANDLER", words, false);
+    }
+    if (key !== undefined && this.#withoutKeys.has(name)) {
+      return this.#refuse(handling, "ERR_NO_OWNER", "its owner is closing", false);
     }
     if (key !== undefined && !this.#ports.isMine(name, key)) {
       const words = `${JSON.stringify(key)} belongs to another member: do all nodes open the ring with the same options?`;

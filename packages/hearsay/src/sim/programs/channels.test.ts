@@ -122,10 +122,9 @@ test.each(["close", "stop"] as const)(
     await withTrio(async ([a], cluster) => {
       const { heard } = listen(a);
       const script = cluster.createNode({ name: "script", seeds: ["b"] });
-      const published = script.channel("c").publish("hello");
+      await script.channel("c").publish("hello");
       await script.start();
       await script[end]();
-      await published;
       expect(heard).toContain("hello");
     });
   },

@@ -57,6 +57,18 @@ describe("a broken link between two living members", () => {
     },
   );
 
+  test("costs no request when the member restarts behind it", async () => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const [a] = await cluster.form(["a", "b", "c"], { seeds: ["c"] }, echo);
+      cluster.links.block("tcp", between(["a"], ["b"]));
+      await a.requestTo("b", "echo", 1);
+      await cluster.restart("b");
+      await cluster.sleep("200ms");
+      expect(await a.requestTo("b", "echo", 2)).toBe(2);
+    });
+  });
+
   test("is not reported of a member that is only paused", async () => {
     const cluster = new VirtualCluster({ seed: 1 });
     await cluster.run(async () => {
