@@ -23,6 +23,7 @@ import type {
   Incarnation,
   Instant,
   MessageType,
+  NodeSignal,
   PeerId,
   Peers,
   PeerSampler,

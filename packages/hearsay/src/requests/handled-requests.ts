@@ -5,6 +5,7 @@
  * handler waits.
  * @module
  */
+import { IdTable } from "../kernel/index.ts";
 import type { Instant, PeerId } from "../kernel/index.ts";
 import { SHARES } from "./config.ts";
 import type { RequestsCommand, RequestsEvent } from "./events.ts";
@@ -33,8 +34,8 @@ export interface SavedHandledRequests {
 
 export class HandledRequests {
   readonly #parts: OwnRequestsParts;
-  readonly #rows = new Map<number, HandledRequest>();
-  readonly #byPeer = new Map<PeerId, Map<number, HandledRequest>>();
+  readonly #rows = new IdTable<HandledRequest>();
+  readonly #byPeer = new Map<PeerId, IdTable<HandledRequest>>();
   /** How many each handler has. */
   readonly #running = new Map<string, number>();
   #count = 0;
@@ -121,9 +122,9 @@ export class HandledRequests {
   #insert(row: HandledRequest): void {
     this.#rows.set(row.handling, row);
     this.#running.set(row.handler, (this.#running.get(row.handler) ?? 0) + 1);
-    const ofPeer = this.#byPeer.get(row.peer);
-    if (ofPeer === undefined) this.#byPeer.set(row.peer, new Map([[row.id, row]]));
-    else ofPeer.set(row.id, row);
+    const ofPeer = this.#byPeer.get(row.peer) ?? new IdTable<HandledRequest>();
+    ofPeer.set(row.id, row);
+    this.#byPeer.set(row.peer, ofPeer);
   }
 
   #end({ handling, peer, id, handler }: HandledRequest, effects: Effects): void {

@@ -9,7 +9,14 @@
  *
  * @module
  */
-import { Deadlines, earlier, later, MAIN_FLOW, unknownMemberWords } from "../kernel/index.ts";
+import {
+  Deadlines,
+  earlier,
+  IdTable,
+  later,
+  MAIN_FLOW,
+  unknownMemberWords,
+} from "../kernel/index.ts";
 import type { ErrorCode, Instant, LivingMembers, PeerId, Peers } from "../kernel/index.ts";
 import type { SessionEnd } from "../kernel/index.ts";
 import { SHARES } from "./config.ts";
@@ -79,8 +86,8 @@ export interface SavedOwnRequests {
 
 export class OwnRequests {
   readonly #parts: OwnRequestsParts;
-  readonly #calls = new Map<number, Call>();
-  readonly #byAttempt = new Map<number, Call>();
+  readonly #calls = new IdTable<Call>();
+  readonly #byAttempt = new IdTable<Call>();
   /** The end of each call, or of its pause. */
   readonly #deadlines = new Deadlines<number>();
   #attempts = 0;
@@ -242,7 +249,6 @@ export class OwnRequests {
 
   save(): SavedOwnRequests {
     const calls = Array.from(this.#calls.values(), (call) => ({ ...call }));
-    calls.sort((a, b) => a.attempt - b.attempt || a.command.id - b.command.id);
     return { calls, deadlines: this.#deadlines.entries(), attempts: this.#attempts };
   }
 

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { describeThrown, optionError } from "../../kernel/index.ts";
+import { describeThrown, IdTable, optionError } from "../../kernel/index.ts";
 import type { ErrorCode, Thrown } from "../../kernel/index.ts";
 import { MAX_HANDLER_BYTES } from "../../requests/index.ts";
 import type { RequestReceived, RequestsCommand } from "../../requests/index.ts";
@@ -34,7 +34,7 @@ const MAX_HANDLERS = 1024;
 export class Handlers {
   readonly #ports: HandlerPorts;
   readonly #byName = new Map<string, RequestHandler>();
-  readonly #running = new Map<number, RunningRequest>();
+  readonly #running = new IdTable<RunningRequest>();
   /** The running requests as an ending node waits for them, and what ends each wait. */
   readonly #awaited = new Map<number, { readonly work: Work; readonly end: () => void }>();
   readonly #withoutKeys = new Set<string>();
@@ -71,7 +71,7 @@ export class Handlers {
 
   /** The requests that are running, except those with one name. */
   running(except: string): Work[] {
-    const all = [...this.#running].filter(([, { handler }]) => handler !== except);
+    const all = this.#running.entries().filter(([, { handler }]) => handler !== except);
     return all.map(([handling, running]) => {
       return this.#awaited.get(handling)?.work ?? this.#asWork(handling, running);
     });

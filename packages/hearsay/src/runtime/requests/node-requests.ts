@@ -8,7 +8,7 @@
  * The machine has the time limit and all further attempts. `HearsayNode` documents each method.
  * @module
  */
-import { HearsayError } from "../../kernel/index.ts";
+import { HearsayError, IdTable } from "../../kernel/index.ts";
 import type { AbortSignalLike, NodeEvent } from "../../kernel/index.ts";
 import type { NoOwnerReason } from "../../ownership/index.ts";
 import { MAX_HANDLER_BYTES, MAX_REQUEST_KEY_BYTES } from "../../requests/index.ts";
@@ -53,7 +53,7 @@ const PASSING: ReadonlySet<unknown> = new Set<NoOwnerReason>(["notReady", "pause
 export class NodeRequests implements Facet {
   readonly handlers: Handlers;
   readonly #ports: NodeRequestsPorts;
-  readonly #open = new Map<number, OpenRequest>();
+  readonly #open = new IdTable<OpenRequest>();
   readonly #onDrained: (() => void)[] = [];
   #count = 0;
 

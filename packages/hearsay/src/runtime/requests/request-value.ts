@@ -2,7 +2,7 @@
  * Values of requests and answers: bytes stay bytes, all else is JSON.
  * @module
  */
-import { decodeUtf8, utf8Size, writeUtf8 } from "../../codec/index.ts";
+import { decodeUtf8, encodeUtf8 } from "../../codec/index.ts";
 import { describeThrown, HearsayError, Slab } from "../../kernel/index.ts";
 import { jsonText } from "../topics/topic-encoding.ts";
 import type { EncodedValue } from "../../requests/index.ts";
@@ -14,10 +14,18 @@ export function encodeValue(value: unknown): EncodedValue {
   if (value === undefined) return { payload: undefined, isJson: false };
   // A copy: what has been sent does not change when the caller goes on to use its buffer.
   if (value instanceof Uint8Array) return { payload: new Uint8Array(value), isJson: false };
-  const text = jsonText(value);
-  const payload = TEXTS.room(utf8Size(text));
-  writeUtf8(text, payload, 0);
-  return { payload, isJson: true };
+  return { payload: bytesOf(jsonText(value)), isJson: true };
+}
+
+/** Most JSON is ASCII, and needs one pass. */
+function bytesOf(text: string): Uint8Array {
+  const ascii = TEXTS.room(text.length);
+  for (let i = 0; i < ascii.length; i++) {
+    const unit = text.charCodeAt(i);
+    if (unit >= 0x80) return encodeUtf8(text);
+    ascii[i] = unit;
+  }
+  return ascii;
 }
 
 /**

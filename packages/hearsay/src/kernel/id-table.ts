@@ -1,0 +1,79 @@
+/**
+ * Short-lived rows by numbers that count up, such as open requests.
+ *
+ * A `Map` that gains and loses thousands of rows a second makes new tables all the time, and each old table keeps its rows and the
+ * next table alive. The collector then moves every row to the old generation, in pauses of milliseconds. Here a row lies in the slot
+ * that the last bits of its number name; only one that finds its slot taken goes to a `Map`.
+ * @module
+ */
+
+const FIRST_SLOTS = 8;
+
+/** @internal */
+export class IdTable<Row> {
+  #ids: number[] = Array.from({ length: FIRST_SLOTS }, () => 0);
+  #rows: (Row | undefined)[] = this.#ids.map(() => undefined);
+  readonly #others = new Map<number, Row>();
+  #size = 0;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  get(id: number): Row | undefined {
+    const slot = id & (this.#ids.length - 1);
+    const row = this.#rows[slot];
+    return row !== undefined && this.#ids[slot] === id ? row : this.#others.get(id);
+  }
+
+  has(id: number): boolean {
+    return this.get(id) !== undefined;
+  }
+
+  set(id: number, row: Row): void {
+    this.delete(id);
+    if (2 * ++this.#size > this.#ids.length) this.#grow();
+    this.#place(id, row);
+  }
+
+  /** Returns whether there was such a row. */
+  delete(id: number): boolean {
+    const slot = id & (this.#ids.length - 1);
+    if (this.#ids[slot] === id && this.#rows[slot] !== undefined) this.#rows[slot] = undefined;
+    else if (this.#others.size === 0 || !this.#others.delete(id)) return false;
+    this.#size--;
+    return true;
+  }
+
+  /** A list of all, by number. */
+  entries(): [id: number, row: Row][] {
+    const all = [...this.#others];
+    for (const [slot, row] of this.#rows.entries()) {
+      if (row !== undefined) all.push([this.#ids[slot] as number, row]);
+    }
+    return all.sort(([a], [b]) => a - b);
+  }
+
+  keys(): number[] {
+    return this.entries().map(([id]) => id);
+  }
+
+  values(): Row[] {
+    return this.entries().map(([, row]) => row);
+  }
+
+  #place(id: number, row: Row): void {
+    const slot = id & (this.#ids.length - 1);
+    if (this.#rows[slot] !== undefined) return void this.#others.set(id, row);
+    this.#ids[slot] = id;
+    this.#rows[slot] = row;
+  }
+
+  #grow(): void {
+    const all = this.entries();
+    this.#ids = Array.from({ length: 2 * this.#ids.length }, () => 0);
+    this.#rows = this.#ids.map(() => undefined);
+    this.#others.clear();
+    for (const [id, row] of all) this.#place(id, row);
+  }
+}
