@@ -62,7 +62,7 @@ export class ReliableChannel<T = unknown> {
   readonly #rooms = new Map<string | undefined, Promise<void>>();
   readonly #losses = new Map<string, HearsayError>();
   /** Values from before the node knew its cluster. */
-  #early: { readonly values: [to: string | undefined, ChannelValue][]; bytes: number } | undefined;
+  #early: { values: [to: string | undefined, ChannelValue][]; bytes: number } | undefined;
   #closing: Promise<void> | undefined;
   #error: Error | undefined;
 
@@ -180,7 +180,8 @@ export class ReliableChannel<T = unknown> {
   async #post(to: string | undefined, value: T): Promise<void> {
     if (this.#closing !== undefined || this.#error !== undefined) throw this.#closed();
     const encoded = encodeArgument(value, MAX_CHANNEL_VALUE_BYTES);
-    if (this.#early === undefined && this.#isNodeReady()) this.#give(to, encoded);
+    if (this.#early === undefined && (this.#isNodeReady() || this.#isUp(to)))
+      this.#give(to, encoded);
     else this.#keep(to, encoded);
     const hasRoom = (): boolean => {
       if (this.#early !== undefined) return this.#early.bytes < EARLY_BYTES;
@@ -244,8 +245,9 @@ export class ReliableChannel<T = unknown> {
   }
 
   #onDown(event: ChannelDownEvent): void {
-    const { member, lost, wasUp, reason } = event;
-    if (wasUp) this.#calls.add(event);
+    const { member, wasUp, reason } = event;
+    const lost = event.lost + (wasUp ? this.#dropEarly(member) : 0);
+    if (wasUp) this.#calls.add({ ...event, lost });
     if (lost === 0) return;
     const [code, why] = ENDS[reason];
     const message = `channel ${this.name}: ${member} has not confirmed the last ${lost} of its values: ${why}`;
@@ -254,6 +256,19 @@ export class ReliableChannel<T = unknown> {
     const [oldest = member] = this.#losses.keys();
     if (this.#losses.size > MAX_LOSSES) this.#losses.delete(oldest);
     if (!wasUp || !this.#hearsLosses || this.#error !== undefined) this.#ports.trouble(error);
+  }
+
+  /** Values that wait here for a member must not reach its next process. Returns how many there were. */
+  #dropEarly(member: string): number {
+    const early = this.#early;
+    if (early === undefined) return 0;
+    const before = early.values.length;
+    early.values = early.values.filter(([to]) => to !== member);
+    return before - early.values.length;
+  }
+
+  #isUp(member: string | undefined): boolean {
+    return member !== undefined && (this.#conversations(member)[0]?.otherNumber ?? 0) !== 0;
   }
 
   #until(isOver: () => boolean): Promise<void> {

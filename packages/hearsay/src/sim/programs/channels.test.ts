@@ -161,6 +161,21 @@ test("a channel that is closed and opened again at once goes on", async () => {
   });
 });
 
+test("a member that is up gets values, also from a node that still waits for its seeds", async () => {
+  await withTrio(async ([a], cluster) => {
+    listen(a);
+    const { heard } = listen(cluster.node("b"));
+    await cluster.sleep("1s");
+    await cluster.kill("a");
+    const again = await cluster.launch({ name: "a", seeds: ["10.9.9.9:1"] });
+    const { channel } = listen(again);
+    await cluster.until(() => channel.members().includes("b"), { within: "2s" });
+    await channel.send("b", "early");
+    await cluster.sleep("10ms");
+    expect(heard).toContain("early");
+  });
+});
+
 test("wrong arguments are refused at once", async () => {
   await withTrio(async ([a]) => {
     const channel = a.channel("c");

@@ -93,7 +93,9 @@ export function sessionTrial(seed: number, mood: "mild" | "wild", tally: Tally):
         all[Math.floor(platform.random() * all.length)]?.();
         tally.breaks += Math.min(all.length, 1);
       };
-      void talk({ node, platform, ledger, tally, failed, breakOne, mayEnd: mood === "wild" });
+      // One seed stays, or the others would not find each other again.
+      const mayEnd = mood === "wild" && node.name !== "n1";
+      void talk({ node, platform, ledger, tally, failed, breakOne, mayEnd });
     },
     always: (cluster) => {
       ledger.throwIfBroken();
