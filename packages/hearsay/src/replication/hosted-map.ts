@@ -21,7 +21,7 @@ import type { MapCommand, MapHost, MapSnapshots } from "./map-host.ts";
 import type { MapStore, MapStoreConfig, MapStoreOptions } from "./map-store.ts";
 
 /** Time between two tries to find another node that holds a map. */
-const ASK_MS = 200;
+export const ASK_MS = 200;
 /** After this time without progress, the node waits for no other holder. */
 const PATIENCE_MS = 3000;
 /** It asks at least so often, also if it was too busy to do so in that time. */

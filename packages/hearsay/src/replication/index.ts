@@ -24,7 +24,7 @@ export type {
   MapRowChange,
   MapWrite,
 } from "./map-events.ts";
-export { HostedMap } from "./hosted-map.ts";
+export { ASK_MS, HostedMap } from "./hosted-map.ts";
 export type { HostedMapOptions } from "./hosted-map.ts";
 export { HostedMaps } from "./hosted-maps.ts";
 export type { HostedMapsOptions } from "./hosted-maps.ts";
@@ -36,5 +36,6 @@ export { readMapSnapshot, writeMapSnapshot } from "./map-snapshot.ts";
 export { MapStore } from "./map-store.ts";
 export type { MapStoreConfig, MapStoreOptions } from "./map-store.ts";
 export { mapValue } from "./kinds/map-value.ts";
-export { MANY_WRITES } from "./map-events.ts";
+export { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
+export { RecentWrites } from "./recent-writes.ts";
 export type { SnapshotStore } from "./snapshot-store.ts";

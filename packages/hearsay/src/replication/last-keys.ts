@@ -11,12 +11,12 @@
 import type { StoreTurn } from "../anti-entropy/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import type { HandedOn } from "./map-events.ts";
-import { RECENT_WRITE_MS, RecentWrites } from "./recent-writes.ts";
-import type { SavedRecentWrites } from "./recent-writes.ts";
+import { RECENT_WRITE_MS, RecentKeys } from "./recent-keys.ts";
+import type { SavedRecentKeys } from "./recent-keys.ts";
 
 export interface SavedLastKeys {
-  readonly written: SavedRecentWrites;
-  readonly copied: SavedRecentWrites;
+  readonly written: SavedRecentKeys;
+  readonly copied: SavedRecentKeys;
   readonly waiting: readonly (readonly [ticket: number, isWritten: boolean])[];
   readonly tickets: number;
   readonly unlistedAt: number;
@@ -28,9 +28,9 @@ const TWO_32 = 0x1_0000_0000;
 
 export class LastKeys {
   /** What this node has written without asking for copies. */
-  readonly written: RecentWrites;
+  readonly written: RecentKeys;
   /** What this node has confirmed, or has asked others to confirm. */
-  readonly copied: RecentWrites;
+  readonly copied: RecentKeys;
   readonly #heardAt: () => Instant;
   /** By ticket: whether the key is a recent one of `written`. */
   readonly #waiting = new Map<number, boolean>();
@@ -40,8 +40,8 @@ export class LastKeys {
   /** `heardAt` is when another holder has last sent a message. */
   constructor(heardAt: () => Instant) {
     this.#heardAt = heardAt;
-    this.written = new RecentWrites(heardAt, (now) => this.unlisted(now));
-    this.copied = new RecentWrites(heardAt, (now) => this.unlisted(now));
+    this.written = new RecentKeys(heardAt, (now) => this.unlisted(now));
+    this.copied = new RecentKeys(heardAt, (now) => this.unlisted(now));
   }
 
   /** Whether there is something to hand on. */

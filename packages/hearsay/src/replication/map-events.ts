@@ -47,6 +47,10 @@ export type MapMutation =
    * `needsHolder`, another node must also confirm that it holds the map.
    */
   | { readonly type: "handOn"; readonly needsHolder: boolean }
+  /** The present rows of a key wait for copies, and are sent with the next `offer`. @deprecated Use `handOn`. */
+  | { readonly type: "await"; readonly key: string; readonly awaited: AwaitedCopies }
+  /** Sends these writes once more; `peers` is not read. @deprecated The machine asks further members by itself. */
+  | { readonly type: "offer"; readonly tickets: readonly number[]; readonly peers?: number }
   /** The application no longer waits for `mapHandedOn`. */
   | { readonly type: "giveUp" }
   /** Whether the store is about to end. */

@@ -111,6 +111,10 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
       case "ending":
         this.isEnding = asked.isEnding;
         return undefined;
+      case "await":
+      case "offer":
+        this.#mutateAs9fb040c(asked, turn);
+        return undefined;
       case "unawait":
         this.#awaited.delete(asked.ticket);
         return undefined;
@@ -194,6 +198,23 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
       const wanted = this.#toConfirm(this.#awaited.group(tickets));
       turn.spread(this.#deltaOf(rows), wanted && isLast ? { ...wanted, isLast } : wanted, isMany);
     }
+  }
+
+  #mutateAs9fb040c(
+    asked: Extract<MapMutation, { type: "await" | "offer" }>,
+    turn: StoreTurn,
+  ): void {
+    if (asked.type === "offer") {
+      for (const ticket of asked.tickets) {
+        for (const key of this.#awaited.keysOf(ticket)) this.#gathered.add(key, ticket);
+      }
+      return this.#spread(turn, asked.tickets.length >= MANY_WRITES);
+    }
+    const { key, awaited } = asked;
+    const [row] = this.#store.map.rowsAt(key);
+    if (row === undefined) return this.#tellKept(awaited.ticket, turn);
+    this.#awaited.checkRoom();
+    this.#awaited.add({ ...awaited, key, dot: { replica: row.replica, number: row.number } });
   }
 
   #handOn(needsHolder: boolean, turn: StoreTurn): void {

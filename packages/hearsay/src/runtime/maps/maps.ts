@@ -244,6 +244,17 @@ export class Maps implements Facet {
     await this.snapshots?.close();
   }
 
+  /** @deprecated Use `handOn`. */
+  async leaving(): Promise<void> {
+    await this.handOn(1000);
+  }
+
+  /** @deprecated Use `handOn`, then `save`. */
+  async flush(): Promise<void> {
+    await this.handOn(250);
+    await this.save();
+  }
+
   close(error: Error): void {
     this.#ended = error;
     for (const open of this.#open.values()) open.close(error);

@@ -1,0 +1,95 @@
+/**
+ * Keys of a map that were written lately, and that perhaps only this node has.
+ *
+ *     recent ── 3 s ──▶ aged ── 30 s ──▶ forgotten
+ *
+ * Aged keys have almost certainly spread, but perhaps only to nodes that end too. Keys age only while other holders send messages: time in which the node is cut off spreads nothing.
+ * @module
+ */
+import type { Instant } from "../kernel/index.ts";
+
+/** Older writes have been part of several comparisons. */
+export const RECENT_WRITE_MS = 3000;
+/** Keys of a map for which a node that ends asks for a copy: the latest so many, and up to as many before them. */
+const MAX_RECENT_WRITES = 8192;
+/** By then, members that had ended unnoticed no longer take the place of others in comparisons. */
+const AGED_MS = 30_000;
+/** Keys written more than 3 s ago that a node hands on, too, when it ends. */
+const MAX_AGED_WRITES = 128;
+
+export interface SavedRecentKeys {
+  readonly aged: readonly string[];
+  readonly older: readonly string[];
+  readonly newer: readonly string[];
+  readonly since: number;
+  readonly lastAt: number;
+}
+
+export class RecentKeys {
+  readonly #heardAt: () => Instant;
+  readonly #overflowed: (now: Instant) => void;
+  #aged: readonly string[] = [];
+  /** Two generations, so that old keys are dropped together. */
+  #older: ReadonlySet<string> = new Set();
+  #newer = new Set<string>();
+  /** When the newer generation began. */
+  #since = -Infinity;
+  #lastAt = -Infinity;
+
+  /** `heardAt` is when another holder has last sent a message. `overflowed` is called when recent keys are dropped for want of room. */
+  constructor(heardAt: () => Instant, overflowed: (now: Instant) => void) {
+    this.#heardAt = heardAt;
+    this.#overflowed = overflowed;
+  }
+
+  /** Whether the latest key is still recent. */
+  get hasRecent(): boolean {
+    return this.#heardAt() - this.#lastAt <= RECENT_WRITE_MS;
+  }
+
+  /** Whether it is recent or aged. */
+  get hasAny(): boolean {
+    return this.#heardAt() - this.#lastAt <= AGED_MS;
+  }
+
+  /** A key was written. */
+  add(key: string, now: Instant): void {
+    const isOld = this.#heardAt() - this.#since > RECENT_WRITE_MS;
+    if (isOld || this.#newer.size >= MAX_RECENT_WRITES) {
+      if (!isOld && this.#older.size > 0) this.#overflowed(now);
+      this.#age(this.#older);
+      if (!this.hasRecent) this.#age(this.#newer);
+      this.#older = this.hasRecent ? this.#newer : new Set();
+      this.#newer = new Set();
+      this.#since = now;
+    }
+    this.#newer.add(key);
+    this.#lastAt = now;
+  }
+
+  /** Returns the keys, and forgets them. */
+  take(): { readonly recent: ReadonlySet<string>; readonly aged: readonly string[] } {
+    const keys = new Set([...this.#older, ...this.#newer]);
+    if (!this.hasRecent) this.#age(keys);
+    const taken = { recent: this.hasRecent ? keys : new Set<string>(), aged: this.#aged };
+    this.restore({ aged: [], older: [], newer: [], since: -Infinity, lastAt: -Infinity });
+    return taken;
+  }
+
+  save(): SavedRecentKeys {
+    const [older, newer] = [[...this.#older], [...this.#newer]];
+    return { aged: this.#aged, older, newer, since: this.#since, lastAt: this.#lastAt };
+  }
+
+  restore({ aged, older, newer, since, lastAt }: SavedRecentKeys): void {
+    this.#aged = aged;
+    this.#older = new Set(older);
+    this.#newer = new Set(newer);
+    this.#since = since;
+    this.#lastAt = lastAt;
+  }
+
+  #age(keys: ReadonlySet<string>): void {
+    this.#aged = this.hasAny ? [...new Set([...this.#aged, ...keys])].slice(-MAX_AGED_WRITES) : [];
+  }
+}
