@@ -182,12 +182,14 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     rng: Rng,
     effects: Effects,
   ): void {
+    // Also before news: a late timeout would no longer find the key that the owner's deletion has replaced.
+    const isRead = input.type === "timeout" || input.type === "message" || input.type === "chunk";
+    if (isRead && now >= this.#teller.expiryAt) this.#own.expire(now, effects);
     switch (input.type) {
       case "message":
         this.#onMessage(input.message, input.peer, now, effects);
         break;
       case "timeout":
-        if (now >= this.#teller.expiryAt) this.#own.expire(now, effects);
         if (now >= this.#roundAt) this.#round(now, rng, effects);
         break;
       case "signal":
