@@ -51,6 +51,7 @@ const FIELDS: Readonly<Record<string, object>> = {
   prune: { tree: "eve" },
   offer: { store: "m", hops: 1, delta: Uint8Array.of(1, 2), ticket: 7 },
   confirmed: { store: "m", ticket: 7, holder: "bob" },
+  declined: { store: "m", ticket: 7, isEnding: true },
   delta: { more: true, publications: [published] },
   flood: published,
   post: published,

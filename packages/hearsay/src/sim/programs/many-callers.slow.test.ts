@@ -14,7 +14,7 @@ test("all nodes of a large cluster add to one key at once", { timeout: 1_800_000
     const { nodes } = cluster;
     while (nodes.some((node) => node.members().length < names.length)) await cluster.sleep("1s");
     await cluster.sleep("5s");
-    const counts = await Promise.all(nodes.map((node) => node.map("views").add("page")));
+    const counts = await Promise.all(nodes.map((node) => node.map<number>("views").add("page")));
     expect(counts.toSorted((a, b) => a - b)).toEqual(names.map((_, i) => i + 1));
   });
 });
