@@ -46,7 +46,8 @@ async function subscribe(agent: 0 | 1, topic: string, count: number, ...more: st
   const ended = run(agent, ["subscribe", topic, "--count", String(count), ...more]);
   await until(() => {
     const now = nodes[agent]!.topics().find(({ name }) => name === topic)?.subscribers;
-    expect(now).toBe(before + 1);
+    // Another subscriber may have come at the same moment.
+    expect(now).toBeGreaterThan(before);
   });
   return ended;
 }

@@ -116,6 +116,8 @@ interface ThreadOptions<Result> {
   readonly onPart: PartListener | undefined;
 }
 
+const NO_WORK = { filename: "node:os", name: "platform" } as const;
+
 async function runOnThreads<Job, Result>(
   work: Work<Job, Result>,
   jobs: readonly Job[],
@@ -135,15 +137,22 @@ async function runOnThreads<Job, Result>(
     while (next < jobs.length && !isAborted()) {
       const index = order[next++] as number;
       try {
-        done(await pool.run(jobs[index] as Job, signal === undefined ? {} : { signal }), index);
+        done(await pool.run(jobs[index] as Job), index);
       } catch (error) {
         if (!isAborted()) throw error;
       }
     }
   };
+  let destroyed: Promise<void> | undefined;
+  const abort = (): void => void (destroyed = pool.destroy());
   try {
+    // Node.js 20 aborts the process if a thread is ended while it starts. So each first answers a call that does nothing.
+    const start = (): Promise<Result> => pool.run(undefined as Job, NO_WORK);
+    await Promise.all(Array.from({ length: threads }, start));
+    signal?.addEventListener("abort", abort);
     await Promise.all(Array.from({ length: threads }, lane));
   } finally {
-    await pool.destroy();
+    signal?.removeEventListener("abort", abort);
+    await (destroyed ?? pool.destroy());
   }
 }
