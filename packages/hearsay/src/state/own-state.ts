@@ -140,7 +140,8 @@ export class OwnState {
   expire(now: Instant, effects: Effects): void {
     const over = this.#teller.expiryAt;
     for (const { key } of this.#teller.expire(now, effects)) {
-      this.#write(key, undefined, NEVER, "expired", over, effects);
+      // A deletion with a time to live tells others why, if it reaches them before their own copy expires.
+      this.#write(key, undefined, over, "expired", over, effects);
     }
   }
 

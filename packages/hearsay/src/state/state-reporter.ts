@@ -40,7 +40,8 @@ export class StateReporter {
       // Keys that had expired before were reported then.
       const had = before?.value !== undefined && (before.expiresAt > at || why === "expired");
       if (value === undefined && !had) continue;
-      const reason = value === undefined ? why : "set";
+      const hasExpired = why === "deleted" && after !== undefined && after.expiresAt !== NEVER;
+      const reason = value === undefined ? (hasExpired ? "expired" : why) : "set";
       effects.notify<StateChanged>({
         type: "stateChanged",
         owner,

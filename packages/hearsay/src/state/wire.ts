@@ -30,7 +30,7 @@ export interface StateDigest {
 export interface DeltaEntry {
   readonly key: string;
   readonly version: number;
-  /** Ms that it has left; 0 for no end. */
+  /** Ms that it has left; 0 for no end. A deletion has 1 if the key has expired. */
   readonly ttlMs: number;
   /** `undefined` for a key that was deleted. */
   readonly value: Uint8Array | undefined;

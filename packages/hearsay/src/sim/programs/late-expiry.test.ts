@@ -19,3 +19,18 @@ test("a busy watcher hears of an expired key, also if the owner's word comes bef
     expect(heard.delete).toBe(heard.set);
   });
 });
+
+test("the reason is `expired` also if the deletion travels faster than the value did", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const [a, b] = await cluster.form(["a", "b"], { state: { intervalMs: 100, eagerMs: 20 } });
+    const reasons: unknown[] = [];
+    b.state.watch((change) => void (change.type === "delete" && reasons.push(change.reason)));
+    cluster.links.setLatency(200);
+    a.state.set("lease", 1, { ttlMs: 3000 });
+    await cluster.sleep("2s");
+    cluster.links.setLatency(1);
+    await cluster.sleep("2s");
+    expect(reasons).toEqual(["expired"]);
+  });
+});
