@@ -70,7 +70,9 @@ test("a script that hangs is ended, and what waits at the end is counted", async
   const logger = { debug, warn: (...line: unknown[]) => void warnings.push(line) };
   const file = join(folder, "hanging");
   const handlers = new EventHandlers(node, followed(node), logger, 9000);
-  const script = `trap 'echo cleaned up >> ${file}; exit 1' TERM; sleep 60 & : > ${file}; wait`;
+  // The child says itself that it runs: a shell that has only just forked can lose a signal.
+  const child = `sh -c ': > ${file}; exec sleep 60'`;
+  const script = `trap 'echo cleaned up >> ${file}; exit 1' TERM; ${child} & wait`;
   handlers.use([`user:hang=${script}`, `user:next=echo next >> ${file}`].map(parseEventHandler));
   expect([...handlers.scripts.keys()]).toEqual(["user:hang", "user:next"]);
   await node.start();
