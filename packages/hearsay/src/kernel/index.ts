@@ -4,6 +4,7 @@
  */
 export * from "./abort.ts";
 export * from "./address.ts";
+export type { Arbiter, ArbiterRecord } from "./arbiter.ts";
 export * from "./brand.ts";
 export * from "./channel.ts";
 export * from "./channel-registry.ts";
