@@ -32,7 +32,7 @@ import { folderOf, importsOf, isTest, librarySources, readTree, root } from "./s
  *     sim  node                              sim never meets node: one world per program
  *     runtime
  *     recording
- *     composition  replication
+ *     composition  replication  agreement
  *     membership messaging overlay ...       siblings meet only through contracts in kernel
  *     codec
  *     kernel
@@ -59,7 +59,7 @@ export const library = {
       "diagnosis",
       "ownership",
     ],
-    ["composition", "replication"],
+    ["composition", "replication", "agreement"],
     ["recording"],
     ["runtime"],
     ["sim", "node"],

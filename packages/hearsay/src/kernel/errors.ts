@@ -55,6 +55,8 @@ export type ErrorCode =
   | "ERR_RECORDING"
   /** A snapshot of a map could not be written or read. Check the disk; the node goes on without it. */
   | "ERR_SNAPSHOT"
+  /** An arbiter cannot be reached, or refuses a call. The message names the cure, such as a missing grant. A swap may have taken effect. */
+  | "ERR_ARBITER"
   /** The clock of this node, or of another one, is wrong. Synchronize the machines, for example by NTP. */
   | "ERR_CLOCK"
   /** This node, or its snapshot, was separated from the others for very long, and a counter may have lost additions. Check its value. */
@@ -63,6 +65,12 @@ export type ErrorCode =
   | "ERR_KIND"
   /** This node names no owner for a key: it has not joined its cluster yet, or no member may own keys. The message says which. */
   | "ERR_NO_OWNER"
+  /** No member may act in a ring, as far as this node sees, or a job has no runner. The message has the reason and the cure. */
+  | "ERR_HALTED"
+  /** A lock or a job was taken from this node while its function ran. Another member may have it: stop at once. */
+  | "ERR_LEASE_LOST"
+  /** A ring goes on without all that its members had agreed on. Check the latest updates of maps, and what jobs have written. */
+  | "ERR_MEMORY_LOST"
   /** Two protocols of a node want the same name or channel letter. Choose a free one; the message lists them. */
   | "ERR_TENANT"
   /** In the simulator: the program waits for something that cannot happen. */

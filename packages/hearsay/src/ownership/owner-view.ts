@@ -1,12 +1,32 @@
 /**
- * The owners of a ring's keys, as one node sees them at one moment. Its living members are
- * candidates, unless its side of a cut network must not act.
+ * The owners of a ring's keys, as one node sees them at one moment, or why it names none.
  * @module
  */
-import { judgeSide } from "./policy.ts";
-import type { Refused, RingPolicy, SideRefusal, Sides } from "./policy.ts";
 import { Rendezvous } from "./rendezvous.ts";
 import type { WeightedMember } from "./rendezvous.ts";
+
+/** Why this side of the network may not act. */
+export type SideRefusal =
+  /** The members have not agreed on a view yet. */
+  | "notAgreed"
+  /** Fewer members than the quorum. */
+  | "noQuorum"
+  /** Not more than half of the agreed members. */
+  | "minority"
+  /** The oldest member is on another side. */
+  | "withoutOldest"
+  /** An agreed member is missing. */
+  | "memberMissing"
+  /** No coordinator has renewed its lease. */
+  | "noLease"
+  /** A member of 9fb040c may own keys by rules of its own. */
+  | "olderMember";
+
+export interface Refused<Why> {
+  readonly why: Why;
+  /** The reason, for people to read. */
+  readonly words: string;
+}
 
 /** Why a node names no owner for a key. */
 export type NoOwnerReason =
@@ -28,21 +48,12 @@ export interface OwnerView {
   readonly refusal: Refused<NoOwnerReason> | undefined;
 }
 
-/** The rules for which members can own keys, and when. */
+/** The rules for which members can own keys. */
 export interface OwnerRules {
   /** Tags that a member must have, with these values. */
   readonly tags: ReadonlyMap<string, string>;
   /** The tag that has a member's weight. */
   readonly weightTag: string | undefined;
-  readonly policy: RingPolicy;
-}
-
-/** What a node knows for policies that let only one side act. */
-export interface SideKnowledge {
-  /** The members on which the ring has agreed, the oldest first. */
-  readonly agreed: readonly string[] | undefined;
-  /** Living members that do not answer this node. */
-  readonly lost: ReadonlySet<string>;
 }
 
 /** The facts about a member that a ring uses. */
@@ -70,36 +81,18 @@ const MOST_WEIGHT = 1_000_000;
  * The members that can own keys. Suspects are included: most of them are alive, and their keys
  * should not move twice.
  */
-export function makeView(
-  members: readonly OwningMember[],
-  rules: OwnerRules,
-  known: SideKnowledge,
-): OwnerView {
-  const candidates: WeightedMember[] = [];
-  for (const member of members) {
-    if (!isLiving(member) || !hasTags(member, rules)) continue;
-    const weight = weightOf(member, rules);
-    if (weight > 0) candidates.push({ name: member.name, weight });
-  }
-  const owners = new Rendezvous(candidates);
-  const sides = sidesOf(members, rules, known);
-  const refusal = judgeSide(rules.policy, sides) ?? unheardOf(sides);
-  return { owners, refusal: refusal ?? (candidates.length === 0 ? NO_MEMBERS : undefined) };
+export function makeView(members: readonly OwningMember[], rules: OwnerRules): OwnerView {
+  const able = members.filter((member) => isLiving(member) && hasTags(member, rules));
+  return ownersAmong(
+    able.map((member) => ({ name: member.name, weight: weightOf(member, rules) })),
+  );
 }
 
-/**
- * A node that has just started can know some members only. It would take keys that others own.
- */
-function unheardOf({
-  present,
-  absent,
-  left,
-  agreed = [],
-}: Sides): Refused<SideRefusal> | undefined {
-  const some = agreed.find((name) => !present.has(name) && !absent.has(name) && !left.has(name));
-  if (some === undefined) return undefined;
-  const words = `this node has not heard of ${some} yet, which is an agreed member`;
-  return { why: "memberMissing", words };
+/** Members of weight 0 own nothing. */
+export function ownersAmong(members: readonly WeightedMember[]): OwnerView {
+  const candidates = members.filter(({ weight }) => weight > 0);
+  const refusal = candidates.length === 0 ? NO_MEMBERS : undefined;
+  return { owners: new Rendezvous(candidates), refusal };
 }
 
 /** Whether two views name the same owners for all keys. */
@@ -112,33 +105,11 @@ export function sameView(a: OwnerView, b: OwnerView): boolean {
   });
 }
 
-/** The members that count for the policy, also those of weight 0. */
-export function sidesOf(
-  members: readonly OwningMember[],
-  rules: OwnerRules,
-  { agreed, lost }: SideKnowledge,
-): Sides {
-  const present = new Set<string>();
-  const left = new Set<string>();
-  const absent = new Set<string>();
-  const before = new Set(agreed);
-  for (const member of members) {
-    const { name, state } = member;
-    // One name can be there twice: that of a member which is back.
-    for (const names of [present, left, absent]) names.delete(name);
-    const hasAll = hasTags(member, rules);
-    if (state === "left") left.add(name);
-    else if (hasAll && isLiving(member) && !lost.has(name)) present.add(name);
-    else if (hasAll || before.has(name)) absent.add(name);
-  }
-  return { present, left, absent, agreed };
-}
-
 function isLiving({ state }: OwningMember): boolean {
   return state === "alive" || state === "suspect";
 }
 
-function hasTags({ tags: own }: OwningMember, { tags }: OwnerRules): boolean {
+export function hasTags({ tags: own }: OwningMember, { tags }: OwnerRules): boolean {
   for (const [tag, value] of tags) {
     if (own.get(tag) !== value) return false;
   }
@@ -148,7 +119,7 @@ function hasTags({ tags: own }: OwningMember, { tags }: OwnerRules): boolean {
 /**
  * A member without the tag, or with a text that is no number, has weight 1. With 0 it owns nothing.
  */
-function weightOf({ tags }: OwningMember, { weightTag }: OwnerRules): number {
+export function weightOf({ tags }: OwningMember, { weightTag }: OwnerRules): number {
   const text = weightTag === undefined ? undefined : tags.get(weightTag);
   const weight = text === undefined || text.trim() === "" ? 1 : Number(text);
   return weight >= 0 ? Math.min(weight, MOST_WEIGHT) : 1;

@@ -11,8 +11,7 @@
 import { earlier, later, NEVER } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import { NO_VIEW } from "./owner-view.ts";
-import type { NoOwnerReason, OwnerView } from "./owner-view.ts";
-import type { Refused } from "./policy.ts";
+import type { NoOwnerReason, OwnerView, Refused } from "./owner-view.ts";
 
 /** The owners that a node uses at one moment. This object never changes. */
 export interface Succeeded {
@@ -35,14 +34,12 @@ const GAP: Refused<NoOwnerReason> = {
 const MOST_EARLIER = 16;
 
 export class Succession {
-  readonly #self: string;
   readonly #settleMs: number;
   #earlier: readonly Earlier[] = [];
   #cameAt: Instant | undefined;
   #holding: Succeeded | undefined;
 
-  constructor(self: string, settleMs: number) {
-    this.#self = self;
+  constructor(settleMs: number) {
     this.#settleMs = settleMs;
   }
 
@@ -73,21 +70,23 @@ export class Succession {
     return this.#holding;
   }
 
-  /** The owner of a key, or why this node names none. */
-  ownerIn({ view, earlier: others }: Succeeded, key: string): string | Refused<NoOwnerReason> {
-    if (view.refusal !== undefined) return view.refusal;
-    const owner = view.owners.owner(key) as string;
-    if (owner !== this.#self || others.every((each) => this.#owned(each, key))) return owner;
-    return GAP;
-  }
-
-  #owned({ owners, refusal }: OwnerView, key: string): boolean {
-    return refusal === undefined && owners.owner(key) === this.#self;
-  }
-
   #counts({ until }: Earlier, now: Instant): boolean {
     return now < later(until, this.#settleMs);
   }
+}
+
+/** The owner of a key, or why the node `self` names none: it acts only for keys that it owns in all views. */
+export function ownerIn(
+  { view, earlier: others }: Succeeded,
+  self: string,
+  key: string,
+): string | Refused<NoOwnerReason> {
+  if (view.refusal !== undefined) return view.refusal;
+  const owner = view.owners.owner(key) as string;
+  if (owner !== self) return owner;
+  const isOwned = ({ owners, refusal }: OwnerView): boolean =>
+    !refusal && owners.owner(key) === self;
+  return others.every(isOwned) ? owner : GAP;
 }
 
 /** Removes the older half of the views. This node did not own keys in them. */

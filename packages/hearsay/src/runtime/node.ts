@@ -30,8 +30,10 @@ import type { Ring } from "./ownership/ring.ts";
 import type { RingOptions } from "./ownership/ring-options.ts";
 import type { RequestHandler, RequestOptions } from "./requests/request-options.ts";
 import type { NodeSerf } from "./serf/node-serf.ts";
-import type { SingleJob } from "./singles/single-job.ts";
-import type { SingleFunction, SingleOptions } from "./singles/single-options.ts";
+import type { RingView } from "./ownership/ring-view.ts";
+import type { LockOptions } from "./singles/locks.ts";
+import type { JobView, SingleJob } from "./singles/single-job.ts";
+import type { SingleFunction, SingleOptions, SingleRun } from "./singles/single-options.ts";
 import type { Topic, TopicView } from "./topics/topic.ts";
 import type { TopicOptions } from "./topics/topic-options.ts";
 import { ClusterMember } from "./cluster-member.ts";
@@ -235,6 +237,30 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    */
   single(name: string, fn: SingleFunction, options: SingleOptions = {}): SingleJob {
     return this.#life.facets.need("singles").add(name, fn, options);
+  }
+
+  /**
+   * Runs a function while no other call with this name does, on any member, and resolves with its result. Callers get the lock in
+   * the order in which they asked. `fn` gets a `signal` that aborts when the lock is lost, and a fencing `token`.
+   * @throws HearsayError `ERR_OPTION`, also without a policy; `ERR_TIMEOUT` after `timeoutMs`; `ERR_LEASE_LOST` if the lock was lost
+   *   before `fn` had ended; `ERR_NO_OWNER` without the tags of the ring; `ERR_QUEUE_FULL`, `ERR_STATE`; what `fn` throws
+   */
+  lock<Result>(
+    name: string,
+    fn: (run: SingleRun) => Result | Promise<Result>,
+    options: LockOptions = {},
+  ): Promise<Result> {
+    return this.#life.facets.need("locks").run(name, fn, options);
+  }
+
+  /** The rings that this node has open, also those of jobs and locks: their views, and why one has halted. */
+  rings(): RingView[] {
+    return this.#life.facets.need("rings").views();
+  }
+
+  /** The jobs that this node takes part in, and who runs them. */
+  jobs(): JobView[] {
+    return this.#life.facets.need("singles").views();
   }
 
   /** The maps, sets and counters that this node has open. */

@@ -83,11 +83,6 @@ export class Facets {
     return this.#all.some((facet) => facet.deliver(event));
   }
 
-  /** This process has stood still: the others may have lost it, and it may have lost them. */
-  caughtUp(): void {
-    this.#made.rings.caughtUp();
-  }
-
   close(error: Error): void {
     for (const facet of this.#all) facet.close(error);
   }

@@ -4,8 +4,10 @@
  */
 import { HearsayError, later } from "../../kernel/index.ts";
 import { areSerfs } from "../../membership/index.ts";
+import type { SnapshotStore } from "../../replication/index.ts";
 import type { Requests } from "../../requests/index.ts";
 import type { ThreeWayExchange } from "../../state/index.ts";
+import type { Groups } from "../agreement/groups.ts";
 import { Aggregates } from "../aggregates/aggregates.ts";
 import type { BroadcastTenants } from "../topics/broadcast-tenants.ts";
 import type { Delivery } from "../topics/delivery-options.ts";
@@ -21,6 +23,7 @@ import { NodeState } from "../methods/node-state.ts";
 import type { StateOptions } from "../methods/node-state.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 import { NodeRequests } from "../requests/node-requests.ts";
+import { Locks } from "../singles/locks.ts";
 import { Singles } from "../singles/singles.ts";
 import { NodeSerf } from "../serf/node-serf.ts";
 import type { Readiness } from "../ownership/readiness.ts";
@@ -40,8 +43,10 @@ export interface MadeFacets {
   readonly channels: NodeChannels;
   readonly serf: NodeSerf | undefined;
   readonly readiness: Readiness;
+  readonly groups: Groups;
   readonly rings: Rings;
   readonly singles: Singles;
+  readonly locks: Locks;
 }
 
 /** Reports a message or a value that its encoding did not read. */
@@ -54,9 +59,17 @@ export function makeFacets(
   undecodable: Undecodable,
 ): MadeFacets {
   const { topics, aggregates, state, maps, requests } = options;
-  const sharedMaps = maps && makeMaps(options, maps, ports, host, undecodable);
-  const { rings, readiness } = makeOwnership(options, ports, host, sharedMaps);
-  const nodeRequests = requests && makeRequests(host, rings);
+  const place = maps?.snapshots;
+  const store = typeof place === "string" ? ports.snapshots?.(place) : place;
+  const sharedMaps = maps && makeMaps(options, maps, store, ports, host, undecodable);
+  const { groups, rings, readiness } = makeOwnership(
+    options,
+    ports,
+    host,
+    store,
+    () => nodeRequests,
+  );
+  const nodeRequests: NodeRequests | undefined = requests && makeRequests(host, rings);
   const channels = new NodeChannels({
     host,
     clock: ports.clock,
@@ -64,18 +77,21 @@ export function makeFacets(
     requests: nodeRequests,
   });
   if (nodeRequests !== undefined) sharedMaps?.connect(nodeRequests);
+  const work = {
+    rings,
+    clock: ports.clock,
+    threw: (what: string, error: unknown) => host.threw(what, error),
+    trouble: (error: Error) => host.trouble(error),
+  };
   return {
+    groups,
     rings,
     singles: new Singles({
+      ...work,
       self: options.name,
-      clock: ports.clock,
-      rng: ports.rng,
-      rings,
       requests: () => nodeRequests ?? noRequests(),
-      isLiving: (member) => isLiving(host, member),
-      threw: (what, error) => host.threw(what, error),
-      trouble: (error) => host.trouble(error),
     }),
+    locks: new Locks(work),
     readiness,
     topics: topics && makeTopics(options, ports, host, undecodable, channels),
     aggregates: aggregates && makeAggregates(options, ports, host),
@@ -87,11 +103,6 @@ export function makeFacets(
       ? new NodeSerf(host, options.wire.encryption, options.serf.matchPattern)
       : undefined,
   };
-}
-
-function isLiving({ running }: FacetHost, member: string): boolean {
-  const state = running?.membership.stateOf(member);
-  return state === "alive" || state === "suspect";
 }
 
 /** @throws HearsayError `ERR_STATE` */
@@ -213,12 +224,11 @@ function makeState(
 function makeMaps(
   { eventBuffer, seeds }: FacetOptions,
   options: ResolvedMaps,
+  store: SnapshotStore | undefined,
   ports: Ports,
   host: FacetHost,
   undecodable: Undecodable,
 ): Maps {
-  const { snapshots } = options;
-  const store = typeof snapshots === "string" ? ports.snapshots?.(snapshots) : snapshots;
   const mapHost = new NodeMapHost(host, ports, seeds.length > 0, store);
   return new Maps({
     options,

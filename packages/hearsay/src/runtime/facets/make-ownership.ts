@@ -1,16 +1,16 @@
 /**
- * Makes what says who owns which key: the node's readiness and its rings.
+ * Makes what says who may act: the node's readiness, its part in agreement, and its rings.
  * @module
  */
-import { HearsayError } from "../../kernel/index.ts";
+import { timingOf } from "../../agreement/index.ts";
 import { resolveMembershipConfig } from "../../membership/index.ts";
+import type { SnapshotStore } from "../../replication/index.ts";
+import { Groups } from "../agreement/groups.ts";
 import type { Ports } from "../host/clock.ts";
-import type { Maps } from "../maps/index.ts";
 import { UPDATE_REQUESTS } from "../maps/map-updates.ts";
-import { AGREED_MAP } from "../ownership/member-list.ts";
-import type { AgreedMembers } from "../ownership/member-list.ts";
 import { Readiness } from "../ownership/readiness.ts";
 import { Rings } from "../ownership/rings.ts";
+import type { NodeRequests } from "../requests/node-requests.ts";
 import type { FacetHost } from "./facet-host.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 
@@ -20,51 +20,50 @@ type Options = Pick<
 >;
 
 export function makeOwnership(
-  { name, seeds, aloneAfterMs, eventBuffer, membership }: Options,
-  { clock, rng }: Ports,
+  { name, seeds, aloneAfterMs, eventBuffer, membership: asked }: Options,
+  { clock }: Ports,
   host: FacetHost,
-  maps: Maps | undefined,
-): { readonly readiness: Readiness; readonly rings: Rings } {
+  store: SnapshotStore | undefined,
+  requests: () => NodeRequests | undefined,
+): { readonly readiness: Readiness; readonly groups: Groups; readonly rings: Rings } {
+  const membership = resolveMembershipConfig(asked);
+  const { leaseMs } = timingOf(membership.probeIntervalMs);
   const readiness = new Readiness({
     clock,
     hasSeeds: seeds.length > 0,
     aloneAfterMs,
     tell: (event) => host.tell(event),
-    changed: () => rings.ready(),
+    changed: () => {
+      rings.ready();
+      groups.refresh();
+    },
   });
+  const groups: Groups = new Groups({ host, clock, readiness, store, leaseMs });
   const rings: Rings = new Rings({
     self: name,
+    clock,
+    groups,
+    requests,
+    haltMs: 2 * leaseMs,
     isRunning: () => host.running !== undefined,
     members: () => host.need().membership.members(),
-    gone: () => host.need().membership.gone(clock.now()),
     node: () => {
       const { machine, driver } = host.running ?? {};
       return machine && driver && { deadline: machine.deadline, troubles: driver.troubles };
     },
-    ping: (member) => host.request("membership", (id) => ({ type: "ping", id, name: member })),
     meet: (members) => {
       const addresses = members.map(({ address }) => address);
       const met = host.request("membership", (id) => ({ type: "join", id, addresses }));
       // One that cannot be reached hears of this node by gossip, or is suspected soon.
       met.catch(() => {});
     },
-    below: (bound) => rng.below(bound),
     readiness,
-    membership: resolveMembershipConfig(membership),
-    agreedMembers: () => agreedMembersIn(maps),
+    membership,
     now: () => clock.now(),
-    at: (when, callback) => clock.wake(when, callback),
     trouble: (error) => host.trouble(error),
     onError: (error) => host.threw("a watcher of a ring", error),
     buffer: eventBuffer,
     needsGap: (ring) => ring === UPDATE_REQUESTS,
   });
-  return { readiness, rings };
-}
-
-/** @throws HearsayError `ERR_STATE` */
-function agreedMembersIn(maps: Maps | undefined): AgreedMembers {
-  if (maps !== undefined) return maps.map<readonly string[]>(AGREED_MAP, {});
-  const words = "this policy of a ring keeps the agreed members in a map: remove `maps: false`";
-  throw new HearsayError("ERR_STATE", words);
+  return { readiness, groups, rings };
 }

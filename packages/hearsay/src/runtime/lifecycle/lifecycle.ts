@@ -243,7 +243,6 @@ export class Lifecycle implements EndingNode {
       onEvent: (event) => this.#onEvent(event),
       onTrouble: (error) => this.trouble(error),
       onRefused: (reason, from) => this.#onRefused(reason, from),
-      onCaughtUp: () => this.facets.caughtUp(),
     });
   }
 

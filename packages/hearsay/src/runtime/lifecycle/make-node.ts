@@ -3,6 +3,7 @@
  * @module
  */
 import { Averaging, AVERAGING_CHANNEL } from "../../aggregation/index.ts";
+import { AgreementProtocol } from "../../agreement/index.ts";
 import type { AntiEntropy } from "../../anti-entropy/index.ts";
 import { Channels } from "../../channels/index.ts";
 import { borrowedLetter, NodeMachine, PeerTable } from "../../composition/index.ts";
@@ -32,6 +33,7 @@ export interface MadeNode {
   readonly antiEntropy: AntiEntropy | undefined;
   readonly requests: Requests | undefined;
   readonly channels: Channels;
+  readonly agreement: AgreementProtocol;
   readonly detection: HeartbeatDetection | undefined;
   /** `undefined` if the cluster's applications do not use Serf's protocol. */
   readonly serf: SerfLayer | undefined;
@@ -146,12 +148,24 @@ export function makeNode(
     });
   if (exchange !== undefined) all.push(exchange);
   const channels = new Channels(peers);
-  all.push(channels);
+  const { probeIntervalMs } = configs.membership;
+  const agreement = new AgreementProtocol({ name, peers, probeIntervalMs });
+  all.push(channels, agreement);
   const own = tenants(context);
   const warnings = own.map(borrowedLetter).filter((warning) => warning !== undefined);
   all.push(...own);
   const machine = new NodeMachine({ name, address, peers, tenants: all, envelopeBytes, config });
   const others = { broadcast, averaging, antiEntropy, requests, detection, exchange, serf };
   const ownTenants = own.map((tenant) => tenant.name);
-  return { machine, peers, membership, messaging, channels, ...others, ownTenants, warnings };
+  return {
+    machine,
+    peers,
+    membership,
+    messaging,
+    channels,
+    agreement,
+    ...others,
+    ownTenants,
+    warnings,
+  };
 }

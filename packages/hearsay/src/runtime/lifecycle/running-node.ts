@@ -3,6 +3,7 @@
  * @module
  */
 import type { Averaging } from "../../aggregation/index.ts";
+import type { AgreementProtocol } from "../../agreement/index.ts";
 import type { AntiEntropy } from "../../anti-entropy/index.ts";
 import type { Channels } from "../../channels/index.ts";
 import type { NodeMachine } from "../../composition/index.ts";
@@ -42,6 +43,7 @@ export interface RunningNode {
   readonly antiEntropy: AntiEntropy | undefined;
   readonly requests: Requests | undefined;
   readonly channels: Channels;
+  readonly agreement: AgreementProtocol;
   readonly detection: HeartbeatDetection | undefined;
   readonly serf: SerfLayer | undefined;
   readonly seeds: Seeds;

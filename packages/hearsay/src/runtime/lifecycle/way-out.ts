@@ -2,10 +2,10 @@
  * The one way out of a cluster. `close` takes all steps in this order; `leave` and `stop` take theirs.
  *
  *                                                                  close, until    leave, at most   stop, at most
- *     1  end jobs                                                  5 s             stopWithinMs     stopWithinMs
+ *     1  end jobs and locks                                        5 s             stopWithinMs     stopWithinMs
  *        end parts (`onClose`), and the handlers that run now      5 s             ·                2 s, parts only
  *     2  hand on messages and writes                               6 s             ·                ·
- *     3  give up the keys; hand on what was begun since step 1     6.5 s           1 s              ·
+ *     3  give up keys and votes; hand on what was begun since 1    6.5 s           1 s              in step 6
  *     4  say goodbye                                               7 s             5 s + 5 s        ·
  *     5  send the last answers                                     7.25 s          10 s + 1 s       ·
  *     6  hand on the last messages, then the last writes           7.5 s           ·                1 s + 250 ms
@@ -25,7 +25,7 @@ import type { Facets } from "../facets/facets.ts";
 import type { Clock } from "../host/clock.ts";
 import { DEFAULT_CLOSE_TIMEOUT_MS } from "../options/node-options.ts";
 import { FIRST_JOIN_MS } from "../ownership/readiness.ts";
-import { SINGLE_REQUESTS } from "../singles/single-words.ts";
+import { SINGLE_REQUESTS } from "../singles/old-jobs.ts";
 import { Deadline } from "./deadline.ts";
 import type { Limit } from "./deadline.ts";
 import { Parts } from "./parts.ts";
@@ -142,7 +142,8 @@ export class WayOut {
     if (joined !== undefined) await this.#deadline.wait(joined, this.#limit("handOn", JOIN_MS));
     this.#node.facets.need("rings").leave();
     await ending.work(this.#handlers(), this.#limit("laterWork", CONFIRM_MS));
-    await this.#handOn(ending, this.#limit("keys", CONFIRM_MS));
+    const limit = this.#limit("keys", CONFIRM_MS);
+    await Promise.all([this.#leaveViews(ending, limit), this.#handOn(ending, limit)]);
     const isKnown = await this.#sayGoodbye(ending);
     await this.#sendLastAnswers(ending, this.#limit("goodbye"));
     return isKnown;
@@ -156,6 +157,7 @@ export class WayOut {
     this.#node.need();
     this.#node.facets.need("rings").leave();
     await Promise.all([
+      this.#leaveViews(ending, this.#limit("keys", CONFIRM_MS)),
       this.#handOnPublications(ending, this.#limit("keys", CONFIRM_MS)),
       this.#handOnWrites(ending, this.#limit("keys", CONFIRM_MS + this.#joinMs)),
     ]);
@@ -174,6 +176,7 @@ export class WayOut {
   async #lastSteps(ending: Ending): Promise<void> {
     const limit = this.#limit("answers", CONFIRM_MS);
     await Promise.all([
+      this.#leaveViews(ending, limit),
       this.#handOnPublications(ending, limit),
       this.#endChannels(ending, limit),
       this.#isClosing && this.#flushSessions(ending, limit),
@@ -210,10 +213,27 @@ export class WayOut {
   }
 
   #endJobs(ending: Ending): Promise<void> | undefined {
-    const jobs = this.#node.facets.need("singles").endAll();
+    const { facets } = this.#node;
+    const jobs = [...facets.need("singles").endAll(), ...facets.need("locks").endAll()];
     if (jobs.length === 0) return undefined;
     // A job that waits for this run must not keep the others from starting it.
     return this.#endWork(ending, jobs, this.#limit("work"), (job) => job.giveUp());
+  }
+
+  /** The node takes part in its own removal, so that it costs the others no vote. */
+  async #leaveViews(ending: Ending, limit: Limit): Promise<void> {
+    const groups = this.#node.facets.need("groups");
+    const left = groups.leave();
+    if (left === undefined) return;
+    if (!(await this.#deadline.wait(left, limit))) {
+      return ending.cut(
+        groups.unconfirmed().map((name) => `the leave from ring ${JSON.stringify(name)}`),
+      );
+    }
+    // The last member of a ring tells all others that it is over.
+    const channels = this.#node.facets.need("channels");
+    const flushes = channels.unflushed().map((member) => channels.flush(member));
+    await this.#deadline.wait(Promise.all(flushes), this.#limit("answers", LAST_WRITES_MS));
   }
 
   /** A slow handler takes no further keys: what it began now would be cut short. Those requests wait for the next owner. */

@@ -70,7 +70,16 @@ export class NodeMembers<Metadata> {
   }
 
   async forceLeave(name: string): Promise<void> {
-    await this.#life.request("membership", (id) => ({ type: "forceLeave", id, name }));
+    const groups = this.#life.facets.need("groups");
+    try {
+      await this.#life.request("membership", (id) => ({ type: "forceLeave", id, name }));
+      void groups.dismiss(name);
+    } catch (error) {
+      // A ring can wait for a member that the failure detector has long forgotten.
+      const isUnknown = error instanceof HearsayError && error.code === "ERR_UNKNOWN_MEMBER";
+      if (isUnknown && (await groups.dismiss(name))) return;
+      throw error;
+    }
     if (this.#life.need().serf === undefined) return;
     const command = { type: "announceGone", name, prune: false } as const;
     await this.#life.request("serf", (id) => ({ ...command, id }));

@@ -2,9 +2,23 @@
  * The options of a ring.
  * @module
  */
+import type { QuorumRule } from "../../agreement/index.ts";
 import { utf8Size } from "../../codec/index.ts";
 import { checkInteger, checkNames, HearsayError, optionError } from "../../kernel/index.ts";
-import type { OwnerRules, RingPolicy } from "../../ownership/index.ts";
+import type { Arbiter } from "../../kernel/index.ts";
+import type { OwnerRules } from "../../ownership/index.ts";
+
+/**
+ * Which sides of a cut network act: all, the one with the majority of the agreed members, the one with the oldest member, none, each
+ * with at least `quorum` members, or the one that an arbiter names.
+ */
+export type RingPolicy =
+  | "all"
+  | "majority"
+  | "oldest"
+  | "none"
+  | { readonly quorum: number }
+  | { readonly arbiter: Arbiter };
 
 /** Options of one ring. Nodes with other options name other owners, so they must be the same on every node. */
 export interface RingOptions {
@@ -21,13 +35,16 @@ export interface RingOptions {
   readonly weightTag?: string;
   /**
    * Which sides of a cut network name owners and act: `all`; the one with the `majority` of the members on which all had agreed before;
-   * the one with the `oldest` member; `none`; or each side with `{ quorum: 3 }` members. See docs/ownership.md. @default "all"
+   * the one with the `oldest` member; `none`; each side with `{ quorum: 3 }` members; or the one that an `{ arbiter }` names.
+   * See docs/run-it-once.md. @default "all"
    */
   readonly policy?: RingPolicy;
 }
 
 /** @internal */
 export interface ResolvedRingOptions extends OwnerRules {
+  readonly policy: RingPolicy;
+  readonly rule: QuorumRule;
   /** The same text for the same options. */
   readonly fingerprint: string;
 }
@@ -59,19 +76,28 @@ export function resolveRingOptions(options: RingOptions): ResolvedRingOptions {
     throw optionError("weightTag", "the name of a tag", weightTag);
   }
   const sorted = Object.entries(tags).sort(([a], [b]) => (a < b ? -1 : 1));
-  const fingerprint = JSON.stringify([sorted, weightTag, policy]);
-  return { tags: new Map(sorted), weightTag, policy: checkPolicy(policy), fingerprint };
+  const rule = ruleOf(policy);
+  const fingerprint = JSON.stringify([sorted, weightTag, rule]);
+  const own = typeof policy === "object" ? { ...policy } : policy;
+  return { tags: new Map(sorted), weightTag, policy: own, rule, fingerprint };
 }
 
-function checkPolicy(policy: RingPolicy): RingPolicy {
-  if (typeof policy === "object" && policy !== null) {
-    checkNames(policy, { quorum: true }, "policy");
-    checkInteger("policy.quorum", policy.quorum, 1, MOST_QUORUM);
-    return { quorum: policy.quorum };
+function ruleOf(policy: RingPolicy): QuorumRule {
+  if (typeof policy !== "object" || policy === null) {
+    if (POLICIES.has(policy)) return policy;
+    const expected = `${[...POLICIES].join(", ")}, { quorum: number } or { arbiter }`;
+    throw optionError("policy", expected, policy);
   }
-  if (POLICIES.has(policy)) return policy;
-  const expected = `${[...POLICIES].join(", ")} or { quorum: number }`;
-  throw optionError("policy", expected, policy);
+  if ("arbiter" in policy) {
+    checkNames(policy, { arbiter: true }, "policy");
+    const { read, swap } = (policy.arbiter ?? {}) as Partial<Arbiter>;
+    if (typeof read === "function" && typeof swap === "function") return "arbiter";
+    throw optionError("policy.arbiter", "an object with read and swap", policy.arbiter);
+  }
+  if ("swap" in policy) throw optionError("policy", "{ arbiter }", "the arbiter itself");
+  checkNames(policy, { quorum: true }, "policy");
+  checkInteger("policy.quorum", policy.quorum, 1, MOST_QUORUM);
+  return policy.quorum;
 }
 
 /** @throws HearsayError `ERR_OPTION` */

@@ -1,8 +1,8 @@
 /**
  * A ring: which living member owns which key. Made by `node.ring`.
  *
- *     members that the node sees ──▶ OwnerView ──▶ Succession ──▶ owner, owners, isMine
- *                                                     └── differs from the last one ──▶ watchers
+ *     the members that the node sees, or with a policy the agreed view ──▶ Outlook ──▶ owner, owners, isMine
+ *                                                                             └── differs from the last one ──▶ watchers
  *
  * @see docs/ownership.md
  * @module
@@ -15,11 +15,13 @@ import {
   untilAborted,
 } from "../../kernel/index.ts";
 import type { AbortOptions, Instant } from "../../kernel/index.ts";
-import { NO_VIEW, Succession } from "../../ownership/index.ts";
-import type { Succeeded, NoOwnerReason, OwnerView, Refused } from "../../ownership/index.ts";
+import { ownerIn } from "../../ownership/index.ts";
+import type { Succeeded, NoOwnerReason, Refused } from "../../ownership/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
+import type { Group } from "../agreement/group.ts";
 import { Gate } from "./gate.ts";
+import type { Outlook } from "./outlook.ts";
 import type { ResolvedRingOptions } from "./ring-options.ts";
 
 /** The owner of a key before and after a change. */
@@ -44,19 +46,22 @@ export interface RingChange {
   readonly moveOf: (key: string) => KeyMove | undefined;
 }
 
+/** Options of `ring.once`. */
+export interface OnceOptions extends AbortOptions {
+  /** Ms for which the members remember the key, and for which a call waits at most. Range 1,000..86,400,000. @default 300000 */
+  readonly ttlMs?: number;
+}
+
 /** What a ring needs of its node. */
 export interface RingPorts {
   readonly self: string;
-  /** How long a new owner waits for the earlier one to learn of it. */
-  readonly settleMs: number;
-  /** @throws HearsayError `ERR_STATE` while the node does not run */
-  view(): OwnerView;
+  readonly outlook: Outlook;
+  /** `undefined` for the ring that requests follow when none is open. */
+  readonly group: Group | undefined;
   isRunning(): boolean;
   /** Whether the node was paused and has not read what has happened. */
   isAway(): boolean;
-  /** When the node came to the cluster, or came back to it. */
-  cameAt(): Instant;
-  now(): Instant;
+  once(key: string, options: OnceOptions): Promise<boolean>;
   at(when: Instant, callback: () => void): () => void;
   close(): void;
   onError(error: unknown): void;
@@ -77,18 +82,17 @@ export class Ring {
   /** @internal */
   readonly options: ResolvedRingOptions;
   readonly #ports: RingPorts;
-  readonly #succession: Succession;
   readonly #emitter: Emitter<RingChange>;
   readonly #gate = new Gate();
   /** What watchers know. */
   #told: Succeeded | undefined;
+  #isClosed = false;
   #cancel: () => void = () => {};
 
   constructor(name: string, options: ResolvedRingOptions, ports: RingPorts) {
     this.name = name;
     this.options = options;
     this.#ports = ports;
-    this.#succession = new Succession(ports.self, ports.settleMs);
     this.#emitter = new Emitter(ports.onError);
   }
 
@@ -119,22 +123,31 @@ export class Ring {
   owners(key: string, count: number): string[] {
     checkInteger("count", count, 1, MOST_OWNERS);
     this.owner(key);
-    return this.#ports.view().owners.owners(key, count);
+    return this.#hold().view.owners.owners(key, count);
   }
 
   /** Whether this node owns a key, and may act for it. False while it names no owner, and while it does not run. */
   isMine(key: string): boolean {
-    if (!this.#ports.isRunning()) {
+    if (this.#isClosed || !this.#ports.isRunning()) {
       checkKey(key);
       return false;
     }
     return this.#ownerOf(key) === this.#ports.self;
   }
 
+  /**
+   * Resolves with true for one of all calls with this key, on any member, and with false for the others. For work that has a name
+   * of its own each time, such as `"report:2026-12-24"`. While this node may not act, it waits.
+   * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`; the signal's reason if it is aborted
+   */
+  once(key: string, options: OnceOptions = {}): Promise<boolean> {
+    return this.#ports.once(key, options);
+  }
+
   /** Names of the members that can own keys, in order. */
   get members(): string[] {
-    if (!this.#ports.isRunning()) return [];
-    return this.#ports.view().owners.candidates.map(({ name }) => name);
+    if (this.#isClosed || !this.#ports.isRunning()) return [];
+    return this.#hold().view.owners.candidates.map(({ name }) => name);
   }
 
   /** Calls `handler` whenever keys move, until you call the returned function. */
@@ -156,25 +169,15 @@ export class Ring {
 
   /** Ends watchers and iterators, and frees the ring on this node. `node.ring` opens it again. */
   close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.end(new HearsayError("ERR_STATE", `ring ${this.name} was closed`));
     this.#ports.close();
   }
 
-  /** @internal Why this node must not act for any key now. */
-  get refusal(): Refused<NoOwnerReason> | undefined {
-    if (!this.#ports.isRunning()) return NO_VIEW.refusal;
-    return this.#ports.isAway() ? PAUSED : this.#ports.view().refusal;
-  }
-
-  /** @internal How long a new owner waits for the earlier one to learn of it. */
-  get settleMs(): number {
-    return this.#ports.settleMs;
-  }
-
-  /** @internal The place of this node in the line for a key, 0 for the owner; `most` if it is not among so many. */
-  rankOf(key: string, most: number): number {
-    const rank = this.#ports.view().owners.owners(key, most).indexOf(this.#ports.self);
-    return rank === -1 ? most : rank;
+  /** @internal What its members agree on. */
+  get group(): Group {
+    return this.#ports.group as Group;
   }
 
   /** @internal Members may have changed: informs the watchers. */
@@ -182,7 +185,7 @@ export class Ring {
     this.#cancel();
     const before = this.#told;
     const now = this.#hold();
-    const settlesAt = this.#succession.deadline;
+    const settlesAt = this.#ports.outlook.deadline;
     if (settlesAt !== NEVER) this.#cancel = this.#ports.at(settlesAt, () => this.refresh());
     if (now === before) return;
     this.#told = now;
@@ -201,12 +204,12 @@ export class Ring {
   #ownerOf(key: string): string | Refused<NoOwnerReason> {
     checkKey(key);
     const holding = this.#hold();
-    return this.#ports.isAway() ? PAUSED : this.#succession.ownerIn(holding, key);
+    return this.#ports.isAway() ? PAUSED : ownerIn(holding, this.#ports.self, key);
   }
 
   #hold(): Succeeded {
-    const { view, now, cameAt } = this.#ports;
-    return this.#succession.take(view(), now(), cameAt());
+    if (!this.#isClosed) return this.#ports.outlook.holding();
+    throw new HearsayError("ERR_STATE", `ring ${this.name} is closed: open it again`);
   }
 
   /** `undefined` if no key has moved. */
@@ -225,12 +228,12 @@ export class Ring {
     }
     const left = [...weights.keys()];
     if (isSame && left.length === 0) return undefined;
-    const ownerIn = (holding: Succeeded, key: string): string | undefined => {
-      const owner = this.#succession.ownerIn(holding, key);
+    const nameIn = (holding: Succeeded, key: string): string | undefined => {
+      const owner = ownerIn(holding, this.#ports.self, key);
       return typeof owner === "string" ? owner : undefined;
     };
     const moveOf = (key: string): KeyMove | undefined => {
-      const [from, to] = [ownerIn(before, key), ownerIn(now, key)];
+      const [from, to] = [nameIn(before, key), nameIn(now, key)];
       return from === to ? undefined : { from, to };
     };
     const hasOwners = now.view.refusal === undefined;

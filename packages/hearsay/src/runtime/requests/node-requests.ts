@@ -48,7 +48,13 @@ interface OpenRequest {
 }
 
 /** Why this node names no owner now and will soon: it joins, has come back from a pause, or has just become the owner. */
-const PASSING: ReadonlySet<unknown> = new Set<NoOwnerReason>(["notReady", "paused", "handover"]);
+const PASSING: ReadonlySet<unknown> = new Set<NoOwnerReason>([
+  "notReady",
+  "notAgreed",
+  "noLease",
+  "paused",
+  "handover",
+]);
 
 export class NodeRequests implements Facet {
   readonly handlers: Handlers;

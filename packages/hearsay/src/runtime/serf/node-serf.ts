@@ -6,6 +6,7 @@
  * @see docs/serf.md
  * @module
  */
+import type { AgreementCommand } from "../../agreement/index.ts";
 import { encodeUtf8 } from "../../codec/index.ts";
 import {
   abortable,
@@ -202,6 +203,9 @@ export class NodeSerf implements Facet {
     const { prune = false } = options;
     checkFlag("prune", prune);
     await this.#request((id) => ({ type: "announceGone", id, name, prune }));
+    const { driver, agreement } = this.#host.running ?? {};
+    const dismissal: AgreementCommand = { type: "dismiss", id: 0, name };
+    if (agreement !== undefined) driver?.command(agreement.name, dismissal);
   }
 
   /** Whether a member has announced that it leaves, and is still there. */

@@ -1,7 +1,8 @@
 /**
- * One call of a job's function: it ends by itself, is overdue after its signal has aborted, or is given up by a node that ends.
+ * One call of the function of a job or a lock: it ends by itself, is overdue after its signal has aborted, or is given up by a node that ends.
  * @module
  */
+import type { ClaimEnd } from "../../agreement/index.ts";
 import { HearsayError } from "../../kernel/index.ts";
 import type { SingleFunction, SingleRun } from "./single-options.ts";
 
@@ -20,6 +21,7 @@ export class JobCall {
   readonly #ports: JobCallPorts;
   #end: (hasThrown: boolean) => void = () => {};
 
+  /** @param name such as `job report` */
   constructor(name: string, stopWithinMs: number, ports: JobCallPorts) {
     this.#name = name;
     this.#stopWithinMs = stopWithinMs;
@@ -61,7 +63,20 @@ export class JobCall {
 
   #onOverdue(): void {
     this.#end(false);
-    const message = `job ${this.#name} has not ended ${this.#stopWithinMs} ms after its signal was aborted: another member can start it now`;
+    const message = `${this.#name} has not ended ${this.#stopWithinMs} ms after its signal was aborted: another member can start it now`;
     this.#ports.trouble(new HearsayError("ERR_TIMEOUT", message));
   }
+}
+
+/** The reason of the signal of a job or lock whose grant has ended. */
+export function reasonOf(name: string, why: ClaimEnd): HearsayError {
+  if (why === "ineligible") {
+    return new HearsayError(
+      "ERR_NO_OWNER",
+      `${name}: this node does not have the tags of its ring, or has closed the ring`,
+    );
+  }
+  const words =
+    why === "leaseEnded" ? "the lease of this node has ended" : "it moves to another member";
+  return new HearsayError("ERR_LEASE_LOST", `${name}: ${words}`, { received: why });
 }

@@ -1,37 +1,40 @@
 /**
- * A job that runs on one member, as this node sees it.
+ * A job that runs on one member, as this node sees it. The machine of agreement decides where; this only calls the function.
  *
- *     waiting ──may act──▶ claiming ──no one runs it──▶ running ──abort, and the function has ended──▶ waiting
- *                ▲            │ another does, or has the better claim                          └──▶ over
- *                └─it ends─ watching
+ *     claim ──granted──▶ the function runs ──returns──▶ done here ──▶ the signal aborts ──▶ release, and claim again
+ *                           └──throws──▶ a pause ──▶ the grant passes to a new claim, with a new token
  *
- * A node that claims a job asks all living members, so no two on one side of the network start it. A member that does not
- * answer keeps the others waiting until it is declared dead.
- * @see docs/single.md
+ * @see docs/run-it-once.md
  * @module
  */
-import { abortable, HearsayError } from "../../kernel/index.ts";
-import type { AbortOptions, Instant } from "../../kernel/index.ts";
-import { Rendezvous } from "../../ownership/index.ts";
+import { abortable, HearsayError, later } from "../../kernel/index.ts";
+import type { AbortOptions, AbortSignalLike } from "../../kernel/index.ts";
+import type { Group, ClaimHandle } from "../agreement/group.ts";
+import type { Clock } from "../host/clock.ts";
 import { Work } from "../lifecycle/work.ts";
-import type { Ring } from "../ownership/ring.ts";
-import { RequestError } from "../requests/request-error.ts";
-import type { ReceivedRequest } from "../requests/request-options.ts";
-import { JobCall } from "./job-call.ts";
+import { HaltWatch } from "../ownership/halt-watch.ts";
+import { JobCall, reasonOf } from "./job-call.ts";
+import type { OldAnswer, OldQuestion } from "./old-jobs.ts";
 import type { ResolvedSingleOptions, SingleFunction } from "./single-options.ts";
-import { readAnswer } from "./single-words.ts";
-import type { SingleAnswer, SingleQuestion } from "./single-words.ts";
+
+/** A job that a node takes part in. */
+export interface JobView {
+  /** The name that the job was given. */
+  readonly name: string;
+  /** The member that runs it, as far as this node knows. */
+  readonly runner: string | undefined;
+  /** While there is none: for how long, the reason, and what an operator can do. */
+  readonly halt:
+    | { readonly forMs: number; readonly words: string; readonly cure: string }
+    | undefined;
+}
 
 export interface SingleJobPorts {
   readonly self: string;
-  readonly ring: Ring;
-  /** Asks a member. */
-  ask(member: string, question: SingleQuestion, timeoutMs: number): Promise<unknown>;
-  isLiving(member: string): boolean;
-  after(ms: number, callback: () => void): () => void;
-  now(): Instant;
-  /** A number that grows with the clock, and that no other node draws at the same time. */
-  drawToken(): number;
+  readonly group: Group;
+  readonly clock: Clock;
+  /** A member of 9fb040c that has the job open. */
+  oldRunner(signal: AbortSignalLike): Promise<string | undefined>;
   /** The function has thrown. */
   threw(error: unknown): void;
   trouble(error: Error): void;
@@ -39,19 +42,22 @@ export interface SingleJobPorts {
   ended(): void;
 }
 
-type Phase = "waiting" | "claiming" | "watching" | "running";
+/** One claim, from its asking to its release. */
+interface Turn {
+  readonly holding: ClaimHandle;
+  readonly controller: AbortController;
+  /** From the grant on, unless an older member has the job. */
+  token: number | undefined;
+  isRunning: boolean;
+}
 
-/** How long a member may take to answer a claim before it is asked again. */
-const ANSWER_MS = 2000;
-const ASK_AGAIN_MS = 200;
-/** How long a member is asked to tell when its job ends; then it is asked again. */
-const WATCH_MS = 60_000;
-/** The first in line claims at once, and each after it so much later: most need not claim at all. */
-const TURN_MS = 50;
-const MOST_TURNS = 40;
 /** A function that throws runs again after this time, which doubles each time. */
 const FIRST_RETRY_MS = 1000;
 const LAST_RETRY_MS = 60_000;
+/** A job without a runner is reported after this time. */
+const IDLE_MS = 30_000;
+/** An older member that has the job open is asked again after this time. */
+const ASK_AGAIN_MS = 1000;
 
 export class SingleJob {
   /** The name that the job was given. */
@@ -59,19 +65,15 @@ export class SingleJob {
   readonly #function: SingleFunction;
   readonly #options: ResolvedSingleOptions;
   readonly #ports: SingleJobPorts;
-  #phase: Phase = "waiting";
-  #holder: string | undefined;
-  #token = 0;
-  #run: AbortController | undefined;
-  /** Members that may run the job although the ring lacks them here, and until when: they have claimed it, or lost their tags. */
-  readonly #outsiders = new Map<string, number>();
-  /** Callbacks for the end of the run. */
-  readonly #watchers = new Set<() => void>();
-  readonly #pauses = new Set<() => void>();
-  #isOver = false;
-  /** Ends the present wait. */
-  #wake: () => void = () => {};
+  readonly #idle: HaltWatch;
   readonly #life: Promise<void>;
+  /** Callbacks for the end of the present turn. */
+  readonly #watchers = new Set<() => void>();
+  #turn: Turn | undefined;
+  #elder: string | undefined;
+  #isOver = false;
+  /** Ends the wait for the tags of the job. */
+  #wake: () => void = () => {};
   #call: JobCall | undefined;
   #work: Work | undefined;
 
@@ -85,277 +87,202 @@ export class SingleJob {
     this.#function = fn;
     this.#options = options;
     this.#ports = ports;
+    this.#idle = new HaltWatch(ports.clock, IDLE_MS, () => this.#reportIdle());
     this.#life = this.#live();
   }
 
   /** Whether the job runs on this node, or is done here. */
   get isHere(): boolean {
-    return this.#phase === "running";
+    return this.#turn?.isRunning === true;
   }
 
   /** The member that runs the job, as far as this node knows. */
   get runner(): string | undefined {
-    return this.isHere ? this.#ports.self : this.#holder;
+    const { self, group } = this.#ports;
+    const holder = group.holderOf(`job:${this.name}`);
+    return this.isHere ? self : holder === self ? this.#elder : holder;
   }
 
   /**
-   * Ends the job on this node, and resolves when its function has ended. Another member then starts
-   * it. This one does not take it again.
+   * Ends the job on this node, and resolves when its function has ended; if that function is the caller, at once. Another member
+   * then starts it. This one does not take it again.
    * @param options a `signal` ends the wait; the job ends here all the same
    */
-  stop(options: AbortOptions = {}): Promise<void> {
-    return abortable(() => this.#end(), options);
+  async stop(options: AbortOptions = {}): Promise<void> {
+    const work = this.endAsWork();
+    await Promise.resolve();
+    if (Work.awaitingCaller([work]).length === 0) await abortable(() => work.ended, options);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
   }
 
+  /** @internal */
+  get view(): JobView {
+    const { name, runner } = this;
+    return {
+      name,
+      runner,
+      halt: runner === undefined ? { forMs: this.#idle.forMs, ...this.#whyIdle } : undefined,
+    };
+  }
+
   /** @internal Ends the job, for a node that ends. */
   endAsWork(): Work {
-    const ended = this.#end();
+    this.#isOver = true;
+    this.#turn?.controller.abort(
+      new HearsayError("ERR_STATE", `job ${this.name} was stopped on this node`),
+    );
+    this.#wake();
     return (this.#work ??= new Work({
       name: `job ${JSON.stringify(this.name)}`,
-      ended,
+      ended: this.#life,
       call: () => this.#call?.promise,
       giveUp: () => this.#call?.giveUp(),
     }));
   }
 
-  /** @internal Members or the ring have changed; `left` are no longer in the ring. */
-  refresh(left: readonly string[] = []): void {
-    this.#noteOutsiders(left);
-    const refusal = this.#run && this.#refusal;
-    if (refusal !== undefined) this.#run?.abort(new HearsayError("ERR_NO_OWNER", refusal));
-    this.#wake();
-  }
-
-  /** @internal Sends the token of this run to a member, until it answers. If it runs the job as well, the greater token goes on. */
-  async meet(member: string): Promise<void> {
-    const { ask, isLiving } = this.#ports;
-    const question = { type: "runs", job: this.name, token: this.#token } as const;
-    const runs = (): boolean =>
-      this.#run?.signal.aborted === false && this.#token === question.token;
-    while (runs() && isLiving(member)) {
-      try {
-        const { holder, token } = readAnswer(await ask(member, question, ANSWER_MS));
-        if (holder === member && runs()) this.#giveWay(member, token);
-        return;
-      } catch (error) {
-        if (hasNoJobs(error) || !runs()) return;
-        await this.#pause(ASK_AGAIN_MS);
-      }
+  /** @internal Answers a member of 9fb040c. */
+  async answer({ type }: OldQuestion, signal: AbortSignalLike): Promise<OldAnswer> {
+    const turn = this.#turn;
+    if (turn?.token !== undefined && type === "runs") {
+      turn.controller.abort(reasonOf(`job ${this.name}`, "moved"));
+      return { holder: undefined, token: 0 };
     }
-  }
-
-  /** @internal Answers another member. */
-  async answer(request: ReceivedRequest, { type, token }: SingleQuestion): Promise<SingleAnswer> {
-    const { from } = request;
-    if (type === "watch") await this.#untilEnded(request.signal);
-    else if (type === "claim") this.#hearClaim(from);
-    else if (this.#run === undefined) this.#yieldTo(from);
-    else this.#giveWay(from, token);
-    if (this.#run === undefined) this.#token = Math.max(this.#token, token);
-    const claims = this.#phase === "claiming" && this.#holder === undefined;
-    // A run that gives way has lost against the other one, but a claim has to wait for its end.
-    const runs = this.isHere && (type !== "runs" || this.#run?.signal.aborted === false);
-    return { holder: runs || claims ? this.#ports.self : undefined, token: this.#token };
-  }
-
-  /** Another member runs the job, too. */
-  #giveWay(member: string, token: number): void {
-    const { self } = this.#ports;
-    if (token < this.#token || (token === this.#token && self < member)) return;
-    this.#token = token;
-    this.#holder = member;
-    this.#run?.abort(new HearsayError("ERR_STATE", `${member} runs the job ${this.name}, too`));
-  }
-
-  /** Why this node must not run the job now. */
-  get #refusal(): string | undefined {
-    const { ring, self } = this.#ports;
-    if (ring.refusal !== undefined) return ring.refusal.words;
-    return ring.members.includes(self) ? undefined : "this node does not have the tags of the job";
-  }
-
-  #noteOutsiders(names: readonly string[]): void {
-    const now = this.#ports.now();
-    for (const [name, until] of this.#outsiders) if (until < now) this.#outsiders.delete(name);
-    for (const name of names)
-      this.#outsiders.set(name, now + this.#options.stopWithinMs + WATCH_MS);
-  }
-
-  #hearClaim(from: string): void {
-    this.#noteOutsiders([from]);
-    if (this.#phase !== "claiming") return;
-    const both = new Rendezvous([from, this.#ports.self].map((name) => ({ name, weight: 1 })));
-    if (both.owner(this.name) === from) this.#yieldTo(from);
-  }
-
-  #yieldTo(member: string): void {
-    this.#holder = member;
-    this.#wake();
-  }
-
-  #end(): Promise<void> {
-    if (!this.#isOver) {
-      this.#isOver = true;
-      this.#run?.abort(new HearsayError("ERR_STATE", `job ${this.name} was stopped on this node`));
-      for (const end of this.#pauses) end();
-      this.#wake();
+    if (turn?.token !== undefined && type === "watch") {
+      await new Promise<void>((resolve) => {
+        this.#watchers.add(resolve);
+        signal.addEventListener("abort", () => this.#watchers.delete(resolve));
+      });
     }
-    return this.#life;
+    const token = this.#turn?.token;
+    return { holder: token === undefined ? undefined : this.#ports.self, token: token ?? 0 };
   }
 
   async #live(): Promise<void> {
+    const { group } = this.#ports;
+    const unwatch = group.watch(() => {
+      this.#idle.set(!this.#isOver && this.runner === undefined);
+      this.#wake();
+    });
     // The application gets the job before its function can run.
     await Promise.resolve();
-    while (!this.#isOver) {
-      if (this.#refusal !== undefined) await this.#wait(ANSWER_MS);
-      else if (await this.#claim()) await this.#hold();
-      this.#release();
-      await this.#watch();
+    group.wake();
+    while (!this.#isOver && !group.isClosed) {
+      if (group.isEligible) await this.#serve();
+      else await new Promise<void>((resolve) => (this.#wake = resolve));
     }
-    this.#release();
+    unwatch();
+    this.#idle.set(false);
     this.#ports.ended();
   }
 
-  /** Asks all whether they run the job; true if none does, and it is this node's. */
-  async #claim(): Promise<boolean> {
-    const { ring } = this.#ports;
-    this.#phase = "claiming";
-    this.#holder = undefined;
-    const rank = ring.rankOf(this.name, MOST_TURNS);
-    await this.#sleep(rank * TURN_MS, () => this.#mayClaim);
-    const answered = new Set<string>();
-    for (;;) {
-      if (!this.#mayClaim) return false;
-      const others = this.#others().filter((name) => !answered.has(name));
-      if (others.length === 0) break;
-      await Promise.all(others.map((name) => this.#askFor(name, answered)));
-      if (this.#mayClaim && others.some((name) => !answered.has(name)))
-        await this.#wait(ASK_AGAIN_MS);
+  /** Waits for the grant and runs the function, again if it throws, until the job must not run here any more. */
+  async #serve(): Promise<void> {
+    const controller = new AbortController();
+    const { signal } = controller;
+    for (
+      let retryMs = FIRST_RETRY_MS;
+      !signal.aborted;
+      retryMs = Math.min(2 * retryMs, LAST_RETRY_MS)
+    ) {
+      const token = await this.#claim(controller);
+      if (token === undefined || !(await this.#outwaitElders(token, signal))) break;
+      (this.#turn as Turn).isRunning = true;
+      this.#idle.set(false);
+      const { stopWithinMs } = this.#options;
+      const after = (ms: number, callback: () => void): (() => void) => this.#after(ms, callback);
+      this.#call = new JobCall(`job ${this.name}`, stopWithinMs, { ...this.#ports, after });
+      const hasThrown = await this.#call.run(this.#function, { signal, token });
+      await this.#sleep(hasThrown ? retryMs : Infinity, signal);
     }
-    // A side that is cut off has this time to end the job.
-    await this.#sleep(ring.settleMs, () => this.#mayClaim);
-    return this.#mayClaim && this.#others().every((name) => answered.has(name));
+    const turn = this.#turn;
+    this.#turn = undefined;
+    turn?.holding.release();
+    this.#tellWatchers();
   }
 
-  get #mayClaim(): boolean {
-    return !this.#isOver && this.#holder === undefined && this.#refusal === undefined;
+  /** Resolves with the token; without one if the signal aborts before. */
+  #claim(controller: AbortController): Promise<number | undefined> {
+    const before = this.#turn;
+    return new Promise((resolve) => {
+      const onAbort = (): void => resolve(undefined);
+      controller.signal.addEventListener("abort", onAbort);
+      const holding = this.#ports.group.claim({
+        key: `job:${this.name}`,
+        rebalances: this.#options.rebalance,
+        replaces: before?.holding,
+        granted: (token) => {
+          controller.signal.removeEventListener("abort", onAbort);
+          resolve(token);
+        },
+        ended: (why) => controller.abort(reasonOf(`job ${this.name}`, why)),
+      });
+      this.#turn = { holding, controller, token: undefined, isRunning: false };
+    });
   }
 
-  async #askFor(member: string, answered: Set<string>): Promise<void> {
-    const question = { type: "claim", job: this.name, token: this.#token } as const;
-    try {
-      const { holder, token } = readAnswer(await this.#ports.ask(member, question, ANSWER_MS));
-      this.#token = Math.max(this.#token, token);
-      if (holder !== undefined) this.#holder = holder;
-      answered.add(member);
-    } catch (error) {
-      if (hasNoJobs(error)) answered.add(member);
+  /** Returns whether the job may start. While this node asks, it tells older members that it has the job, so none starts it meanwhile. */
+  async #outwaitElders(token: number, signal: AbortSignalLike): Promise<boolean> {
+    const turn = this.#turn as Turn;
+    while (!signal.aborted) {
+      turn.token = token;
+      const elder =
+        this.#ports.group.elders.length === 0 ? undefined : await this.#ports.oldRunner(signal);
+      if (elder !== undefined && this.#elder === undefined && !signal.aborted)
+        this.#reportElder(elder);
+      this.#elder = elder;
+      if (elder === undefined) break;
+      turn.token = undefined;
+      this.#idle.set(false);
+      this.#tellWatchers();
+      await this.#sleep(ASK_AGAIN_MS, signal);
     }
+    return !signal.aborted;
   }
 
-  /** Runs the function, and again if it throws; ends when the job must not run here any more. */
-  async #hold(): Promise<void> {
-    this.#phase = "running";
-    this.#holder = undefined;
-    const { ports, controller } = { ports: this.#ports, controller: new AbortController() };
-    this.#run = controller;
-    controller.signal.addEventListener("abort", () => this.#wake());
-    for (let retryMs = FIRST_RETRY_MS; ; retryMs = Math.min(2 * retryMs, LAST_RETRY_MS)) {
-      this.#token = Math.max(this.#token + 1, ports.drawToken());
-      for (const member of this.#others()) void this.meet(member);
-      const hasThrown = await this.#runOnce(controller.signal);
-      await this.#sleep(hasThrown ? retryMs : Infinity, () => !controller.signal.aborted);
-      if (controller.signal.aborted) break;
-    }
-    this.#run = undefined;
+  get #whyIdle(): { readonly words: string; readonly cure: string } {
+    const { group } = this.#ports;
+    if (group.isHalted) return { words: group.halt.words, cure: group.halt.cure };
+    const words = "no member that has the job open has its tags";
+    return group.isEligible
+      ? { words: "it is about to start", cure: "Wait" }
+      : { words, cure: "Give a member the tags" };
   }
 
-  /** This node neither runs nor claims the job: others may. */
-  #release(): void {
-    this.#phase = "waiting";
+  #reportIdle(): void {
+    const { words, cure } = this.#whyIdle;
+    const message = `job ${this.name} has had no runner for ${Math.round(this.#idle.forMs / 1000)} s, as far as this node sees: ${words}. ${cure}`;
+    this.#ports.trouble(new HearsayError("ERR_HALTED", message, { received: "noRunner" }));
+  }
+
+  #reportElder(elder: string): void {
+    const message = `job ${this.name} does not start here while ${elder} has it open, which runs an older version of hearsay. Upgrade it`;
+    this.#ports.trouble(new HearsayError("ERR_HALTED", message, { received: "olderMember" }));
+  }
+
+  #tellWatchers(): void {
     for (const tell of this.#watchers) tell();
     this.#watchers.clear();
   }
 
-  /** Returns whether the function has thrown. */
-  async #runOnce(signal: AbortSignal): Promise<boolean> {
-    const { stopWithinMs } = this.#options;
-    this.#call = new JobCall(this.name, stopWithinMs, this.#ports);
-    return this.#call.run(this.#function, { signal, token: this.#token });
+  #after(ms: number, callback: () => void): () => void {
+    const { clock } = this.#ports;
+    return clock.wake(later(clock.now(), ms), callback);
   }
 
-  /** Waits until the holder no longer runs the job, or is gone. */
-  async #watch(): Promise<void> {
-    const holder = this.#holder;
-    if (holder === undefined || this.#isOver) return;
-    this.#phase = "watching";
-    const { ask, isLiving } = this.#ports;
-    const question = { type: "watch", job: this.name, token: this.#token } as const;
-    const watch = { isOpen: true };
-    const close = (): void => {
-      watch.isOpen = false;
-      this.#wake();
-    };
-    ask(holder, question, WATCH_MS).then(close, close);
-    while (watch.isOpen && !this.#isOver && isLiving(holder)) await this.#wait(WATCH_MS);
-    // The next claim asks it again, also if it is no longer in the ring.
-    this.#noteOutsiders([holder]);
-    // One that has only claimed the job begins in a moment, or leaves it to others.
-    if (!this.#isOver) await this.#wait(TURN_MS);
-  }
-
-  #untilEnded(signal: AbortSignal): Promise<void> {
-    if (this.#phase !== "running" && this.#phase !== "claiming") return Promise.resolve();
+  /** Ends early when the signal aborts: no timer may outlive the node. */
+  #sleep(ms: number, signal: AbortSignalLike): Promise<void> {
     return new Promise((resolve) => {
-      this.#watchers.add(resolve);
-      signal.addEventListener("abort", () => this.#watchers.delete(resolve));
-    });
-  }
-
-  #others(): string[] {
-    const { ring, self, isLiving } = this.#ports;
-    const others = new Set([...ring.members, ...this.#outsiders.keys()]);
-    return [...others].filter((name) => name !== self && isLiving(name));
-  }
-
-  /** Lets all of a time pass, while a condition holds. */
-  async #sleep(ms: number, isOn: () => boolean): Promise<void> {
-    const { now } = this.#ports;
-    const end = now() + ms;
-    while (isOn() && now() < end) await this.#wait(Math.min(end - now(), WATCH_MS));
-  }
-
-  /** Lets time pass, until the job is over here: no timer may outlive the node. */
-  #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => {
+      if (signal.aborted) return resolve();
       const end = (): void => {
-        cancel();
-        this.#pauses.delete(end);
+        cancel?.();
+        signal.removeEventListener("abort", end);
         resolve();
       };
-      const cancel = this.#ports.after(ms, end);
-      this.#pauses.add(end);
+      const cancel = ms === Infinity ? undefined : this.#after(ms, end);
+      signal.addEventListener("abort", end);
     });
   }
-
-  /** Lets time pass, until something happens. */
-  #wait(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const cancel = this.#ports.after(ms, () => this.#wake());
-      this.#wake = () => {
-        cancel();
-        resolve();
-      };
-    });
-  }
-}
-
-/** Whether the member cannot run the job: it has no jobs, or no requests. */
-function hasNoJobs(error: unknown): boolean {
-  if (!(error instanceof RequestError)) return false;
-  return error.code === "ERR_NO_HANDLER" || error.code === "ERR_PEER_INCAPABLE";
 }

@@ -12,15 +12,20 @@ export interface SingleOptions extends Pick<RingOptions, "tags" | "policy"> {
    * @default 10000
    */
   readonly stopWithinMs?: number;
+  /**
+   * Whether the job moves to this member while it runs elsewhere, if this one comes first in its line. So jobs spread again over
+   * members that come later. @default false: a running job stays
+   */
+  readonly rebalance?: boolean;
 }
 
-/** One run of a job. */
+/** One run of a job, or one holding of a lock. */
 export interface SingleRun {
   /** Aborts when the job must end here: the node stops or leaves, another member runs it, or this side of a cut network must not act. */
   readonly signal: AbortSignal;
   /**
-   * Unique, and greater than that of every run that the members on this side of the network know of. Hand it to what the job
-   * changes, which can refuse a smaller one.
+   * The fencing token: greater than that of every earlier run. Under the policy `all`, only of those on this side of the network.
+   * Hand it to what the job changes, which can refuse a smaller one.
    */
   readonly token: number;
 }
@@ -32,13 +37,17 @@ export type SingleFunction = (run: SingleRun) => unknown;
 export interface ResolvedSingleOptions {
   readonly ring: RingOptions;
   readonly stopWithinMs: number;
+  readonly rebalance: boolean;
 }
 
 const NAMES: Readonly<Record<keyof SingleOptions, true>> = {
   tags: true,
   policy: true,
   stopWithinMs: true,
+  rebalance: true,
 };
+/** How long a job or the holder of a lock may go on after its signal was aborted. */
+export const STOP_WITHIN_MS = 10_000;
 const LONGEST_STOP_MS = 3_600_000;
 
 /** @throws HearsayError `ERR_OPTION` */
@@ -47,8 +56,9 @@ export function resolveSingleOptions(options: SingleOptions): ResolvedSingleOpti
     throw optionError("options", "an object", options);
   }
   checkNames(options, NAMES, "single");
-  const { tags, policy, stopWithinMs = 10_000 } = options;
+  const { tags, policy, stopWithinMs = STOP_WITHIN_MS, rebalance = false } = options;
+  if (typeof rebalance !== "boolean") throw optionError("rebalance", "true or false", rebalance);
   checkInteger("stopWithinMs", stopWithinMs, 0, LONGEST_STOP_MS);
   const ring = { ...(tags !== undefined && { tags }), ...(policy !== undefined && { policy }) };
-  return { ring, stopWithinMs };
+  return { ring, stopWithinMs, rebalance };
 }

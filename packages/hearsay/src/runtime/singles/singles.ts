@@ -2,39 +2,31 @@
  * The jobs that run on one member of the cluster, each: those that this node takes part in.
  * @module
  */
-import { HearsayError, later, optionError } from "../../kernel/index.ts";
-import type { NodeEvent, Rng } from "../../kernel/index.ts";
-import type { MemberEvent } from "../../membership/index.ts";
+import { HearsayError, optionError } from "../../kernel/index.ts";
 import type { Facet } from "../facets/facet.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Work } from "../lifecycle/work.ts";
 import type { Rings } from "../ownership/rings.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
+import { oldRunnerOf, readOldQuestion, SINGLE_REQUESTS } from "./old-jobs.ts";
+import type { OldAnswer } from "./old-jobs.ts";
 import { SingleJob } from "./single-job.ts";
+import type { JobView } from "./single-job.ts";
 import { resolveSingleOptions } from "./single-options.ts";
 import type { SingleFunction, SingleOptions } from "./single-options.ts";
-import { readQuestion, SINGLE_REQUESTS } from "./single-words.ts";
-import type { SingleAnswer } from "./single-words.ts";
 
 export interface SinglesPorts {
   readonly self: string;
   readonly clock: Clock;
-  readonly rng: Rng;
   readonly rings: Rings;
   /** @throws HearsayError `ERR_STATE` if the node has no requests */
   requests(): NodeRequests;
-  isLiving(member: string): boolean;
   threw(what: string, error: unknown): void;
   trouble(error: Error): void;
 }
 
 /** Jobs of a node that run on one member. More are refused with `ERR_QUEUE_FULL`. */
 const MAX_SINGLES = 1024;
-
-/** Two sides of a cut network can start a job in the same ms. */
-const TOKENS_PER_MS = 1024;
-
-const MEMBER_CHANGES: ReadonlySet<string> = new Set(["join", "fail", "leave", "alive", "update"]);
 
 export class Singles implements Facet {
   readonly #ports: SinglesPorts;
@@ -56,47 +48,34 @@ export class Singles implements Facet {
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     const resolved = resolveSingleOptions(options);
-    const { self, rings, clock, rng, isLiving, threw, trouble } = this.#ports;
+    const { self, rings, clock, threw, trouble } = this.#ports;
     const requests = this.#listen();
     const ring = rings.lend(name, resolved.ring);
-    const job: SingleJob = new SingleJob(name, fn, resolved, {
+    const { group } = ring;
+    const job = new SingleJob(name, fn, resolved, {
       self,
-      ring,
-      ask: (member, question, timeoutMs) => {
-        return requests.requestTo(member, SINGLE_REQUESTS, question, { timeoutMs });
-      },
-      isLiving,
-      after: (ms, callback) => clock.wake(later(clock.now(), ms), callback),
-      now: () => clock.now(),
-      drawToken: () => {
-        const ms = Math.floor(clock.wallMs?.() ?? 1000 * clock.epochSeconds());
-        return ms * TOKENS_PER_MS + rng.below(TOKENS_PER_MS);
-      },
+      group,
+      clock,
+      oldRunner: (signal) => oldRunnerOf(name, group.elders, requests, signal),
       threw: (error) => threw(`the job ${name}`, error),
       trouble,
       ended: () => {
         this.#jobs.delete(name);
-        unwatch();
         rings.takeBack(ring);
       },
     });
-    const unwatch = ring.watch(({ left }) => job.refresh(left));
     this.#jobs.set(name, job);
-    if (this.#isOver) void job.stop();
+    if (this.#isOver) job.endAsWork();
     return job;
   }
 
-  start(): void {
-    this.#refresh();
+  views(): JobView[] {
+    return Array.from(this.#jobs.values(), ({ view }) => view);
   }
 
-  deliver(event: NodeEvent): boolean {
-    if (this.#jobs.size === 0 || !MEMBER_CHANGES.has(event.type)) return false;
-    this.#refresh();
-    const { type, isSelf, member } = event as MemberEvent;
-    if (type === "join" && isSelf !== true) {
-      for (const job of this.#jobs.values()) void job.meet(member.name);
-    }
+  start(): void {}
+
+  deliver(): boolean {
     return false;
   }
 
@@ -110,20 +89,16 @@ export class Singles implements Facet {
     for (const job of this.endAll()) job.giveUp();
   }
 
-  #refresh(): void {
-    for (const job of this.#jobs.values()) job.refresh();
-  }
-
-  /** Answers what other members ask about jobs. */
+  /** Answers what older members ask about jobs. */
   #listen(): NodeRequests {
     const requests = this.#ports.requests();
     if (this.#isListening) return requests;
     this.#isListening = true;
-    requests.handle(SINGLE_REQUESTS, (value, request): Promise<SingleAnswer> | SingleAnswer => {
-      const question = readQuestion(value);
+    requests.handle(SINGLE_REQUESTS, (value, { signal }): Promise<OldAnswer> | OldAnswer => {
+      const question = readOldQuestion(value);
       const job = question && this.#jobs.get(question.job);
       if (question === undefined || job === undefined) return { holder: undefined, token: 0 };
-      return job.answer(request, question);
+      return job.answer(question, signal);
     });
     return requests;
   }

@@ -1,0 +1,105 @@
+/**
+ * Commands and events of agreement.
+ * @module
+ */
+import type { ArbiterRecord } from "../kernel/index.ts";
+import type { LedgerRecord } from "./ledger.ts";
+import type { QuorumRule } from "./quorums.ts";
+import type { KeyClaim } from "./wire.ts";
+
+export interface OpenRingCommand {
+  readonly type: "open";
+  readonly ring: string;
+  readonly rule: QuorumRule;
+  readonly isEligible: boolean;
+  readonly weight: number;
+  /** Ms since 1970. Tokens begin there, so they grow also when all members have forgotten the last one. */
+  readonly wallMs: number;
+  /** It sends nothing until it is opened again without this, or another member asks for the ring. */
+  readonly isDormant: boolean;
+  /** Whether `ringSave` must be done before the node's votes count. */
+  readonly hasDisk: boolean;
+  /** The bytes of the last `ringSave`. */
+  readonly saved: Uint8Array | undefined;
+}
+
+/** The outcome of `arbiterCall`. After a swap, `record` is the new one, or `undefined` if it has not stored. */
+export interface ArbiterAnswer {
+  readonly type: "arbitrated";
+  readonly ring: string;
+  readonly id: number;
+  readonly record: ArbiterRecord | undefined;
+  readonly hasFailed: boolean;
+}
+
+export type RingCommand =
+  | OpenRingCommand
+  | ArbiterAnswer
+  | {
+      readonly type: "wish";
+      readonly ring: string;
+      readonly isEligible: boolean;
+      readonly weight: number;
+    }
+  /** Takes part in this node's own removal, once its grants are released. `ringLeft` follows. */
+  | { readonly type: "close"; readonly ring: string }
+  | { readonly type: "claim"; readonly ring: string; readonly claim: KeyClaim }
+  /** The work has ended, or is no longer wanted. */
+  | { readonly type: "release"; readonly ring: string; readonly id: number }
+  /** At the coordinator: commits records, or with none proves that it still is the coordinator. `recorded` follows. */
+  | {
+      readonly type: "record";
+      readonly ring: string;
+      readonly id: number;
+      readonly records: readonly LedgerRecord[];
+    }
+  /** The disk has what `ringSave` gave with this count, or nothing at all. */
+  | { readonly type: "saved"; readonly ring: string; readonly count: number };
+
+export type AgreementCommand =
+  | RingCommand
+  /** An operator says that a member has ended for good. `memberDismissed` follows. */
+  | { readonly type: "dismiss"; readonly id: number; readonly name: string };
+
+/** Why a claim ends before it is released. */
+export type ClaimEnd =
+  /** Another member has run the tick. */
+  | "taken"
+  /** The tick is older than its memory. */
+  | "late"
+  /** This node lacks the tags, or closes the ring. */
+  | "ineligible"
+  | "leaseEnded"
+  /** Another member has the grant, or shall get it. */
+  | "moved";
+
+export type RingEvent =
+  /** View, lease, coordinator or grants may have changed. */
+  | { readonly type: "ringChanged" }
+  | { readonly type: "ringLeft"; readonly wasAwake: boolean }
+  | { readonly type: "claimGranted"; readonly id: number; readonly token: number }
+  /** If it was granted, its work must end, and then the command `release` follows. */
+  | { readonly type: "claimEnded"; readonly id: number; readonly why: ClaimEnd }
+  /** If not `isCommitted`, the records may still be committed by the next coordinator. */
+  | { readonly type: "recorded"; readonly id: number; readonly isCommitted: boolean }
+  /** Committed records have changed; without `keys`, any may have. */
+  | { readonly type: "recordsChanged"; readonly keys: readonly string[] | undefined }
+  /** The ring goes on without all that was agreed. */
+  | {
+      readonly type: "ringMemoryLost";
+      readonly cause: "restarted" | "dismissed" | "foundedApart";
+      readonly names: readonly string[];
+    }
+  | { readonly type: "ringRuleDiffers"; readonly member: string; readonly rule: string }
+  | { readonly type: "ringSave"; readonly count: number; readonly bytes: Uint8Array }
+  /** A read; with `value`, a swap. */
+  | {
+      readonly type: "arbiterCall";
+      readonly id: number;
+      readonly version: string | undefined;
+      readonly value: string | undefined;
+    };
+
+export type AgreementEvent =
+  | (RingEvent & { readonly ring: string })
+  | { readonly type: "memberDismissed"; readonly id: number; readonly isKnown: boolean };

@@ -1,0 +1,192 @@
+/**
+ * A node follows a coordinator: it accepts ledgers, answers beats, and gets leases.
+ *
+ * A lease says that the follower's ledger was the latest one at its own stamp. So it counts from a moment of the follower's own
+ * clock, and no delay on the way makes it longer.
+ * @module
+ */
+import { assertNever, later, NEVER } from "../kernel/index.ts";
+import type { Instant } from "../kernel/index.ts";
+import { standAtOnce } from "./candidate.ts";
+import { applyChange, emptyLedger } from "./ledger.ts";
+import type { LedgerChange } from "./ledger.ts";
+import { reviewClaims, toldClaim } from "./own-claims.ts";
+import { isLeased } from "./quorums.ts";
+import { persist, ledgerPositionOf, sendTo } from "./ring-state.ts";
+import type { RingStep } from "./ring-state.ts";
+import { becomeOrphan, defect, forgetLedger, isStranded } from "./roles.ts";
+import { announceTo, sendStatus } from "./statements.ts";
+import type { Announcement, Beat, CoordinatorMessage, LedgerCommit } from "./wire.ts";
+
+export function hearAnnounce(step: RingStep, from: string, announce: Announcement): void {
+  const { ring } = step;
+  const { term, lineage } = announce;
+  const own = ledgerPositionOf(ring).lineage;
+  if (announce.isOver) return own === lineage && term >= ring.term ? endRing(step) : undefined;
+  const isForeign = own !== 0 && own !== lineage;
+  const isOutranked = isForeign
+    ? lineage > own && !isStranded(step)
+    : term === ring.term && ring.coordinator !== undefined && ring.coordinator < from;
+  if (isOutranked) return ring.lead === undefined ? undefined : announceTo(step, [from]);
+  if (isForeign) defect(step, from);
+  if (term >= ring.term) follow(step, from, term);
+  else if (ring.lead === undefined) sendStatus(step, from);
+  else announceTo(step, [from]);
+}
+
+export function hearCoordinator(step: RingStep, from: string, message: CoordinatorMessage): void {
+  const { ring, now, timing } = step;
+  if (message.term !== ring.term) return sendStatus(step, from);
+  if (from !== ring.coordinator) {
+    // It was only slow, and must say so: meanwhile this node may have given up its ledger.
+    const isBack = message.type === "beat" && ring.coordinator === undefined;
+    return isBack ? sendStatus(step, from) : undefined;
+  }
+  if (isLeased(ring.rule) && from !== step.self) ring.campaignAt = later(now, timing.silenceMs);
+  switch (message.type) {
+    case "beat":
+      return hearBeat(step, from, message);
+    case "publish":
+      return accept(step, from, message.change);
+    case "commit":
+      return hearCommit(step, message);
+    case "takeOver":
+      return standAtOnce(step);
+    case "farewell":
+      return ring.told.isClosing ? endRing(step) : enrol(step, from);
+    default:
+      assertNever(message);
+  }
+}
+
+/** Before each input, so that no later lease hides a gap. */
+export function expireLease(step: RingStep): void {
+  const { ring } = step;
+  if (ring.leaseUntil === undefined || step.now < ring.leaseUntil) return;
+  ring.leaseUntil = undefined;
+  reviewClaims(step);
+  step.tell({ type: "ringChanged" });
+}
+
+function endRing(step: RingStep): void {
+  forgetLedger(step);
+  step.ring.hasLeft = step.ring.told.isClosing;
+}
+
+function follow(step: RingStep, coordinator: string, term: number): void {
+  const { ring, now, timing } = step;
+  const isSelf = coordinator === step.self;
+  if (isSelf && ring.lead === undefined) return;
+  if (!isSelf) becomeOrphan(step);
+  if (term !== ring.term) persist(ring);
+  ring.term = term;
+  ring.coordinator = coordinator;
+  ring.awaited = undefined;
+  ring.unanswered.clear();
+  ring.campaignAt = isLeased(ring.rule) && !isSelf ? later(now, timing.silenceMs) : NEVER;
+  step.relink(coordinator);
+  step.tell({ type: "ringChanged" });
+  enrol(step, coordinator);
+}
+
+function enrol(step: RingStep, coordinator: string): void {
+  const { seat, run, told: wish, floor, strangersFloor } = step.ring;
+  const claims = Array.from(step.ring.claims.values(), (claim) => toldClaim(step, claim));
+  const { id } = ledgerPositionOf(step.ring);
+  const floors = { floor, strangersFloor };
+  sendTo(step, coordinator, {
+    type: "enrol",
+    seat,
+    run,
+    wish,
+    id,
+    ...floors,
+    stamp: step.now,
+    claims,
+  });
+}
+
+function accept(step: RingStep, from: string, change: LedgerChange): void {
+  const { ring } = step;
+  const { id, term, version } = ledgerPositionOf(ring);
+  if (change.position.term !== ring.term) return;
+  // A coordinator has applied its own change already.
+  if (term !== ring.term || version < change.position.version) {
+    if (change.baseId !== 0 && change.baseId !== id) return enrol(step, from);
+    takeChange(step, change);
+  }
+  answer(step, from);
+}
+
+/** From now on it gives up what the change takes, and waits for the commit before it uses what the change gives. */
+export function takeChange(step: RingStep, change: LedgerChange): void {
+  const { ring } = step;
+  const base = change.baseId === 0 ? undefined : ring.ledger;
+  const before = ring.ledger?.members;
+  ring.ledger = applyChange(base ?? emptyLedger(), change);
+  ring.isCommitted = false;
+  if (base === undefined) ring.changedRecords = undefined;
+  for (const { key } of change.records) ring.changedRecords?.push(key);
+  persist(ring);
+  vouch(step);
+  reviewClaims(step);
+  if (ring.ledger.members !== before) step.tell({ type: "ringChanged" });
+}
+
+function hearCommit(step: RingStep, { version, isPriorOnly }: LedgerCommit): void {
+  const { ring } = step;
+  const { ledger } = ring;
+  if (ledger?.position.term !== ring.term || ledger.position.version !== version) return;
+  if (isPriorOnly) dropPrior(step);
+  else takeCommit(step);
+}
+
+export function takeCommit(step: RingStep): void {
+  const { ring } = step;
+  if (ring.ledger === undefined || ring.isCommitted) return;
+  const { members } = ring.ledger;
+  // A view without voters would be a quorum of itself. Only its coordinator keeps it, to end the ring.
+  if (members.length === 0 && ring.lead === undefined) return endRing(step);
+  dropPrior(step);
+  ring.isCommitted = true;
+  ring.committed = members;
+  if (ring.isRetired && members.every(({ run }) => run !== ring.run)) ring.isRetired = false;
+  const keys = ring.changedRecords;
+  ring.changedRecords = [];
+  if (keys?.length !== 0) step.tell({ type: "recordsChanged", keys });
+  reviewClaims(step);
+  step.tell({ type: "ringChanged" });
+}
+
+function dropPrior({ ring }: RingStep): void {
+  if (ring.ledger?.prior === undefined || ring.ledger.members.length === 0) return;
+  if (ring.ledger.prior !== ring.ledger.members) persist(ring);
+  ring.ledger.prior = undefined;
+}
+
+function hearBeat(step: RingStep, from: string, { round, stamp, leaseMs, graceMs }: Beat): void {
+  const { ring, now } = step;
+  if (ledgerPositionOf(ring).term !== ring.term) return;
+  ring.lastBeat = { term: ring.term, round };
+  ring.graceMs = Math.max(ring.graceMs, graceMs);
+  vouch(step);
+  answer(step, from);
+  if (stamp === undefined || !(stamp <= now && now < stamp + leaseMs)) return;
+  const hadLease = ring.leaseUntil !== undefined;
+  ring.leaseUntil = Math.max(ring.leaseUntil ?? now, stamp + leaseMs) as Instant;
+  if (hadLease) return;
+  reviewClaims(step);
+  step.tell({ type: "ringChanged" });
+}
+
+/** Its answer may complete a quorum that grants leases. The next coordinator learns from its vote how long they can last. */
+function vouch({ ring, now, timing }: RingStep): void {
+  ring.leasesEndAt = later(now, Math.max(ring.graceMs, timing.graceMs));
+}
+
+function answer(step: RingStep, coordinator: string): void {
+  const { lastBeat, term } = step.ring;
+  const { version } = ledgerPositionOf(step.ring);
+  const round = lastBeat.term === term ? lastBeat.round : 0;
+  sendTo(step, coordinator, { type: "accepted", version, round, stamp: step.now });
+}

@@ -1,0 +1,21 @@
+/**
+ * Agreement: who may act. Views, leases, and grants of jobs, locks and ticks, as one pure machine.
+ *
+ *     agreement, ring-inputs                    the protocol of a node, and the inputs of one ring
+ *     ledger, quorums, ring-state               what is agreed, who decides, and what a node keeps
+ *     candidate, tally, office                  elections
+ *     coordinator, next-view, next-grants       changes of the ledger
+ *     leases, follower, own-claims              who may act now
+ *     arbitration                               a store outside the cluster in place of quorums
+ *
+ * @module
+ */
+export { AgreementProtocol } from "./agreement.ts";
+export type { AgreementCommand, AgreementEvent, ClaimEnd, RingCommand } from "./events.ts";
+export type { LedgerRecord, ViewMember } from "./ledger.ts";
+export { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS } from "./limits.ts";
+export type { QuorumRule } from "./quorums.ts";
+export type { RingState } from "./ring-state.ts";
+export type { Halt } from "./standing.ts";
+export { timingOf } from "./timing.ts";
+export type { AgreementTiming } from "./timing.ts";

@@ -1,0 +1,138 @@
+/**
+ * What the members of a ring agree on: its view, who holds which grant, and records of other protocols.
+ *
+ * The coordinator publishes one change at a time. A node has only the latest ledger that it has accepted, as in Elasticsearch's
+ * cluster coordination; there is no log.
+ * @module
+ */
+
+/** One process in a view. */
+export interface ViewMember {
+  readonly name: string;
+  /** Who votes. It lasts as long as the memory of its votes: on a disk, also beyond the process and its name. */
+  readonly seat: number;
+  /** Who holds leases and grants: one opening of the ring in one process. */
+  readonly run: number;
+  readonly weight: number;
+  /** The weight that all members are known to have accepted; 0 for a newcomer. */
+  readonly settledWeight: number;
+  /** A silent member loses its vote at once, and its keys only when its lease has ended. */
+  readonly isVoter: boolean;
+}
+
+/** A job, a lock or a tick that one claim has got. */
+export interface Grant {
+  readonly key: string;
+  readonly run: number;
+  readonly claim: number;
+  readonly token: number;
+  /** How long a tick is remembered; 0 for jobs and locks. */
+  readonly ttlMs: number;
+  /** The holder is asked to end its work and release it. */
+  readonly isRecalled: boolean;
+  /** The tick has run, or may have. */
+  readonly isTaken: boolean;
+}
+
+/** A value of another protocol; `undefined` removes it. */
+export interface LedgerRecord {
+  readonly key: string;
+  readonly value: Uint8Array | undefined;
+}
+
+/** The place of a ledger in the history of its ring. */
+export interface LedgerPosition {
+  /** When the ring was founded, with some random bits. Of two rings that were founded apart, the older one goes on. */
+  readonly lineage: number;
+  readonly term: number;
+  readonly version: number;
+  /** Drawn for each publication: under the policy `all`, two sides can reach the same term and version. */
+  readonly id: number;
+}
+
+export interface Ledger {
+  position: LedgerPosition;
+  /** The oldest first. The array is replaced, never changed. */
+  members: readonly ViewMember[];
+  /** The view before, until this ledger is known to be committed. Meanwhile both must give a quorum. */
+  prior: readonly ViewMember[] | undefined;
+  readonly grants: Map<string, Grant>;
+  readonly records: Map<string, Uint8Array>;
+  lastToken: number;
+  /** Living members of 9fb040c or earlier, which take no part. */
+  elders: readonly string[];
+}
+
+/** What makes the next ledger of one with the id `baseId`; of none, if that is 0. */
+export interface LedgerChange {
+  readonly position: LedgerPosition;
+  readonly baseId: number;
+  /** Given unless it is the view of the base. */
+  readonly prior: readonly ViewMember[] | undefined;
+  /** New members, and new states of others. */
+  readonly members: readonly ViewMember[];
+  /** Runs that are no members any more. */
+  readonly removed: readonly number[];
+  readonly grants: readonly Grant[];
+  readonly released: readonly string[];
+  readonly records: readonly LedgerRecord[];
+  readonly lastToken: number;
+  readonly elders: readonly string[];
+}
+
+export const NO_POSITION: LedgerPosition = { lineage: 0, term: 0, version: 0, id: 0 };
+
+export function emptyLedger(): Ledger {
+  return {
+    position: NO_POSITION,
+    members: [],
+    prior: undefined,
+    grants: new Map(),
+    records: new Map(),
+    lastToken: 0,
+    elders: [],
+  };
+}
+
+/** Changes a ledger in place, and returns it. */
+export function applyChange(ledger: Ledger, change: LedgerChange): Ledger {
+  ledger.prior = change.prior ?? ledger.members;
+  if (change.members.length + change.removed.length > 0) {
+    const members = new Map(ledger.members.map((member) => [member.run, member]));
+    for (const run of change.removed) members.delete(run);
+    for (const member of change.members) members.set(member.run, member);
+    ledger.members = [...members.values()];
+  }
+  for (const key of change.released) ledger.grants.delete(key);
+  for (const grant of change.grants) ledger.grants.set(grant.key, grant);
+  for (const { key, value } of change.records) {
+    if (value === undefined) ledger.records.delete(key);
+    else ledger.records.set(key, value);
+  }
+  ledger.position = change.position;
+  ledger.lastToken = change.lastToken;
+  ledger.elders = change.elders;
+  return ledger;
+}
+
+/** All of a ledger, for a node that lacks the one before it. */
+export function snapshotOf(ledger: Ledger): LedgerChange {
+  const { position, members, lastToken, elders } = ledger;
+  const grants = [...ledger.grants.values()];
+  const records = Array.from(ledger.records, ([key, value]) => ({ key, value }));
+  const prior = ledger.prior ?? members;
+  const none = { baseId: 0, removed: [], released: [] };
+  return { ...none, position, prior, members, grants, records, lastToken, elders };
+}
+
+/** The views that must each give a quorum. */
+export function viewsOf({ members, prior }: Ledger): (readonly ViewMember[])[] {
+  return prior === undefined || prior === members ? [members] : [members, prior];
+}
+
+/** Whether a node at `one` must not lose its ledger to a node at `other`. */
+export function isAhead(one: LedgerPosition, other: LedgerPosition): boolean {
+  if (one.lineage === 0 || other.lineage === 0) return one.lineage !== 0;
+  if (one.lineage !== other.lineage) return one.lineage < other.lineage;
+  return one.term === other.term ? one.version > other.version : one.term > other.term;
+}

@@ -1,0 +1,96 @@
+/**
+ * The view that the coordinator proposes next.
+ *
+ *     joins      votes at once; gets its keys when all members have accepted a view with it, and so have given them up
+ *     is silent  loses its vote, so that a deployment by kill never uses up the quorum; and its keys when its lease has ended
+ *     leaves     is removed at once: it has stopped acting before it asked
+ *
+ * @module
+ */
+import { earlier, later } from "../kernel/index.ts";
+import { hasEnough, isAnswering, isSilent, leaseEndOf } from "./leases.ts";
+import type { Ledger, ViewMember } from "./ledger.ts";
+import { isLeased } from "./quorums.ts";
+import type { Follower, Lead, RingStep } from "./ring-state.ts";
+
+export function nextView(step: RingStep, lead: Lead, ledger: Ledger): ViewMember[] {
+  // Below a fixed quorum nobody acts, and each voter that is kept is one more that can bring it back.
+  const mayShrink = hasEnough(step, lead, isAnswering);
+  const stayers = ledger.members.filter((member) => {
+    const follower = followerOf(lead, member);
+    if (follower !== undefined && !follower.wish.isEligible) return false;
+    return !(mayShrink && hasLapsed(step, lead, member));
+  });
+  const accepted = stayers.map((member) => followerOf(lead, member)?.version ?? 0);
+  const settledVersion = Math.min(...accepted);
+  const view = stayers.map((member) => {
+    const isKept = !isLeased(step.ring.rule) || (!mayShrink && !lead.followers.has(member.name));
+    const isVoter = (isKept && member.isVoter) || !isSilent(step, lead, member);
+    return withVote(reweigh(lead, ledger, member, settledVersion), isVoter);
+  });
+  admit(lead, ledger, view);
+  const hasVoters = view.some(({ isVoter }) => isVoter);
+  return hasVoters ? view : view.map((member) => withVote(member, true));
+}
+
+/** The same object if nothing changes: only changed members are published. */
+function withVote(member: ViewMember, isVoter: boolean): ViewMember {
+  return isVoter === member.isVoter ? member : { ...member, isVoter };
+}
+
+export function followerOf(lead: Lead, { name, run }: ViewMember): Follower | undefined {
+  const follower = lead.followers.get(name);
+  return follower?.run === run ? follower : undefined;
+}
+
+/** Whether others may take what a member has held. */
+function hasLapsed(step: RingStep, lead: Lead, member: ViewMember): boolean {
+  const { ring, roster, now, timing } = step;
+  const { name, run } = member;
+  let endsAt = leaseEndOf(lead, run);
+  if (isLeased(ring.rule)) {
+    if (!isSilent(step, lead, member)) return false;
+  } else {
+    if (lead.followers.has(name)) return followerOf(lead, member) === undefined;
+    if (roster.hasDeparted(name) || lead.closed.has(name)) return true;
+    if (roster.isLiving(name)) return false;
+    // Gossip has not named it yet, or it has died before this node came.
+    endsAt = later(lead.electedAt, timing.graceMs);
+  }
+  if (now < endsAt) lead.reviewAt = earlier(lead.reviewAt, endsAt);
+  return now >= endsAt;
+}
+
+/** A weight changes in two steps. In between, the member uses the smaller one, and all others leave it the greater one. */
+function reweigh(
+  lead: Lead,
+  ledger: Ledger,
+  member: ViewMember,
+  settledVersion: number,
+): ViewMember {
+  const { run, weight, settledWeight } = member;
+  if (weight !== settledWeight) {
+    const changedIn = lead.reweighedIn.get(run) ?? ledger.position.version;
+    lead.reweighedIn.set(run, changedIn);
+    if (settledVersion < changedIn) return member;
+    lead.reweighedIn.delete(run);
+    return { ...member, settledWeight: weight };
+  }
+  const wished = followerOf(lead, member)?.wish.weight ?? weight;
+  return wished === weight || !(wished >= 0) ? member : { ...member, weight: wished };
+}
+
+function admit(lead: Lead, ledger: Ledger, view: ViewMember[]): void {
+  const runs = new Set(ledger.members.map(({ run }) => run));
+  for (const follower of lead.followers.values()) {
+    const { name, seat, run, wish } = follower;
+    if (runs.has(run) || !wish.isEligible || !isAnswering(follower) || !(wish.weight >= 0))
+      continue;
+    const former = view.findIndex((member) => member.seat === seat && member.isVoter);
+    const holder = view[former];
+    // Two processes with copies of one disk must not vote twice.
+    if (holder !== undefined && followerOf(lead, holder) !== undefined) continue;
+    if (holder !== undefined) view[former] = { ...holder, isVoter: false };
+    view.push({ name, seat, run, weight: wish.weight, settledWeight: 0, isVoter: true });
+  }
+}

@@ -1,0 +1,129 @@
+/**
+ * The jobs, locks and ticks that this node wants, and its wish to be a member.
+ *
+ *     waiting ──a committed grant, and a lease──▶ held ──the lease ends, or the grant moves──▶ ending
+ *        └──────────────────── release ────────────┴───────────────────────────────────────────┘
+ *
+ * @module
+ */
+import type { ClaimEnd } from "./events.ts";
+import { isLeased } from "./quorums.ts";
+import { sendTo } from "./ring-state.ts";
+import type { OwnClaim, RingStep } from "./ring-state.ts";
+import type { KeyClaim, ToldClaim } from "./wire.ts";
+
+export function addClaim(step: RingStep, asked: KeyClaim): void {
+  const { ring } = step;
+  const { id, key, ttlMs, replaces, rebalances } = asked;
+  const since = step.now;
+  const claim: OwnClaim = {
+    id,
+    key,
+    ttlMs,
+    replaces,
+    rebalances,
+    since,
+    phase: "waiting",
+    token: 0,
+  };
+  ring.claims.set(id, claim);
+  review(step, claim);
+  if (ring.claims.has(id)) tellClaim(step, claim);
+  releaseClaim(step, replaces);
+}
+
+export function releaseClaim(step: RingStep, id: number): void {
+  const { claims, coordinator } = step.ring;
+  if (claims.delete(id) && coordinator !== undefined) {
+    sendTo(step, coordinator, { type: "release", id });
+  }
+}
+
+export function toldClaim({ now }: RingStep, claim: OwnClaim): ToldClaim {
+  const { id, key, ttlMs, replaces, rebalances, since, phase } = claim;
+  const token = phase === "held" ? claim.token : 0;
+  return { id, key, ttlMs, replaces, rebalances, waitedMs: Math.floor(now - since), token };
+}
+
+/** Ledger, lease or wish have changed. */
+export function reviewClaims(step: RingStep): void {
+  for (const claim of step.ring.claims.values()) review(step, claim);
+}
+
+/** Tells the coordinator what this node wants now. It asks to be removed only when the work of its grants has ended. */
+export function tellWish(step: RingStep): void {
+  const { ring } = step;
+  const { wanted, told } = ring;
+  const isWanted = wanted.isEligible && !wanted.isClosing && !ring.isRetired;
+  const isEligible = isWanted || (told.isEligible && [...ring.claims.values()].some(isAtWork));
+  const isClosing = wanted.isClosing && !isEligible;
+  const { weight } = wanted;
+  if (isEligible === told.isEligible && isClosing === told.isClosing && weight === told.weight) {
+    return;
+  }
+  if (told.isEligible && !isEligible && ring.ledger !== undefined) ring.isRetired = true;
+  ring.told = { isEligible, weight, isClosing };
+  if (ring.coordinator === undefined) return;
+  sendTo(step, ring.coordinator, { type: "wish", wish: ring.told });
+}
+
+function isAtWork({ phase, ttlMs }: OwnClaim): boolean {
+  return phase !== "waiting" && ttlMs === 0;
+}
+
+function review(step: RingStep, claim: OwnClaim): void {
+  const why = claim.ttlMs > 0 ? reviewTick(step, claim) : reviewHolding(step, claim);
+  if (why === undefined) return;
+  step.tell({ type: "claimEnded", id: claim.id, why });
+  if (claim.phase === "waiting") releaseClaim(step, claim.id);
+  else claim.phase = "ending";
+}
+
+function reviewHolding(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
+  const { ring } = step;
+  if (claim.phase === "ending") return undefined;
+  if (!ring.wanted.isEligible || ring.wanted.isClosing) return "ineligible";
+  const grant = ring.ledger?.grants.get(claim.key);
+  const isMine = grant?.run === ring.run && grant.claim === claim.id;
+  const hasLease = !isLeased(ring.rule) || ring.leaseUntil !== undefined;
+  if (claim.phase === "waiting") {
+    if (!isMine || !hasLease || !ring.isCommitted) return undefined;
+    take(step, claim, grant.token);
+  }
+  if (!hasLease) return "leaseEnded";
+  if (isLeased(ring.rule) && (!isMine || grant.token !== claim.token)) return "moved";
+  if (grant === undefined || !ring.isCommitted) return undefined;
+  // Where two sides meet, the run with the greater token goes on.
+  return (isMine ? grant.isRecalled : grant.token > claim.token) ? "moved" : undefined;
+}
+
+/** A tick needs no lease: its grant never moves unless this node returns it. */
+function reviewTick(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
+  const { ring, now } = step;
+  const grant = ring.isCommitted ? ring.ledger?.grants.get(claim.key) : undefined;
+  const isLate = now - claim.since >= claim.ttlMs;
+  if (claim.phase === "held") {
+    if (grant?.isTaken === true || isLate) releaseClaim(step, claim.id);
+    return undefined;
+  }
+  if (!ring.wanted.isEligible || ring.wanted.isClosing) return "ineligible";
+  if (isLate) return "late";
+  if (grant?.run !== ring.run || grant.claim !== claim.id) {
+    return grant?.isTaken === true ? "taken" : undefined;
+  }
+  take(step, claim, grant.token);
+  tellClaim(step, claim);
+  return undefined;
+}
+
+function take(step: RingStep, claim: OwnClaim, token: number): void {
+  claim.phase = "held";
+  claim.token = token;
+  step.tell({ type: "claimGranted", id: claim.id, token });
+}
+
+function tellClaim(step: RingStep, claim: OwnClaim): void {
+  const { coordinator } = step.ring;
+  if (coordinator === undefined) return;
+  sendTo(step, coordinator, { type: "claim", claim: toldClaim(step, claim) });
+}

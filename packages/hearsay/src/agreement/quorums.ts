@@ -1,0 +1,44 @@
+/**
+ * The policies of rings as quorum systems: which voters of a view may decide for it.
+ *
+ * Any two quorums of one view share a voter, except under `all`, and under a fixed quorum of at most half.
+ * @module
+ */
+
+/** A policy as plain data. A number is a fixed quorum. */
+export type QuorumRule = "all" | "majority" | "oldest" | "none" | "arbiter" | number;
+
+/** Whether nodes act only while a lease lasts. Under `all`, they act until they hear otherwise. */
+export function isLeased(rule: QuorumRule): boolean {
+  return rule !== "all";
+}
+
+/**
+ * @param present for each voter, the oldest first, whether it takes part
+ * @returns true also for a view without voters, which ends a ring
+ */
+export function isQuorum(rule: QuorumRule, present: readonly boolean[]): boolean {
+  const all = present.length;
+  const count = present.filter(Boolean).length;
+  if (count === all) return true;
+  const hasOldest = present[0] === true;
+  switch (rule) {
+    case "majority":
+      return 2 * count > all || (2 * count === all && hasOldest);
+    case "oldest":
+      // The oldest does not decide alone, except in a pair: after its crash, the others would wait for ever.
+      return hasOldest ? count > 1 || all === 2 : count === all - 1 && count > 1;
+    case "all":
+      return 2 * count > all;
+    case "none":
+    case "arbiter":
+      return false;
+    default:
+      return count >= rule || 2 * count > all;
+  }
+}
+
+/** Members that must answer before any of them acts. */
+export function leastMembers(rule: QuorumRule): number {
+  return typeof rule === "number" ? rule : 0;
+}

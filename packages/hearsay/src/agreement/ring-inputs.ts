@@ -1,0 +1,131 @@
+/**
+ * The inputs of one ring: each goes to the role that it concerns, and `advance` then does what follows from it.
+ * @module
+ */
+import { assertNever, earlier, NEVER } from "../kernel/index.ts";
+import type { Instant } from "../kernel/index.ts";
+import { hearArbiter } from "./arbitration.ts";
+import { campaign, countAnswers, hearCanvass, hearStatus, reconsider } from "./candidate.ts";
+import { coordinate, dropFollower, hearFollower, hearOutsider } from "./coordinator.ts";
+import type { RingCommand } from "./events.ts";
+import { hearAnnounce, hearCoordinator } from "./follower.ts";
+import { winElection } from "./office.ts";
+import { addClaim, releaseClaim, reviewClaims, tellWish } from "./own-claims.ts";
+import type { Election, RingState, RingStep } from "./ring-state.ts";
+import { becomeOrphan, staggerOf } from "./roles.ts";
+import { announceTo } from "./statements.ts";
+import type { RingMessage, RingWish } from "./wire.ts";
+
+export function deadlineOf({ campaignAt, leaseUntil = NEVER, lead }: RingState): Instant {
+  const own = earlier(campaignAt, leaseUntil);
+  return lead === undefined
+    ? own
+    : earlier(own, earlier(lead.reviewAt, earlier(lead.beatAt, lead.hurryAt)));
+}
+
+export function obeyCommand(step: RingStep, command: RingCommand): void {
+  const { ring } = step;
+  switch (command.type) {
+    case "claim":
+      return addClaim(step, command.claim);
+    case "release":
+      return releaseClaim(step, command.id);
+    case "record":
+      if (ring.lead === undefined)
+        return step.tell({ type: "recorded", id: command.id, isCommitted: false });
+      ring.lead.writes.push({ id: command.id, records: command.records });
+      ring.lead.isDue = true;
+      return;
+    case "arbitrated":
+      return hearArbiter(step, command);
+    case "saved":
+      ring.disk.saved = Math.max(ring.disk.saved, Math.min(command.count, ring.disk.asked));
+      return;
+    case "open":
+      if (!command.isDormant) wake(step, 0);
+      return want(step, {
+        isEligible: command.isEligible,
+        weight: command.weight,
+        isClosing: false,
+      });
+    case "wish":
+      return want(step, { ...ring.wanted, isEligible: command.isEligible, weight: command.weight });
+    case "close":
+      return want(step, { ...ring.wanted, isClosing: true });
+    default:
+      assertNever(command);
+  }
+}
+
+export function hear(step: RingStep, from: string, message: RingMessage): void {
+  const { ring } = step;
+  const { lead } = ring;
+  ring.unanswered.delete(from);
+  const rule = "rule" in message ? message.rule : "";
+  const isAlike = rule === "" || rule === String(ring.rule);
+  if (!isAlike) step.tell({ type: "ringRuleDiffers", member: from, rule });
+  else if (ring.isDormant) wake(step, step.timing.beatMs + staggerOf(step));
+  switch (message.type) {
+    case "canvass":
+      return hearCanvass(step, from, message);
+    case "status":
+      hearStatus(step, from, message);
+      if (lead !== undefined && from !== step.self) hearOutsider(step, lead, from, message);
+      return;
+    case "announce":
+      return isAlike ? hearAnnounce(step, from, message) : undefined;
+    case "enrol":
+    case "wish":
+    case "claim":
+    case "release":
+    case "accepted":
+      if (lead !== undefined && message.term === ring.term) hearFollower(step, lead, from, message);
+      return;
+    default:
+      return hearCoordinator(step, from, message);
+  }
+}
+
+export function memberCame(step: RingStep, name: string): void {
+  const { lead } = step.ring;
+  if (lead === undefined) return reconsider(step);
+  lead.isDue = true;
+  if (step.roster.listens(name) && !lead.followers.has(name)) announceTo(step, [name]);
+}
+
+/** The member has died or left, or the session with it has ended. */
+export function memberLost(step: RingStep, name: string): void {
+  const { ring } = step;
+  ring.election?.pending.delete(name);
+  if (ring.lead !== undefined) dropFollower(step, ring.lead, name);
+  else if (ring.coordinator === name) becomeOrphan(step);
+}
+
+export function advance(step: RingStep): void {
+  const { ring } = step;
+  if (ring.hasLeft) return;
+  tellWish(step);
+  if (ring.told.isClosing && ring.ledger === undefined && ring.coordinator === undefined) {
+    ring.hasLeft = true;
+    return;
+  }
+  const mandate = countAnswers(step);
+  if (mandate !== undefined) winElection(step, ring.election as Election, mandate);
+  if (step.now >= ring.campaignAt) campaign(step);
+  if (ring.lead !== undefined) coordinate(step, ring.lead);
+}
+
+function want(step: RingStep, wanted: RingWish): void {
+  step.ring.wanted = wanted;
+  reviewClaims(step);
+  if (wanted.isEligible && step.ring.ledger === undefined) reconsider(step);
+  step.tell({ type: "ringChanged" });
+}
+
+function wake({ ring, now }: RingStep, waitMs: number): void {
+  if (!ring.isDormant) return;
+  ring.isDormant = false;
+  ring.orphanedAt = now;
+  ring.campaignedAt = now;
+  ring.campaignAt = (now + waitMs) as Instant;
+}

@@ -1,0 +1,95 @@
+/**
+ * Whether a node may act in a ring now, and if not, why, and what an operator can do.
+ * @module
+ */
+import type { Instant } from "../kernel/index.ts";
+import type { Refused, SideRefusal } from "../ownership/index.ts";
+import { viewsOf } from "./ledger.ts";
+import type { ViewMember } from "./ledger.ts";
+import { isLeased, isQuorum } from "./quorums.ts";
+import type { QuorumRule } from "./quorums.ts";
+import type { RingState } from "./ring-state.ts";
+import type { ClusterRoster } from "./roster.ts";
+import { votersOf } from "./tally.ts";
+
+/** Why a node does not act. */
+export interface Halt extends Refused<SideRefusal | "notReady"> {
+  readonly cure: string;
+  /** Members whose return, or removal by an operator, would end it. */
+  readonly missing: readonly string[];
+}
+
+const MOST_LISTED = 5;
+const REMOVE = "Bring them back. If they have ended for good, remove each with forceLeave";
+const CONNECT =
+  "If it lasts, check that the members can reach each other by TCP, and that none hangs";
+
+export function mayAct(ring: Readonly<RingState>, now: Instant): boolean {
+  if (ring.committed === undefined) return false;
+  return !isLeased(ring.rule) || (ring.leaseUntil !== undefined && now < ring.leaseUntil);
+}
+
+/** For a node that may not act, or that has no coordinator. */
+export function haltOf(ring: Readonly<RingState>, roster: ClusterRoster, self: string): Halt {
+  const { rule, ledger, awaited } = ring;
+  if (rule === "arbiter") return arbitratedHalt(ring);
+  const isHere = ({ name, seat }: ViewMember): boolean => {
+    if (name === self) return seat === ring.seat;
+    return roster.isLiving(name) && !roster.isGone(name) && !ring.unanswered.has(name);
+  };
+  const views = ledger === undefined || !isLeased(rule) ? [] : viewsOf(ledger);
+  const short = views.findLast((view) => !isQuorum(rule, votersOf(view, isHere)));
+  const voters = short?.filter(({ isVoter }) => isVoter) ?? [];
+  const missing = [...new Set(voters.filter((one) => !isHere(one)).map(({ name }) => name))];
+  if (missing.length > 0) {
+    const seen = `${voters.filter(isHere).length} of ${voters.length} agreed members`;
+    const words = `this node sees ${seen}, without ${listed(missing)}`;
+    return { why: whyOf(rule), words, cure: REMOVE, missing };
+  }
+  if (awaited !== undefined && awaited.length > 0) {
+    const words = `the ring may go on at ${listed(awaited)}, which this node does not see`;
+    return { why: whyOf(rule), words, cure: REMOVE, missing: awaited };
+  }
+  const seen = ledger?.members.filter(isHere).length ?? 0;
+  if (typeof rule === "number" && seen < rule) {
+    const words = `this node sees fewer members with the ring open than the quorum, which is ${rule}`;
+    return { why: "noQuorum", words, cure: "Start more members", missing };
+  }
+  if (awaited !== undefined && isLeased(rule)) {
+    const words = "the agreed members that this node sees have no quorum";
+    return {
+      why: whyOf(rule),
+      words,
+      cure: "Their own trouble names those that are missing",
+      missing,
+    };
+  }
+  const unanswered = [...ring.unanswered];
+  const waits = unanswered.length > 0 ? `, and waits for an answer of ${listed(unanswered)}` : "";
+  if (ring.committed === undefined) {
+    const words = `this node has not agreed with others yet on who belongs to the ring${waits}`;
+    return { why: "notAgreed", words, cure: CONNECT, missing };
+  }
+  const lack = isLeased(rule) ? "the lease of this node has ended" : "this node has no coordinator";
+  return { why: "noLease", words: `${lack}${waits}`, cure: CONNECT, missing };
+}
+
+function arbitratedHalt({ arbitration: { tenure }, run, committed }: Readonly<RingState>): Halt {
+  const isOthers = tenure !== undefined && tenure.run !== run && tenure.seats.length > 0;
+  const words = isOthers
+    ? `this node has no lease: when it last read the arbiter, ${tenure.coordinator} was the coordinator`
+    : "this node has no lease: the arbiter has not confirmed one";
+  const cure = "Check that the arbiter answers, and that all members are in one cluster";
+  return { why: committed === undefined ? "notAgreed" : "noLease", words, cure, missing: [] };
+}
+
+function whyOf(rule: QuorumRule): SideRefusal {
+  if (typeof rule === "number") return "noQuorum";
+  if (rule === "oldest") return "withoutOldest";
+  return rule === "none" ? "memberMissing" : "minority";
+}
+
+function listed(names: readonly string[]): string {
+  const shown = names.slice(0, MOST_LISTED).join(", ");
+  return names.length > MOST_LISTED ? `${shown} and ${names.length - MOST_LISTED} more` : shown;
+}

@@ -1,0 +1,75 @@
+/**
+ * What a node says of a ring to any member: its status, and as the coordinator, that the ring exists.
+ * @module
+ */
+import type { Instant } from "../kernel/index.ts";
+import { NO_POSITION } from "./ledger.ts";
+import { ledgerPositionOf, sendTo } from "./ring-state.ts";
+import type { RingStep } from "./ring-state.ts";
+import type { ClusterRoster } from "./roster.ts";
+import type { AgreementTiming } from "./timing.ts";
+import type { RingStatus } from "./wire.ts";
+
+/** Leases after its start, during which a process may still be opening its rings. */
+const STARTING_LEASES = 2;
+
+/** @param attempt of the canvass that it answers; 0 if it answers none */
+export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = false): void {
+  const { ring, roster, now } = step;
+  const { seat, formerSeat, run, told: wish } = ring;
+  sendTo(step, to, {
+    type: "status",
+    attempt,
+    rule: String(ring.rule),
+    isVote,
+    position: ledgerPositionOf(ring),
+    seat,
+    formerSeat,
+    run,
+    wish,
+    leasesMs: Math.max(0, Math.ceil(ring.leasesEndAt - now)),
+    coordinator: ring.lead === undefined ? (ring.coordinator ?? "") : step.self,
+    witnesses: witnessesOf(roster, ring.name),
+    isStarting: false,
+  });
+}
+
+/** The answer of a node that does not have the ring open. */
+export function closedStatus(
+  ring: string,
+  attempt: number,
+  roster: ClusterRoster,
+  timing: AgreementTiming,
+  now: Instant,
+): RingStatus {
+  return {
+    type: "status",
+    ring,
+    term: 0,
+    attempt,
+    rule: "",
+    isVote: false,
+    position: NO_POSITION,
+    seat: 0,
+    formerSeat: 0,
+    run: 0,
+    wish: { isEligible: false, weight: 0, isClosing: false },
+    leasesMs: 0,
+    coordinator: roster.hintOf(ring)?.coordinator ?? "",
+    witnesses: witnessesOf(roster, ring),
+    isStarting: now - roster.startedAt < STARTING_LEASES * timing.leaseMs,
+  };
+}
+
+export function announceTo(step: RingStep, names: Iterable<string>, isOver = false): void {
+  const { ring } = step;
+  const { lineage } = ledgerPositionOf(ring);
+  const witnesses = ring.lead?.witnesses ?? [];
+  const rule = String(ring.rule);
+  for (const name of names)
+    sendTo(step, name, { type: "announce", rule, lineage, witnesses, isOver });
+}
+
+function witnessesOf(roster: ClusterRoster, ring: string): string[] {
+  return roster.hintOf(ring)?.witnesses.filter((name) => !roster.hasEnded(name)) ?? [];
+}

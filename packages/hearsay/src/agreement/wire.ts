@@ -1,0 +1,301 @@
+/**
+ * Messages of agreement in sessions, each `08 6d kind [fields]`. They share the letter of messages to members.
+ *
+ *     candidate     canvass (a poll, then with a term) ──▶ ◀── status
+ *     coordinator   announce ──▶ ◀── enrol, then wish, claim, release
+ *                   publish, beat ──▶ ◀── accepted;   commit, takeOver, farewell ──▶
+ *     operator      dismiss ──▶ ◀── dismissed
+ *
+ * @see docs/protocols/agreement.md
+ * @module
+ */
+import { bool, bytes, channelMessage, float64, int, list } from "../codec/index.ts";
+import { optional, record, text } from "../codec/index.ts";
+import { registeredChannel } from "../kernel/index.ts";
+import type { Channel, MessageType } from "../kernel/index.ts";
+import type { Grant, LedgerChange, LedgerPosition, LedgerRecord, ViewMember } from "./ledger.ts";
+import { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS, MAX_GRANTS, MAX_GROUP_BYTES } from "./limits.ts";
+
+export const AGREEMENT_LETTER: Channel = registeredChannel("messaging");
+
+/** What a node wants of a ring. */
+export interface RingWish {
+  /** Whether it wants to be a member. Others only follow the view. */
+  readonly isEligible: boolean;
+  readonly weight: number;
+  readonly isClosing: boolean;
+}
+
+/** A wish for a job, a lock or a tick. */
+export interface KeyClaim {
+  readonly id: number;
+  /** Begins with its kind: `job:`, `lock:` or `tick:`. */
+  readonly key: string;
+  /** How long a tick is remembered; 0 for the others. */
+  readonly ttlMs: number;
+  /** A claim of the same node whose grant passes to this one, with a new token; else 0. */
+  readonly replaces: number;
+  /** Whether the job moves here from a member that comes later in its line. */
+  readonly rebalances: boolean;
+}
+
+/** A claim as its node tells it. */
+export interface ToldClaim extends KeyClaim {
+  /** Keeps its place in the queue when the coordinator changes. */
+  readonly waitedMs: number;
+  /** The token with which its work runs; 0 if it does not. */
+  readonly token: number;
+}
+
+interface OfRing<Type extends string> {
+  readonly type: Type;
+  readonly ring: string;
+}
+
+interface OfTerm<Type extends string> extends OfRing<Type> {
+  readonly term: number;
+}
+
+/** With the term 0 it only asks, and binds no voter. */
+export interface Canvass extends OfTerm<"canvass"> {
+  readonly attempt: number;
+  readonly rule: string;
+  readonly position: LedgerPosition;
+}
+
+export interface RingStatus extends OfTerm<"status"> {
+  readonly attempt: number;
+  /** Empty if the node does not have the ring open. */
+  readonly rule: string;
+  /** It has promised this term to the candidate. */
+  readonly isVote: boolean;
+  readonly position: LedgerPosition;
+  readonly seat: number;
+  /** The seat whose ledger it has given up. */
+  readonly formerSeat: number;
+  readonly run: number;
+  readonly wish: RingWish;
+  /** Within this time, all leases end that it has helped to grant. */
+  readonly leasesMs: number;
+  /** The one that it follows; if the ring is not open, the last one that it has heard of. */
+  readonly coordinator: string;
+  /** Some voters of the last view that it has heard of. */
+  readonly witnesses: readonly string[];
+  /** Its process is so young that it may yet open the ring, with its votes on a disk. */
+  readonly isStarting: boolean;
+}
+
+/** Goes to all members, so that none founds the ring again. */
+export interface Announcement extends OfTerm<"announce"> {
+  readonly rule: string;
+  readonly lineage: number;
+  readonly witnesses: readonly string[];
+  /** The last member has left the ring. */
+  readonly isOver: boolean;
+}
+
+export interface Enrol extends OfTerm<"enrol"> {
+  readonly seat: number;
+  readonly run: number;
+  readonly wish: RingWish;
+  /** Of its ledger. */
+  readonly id: number;
+  /** The last token of a ledger that it has given up; and the same, if that was of a ring that was founded apart. */
+  readonly floor: number;
+  readonly strangersFloor: number;
+  readonly stamp: number;
+  readonly claims: readonly ToldClaim[];
+}
+
+export interface Beat extends OfTerm<"beat"> {
+  readonly round: number;
+  /** The receiver's own stamp, from which its lease counts; `undefined` if it gets none. */
+  readonly stamp: number | undefined;
+  readonly leaseMs: number;
+  readonly graceMs: number;
+}
+
+export interface Accepted extends OfTerm<"accepted"> {
+  readonly version: number;
+  readonly round: number;
+  /** The sender's monotonic clock. */
+  readonly stamp: number;
+}
+
+export interface LedgerCommit extends OfTerm<"commit"> {
+  readonly version: number;
+  /** Only the view before has given its quorum, and the coordinator cannot wait for the new one. */
+  readonly isPriorOnly: boolean;
+}
+
+export type Publish = OfTerm<"publish"> & { readonly change: LedgerChange };
+type WishMessage = OfTerm<"wish"> & { readonly wish: RingWish };
+type ClaimMessage = OfTerm<"claim"> & { readonly claim: ToldClaim };
+type Release = OfTerm<"release"> & { readonly id: number };
+
+/** What a follower tells its coordinator. */
+export type FollowerMessage = Enrol | WishMessage | ClaimMessage | Release | Accepted;
+/** What a coordinator tells its followers. */
+export type CoordinatorMessage =
+  | Publish
+  | LedgerCommit
+  | Beat
+  | OfTerm<"takeOver">
+  | OfTerm<"farewell">;
+export type RingMessage =
+  | Canvass
+  | RingStatus
+  | Announcement
+  | FollowerMessage
+  | CoordinatorMessage;
+
+interface Dismiss {
+  readonly type: "dismiss";
+  readonly id: number;
+  readonly name: string;
+}
+
+interface Dismissed {
+  readonly type: "dismissed";
+  readonly id: number;
+  /** Whether a view that it knows has the name. */
+  readonly isKnown: boolean;
+}
+
+export type AgreementMessage = RingMessage | Dismiss | Dismissed;
+
+/** What a voter keeps on its disk. */
+export interface VoterState extends OfTerm<"voterState"> {
+  readonly rule: string;
+  readonly seat: number;
+  readonly formerSeat: number;
+  readonly floor: number;
+  readonly ledger: LedgerChange | undefined;
+}
+
+const MOST_MEMBERS = 65_536;
+const MOST_RECORDS: number = 1 << 22;
+const RECORD_BYTES: number = 64 << 20;
+
+const count = int(0);
+const name = text(1024);
+const rule = text(16);
+const names = list(name, MOST_MEMBERS);
+const key = text(MAX_CLAIM_KEY_BYTES + "lock:".length);
+const ring = text(MAX_GROUP_BYTES);
+const head = { ring, term: count };
+
+const wish = record<RingWish>({ isEligible: bool(), weight: float64(), isClosing: bool() });
+const position = record<LedgerPosition>({ lineage: count, term: count, version: count, id: count });
+const claim = record<ToldClaim>({
+  id: count,
+  key,
+  ttlMs: count,
+  replaces: count,
+  rebalances: bool(),
+  waitedMs: count,
+  token: count,
+});
+const member = record<ViewMember>({
+  name,
+  seat: count,
+  run: count,
+  weight: float64(),
+  settledWeight: float64(),
+  isVoter: bool(),
+});
+const grant = record<Grant>({
+  key,
+  run: count,
+  claim: count,
+  token: count,
+  ttlMs: count,
+  isRecalled: bool(),
+  isTaken: bool(),
+});
+const entry = record<LedgerRecord>({ key: text(RECORD_BYTES), value: bytes(RECORD_BYTES) });
+const change = record<LedgerChange>({
+  position,
+  baseId: count,
+  prior: optional(list(member, MOST_MEMBERS)),
+  members: list(member, MOST_MEMBERS),
+  removed: list(count, MOST_MEMBERS),
+  grants: list(grant, MAX_GRANTS),
+  released: list(key, MAX_GRANTS),
+  records: list(entry, MOST_RECORDS),
+  lastToken: count,
+  elders: names,
+});
+
+const letter = AGREEMENT_LETTER;
+
+export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
+  channelMessage<Canvass>(letter, 32, "canvass", { ...head, attempt: count, rule, position }),
+  channelMessage<RingStatus>(letter, 33, "status", {
+    ...head,
+    attempt: count,
+    rule,
+    isVote: bool(),
+    position,
+    seat: count,
+    formerSeat: count,
+    run: count,
+    wish,
+    leasesMs: count,
+    coordinator: name,
+    witnesses: names,
+    isStarting: bool(),
+  }),
+  channelMessage<Announcement>(letter, 34, "announce", {
+    ...head,
+    rule,
+    lineage: count,
+    witnesses: names,
+    isOver: bool(),
+  }),
+  channelMessage<Enrol>(letter, 35, "enrol", {
+    ...head,
+    seat: count,
+    run: count,
+    wish,
+    id: count,
+    floor: count,
+    strangersFloor: count,
+    stamp: float64(),
+    claims: list(claim, MAX_CLAIMS),
+  }),
+  channelMessage<WishMessage>(letter, 36, "wish", { ...head, wish }),
+  channelMessage<ClaimMessage>(letter, 37, "claim", { ...head, claim }),
+  channelMessage<Release>(letter, 38, "release", { ...head, id: count }),
+  channelMessage<Publish>(letter, 39, "publish", { ...head, change }),
+  channelMessage<LedgerCommit>(letter, 40, "commit", {
+    ...head,
+    version: count,
+    isPriorOnly: bool(),
+  }),
+  channelMessage<Beat>(letter, 41, "beat", {
+    ...head,
+    round: count,
+    stamp: optional(float64()),
+    leaseMs: count,
+    graceMs: count,
+  }),
+  channelMessage<Accepted>(letter, 42, "accepted", {
+    ...head,
+    version: count,
+    round: count,
+    stamp: float64(),
+  }),
+  channelMessage<OfTerm<"takeOver">>(letter, 43, "takeOver", head),
+  channelMessage<OfTerm<"farewell">>(letter, 44, "farewell", head),
+  channelMessage<Dismiss>(letter, 45, "dismiss", { id: count, name }),
+  channelMessage<Dismissed>(letter, 46, "dismissed", { id: count, isKnown: bool() }),
+];
+
+/** Never sent. Its kind is the version of the file's format. */
+export const VOTER_STATE: MessageType<VoterState> = channelMessage<VoterState>(
+  letter,
+  1,
+  "voterState",
+  { ...head, rule, seat: count, formerSeat: count, floor: count, ledger: optional(change) },
+);

@@ -1,0 +1,101 @@
+/**
+ * Makes the calls of an arbiter that the machine asks for. Each gets an outcome in time, whatever the arbiter does.
+ * @module
+ */
+import { describeThrown, HearsayError, later } from "../../kernel/index.ts";
+import type { Arbiter, ArbiterRecord } from "../../kernel/index.ts";
+import type { Clock } from "../host/clock.ts";
+
+interface ArbiterClientPorts {
+  readonly clock: Clock;
+  readonly leaseMs: number;
+  trouble(error: Error): void;
+}
+
+interface ArbiterQuestion {
+  readonly version: string | undefined;
+  /** Without it, the call is a read. */
+  readonly value: string | undefined;
+}
+
+interface ArbiterOutcome {
+  readonly record: ArbiterRecord | undefined;
+  readonly hasFailed: boolean;
+}
+
+/** A failing arbiter is reported again after this time. */
+const REPEAT_MS = 60_000;
+
+export class ArbiterClient {
+  readonly #ring: string;
+  readonly #arbiter: Arbiter;
+  readonly #ports: ArbiterClientPorts;
+  #reportedAt = -Infinity;
+  #end: () => void = () => {};
+
+  constructor(ring: string, arbiter: Arbiter, ports: ArbiterClientPorts) {
+    this.#ring = ring;
+    this.#arbiter = arbiter;
+    this.#ports = ports;
+  }
+
+  call(question: ArbiterQuestion, done: (outcome: ArbiterOutcome) => void): void {
+    const { clock, leaseMs } = this.#ports;
+    const controller = new AbortController();
+    let isOpen = true;
+    const settle = (
+      record: ArbiterRecord | undefined,
+      failure?: { readonly error: unknown },
+    ): void => {
+      if (!isOpen) return;
+      isOpen = false;
+      cancel();
+      if (failure !== undefined) this.#report(failure.error);
+      done({ record, hasFailed: failure !== undefined });
+    };
+    // A later answer would bring leases that are nearly over.
+    const limitMs = Math.round(leaseMs / 2);
+    const cancel = clock.wake(later(clock.now(), limitMs), () => {
+      const error = new HearsayError("ERR_TIMEOUT", `no answer within ${limitMs} ms`);
+      controller.abort(error);
+      settle(undefined, { error });
+    });
+    this.#end = () => {
+      if (isOpen) controller.abort(new HearsayError("ERR_STATE", "the node was stopped"));
+      isOpen = false;
+      cancel();
+    };
+    this.#ask(question, controller.signal).then(settle, (error: unknown) =>
+      settle(undefined, { error }),
+    );
+  }
+
+  end(): void {
+    this.#end();
+  }
+
+  async #ask(
+    { version, value }: ArbiterQuestion,
+    signal: AbortController["signal"],
+  ): Promise<ArbiterRecord | undefined> {
+    if (value === undefined) return checked(await this.#arbiter.read(this.#ring, { signal }));
+    const next = await this.#arbiter.swap(this.#ring, version, value, { signal });
+    return checked(next === undefined ? undefined : { version: next, value });
+  }
+
+  #report(cause: unknown): void {
+    const now = this.#ports.clock.now();
+    if (now - this.#reportedAt < REPEAT_MS) return;
+    this.#reportedAt = now;
+    const said = describeThrown(cause).message;
+    const message = `the arbiter of ring ${this.#ring} has failed: ${said}. While it does, no lease is renewed`;
+    this.#ports.trouble(new HearsayError("ERR_ARBITER", message, { cause }));
+  }
+}
+
+function checked(record: ArbiterRecord | undefined): ArbiterRecord | undefined {
+  if (record === undefined) return undefined;
+  const { version, value } = (record ?? {}) as Partial<ArbiterRecord>;
+  if (typeof version === "string" && typeof value === "string") return { version, value };
+  throw new TypeError("expected undefined, or a version and a value that are texts");
+}

@@ -1,0 +1,236 @@
+/**
+ * This node's part in agreement: its groups, and the disk and the arbiters that the machine asks for.
+ * @module
+ */
+import type { AgreementCommand, AgreementEvent } from "../../agreement/index.ts";
+import { HearsayError } from "../../kernel/index.ts";
+import type { NodeEvent } from "../../kernel/index.ts";
+import type { MemberEvent } from "../../membership/index.ts";
+import type { SnapshotStore } from "../../replication/index.ts";
+import type { Facet } from "../facets/facet.ts";
+import type { FacetHost } from "../facets/facet-host.ts";
+import type { Clock } from "../host/clock.ts";
+import type { Readiness } from "../ownership/readiness.ts";
+import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
+import { ArbiterClient } from "./arbiter-client.ts";
+import { Group } from "./group.ts";
+import { VoterFile } from "./voter-file.ts";
+
+export interface GroupsPorts {
+  readonly host: FacetHost;
+  readonly clock: Clock;
+  readonly readiness: Pick<Readiness, "by">;
+  readonly store: SnapshotStore | undefined;
+  readonly leaseMs: number;
+}
+
+/** It stays until the machine has left the ring. */
+interface Entry {
+  readonly group: Group;
+  readonly file: VoterFile | undefined;
+  readonly arbiter: ArbiterClient | undefined;
+  /** Policies of other members that were reported. */
+  readonly otherRules: Set<string>;
+}
+
+const EVENTS: ReadonlySet<string> = new Set<AgreementEvent["type"]>([
+  "ringChanged",
+  "ringLeft",
+  "claimGranted",
+  "claimEnded",
+  "recorded",
+  "recordsChanged",
+  "ringMemoryLost",
+  "ringRuleDiffers",
+  "ringSave",
+  "arbiterCall",
+  "memberDismissed",
+]);
+
+export class Groups implements Facet {
+  readonly #ports: GroupsPorts;
+  readonly #entries = new Map<string, Entry>();
+  readonly #dismissals = new Map<number, (isKnown: boolean) => void>();
+  readonly #onLeft: (() => void)[] = [];
+  #count = 0;
+  /** Its last messages may still be on their way. */
+  #hasLeftAny = false;
+  #isLeaving = false;
+  #isOver = false;
+
+  constructor(ports: GroupsPorts) {
+    this.#ports = ports;
+  }
+
+  /**
+   * Begins this node's part in the ring of this name. One that it is still leaving goes on.
+   * @param isDormant whether it waits for `wake`, or for another member
+   */
+  open(
+    name: string,
+    options: ResolvedRingOptions,
+    isDormant: boolean = options.rule === "all",
+  ): Group {
+    const { host, clock, readiness, store, leaseMs } = this.#ports;
+    const { rule, policy } = options;
+    this.#sweep();
+    const before = this.#entries.get(name);
+    const trouble = (error: Error): void => host.trouble(error);
+    const hasVotes = store !== undefined && rule !== "all" && rule !== "arbiter";
+    const file = hasVotes
+      ? (before?.file ?? new VoterFile(name, store, clock, trouble))
+      : undefined;
+    const given = typeof policy === "object" && "arbiter" in policy ? policy.arbiter : undefined;
+    const arbiter =
+      given && (before?.arbiter ?? new ArbiterClient(name, given, { clock, leaseMs, trouble }));
+    const group = new Group(name, options, isDormant, {
+      host,
+      clock,
+      readiness,
+      file,
+      nextId: () => ++this.#count,
+      isLeaving: () => this.#isLeaving,
+    });
+    this.#entries.set(name, { group, file, arbiter, otherRules: new Set() });
+    if (this.#isOver) group.close();
+    else group.refresh();
+    return group;
+  }
+
+  /** Resolves with whether a view of any member has this name. */
+  dismiss(name: string): Promise<boolean> {
+    if (this.#ports.host.running === undefined) return Promise.resolve(false);
+    const id = ++this.#count;
+    return new Promise((resolve) => {
+      this.#dismissals.set(id, resolve);
+      this.#command({ type: "dismiss", id, name });
+    });
+  }
+
+  /** The node acts for no key any more. Its handlers may still run, so others do not get the keys yet. */
+  giveUpKeys(): void {
+    this.#isLeaving = true;
+  }
+
+  /** Closes all groups, the first time that it is called. Resolves when this node is in no view; `undefined` if it is in none. */
+  leave(): Promise<void> | undefined {
+    if (this.#isOver) return undefined;
+    this.#isOver = true;
+    this.#isLeaving = true;
+    for (const { group } of this.#entries.values()) group.close();
+    if (this.#inView.length === 0) return this.#hasLeftAny ? Promise.resolve() : undefined;
+    return new Promise((resolve) => this.#onLeft.push(resolve));
+  }
+
+  /** The rings with a policy that may still count on the vote of this node. */
+  unconfirmed(): string[] {
+    return this.#inView.filter(({ options }) => options.rule !== "all").map(({ name }) => name);
+  }
+
+  /** The node has become ready, or its tags have changed. */
+  refresh(): void {
+    for (const { group } of this.#entries.values()) group.refresh();
+  }
+
+  start(): void {
+    this.refresh();
+  }
+
+  deliver(event: NodeEvent): boolean {
+    if (event.type === "update" && (event as MemberEvent).isSelf === true) this.refresh();
+    if (!EVENTS.has(event.type)) return false;
+    const told = event as AgreementEvent;
+    if (told.type === "memberDismissed") {
+      this.#dismissals.get(told.id)?.(told.isKnown);
+      this.#dismissals.delete(told.id);
+      return true;
+    }
+    const entry = this.#entries.get(told.ring);
+    if (entry !== undefined) this.#hear(entry, told);
+    return true;
+  }
+
+  close(): void {
+    this.#isOver = true;
+    for (const { group, file, arbiter } of this.#entries.values()) {
+      group.close();
+      file?.end();
+      arbiter?.end();
+    }
+    for (const resolve of this.#dismissals.values()) resolve(false);
+    for (const resolve of this.#onLeft.splice(0)) resolve();
+  }
+
+  get #inView(): Group[] {
+    const agreement = this.#ports.host.running?.agreement;
+    const groups = Array.from(this.#entries.values(), ({ group }) => group);
+    return groups.filter(({ name }) => agreement?.ring(name)?.isDormant === false);
+  }
+
+  #hear(entry: Entry, event: Exclude<AgreementEvent, { type: "memberDismissed" }>): void {
+    const { ring } = event;
+    switch (event.type) {
+      case "ringSave": {
+        const saved = (): void => this.#command({ type: "saved", ring, count: event.count });
+        return entry.file?.write(event.bytes, saved);
+      }
+      case "arbiterCall":
+        return entry.arbiter?.call(event, (answer) => {
+          this.#command({ type: "arbitrated", ring, id: event.id, ...answer });
+        });
+      case "ringLeft":
+        this.#hasLeftAny ||= event.wasAwake;
+        this.#sweep();
+        if (this.#inView.length === 0) for (const resolve of this.#onLeft.splice(0)) resolve();
+        return;
+      case "ringMemoryLost":
+        return this.#ports.host.trouble(memoryLost(event));
+      case "ringRuleDiffers":
+        return this.#reportRule(entry, event.member, event.rule);
+      default:
+        entry.group.deliver(event);
+    }
+  }
+
+  /** Forgets the groups that are closed, and that the machine has left. */
+  #sweep(): void {
+    const agreement = this.#ports.host.running?.agreement;
+    for (const [name, { group, file, arbiter }] of this.#entries) {
+      if (!group.isClosed || agreement?.ring(name) !== undefined) continue;
+      this.#entries.delete(name);
+      file?.end();
+      arbiter?.end();
+    }
+  }
+
+  #reportRule({ group, otherRules }: Entry, member: string, rule: string): void {
+    if (otherRules.has(rule)) return;
+    otherRules.add(rule);
+    const own = String(group.options.rule);
+    const message =
+      `${member} has ring ${group.name} open with the policy ${rule}, and this node with ${own}. ` +
+      "Those that came later wait until the others have closed it. Set the same policy on all nodes";
+    const details = { option: "policy", expected: own, received: rule };
+    this.#ports.host.trouble(new HearsayError("ERR_OPTION", message, details));
+  }
+
+  #command(command: AgreementCommand): void {
+    const { driver, agreement } = this.#ports.host.running ?? {};
+    if (agreement !== undefined) driver?.command(agreement.name, command);
+  }
+}
+
+function memoryLost({
+  ring,
+  cause,
+  names,
+}: Extract<AgreementEvent, { type: "ringMemoryLost" }>): HearsayError {
+  const some = names.length > 5 ? `${names.slice(0, 5).join(", ")} and others` : names.join(", ");
+  const words = {
+    restarted: `goes on without the memory of ${some}, which had ended`,
+    dismissed: `goes on without ${some}, which forceLeave has removed`,
+    foundedApart: `was founded twice, and the one of ${some} goes on; until now, both have acted`,
+  }[cause];
+  const message = `ring ${ring} ${words}. The latest updates may be lost, and a tick may run again. See docs/run-it-once.md`;
+  return new HearsayError("ERR_MEMORY_LOST", message, { received: cause });
+}

@@ -1,0 +1,46 @@
+/**
+ * Reports a standstill that lasts, and again each minute, with the reason of that moment.
+ * @module
+ */
+import { later } from "../../kernel/index.ts";
+import type { Instant } from "../../kernel/index.ts";
+import type { Clock } from "../host/clock.ts";
+
+const REPEAT_MS = 60_000;
+
+export class HaltWatch {
+  readonly #clock: Pick<Clock, "now" | "wake">;
+  readonly #afterMs: number;
+  readonly #report: (forMs: number) => void;
+  #since: Instant | undefined;
+  #cancel: () => void = () => {};
+
+  constructor(
+    clock: Pick<Clock, "now" | "wake">,
+    afterMs: number,
+    report: (forMs: number) => void,
+  ) {
+    this.#clock = clock;
+    this.#afterMs = afterMs;
+    this.#report = report;
+  }
+
+  /** 0 if there is no standstill. */
+  get forMs(): number {
+    return this.#since === undefined ? 0 : Math.round(this.#clock.now() - this.#since);
+  }
+
+  set(isHalted: boolean): void {
+    if (isHalted === (this.#since !== undefined)) return;
+    this.#cancel();
+    this.#since = isHalted ? this.#clock.now() : undefined;
+    if (isHalted) this.#reportIn(this.#afterMs);
+  }
+
+  #reportIn(ms: number): void {
+    this.#cancel = this.#clock.wake(later(this.#clock.now(), ms), () => {
+      this.#reportIn(REPEAT_MS);
+      this.#report(this.forMs);
+    });
+  }
+}

@@ -1,0 +1,102 @@
+/**
+ * What a ring with a policy sees: the agreed view, while the lease of this node lasts. The clock is read at each call.
+ *
+ * The node acts for a key only if it owns it in the committed view and in the one that it has accepted since, and only with the
+ * weight that all others are known to leave it. Two nodes that pass this test have compared each other by the same numbers.
+ * @module
+ */
+import type { Halt, ViewMember } from "../../agreement/index.ts";
+import { NEVER } from "../../kernel/index.ts";
+import type { Instant } from "../../kernel/index.ts";
+import { hasTags, ownersAmong } from "../../ownership/index.ts";
+import type { OwnerRules, OwnerView, Succeeded } from "../../ownership/index.ts";
+import type { Group } from "../agreement/group.ts";
+import type { Outlook, OutlookPorts } from "./outlook.ts";
+
+/** What a holding was made of. */
+interface Sources {
+  readonly accepted: readonly ViewMember[];
+  readonly committed: readonly ViewMember[];
+  readonly isMember: boolean;
+  readonly mayAct: boolean;
+}
+
+const NO_MEMBERS: readonly ViewMember[] = [];
+
+export class LeasedOutlook implements Outlook {
+  /** The machine reports the end of a lease. */
+  readonly deadline: Instant = NEVER;
+  readonly #group: Group;
+  readonly #rules: OwnerRules;
+  readonly #ports: OutlookPorts;
+  #made: (Sources & { readonly holding: Succeeded }) | undefined;
+  #isStale = true;
+
+  constructor(group: Group, rules: OwnerRules, ports: OutlookPorts) {
+    this.#group = group;
+    this.#rules = rules;
+    this.#ports = ports;
+  }
+
+  /** A member of 9fb040c takes its share of the keys without a lease. */
+  get olderMember(): Halt | undefined {
+    const elders = new Set(this.#group.elders);
+    if (elders.size === 0) return undefined;
+    const elder = this.#ports.present().find((member) => {
+      const isLiving = member.state === "alive" || member.state === "suspect";
+      return isLiving && elders.has(member.name) && hasTags(member, this.#rules);
+    });
+    if (elder === undefined) return undefined;
+    const words = `${elder.name} runs an older version of hearsay, which may own keys without a lease`;
+    const cure = "Upgrade it, or give the ring tags that it does not have";
+    return { why: "olderMember", words, cure, missing: [] };
+  }
+
+  holding(): Succeeded {
+    const { state, mayAct, isMember } = this.#group;
+    const accepted = state?.ledger?.members ?? NO_MEMBERS;
+    const committed = state?.committed ?? NO_MEMBERS;
+    const before = this.#made;
+    const isSameView = before?.accepted === accepted && before.committed === committed;
+    const isSame = isSameView && before.mayAct === mayAct && before.isMember === isMember;
+    if (isSame && !this.#isStale) return before.holding;
+    this.#isStale = false;
+    const refusal = mayAct ? this.olderMember : this.#group.halt;
+    if (isSame && refusal?.words === before.holding.view.refusal?.words) return before.holding;
+    const sources = { accepted, committed, isMember, mayAct };
+    this.#made = { ...sources, holding: this.#make(sources, refusal) };
+    return this.#made.holding;
+  }
+
+  expire(): void {
+    this.#isStale = true;
+  }
+
+  #make({ accepted, committed, isMember }: Sources, refusal: Halt | undefined): Succeeded {
+    const { self } = this.#ports;
+    const run = isMember ? this.#group.state?.run : undefined;
+    const named = accepted.filter(({ name }) => isMember || name !== self);
+    const view = ownersAmong([...new Map(named.map((member) => [member.name, member])).values()]);
+    if (refusal !== undefined) return { view: { owners: view.owners, refusal }, earlier: [] };
+    const isSettled = accepted.every(({ weight, settledWeight }) => weight === settledWeight);
+    const own = accepted.filter(({ name }) => name === self);
+    if (accepted === committed && isSettled && own.every((member) => member.run === run)) {
+      return { view, earlier: [] };
+    }
+    return {
+      view,
+      earlier: [...new Set([accepted, committed])].map((one) => sureOf(one, self, run)),
+    };
+  }
+}
+
+/** The view in which a run owns only keys that no other can take for its own. */
+function sureOf(members: readonly ViewMember[], self: string, run: number | undefined): OwnerView {
+  const hasTwin = members.some((member) => member.name === self && member.run !== run);
+  return ownersAmong(
+    members.map(({ name, weight, settledWeight }) => {
+      if (name !== self) return { name, weight: Math.max(weight, settledWeight) };
+      return { name, weight: hasTwin ? 0 : Math.min(weight, settledWeight) };
+    }),
+  );
+}

@@ -1,0 +1,151 @@
+/**
+ * A ring that is open at this node: connects it with the group in which its members agree, and watches for a halt.
+ * @module
+ */
+import type { Halt } from "../../agreement/index.ts";
+import { HearsayError } from "../../kernel/index.ts";
+import { hasTags } from "../../ownership/index.ts";
+import type { Group } from "../agreement/group.ts";
+import type { Groups } from "../agreement/groups.ts";
+import type { EventBuffer } from "../events/emitter.ts";
+import type { Clock } from "../host/clock.ts";
+import type { NodeRequests } from "../requests/node-requests.ts";
+import { runsOnce } from "../singles/ticks.ts";
+import { HaltWatch } from "./halt-watch.ts";
+import { LeasedOutlook } from "./leased-outlook.ts";
+import { GossipOutlook } from "./outlook.ts";
+import type { Outlook, OutlookPorts } from "./outlook.ts";
+import { Ring } from "./ring.ts";
+import type { ResolvedRingOptions } from "./ring-options.ts";
+import type { RingView } from "./ring-view.ts";
+
+export interface OpenRingPorts extends OutlookPorts {
+  readonly clock: Clock;
+  readonly groups: Groups;
+  /** A halt is reported after this time. */
+  readonly haltMs: number;
+  isRunning(): boolean;
+  isAway(): boolean;
+  requests(): NodeRequests | undefined;
+  trouble(error: Error): void;
+  onError(error: unknown): void;
+  readonly buffer: EventBuffer;
+}
+
+export interface RingUse {
+  /** Under `all`, how long a new owner waits for the earlier one to learn of it. */
+  readonly settleMs: number;
+  /** Called when the program closes it. The ring that requests follow when none is open has none, and no group. */
+  readonly closed: (() => void) | undefined;
+}
+
+export class OpenRing {
+  readonly ring: Ring;
+  /** Whether only a job or a lock has it open, which do not ask for keys. */
+  isLent = false;
+  readonly #ports: OpenRingPorts;
+  readonly #outlook: Outlook;
+  readonly #group: Group | undefined;
+  readonly #watch: HaltWatch;
+  #isWarned = false;
+  #isOver = false;
+
+  constructor(name: string, options: ResolvedRingOptions, use: RingUse, ports: OpenRingPorts) {
+    const { self, clock, isRunning, onError, buffer } = ports;
+    const group = use.closed && ports.groups.open(name, options);
+    const isLeased = group !== undefined && options.rule !== "all";
+    const outlook = isLeased
+      ? new LeasedOutlook(group, options, ports)
+      : new GossipOutlook(options, use.settleMs, ports);
+    this.#ports = ports;
+    this.#group = group;
+    this.#outlook = outlook;
+    this.#watch = new HaltWatch(clock, ports.haltMs, (forMs) => this.#report(forMs));
+    this.ring = new Ring(name, options, {
+      self,
+      outlook,
+      group,
+      isRunning,
+      isAway: () => !isLeased && ports.isAway(),
+      once: (key, asked) => runsOnce(group as Group, key, asked, ports),
+      at: (when, callback) => clock.wake(when, callback),
+      close: () => {
+        this.#isOver = true;
+        this.#watch.set(false);
+        group?.close();
+        use.closed?.();
+      },
+      onError,
+      buffer,
+    });
+    group?.watch(() => {
+      outlook.expire();
+      this.refresh();
+    });
+  }
+
+  get view(): RingView {
+    const { name, options } = this.ring;
+    const { coordinator, ledger } = this.#group?.state ?? {};
+    const voters =
+      ledger?.members.filter(({ isVoter }) => isVoter).map((member) => member.name) ?? [];
+    const policy = typeof options.rule === "number" ? `quorum ${options.rule}` : options.rule;
+    const halt = this.#halt;
+    return {
+      name,
+      policy,
+      coordinator,
+      voters,
+      halt: halt && { ...halt, forMs: this.#watch.forMs },
+    };
+  }
+
+  expire(): void {
+    this.#outlook.expire();
+  }
+
+  /** Informs the watchers of what has changed. */
+  refresh(): void {
+    if (this.#isOver || !this.#ports.isRunning()) return;
+    const { rule } = this.ring.options;
+    if (typeof rule === "number" && !this.#isWarned) this.#checkQuorum(rule);
+    this.#watch.set(this.#halt !== undefined);
+    this.ring.refresh();
+  }
+
+  end(error: Error): void {
+    this.#isOver = true;
+    this.#watch.set(false);
+    this.ring.end(error);
+  }
+
+  get #halt(): Halt | undefined {
+    if (this.#group?.isHalted === true) return this.#group.halt;
+    const outlook = this.#outlook;
+    return outlook instanceof LeasedOutlook && !this.isLent ? outlook.olderMember : undefined;
+  }
+
+  #report(forMs: number): void {
+    const halt = this.#halt;
+    if (halt === undefined) return;
+    const since = `has halted here for ${Math.round(forMs / 1000)} s`;
+    const message = `ring ${this.ring.name} ${since}: ${halt.words}. ${halt.cure}`;
+    this.#ports.trouble(new HearsayError("ERR_HALTED", message, { received: halt.why }));
+  }
+
+  /** Two sides with a quorum each both act. */
+  #checkQuorum(quorum: number): void {
+    const { name, options } = this.ring;
+    const { length } = this.#ports.present().filter((member) => {
+      return (member.state === "alive" || member.state === "suspect") && hasTags(member, options);
+    });
+    if (length < 2 * quorum) return;
+    this.#isWarned = true;
+    const least = Math.floor(length / 2) + 1;
+    const message =
+      `ring ${name} has ${length} members and the quorum ${quorum}: when the network is cut, two sides can have it. ` +
+      `Set at least ${least} on all nodes`;
+    const details = { option: "policy.quorum", expected: `at least ${least}`, received: quorum };
+    this.#ports.trouble(new HearsayError("ERR_OPTION", message, details));
+  }
+}

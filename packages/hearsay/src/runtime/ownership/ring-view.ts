@@ -1,0 +1,32 @@
+/**
+ * What a node reports of a ring, for programs, metrics and the doctor.
+ * @module
+ */
+
+/** Why a ring stands still at this node. */
+export interface RingHalt {
+  /** The same word as in `received` of `ERR_NO_OWNER`, such as `minority`. */
+  readonly why: string;
+  /** The reason, for people to read. */
+  readonly words: string;
+  /** What an operator can do. */
+  readonly cure: string;
+  /** Members whose return, or removal by `forceLeave`, would end it. */
+  readonly missing: readonly string[];
+  /** How long it has lasted. */
+  readonly forMs: number;
+}
+
+/** A ring that a node has open. */
+export interface RingView {
+  /** The name that the ring was opened with. */
+  readonly name: string;
+  /** `all`, `majority`, `oldest`, `none`, `arbiter`, or `quorum 3`. */
+  readonly policy: string;
+  /** The member that renews leases and gives out jobs. Under `all`, there is one only if the ring has jobs or ticks. */
+  readonly coordinator: string | undefined;
+  /** The agreed members that vote, the oldest first. */
+  readonly voters: readonly string[];
+  /** `undefined` while the ring works here. */
+  readonly halt: RingHalt | undefined;
+}

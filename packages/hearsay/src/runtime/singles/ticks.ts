@@ -1,0 +1,106 @@
+/**
+ * `ring.once`: work that has a name of its own each time, such as a tick of a cron task, goes to one member.
+ * @module
+ */
+import { MAX_CLAIM_KEY_BYTES } from "../../agreement/index.ts";
+import { checkInteger, checkNames, checkSignal, HearsayError, later } from "../../kernel/index.ts";
+import type { Group, ClaimHandle } from "../agreement/group.ts";
+import type { Clock } from "../host/clock.ts";
+import type { OnceOptions } from "../ownership/ring.ts";
+import type { NodeRequests } from "../requests/node-requests.ts";
+import { checkShortText } from "../requests/request-options.ts";
+import { Rendezvous } from "../../ownership/index.ts";
+import { oldSchedulerOf } from "./old-jobs.ts";
+
+interface TickPorts {
+  readonly self: string;
+  readonly clock: Clock;
+  requests(): NodeRequests | undefined;
+  trouble(error: Error): void;
+}
+
+const DEFAULT_TTL_MS = 300_000;
+/** The first in the line of a key asks at once, and the others so much later. So ticks spread, and most members need not ask. */
+const HEAD_START_MS = 200;
+
+/** Groups that have said why they leave their ticks to an older member. */
+const warned = new WeakSet<Group>();
+
+/** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
+export async function runsOnce(
+  group: Group,
+  key: string,
+  options: OnceOptions,
+  ports: TickPorts,
+): Promise<boolean> {
+  checkShortText("key", key, MAX_CLAIM_KEY_BYTES);
+  checkNames(options, { ttlMs: true, signal: true }, "options");
+  const { ttlMs = DEFAULT_TTL_MS, signal } = options;
+  checkInteger("ttlMs", ttlMs, 1000, 86_400_000);
+  checkSignal(signal);
+  if (signal?.aborted === true) throw signal.reason;
+  const isGranted = await claimTick(group, key, { ttlMs, signal }, ports);
+  const requests = ports.requests();
+  if (!isGranted || group.elders.length === 0 || requests === undefined) return isGranted;
+  const elder = await oldSchedulerOf(group.name, group.elders, requests);
+  if (elder !== undefined && !warned.has(group)) {
+    warned.add(group);
+    const message = `this node runs no task of ${group.name} while ${elder} does, which has an older version of hearsay. Upgrade it`;
+    ports.trouble(new HearsayError("ERR_HALTED", message, { received: "olderMember" }));
+  }
+  return elder === undefined;
+}
+
+function claimTick(
+  group: Group,
+  name: string,
+  { ttlMs, signal }: OnceOptions & { readonly ttlMs: number },
+  { self, clock }: TickPorts,
+): Promise<boolean> {
+  const key = `tick:${name}`;
+  const endsAt = later(clock.now(), ttlMs);
+  return new Promise((resolve, reject) => {
+    let holding: ClaimHandle | undefined;
+    let cancel = (): void => {};
+    const end = (): void => {
+      cancel();
+      unwatch();
+      signal?.removeEventListener("abort", abort);
+      holding?.release();
+    };
+    const settle = (isGranted: boolean): void => {
+      end();
+      resolve(isGranted);
+    };
+    const abort = (): void => {
+      end();
+      reject(signal?.reason);
+    };
+    const claim = (): void => {
+      cancel = clock.wake(endsAt, () => settle(false));
+      try {
+        holding = group.claim({
+          key,
+          ttlMs,
+          granted: () => settle(true),
+          ended: () => settle(false),
+        });
+      } catch (error) {
+        end();
+        reject(error);
+      }
+    };
+    const unwatch = group.watch(() => {
+      const { isCommitted, ledger } = group.state ?? {};
+      const isTaken = isCommitted === true && ledger?.grants.get(key)?.isTaken === true;
+      if (group.isClosed || (isTaken && holding === undefined)) settle(false);
+    });
+    signal?.addEventListener("abort", abort);
+    const voters = group.state?.ledger?.members.filter(({ isVoter }) => isVoter) ?? [];
+    const first = new Rendezvous(voters.map((voter) => ({ name: voter.name, weight: 1 }))).owner(
+      name,
+    );
+    if (first === undefined || first === self) claim();
+    else cancel = clock.wake(later(clock.now(), HEAD_START_MS), claim);
+  });
+}
