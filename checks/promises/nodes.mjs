@@ -6,7 +6,7 @@
 import { createHash } from "node:crypto";
 import { offers } from "./baseline.mjs";
 import { Story, same } from "./member.mjs";
-import { askEachOther } from "./requests.mjs";
+import { askEachOther, passOverMembers } from "./requests.mjs";
 
 /** @typedef {import("./baseline.mjs").Comparison} Comparison */
 
@@ -24,7 +24,12 @@ export async function checkNodes(comparison, assertions) {
     new Story(title, assertions),
     new Story(`${title}, encrypted`, assertions, { encryption }),
   ];
-  await Promise.all(stories.map((story) => story.tell(() => shareEverything(story, comparison))));
+  /** @param {Story} story */
+  const steps = async (story) => {
+    await shareEverything(story, comparison);
+    if (offers(comparison, "hearsay/requests")) await passOverMembers(story);
+  };
+  await Promise.all(stories.map((story) => story.tell(steps)));
 }
 
 /**

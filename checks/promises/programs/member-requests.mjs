@@ -24,6 +24,12 @@ export function requestActions(node) {
     },
     cancel: (to) => held.get(to)?.abort(),
     notes: () => notes,
+    serve(name) {
+      node.handle(name, (_, { key }) => {
+        notes.push(`${name} ${key}`);
+        return node.name;
+      });
+    },
     async owners(name, /** @type {string[]} */ keys, options) {
       const ring = node.ring(name, options);
       await ring.ready();

@@ -41,7 +41,7 @@ export type ErrorCode =
   | "ERR_PEER_INCAPABLE"
   /** A message could not be delivered. The member may be gone; try again, or wait for its `fail` event. */
   | "ERR_SEND"
-  /** The other member has no handler of this name. Call `node.handle` there, with the same name. */
+  /** The other member has no handler of this name; for a key, no member that may serve it. Call `node.handle` there, with the same name. */
   | "ERR_NO_HANDLER"
   /** The other member was lost before it answered. The handler may have run, and may still run. */
   | "ERR_UNANSWERED"

@@ -5,6 +5,13 @@
 import type { ErrorCode, Thrown } from "../kernel/index.ts";
 import type { EncodedValue } from "./wire.ts";
 
+/** The owner of a key, and members that are next in line for it. */
+export interface KeyLine {
+  readonly members: readonly string[];
+  /** Whether the ring has no further members. */
+  readonly isWhole: boolean;
+}
+
 /** A request, as the asking node describes it. */
 export interface RequestCommand extends EncodedValue {
   readonly type: "request";
@@ -24,13 +31,24 @@ export interface RequestCommand extends EncodedValue {
   readonly isOwned?: boolean;
   /** Why the key has no owner at the moment; `to` is empty then. */
   readonly noOwner?: string | undefined;
+  /** Whether the request goes to the next in line if `to` lacks the handler. @default false */
+  readonly passesOn?: boolean | undefined;
+  /** With `passesOn`: the line up to the first member for which `Requests.endsLine` holds. @default `to` alone */
+  readonly line?: KeyLine | undefined;
 }
+
+/** Where the next attempt of a request goes. */
+export type RequestRoute = Pick<RequestCommand, "to" | "noOwner" | "passesOn" | "line">;
 
 /** What an application asks of `Requests`. */
 export type RequestsCommand =
   | RequestCommand
   /** The answer to `requestOwnerWanted`. */
-  | (Pick<RequestCommand, "id" | "to" | "noOwner"> & { readonly type: "route" })
+  | (RequestRoute & { readonly type: "route"; readonly id: number })
+  /** The application has added or removed a handler. */
+  | { readonly type: "handler"; readonly handler: string; readonly isPresent: boolean }
+  /** Asks to serve a key for which these members are `before` this node. `requestGranted` or `requestCancelled` follows. */
+  | { readonly type: "claim"; readonly handling: number; readonly before: readonly string[] }
   /** Cancels the request. No event follows. */
   | { readonly type: "cancel"; readonly id: number }
   /** The application has read a part of so many bytes, so there is room for more. */
@@ -62,6 +80,8 @@ export interface RequestReceived extends EncodedValue {
   readonly key: string | undefined;
   readonly isStream: boolean;
   readonly isRetry: boolean;
+  /** Whether the caller has passed over the owner of the key. */
+  readonly isPassedOn: boolean;
 }
 
 /** An event of `Requests`. */
@@ -69,6 +89,7 @@ export type RequestsEvent =
   | RequestReceived
   /** The answer is no longer needed. */
   | { readonly type: "requestCancelled"; readonly handling: number }
+  | { readonly type: "requestGranted"; readonly handling: number }
   | { readonly type: "requestPartWanted"; readonly handling: number }
   | (EncodedValue & { readonly type: "requestAnswered"; readonly id: number })
   | RequestPart

@@ -59,7 +59,25 @@ export class HandledRequests {
     partners.count(peer, "handled", 1, effects);
     const from = peer === SELF ? name : peers.nameOf(peer);
     const type = "requestReceived";
-    tell({ type, handling, from, handler, key, payload, isJson, isStream, isRetry }, effects);
+    const isPassedOn = message.isPassedOn === true;
+    tell(
+      { type, handling, from, handler, key, payload, isJson, isStream, isRetry, isPassedOn },
+      effects,
+    );
+  }
+
+  /** Lets the handler run for a key of another member, or refuses the request: then its caller tries again. */
+  claim(handling: number, before: readonly string[], now: Instant, effects: Effects): void {
+    const row = this.#rows.get(handling);
+    if (row === undefined) return;
+    const words = this.#parts.servers.objection(row.handler, before, now, effects);
+    if (words === undefined) return tell({ type: "requestGranted", handling }, effects);
+    this.reply(
+      { type: "refuse", handling, code: "ERR_NO_OWNER", words, hasRun: false },
+      now,
+      effects,
+    );
+    tell({ type: "requestCancelled", handling }, effects);
   }
 
   /** Sends what the handler has given. */

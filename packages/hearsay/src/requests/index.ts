@@ -5,10 +5,12 @@
 export { resolveRequestsConfig } from "./config.ts";
 export type { RequestsConfig } from "./config.ts";
 export type {
+  KeyLine,
   RequestCommand,
   RequestFailed,
   RequestPart,
   RequestReceived,
+  RequestRoute,
   RequestsCommand,
   RequestsEvent,
 } from "./events.ts";
@@ -28,6 +30,7 @@ export type {
   CancelMessage,
   EncodedValue,
   MoreMessage,
+  PresenceMessage,
   RefusalMessage,
   RequestMessage,
   RequestsMessage,

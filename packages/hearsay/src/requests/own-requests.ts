@@ -5,6 +5,7 @@
  *      │ ▲ └─part─▶ the application reads it; the time limit begins anew when it has read all
  *      │ └── to the same member, or to the owner that the application names now ◀─┐
  *      ├─nothing has run and the receiver may have changed; or lost, with `retry`─▶ pause
+ *      ├─the member lacks the handler ─▶ the next in line for the key, see `KeyServers`
  *      └─timeout, cancel─▶ recalled if it still waits here, else cancelled there
  *
  * @module
@@ -21,7 +22,10 @@ import type { ErrorCode, Instant, LivingMembers, PeerId, Peers } from "../kernel
 import type { SessionEnd } from "../kernel/index.ts";
 import { SHARES } from "./config.ts";
 import type { RequestsConfig } from "./config.ts";
-import type { RequestCommand, RequestFailed, RequestsEvent } from "./events.ts";
+import type { KeyLine, RequestCommand, RequestFailed } from "./events.ts";
+import type { RequestRoute, RequestsEvent } from "./events.ts";
+import type { HandlerDirectory } from "./handler-directory.ts";
+import type { KeyServers } from "./key-servers.ts";
 import { SELF } from "./partners.ts";
 import type { Effects, Partners } from "./partners.ts";
 import { readThrown, REQUESTS_CHANNEL, roomFor, STREAM_WINDOW_BYTES } from "./wire.ts";
@@ -34,6 +38,8 @@ const LONGEST_PAUSE_MS = 200;
 
 /** Errors after which a key may have another owner, if nothing has run. */
 const MOVED: ReadonlySet<string> = new Set(["ERR_NO_OWNER", "ERR_SEND", "ERR_UNKNOWN_MEMBER"]);
+/** Errors of a member that cannot serve a key. */
+const UNABLE: ReadonlySet<string> = new Set(["ERR_NO_HANDLER", "ERR_PEER_INCAPABLE"]);
 
 const SESSION_ENDS: Readonly<Record<SessionEnd, string>> = {
   dead: "was declared dead",
@@ -51,6 +57,12 @@ interface Call {
   /** The member of the latest attempt. */
   to: string;
   peer: PeerId;
+  /** Whether the next in line is asked if that member lacks the handler. */
+  passesOn: boolean;
+  /** The line of the key, if the latest attempt has passed over the owner. */
+  line: KeyLine | undefined;
+  /** Whether it pauses until members have said if they have the handler. */
+  isSearching: boolean;
   /** The number of the open attempt on the wire; 0 between two. */
   attempt: number;
   /** Whether a handler may have run in an earlier attempt. */
@@ -73,6 +85,8 @@ export interface OwnRequestsParts {
   readonly peers: Peers;
   readonly members: LivingMembers;
   readonly partners: Partners;
+  readonly directory: HandlerDirectory;
+  readonly servers: KeyServers;
   readonly config: RequestsConfig;
   /** Gives a message to this node's own handlers. */
   toSelf(message: RequestsMessage, now: Instant, effects: Effects): void;
@@ -100,11 +114,19 @@ export class OwnRequests {
     return this.#deadlines.next;
   }
 
+  /** A number that no other request on the wire has. */
+  nextAttempt(): number {
+    return ++this.#attempts;
+  }
+
   ask(command: RequestCommand, now: Instant, effects: Effects): void {
     const call: Call = {
       command,
       to: command.to,
       peer: SELF,
+      passesOn: false,
+      line: undefined,
+      isSearching: false,
       attempt: 0,
       isRetry: command.isRetry,
       endsAt: later(now, command.timeoutMs),
@@ -121,43 +143,31 @@ export class OwnRequests {
       return this.#fail(call, { code: "ERR_QUEUE_FULL", message, mayHaveRun: false }, effects);
     }
     this.#calls.set(command.id, call);
-    this.route(command.id, command.to, command.noOwner, now, effects);
+    this.route(command.id, command, now, effects);
   }
 
   /** Makes the next attempt; or, if there is `noOwner`, waits for one. */
-  route(id: number, to: string, noOwner: string | undefined, now: Instant, effects: Effects): void {
+  route(id: number, route: RequestRoute, now: Instant, effects: Effects): void {
     const call = this.#calls.get(id);
     if (call === undefined || call.attempt !== 0) return;
-    if (noOwner !== undefined) return this.#pause(call, noOwner, now);
-    const { name, members, partners } = this.#parts;
-    const peer = to === name ? SELF : members.get(to);
-    call.to = to;
-    const refusal = this.#refusalOf(to, peer);
-    if (refusal !== undefined || peer === undefined) {
-      const [code, message] = refusal ?? unknownMember(to);
-      return this.#failAttempt(call, { code, message, mayHaveRun: false }, now, effects);
+    if (route.noOwner !== undefined) return this.#pause(call, route.noOwner, now);
+    call.passesOn = route.passesOn === true;
+    call.line = undefined;
+    if (route.line === undefined) return this.#attempt(call, route.to, now, effects);
+    const { handler, timeoutMs } = call.command;
+    const beganAt = call.endsAt - timeoutMs;
+    const choice = this.#parts.servers.choose(handler, route.line, beganAt, now, effects);
+    if (choice.type === "member") {
+      if (choice.name !== route.to) call.line = route.line;
+      // Long pauses of a search are no sign that the receiver has missed news.
+      if (call.isSearching) call.pauseMs = 0;
+      call.isSearching = false;
+      return this.#attempt(call, choice.name, now, effects);
     }
-    const { handler, key, payload, isJson, isStream } = call.command;
-    const attempt = ++this.#attempts;
-    call.peer = peer;
-    call.attempt = attempt;
-    this.#byAttempt.set(attempt, call);
-    this.#deadlines.set(id, call.endsAt);
-    partners.count(peer, "asked", 1, effects);
-    const { isRetry } = call;
-    const type = "request";
-    const message = {
-      type,
-      id: attempt,
-      handler,
-      key,
-      payload,
-      isJson,
-      isStream,
-      isRetry,
-    } as const;
-    if (peer === SELF) this.#parts.toSelf(message, now, effects);
-    else effects.post(peer, message, MAIN_FLOW, attempt);
+    call.to = route.to;
+    call.isSearching = true;
+    if (choice.type === "wait") return this.#pause(call, choice.words, now);
+    this.#fail(call, { code: "ERR_NO_HANDLER", message: choice.words, mayHaveRun: false }, effects);
   }
 
   cancel(id: number, now: Instant, effects: Effects): void {
@@ -192,6 +202,7 @@ export class OwnRequests {
     if (message.type === "part") return this.#onPart(call, message, effects);
     if (message.type === "refusal") {
       const { code, words, hasRun } = message;
+      if (call.passesOn && !hasRun) this.#learn(call, code, now, effects);
       // Gossip has had time, and the two still see different members: one of them has missed news.
       const isStale = code === "ERR_NO_OWNER" && call.pauseMs === LONGEST_PAUSE_MS;
       if (isStale && peer !== SELF) effects.signal({ type: "backlog", peer, isStale });
@@ -210,7 +221,7 @@ export class OwnRequests {
       if (id === undefined) return;
       const call = this.#calls.get(id) as Call;
       if (call.endsAt <= now) this.#giveUp(call, "timeout", now, effects);
-      else if (call.command.isOwned !== true) this.route(id, call.to, undefined, now, effects);
+      else if (call.command.isOwned !== true) this.#attempt(call, call.to, now, effects);
       else {
         this.#deadlines.set(id, call.endsAt);
         tell({ type: "requestOwnerWanted", id }, effects);
@@ -262,6 +273,49 @@ export class OwnRequests {
     this.#attempts = attempts;
   }
 
+  #attempt(call: Call, to: string, now: Instant, effects: Effects): void {
+    const { name, members, partners } = this.#parts;
+    const peer = to === name ? SELF : members.get(to);
+    call.to = to;
+    const refusal = this.#refusalOf(to, peer);
+    if (refusal !== undefined || peer === undefined) {
+      const [code, message] = refusal ?? unknownMember(to);
+      return this.#failAttempt(call, { code, message, mayHaveRun: false }, now, effects);
+    }
+    const { handler, key, payload, isJson, isStream } = call.command;
+    const attempt = this.nextAttempt();
+    call.peer = peer;
+    call.attempt = attempt;
+    this.#byAttempt.set(attempt, call);
+    this.#deadlines.set(call.command.id, call.endsAt);
+    partners.count(peer, "asked", 1, effects);
+    const { isRetry } = call;
+    const type = "request";
+    const message = {
+      type,
+      id: attempt,
+      handler,
+      key,
+      payload,
+      isJson,
+      isStream,
+      isRetry,
+      isPassedOn: call.line === undefined ? undefined : true,
+    } as const;
+    if (peer === SELF) this.#parts.toSelf(message, now, effects);
+    else effects.post(peer, message, MAIN_FLOW, attempt);
+  }
+
+  /** Takes from a refusal what it says about handlers. */
+  #learn({ peer, line, command }: Call, code: string, now: Instant, effects: Effects): void {
+    const { directory, servers } = this.#parts;
+    if (code === "ERR_NO_HANDLER" && peer !== SELF) {
+      directory.onMissing(peer, command.handler, now, effects);
+    } else if (code === "ERR_NO_OWNER" && line !== undefined) {
+      servers.doubt(command.handler, line, now, effects);
+    }
+  }
+
   /** Why a request cannot be sent. */
   #refusalOf(to: string, peer: PeerId | undefined): readonly [ErrorCode, string] | undefined {
     const { peers, partners, config } = this.#parts;
@@ -294,7 +348,9 @@ export class OwnRequests {
   #failAttempt(call: Call, failure: Failure, now: Instant, effects: Effects): void {
     const { isOwned, retry } = call.command;
     const isLost = failure.code === "ERR_UNANSWERED" && retry === true;
-    const hasMoved = isOwned === true && !failure.mayHaveRun && MOVED.has(failure.code);
+    const isPassed = call.passesOn && UNABLE.has(failure.code);
+    const hasMoved =
+      isOwned === true && !failure.mayHaveRun && (isPassed || MOVED.has(failure.code));
     if (call.hasParts || !(isLost || hasMoved)) return this.#fail(call, failure, effects);
     this.#closeAttempt(call, effects);
     call.isRetry ||= isLost;

@@ -8,6 +8,7 @@
  * - The session delivers each attempt once, whatever happens to connections. If the session ends, the request fails, and says
  *   whether the handler may have run.
  * - Members that do not run this protocol get no requests: `ERR_PEER_INCAPABLE`.
+ * - A request for a key can pass over members that lack its handler: see `KeyServers`.
  * - Requests of a node to itself take the same way without a session.
  *
  * @see docs/requests.md
@@ -21,6 +22,11 @@ import type { RequestsConfig } from "./config.ts";
 import type { RequestsCommand } from "./events.ts";
 import { HandledRequests } from "./handled-requests.ts";
 import type { SavedHandledRequests } from "./handled-requests.ts";
+import { HandlerDirectory } from "./handler-directory.ts";
+import type { SavedHandlerDirectory } from "./handler-directory.ts";
+import { KeyServers } from "./key-servers.ts";
+import { OwnHandlers } from "./own-handlers.ts";
+import type { SavedOwnHandlers } from "./own-handlers.ts";
 import { OwnRequests } from "./own-requests.ts";
 import type { OwnRequestsParts, SavedOwnRequests } from "./own-requests.ts";
 import { Partners, SELF } from "./partners.ts";
@@ -45,6 +51,8 @@ interface SavedRequests {
   readonly own: SavedOwnRequests;
   readonly handled: SavedHandledRequests;
   readonly partners: SavedPartners;
+  readonly handlers: SavedOwnHandlers;
+  readonly directory: SavedHandlerDirectory;
 }
 
 /** Bytes of a message for names and numbers, at most. */
@@ -57,6 +65,9 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
   readonly maxValueBytes: number;
   readonly #members: LivingMembers;
   readonly #partners = new Partners();
+  readonly #handlers = new OwnHandlers();
+  readonly #directory = new HandlerDirectory(this.#partners, () => this.#own.nextAttempt());
+  readonly #servers: KeyServers;
   readonly #own: OwnRequests;
   readonly #handled: HandledRequests;
 
@@ -66,12 +77,17 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     const sessions = { fullBytes, maxLinks, isReadByOldPeers: true };
     this.wire = { channel: REQUESTS_CHANNEL, messages: REQUESTS_MESSAGES, sessions };
     this.maxValueBytes = Math.min(maxFrameBytes, MAX_REQUEST_BYTES) - MARGIN_BYTES;
-    this.#members = new LivingMembers(peers);
+    const members = new LivingMembers(peers);
+    const directory = this.#directory;
+    this.#members = members;
+    this.#servers = new KeyServers({ name, peers, members, directory, handlers: this.#handlers });
     const parts: OwnRequestsParts = {
       name,
       peers,
       config,
-      members: this.#members,
+      members,
+      directory,
+      servers: this.#servers,
       partners: this.#partners,
       toSelf: (message, now, effects) => this.#onMessage(SELF, message, now, effects),
     };
@@ -81,6 +97,11 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
 
   get deadline(): Instant {
     return this.#own.deadline;
+  }
+
+  /** Whether the line of a key in a command may end at this member. The owner has rank 0. */
+  endsLine(handler: string, member: string, rank: number): boolean {
+    return this.#servers.endsLine(handler, member, rank);
   }
 
   handle(
@@ -98,6 +119,8 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
         return this.#onCommand(input.command, now, effects);
       case "signal":
         if (input.signal.type === "peerUp") this.#partners.onReturned(input.signal.peer);
+        if (input.signal.type === "peerDown")
+          this.#directory.onPeerDown(input.signal.peer, effects);
         return this.#members.handle(input.signal);
       case "timeout":
         return this.#own.timeout(now, effects);
@@ -115,6 +138,8 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     switch (input.type) {
       case "sessionDown":
         this.#partners.forget(peer, effects);
+        this.#handlers.onSessionDown(peer);
+        this.#directory.onSessionDown(peer, input.reason);
         this.#handled.onSessionDown(peer, effects);
         return this.#own.onSessionDown(peer, input.reason, new Set(input.unsent), now, effects);
       case "sessionFull":
@@ -132,15 +157,19 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
       own: this.#own.save(),
       handled: this.#handled.save(),
       partners: this.#partners.save(),
+      handlers: this.#handlers.save(),
+      directory: this.#directory.save(),
     };
   }
 
   restore(saved: Saved): void {
-    const { members, own, handled, partners } = saved as SavedRequests;
+    const { members, own, handled, partners, handlers, directory } = saved as SavedRequests;
     this.#members.restore(members);
     this.#own.restore(own);
     this.#handled.restore(handled);
     this.#partners.restore(partners);
+    this.#handlers.restore(handlers);
+    this.#directory.restore(directory);
   }
 
   #onCommand(command: RequestsCommand, now: Instant, effects: Effects): void {
@@ -148,7 +177,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
       case "request":
         return this.#own.ask(command, now, effects);
       case "route":
-        return this.#own.route(command.id, command.to, command.noOwner, now, effects);
+        return this.#own.route(command.id, command, now, effects);
       case "cancel":
         return this.#own.cancel(command.id, now, effects);
       case "take":
@@ -158,6 +187,10 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
       case "end":
       case "refuse":
         return this.#handled.reply(command, now, effects);
+      case "claim":
+        return this.#handled.claim(command.handling, command.before, now, effects);
+      case "handler":
+        return this.#handlers.set(command.handler, command.isPresent, effects);
       case "drain":
         return this.#partners.drain(effects);
       default:
@@ -168,12 +201,18 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
   #onMessage(peer: PeerId, message: RequestsMessage, now: Instant, effects: Effects): void {
     switch (message.type) {
       case "request":
+        if (message.isQuestion === true)
+          return this.#handlers.onQuestion(peer, message.handler, effects);
         return this.#handled.receive(peer, message, now, effects);
       case "answer":
       case "part":
       case "end":
-      case "refusal":
         return this.#own.receive(peer, message, now, effects);
+      case "refusal":
+        if (this.#directory.onRefusal(peer, message, now, effects)) return;
+        return this.#own.receive(peer, message, now, effects);
+      case "presence":
+        return this.#directory.onPresence(peer, message, now, effects);
       case "more":
         return this.#handled.onMore(peer, message.id, message.bytes, effects);
       case "cancel":

@@ -10,6 +10,9 @@
  *
  *     asker    cancel ───────────────▶            the answer is no longer needed
  *
+ *     asker    request (isQuestion) ─▶            see `HandlerDirectory`
+ *                      ◀────────────── presence   now, and at each change
+ *
  *     asker            ◀────────────── leaving    see `Partners`
  *              released ─────────────▶
  *
@@ -57,6 +60,17 @@ export interface RequestMessage extends EncodedValue {
   readonly isStream: boolean;
   /** Whether a handler may have run for this request before. */
   readonly isRetry: boolean;
+  /** Whether the members before the receiver in line for the key seem to lack the handler. Nodes of 9fb040c do not read it. */
+  readonly isPassedOn?: boolean | undefined;
+  /** Whether it only asks if the receiver has the handler. Nodes of 9fb040c do not read it. */
+  readonly isQuestion?: boolean | undefined;
+}
+
+/** Whether the sender has a handler. */
+export interface PresenceMessage {
+  readonly type: "presence";
+  readonly handler: string;
+  readonly isPresent: boolean;
 }
 
 /** The whole answer. */
@@ -126,7 +140,8 @@ export type RequestsMessage =
   | MoreMessage
   | CancelMessage
   | LeavingMessage
-  | ReleasedMessage;
+  | ReleasedMessage
+  | PresenceMessage;
 
 const id = int(0);
 const value = { payload: bytes(MAX_REQUEST_BYTES, /* @__PURE__ */ new Slab()), isJson: bool() };
@@ -142,6 +157,8 @@ const REQUEST: WireMessage<RequestMessage> = channelMessage<RequestMessage>(
     ...value,
     isStream: bool(),
     isRetry: bool(),
+    isPassedOn: optional(bool()),
+    isQuestion: optional(bool()),
   },
 );
 
@@ -185,6 +202,11 @@ const RELEASED = /* @__PURE__ */ channelMessage<ReleasedMessage>(
   {},
 );
 
+const PRESENCE = /* @__PURE__ */ channelMessage<PresenceMessage>(REQUESTS_CHANNEL, 10, "presence", {
+  handler: text(MAX_HANDLER_BYTES),
+  isPresent: bool(),
+});
+
 /** The messages of `Requests`. */
 export const REQUESTS_MESSAGES: readonly MessageType<RequestsMessage>[] = [
   REQUEST,
@@ -196,7 +218,26 @@ export const REQUESTS_MESSAGES: readonly MessageType<RequestsMessage>[] = [
   CANCEL,
   LEAVING,
   RELEASED,
+  PRESENCE,
 ];
+
+/**
+ * Asks whether a member has a handler. A node of 9fb040c takes it for a request whose value is broken JSON, so it calls no handler.
+ * It refuses with `ERR_HANDLER` if it has one, and else with `ERR_NO_HANDLER`.
+ */
+export function questionOf(question: number, handler: string): RequestMessage {
+  return {
+    type: "request",
+    id: question,
+    handler,
+    key: undefined,
+    payload: Uint8Array.of(0x3f),
+    isJson: true,
+    isStream: false,
+    isRetry: false,
+    isQuestion: true,
+  };
+}
 
 /** Bytes that a part takes of its stream's window. */
 export function roomFor({ payload }: AnswerPart): number {

@@ -64,7 +64,8 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
   /**
    * Asks the member that owns `key` in the ring `name`, and resolves with the answer of its handler. If the owner dies or changes
    * before the handler has begun, the request goes to the next one. The handler runs once at most, unless the option `retry` is set.
-   * @throws RequestError as `requestTo`; `ERR_TIMEOUT` also if no owner can be reached in time
+   * Members without the handler are passed over, unless the ring has a policy other than `"all"`.
+   * @throws RequestError as `requestTo`; `ERR_NO_HANDLER` if no member can serve the key; `ERR_TIMEOUT` also if no owner can be reached in time
    * @throws HearsayError `ERR_NO_OWNER` if this node may name no owner, `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
    */
   request<Answer = unknown>(

@@ -16,6 +16,7 @@ import { NodeChannels } from "../channels/node-channels.ts";
 import type { FacetHost } from "./facet-host.ts";
 import { Maps } from "../maps/index.ts";
 import type { ResolvedMaps } from "../maps/index.ts";
+import { UPDATE_REQUESTS } from "../maps/map-updates.ts";
 import { NodeMapHost } from "./node-map-host.ts";
 import { NodeState } from "../methods/node-state.ts";
 import type { StateOptions } from "../methods/node-state.ts";
@@ -56,7 +57,7 @@ export function makeFacets(
   const { topics, aggregates, state, maps, requests } = options;
   const sharedMaps = maps && makeMaps(options, maps, ports, host, undecodable);
   const { rings, readiness } = makeOwnership(options, ports, host, sharedMaps);
-  const nodeRequests = requests && makeRequests(host, rings);
+  const nodeRequests = requests && makeRequests(options, host, rings);
   const channels = new NodeChannels({
     host,
     clock: ports.clock,
@@ -177,9 +178,14 @@ function makeAggregates(
   });
 }
 
-function makeRequests(host: FacetHost, rings: Rings): NodeRequests {
+function makeRequests({ name: self }: FacetOptions, host: FacetHost, rings: Rings): NodeRequests {
   const machine = (): Requests => host.need().requests as Requests;
   return new NodeRequests({
+    self,
+    isRunning: () => host.running !== undefined,
+    // Updates of maps rely on the gap that their ring leaves between two owners.
+    needsOwner: (name) => name === UPDATE_REQUESTS,
+    endsLine: (name, member, rank) => machine().endsLine(name, member, rank),
     command: (command) => host.need().driver.post(machine().name, command),
     ring: (name) => rings.followed(name),
     maxValueBytes: () => machine().maxValueBytes,

@@ -6,6 +6,7 @@
  *                                                               └─ it throws ───▶ refuse
  *     requestCancelled ─▶ its signal aborts, its answer is dropped
  *
+ * A key of another member is ours if the machine grants it: all members before this node in line lack the handler.
  * @module
  */
 import { describeThrown, IdTable, optionError } from "../../kernel/index.ts";
@@ -24,6 +25,10 @@ export interface HandlerPorts {
   command(command: RequestsCommand): void;
   /** Whether this node owns a key of the requests of a name. */
   isMine(name: string, key: string): boolean;
+  /** The members before this node in line for a key; `undefined` if it cannot serve the key in their place. */
+  before(name: string, key: string): readonly string[] | undefined;
+  /** A handler was added or removed. */
+  changed(name: string, isPresent: boolean): void;
   /** Largest value of an answer, encoded. */
   maxValueBytes(): number;
 }
@@ -52,9 +57,16 @@ export class Handlers {
       throw optionError("name", `at most ${MAX_HANDLERS} handlers`, name);
     }
     this.#byName.set(name, handler);
+    this.#ports.changed(name, true);
     return () => {
-      if (this.#byName.get(name) === handler) this.#byName.delete(name);
+      if (this.#byName.get(name) !== handler) return;
+      this.#byName.delete(name);
+      this.#ports.changed(name, false);
     };
+  }
+
+  get names(): string[] {
+    return [...this.#byName.keys()];
   }
 
   receive(event: RequestReceived): void {
@@ -85,9 +97,9 @@ export class Handlers {
     }
   }
 
-  /** There is room for another part of an answer. */
-  makeRoom(handling: number): void {
-    this.#running.get(handling)?.makeRoom();
+  /** The key is granted, or there is room for another part of an answer. */
+  resume(handling: number): void {
+    this.#running.get(handling)?.resume();
   }
 
   cancelAll(): void {
@@ -129,8 +141,15 @@ export class Handlers {
       return this.#refuse(handling, "ERR_NO_OWNER", "its owner is closing", false);
     }
     if (key !== undefined && !this.#ports.isMine(name, key)) {
-      const words = `${JSON.stringify(key)} belongs to another member: do all nodes open the ring with the same options?`;
-      return this.#refuse(handling, "ERR_NO_OWNER", words, false);
+      const before = event.isPassedOn ? this.#ports.before(name, key) : undefined;
+      if (before === undefined) {
+        const words = `${JSON.stringify(key)} belongs to another member: do all nodes open the ring with the same options?`;
+        return this.#refuse(handling, "ERR_NO_OWNER", words, false);
+      }
+      const verdict = running.suspend();
+      this.#ports.command({ type: "claim", handling, before });
+      await verdict;
+      if (running.isCancelled) return;
     }
     try {
       const answer = handler(decodeValue(event), running);
@@ -166,7 +185,7 @@ export class Handlers {
       if (refusal !== undefined) {
         return this.#refuse(handling, "ERR_MESSAGE_TOO_LARGE", refusal, true);
       }
-      const room = running.awaitRoom();
+      const room = running.suspend();
       this.#ports.command({ type: "part", handling, ...value });
       await room;
       if (running.isCancelled) return;
@@ -208,7 +227,7 @@ class RunningRequest implements ReceivedRequest {
   isCancelled = false;
   /** Made when it is asked for: most handlers never look at it, and it costs more than all else. */
   #controller: AbortController | undefined;
-  #hasRoom: (() => void) | undefined;
+  #resume: (() => void) | undefined;
   readonly #handler: string;
   #call: Promise<void> | undefined;
 
@@ -243,18 +262,18 @@ class RunningRequest implements ReceivedRequest {
   cancel(): void {
     this.isCancelled = true;
     this.#controller?.abort();
-    this.makeRoom();
+    this.resume();
   }
 
-  /** Resolves when the next part may be sent, or none any more. */
-  awaitRoom(): Promise<void> {
+  /** Resolves when the machine lets the request go on, or has cancelled it. */
+  suspend(): Promise<void> {
     return new Promise((resolve) => {
-      this.#hasRoom = resolve;
+      this.#resume = resolve;
     });
   }
 
-  makeRoom(): void {
-    this.#hasRoom?.();
+  resume(): void {
+    this.#resume?.();
   }
 }
 

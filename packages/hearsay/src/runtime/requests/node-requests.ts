@@ -12,7 +12,7 @@ import { HearsayError, IdTable } from "../../kernel/index.ts";
 import type { AbortSignalLike, NodeEvent } from "../../kernel/index.ts";
 import type { NoOwnerReason } from "../../ownership/index.ts";
 import { MAX_HANDLER_BYTES, MAX_REQUEST_KEY_BYTES } from "../../requests/index.ts";
-import type { RequestCommand, RequestFailed } from "../../requests/index.ts";
+import type { RequestCommand, RequestFailed, RequestRoute } from "../../requests/index.ts";
 import type { RequestsCommand, RequestsEvent } from "../../requests/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import type { Facet } from "../facets/facet.ts";
@@ -20,12 +20,21 @@ import type { Ring } from "../ownership/ring.ts";
 import { AnswerStream } from "./answer-stream.ts";
 import { Handlers } from "./handlers.ts";
 import type { HandlerPorts } from "./handlers.ts";
+import { lineOf } from "./key-line.ts";
 import { RequestError } from "./request-error.ts";
 import { checkShortText, resolveRequestOptions } from "./request-options.ts";
 import type { RequestHandler, RequestOptions } from "./request-options.ts";
 import { decodeValue, encodeArgument } from "./request-value.ts";
 
-export interface NodeRequestsPorts extends Omit<HandlerPorts, "isMine"> {
+export interface NodeRequestsPorts extends Omit<HandlerPorts, "isMine" | "before" | "changed"> {
+  /** The name of this node. */
+  readonly self: string;
+  /** Whether the machine takes commands. */
+  isRunning(): boolean;
+  /** Whether only the owner of a key may get the requests of a name, under every policy. */
+  needsOwner(name: string): boolean;
+  /** See `Requests.endsLine`. */
+  endsLine(name: string, member: string, rank: number): boolean;
   /** The ring whose owners get the requests of a name. */
   ring(name: string): Ring;
   /** @throws HearsayError `ERR_STATE` while the node does not run */
@@ -62,6 +71,10 @@ export class NodeRequests implements Facet {
     this.handlers = new Handlers({
       ...ports,
       isMine: (name, key) => ports.ring(name).isMine(key),
+      before: (name, key) => this.#before(name, key),
+      changed: (handler, isPresent) => {
+        if (ports.isRunning()) ports.command({ type: "handler", handler, isPresent });
+      },
     });
   }
 
@@ -112,7 +125,11 @@ export class NodeRequests implements Facet {
     return drained;
   }
 
-  start(): void {}
+  start(): void {
+    for (const handler of this.handlers.names) {
+      this.#ports.command({ type: "handler", handler, isPresent: true });
+    }
+  }
 
   deliver(event: NodeEvent): boolean {
     const told = event as RequestsEvent;
@@ -123,8 +140,9 @@ export class NodeRequests implements Facet {
       case "requestCancelled":
         this.handlers.cancel(told.handling);
         break;
+      case "requestGranted":
       case "requestPartWanted":
-        this.handlers.makeRoom(told.handling);
+        this.handlers.resume(told.handling);
         break;
       case "requestAnswered":
         this.#onAnswer(told);
@@ -182,6 +200,8 @@ export class NodeRequests implements Facet {
       retry,
       isOwned: false,
       noOwner: undefined,
+      passesOn: false,
+      line: undefined,
     };
     return { command, signal };
   }
@@ -224,13 +244,38 @@ export class NodeRequests implements Facet {
   }
 
   /** @throws HearsayError `ERR_NO_OWNER` if that will not change soon */
-  #ownerOf({ handler, key = "" }: RequestCommand): Pick<RequestCommand, "to" | "noOwner"> {
+  #ownerOf({ handler, key = "" }: RequestCommand): RequestRoute {
+    const { endsLine } = this.#ports;
     try {
-      return { to: this.#ports.ring(handler).owner(key), noOwner: undefined };
+      const ring = this.#ports.ring(handler);
+      const to = ring.owner(key);
+      const passesOn = this.#passesOn(handler, ring);
+      if (!passesOn || endsLine(handler, to, 0)) return { to, passesOn };
+      const line = lineOf(ring, key, (member, rank) => endsLine(handler, member, rank));
+      return { to, passesOn, line };
     } catch (error) {
       if (!(error instanceof HearsayError && PASSING.has(error.received))) throw error;
       return { to: "", noOwner: error.message };
     }
+  }
+
+  #before(name: string, key: string): readonly string[] | undefined {
+    const { self } = this.#ports;
+    const ring = this.#ports.ring(name);
+    if (!this.#passesOn(name, ring)) return undefined;
+    try {
+      const { members } = lineOf(ring, key, (member) => member === self);
+      return members.at(-1) === self ? members.slice(0, -1) : undefined;
+    } catch (error) {
+      // This node names no owners now.
+      if (error instanceof HearsayError) return undefined;
+      throw error;
+    }
+  }
+
+  /** A policy promises that only the owner acts for a key. */
+  #passesOn(name: string, ring: Ring): boolean {
+    return ring.options.policy === "all" && !this.#ports.needsOwner(name);
   }
 
   #onAnswer(event: Extract<RequestsEvent, { type: "requestAnswered" }>): void {

@@ -24,7 +24,7 @@ export interface RequestOptions extends AbortOptions {
 export interface ReceivedRequest {
   /** Name of the member that asks; it can be this node itself. */
   readonly from: string;
-  /** The key whose owner was asked; `undefined` if this member was asked by its name. */
+  /** The key of the request; `undefined` if this member was asked by its name. */
   readonly key: string | undefined;
   /** Whether a handler may have run for this request before. */
   readonly isRetry: boolean;

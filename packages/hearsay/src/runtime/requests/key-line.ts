@@ -1,0 +1,28 @@
+/**
+ * Reads from a ring who is in line for a key, and no more of it than a request needs: a long line costs more to sort.
+ * @module
+ */
+import type { KeyLine } from "../../requests/index.ts";
+import type { Ring } from "../ownership/ring.ts";
+
+const FIRST_COUNT = 4;
+const GROWTH = 4;
+/** What `ring.owners` takes. */
+const MOST_COUNT = 65_536;
+
+/**
+ * The owner of a key and those next in line, up to the first for which `isLast` holds.
+ * @throws HearsayError as `ring.owners` does
+ */
+export function lineOf(
+  ring: Pick<Ring, "owners">,
+  key: string,
+  isLast: (member: string, rank: number) => boolean,
+): KeyLine {
+  for (let count = FIRST_COUNT, seen = 0; ; seen = count, count *= GROWTH) {
+    const members = ring.owners(key, count);
+    const last = members.findIndex((member, rank) => rank >= seen && isLast(member, rank));
+    if (last !== -1) return { members: members.slice(0, last + 1), isWhole: false };
+    if (members.length < count || count >= MOST_COUNT) return { members, isWhole: true };
+  }
+}
