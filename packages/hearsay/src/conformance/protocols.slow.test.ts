@@ -75,7 +75,7 @@ const SUBJECTS: Readonly<Record<string, TenantSubject>> = {
       if (choice % 7 === 0) return { type: "part", handling: choice % 50, ...value };
       const to = "abcde"[choice % 5];
       const flags = { isStream: choice % 2 === 0, isRetry: false, timeoutMs: 1 + (choice % 3000) };
-      const members = [..."abcdeabcde".slice(choice % 5, (choice % 5) + 5)];
+      const members = [0, 1, 2, 3, 4].map((rank) => "abcde"[(choice + rank) % 5]);
       if (choice % 11 === 0) return { type: "handler", handler: "h", isPresent: choice % 2 === 0 };
       if (choice % 13 === 0) return { type: "claim", handling: choice % 50, before: members };
       if (choice % 4 === 0) {

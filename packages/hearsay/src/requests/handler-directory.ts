@@ -15,10 +15,10 @@ import { questionOf } from "./wire.ts";
 import type { PresenceMessage, RefusalMessage } from "./wire.ts";
 
 /** Whether a member has a handler. With `ownKeysOnly` it has, but takes no request that has passed another member. */
-export type Presence = "unknown" | "present" | "absent" | "ownKeysOnly";
+export type HandlerPresence = "unknown" | "present" | "absent" | "ownKeysOnly";
 
 export interface DirectoryEntry {
-  presence: Presence;
+  presence: HandlerPresence;
   /** When the latest question was sent, and when an answer came; `NEVER` before the first. */
   askedAt: Instant;
   heardAt: Instant;

@@ -12,7 +12,7 @@
 import { NEVER } from "../kernel/index.ts";
 import type { Instant, LivingMembers, PeerId, Peers } from "../kernel/index.ts";
 import type { KeyLine } from "./events.ts";
-import type { HandlerDirectory, Presence } from "./handler-directory.ts";
+import type { HandlerDirectory, HandlerPresence } from "./handler-directory.ts";
 import type { OwnHandlers } from "./own-handlers.ts";
 import type { Effects } from "./partners.ts";
 import { REQUESTS_CHANNEL } from "./wire.ts";
@@ -141,7 +141,7 @@ export class KeyServers {
     return presence === "absent" || (presence === "ownKeysOnly" && rank > 0);
   }
 
-  #presenceOf(handler: string, member: string): Presence {
+  #presenceOf(handler: string, member: string): HandlerPresence {
     const { name, peers, members, directory, handlers } = this.#parts;
     if (member === name) return handlers.has(handler) ? "present" : "absent";
     const peer = members.get(member);

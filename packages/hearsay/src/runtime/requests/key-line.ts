@@ -14,7 +14,7 @@ const MOST_COUNT = 65_536;
  * The owner of a key and those next in line, up to the first for which `isLast` holds.
  * @throws HearsayError as `ring.owners` does
  */
-export function lineOf(
+export function keyLineOf(
   ring: Pick<Ring, "owners">,
   key: string,
   isLast: (member: string, rank: number) => boolean,

@@ -20,7 +20,7 @@ import type { Ring } from "../ownership/ring.ts";
 import { AnswerStream } from "./answer-stream.ts";
 import { Handlers } from "./handlers.ts";
 import type { HandlerPorts } from "./handlers.ts";
-import { lineOf } from "./key-line.ts";
+import { keyLineOf } from "./key-line.ts";
 import { RequestError } from "./request-error.ts";
 import { checkShortText, resolveRequestOptions } from "./request-options.ts";
 import type { RequestHandler, RequestOptions } from "./request-options.ts";
@@ -251,7 +251,7 @@ export class NodeRequests implements Facet {
       const to = ring.owner(key);
       const passesOn = this.#passesOn(handler, ring);
       if (!passesOn || endsLine(handler, to, 0)) return { to, passesOn };
-      const line = lineOf(ring, key, (member, rank) => endsLine(handler, member, rank));
+      const line = keyLineOf(ring, key, (member, rank) => endsLine(handler, member, rank));
       return { to, passesOn, line };
     } catch (error) {
       if (!(error instanceof HearsayError && PASSING.has(error.received))) throw error;
@@ -264,7 +264,7 @@ export class NodeRequests implements Facet {
     const ring = this.#ports.ring(name);
     if (!this.#passesOn(name, ring)) return undefined;
     try {
-      const { members } = lineOf(ring, key, (member) => member === self);
+      const { members } = keyLineOf(ring, key, (member) => member === self);
       return members.at(-1) === self ? members.slice(0, -1) : undefined;
     } catch (error) {
       // This node names no owners now.

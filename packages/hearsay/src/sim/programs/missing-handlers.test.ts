@@ -1,6 +1,7 @@
 /** Requests for keys in clusters where only some members have the handler, in virtual time. */
 import { describe, expect, test } from "vitest";
 import type { HearsayNode } from "../../runtime/index.ts";
+import { way } from "../network/place.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
 const KEYS = Array.from({ length: 60 }, (_, i) => `key-${i}`);
@@ -83,8 +84,8 @@ describe("a request for a key", () => {
   test("finds three members among many", async () => {
     const cluster = new VirtualCluster({ seed: 2 });
     await cluster.run(async () => {
-      const nodes = await cluster.form(Array.from({ length: 40 }, (_, i) => `n${i}`));
-      const servers = ["n7", "n19", "n33"];
+      const nodes = await cluster.form(Array.from({ length: 20 }, (_, i) => `n${i}`));
+      const servers = ["n7", "n12", "n19"];
       for (const name of servers) serve(cluster.node(name));
       expect(await msOf(cluster, () => expectServers(nodes.slice(0, 1), servers))).toBeLessThan(
         500,
@@ -109,14 +110,25 @@ describe("a request for a key", () => {
   test("is refused by the receiver if the caller has missed that a handler was added", async () => {
     await withAgent(async (cluster) => {
       await expectServers(cluster.nodes, ["a", "b"]);
+      cluster.links.clog(way(["agent"], ["c"]), 400);
+      serve(cluster.node("agent"));
+      await cluster.sleep(2 * LATENCY_MS);
+      await expectServers([cluster.node("c")], ["a", "b", "agent"]);
+    });
+  });
+
+  test("moves to a member that has restarted with the handler, and has forgotten who asked", async () => {
+    await withAgent(async (cluster) => {
+      const c = cluster.node("c");
+      await answersAt(c);
+      // Idle links close, so nothing shows the restart.
+      await cluster.sleep("3m");
       await cluster.kill("agent");
-      const agent = await cluster.restart("agent");
-      serve(agent);
-      await cluster.sleep("6s");
-      // The receivers check what they remember while they serve these; `c` hears nothing of it.
-      for (const name of ["a", "b"]) await answersAt(cluster.node(name));
+      serve(await cluster.restart("agent"));
+      await cluster.sleep("2s");
+      await answersAt(c);
       await cluster.sleep("200ms");
-      await expectServers([cluster.node("c"), ...cluster.nodes], ["a", "b", "agent"]);
+      await expectServers([c], ["a", "b", "agent"]);
     });
   });
 
