@@ -86,7 +86,7 @@ export interface RingStatus extends OfTerm<"status"> {
 }
 
 /** Goes to all members, so that none founds the ring again. */
-export interface Announcement extends OfTerm<"announce"> {
+export interface RingAnnouncement extends OfTerm<"announce"> {
   readonly rule: string;
   readonly lineage: number;
   readonly witnesses: readonly string[];
@@ -145,7 +145,7 @@ export type CoordinatorMessage =
 export type RingMessage =
   | Canvass
   | RingStatus
-  | Announcement
+  | RingAnnouncement
   | FollowerMessage
   | CoordinatorMessage;
 
@@ -246,7 +246,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     witnesses: names,
     isStarting: bool(),
   }),
-  channelMessage<Announcement>(letter, 34, "announce", {
+  channelMessage<RingAnnouncement>(letter, 34, "announce", {
     ...head,
     rule,
     lineage: count,
