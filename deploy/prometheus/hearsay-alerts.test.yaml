@@ -169,3 +169,17 @@ tests:
         exp_samples:
           - labels: '{alertname="HearsaySnapshotsFail"}'
             value: 1
+  - name: a ring has lost its majority, and gets it back
+    interval: 15s
+    input_series:
+      - series: 'hearsay_halt_seconds{job="hearsay", instance="a", kind="ring", name="orders", reason="minority"}'
+        values: "_x4 10+15x10 stale"
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"}) * 0 + 1
+        eval_time: 3m
+        exp_samples:
+          - labels: '{alertname="HearsayHalted"}'
+            value: 1
+      - expr: count by (alertname) (ALERTS{alertstate="firing"}) * 0 + 1
+        eval_time: 5m
+        exp_samples: []

@@ -28,6 +28,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reaches no other member"
           description: "Check its network and firewall: hearsay doctor on that machine names blocked ports."
+      - alert: HearsayHalted
+        expr: max by (job, kind, name, reason) (hearsay_halt_seconds) > 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "The {{ $labels.kind }} {{ $labels.name }} has halted at some members: {{ $labels.reason }}"
+          description: "hearsay doctor names the cause and the cure. Bring missing members back. Only if they have ended for good: hearsay force-leave NAME."
       - alert: HearsayWrongKey
         expr: sum by (job, instance) (increase(hearsay_envelope_drops_total{reason=~"undecryptable|encrypted|notEncrypted"}[5m])) > 0
         labels:

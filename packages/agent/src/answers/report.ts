@@ -40,6 +40,20 @@ export const isReport = object<ReportJson>({
   // Earlier agents do not send it.
   snapshots: optional(list(object({ map: text, act: oneOf("read", "write"), reason: text }))),
   brokenLinks: optional(list(object({ member: text, relay: text }))),
+  halts: optional(
+    list(
+      object({
+        member: text,
+        kind: oneOf("ring", "job"),
+        name: text,
+        why: text,
+        words: text,
+        cure: text,
+        missing: list(text),
+        forMs: number,
+      }),
+    ),
+  ),
 });
 
 /** As the library knows it. */

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import type { HearsayNode } from "hearsay";
+import type { HearsayNode, ReportedHalt } from "hearsay";
 import * as z from "zod";
 import { ApiError } from "./errors.ts";
 import { eventSchema } from "./event-json.ts";
@@ -19,7 +19,8 @@ import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
 
 /** What the agent's own routes need of a node. */
-export type AgentNode = Pick<HearsayNode, "explain" | "local" | "members" | "name" | "stats">;
+export type AgentNode = Pick<HearsayNode, "explain" | "local" | "members" | "name" | "stats"> &
+  Partial<Pick<HearsayNode, "halts">>;
 
 export interface AgentRouteOptions {
   readonly ring: EventRing;
@@ -45,6 +46,7 @@ export const readySchema = z.object({
 
 export function agentRoutes(node: AgentNode, options: AgentRouteOptions): readonly Route[] {
   const { ring, slots, requests } = options;
+  const halts = latestHalts(node);
   return [
     ...healthRoutes(node, options.readyMembers),
     textRoute({
@@ -63,6 +65,7 @@ export function agentRoutes(node: AgentNode, options: AgentRouteOptions): readon
           events: ring.counts,
           requests,
           eventStreams: slots.taken,
+          halts: halts(),
         });
       },
     }),
@@ -122,4 +125,19 @@ function healthRoutes(node: AgentNode, readyMembers: number): readonly Route[] {
       },
     }),
   ];
+}
+
+/** A scrape must not wait for the network. So each gets what the one before has asked for. */
+function latestHalts(node: AgentNode): () => readonly ReportedHalt[] {
+  let latest: readonly ReportedHalt[] = [];
+  let isAsking = false;
+  const ask = async (): Promise<void> => {
+    isAsking = true;
+    latest = (await node.halts?.().catch(() => undefined)) ?? [];
+    isAsking = false;
+  };
+  return () => {
+    if (!isAsking) void ask();
+    return latest;
+  };
 }

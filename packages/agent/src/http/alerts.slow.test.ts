@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { lacksProgram } from "../../../../scripts/gate.mjs";
-import { FAKE_STATS } from "../test/fake-node.ts";
+import { FAKE_HALT, FAKE_STATS } from "../test/fake-node.ts";
 import { metricsText } from "./metrics.ts";
 
 const folder = fileURLToPath(new URL("../../../../deploy/prometheus/", import.meta.url));
@@ -12,7 +12,7 @@ const folder = fileURLToPath(new URL("../../../../deploy/prometheus/", import.me
 test("a new agent has each counter and label that the rules name", () => {
   const stats = { ...FAKE_STATS, envelopeDrops: {} };
   const started = { stats, localHealth: 0, name: "a", events: new Map(), requests: new Map() };
-  const samples = metricsText({ ...started, eventStreams: 0 }).split("\n");
+  const samples = metricsText({ ...started, eventStreams: 0, halts: [FAKE_HALT] }).split("\n");
   const rules = readFileSync(`${folder}hearsay-alerts.yaml`, "utf8");
   const expressions = rules.split("\n").filter((line) => line.includes("expr:"));
   expect(expressions.length).toBeGreaterThan(5);

@@ -71,6 +71,21 @@ export const reportSchema = z.object({
   snapshots: z
     .array(z.object({ map: z.string(), act: z.enum(["read", "write"]), reason: z.string() }))
     .optional(),
+  /** Halted rings and jobs without a runner, at the members that the agent has asked. */
+  halts: z
+    .array(
+      z.object({
+        member: z.string(),
+        kind: z.enum(["ring", "job"]),
+        name: z.string(),
+        why: z.string(),
+        words: z.string(),
+        cure: z.string(),
+        missing: z.array(z.string()),
+        forMs: z.number(),
+      }),
+    )
+    .optional(),
 });
 
 export type ReportJson = z.output<typeof reportSchema>;
@@ -103,5 +118,6 @@ function reportJson(report: NodeReport): z.input<typeof reportSchema> {
     pauses: [...report.pauses],
     brokenLinks: [...(report.brokenLinks ?? [])],
     snapshots: [...(report.snapshots ?? [])],
+    halts: (report.halts ?? []).map((halt) => ({ ...halt, missing: [...halt.missing] })),
   };
 }

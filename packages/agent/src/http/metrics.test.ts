@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { FAKE_STATS, FakeNode } from "../test/fake-node.ts";
+import { FAKE_HALT, FAKE_STATS, FakeNode } from "../test/fake-node.ts";
 import { createApi } from "./api.ts";
 import { metricsText } from "./metrics.ts";
 
@@ -63,4 +63,23 @@ it("an agent serves its metrics, and counts what it has served", async () => {
   expect(served).toContain('hearsay_http_requests_total{code="200"} 1\n');
   expect(served).toContain('hearsay_http_requests_total{code="404"} 1\n');
   expect(served).toContain('hearsay_node_info{name="a"} 1\n');
+});
+
+it("a halt is one sample, however many members report it, and goes when it ends", async () => {
+  const node = new FakeNode();
+  const api = createApi(node);
+  const scrape = async (): Promise<string[]> => {
+    const answer = await api.fetch(new Request("http://127.0.0.1/metrics"));
+    return (await answer.text()).split("\n").filter((line) => line.startsWith("hearsay_halt"));
+  };
+  node.report = { ...node.report, halts: [FAKE_HALT, { ...FAKE_HALT, member: "e", forMs: 11_000 }] };
+  await expect
+    .poll(scrape)
+    .toEqual([
+      'hearsay_halts{kind="ring"} 1',
+      'hearsay_halts{kind="job"} 0',
+      'hearsay_halt_seconds{kind="ring",name="orders",reason="minority"} 90',
+    ]);
+  node.report = { ...node.report, halts: [] };
+  await expect.poll(scrape).toEqual(['hearsay_halts{kind="ring"} 0', 'hearsay_halts{kind="job"} 0']);
 });

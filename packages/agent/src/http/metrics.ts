@@ -2,7 +2,7 @@
  * Counters as Prometheus reads them: its text format 0.0.4, names and units as it recommends.
  * @module
  */
-import type { HearsayStats } from "hearsay";
+import type { HearsayStats, ReportedHalt } from "hearsay";
 
 export const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -17,6 +17,8 @@ export interface AgentFigures {
   readonly requests: ReadonlyMap<number, number>;
   /** Event streams that are open. */
   readonly eventStreams: number;
+  /** Of the members that were asked last. */
+  readonly halts?: readonly ReportedHalt[];
 }
 
 /** Counters that alerts watch stand there with 0 from the start: Prometheus sees no increase from nothing to 1. */
@@ -63,7 +65,7 @@ interface Sample {
 }
 
 export function metricsText(figures: AgentFigures): string {
-  const families = [...trafficOf(figures), ...membershipOf(figures), ...processOf(figures)];
+  const families = [...trafficOf(figures), ...membershipOf(figures), ...haltsOf(figures), ...processOf(figures)];
   return families.map(familyText).join("");
 }
 
@@ -143,6 +145,28 @@ function membershipOf({ stats, localHealth, name, events }: AgentFigures): reado
       stats.lateWakeUps,
     ),
     gauge("hearsay_worst_lateness_seconds", "The greatest lateness.", stats.worstLatenessMs / 1000),
+  ];
+}
+
+/** One sample for each ring and job, however many members report it. */
+function haltsOf({ halts = [] }: AgentFigures): readonly Family[] {
+  const shortestFirst = halts.toSorted((a, b) => a.forMs - b.forMs);
+  const longest = [...new Map(shortestFirst.map((one) => [`${one.kind} ${one.name}`, one])).values()];
+  return [
+    gauge(
+      "hearsay_halts",
+      "Halted rings and jobs without a runner, as members said at the scrape before.",
+      ["ring", "job"].map((kind) => {
+        return { labels: { kind }, value: longest.filter((halt) => halt.kind === kind).length };
+      }),
+    ),
+    gauge(
+      "hearsay_halt_seconds",
+      "How long each has lasted, by `kind`, `name` and `reason`.",
+      longest.map(({ kind, name, why, forMs }) => {
+        return { labels: { kind, name, reason: why }, value: forMs / 1000 };
+      }),
+    ),
   ];
 }
 

@@ -14,6 +14,7 @@ import type {
   MemberView,
   NodeReport,
   Reason,
+  ReportedHalt,
 } from "hearsay";
 import type { Incarnation, Instant, PeerId } from "hearsay/kernel";
 import { Emitter } from "hearsay/runtime";
@@ -41,6 +42,17 @@ export function memberView(name: string, changes: Partial<MemberView> = {}): Mem
   };
 }
 
+export const FAKE_HALT: ReportedHalt = {
+  member: "b",
+  kind: "ring",
+  name: "orders",
+  why: "minority",
+  words: "this node sees 1 of 3 agreed members, without c, d",
+  cure: "Bring them back",
+  missing: ["c", "d"],
+  forMs: 90_000,
+};
+
 export const FAKE_STATS: HearsayStats = {
   packetsSent: 3,
   packetsReceived: 2,
@@ -58,6 +70,8 @@ export const FAKE_STATS: HearsayStats = {
   gone: { dead: 2, left: 0 },
   missedEvents: 0,
   undecodable: 0,
+  rings: { open: 0, halted: 0 },
+  jobs: { open: 0, running: 0, halted: 0 },
   snapshots: { written: 7, failures: 1, damaged: 0, failing: 1 },
 };
 
@@ -179,6 +193,10 @@ export class FakeNode implements ApiNode {
 
   async examine(): Promise<NodeReport> {
     return this.report;
+  }
+
+  async halts(): Promise<ReportedHalt[]> {
+    return [...(this.report.halts ?? [])];
   }
 
   async leave(): Promise<boolean> {

@@ -66,7 +66,7 @@ function clusterSplit(
     {
       code: "cluster-split",
       about: [observer, ...lost.map(({ name }) => name)],
-      sentence: `${observer} takes ${namesOf(lost)} for dead, and other agents see them alive.`,
+      sentence: `${observer} takes ${namesOf(lost.map(({ name }) => name))} for dead, and other agents see them alive.`,
       cure:
         `The network between ${observer} and them is cut, or was for long: look at routes and firewalls. If it is whole again, ` +
         `join them by hand: \`hearsay join\` with the address of one of them.`,
@@ -79,7 +79,7 @@ function nodeAlone({ name, members }: NodeReport): Finding {
   return {
     code: "node-alone",
     about: [name],
-    sentence: `${name} has lost all others: ${namesOf(dead)} do not answer.`,
+    sentence: `${name} has lost all others: ${namesOf(dead.map((member) => member.name))} do not answer.`,
     cure:
       `Most likely ${name} is cut off: look at the network, the firewall and the address of its machine, and ask an agent on ` +
       "another one. The node finds the others by itself when they can be reached again.",
@@ -87,9 +87,9 @@ function nodeAlone({ name, members }: NodeReport): Finding {
 }
 
 /** The first five, and how many more. */
-function namesOf(members: readonly ReportedMember[]): string {
-  const names = members.slice(0, 5).map(({ name }) => name);
-  const more = members.length > names.length ? ` and ${members.length - names.length} more` : "";
+export function namesOf(all: readonly string[]): string {
+  const names = all.slice(0, 5);
+  const more = all.length > names.length ? ` and ${all.length - names.length} more` : "";
   return names.join(", ") + more;
 }
 
@@ -128,7 +128,7 @@ export function seconds(ms: number): string {
 }
 
 /** Of minutes, hours and days the largest that fits: `3 hours`. */
-function time(ms: number): string {
+export function time(ms: number): string {
   const units = [
     [86_400_000, "day"],
     [3_600_000, "hour"],

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import type { Address } from "../kernel/index.ts";
 import { diagnose, RECENT_MS } from "./diagnose.ts";
 import { FINDING_CODES } from "./finding.ts";
-import type { NodeReport, TriedPath } from "./report.ts";
+import type { NodeReport, ReportedHalt, TriedPath } from "./report.ts";
 
 const addressOf = (name: string): Address => `10.0.0.${name.charCodeAt(0) - 96}:7946` as Address;
 
@@ -229,6 +229,49 @@ describe("the dead", () => {
     const [only, ...more] = diagnose({ reports: [alone], silent: [] });
     expect(more).toEqual([]);
     expect(only?.sentence).toBe("a has lost all others: b, c, d, e, f and 1 more do not answer.");
+  });
+});
+
+describe("halts", () => {
+  const halt = (member: string, changes: Partial<ReportedHalt> = {}): ReportedHalt => ({
+    member,
+    kind: "ring",
+    name: "orders",
+    why: "minority",
+    words: "this node sees 2 of 5 agreed members, without x, y, z's",
+    cure: "Bring them back",
+    missing: ["x", "y", "z's"],
+    forMs: 120_000,
+    ...changes,
+  });
+
+  test("of one cause are one finding, in the words of a member that knows it", () => {
+    const waiting = halt("c", { words: "no quorum", missing: [], forMs: 200_000 });
+    const halts = [waiting, halt("a"), halt("b"), halt("b", { name: "mail" })];
+    const reports = [report("a", { halts }), report("b", { halts })];
+    const [only, ...more] = diagnose({ reports, silent: [] });
+    expect(more).toEqual([]);
+    expect(only).toMatchObject({ code: "ring-halted", about: ["a", "b", "c"] });
+    expect(only?.sentence).toBe(
+      "The rings mail, orders have been halted at a, b, c, for 2 minutes: a sees 2 of 5 agreed members, without x, y, z's.",
+    );
+    expect(only?.cure).toContain("may be acting on their side");
+    expect(only?.cure).toContain(String.raw`hearsay force-leave x y 'z'\''s'`);
+  });
+
+  test("of two causes are two", () => {
+    const job = halt("a", { kind: "job", name: "mail", why: "noTags", missing: [] });
+    expect(found(report("a", { halts: [halt("a"), job] }))).toEqual([
+      "ring-halted a",
+      "job-halted a",
+    ]);
+  });
+
+  test("are not cured by removing a member that an agent sees alive", () => {
+    const reports = [report("a", { halts: [halt("a", { missing: ["c", "x"] })] })];
+    const [only] = diagnose({ reports, silent: [] });
+    expect(only?.cure).toMatch(/^An agent still sees c alive/u);
+    expect(only?.cure).not.toContain("force-leave");
   });
 });
 

@@ -14,6 +14,7 @@ import { splitHostPort } from "../kernel/index.ts";
 import type { Address } from "../kernel/index.ts";
 import { deaths, isThere, seconds } from "./deaths.ts";
 import type { Finding } from "./finding.ts";
+import { haltFindings } from "./halts.ts";
 import { brokenLinks, diagnosePath } from "./paths.ts";
 import { refusalWords } from "./refusal.ts";
 import type { NodeReport, Observations } from "./report.ts";
@@ -56,7 +57,7 @@ export function diagnose(
     const key = `${finding.code} ${finding.about.toSorted().join(" ")}`;
     if (!byKey.has(key)) byKey.set(key, finding);
   }
-  return [...byKey.values()].toSorted((a, b) => rank(a) - rank(b));
+  return [...haltFindings(reports), ...byKey.values()].toSorted((a, b) => rank(a) - rank(b));
 }
 
 /** Notes are last. */

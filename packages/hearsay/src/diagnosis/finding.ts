@@ -25,6 +25,8 @@ export const FINDING_CODES = [
   "key-differs",
   "snapshots-fail",
   "link-broken",
+  "ring-halted",
+  "job-halted",
 ] as const;
 
 /** The stable code of a finding. docs/doctor.md says what each means. */

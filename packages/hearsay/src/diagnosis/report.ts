@@ -37,6 +37,28 @@ export interface NodeReport {
   readonly snapshots?: readonly ReportedSnapshot[];
   /** Living members that it talks to only through a third one. Earlier versions do not report them. */
   readonly brokenLinks?: readonly { readonly member: string; readonly relay: string }[];
+  /** Its own halts, and those of the members that it has asked. Earlier versions do not report them. */
+  readonly halts?: readonly ReportedHalt[];
+}
+
+/** A ring that has halted at a member, or a job of which it knows no runner. Another side of a cut may still act. */
+export interface ReportedHalt {
+  /** The member that has reported it as a `trouble`. */
+  readonly member: string;
+  /** The jobs of a halted ring are not listed again. */
+  readonly kind: "ring" | "job";
+  /** Of the ring or the job. */
+  readonly name: string;
+  /** One word, such as `minority` or `olderMember`. */
+  readonly why: string;
+  /** The reason, for people to read. "This node" is `member`. */
+  readonly words: string;
+  /** What an operator can do. */
+  readonly cure: string;
+  /** Members whose return, or removal by `forceLeave`, would end it. */
+  readonly missing: readonly string[];
+  /** How long it has lasted. */
+  readonly forMs: number;
 }
 
 export interface ReportedSnapshot {

@@ -34,6 +34,7 @@ export type {
   FindingCode,
   NodeReport,
   Observations,
+  ReportedHalt,
 } from "../diagnosis/index.ts";
 export { HearsayError } from "../kernel/index.ts";
 export type { AbortOptions, AbortSignalLike, Address, ErrorCode } from "../kernel/index.ts";

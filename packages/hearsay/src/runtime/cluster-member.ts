@@ -12,7 +12,7 @@
  */
 import type { NodeStats } from "../composition/index.ts";
 import type { Judgement } from "../detection/index.ts";
-import type { NodeReport } from "../diagnosis/index.ts";
+import type { NodeReport, ReportedHalt } from "../diagnosis/index.ts";
 import { optionError, abortable } from "../kernel/index.ts";
 import type { AbortOptions, Address, Command } from "../kernel/index.ts";
 import type { Explanation, MemberView } from "../membership/index.ts";
@@ -30,6 +30,7 @@ import { NodeMessages } from "./methods/node-messages.ts";
 import type { SendOptions } from "./methods/node-messages.ts";
 import { checkCloseTimeout, checkEventBuffer } from "./options/resolve-options.ts";
 import type { CheckedNodeOptions } from "./options/resolve-options.ts";
+import type { JobStats } from "./singles/singles.ts";
 import type { JoinResult } from "./lifecycle/seeds.ts";
 
 /** Counters of a node since its start. */
@@ -44,6 +45,10 @@ export interface HearsayStats extends NodeStats, DriverStats {
   readonly undecodable: number;
   /** Snapshots of maps. */
   readonly snapshots: SnapshotStats;
+  /** Rings that this node has open, and those of them whose halt it has reported as a `trouble`. */
+  readonly rings: Readonly<Record<"open" | "halted", number>>;
+  /** Jobs of `node.single`. */
+  readonly jobs: JobStats;
 }
 
 /** What `HearsayNode` can do without the data that members share. */
@@ -165,8 +170,8 @@ export class ClusterMember<Metadata> {
 
   /**
    * Removes a dead member that will not come back: all nodes list it as `left`, and stop trying to
-   * reach it. If it is alive after all, it refutes that and stays. Resolves when the news is on its
-   * way.
+   * reach it. If it is alive after all, it refutes that and stays. Rings no longer wait for it, however
+   * long ago it has died. Resolves when the news is on its way.
    * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_STATE` if the member is alive
    */
   forceLeave(name: string, options: AbortOptions = {}): Promise<void> {
@@ -355,6 +360,15 @@ export class ClusterMember<Metadata> {
     return abortable(() => this.#members.examine(), options);
   }
 
+  /**
+   * The halted rings and the jobs without a runner, of this node and of other members. It needs no ring of its own. Each call asks
+   * the next 16 members, and again those that had a halt, and takes up to 2 s.
+   * @throws HearsayError `ERR_STATE`
+   */
+  halts(options: AbortOptions = {}): Promise<ReportedHalt[]> {
+    return abortable(() => this.#life.facets.need("halts").gather(), options);
+  }
+
   /** Counters since `start`. */
   stats(): HearsayStats {
     const { machine, driver, membership } = this.#life.need();
@@ -366,7 +380,10 @@ export class ClusterMember<Metadata> {
     const missedEvents = this.#life.emitter.missed;
     const { undecodable, maps } = this.#life.facets;
     const snapshots = maps?.snapshots?.stats ?? NO_SNAPSHOTS;
-    const own = { members, gone, missedEvents, undecodable, snapshots };
+    const open = this.#life.facets.need("rings");
+    const rings = { open: open.size, halted: open.halts().length };
+    const jobs = this.#life.facets.need("singles").stats;
+    const own = { members, gone, missedEvents, undecodable, snapshots, rings, jobs };
     return { ...machine.stats(), ...driver.stats(), ...own };
   }
 }

@@ -74,6 +74,7 @@ export type { KeyMove, OnceOptions, RingChange } from "./ownership/ring.ts";
 export type { RingOptions, RingPolicy } from "./ownership/ring-options.ts";
 export type { RingHalt, RingView } from "./ownership/ring-view.ts";
 export type { LockOptions } from "./singles/locks.ts";
+export type { JobStats } from "./singles/singles.ts";
 export type { JobView } from "./singles/single-job.ts";
 export { SingleJob } from "./singles/single-job.ts";
 export type { SingleFunction, SingleOptions, SingleRun } from "./singles/single-options.ts";

@@ -27,6 +27,7 @@ import { NodeRequests } from "../requests/node-requests.ts";
 import { Locks } from "../singles/locks.ts";
 import { Singles } from "../singles/singles.ts";
 import { NodeSerf } from "../serf/node-serf.ts";
+import { Halts } from "../ownership/halts.ts";
 import type { Readiness } from "../ownership/readiness.ts";
 import type { Rings } from "../ownership/rings.ts";
 import { makeOwnership } from "./make-ownership.ts";
@@ -48,6 +49,7 @@ export interface MadeFacets {
   readonly rings: Rings;
   readonly singles: Singles;
   readonly locks: Locks;
+  readonly halts: Halts;
 }
 
 /** Reports a message or a value that its encoding did not read. */
@@ -63,13 +65,11 @@ export function makeFacets(
   const place = maps?.snapshots;
   const store = typeof place === "string" ? ports.snapshots?.(place) : place;
   const sharedMaps = maps && makeMaps(options, maps, store, ports, host, undecodable);
-  const { groups, rings, readiness } = makeOwnership(
-    options,
-    ports,
-    host,
-    store,
-    () => nodeRequests,
-  );
+  const halted = (): void => halts.answer();
+  const { groups, rings, readiness } = makeOwnership(options, ports, host, store, {
+    requests: () => nodeRequests,
+    halted,
+  });
   const nodeRequests: NodeRequests | undefined = requests && makeRequests(options, host, rings);
   const channels = new NodeChannels({
     host,
@@ -84,14 +84,23 @@ export function makeFacets(
     threw: (what: string, error: unknown) => host.threw(what, error),
     trouble: (error: Error) => host.trouble(error),
   };
+  const singles = new Singles({
+    ...work,
+    self: options.name,
+    requests: () => nodeRequests ?? noRequests(),
+    halted,
+  });
+  const halts: Halts = new Halts({
+    self: options.name,
+    requests: nodeRequests,
+    members: () => host.need().membership.members(),
+    own: () => [...rings.halts(), ...singles.halts()],
+  });
   return {
     groups,
     rings,
-    singles: new Singles({
-      ...work,
-      self: options.name,
-      requests: () => nodeRequests ?? noRequests(),
-    }),
+    singles,
+    halts,
     locks: new Locks(work),
     readiness,
     topics: topics && makeTopics(options, ports, host, undecodable, channels),

@@ -10,7 +10,7 @@ import type { Ports } from "../host/clock.ts";
 import { UPDATE_REQUESTS } from "../maps/map-updates.ts";
 import { Readiness } from "../ownership/readiness.ts";
 import { Rings } from "../ownership/rings.ts";
-import type { NodeRequests } from "../requests/node-requests.ts";
+import type { RingsPorts } from "../ownership/rings.ts";
 import type { FacetHost } from "./facet-host.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 
@@ -24,7 +24,7 @@ export function makeOwnership(
   { clock }: Ports,
   host: FacetHost,
   store: SnapshotStore | undefined,
-  requests: () => NodeRequests | undefined,
+  { requests, halted }: Pick<RingsPorts, "requests" | "halted">,
 ): { readonly readiness: Readiness; readonly groups: Groups; readonly rings: Rings } {
   const membership = resolveMembershipConfig(asked);
   const { leaseMs } = timingOf(membership.probeIntervalMs);
@@ -44,6 +44,7 @@ export function makeOwnership(
     clock,
     groups,
     requests,
+    halted,
     haltMs: 2 * leaseMs,
     isRunning: () => host.running !== undefined,
     members: () => host.need().membership.members(),

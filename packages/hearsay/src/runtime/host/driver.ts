@@ -74,7 +74,10 @@ export interface DriverOptions {
   readonly onEvent: (event: NodeEvent) => void;
   /** Something of this address could not be opened, for this reason. */
   readonly onRefused?: (reason: string, from: Address) => void;
-  /** This process has stood still, and has read now what came meanwhile. */
+  /**
+   * This process has stood still, and has read now what came meanwhile.
+   * @deprecated Use `Driver.whenCaughtUp`.
+   */
   readonly onCaughtUp?: () => void;
   /** A condition of the sockets, or a bug of hearsay in handling one input. */
   readonly onTrouble: (error: Error) => void;

@@ -14,7 +14,7 @@ import type { Instant } from "../../kernel/index.ts";
 import type { Membership, PathTried } from "../../membership/index.ts";
 
 /** Members that `examine` tries: the first by name. */
-const MAX_TRIED = 64;
+export const MAX_TRIED = 64;
 /** Trials at a time. */
 const TRIALS_AT_ONCE = 16;
 

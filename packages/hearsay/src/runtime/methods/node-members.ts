@@ -10,7 +10,7 @@ import { HearsayError } from "../../kernel/index.ts";
 import { explainInWords, MAX_OWN_ACK_PAYLOAD_BYTES } from "../../membership/index.ts";
 import type { Explanation, MembershipCommand, MemberView } from "../../membership/index.ts";
 import type { Ports } from "../host/clock.ts";
-import { examine } from "./examination.ts";
+import { examine, MAX_TRIED } from "./examination.ts";
 import type { Lifecycle } from "../lifecycle/lifecycle.ts";
 import { decodeMetadata, encodeMetadata, METADATA_TAG } from "../options/metadata.ts";
 import type { MetadataCodec } from "../options/metadata.ts";
@@ -144,7 +144,9 @@ export class NodeMembers<Metadata> {
       now: () => this.#ports.clock.now(),
     });
     const snapshots = this.#life.facets.maps?.snapshots?.troubles ?? [];
-    return { ...report, snapshots, brokenLinks: this.#life.running?.machine.brokenLinks() ?? [] };
+    const brokenLinks = this.#life.running?.machine.brokenLinks() ?? [];
+    const halts = await this.#life.facets.need("halts").gather(MAX_TRIED);
+    return { ...report, snapshots, brokenLinks, halts };
   }
 
   async #setAllTags(tags: Readonly<Record<string, string>>): Promise<void> {

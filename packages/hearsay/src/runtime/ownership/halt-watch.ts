@@ -13,6 +13,7 @@ export class HaltWatch {
   readonly #afterMs: number;
   readonly #report: (forMs: number) => void;
   #since: Instant | undefined;
+  #isReported = false;
   #cancel: () => void = () => {};
 
   constructor(
@@ -30,9 +31,15 @@ export class HaltWatch {
     return this.#since === undefined ? 0 : Math.round(this.#clock.now() - this.#since);
   }
 
+  /** Whether the present standstill has lasted long enough. */
+  get isReported(): boolean {
+    return this.#isReported;
+  }
+
   set(isHalted: boolean): void {
     if (isHalted === (this.#since !== undefined)) return;
     this.#cancel();
+    this.#isReported = false;
     this.#since = isHalted ? this.#clock.now() : undefined;
     if (isHalted) this.#reportIn(this.#afterMs);
   }
@@ -40,6 +47,7 @@ export class HaltWatch {
   #reportIn(ms: number): void {
     this.#cancel = this.#clock.wake(later(this.#clock.now(), ms), () => {
       this.#reportIn(REPEAT_MS);
+      this.#isReported = true;
       this.#report(this.forMs);
     });
   }

@@ -12,6 +12,7 @@ import type { Clock } from "../host/clock.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 import { runsOnce } from "../singles/ticks.ts";
 import { HaltWatch } from "./halt-watch.ts";
+import type { OwnHalt } from "./halts.ts";
 import { LeasedOutlook } from "./leased-outlook.ts";
 import { GossipOutlook } from "./outlook.ts";
 import type { Outlook, OutlookPorts } from "./outlook.ts";
@@ -28,6 +29,8 @@ export interface OpenRingPorts extends OutlookPorts {
   isAway(): boolean;
   requests(): NodeRequests | undefined;
   trouble(error: Error): void;
+  /** A halt is about to be reported. */
+  halted(): void;
   onError(error: unknown): void;
   readonly buffer: EventBuffer;
 }
@@ -100,6 +103,12 @@ export class OpenRing {
     };
   }
 
+  /** Once it is reported as a trouble. */
+  get lastingHalt(): OwnHalt | undefined {
+    const halt = this.#watch.isReported ? this.#halt : undefined;
+    return halt && { kind: "ring", name: this.ring.name, ...halt, forMs: this.#watch.forMs };
+  }
+
   expire(): void {
     this.#outlook.expire();
   }
@@ -128,6 +137,7 @@ export class OpenRing {
   #report(forMs: number): void {
     const halt = this.#halt;
     if (halt === undefined) return;
+    this.#ports.halted();
     const since = `has halted here for ${Math.round(forMs / 1000)} s`;
     const message = `ring ${this.ring.name} ${since}: ${halt.words}. ${halt.cure}`;
     this.#ports.trouble(new HearsayError("ERR_HALTED", message, { received: halt.why }));

@@ -3,7 +3,7 @@
  * @module
  */
 
-/** Why a ring stands still at this node. */
+/** Why a ring or a job stands still at this node. */
 export interface RingHalt {
   /** The same word as in `received` of `ERR_NO_OWNER`, such as `minority`. */
   readonly why: string;

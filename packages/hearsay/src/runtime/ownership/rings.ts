@@ -12,6 +12,7 @@ import type { MemberView, MembershipConfig } from "../../membership/index.ts";
 import type { Facet } from "../facets/facet.ts";
 import { Attendance } from "./attendance.ts";
 import type { PresentNode } from "./attendance.ts";
+import type { OwnHalt } from "./halts.ts";
 import { Introductions } from "./introductions.ts";
 import { OpenRing } from "./open-ring.ts";
 import type { OpenRingPorts } from "./open-ring.ts";
@@ -123,6 +124,14 @@ export class Rings implements Facet {
 
   views(): RingView[] {
     return Array.from(this.#open.values(), ({ view }) => view);
+  }
+
+  get size(): number {
+    return this.#open.size;
+  }
+
+  halts(): OwnHalt[] {
+    return [...this.#open.values()].flatMap(({ lastingHalt }) => lastingHalt ?? []);
   }
 
   start(): void {

@@ -13,6 +13,8 @@ import type { Group, ClaimHandle } from "../agreement/group.ts";
 import type { Clock } from "../host/clock.ts";
 import { Work } from "../lifecycle/work.ts";
 import { HaltWatch } from "../ownership/halt-watch.ts";
+import type { OwnHalt } from "../ownership/halts.ts";
+import type { RingHalt } from "../ownership/ring-view.ts";
 import { JobCall, reasonOf } from "./job-call.ts";
 import type { OldAnswer, OldQuestion } from "./old-jobs.ts";
 import type { ResolvedSingleOptions, SingleFunction } from "./single-options.ts";
@@ -24,9 +26,7 @@ export interface JobView {
   /** The member that runs it, as far as this node knows. */
   readonly runner: string | undefined;
   /** While there is none: for how long, the reason, and what an operator can do. */
-  readonly halt:
-    | { readonly forMs: number; readonly words: string; readonly cure: string }
-    | undefined;
+  readonly halt: RingHalt | undefined;
 }
 
 export interface SingleJobPorts {
@@ -38,6 +38,7 @@ export interface SingleJobPorts {
   /** The function has thrown. */
   threw(error: unknown): void;
   trouble(error: Error): void;
+  halted(): void;
   /** The job is over on this node. */
   ended(): void;
 }
@@ -58,6 +59,19 @@ const LAST_RETRY_MS = 60_000;
 const IDLE_MS = 30_000;
 /** An older member that has the job open is asked again after this time. */
 const ASK_AGAIN_MS = 1000;
+
+const NO_TAGS = {
+  why: "noTags",
+  words: "no member that has the job open has its tags",
+  cure: "Give a member the tags",
+  missing: [],
+};
+const NOT_GRANTED = {
+  why: "notGranted",
+  words: "this node waits for the coordinator to give the job to a member",
+  cure: "If it lasts, check that the members can reach each other by TCP, and that none hangs",
+  missing: [],
+};
 
 export class SingleJob {
   /** The name that the job was given. */
@@ -126,6 +140,17 @@ export class SingleJob {
       runner,
       halt: runner === undefined ? { forMs: this.#idle.forMs, ...this.#whyIdle } : undefined,
     };
+  }
+
+  /** @internal Whether it is reported to have no runner. */
+  get isHalted(): boolean {
+    return this.#idle.isReported;
+  }
+
+  /** @internal Its halt, unless that is the halt of its ring. */
+  get ownHalt(): OwnHalt | undefined {
+    const halt = this.isHalted && !this.#ports.group.isHalted ? this.view.halt : undefined;
+    return halt && { kind: "job", name: this.name, ...halt };
   }
 
   /** @internal Ends the job, for a node that ends. */
@@ -242,17 +267,15 @@ export class SingleJob {
     return !signal.aborted;
   }
 
-  get #whyIdle(): { readonly words: string; readonly cure: string } {
+  get #whyIdle(): Omit<RingHalt, "forMs"> {
     const { group } = this.#ports;
-    if (group.isHalted) return { words: group.halt.words, cure: group.halt.cure };
-    const words = "no member that has the job open has its tags";
-    return group.isEligible
-      ? { words: "it is about to start", cure: "Wait" }
-      : { words, cure: "Give a member the tags" };
+    if (group.isHalted) return group.halt;
+    return group.isEligible ? NOT_GRANTED : NO_TAGS;
   }
 
   #reportIdle(): void {
     const { words, cure } = this.#whyIdle;
+    this.#ports.halted();
     const message = `job ${this.name} has had no runner for ${Math.round(this.#idle.forMs / 1000)} s, as far as this node sees: ${words}. ${cure}`;
     this.#ports.trouble(new HearsayError("ERR_HALTED", message, { received: "noRunner" }));
   }

@@ -6,6 +6,7 @@ import { HearsayError, optionError } from "../../kernel/index.ts";
 import type { Facet } from "../facets/facet.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Work } from "../lifecycle/work.ts";
+import type { OwnHalt } from "../ownership/halts.ts";
 import type { Rings } from "../ownership/rings.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 import { oldRunnerOf, readOldQuestion, SINGLE_REQUESTS } from "./old-jobs.ts";
@@ -15,6 +16,16 @@ import type { JobView } from "./single-job.ts";
 import { resolveSingleOptions } from "./single-options.ts";
 import type { SingleFunction, SingleOptions } from "./single-options.ts";
 
+/** Counts of the jobs of a node. */
+export interface JobStats {
+  /** Jobs that it takes part in. */
+  readonly open: number;
+  /** Those that run here, or are done here. */
+  readonly running: number;
+  /** Those that have had no runner for 30 s, as far as it sees. */
+  readonly halted: number;
+}
+
 export interface SinglesPorts {
   readonly self: string;
   readonly clock: Clock;
@@ -23,6 +34,8 @@ export interface SinglesPorts {
   requests(): NodeRequests;
   threw(what: string, error: unknown): void;
   trouble(error: Error): void;
+  /** A job without a runner is about to be reported. */
+  halted(): void;
 }
 
 /** Jobs of a node that run on one member. More are refused with `ERR_QUEUE_FULL`. */
@@ -48,7 +61,7 @@ export class Singles implements Facet {
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     const resolved = resolveSingleOptions(options);
-    const { self, rings, clock, threw, trouble } = this.#ports;
+    const { self, rings, clock, threw, trouble, halted } = this.#ports;
     const requests = this.#listen();
     const ring = rings.lend(name, resolved.ring);
     const { group } = ring;
@@ -59,6 +72,7 @@ export class Singles implements Facet {
       oldRunner: (signal) => oldRunnerOf(name, group.elders, requests, signal),
       threw: (error) => threw(`the job ${name}`, error),
       trouble,
+      halted,
       ended: () => {
         this.#jobs.delete(name);
         rings.takeBack(ring);
@@ -71,6 +85,16 @@ export class Singles implements Facet {
 
   views(): JobView[] {
     return Array.from(this.#jobs.values(), ({ view }) => view);
+  }
+
+  get stats(): JobStats {
+    const jobs = [...this.#jobs.values()];
+    const running = jobs.filter(({ isHere }) => isHere).length;
+    return { open: jobs.length, running, halted: jobs.filter(({ isHalted }) => isHalted).length };
+  }
+
+  halts(): OwnHalt[] {
+    return [...this.#jobs.values()].flatMap(({ ownHalt }) => ownHalt ?? []);
   }
 
   start(): void {}

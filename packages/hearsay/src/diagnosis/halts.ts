@@ -1,0 +1,74 @@
+/**
+ * Rings that have halted, and jobs without a runner: one finding for each cause, however many members and rings it stops.
+ *
+ * A member knows only its own side of a cut. So a finding says where the halt was seen, and never that no member acts.
+ * @module
+ */
+import { isThere, namesOf, time } from "./deaths.ts";
+import type { Finding } from "./finding.ts";
+import type { NodeReport, ReportedHalt } from "./report.ts";
+import { shellWord } from "./shell-word.ts";
+
+/** Halts of one cause; the first says most. */
+type Alike = [ReportedHalt, ...ReportedHalt[]];
+
+export function haltFindings(reports: readonly NodeReport[]): Finding[] {
+  const all = reports.flatMap(({ halts = [] }) => halts).toSorted(byKnowledge);
+  const byName = grouped(
+    all.map((halt) => [halt]),
+    ({ kind, name }) => [kind, name],
+  );
+  const byCause = grouped(byName, ({ kind, why, missing, words }) => {
+    return missing.length > 0 ? [kind, ...missing.toSorted()] : [kind, why, words];
+  });
+  const seen = reports.flatMap(({ members }) => members).filter(({ state }) => isThere(state));
+  const living = new Set(seen.map(({ name }) => name));
+  return byCause.map((halts) => findingOf(halts, living));
+}
+
+/** A member that names the missing ones knows more than one that only waits for it. */
+function byKnowledge(a: ReportedHalt, b: ReportedHalt): number {
+  return Math.sign(b.missing.length) - Math.sign(a.missing.length) || b.forMs - a.forMs;
+}
+
+function grouped(groups: readonly Alike[], keyOf: (first: ReportedHalt) => string[]): Alike[] {
+  const byKey = new Map<string, Alike>();
+  for (const group of groups) {
+    const key = JSON.stringify(keyOf(group[0]));
+    const known = byKey.get(key);
+    if (known === undefined) byKey.set(key, [...group]);
+    else known.push(...group);
+  }
+  return [...byKey.values()];
+}
+
+function findingOf(halts: Alike, living: ReadonlySet<string>): Finding {
+  const [first] = halts;
+  const { kind, member, words, forMs } = first;
+  const about = [...new Set(halts.map((halt) => halt.member))].toSorted();
+  const names = [...new Set(halts.map(({ name }) => name))].toSorted();
+  const subject = `The ${kind}${names.length > 1 ? "s" : ""} ${namesOf(names)} ${names.length > 1 ? "have" : "has"}`;
+  const state = kind === "ring" ? "been halted at" : "had no runner that is known to";
+  const reason = words.replaceAll("this node", () => member);
+  return {
+    code: kind === "ring" ? "ring-halted" : "job-halted",
+    about,
+    sentence: `${subject} ${state} ${namesOf(about)}, for ${time(forMs)}: ${reason}.`,
+    cure: cureOf(first, living),
+  };
+}
+
+function cureOf({ member, missing, cure }: ReportedHalt, living: ReadonlySet<string>): string {
+  if (missing.length === 0) return `${cure}.`;
+  const alive = missing.filter((name) => living.has(name));
+  if (alive.length > 0) {
+    return (
+      `An agent still sees ${namesOf(alive)} alive. Look at the network between ${member} and them, and whether their ` +
+      "processes hang. Do not remove a member that runs: two sides could then act."
+    );
+  }
+  return (
+    `Bring ${namesOf(missing)} back. If they are only cut off, they may be acting on their side: mend the network. Only if ` +
+    `their processes have ended for good, run \`hearsay force-leave ${missing.map(shellWord).join(" ")}\`.`
+  );
+}

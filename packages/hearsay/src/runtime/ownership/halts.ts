@@ -1,0 +1,98 @@
+/**
+ * The halts that a node has reported as troubles, and those of other members.
+ *
+ * An agent opens no ring, so it must ask. A node answers only once it has had a halt; until then it has no handler, which says the
+ * same. Halted nodes send nothing by themselves: a cut can halt a thousand at once.
+ * @module
+ */
+import type { ReportedHalt } from "../../diagnosis/index.ts";
+import type { MemberView } from "../../membership/index.ts";
+import type { Facet } from "../facets/facet.ts";
+import type { NodeRequests } from "../requests/node-requests.ts";
+
+/** A halt, without the member that has it. */
+export type OwnHalt = Omit<ReportedHalt, "member">;
+
+export interface HaltsPorts {
+  readonly self: string;
+  readonly requests: NodeRequests | undefined;
+  /** @throws HearsayError `ERR_STATE` while the node does not run */
+  members(): readonly MemberView[];
+  own(): OwnHalt[];
+}
+
+const HALT_REQUESTS = "hearsay.halts";
+const ANSWER_MS = 2000;
+/** Members that `node.halts` asks in turn. It also asks so many of those that had a halt the last time. */
+const MAX_ASKED_FOR_HALTS = 16;
+/** Halts of one member, and missing members of one halt, that other nodes learn of. */
+const MAX_TOLD_HALTS = 64;
+const LONGEST_TEXT = 8192;
+
+export class Halts implements Facet {
+  readonly #ports: HaltsPorts;
+  #isAnswering = false;
+  #halted: ReadonlySet<string> = new Set();
+  #lastAsked = "";
+
+  constructor(ports: HaltsPorts) {
+    this.#ports = ports;
+  }
+
+  /** This node has a halt: from now on it answers. */
+  answer(): void {
+    if (this.#isAnswering) return;
+    this.#isAnswering = true;
+    this.#ports.requests?.handle(HALT_REQUESTS, () => {
+      return this.#ports
+        .own()
+        .slice(0, MAX_TOLD_HALTS)
+        .map((halt) => ({ ...halt, missing: halt.missing.slice(0, MAX_TOLD_HALTS) }));
+    });
+  }
+
+  /** @param count how many members it asks in turn, beside those that had a halt */
+  async gather(count: number = MAX_ASKED_FOR_HALTS): Promise<ReportedHalt[]> {
+    const { self, members, own } = this.#ports;
+    const living = members().filter(({ name, state }) => name !== self && state === "alive");
+    const names = living.map(({ name }) => name).toSorted();
+    const next = Math.max(
+      0,
+      names.findIndex((name) => name > this.#lastAsked),
+    );
+    const inTurn = [...names.slice(next), ...names.slice(0, next)].slice(0, count);
+    const again = names.filter((name) => this.#halted.has(name)).slice(0, MAX_ASKED_FOR_HALTS);
+    this.#lastAsked = inTurn.at(-1) ?? "";
+    const asked = [...new Set([...again, ...inTurn])].toSorted();
+    const others = (await Promise.all(asked.map((name) => this.#ask(name)))).flat();
+    this.#halted = new Set(others.map(({ member }) => member));
+    return [...own().map((halt) => ({ member: self, ...halt })), ...others];
+  }
+
+  start(): void {}
+
+  deliver(): boolean {
+    return false;
+  }
+
+  close(): void {}
+
+  async #ask(member: string): Promise<ReportedHalt[]> {
+    const answer = await this.#ports.requests
+      ?.requestTo(member, HALT_REQUESTS, null, { timeoutMs: ANSWER_MS })
+      .catch(() => undefined);
+    const halts = Array.isArray(answer) ? answer.slice(0, MAX_TOLD_HALTS).filter(isHalt) : [];
+    return halts.map(({ kind, name, why, words, cure, missing, forMs }) => {
+      return { member, kind, name, why, words, cure, missing, forMs };
+    });
+  }
+}
+
+function isHalt(value: unknown): value is OwnHalt {
+  const { kind, name, why, words, cure, missing, forMs } = (value ?? {}) as Partial<OwnHalt>;
+  if (kind !== "ring" && kind !== "job") return false;
+  if (!Array.isArray(missing) || missing.length > MAX_TOLD_HALTS) return false;
+  const texts: unknown[] = [name, why, words, cure, ...missing];
+  const isText = (text: unknown): boolean => typeof text === "string" && text.length <= LONGEST_TEXT;
+  return Number.isSafeInteger(forMs) && texts.every(isText);
+}
