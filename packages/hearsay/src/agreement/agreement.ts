@@ -9,7 +9,7 @@ import { Deadlines, NEVER, NO_PEER } from "../kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers, Rng, Saved } from "../kernel/index.ts";
 import type { SessionEffects, SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
 import type { TenantWire } from "../kernel/index.ts";
-import { reconsider } from "./candidate.ts";
+import { askAgain, reconsider } from "./candidate.ts";
 import { Dismissals } from "./dismissals.ts";
 import type { SavedDismissals } from "./dismissals.ts";
 import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
@@ -19,7 +19,6 @@ import { copyOfPlain } from "./plain-copy.ts";
 import { advance, deadlineOf, hear, memberCame, memberLost, obeyCommand } from "./ring-inputs.ts";
 import { newRingState } from "./ring-state.ts";
 import type { RingState, RingStep } from "./ring-state.ts";
-import { becomeOrphan } from "./roles.ts";
 import { ClusterRoster } from "./roster.ts";
 import type { SavedRoster } from "./roster.ts";
 import { haltOf, mayAct } from "./standing.ts";
@@ -129,10 +128,11 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     this.#dismissals.lose(name, effects);
     this.#eachRing({ now, rng, effects }, (step) => {
       const wasAsked = step.ring.election?.pending.has(name) === true;
-      // A new process has not read the question. Its silence must not count as an answer.
-      if (wasAsked && reason === "replaced") becomeOrphan(step);
       memberLost(step, name);
-      if (reason === "replaced") memberCame(step, name);
+      if (reason !== "replaced") return;
+      // A new process has not read the question. Its silence must not count as an answer.
+      if (wasAsked) askAgain(step, name);
+      memberCame(step, name);
     });
   }
 

@@ -97,6 +97,11 @@ export function countAnswers(step: RingStep): Mandate | undefined {
   return undefined;
 }
 
+export function askAgain(step: RingStep, name: string): void {
+  const { election } = step.ring;
+  if (election !== undefined) ask(step, election, name);
+}
+
 /** A member has come or gone, or was dismissed: the next attempt may succeed. */
 export function reconsider(step: RingStep): void {
   const { ring, now } = step;

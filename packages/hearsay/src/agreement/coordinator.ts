@@ -220,7 +220,10 @@ function renewWitnesses(step: RingStep, lead: Lead): void {
 }
 
 /** To the youngest member that has the ledger: a deployment replaces it last. */
-function handOver(step: RingStep, lead: Lead, { members, position }: Ledger): boolean {
+function handOver(step: RingStep, lead: Lead, { members, position, grants }: Ledger): boolean {
+  // First it passes on what it has released: if it ended before its heir knew, a returned tick would count as run.
+  if ([...grants.values()].some(({ run, isTaken }) => run === step.ring.run && !isTaken))
+    return false;
   const listed = step.ring.rule === "arbiter" ? step.ring.arbitration.tenure?.seats : undefined;
   const heir = members.findLast((member) => {
     const follower = followerOf(lead, member);

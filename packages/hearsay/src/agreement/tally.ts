@@ -60,11 +60,16 @@ export function tally(step: RingStep, election: Election): Mandate | undefined {
   return mayFound ? { type: "founded" } : undefined;
 }
 
-function backs({ ring, roster, self }: RingStep, { term }: Election, status: RingStatus): boolean {
+function backs(
+  { ring, roster, self }: RingStep,
+  { term, answers }: Election,
+  status: RingStatus,
+): boolean {
   if (status.rule !== String(ring.rule)) return false;
   if (term !== 0) return status.isVote;
   const { coordinator, position } = status;
-  const isFree = coordinator === "" || coordinator === self;
+  const hasResigned = (answers.get(coordinator)?.coordinator ?? coordinator) !== coordinator;
+  const isFree = coordinator === "" || coordinator === self || hasResigned;
   // Without leases, no member notices by itself that a coordinator is silent.
   const isAbandoned = !isLeased(ring.rule) && roster.isGone(coordinator);
   return (isFree || isAbandoned) && !isAhead(position, ledgerPositionOf(ring));
