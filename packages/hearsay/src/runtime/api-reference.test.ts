@@ -71,7 +71,7 @@ const GROUPS: readonly Group[] = [
   },
   {
     title: "Job",
-    intro: "`node.single(name, fn)`. See [run a job on one member](single.md).",
+    intro: "`node.single(name, fn)`. See [run it once](run-it-once.md#jobs).",
     from: [["runtime/singles/single-job.ts", "SingleJob"]],
   },
   {
