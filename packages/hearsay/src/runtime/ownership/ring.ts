@@ -15,7 +15,7 @@ import {
   untilAborted,
 } from "../../kernel/index.ts";
 import type { AbortOptions, Instant } from "../../kernel/index.ts";
-import { ownerIn } from "../../ownership/index.ts";
+import { NO_VIEW, ownerIn } from "../../ownership/index.ts";
 import type { Succeeded, NoOwnerReason, Refused } from "../../ownership/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
@@ -173,6 +173,23 @@ export class Ring {
     this.#isClosed = true;
     this.end(new HearsayError("ERR_STATE", `ring ${this.name} was closed`));
     this.#ports.close();
+  }
+
+  /** @internal @deprecated Use `halt` of `node.rings()`. */
+  get refusal(): Refused<NoOwnerReason> | undefined {
+    if (!this.#ports.isRunning()) return NO_VIEW.refusal;
+    return this.#ports.isAway() ? PAUSED : this.#hold().view.refusal;
+  }
+
+  /** @internal @deprecated Always 0: with a policy, a key moves when its lease has ended. */
+  get settleMs(): number {
+    return 0;
+  }
+
+  /** @internal @deprecated Use `owners`. */
+  rankOf(key: string, most: number): number {
+    const rank = this.#hold().view.owners.owners(key, most).indexOf(this.#ports.self);
+    return rank === -1 ? most : rank;
   }
 
   /** @internal What its members agree on. */

@@ -26,6 +26,13 @@ export interface OldAnswer {
   readonly token: number;
 }
 
+/** An older member that keeps a job from starting here. */
+export interface OldRival {
+  readonly name: string;
+  readonly isRunner: boolean;
+}
+
+const WITHOUT_HANDLER = ["ERR_NO_HANDLER", "ERR_PEER_INCAPABLE"];
 const TYPES: ReadonlySet<unknown> = new Set(["claim", "watch", "runs"]);
 const ANSWER_MS = 2000;
 
@@ -34,44 +41,49 @@ export function readOldQuestion(value: unknown): OldQuestion | undefined {
   return TYPES.has(type) && typeof job === "string" ? (value as OldQuestion) : undefined;
 }
 
-/** The first of these members that has a job open, or does not answer. One that has it repeats the token of the question. */
-export function oldRunnerOf(
+/**
+ * The member among these that runs a job, or else one that has it open or does not answer. One that has it repeats the token of the
+ * question.
+ */
+export async function oldRivalOf(
   job: string,
   elders: readonly string[],
   requests: NodeRequests,
   signal: AbortSignalLike,
-): Promise<string | undefined> {
-  return firstOf(elders, async (elder) => {
-    const question = { type: "claim", job, token: 1 };
-    const answer = await requests.requestTo(elder, SINGLE_REQUESTS, question, {
-      timeoutMs: ANSWER_MS,
-      signal,
-    });
-    return (answer as Partial<OldAnswer> | undefined)?.token !== 0;
-  });
+): Promise<OldRival | undefined> {
+  const question = { type: "claim", job, token: 1 };
+  const ask = async (name: string): Promise<OldRival | undefined> => {
+    try {
+      const options = { timeoutMs: ANSWER_MS, signal };
+      const answer = await requests.requestTo(name, SINGLE_REQUESTS, question, options);
+      const { holder, token } = (answer ?? {}) as Partial<OldAnswer>;
+      return token === 0 ? undefined : { name, isRunner: holder === name };
+    } catch (error) {
+      // Also one that gossip has not named here yet may run it. The coordinator removes those that have died.
+      return hasCode(error, WITHOUT_HANDLER) ? undefined : { name, isRunner: false };
+    }
+  };
+  const rivals = (await Promise.all(elders.map(ask))).filter((rival) => rival !== undefined);
+  return rivals.find(({ isRunner }) => isRunner) ?? rivals[0];
 }
 
-/** The same for node-cron's coordinator, which answered requests with the name of its ring. */
-export function oldSchedulerOf(
+/** One of these members that has node-cron's coordinator, which answered requests with the name of its ring, or does not answer. */
+export async function oldSchedulerOf(
   ring: string,
   elders: readonly string[],
-  requests: NodeRequests,
+  requests: NodeRequests | undefined,
 ): Promise<string | undefined> {
-  return firstOf(ring.startsWith("node-cron/") ? elders : [], async (elder) => {
-    await requests.requestTo(elder, ring, null, { timeoutMs: ANSWER_MS });
-    return true;
-  });
+  if (requests === undefined || !ring.startsWith("node-cron/")) return undefined;
+  const takesPart = (elder: string): Promise<boolean> => {
+    return requests.requestTo(elder, ring, null, { timeoutMs: ANSWER_MS }).then(
+      () => true,
+      // A tick cannot wait until the death of a process is declared.
+      (error) => !hasCode(error, [...WITHOUT_HANDLER, "ERR_UNKNOWN_MEMBER", "ERR_SEND"]),
+    );
+  };
+  return elders[(await Promise.all(elders.map(takesPart))).indexOf(true)];
 }
 
-async function firstOf(
-  elders: readonly string[],
-  takesPart: (elder: string) => Promise<boolean>,
-): Promise<string | undefined> {
-  const answers = await Promise.all(elders.map((elder) => takesPart(elder).catch(mayTakePart)));
-  return elders[answers.indexOf(true)];
-}
-
-function mayTakePart(error: unknown): boolean {
-  const absent = ["ERR_NO_HANDLER", "ERR_PEER_INCAPABLE", "ERR_UNKNOWN_MEMBER", "ERR_SEND"];
-  return !(error instanceof RequestError && absent.includes(error.code));
+function hasCode(error: unknown, codes: readonly string[]): boolean {
+  return error instanceof RequestError && codes.includes(error.code);
 }

@@ -16,7 +16,7 @@ import { HaltWatch } from "../ownership/halt-watch.ts";
 import type { OwnHalt } from "../ownership/halts.ts";
 import type { RingHalt } from "../ownership/ring-view.ts";
 import { JobCall, reasonOf } from "./job-call.ts";
-import type { OldAnswer, OldQuestion } from "./old-jobs.ts";
+import type { OldAnswer, OldQuestion, OldRival } from "./old-jobs.ts";
 import type { ResolvedSingleOptions, SingleFunction } from "./single-options.ts";
 
 /** A job that a node takes part in. */
@@ -34,7 +34,7 @@ export interface SingleJobPorts {
   readonly group: Group;
   readonly clock: Clock;
   /** A member of 9fb040c that has the job open. */
-  oldRunner(signal: AbortSignalLike): Promise<string | undefined>;
+  oldRival(signal: AbortSignalLike): Promise<OldRival | undefined>;
   /** The function has thrown. */
   threw(error: unknown): void;
   trouble(error: Error): void;
@@ -84,7 +84,7 @@ export class SingleJob {
   /** Callbacks for the end of the present turn. */
   readonly #watchers = new Set<() => void>();
   #turn: Turn | undefined;
-  #elder: string | undefined;
+  #rival: OldRival | undefined;
   #isOver = false;
   /** Ends the wait for the tags of the job. */
   #wake: () => void = () => {};
@@ -114,7 +114,8 @@ export class SingleJob {
   get runner(): string | undefined {
     const { self, group } = this.#ports;
     const holder = group.holderOf(`job:${this.name}`);
-    return this.isHere ? self : holder === self ? this.#elder : holder;
+    const elder = this.#rival?.isRunner === true ? this.#rival.name : undefined;
+    return this.isHere ? self : holder === self ? elder : holder;
   }
 
   /**
@@ -168,6 +169,12 @@ export class SingleJob {
     }));
   }
 
+  /** @internal @deprecated Does nothing: the job follows its ring by itself. */
+  refresh(_left: readonly string[] = []): void {}
+
+  /** @internal @deprecated Does nothing: the coordinator finds a second run. */
+  async meet(_member: string): Promise<void> {}
+
   /** @internal Answers a member of 9fb040c. */
   async answer({ type }: OldQuestion, signal: AbortSignalLike): Promise<OldAnswer> {
     const turn = this.#turn;
@@ -212,8 +219,8 @@ export class SingleJob {
       !signal.aborted;
       retryMs = Math.min(2 * retryMs, LAST_RETRY_MS)
     ) {
-      const token = await this.#claim(controller);
-      if (token === undefined || !(await this.#outwaitElders(token, signal))) break;
+      const token = await this.#win(controller);
+      if (token === undefined || signal.aborted) break;
       (this.#turn as Turn).isRunning = true;
       this.#idle.set(false);
       const { stopWithinMs } = this.#options;
@@ -224,6 +231,7 @@ export class SingleJob {
     }
     const turn = this.#turn;
     this.#turn = undefined;
+    this.#rival = undefined;
     turn?.holding.release();
     this.#tellWatchers();
   }
@@ -248,28 +256,43 @@ export class SingleJob {
     });
   }
 
-  /** Returns whether the job may start. While this node asks, it tells older members that it has the job, so none starts it meanwhile. */
-  async #outwaitElders(token: number, signal: AbortSignalLike): Promise<boolean> {
-    const turn = this.#turn as Turn;
+  /** Resolves with a token once no older member is in the way. Ends early when the signal aborts. */
+  async #win(controller: AbortController): Promise<number | undefined> {
+    const { signal } = controller;
     while (!signal.aborted) {
-      turn.token = token;
-      const elder =
-        this.#ports.group.elders.length === 0 ? undefined : await this.#ports.oldRunner(signal);
-      if (elder !== undefined && this.#elder === undefined && !signal.aborted)
-        this.#reportElder(elder);
-      this.#elder = elder;
-      if (elder === undefined) break;
-      turn.token = undefined;
-      this.#idle.set(false);
-      this.#tellWatchers();
-      await this.#sleep(ASK_AGAIN_MS, signal);
+      const token = await this.#claim(controller);
+      if (token === undefined) break;
+      if (!(await this.#hasRival(token, signal))) return token;
+      // Older members draw greater tokens meanwhile, so a new claim follows.
+      do await this.#sleep(ASK_AGAIN_MS, signal);
+      while (!signal.aborted && (await this.#hasRival(undefined, signal)));
     }
-    return !signal.aborted;
+    return undefined;
+  }
+
+  /** While this node asks with a token, it tells older members that it has the job, so none starts it meanwhile. */
+  async #hasRival(token: number | undefined, signal: AbortSignalLike): Promise<boolean> {
+    const turn = this.#turn as Turn;
+    turn.token = token;
+    const rival =
+      this.#ports.group.elders.length === 0 ? undefined : await this.#ports.oldRival(signal);
+    if (rival !== undefined && this.#rival === undefined && !signal.aborted)
+      this.#reportElder(rival.name);
+    this.#rival = rival;
+    if (rival === undefined) return false;
+    turn.token = undefined;
+    this.#idle.set(!rival.isRunner && !this.#isOver);
+    this.#tellWatchers();
+    return true;
   }
 
   get #whyIdle(): Omit<RingHalt, "forMs"> {
     const { group } = this.#ports;
     if (group.isHalted) return group.halt;
+    if (this.#rival !== undefined) {
+      const words = `${this.#rival.name} has it open or does not answer, and runs an older version of hearsay`;
+      return { why: "olderMember", words, cure: "Upgrade it", missing: [] };
+    }
     return group.isEligible ? NOT_GRANTED : NO_TAGS;
   }
 

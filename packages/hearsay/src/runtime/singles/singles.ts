@@ -9,7 +9,7 @@ import type { Work } from "../lifecycle/work.ts";
 import type { OwnHalt } from "../ownership/halts.ts";
 import type { Rings } from "../ownership/rings.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
-import { oldRunnerOf, readOldQuestion, SINGLE_REQUESTS } from "./old-jobs.ts";
+import { oldRivalOf, readOldQuestion, SINGLE_REQUESTS } from "./old-jobs.ts";
 import type { OldAnswer } from "./old-jobs.ts";
 import { SingleJob } from "./single-job.ts";
 import type { JobView } from "./single-job.ts";
@@ -69,7 +69,7 @@ export class Singles implements Facet {
       self,
       group,
       clock,
-      oldRunner: (signal) => oldRunnerOf(name, group.elders, requests, signal),
+      oldRival: (signal) => oldRivalOf(name, group.elders, requests, signal),
       threw: (error) => threw(`the job ${name}`, error),
       trouble,
       halted,

@@ -39,10 +39,16 @@ export async function runsOnce(
   checkInteger("ttlMs", ttlMs, 1000, 86_400_000);
   checkSignal(signal);
   if (signal?.aborted === true) throw signal.reason;
-  const isGranted = await claimTick(group, key, { ttlMs, signal }, ports);
-  const requests = ports.requests();
-  if (!isGranted || group.elders.length === 0 || requests === undefined) return isGranted;
-  const elder = await oldSchedulerOf(group.name, group.elders, requests);
+  const ask = (): Promise<string | undefined> | undefined => {
+    const { name, elders } = group;
+    return elders.length === 0 ? undefined : oldSchedulerOf(name, elders, ports.requests());
+  };
+  // An older member may run the tick, and end before the grant comes.
+  const early = ask();
+  if (!(await claimTick(group, key, { ttlMs, signal }, ports))) return false;
+  const asked = early ?? ask();
+  if (asked === undefined) return true;
+  const elder = await asked;
   if (elder !== undefined && !warned.has(group)) {
     warned.add(group);
     const message = `this node runs no task of ${group.name} while ${elder} does, which has an older version of hearsay. Upgrade it`;
