@@ -9,7 +9,7 @@ import type { AgreementEvent, ClaimEnd, Halt, LedgerRecord } from "../../agreeme
 import type { RingCommand, RingState } from "../../agreement/index.ts";
 import { MAX_CLAIMS } from "../../agreement/index.ts";
 import { HearsayError } from "../../kernel/index.ts";
-import { hasTags, weightOf } from "../../ownership/index.ts";
+import { hasTags, Rendezvous, weightOf } from "../../ownership/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import type { FacetHost } from "../facets/facet-host.ts";
 import type { Clock } from "../host/clock.ts";
@@ -48,6 +48,8 @@ export interface ClaimHandle {
 }
 
 type RingCommandBody<C> = C extends unknown ? Omit<C, "ring"> : never;
+
+const HEAD_START_MS = 200;
 
 const NOT_READY: Halt = {
   why: "notReady",
@@ -131,6 +133,15 @@ export class Group {
     return run === undefined
       ? undefined
       : ledger?.members.find((member) => member.run === run)?.name;
+  }
+
+  /** How long this node lets the first voter in the line of a name claim it before. So jobs and ticks spread over the members. */
+  headStartMs(name: string): number {
+    const { ledger, run } = this.state ?? {};
+    const voters = ledger?.members.filter(({ isVoter }) => isVoter) ?? [];
+    const line = new Rendezvous(voters.map((voter) => ({ name: voter.name, weight: 1 })));
+    const first = line.owner(name);
+    return voters.some((voter) => voter.name === first && voter.run !== run) ? HEAD_START_MS : 0;
   }
 
   /** Calls back when view, lease, grants or the tags of this node may have changed. */
@@ -276,7 +287,12 @@ export class Group {
   }
 
   #release(id: number): void {
-    if (this.#claims.delete(id)) this.#command({ type: "release", id });
+    const claim = this.#claims.get(id);
+    if (claim === undefined) return;
+    this.#claims.delete(id);
+    this.#command({ type: "release", id });
+    // The machine may not have got the claim that was to replace it.
+    claim.replaces?.release();
   }
 
   #command(body: RingCommandBody<RingCommand>): void {

@@ -43,6 +43,7 @@ export class OpenRing {
   readonly ring: Ring;
   /** Whether only a job or a lock has it open, which do not ask for keys. */
   isLent = false;
+  borrowers = 0;
   readonly #ports: OpenRingPorts;
   readonly #outlook: Outlook;
   readonly #group: Group | undefined;

@@ -92,13 +92,14 @@ export class Rings implements Facet {
     const isNew = !this.#open.has(name);
     const open = this.#opened(name, options);
     if (isNew) open.isLent = true;
+    open.borrowers++;
     return open.ring;
   }
 
-  /** Closes a ring, unless the program has opened it, too. */
+  /** Closes a ring, unless the program has opened it too, or it is still lent. */
   takeBack(ring: Ring): void {
     const open = this.#open.get(ring.name);
-    if (open?.ring === ring && open.isLent) ring.close();
+    if (open?.ring === ring && --open.borrowers === 0 && open.isLent) ring.close();
   }
 
   /** The ring of this name, if it is open. */

@@ -111,17 +111,16 @@ export class Locks implements Facet {
     if (this.#isOver) throw ending();
     if (signal?.aborted === true) throw signal.reason;
     const { rings } = this.#ports;
-    const chosen = policy ?? rings.find(ring)?.options.policy;
-    if (chosen === undefined || chosen === "all") {
-      throw optionError(
-        "policy",
-        'one that lets only one side act, such as "majority" or { arbiter }',
-        chosen,
-      );
-    }
     const known = rings.find(ring)?.options;
-    const own = tags ?? (known && Object.fromEntries(known.tags));
-    return rings.lend(ring, { policy: chosen, ...(own && { tags: own }) }).group;
+    const chosen = policy ?? known?.policy;
+    if (chosen === undefined || chosen === "all") {
+      const expected = 'one that lets only one side act, such as "majority" or { arbiter }';
+      throw optionError("policy", expected, chosen);
+    }
+    // What the call leaves out is as the ring has it.
+    const { tags: knownTags = [], weightTag } = known ?? {};
+    const asked = { policy: chosen, tags: tags ?? Object.fromEntries(knownTags) };
+    return rings.lend(ring, weightTag === undefined ? asked : { ...asked, weightTag }).group;
   }
 
   #claim(

@@ -169,6 +169,7 @@ export class SingleJob {
     // The application gets the job before its function can run.
     await Promise.resolve();
     group.wake();
+    if (!this.#isOver && this.runner === undefined) await this.#letFirstClaim();
     while (!this.#isOver && !group.isClosed) {
       if (group.isEligible) await this.#serve();
       else await new Promise<void>((resolve) => (this.#wake = resolve));
@@ -176,6 +177,16 @@ export class SingleJob {
     unwatch();
     this.#idle.set(false);
     this.#ports.ended();
+  }
+
+  async #letFirstClaim(): Promise<void> {
+    const waitMs = this.#ports.group.headStartMs(this.name);
+    if (waitMs === 0) return;
+    const waited = new AbortController();
+    this.#wake = () => {
+      if (this.#isOver || this.runner !== undefined) waited.abort();
+    };
+    await this.#sleep(waitMs, waited.signal);
   }
 
   /** Waits for the grant and runs the function, again if it throws, until the job must not run here any more. */

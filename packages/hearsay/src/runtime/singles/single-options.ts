@@ -8,6 +8,11 @@ import type { RingOptions } from "../ownership/ring-options.ts";
 /** Options of `node.single`. `tags` and `policy` must be the same on every node. */
 export interface SingleOptions extends Pick<RingOptions, "tags" | "policy"> {
   /**
+   * The ring whose members vote. Jobs that share one share its beats and its record at an arbiter. It must be the same on every node
+   * at all times, or the job runs once in each ring. @default the name of the job
+   */
+  readonly ring?: string;
+  /**
    * Ms for which the job may go on after its signal was aborted, before the node reports it and another member starts the job.
    * @default 10000
    */
@@ -41,6 +46,7 @@ export interface ResolvedSingleOptions {
 }
 
 const NAMES: Readonly<Record<keyof SingleOptions, true>> = {
+  ring: true,
   tags: true,
   policy: true,
   stopWithinMs: true,

@@ -6,6 +6,7 @@ import { HearsayError, optionError } from "../../kernel/index.ts";
 import type { Facet } from "../facets/facet.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Work } from "../lifecycle/work.ts";
+import { checkRingName } from "../ownership/ring-options.ts";
 import type { Rings } from "../ownership/rings.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 import { oldRunnerOf, readOldQuestion, SINGLE_REQUESTS } from "./old-jobs.ts";
@@ -50,7 +51,8 @@ export class Singles implements Facet {
     const resolved = resolveSingleOptions(options);
     const { self, rings, clock, threw, trouble } = this.#ports;
     const requests = this.#listen();
-    const ring = rings.lend(name, resolved.ring);
+    checkRingName(name);
+    const ring = rings.lend(options.ring ?? name, resolved.ring);
     const { group } = ring;
     const job = new SingleJob(name, fn, resolved, {
       self,

@@ -9,19 +9,15 @@ import type { Clock } from "../host/clock.ts";
 import type { OnceOptions } from "../ownership/ring.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 import { checkShortText } from "../requests/request-options.ts";
-import { Rendezvous } from "../../ownership/index.ts";
 import { oldSchedulerOf } from "./old-jobs.ts";
 
 interface TickPorts {
-  readonly self: string;
   readonly clock: Clock;
   requests(): NodeRequests | undefined;
   trouble(error: Error): void;
 }
 
 const DEFAULT_TTL_MS = 300_000;
-/** The first in the line of a key asks at once, and the others so much later. So ticks spread, and most members need not ask. */
-const HEAD_START_MS = 200;
 
 /** Groups that have said why they leave their ticks to an older member. */
 const warned = new WeakSet<Group>();
@@ -55,7 +51,7 @@ function claimTick(
   group: Group,
   name: string,
   { ttlMs, signal }: OnceOptions & { readonly ttlMs: number },
-  { self, clock }: TickPorts,
+  { clock }: TickPorts,
 ): Promise<boolean> {
   const key = `tick:${name}`;
   const endsAt = later(clock.now(), ttlMs);
@@ -96,11 +92,9 @@ function claimTick(
       if (group.isClosed || (isTaken && holding === undefined)) settle(false);
     });
     signal?.addEventListener("abort", abort);
-    const voters = group.state?.ledger?.members.filter(({ isVoter }) => isVoter) ?? [];
-    const first = new Rendezvous(voters.map((voter) => ({ name: voter.name, weight: 1 }))).owner(
-      name,
-    );
-    if (first === undefined || first === self) claim();
-    else cancel = clock.wake(later(clock.now(), HEAD_START_MS), claim);
+    // Most members see meanwhile that the tick is taken, and need not ask.
+    const waitMs = group.headStartMs(name);
+    if (waitMs === 0) claim();
+    else cancel = clock.wake(later(clock.now(), waitMs), claim);
   });
 }

@@ -310,6 +310,19 @@ test("jobs spread when they start, and move to a newcomer only with rebalance", 
   expect(runners("moves")).toEqual([..."abcd"]);
 });
 
+test("jobs that share a ring spread too, and one that stops leaves the ring to the others", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const options = { policy: "majority", ring: "jobs" } as const;
+  const nodes = await cluster.form(["a", "b", "c"]);
+  const firsts = nodes.map((node) => node.single("first", () => {}, options));
+  await cluster.sleep("5s");
+  for (const node of nodes) for (let i = 0; i < 20; i++) node.single(`job-${i}`, () => {}, options);
+  await cluster.run(() => Promise.all(firsts.map((job) => job.stop())));
+  await cluster.sleep("5s");
+  expect(new Set(nodes[0].jobs().map(({ runner }) => runner))).toEqual(new Set("abc"));
+  expect(nodes[0].rings()).toMatchObject([{ name: "jobs", voters: { length: 3 } }]);
+});
+
 test("a member that joins, or gains weight, stops no key that stays", async () => {
   const cluster = new VirtualCluster({ seed: 1 });
   const options = { policy: "majority", weightTag: "cores" } as const;
