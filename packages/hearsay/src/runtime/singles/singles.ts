@@ -7,6 +7,7 @@ import type { Facet } from "../facets/facet.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Work } from "../lifecycle/work.ts";
 import type { OwnHalt } from "../ownership/halts.ts";
+import { checkRingName } from "../ownership/ring-options.ts";
 import type { Rings } from "../ownership/rings.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 import { oldRivalOf, readOldQuestion, SINGLE_REQUESTS } from "./old-jobs.ts";
@@ -63,7 +64,8 @@ export class Singles implements Facet {
     const resolved = resolveSingleOptions(options);
     const { self, rings, clock, threw, trouble, halted } = this.#ports;
     const requests = this.#listen();
-    const ring = rings.lend(name, resolved.ring);
+    checkRingName(name);
+    const ring = rings.lend(options.ring ?? name, resolved.ring);
     const { group } = ring;
     const job = new SingleJob(name, fn, resolved, {
       self,
