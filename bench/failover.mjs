@@ -1,94 +1,109 @@
 /**
- * Time from `kill -9` of the process that runs a job until another process runs it, and how much of it passes after the first member has
- * declared the dead one dead: three processes on loopback.
+ * Time until another process runs a job: after `kill -9`, and after each planned end. Three processes on loopback.
  *
- * Run it: `node bench/failover.mjs [ROUNDS] [PRESET]`.
+ * Run it: `node bench/failover.mjs [ROUNDS] [PRESET] [POLICY]`.
  * @module
  */
 import { fork } from "node:child_process";
-import { once } from "node:events";
+import { EventEmitter, once } from "node:events";
+import { setTimeout as sleep } from "node:timers/promises";
 import { createNode } from "hearsay";
 import { quantile } from "./measure.mjs";
 
-const [mode = "5", preset = "lan", name = "", seeds = ""] = process.argv.slice(2);
+const [mode = "5", preset = "lan", policy = "all", name = "", seeds = ""] = process.argv.slice(2);
 
-if (mode === "member") {
+const ENDS = ["kill -9", "leave", "stop", "job.stop", "dropped tag"];
+
+/** All processes of a machine share this clock. */
+function now() {
+  return Number(process.hrtime.bigint()) / 1e6;
+}
+
+if (mode === "member") await serve();
+else await measure(Number(mode));
+
+async function serve() {
+  const tags = { role: "worker" };
   const node = createNode({
     name,
+    tags,
     bind: "127.0.0.1:0",
     seeds: seeds === "" ? [] : seeds.split(","),
     preset: /** @type {"lan"} */ (preset),
   });
+  /** @param {string} type @param {string} [about] */
+  const tell = (type, about = name) => process.send?.({ type, about, at: now() });
   await node.start();
-  node.single("job", async ({ signal }) => {
-    process.send?.({ runs: name });
-    await once(signal, "abort");
+  const job = node.single(
+    "job",
+    async ({ signal }) => {
+      tell("start");
+      await once(signal, "abort");
+      tell("end");
+    },
+    { tags, policy: /** @type {"all"} */ (policy) },
+  );
+  node.on("fail", ({ member }) => tell(`death of ${member.name}`));
+  process.on("disconnect", () => process.exit());
+  process.on("message", async (end) => {
+    if (end === "job.stop") await job.stop();
+    if (end === "dropped tag") await node.setTags({});
+    if (end === "stop") await node.stop();
+    else await (end === "leave" ? node.leave() : sleep(1000).then(() => node.leave()));
+    process.exit();
   });
-  node.on("fail", () => process.send?.({ hasLost: true }));
-  process.send?.({ address: node.address });
-} else {
-  await measure(Number(mode));
+  tell("address", node.address);
 }
 
 /** @param {number} rounds */
 async function measure(rounds) {
-  /** @type {Map<string, import("node:child_process").ChildProcess>} */
+  /** @type {Map<string, { child: import("node:child_process").ChildProcess, address: string }>} */
   const members = new Map();
-  /** @type {string[]} */
-  const addresses = [];
-  /** @type {(name: string) => void} */
-  let started = () => {};
-  let detectedAt = Infinity;
+  const news = new EventEmitter();
+  /** @param {string} type @returns {Promise<{ about: string, at: number }>} */
+  const next = async (type) => (await once(news, type))[0];
+  let [count, runner] = [0, ""];
+  news.on("start", ({ about }) => (runner = about));
   const start = async () => {
-    const member = `m${addresses.length}`;
-    const args = ["member", preset, member, addresses.slice(-2).join()];
+    const member = `m${count++}`;
+    const addresses = Array.from(members.values(), ({ address }) => address);
+    const args = ["member", preset, policy, member, addresses.join()];
     const child = fork(new URL(import.meta.url), args);
-    members.set(member, child);
-    await new Promise((resolve) => {
-      child.on(
-        "message",
-        (
-          /** @type {{ address?: string, runs?: string, hasLost?: true }} */ {
-            address,
-            runs,
-            hasLost,
-          },
-        ) => {
-          if (hasLost) detectedAt = Math.min(detectedAt, performance.now());
-          if (runs !== undefined) started(runs);
-          if (address === undefined) return;
-          addresses.push(address);
-          resolve(undefined);
-        },
-      );
-    });
+    child.on("message", (/** @type {{ type: string }} */ told) => news.emit(told.type, told));
+    members.set(member, { child, address: (await next("address")).about });
   };
-  const nextRun = () => new Promise((resolve) => (started = resolve));
-  let running = nextRun();
   for (let i = 0; i < 3; i++) await start();
-  /** @type {number[]} */
-  const times = [];
-  /** @type {number[]} */
-  const after = [];
-  for (let round = 0; round < rounds; round++) {
-    const runner = await running;
-    await new Promise((resolve) => setTimeout(resolve, 5000));
-    running = nextRun();
-    detectedAt = Infinity;
-    const killedAt = performance.now();
-    members.get(runner)?.kill("SIGKILL");
-    members.delete(runner);
-    await running;
-    const now = performance.now();
-    times.push(now - killedAt);
-    after.push(now - detectedAt);
-    await start();
+  for (const end of ENDS) {
+    /** @type {number[]} */
+    const times = [];
+    /** @type {number[]} */
+    const afterDeath = [];
+    for (let round = 0; round < rounds; round++) {
+      await sleep(3000);
+      const { child } = /** @type {any} */ (members.get(runner));
+      members.delete(runner);
+      const [started, exited] = [next("start"), once(child, "exit")];
+      if (end === "kill -9") {
+        const [death, killedAt] = [next(`death of ${runner}`), now()];
+        child.kill("SIGKILL");
+        times.push((await started).at - killedAt);
+        afterDeath.push((await started).at - (await death).at);
+      } else {
+        const ended = next("end");
+        child.send(end);
+        times.push((await started).at - (await ended).at);
+      }
+      await exited;
+      await start();
+    }
+    console.log(`${preset}, ${policy}, ${end}: the job runs elsewhere after ${spread(times)}`);
+    if (afterDeath.length > 0) console.log(`  from the detection: ${spread(afterDeath)}`);
   }
-  for (const child of members.values()) child.kill();
-  const spread = (/** @type {number[]} */ all) => {
-    const [p50, most] = [0.5, 1].map((q) => `${(quantile(all, q) / 1000).toFixed(1)} s`);
-    return `${p50} (median), ${most} (most)`;
-  };
-  console.log(`${preset}, ${rounds} kills: the job runs elsewhere after ${spread(times)}`);
-  console.log(`of that, after the death was detected: ${spread(after)}`);
+  for (const { child } of members.values()) child.kill();
+}
+
+/** @param {number[]} all */
+function spread(all) {
+  const [p50, most] = [0.5, 1].map((q) => `${quantile(all, q).toFixed(1)} ms`);
+  return `${p50} (median), ${most} (most)`;
 }

@@ -14,6 +14,7 @@ import { checkCluster } from "./cluster.mjs";
 import { checkCommands } from "./commands.mjs";
 import { checkExports } from "./exports.mjs";
 import { checkHttp } from "./http.mjs";
+import { checkJobs } from "./jobs.mjs";
 import { checkNodes } from "./nodes.mjs";
 import { checkPrograms } from "./programs.mjs";
 import { checkRecordings } from "./recordings.mjs";
@@ -32,6 +33,7 @@ const parts = {
   stored: checkStored,
   programs: checkPrograms,
   adapters: checkAdapters,
+  jobs: checkJobs,
   exports: checkExports,
   http: checkHttp,
 };

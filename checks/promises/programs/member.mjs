@@ -2,6 +2,7 @@
 import { createNode } from "hearsay";
 import { adapterActions } from "./member-adapters.mjs";
 import { dataActions } from "./member-data.mjs";
+import { jobActions } from "./member-jobs.mjs";
 import { requestActions } from "./member-requests.mjs";
 import { trafficActions } from "./member-traffic.mjs";
 
@@ -24,6 +25,7 @@ const actions = {
   ...(typeof node.handle === "function" ? requestActions(node) : {}),
   ...trafficActions(node),
   ...adapterActions(node),
+  ...jobActions(node),
 };
 
 process.on("message", async (/** @type {any} */ { id, action, args }) => {

@@ -4,6 +4,7 @@
  */
 import type { Target } from "../target.ts";
 import { AGENT_TARGETS } from "./agent-targets.ts";
+import { AGREEMENT_TARGETS } from "./agreement-targets.ts";
 import { ANTI_ENTROPY_TARGETS } from "./anti-entropy-targets.ts";
 import { CODEC_TARGETS } from "./codec-targets.ts";
 import { ENVELOPE_TARGETS } from "./envelope-targets.ts";
@@ -14,6 +15,7 @@ import { TEXT_TARGETS } from "./text-targets.ts";
 export const TARGETS: readonly Target[] = [
   ...CODEC_TARGETS,
   ...ANTI_ENTROPY_TARGETS,
+  ...AGREEMENT_TARGETS,
   ...ENVELOPE_TARGETS,
   ...NODE_TARGETS,
   ...SNAPSHOT_TARGETS,

@@ -2,6 +2,7 @@
 import { describe, test } from "vitest";
 import { isNightly } from "../../../../scripts/gate.mjs";
 import { Averaging, AVERAGING_CHANNEL, PUSH_SUM_CHANNEL, PushSum } from "../aggregation/index.ts";
+import { AgreementProtocol } from "../agreement/index.ts";
 import {
   DirectMail,
   Flood,
@@ -65,6 +66,27 @@ const SUBJECTS: Readonly<Record<string, TenantSubject>> = {
       if (choice % 5 < 2) return { type: choice % 25 === 0 ? "close" : "open", name };
       if (choice % 7 === 0) return { type: "flush", id: choice, member: "abcde"[choice % 5] };
       return { type: "send", name, payload: new Uint8Array(choice % 900), isJson: false };
+    },
+  },
+  agreement: {
+    make: ({ name, peers }) => new AgreementProtocol({ name, peers, probeIntervalMs: 500 }),
+    // It sends to the members that have the letter of messaging.
+    companions: ({ name, epoch, peers }) => [new Messaging({ name, epoch, peers })],
+    command: (choice) => {
+      const ring = choice % 2 === 0 ? "all" : "majority";
+      const wish = { ring, isEligible: choice % 19 !== 0, weight: 1 + (choice % 3) };
+      if (choice % 5 < 2) {
+        const memory = { wallMs: 1_700_000_000_000, hasDisk: false, saved: undefined };
+        return { type: "open", rule: ring, isDormant: false, ...wish, ...memory };
+      }
+      if (choice % 23 === 0) return { type: "close", ring };
+      if (choice % 17 === 0) return { type: "dismiss", id: choice, name: "e" };
+      if (choice % 11 === 0) return { type: "wish", ...wish };
+      const id = 1 + (choice % 9);
+      if (choice % 7 === 0) return { type: "release", ring, id };
+      const key = `${["job", "lock", "tick"][id % 3]}:${id}`;
+      const claim = { id, key, ttlMs: id % 3 === 2 ? 2000 : 0, replaces: 0, rebalances: id > 5 };
+      return { type: "claim", ring, claim };
     },
   },
   requests: {
@@ -187,8 +209,8 @@ const LONGEST = /has a limit|at any point|before the deadline|saved and restored
 
 describe.each(Object.entries(SUBJECTS))("%s", (protocol, subject) => {
   const cases = tenantConformance(subject).filter(({ name }) => {
-    // Channels have no letter of their own: none is left.
-    if (protocol === "channels" && name.includes("channel letter")) return false;
+    // These have no letter of their own: none is left.
+    if (["channels", "agreement"].includes(protocol) && name.includes("channel letter")) return false;
     return isNightly || !ON_REQUEST.test(protocol) || !LONGEST.test(name);
   });
   test.each(cases)("$name", ({ run }) => run());

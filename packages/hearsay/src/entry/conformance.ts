@@ -3,3 +3,5 @@
  * @module
  */
 export * from "../conformance/index.ts";
+/** @internal For the fuzzer. */
+export { AgreementProtocol } from "../agreement/index.ts";

@@ -1,0 +1,154 @@
+/**
+ * Three machines of agreement, wired to each other, live through all that makes them send a message. One message may be replaced.
+ *
+ *     ann founds the ring, bob and eve join ─▶ claims, a record, a weight ─▶ ann hands over ─▶ a crash ─▶ forceLeave ─▶ all close
+ *
+ * @module
+ */
+import { PeerTable } from "hearsay/composition";
+import { AgreementProtocol } from "hearsay/conformance";
+import { encode, parseChannels, Sfc32 } from "hearsay/kernel";
+import type { Address, Instant, Message, MessageType, PeerId } from "hearsay/kernel";
+import { WALL_MS } from "./house.ts";
+import { promise, reasonOf } from "./target.ts";
+
+/** Each has the policy that is its name. */
+export const RINGS = ["all", "majority", "arbiter"] as const;
+
+type Input = Parameters<AgreementProtocol["handle"]>[0];
+type Effects = Parameters<AgreementProtocol["handle"]>[3];
+
+const NAMES = ["ann", "bob", "eve"];
+/** The story has about 600. */
+const MAX_INPUTS = 20_000;
+
+/** An input for one machine. */
+type Post = readonly [to: number, input: object];
+
+export class RingStory {
+  readonly #ring: string;
+  readonly #change: (message: Message) => Message;
+  readonly #peers = new PeerTable();
+  readonly #ids: PeerId[];
+  readonly #machines = new Map<number, AgreementProtocol>();
+  readonly #rng = new Sfc32(1);
+  readonly #waiting: Post[] = [];
+  #arbiter: { readonly version: string; readonly value: string } | undefined;
+  #now = 0;
+  #inputs = 0;
+
+  constructor(ring: string, change: (message: Message) => Message) {
+    this.#ring = ring;
+    this.#change = change;
+    this.#ids = NAMES.map((name, at) => {
+      const peer = this.#peers.intern(name, `10.0.0.${at + 1}:7946` as Address);
+      this.#peers.setChannels(peer, parseChannels("m"));
+      this.#machines.set(at, new AgreementProtocol({ name, peers: this.#peers, probeIntervalMs: 1000 }));
+      return peer;
+    });
+  }
+
+  tell(): void {
+    const open = { type: "open", rule: this.#ring, isEligible: true, weight: 1, wallMs: WALL_MS };
+    for (const at of NAMES.keys()) {
+      this.#waiting.push([at, { type: "start" }]);
+      for (const peer of this.#ids) this.#signal(at, { type: "peerUp", peer });
+    }
+    for (const at of NAMES.keys()) {
+      this.#command(at, { ...open, isDormant: false, hasDisk: true });
+      this.#pass(at === 0 ? 2000 : 100);
+    }
+    for (const at of [1, 2, 0]) {
+      for (const [id, key] of ["job:a", "lock:b", "tick:c"].entries()) {
+        const claim = { id: id + 1, key, ttlMs: id === 2 ? 1000 : 0, replaces: 0, rebalances: true };
+        this.#command(at, { type: "claim", claim });
+      }
+      this.#command(at, { type: "record", id: 9, records: [{ key: "k", value: Uint8Array.of(1) }] });
+      this.#command(at, { type: "wish", isEligible: true, weight: 2 });
+      this.#pass(100);
+    }
+    this.#command(0, { type: "close" });
+    this.#pass(1000);
+    this.#machines.delete(2);
+    for (const at of [0, 1]) this.#signal(at, { type: "peerDown", peer: this.#ids[2], reason: "dead" });
+    this.#command(0, { type: "dismiss", id: 7, name: "eve" });
+    this.#pass(8000);
+    this.#command(1, { type: "close" });
+    this.#pass(1000);
+  }
+
+  #command(at: number, command: object): void {
+    this.#waiting.push([at, { type: "command", command: { ring: this.#ring, ...command } }]);
+  }
+
+  #signal(at: number, signal: object): void {
+    this.#waiting.push([at, { type: "signal", signal }]);
+  }
+
+  #pass(ms: number): void {
+    const end = this.#now + ms;
+    for (;;) {
+      for (let next; (next = this.#waiting.shift()) !== undefined;) this.#handle(next);
+      const deadline = Math.min(...Array.from(this.#machines.values(), (one) => one.deadline));
+      promise(!Number.isNaN(deadline), "the next deadline is a time");
+      this.#now = Math.max(this.#now, Math.min(deadline, end));
+      if (deadline > end) return;
+      for (const [at, machine] of this.#machines)
+        if (machine.deadline <= this.#now) this.#waiting.push([at, { type: "timeout" }]);
+    }
+  }
+
+  #handle([at, input]: Post): void {
+    this.#count();
+    const effects = {
+      post: (peer: PeerId, message: Message) => this.#post(at, peer, message),
+      notify: (event: Message) => this.#hear(at, event),
+      expect: () => {},
+      drop: () => {},
+    } as unknown as Effects;
+    this.#machines.get(at)?.handle(input as Input, this.#now as Instant, this.#rng, effects);
+  }
+
+  /** Also ends a machine that sends without end. */
+  #count(): void {
+    promise(++this.#inputs <= MAX_INPUTS, "the machines come to rest");
+  }
+
+  #post(from: number, to: PeerId, sent: Message): void {
+    this.#count();
+    const message = readAgreement(writeAgreement(this.#change(sent)));
+    if (message === undefined) return;
+    const input = { type: "message", peer: this.#ids[from], message, isPosted: true };
+    this.#waiting.push([this.#ids.indexOf(to), input]);
+  }
+
+  /** Does what the runtime does: disk, arbiter, and work that ends at once. */
+  #hear(at: number, event: Message): void {
+    const { type, id, count, version, value } = event as Message & Record<string, string>;
+    if (type === "ringSave") this.#command(at, { type: "saved", count });
+    if (type === "claimEnded") this.#command(at, { type: "release", id });
+    if (type !== "arbiterCall") return;
+    const isSwapped = value !== undefined && version === this.#arbiter?.version;
+    if (isSwapped) this.#arbiter = { version: String(this.#inputs), value };
+    const record = isSwapped || value === undefined ? this.#arbiter : undefined;
+    this.#command(at, { type: "arbitrated", id, record, hasFailed: false });
+  }
+}
+
+export const AGREEMENT_TYPES: readonly MessageType[] = new AgreementProtocol({
+  name: "ann",
+  peers: new PeerTable(),
+  probeIntervalMs: 1000,
+}).wire.messages;
+
+export function writeAgreement(message: Message): Uint8Array {
+  return encode(AGREEMENT_TYPES.find(({ type }) => type === message.type) as MessageType, message);
+}
+
+/** `undefined` if it is refused. */
+export function readAgreement(bytes: Uint8Array): Message | undefined {
+  const type = AGREEMENT_TYPES.find(({ prefix }) => prefix.every((byte, i) => bytes[i] === byte));
+  let message: Message | undefined;
+  reasonOf(() => void (message = type?.decode(bytes, type.prefix.length, bytes.length)));
+  return message;
+}
