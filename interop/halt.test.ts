@@ -57,7 +57,9 @@ test.skipIf(lacksSerf)("the command, the route and Serf's RPC each remove a vote
   await expect.poll(metrics).toContain(sample);
   await expect
     .poll(async () => (await ended(hearsay("doctor", "--http", http))).stdout, { timeout: 120_000 })
-    .toMatch(/^ring-halted: The ring mail has been halted at a, .*\n.*`hearsay force-leave [bcd ]{5}`/u);
+    .toMatch(
+      /^ring-halted: The ring mail has been halted at a, .*\n.*`hearsay force-leave [bcd ]{5}`/u,
+    );
 
   expect((await ended(hearsay("force-leave", "b", "--http", http))).status).toBe(0);
   const answer = await fetch(`http://${http}/v1/members/c/force-leave`, { method: "POST" });

@@ -179,7 +179,10 @@ describe.runIf(isNightly && !lacksNamespaces)("never two runners, and one in the
         await workers.next(`${name} is back`, ({ by }) => by === name, since + 3000);
       }
     }
-    const due = Array.from({ length: Math.floor(Date.now() / TICK_MS) - first }, (_, i) => first + i);
+    const due = Array.from(
+      { length: Math.floor(Date.now() / TICK_MS) - first },
+      (_, i) => first + i,
+    );
     for (const slot of due.map(String))
       await workers.next(`tick ${slot}`, ({ type, about }) => type === "tick" && about === slot, 0);
     await workers.areWhole();

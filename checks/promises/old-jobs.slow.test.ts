@@ -70,7 +70,13 @@ class Mixed {
   }
 
   offer(node: HearsayNode, options: RingOptions = {}): void {
-    const run = async ({ signal, token }: { signal: EventTarget; token: number }): Promise<void> => {
+    const run = async ({
+      signal,
+      token,
+    }: {
+      signal: EventTarget;
+      token: number;
+    }): Promise<void> => {
       if (this.running.size > 0) this.faults.push(`${node.name} starts beside ${this.runners}`);
       if (token <= this.#token) this.faults.push(`${node.name} has an old token`);
       this.#token = token;

@@ -43,7 +43,10 @@ export class RingStory {
     this.#ids = NAMES.map((name, at) => {
       const peer = this.#peers.intern(name, `10.0.0.${at + 1}:7946` as Address);
       this.#peers.setChannels(peer, parseChannels("m"));
-      this.#machines.set(at, new AgreementProtocol({ name, peers: this.#peers, probeIntervalMs: 1000 }));
+      this.#machines.set(
+        at,
+        new AgreementProtocol({ name, peers: this.#peers, probeIntervalMs: 1000 }),
+      );
       return peer;
     });
   }
@@ -60,17 +63,28 @@ export class RingStory {
     }
     for (const at of [1, 2, 0]) {
       for (const [id, key] of ["job:a", "lock:b", "tick:c"].entries()) {
-        const claim = { id: id + 1, key, ttlMs: id === 2 ? 1000 : 0, replaces: 0, rebalances: true };
+        const claim = {
+          id: id + 1,
+          key,
+          ttlMs: id === 2 ? 1000 : 0,
+          replaces: 0,
+          rebalances: true,
+        };
         this.#command(at, { type: "claim", claim });
       }
-      this.#command(at, { type: "record", id: 9, records: [{ key: "k", value: Uint8Array.of(1) }] });
+      this.#command(at, {
+        type: "record",
+        id: 9,
+        records: [{ key: "k", value: Uint8Array.of(1) }],
+      });
       this.#command(at, { type: "wish", isEligible: true, weight: 2 });
       this.#pass(100);
     }
     this.#command(0, { type: "close" });
     this.#pass(1000);
     this.#machines.delete(2);
-    for (const at of [0, 1]) this.#signal(at, { type: "peerDown", peer: this.#ids[2], reason: "dead" });
+    for (const at of [0, 1])
+      this.#signal(at, { type: "peerDown", peer: this.#ids[2], reason: "dead" });
     this.#command(0, { type: "dismiss", id: 7, name: "eve" });
     this.#pass(8000);
     this.#command(1, { type: "close" });

@@ -93,13 +93,15 @@ export class Namespaces {
 
   /** Lets a firewall in namespace `at` refuse all packets, in and out. The bridge can only drop them. */
   reject(at: number, isOn: boolean): void {
-    const chains = Object.entries({ input: "iifname", output: "oifname" }).flatMap(([hook, way]) => [
-      `chain ${hook} {`,
-      `type filter hook ${hook} priority 0; policy accept`,
-      `${way} eth0 tcp flags & rst == 0 reject with tcp reset`,
-      `${way} eth0 ip protocol udp reject`,
-      "}",
-    ]);
+    const chains = Object.entries({ input: "iifname", output: "oifname" }).flatMap(
+      ([hook, way]) => [
+        `chain ${hook} {`,
+        `type filter hook ${hook} priority 0; policy accept`,
+        `${way} eth0 tcp flags & rst == 0 reject with tcp reset`,
+        `${way} eth0 ip protocol udp reject`,
+        "}",
+      ],
+    );
     const table = isOn ? ["table ip firewall {", ...chains, "}"] : ["delete table ip firewall"];
     run(this.within(at)("nft", "-f", "-"), [...table, ""].join("\n"));
   }

@@ -9,7 +9,8 @@ import { AGREEMENT_TYPES, readAgreement, RINGS, RingStory, writeAgreement } from
 import { promise } from "../target.ts";
 import type { Target } from "../target.ts";
 
-const ODD_INTEGERS = [0, Number.MAX_SAFE_INTEGER];
+/** The second is the greatest that is read. */
+const ODD_INTEGERS = [0, Number.MAX_SAFE_INTEGER - 0x100_0000_0000, Number.MAX_SAFE_INTEGER];
 const ODD_FLOATS = [-1, Number.NaN, Infinity];
 const FLOATS: ReadonlySet<string> = new Set(["weight", "settledWeight", "stamp"]);
 
@@ -41,7 +42,10 @@ const seeds = once(() => {
     return ring === "majority" ? [...real, ...real.flatMap((one) => oddCopies(one))] : real;
   }) as Message[];
   for (const { type } of AGREEMENT_TYPES) {
-    promise(messages.some((message) => message.type === type), `the story has a message ${type}`);
+    promise(
+      messages.some((message) => message.type === type),
+      `the story has a message ${type}`,
+    );
   }
   return messages.map(writeAgreement);
 });

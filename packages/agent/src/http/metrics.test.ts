@@ -72,7 +72,10 @@ it("a halt is one sample, however many members report it, and goes when it ends"
     const answer = await api.fetch(new Request("http://127.0.0.1/metrics"));
     return (await answer.text()).split("\n").filter((line) => line.startsWith("hearsay_halt"));
   };
-  node.report = { ...node.report, halts: [FAKE_HALT, { ...FAKE_HALT, member: "e", forMs: 11_000 }] };
+  node.report = {
+    ...node.report,
+    halts: [FAKE_HALT, { ...FAKE_HALT, member: "e", forMs: 11_000 }],
+  };
   await expect
     .poll(scrape)
     .toEqual([
@@ -81,5 +84,7 @@ it("a halt is one sample, however many members report it, and goes when it ends"
       'hearsay_halt_seconds{kind="ring",name="orders",reason="minority"} 90',
     ]);
   node.report = { ...node.report, halts: [] };
-  await expect.poll(scrape).toEqual(['hearsay_halts{kind="ring"} 0', 'hearsay_halts{kind="job"} 0']);
+  await expect
+    .poll(scrape)
+    .toEqual(['hearsay_halts{kind="ring"} 0', 'hearsay_halts{kind="job"} 0']);
 });

@@ -65,7 +65,12 @@ interface Sample {
 }
 
 export function metricsText(figures: AgentFigures): string {
-  const families = [...trafficOf(figures), ...membershipOf(figures), ...haltsOf(figures), ...processOf(figures)];
+  const families = [
+    ...trafficOf(figures),
+    ...membershipOf(figures),
+    ...haltsOf(figures),
+    ...processOf(figures),
+  ];
   return families.map(familyText).join("");
 }
 
@@ -151,7 +156,9 @@ function membershipOf({ stats, localHealth, name, events }: AgentFigures): reado
 /** One sample for each ring and job, however many members report it. */
 function haltsOf({ halts = [] }: AgentFigures): readonly Family[] {
   const shortestFirst = halts.toSorted((a, b) => a.forMs - b.forMs);
-  const longest = [...new Map(shortestFirst.map((one) => [`${one.kind} ${one.name}`, one])).values()];
+  const longest = [
+    ...new Map(shortestFirst.map((one) => [`${one.kind} ${one.name}`, one])).values(),
+  ];
   return [
     gauge(
       "hearsay_halts",

@@ -11,7 +11,8 @@
  */
 import { bool, bytes, channelMessage, float64, int, list } from "../codec/index.ts";
 import { optional, record, text } from "../codec/index.ts";
-import { registeredChannel } from "../kernel/index.ts";
+import type { Field } from "../codec/index.ts";
+import { DecodeError, registeredChannel } from "../kernel/index.ts";
 import type { Channel, MessageType } from "../kernel/index.ts";
 import type { Grant, LedgerChange, LedgerPosition, LedgerRecord, ViewMember } from "./ledger.ts";
 import { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS, MAX_GRANTS, MAX_GROUP_BYTES } from "./limits.ts";
@@ -177,7 +178,19 @@ const MOST_MEMBERS = 65_536;
 const MOST_RECORDS: number = 1 << 22;
 const RECORD_BYTES: number = 64 << 20;
 
-const count = int(0);
+/** Terms, versions and tokens grow from what a peer has sent, and must still be integers that can be written. */
+const MOST_COUNT: number = Number.MAX_SAFE_INTEGER - 0x100_0000_0000;
+
+const count = int(0, MOST_COUNT);
+/** NaN would differ from itself, so the coordinator would publish it for ever. */
+const weight: Field<number> = {
+  ...float64(),
+  read(reader) {
+    const value = float64().read(reader);
+    if (value >= 0 && value < Infinity) return value;
+    throw new DecodeError("outOfRange", `weight ${value} is not a finite number from 0 on`);
+  },
+};
 const name = text(1024);
 const rule = text(16);
 const names = list(name, MOST_MEMBERS);
@@ -185,7 +198,7 @@ const key = text(MAX_CLAIM_KEY_BYTES + "lock:".length);
 const ring = text(MAX_GROUP_BYTES);
 const head = { ring, term: count };
 
-const wish = record<RingWish>({ isEligible: bool(), weight: float64(), isClosing: bool() });
+const wish = record<RingWish>({ isEligible: bool(), weight, isClosing: bool() });
 const position = record<LedgerPosition>({ lineage: count, term: count, version: count, id: count });
 const claim = record<ToldClaim>({
   id: count,
@@ -200,8 +213,8 @@ const member = record<ViewMember>({
   name,
   seat: count,
   run: count,
-  weight: float64(),
-  settledWeight: float64(),
+  weight,
+  settledWeight: weight,
   isVoter: bool(),
 });
 const grant = record<Grant>({

@@ -210,7 +210,8 @@ const LONGEST = /has a limit|at any point|before the deadline|saved and restored
 describe.each(Object.entries(SUBJECTS))("%s", (protocol, subject) => {
   const cases = tenantConformance(subject).filter(({ name }) => {
     // These have no letter of their own: none is left.
-    if (["channels", "agreement"].includes(protocol) && name.includes("channel letter")) return false;
+    if (["channels", "agreement"].includes(protocol) && name.includes("channel letter"))
+      return false;
     return isNightly || !ON_REQUEST.test(protocol) || !LONGEST.test(name);
   });
   test.each(cases)("$name", ({ run }) => run());

@@ -93,6 +93,7 @@ function isHalt(value: unknown): value is OwnHalt {
   if (kind !== "ring" && kind !== "job") return false;
   if (!Array.isArray(missing) || missing.length > MAX_TOLD_HALTS) return false;
   const texts: unknown[] = [name, why, words, cure, ...missing];
-  const isText = (text: unknown): boolean => typeof text === "string" && text.length <= LONGEST_TEXT;
+  const isText = (text: unknown): boolean =>
+    typeof text === "string" && text.length <= LONGEST_TEXT;
   return Number.isSafeInteger(forMs) && texts.every(isText);
 }
