@@ -29,8 +29,9 @@ export function nextView(step: RingStep, lead: Lead, ledger: Ledger): ViewMember
     return withVote(reweigh(lead, ledger, member, settledVersion), isVoter);
   });
   admit(lead, ledger, view);
-  const hasVoters = view.some(({ isVoter }) => isVoter);
-  return hasVoters ? view : view.map((member) => withVote(member, true));
+  if (view.some(({ isVoter }) => isVoter)) return view;
+  // From the members as they were: a vote that is taken and given back is no change.
+  return stayers.map((member) => withVote(member, true));
 }
 
 /** The same object if nothing changes: only changed members are published. */
