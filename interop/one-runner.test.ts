@@ -90,11 +90,13 @@ class Workers {
     await this.goOnWithout("");
   }
 
-  judge({ keepsMemory = true } = {}): void {
-    expect(staleWork(this.deeds)).toEqual([]);
-    if (keepsMemory) expect(repeatedTicks(this.deeds)).toEqual([]);
-    // A busy machine can keep a process from hearing its signal in time.
-    if (isNightly) expect(overlaps(this.deeds)).toEqual([]);
+  faults({ keepsMemory = true } = {}): string[] {
+    return [
+      ...staleWork(this.deeds),
+      ...(keepsMemory ? repeatedTicks(this.deeds) : []),
+      // A busy machine can keep a process from hearing its signal in time.
+      ...(isNightly ? overlaps(this.deeds) : []),
+    ];
   }
 }
 
@@ -122,7 +124,7 @@ test.skipIf(lacksNamespaces)("the runner is cut off, and the next one is frozen"
   await workers.goOnWithout(second);
   workers.of(second).signal("SIGCONT");
   await workers.areWhole();
-  workers.judge();
+  expect(workers.faults()).toEqual([]);
 });
 
 describe.runIf(isNightly && !lacksNamespaces)("never two runners, and one in the end", () => {
@@ -133,7 +135,7 @@ describe.runIf(isNightly && !lacksNamespaces)("never two runners, and one in the
     await workers.goOnWithout(runner);
     workers.network.reject(NAMES.indexOf(runner), false);
     await workers.areWhole();
-    workers.judge();
+    expect(workers.faults()).toEqual([]);
   });
 
   test.each(["saddr", "daddr"] as const)("the runner is cut off one way, by %s", async (way) => {
@@ -143,7 +145,7 @@ describe.runIf(isNightly && !lacksNamespaces)("never two runners, and one in the
     await workers.goOnWithout(runner);
     workers.network.rules();
     await workers.areWhole();
-    workers.judge();
+    expect(workers.faults()).toEqual([]);
   });
 
   test.each(["the runner", "another"])("%s restarts while the runner is cut off", async (who) => {
@@ -157,7 +159,7 @@ describe.runIf(isNightly && !lacksNamespaces)("never two runners, and one in the
     await sleep(25_000);
     workers.network.rules();
     await workers.areWhole();
-    workers.judge();
+    expect(workers.faults()).toEqual([]);
   });
 
   test("two of three are killed at once, and return under their names", async () => {
@@ -166,7 +168,7 @@ describe.runIf(isNightly && !lacksNamespaces)("never two runners, and one in the
     await workers.kill(...killed);
     workers.launch(...killed);
     await workers.areWhole();
-    workers.judge({ keepsMemory: false });
+    expect(workers.faults({ keepsMemory: false })).toEqual([]);
   });
 
   test("each tick runs once, while instances block before and in the task", async () => {
@@ -186,7 +188,7 @@ describe.runIf(isNightly && !lacksNamespaces)("never two runners, and one in the
     for (const slot of due.map(String))
       await workers.next(`tick ${slot}`, ({ type, about }) => type === "tick" && about === slot, 0);
     await workers.areWhole();
-    workers.judge();
+    expect(workers.faults()).toEqual([]);
   });
 });
 
@@ -199,8 +201,7 @@ describe.runIf(isNightly && !lacksNamespaces)("the job runs elsewhere", () => {
     workers.of(workers.runner).order(order);
     const end = await workers.next("the job ends", ({ type }) => type === "end", since);
     const start = await workers.next("the job starts", ({ type }) => type === "start", since);
-    workers.judge();
-    console.info(`${order}: ${(start.at - end.at).toFixed(1)} ms`);
+    expect(workers.faults()).toEqual([]);
     expect(start.at - end.at).toBeLessThan(100);
   });
 
@@ -210,7 +211,7 @@ describe.runIf(isNightly && !lacksNamespaces)("the job runs elsewhere", () => {
     await workers.kill(workers.runner);
     const death = await workers.next("the death", ({ type }) => type === "fail", since);
     const start = await workers.next("the job starts", ({ type }) => type === "start", since);
-    workers.judge();
+    expect(workers.faults()).toEqual([]);
     expect(start.at - death.at).toBeLessThan(2000);
   });
 });

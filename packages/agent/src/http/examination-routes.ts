@@ -118,6 +118,6 @@ function reportJson(report: NodeReport): z.input<typeof reportSchema> {
     pauses: [...report.pauses],
     brokenLinks: [...(report.brokenLinks ?? [])],
     snapshots: [...(report.snapshots ?? [])],
-    halts: (report.halts ?? []).map((halt) => ({ ...halt, missing: [...halt.missing] })),
+    halts: Array.from(report.halts ?? [], (halt) => ({ ...halt, missing: [...halt.missing] })),
   };
 }

@@ -25,7 +25,7 @@ const HALT_REQUESTS = "hearsay.halts";
 const ANSWER_MS = 2000;
 /** Members that `node.halts` asks in turn. It also asks so many of those that had a halt the last time. */
 const MAX_ASKED_FOR_HALTS = 16;
-/** Halts of one member, and missing members of one halt, that other nodes learn of. */
+/** Halts of one member, and missing members of one halt, that `node.halts` lists. More are left out. */
 const MAX_TOLD_HALTS = 64;
 const LONGEST_TEXT = 8192;
 
@@ -43,12 +43,8 @@ export class Halts implements Facet {
   answer(): void {
     if (this.#isAnswering) return;
     this.#isAnswering = true;
-    this.#ports.requests?.handle(HALT_REQUESTS, () => {
-      return this.#ports
-        .own()
-        .slice(0, MAX_TOLD_HALTS)
-        .map((halt) => ({ ...halt, missing: halt.missing.slice(0, MAX_TOLD_HALTS) }));
-    });
+    const { self, requests, own } = this.#ports;
+    requests?.handle(HALT_REQUESTS, () => toldBy(self, own()));
   }
 
   /** @param count how many members it asks in turn, beside those that had a halt */
@@ -66,7 +62,7 @@ export class Halts implements Facet {
     const asked = [...new Set([...again, ...inTurn])].toSorted();
     const others = (await Promise.all(asked.map((name) => this.#ask(name)))).flat();
     this.#halted = new Set(others.map(({ member }) => member));
-    return [...own().map((halt) => ({ member: self, ...halt })), ...others];
+    return [...toldBy(self, own()), ...others];
   }
 
   start(): void {}
@@ -81,11 +77,23 @@ export class Halts implements Facet {
     const answer = await this.#ports.requests
       ?.requestTo(member, HALT_REQUESTS, null, { timeoutMs: ANSWER_MS })
       .catch(() => undefined);
-    const halts = Array.isArray(answer) ? answer.slice(0, MAX_TOLD_HALTS).filter(isHalt) : [];
-    return halts.map(({ kind, name, why, words, cure, missing, forMs }) => {
-      return { member, kind, name, why, words, cure, missing, forMs };
-    });
+    return toldBy(member, Array.isArray(answer) ? answer.filter(isHalt) : []);
   }
+}
+
+function toldBy(member: string, halts: readonly OwnHalt[]): ReportedHalt[] {
+  return halts.slice(0, MAX_TOLD_HALTS).map(({ kind, name, why, words, cure, missing, forMs }) => {
+    return {
+      member,
+      kind,
+      name,
+      why,
+      words,
+      cure,
+      missing: missing.slice(0, MAX_TOLD_HALTS),
+      forMs,
+    };
+  });
 }
 
 function isHalt(value: unknown): value is OwnHalt {
