@@ -164,14 +164,16 @@ function dropPrior({ ring }: RingStep): void {
   ring.ledger.prior = undefined;
 }
 
-function hearBeat(step: RingStep, from: string, { round, stamp, leaseMs, graceMs }: Beat): void {
+function hearBeat(step: RingStep, from: string, beat: Beat): void {
   const { ring, now } = step;
+  const { round, stamp, version, leaseMs, graceMs } = beat;
   if (ledgerPositionOf(ring).term !== ring.term) return;
   ring.lastBeat = { term: ring.term, round };
   ring.graceMs = Math.max(ring.graceMs, graceMs);
   vouch(step);
   answer(step, from);
   if (stamp === undefined || !(stamp <= now && now < stamp + leaseMs)) return;
+  if (ledgerPositionOf(ring).version < version) return;
   const hadLease = ring.leaseUntil !== undefined;
   ring.leaseUntil = Math.max(ring.leaseUntil ?? now, stamp + leaseMs) as Instant;
   if (hadLease) return;

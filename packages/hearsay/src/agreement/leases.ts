@@ -12,7 +12,7 @@ import type { Instant } from "../kernel/index.ts";
 import { viewsOf } from "./ledger.ts";
 import type { ViewMember } from "./ledger.ts";
 import { isLeased, isQuorum, leastMembers } from "./quorums.ts";
-import { sendTo } from "./ring-state.ts";
+import { ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { Follower, Lead, RingStep } from "./ring-state.ts";
 import { becomeOrphan } from "./roles.ts";
 import { votersOf } from "./tally.ts";
@@ -131,6 +131,7 @@ function sendBeat(step: RingStep, { round }: Lead, follower: Follower): void {
     leaseMs: Math.floor(step.timing.leaseMs),
     graceMs: Math.ceil(step.timing.graceMs),
   };
-  sendTo(step, follower.name, { type: "beat", round, stamp: follower.granted, ...times });
+  const { version } = ledgerPositionOf(step.ring);
+  sendTo(step, follower.name, { type: "beat", round, stamp: follower.granted, version, ...times });
   follower.granted = undefined;
 }

@@ -111,6 +111,8 @@ export interface Beat extends OfTerm<"beat"> {
   readonly round: number;
   /** The receiver's own stamp, from which its lease counts; `undefined` if it gets none. */
   readonly stamp: number | undefined;
+  /** The lease is for this ledger. A follower that has missed it may have been evicted by it. */
+  readonly version: number;
   readonly leaseMs: number;
   readonly graceMs: number;
 }
@@ -277,6 +279,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     ...head,
     round: count,
     stamp: optional(float64()),
+    version: count,
     leaseMs: count,
     graceMs: count,
   }),
