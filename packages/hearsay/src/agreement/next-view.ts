@@ -25,7 +25,9 @@ export function nextView(step: RingStep, lead: Lead, ledger: Ledger): ViewMember
   const settledVersion = Math.min(...accepted);
   const view = stayers.map((member) => {
     const isKept = !isLeased(step.ring.rule) || (!mayShrink && !lead.followers.has(member.name));
-    const isVoter = (isKept && member.isVoter) || !isSilent(step, lead, member);
+    // A new coordinator gives members time to enrol. That must not bring back the vote of one that is cut off.
+    const mayVote = member.isVoter || followerOf(lead, member) !== undefined;
+    const isVoter = (isKept && member.isVoter) || (mayVote && !isSilent(step, lead, member));
     return withVote(reweigh(lead, ledger, member, settledVersion), isVoter);
   });
   admit(lead, ledger, view);
