@@ -56,8 +56,10 @@ export function hearOutsider(step: RingStep, lead: Lead, from: string, status: R
     if (ring.ledger?.members.some(({ name }) => name === from) === true) lead.closed.add(from);
   } else if (status.term <= ring.term) {
     if (status.attempt === 0 && status.coordinator === "") announceTo(step, [from]);
-  } else if (status.coordinator === "" || status.coordinator === step.self) standAtOnce(step);
-  else becomeOrphan(step);
+  } else if (status.coordinator !== "" && status.coordinator !== step.self) becomeOrphan(step);
+  else if (lead.committedVersion > 0) standAtOnce(step);
+  // Two that share a voter and do not hear each other would outbid each other without a pause.
+  else becomeOrphan(step, step.timing.turnMs);
 }
 
 /** Its session has ended, so what it was sent may be lost. It must enrol again. */
