@@ -66,7 +66,8 @@ function backs(
   status: RingStatus,
 ): boolean {
   if (status.rule !== String(ring.rule)) return false;
-  if (term !== 0) return status.isVote;
+  // Attempts are counted anew after a restart, so an answer that a slow disk has held back can name the same one.
+  if (term !== 0) return status.isVote && status.term === term;
   const { coordinator, position } = status;
   const hasResigned = (answers.get(coordinator)?.coordinator ?? coordinator) !== coordinator;
   const isFree = coordinator === "" || coordinator === self || hasResigned;
