@@ -143,14 +143,16 @@ function hearCommit(step: RingStep, { version, isPriorOnly }: LedgerCommit): voi
 
 export function takeCommit(step: RingStep): void {
   const { ring } = step;
-  if (ring.ledger === undefined || ring.isCommitted) return;
+  if (ring.ledger === undefined) return;
   const { members } = ring.ledger;
+  // Also for a commit that it knows: if it was no member when it retired, no other may follow.
+  if (ring.isRetired && members.every(({ run }) => run !== ring.run)) ring.isRetired = false;
+  if (ring.isCommitted) return;
   // A view without voters would be a quorum of itself. Only its coordinator keeps it, to end the ring.
   if (members.length === 0 && ring.lead === undefined) return endRing(step);
   dropPrior(step);
   ring.isCommitted = true;
   ring.committed = members;
-  if (ring.isRetired && members.every(({ run }) => run !== ring.run)) ring.isRetired = false;
   const keys = ring.changedRecords;
   ring.changedRecords = [];
   if (keys?.length !== 0) step.tell({ type: "recordsChanged", keys });
