@@ -125,7 +125,11 @@ export function takeChange(step: RingStep, change: LedgerChange): void {
   const before = ring.ledger?.members;
   ring.ledger = applyChange(base ?? emptyLedger(), change);
   ring.isCommitted = false;
-  if (base === undefined) ring.changedRecords = undefined;
+  if (base === undefined) {
+    ring.changedRecords = undefined;
+    // It may have missed the commit of a member that this ledger removes again, and must still leave that one its keys.
+    ring.committed &&= ring.ledger.prior;
+  }
   for (const { key } of change.records) ring.changedRecords?.push(key);
   persist(ring);
   vouch(step);
