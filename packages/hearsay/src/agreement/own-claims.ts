@@ -103,7 +103,10 @@ function reviewTick(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
   const grant = ring.isCommitted ? ring.ledger?.grants.get(claim.key) : undefined;
   const isLate = now - claim.since >= claim.ttlMs;
   if (claim.phase === "held") {
-    if (grant?.isTaken === true || isLate) releaseClaim(step, claim.id);
+    // Without the claim, the coordinator would take a grant that is still open for returned.
+    const known = ring.ledger?.grants.get(claim.key);
+    const isOpen = known?.run === ring.run && known.claim === claim.id;
+    if (grant?.isTaken === true || (isLate && !isOpen)) releaseClaim(step, claim.id);
     return undefined;
   }
   if (!ring.wanted.isEligible || ring.wanted.isClosing) return "ineligible";
