@@ -107,7 +107,7 @@ function seize(step: RingStep): void {
     if (member === undefined) return true;
     return roster.isGone(member.name) || (member.run === tenure?.run && !isInvited);
   };
-  const others = isListed ? seats.filter((seat) => seat !== ring.seat && !isGone(seat)) : [];
+  const others = seats.filter((seat) => seat !== ring.seat && !isGone(seat));
   const floor = Math.max(
     tenure?.ceiling ?? 0,
     ring.ledger?.lastToken ?? 0,
@@ -116,7 +116,9 @@ function seize(step: RingStep): void {
   );
   const term = Math.max(ring.term, ring.highestTerm, tenure?.term ?? 0) + 1;
   const own = { term, round: 0, coordinator: step.self, run: ring.run };
-  callArbiter(step, { ...own, seats: [ring.seat, ...others], ceiling: floor + RESERVED_TOKENS });
+  // A seat that was not listed lists itself only in office: after a swap in doubt, it would take its old ledger for the latest.
+  const next = isListed ? [ring.seat, ...others] : seats;
+  callArbiter(step, { ...own, seats: next, ceiling: floor + RESERVED_TOKENS });
 }
 
 /** @param seenAt since when the record `before` was known */
@@ -139,6 +141,9 @@ function succeed(
   if (before !== undefined && before.seats.length > 0) {
     step.tell({ type: "ringMemoryLost", cause: "restarted", names: [before.coordinator] });
   }
+  // Greater tokens may have been given since. A tick stays, so that it does not run again.
+  for (const { key, ttlMs } of ring.ledger?.grants.values() ?? [])
+    if (ttlMs === 0) ring.ledger?.grants.delete(key);
   const { seat, run, told } = ring;
   const own = { name: step.self, seat, run, weight: told.weight, settledWeight: 0, isVoter: true };
   takeOffice(step, { leasesEndAt: now, members: [own] });
