@@ -1,0 +1,6 @@
+/**
+ * The production code that the model runs.
+ * @module
+ */
+export { AgreementProtocol } from "../../../agreement/index.ts";
+export { LeasedOutlook } from "../../ownership/leased-outlook.ts";

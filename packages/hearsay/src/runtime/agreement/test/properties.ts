@@ -1,0 +1,157 @@
+/**
+ * What must hold after each step of the model, and the good states that show that a search was not empty.
+ * @module
+ */
+import type { AgreementEvent, RingState, ViewMember } from "../../../agreement/index.ts";
+import { ownerIn } from "../../../ownership/index.ts";
+import type { OwnerRules } from "../../../ownership/index.ts";
+import type { OutlookPorts } from "../../ownership/outlook.ts";
+import type { Group } from "../group.ts";
+import type { Ids, Machine, ModelNode } from "./model-node.ts";
+
+export type Property =
+  | "one coordinator in a term"
+  | "no commit is lost"
+  | "one holder of a grant"
+  | "one owner of a key"
+  | "tokens grow"
+  | "a tick runs once"
+  | "it comes to rest"
+  | "a whole network settles";
+
+export type Milestone =
+  | "commit"
+  | "new coordinator"
+  | "grant moves"
+  | "view grows"
+  | "view shrinks"
+  | "tick runs"
+  | "memory lost";
+
+export class Violation extends Error {
+  readonly property: Property;
+
+  constructor(property: Property, details: string) {
+    super(`not true: ${property} (${details})`);
+    this.property = property;
+  }
+}
+
+/** What the properties remember of a path. It is part of the state. */
+export interface History {
+  /** The id of the latest committed ledger, and the size of its view. */
+  tip: number;
+  size: number;
+  /** Runs, by lineage and term. */
+  readonly coordinators: Map<string, number>;
+  readonly grants: Map<string, { readonly name: string; readonly token: number }>;
+}
+
+const KEYS = Array.from({ length: 30 }, (_, i) => `key ${i}`);
+
+/** One for each search. */
+export class Properties {
+  readonly reached = new Set<Milestone>();
+  readonly #machine: Machine;
+  readonly #ids: Ids;
+  readonly #texts = new WeakMap<readonly ViewMember[], string>();
+  readonly #keys = new Map<string, number>();
+
+  constructor(machine: Machine, ids: Ids) {
+    this.#machine = machine;
+    this.#ids = ids;
+  }
+
+  checkLedger(history: History, { lead, ledger, isCommitted, run }: Readonly<RingState>): void {
+    if (ledger === undefined) return;
+    const { id, lineage, term, version } = ledger.position;
+    if (lead !== undefined) {
+      const office = `${lineage} ${term}`;
+      if ((history.coordinators.get(office) ?? run) !== run)
+        throw new Violation("one coordinator in a term", `term ${term}`);
+      if (history.coordinators.set(office, run).size > 1) this.reached.add("new coordinator");
+    }
+    // A coordinator can commit one ledger and publish the next in one step.
+    if (!isCommitted && (lead?.committedVersion ?? 0) === 0) return;
+    const committed = isCommitted ? id : this.#ids.baseOf(id);
+    if (lead === undefined || committed === history.tip) return;
+    // With an arbiter, a deposed coordinator can learn late of a commit that its successor has.
+    if (this.#ids.descends(history.tip, committed) && term < latestTermOf(history)) return;
+    if (!this.#ids.descends(committed, history.tip))
+      throw new Violation("no commit is lost", `term ${term}, version ${version}`);
+    const size = (isCommitted ? ledger.members : ledger.prior)?.length ?? 0;
+    this.reached.add("commit");
+    if (size !== history.size)
+      this.reached.add(size > history.size ? "view grows" : "view shrinks");
+    history.tip = committed;
+    history.size = size;
+  }
+
+  checkGrant(history: History, node: ModelNode, event: AgreementEvent): void {
+    if (event.type !== "claimGranted") return;
+    const { token } = event;
+    const key = node.ring?.claims.get(event.id)?.key ?? "";
+    const before = history.grants.get(key);
+    history.grants.set(key, { name: node.name, token });
+    if (key.startsWith("tick:")) this.reached.add("tick runs");
+    if (before === undefined) return;
+    if (key.startsWith("tick:")) throw new Violation("a tick runs once", `again at ${node.name}`);
+    if (token <= before.token) throw new Violation("tokens grow", `${key} at ${node.name}`);
+    if (before.name !== node.name) this.reached.add("grant moves");
+  }
+
+  /** Compares a node that has just made a step with all others. */
+  checkActors(node: ModelNode, nodes: readonly ModelNode[], time: number): void {
+    if (!node.mayAct(time)) return;
+    const keys = this.keysOf(node);
+    const held = heldBy(node);
+    for (const other of nodes) {
+      if (other === node || !other.mayAct(time)) continue;
+      if (held.length > 0 && heldBy(other).some((key) => held.includes(key)))
+        throw new Violation("one holder of a grant", `${node.name} and ${other.name}`);
+      if ((keys & this.keysOf(other)) !== 0)
+        throw new Violation("one owner of a key", `${node.name} and ${other.name}`);
+    }
+  }
+
+  /** A bit for each key that `isMine` gives to a node while it has a lease. */
+  keysOf({ name: self, ring }: ModelNode): number {
+    if (ring?.ledger === undefined || ring.committed === undefined) return 0;
+    const isMember = ring.wanted.isEligible && !ring.wanted.isClosing && !ring.isRetired;
+    if (!isMember) return 0;
+    const sources = `${ring.run} ${this.#textOf(ring.ledger.members)} ${this.#textOf(ring.committed)}`;
+    let bits = this.#keys.get(sources);
+    if (bits !== undefined) return bits;
+    const group = { state: ring, mayAct: true, isMember, elders: [] } as unknown as Group;
+    const outlook = new this.#machine.LeasedOutlook(
+      group,
+      {} as OwnerRules,
+      { self } as OutlookPorts,
+    );
+    const holding = outlook.holding();
+    const isMine = (key: string): boolean => ownerIn(holding, self, key) === self;
+    bits = KEYS.reduce((sum, key, i) => (isMine(key) ? sum | (1 << i) : sum), 0);
+    this.#keys.set(sources, bits);
+    return bits;
+  }
+
+  #textOf(view: readonly ViewMember[]): string {
+    let text = this.#texts.get(view);
+    if (text === undefined) {
+      text = view.map((one) => `${one.run}:${one.weight}:${one.settledWeight}`).join();
+      this.#texts.set(view, text);
+    }
+    return text;
+  }
+}
+
+export function heldBy({ ring }: ModelNode): string[] {
+  const held: string[] = [];
+  for (const { key, phase, ttlMs } of ring?.claims.values() ?? [])
+    if (phase === "held" && ttlMs === 0) held.push(key);
+  return held;
+}
+
+function latestTermOf({ coordinators }: History): number {
+  return Math.max(...Array.from(coordinators.keys(), (office) => Number(office.split(" ")[1])));
+}

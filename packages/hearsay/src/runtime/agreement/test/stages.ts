@@ -1,0 +1,60 @@
+/**
+ * The settled ring with which searches and tests begin, and to which a whole network must return.
+ * @module
+ */
+import { NAMES, RING } from "./model-node.ts";
+import type { Machine } from "./model-node.ts";
+import { heldBy } from "./properties.ts";
+import { LOCKS, World } from "./world.ts";
+import type { Setting } from "./world.ts";
+
+/** The coordinator holds one lock, the youngest other member holds the second, and all members wait for both. */
+export function settledWorld(setting: Setting, machine: Machine): World {
+  const world = new World(setting, machine);
+  const all = [...world.nodes.keys()].slice(0, setting.nodes - (setting.spares ?? 0));
+  const settle = (): void => {
+    if (!world.runUntil(() => isSettled(world))) throw new Error("the ring does not settle");
+  };
+  for (const i of all) world.open(i, []);
+  settle();
+  const founder = all.find((i) => world.nodes[i]!.ring?.lead !== undefined)!;
+  const coordinator = NAMES.indexOf(setting.coordinator ?? "a");
+  if (founder !== coordinator) {
+    const { term } = world.nodes[founder]!.ring!;
+    world.post(founder, coordinator, { type: "takeOver", ring: RING, term });
+    settle();
+  }
+  const holders = [coordinator, all.findLast((i) => i !== coordinator) ?? coordinator];
+  for (const [k, key] of LOCKS.entries()) {
+    const first = holders[k]!;
+    for (const i of [first, ...all.filter((other) => other !== first)]) {
+      world.command(i, world.claim(i, key));
+      settle();
+    }
+  }
+  world.around.history.coordinators.clear();
+  world.properties.reached.clear();
+  return world;
+}
+
+/** All that have the ring open have a lease and the same committed ledger, which has all that they want. */
+export function isSettled({ nodes, network, around }: World): boolean {
+  if (network.parcels.length > 0) return false;
+  const open = nodes.filter(({ ring }) => ring !== undefined);
+  const ledger = open.find(({ ring }) => ring?.lead !== undefined)?.ring?.ledger;
+  if (ledger === undefined) return open.length === 0;
+  const held = open.flatMap(heldBy);
+  const eligible = open.filter(({ ring }) => ring!.wanted.isEligible);
+  return (
+    ledger.members.length === eligible.length &&
+    open.every((node) => {
+      const { ledger: own, coordinator, isCommitted, wanted, run, claims } = node.ring!;
+      const member = ledger.members.find((one) => one.run === run);
+      const isServed = member?.isVoter === true && member.settledWeight === wanted.weight;
+      const isInStep = coordinator !== undefined && own?.position.id === ledger.position.id;
+      const isGranted = [...claims.values()].every(({ key }) => held.includes(key));
+      const isActing = isCommitted && !wanted.isClosing && node.mayAct(around.time);
+      return isInStep && isActing && isGranted && isServed === wanted.isEligible;
+    })
+  );
+}
