@@ -43,7 +43,7 @@ export function isSettled({ nodes, network, around }: World): boolean {
   const open = nodes.filter(({ ring }) => ring !== undefined);
   const ledger = open.find(({ ring }) => ring?.lead !== undefined)?.ring?.ledger;
   if (ledger === undefined) return open.length === 0;
-  const held = open.flatMap(heldBy);
+  const held = new Set(open.flatMap(heldBy));
   const eligible = open.filter(({ ring }) => ring!.wanted.isEligible);
   return (
     ledger.members.length === eligible.length &&
@@ -52,7 +52,7 @@ export function isSettled({ nodes, network, around }: World): boolean {
       const member = ledger.members.find((one) => one.run === run);
       const isServed = member?.isVoter === true && member.settledWeight === wanted.weight;
       const isInStep = coordinator !== undefined && own?.position.id === ledger.position.id;
-      const isGranted = [...claims.values()].every(({ key }) => held.includes(key));
+      const isGranted = [...claims.values()].every(({ key }) => held.has(key));
       const isActing = isCommitted && !wanted.isClosing && node.mayAct(around.time);
       return isInStep && isActing && isGranted && isServed === wanted.isEligible;
     })
