@@ -125,7 +125,11 @@ export function takeChange(step: RingStep, change: LedgerChange): void {
   const before = ring.ledger?.members;
   ring.ledger = applyChange(base ?? emptyLedger(), change);
   ring.isCommitted = false;
-  if (base === undefined) ring.changedRecords = undefined;
+  if (base === undefined) {
+    ring.changedRecords = undefined;
+    // It may have missed the commit of a member that this ledger removes again, and must still leave that one its keys.
+    ring.committed &&= ring.ledger.prior;
+  }
   for (const { key } of change.records) ring.changedRecords?.push(key);
   persist(ring);
   vouch(step);
@@ -143,14 +147,16 @@ function hearCommit(step: RingStep, { version, isPriorOnly }: LedgerCommit): voi
 
 export function takeCommit(step: RingStep): void {
   const { ring } = step;
-  if (ring.ledger === undefined || ring.isCommitted) return;
+  if (ring.ledger === undefined) return;
   const { members } = ring.ledger;
+  // Also for a commit that it knows: if it was no member when it retired, no other may follow.
+  if (ring.isRetired && members.every(({ run }) => run !== ring.run)) ring.isRetired = false;
+  if (ring.isCommitted) return;
   // A view without voters would be a quorum of itself. Only its coordinator keeps it, to end the ring.
   if (members.length === 0 && ring.lead === undefined) return endRing(step);
   dropPrior(step);
   ring.isCommitted = true;
   ring.committed = members;
-  if (ring.isRetired && members.every(({ run }) => run !== ring.run)) ring.isRetired = false;
   const keys = ring.changedRecords;
   ring.changedRecords = [];
   if (keys?.length !== 0) step.tell({ type: "recordsChanged", keys });
@@ -164,14 +170,16 @@ function dropPrior({ ring }: RingStep): void {
   ring.ledger.prior = undefined;
 }
 
-function hearBeat(step: RingStep, from: string, { round, stamp, leaseMs, graceMs }: Beat): void {
+function hearBeat(step: RingStep, from: string, beat: Beat): void {
   const { ring, now } = step;
+  const { round, stamp, version, leaseMs, graceMs } = beat;
   if (ledgerPositionOf(ring).term !== ring.term) return;
   ring.lastBeat = { term: ring.term, round };
   ring.graceMs = Math.max(ring.graceMs, graceMs);
   vouch(step);
   answer(step, from);
   if (stamp === undefined || !(stamp <= now && now < stamp + leaseMs)) return;
+  if (ledgerPositionOf(ring).version < version) return;
   const hadLease = ring.leaseUntil !== undefined;
   ring.leaseUntil = Math.max(ring.leaseUntil ?? now, stamp + leaseMs) as Instant;
   if (hadLease) return;
