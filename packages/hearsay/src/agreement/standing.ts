@@ -38,8 +38,10 @@ export function haltOf(ring: Readonly<RingState>, roster: ClusterRoster, self: s
     return roster.isLiving(name) && !roster.isGone(name) && !ring.unanswered.has(name);
   };
   const views = ledger === undefined || !isLeased(rule) ? [] : viewsOf(ledger);
-  const short = views.findLast((view) => !isQuorum(rule, votersOf(view, isHere)));
-  const voters = short?.filter(({ isVoter }) => isVoter) ?? [];
+  // In the middle of a change both views count, and an operator must learn of all that are missing at once.
+  const short = views.filter((view) => !isQuorum(rule, votersOf(view, isHere))).flat();
+  const seats = new Map(short.filter(({ isVoter }) => isVoter).map((one) => [one.seat, one]));
+  const voters = [...seats.values()];
   const missing = [...new Set(voters.filter((one) => !isHere(one)).map(({ name }) => name))];
   if (missing.length > 0) {
     const seen = `${voters.filter(isHere).length} of ${voters.length} agreed members`;

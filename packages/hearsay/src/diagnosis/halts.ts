@@ -68,7 +68,7 @@ function cureOf({ member, missing, cure }: ReportedHalt, living: ReadonlySet<str
     );
   }
   return (
-    `Bring ${namesOf(missing)} back. If they are only cut off, they may be acting on their side: mend the network. Only if ` +
+    `Bring ${namesOf(missing)} back. Members that are only cut off may be acting on their side: mend the network. Only if ` +
     `their processes have ended for good, run \`hearsay force-leave ${missing.map(shellWord).join(" ")}\`.`
   );
 }

@@ -51,6 +51,21 @@ test.each(Object.entries(WAYS))(
   },
 );
 
+test("a halt in the middle of a change names the missing voters of both views", async () => {
+  const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: 50 } });
+  const [a, b, c] = await cluster.form(["a", "b", "c"]);
+  a.ring("orders", { policy: "none" });
+  await cluster.sleep("5s");
+  for (const node of [b, c]) {
+    await cluster.sleep("1s");
+    node.ring("orders", { policy: "none" });
+    await cluster.until(() => a.rings()[0]?.voters.includes(node.name) === true);
+  }
+  await Promise.all([cluster.kill(b), cluster.kill(c)]);
+  await cluster.sleep("30s");
+  expect(a.rings()[0]?.halt?.missing).toEqual(["b", "c"]);
+});
+
 test("a job whose tags no member has is reported after 30 s, until one gets them", async () => {
   const { cluster, agent, a, findings } = await start({ tags: { role: "mailer" } });
   expect(await cluster.run(() => agent.halts())).toEqual([]);
