@@ -25,7 +25,7 @@ function kindOf(message: Message): string {
 function oddCopies(value: unknown, field = ""): unknown[] {
   if (typeof value === "number") return FLOATS.has(field) ? ODD_FLOATS : ODD_INTEGERS;
   if (Array.isArray(value))
-    return oddCopies(value.at(-1)).map((odd) => [...value.slice(0, -1), odd]);
+    return Array.from(oddCopies(value.at(-1)), (odd) => [...value.slice(0, -1), odd]);
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return [];
   return Object.entries(value).flatMap(([key, inner]) => {
     return Array.from(oddCopies(inner, key), (odd) => ({ ...value, [key]: odd }));
