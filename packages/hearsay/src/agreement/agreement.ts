@@ -168,6 +168,9 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     const ring = this.#rings.get(message.ring);
     if (ring !== undefined && !ring.hasLeft)
       return this.#step(ring, turn, (step) => hear(step, from, message));
+    if (message.type === "canvass" || (message.type === "announce" && !message.isOver)) {
+      effects.notify<AgreementEvent>({ type: "ringAsked", ring: message.ring, rule: message.rule });
+    }
     if (message.type !== "canvass" && message.type !== "beat" && message.type !== "publish") return;
     const attempt = message.type === "canvass" ? message.attempt : 0;
     effects.post(peer, closedStatus(message.ring, attempt, this.roster, this.#timing, now));
@@ -175,8 +178,8 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
 
   #noteHint(coordinator: string, message: RingMessage): void {
     if (message.type !== "announce") return;
-    const { ring, witnesses, isOver } = message;
-    this.roster.setHint(ring, isOver ? undefined : { coordinator, witnesses });
+    const { ring, rule, witnesses, isOver } = message;
+    this.roster.setHint(ring, isOver ? undefined : { coordinator, rule, witnesses });
   }
 
   #onCommand(command: AgreementCommand, turn: Turn): void {

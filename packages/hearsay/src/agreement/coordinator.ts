@@ -6,6 +6,7 @@
 import { assertNever, earlier, later, NEVER } from "../kernel/index.ts";
 import { keepTenure, listedSeats } from "./arbitration.ts";
 import { standAtOnce } from "./candidate.ts";
+import { lacksStore, nextRecords } from "./checkpoints.ts";
 import { takeCommit } from "./follower.ts";
 import { beat, countRound, hurry, isAnswering, isBacked } from "./leases.ts";
 import { snapshotOf } from "./ledger.ts";
@@ -181,7 +182,8 @@ function proceed(step: RingStep, lead: Lead, ledger: Ledger): void {
     dropFollower(step, lead, name);
   }
   renewWitnesses(step, lead);
-  if (!ring.told.isEligible && handOver(step, lead, ledger)) return;
+  const isUnfit = !ring.told.isEligible || lacksStore(ledger, ring.told);
+  if (isUnfit && lead.writes.length === 0 && handOver(step, lead, ledger)) return;
   // A change that only a minority accepts would make their ledgers ahead of those that can be elected.
   if (isLeased(ring.rule) && ring.rule !== "arbiter" && !isBacked(step, lead, isAnswering)) {
     if (lead.beats > 1) return;
@@ -192,14 +194,15 @@ function proceed(step: RingStep, lead: Lead, ledger: Ledger): void {
   for (const { run } of view) runs.delete(run);
   const { changes, lastToken } = nextGrants(step, lead, ledger, view);
   const elders = [...roster.elders];
-  const isSame = members.length + runs.size + changes.size + lead.writes.length === 0;
+  const writes = lead.writes.splice(0);
+  const written = writes.flatMap((write) => write.records);
+  const records = nextRecords(step, lead, ledger, view, written);
+  const isSame = members.length + runs.size + changes.size + writes.length + records.length === 0;
   if (isSame && elders.join("\n") === ledger.elders.join("\n")) return;
   for (const run of runs) lead.reweighedIn.delete(run);
   const grants = [...changes.values()].filter((grant) => grant !== undefined);
   const released = [...changes.keys()].filter((key) => changes.get(key) === undefined);
-  const writes = lead.writes.splice(0);
   lead.writing = writes.map(({ id }) => id);
-  const records = writes.flatMap((write) => write.records);
   publish(step, lead, {
     members,
     removed: [...runs],
@@ -222,7 +225,8 @@ function renewWitnesses(step: RingStep, lead: Lead): void {
 }
 
 /** To the youngest member that has the ledger: a deployment replaces it last. */
-function handOver(step: RingStep, lead: Lead, { members, position, grants }: Ledger): boolean {
+function handOver(step: RingStep, lead: Lead, ledger: Ledger): boolean {
+  const { members, position, grants } = ledger;
   // First it passes on what it has released: if it ended before its heir knew, a returned tick would count as run.
   if ([...grants.values()].some(({ run, isTaken }) => run === step.ring.run && !isTaken))
     return false;
@@ -230,6 +234,7 @@ function handOver(step: RingStep, lead: Lead, { members, position, grants }: Led
   const heir = members.findLast((member) => {
     const follower = followerOf(lead, member);
     if (follower === undefined || listed?.includes(member.seat) === false) return false;
+    if (step.ring.told.isEligible && lacksStore(ledger, follower.wish)) return false;
     return (
       member.name !== step.self && follower.wish.isEligible && follower.version >= position.version
     );

@@ -3,6 +3,7 @@
  * @module
  */
 import type { ArbiterRecord } from "../kernel/index.ts";
+import type { Checkpoints } from "./checkpoints.ts";
 import type { LedgerRecord } from "./ledger.ts";
 import type { QuorumRule } from "./quorums.ts";
 import type { KeyClaim } from "./wire.ts";
@@ -53,6 +54,8 @@ export type RingCommand =
       readonly id: number;
       readonly records: readonly LedgerRecord[];
     }
+  /** The store of the records has all that was committed before this checkpoint; without one, it lacks something. */
+  | { readonly type: "keep"; readonly ring: string; readonly checkpoint: string | undefined }
   /** The disk has what `ringSave` gave with this count, or nothing at all. */
   | { readonly type: "saved"; readonly ring: string; readonly count: number };
 
@@ -73,6 +76,14 @@ export type ClaimEnd =
   /** Another member has the grant, or shall get it. */
   | "moved";
 
+/** Records that a commit has changed. The event has them, because the ledger may be further when it is read. */
+export interface CommittedRecords {
+  readonly records: readonly LedgerRecord[];
+  readonly checkpoints: Checkpoints;
+  /** These are all records of the ledger, and this node may have missed others. */
+  readonly isWhole: boolean;
+}
+
 export type RingEvent =
   /** View, lease, coordinator or grants may have changed. */
   | { readonly type: "ringChanged" }
@@ -82,14 +93,15 @@ export type RingEvent =
   | { readonly type: "claimEnded"; readonly id: number; readonly why: ClaimEnd }
   /** If not `isCommitted`, the records may still be committed by the next coordinator. */
   | { readonly type: "recorded"; readonly id: number; readonly isCommitted: boolean }
-  /** Committed records have changed; without `keys`, any may have. */
-  | { readonly type: "recordsChanged"; readonly keys: readonly string[] | undefined }
+  | ({ readonly type: "recordsChanged" } & CommittedRecords)
   /** The ring goes on without all that was agreed. */
   | {
       readonly type: "ringMemoryLost";
       readonly cause: "restarted" | "dismissed" | "foundedApart";
       readonly names: readonly string[];
     }
+  /** Another member founds or coordinates a ring that is not open here. */
+  | { readonly type: "ringAsked"; readonly rule: string }
   | { readonly type: "ringRuleDiffers"; readonly member: string; readonly rule: string }
   | { readonly type: "ringSave"; readonly count: number; readonly bytes: Uint8Array }
   /** A read; with `value`, a swap. */

@@ -8,6 +8,7 @@
 import { assertNever, later, NEVER } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import { standAtOnce } from "./candidate.ts";
+import { CHECKPOINTS_KEY, checkpointsOf } from "./checkpoints.ts";
 import { applyChange, emptyLedger } from "./ledger.ts";
 import type { LedgerChange } from "./ledger.ts";
 import { reviewClaims, toldClaim } from "./own-claims.ts";
@@ -157,11 +158,22 @@ export function takeCommit(step: RingStep): void {
   dropPrior(step);
   ring.isCommitted = true;
   ring.committed = members;
-  const keys = ring.changedRecords;
-  ring.changedRecords = [];
-  if (keys?.length !== 0) step.tell({ type: "recordsChanged", keys });
+  tellRecords(step);
   reviewClaims(step);
   step.tell({ type: "ringChanged" });
+}
+
+/** Reports the records that have changed, if they are committed. */
+export function tellRecords({ ring, tell }: RingStep): void {
+  const { ledger, changedRecords } = ring;
+  if (ledger === undefined || !ring.isCommitted || changedRecords?.length === 0) return;
+  ring.changedRecords = [];
+  const keys = [...(changedRecords ?? ledger.records.keys())];
+  const records = keys
+    .filter((key) => key !== CHECKPOINTS_KEY)
+    .map((key) => ({ key, value: ledger.records.get(key) }));
+  const isWhole = changedRecords === undefined;
+  tell({ type: "recordsChanged", records, checkpoints: checkpointsOf(ledger), isWhole });
 }
 
 function dropPrior({ ring }: RingStep): void {

@@ -5,13 +5,22 @@
  *     ledger, quorums, ring-state               what is agreed, who decides, and what a node keeps
  *     candidate, tally, office                  elections
  *     coordinator, next-view, next-grants       changes of the ledger
+ *     checkpoints                               how records leave it
  *     leases, follower, own-claims              who may act now
  *     arbitration                               a store outside the cluster in place of quorums
  *
  * @module
  */
 export { AgreementProtocol } from "./agreement.ts";
-export type { AgreementCommand, AgreementEvent, ClaimEnd, RingCommand } from "./events.ts";
+export { isLedgerFull } from "./checkpoints.ts";
+export type { Checkpoints } from "./checkpoints.ts";
+export type {
+  AgreementCommand,
+  AgreementEvent,
+  ClaimEnd,
+  CommittedRecords,
+  RingCommand,
+} from "./events.ts";
 export type { LedgerRecord, ViewMember } from "./ledger.ts";
 export { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS } from "./limits.ts";
 export type { QuorumRule } from "./quorums.ts";

@@ -11,3 +11,7 @@ export const MAX_CLAIMS = 4096;
 export const MAX_GRANTS = 65_536;
 /** Bytes of the name under which members agree: that of a ring, or one that the library makes. Longer ones are dropped. */
 export const MAX_GROUP_BYTES = 256;
+/** Updated keys of a map that wait until all its owners have stored them. Beyond it, updates with a policy wait. */
+export const MAX_RECORDS = 65_536;
+/** Bytes of these keys and their values. Beyond it, updates with a policy wait. */
+export const MAX_RECORD_BYTES: number = 16 << 20;

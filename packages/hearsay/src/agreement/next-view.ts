@@ -8,6 +8,7 @@
  * @module
  */
 import { earlier, later } from "../kernel/index.ts";
+import { hasKeptBase } from "./checkpoints.ts";
 import { hasEnough, isAnswering, isSilent, leaseEndOf } from "./leases.ts";
 import type { Ledger, ViewMember } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
@@ -89,6 +90,8 @@ function admit(lead: Lead, ledger: Ledger, view: ViewMember[]): void {
     const { name, seat, run, wish } = follower;
     if (runs.has(run) || !wish.isEligible || !isAnswering(follower) || !(wish.weight >= 0))
       continue;
+    // A process with the disk of a member has its store, too.
+    if (!hasKeptBase(ledger, wish) && ledger.members.every((one) => one.seat !== seat)) continue;
     const former = view.findIndex((member) => member.seat === seat && member.isVoter);
     const holder = view[former];
     // Two processes with copies of one disk must not vote twice.

@@ -4,6 +4,7 @@
  */
 import { later, NEVER } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
+import { CHECKPOINTS_KEY, lacksStore } from "./checkpoints.ts";
 import { takeChange } from "./follower.ts";
 import { emptyLedger, snapshotOf } from "./ledger.ts";
 import type { LedgerChange, ViewMember } from "./ledger.ts";
@@ -77,6 +78,8 @@ export function takeOffice(step: RingStep, { leasesEndAt, members }: Inheritance
     const { lineage, version } = ledger.position;
     const next = { term: ring.term, version: version + 1, id: drawId(step.rng) };
     const position = { lineage: lineage === 0 ? founded : lineage, ...next };
+    // Perhaps no node has what has left the ledger, and none could ever be admitted.
+    if (lacksStore(ledger, ring.told)) ledger.records.delete(CHECKPOINTS_KEY);
     takeChange(step, { ...snapshotOf(ledger), position, members, prior: members, elders });
   }
   ring.lead.witnesses = witnessesOf(step);
@@ -123,6 +126,7 @@ function newLead(now: Instant, inheritedEndAt: Instant, floor: number, hasBeats:
     ticksEndAt: new Map(),
     writes: [],
     writing: [],
+    checkpoint: { series: "", number: 0, covered: undefined, dueAt: now },
     round: 0,
     confirmedRound: 0,
     leasedRound: 0,

@@ -57,12 +57,11 @@ export function tellWish(step: RingStep): void {
   const isWanted = wanted.isEligible && !wanted.isClosing && !ring.isRetired;
   const isEligible = isWanted || (told.isEligible && [...ring.claims.values()].some(isAtWork));
   const isClosing = wanted.isClosing && !isEligible;
-  const { weight } = wanted;
-  if (isEligible === told.isEligible && isClosing === told.isClosing && weight === told.weight) {
-    return;
-  }
+  const { weight, kept } = wanted;
+  const isSame = isEligible === told.isEligible && isClosing === told.isClosing;
+  if (isSame && weight === told.weight && kept === told.kept) return;
   if (told.isEligible && !isEligible && ring.ledger !== undefined) ring.isRetired = true;
-  ring.told = { isEligible, weight, isClosing };
+  ring.told = { isEligible, weight, isClosing, ...(kept !== undefined && { kept }) };
   if (ring.coordinator === undefined) return;
   sendTo(step, ring.coordinator, { type: "wish", wish: ring.told });
 }

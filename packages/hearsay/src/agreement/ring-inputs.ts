@@ -8,7 +8,7 @@ import { hearArbiter } from "./arbitration.ts";
 import { campaign, countAnswers, hearCanvass, hearStatus, reconsider } from "./candidate.ts";
 import { coordinate, dropFollower, hearFollower, hearOutsider } from "./coordinator.ts";
 import type { RingCommand } from "./events.ts";
-import { hearAnnounce, hearCoordinator } from "./follower.ts";
+import { hearAnnounce, hearCoordinator, tellRecords } from "./follower.ts";
 import { winElection } from "./office.ts";
 import { addClaim, releaseClaim, reviewClaims, tellWish } from "./own-claims.ts";
 import type { Election, RingState, RingStep } from "./ring-state.ts";
@@ -43,6 +43,9 @@ export function obeyCommand(step: RingStep, command: RingCommand): void {
       return;
     case "open":
       if (!command.isDormant) wake(step, 0);
+      // A ring that was still being left has a new reader.
+      ring.changedRecords = undefined;
+      tellRecords(step);
       return want(step, {
         isEligible: command.isEligible,
         weight: command.weight,
@@ -50,6 +53,9 @@ export function obeyCommand(step: RingStep, command: RingCommand): void {
       });
     case "wish":
       return want(step, { ...ring.wanted, isEligible: command.isEligible, weight: command.weight });
+    case "keep":
+      ring.wanted = { ...ring.wanted, kept: command.checkpoint };
+      return;
     case "close":
       return want(step, { ...ring.wanted, isClosing: true });
     default:

@@ -153,6 +153,13 @@ export interface Lead {
   /** Commands `record` that wait, and the ids of those in the publication under way. */
   writes: { readonly id: number; readonly records: readonly LedgerRecord[] }[];
   writing: number[];
+  readonly checkpoint: {
+    series: string;
+    number: number;
+    /** Records that leave the ledger when all members have kept the next checkpoint; `undefined` if none is named. */
+    covered: Set<string> | undefined;
+    dueAt: Instant;
+  };
 
   round: number;
   confirmedRound: number;

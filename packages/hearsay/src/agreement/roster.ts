@@ -11,6 +11,7 @@ import { AGREEMENT_LETTER } from "./wire.ts";
 /** The last announcement of a ring, which this node need not have open. */
 export interface RingHint {
   readonly coordinator: string;
+  readonly rule: string;
   /** While one of these is missing, the ring may go on where this node cannot see it. */
   readonly witnesses: readonly string[];
 }

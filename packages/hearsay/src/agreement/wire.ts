@@ -24,6 +24,8 @@ export interface RingWish {
   readonly isEligible: boolean;
   readonly weight: number;
   readonly isClosing: boolean;
+  /** The latest checkpoint that its store has. */
+  readonly kept?: string | undefined;
 }
 
 /** A wish for a job, a lock or a tick. */
@@ -187,7 +189,10 @@ const key = text(MAX_CLAIM_KEY_BYTES + "lock:".length);
 const ring = text(MAX_GROUP_BYTES);
 const head = { ring, term: count };
 
-const wish = record<RingWish>({ isEligible: bool(), weight: float64(), isClosing: bool() });
+const wish = record<RingWish>(
+  { isEligible: bool(), weight: float64(), isClosing: bool(), kept: optional(text(64)) },
+  1,
+);
 const position = record<LedgerPosition>({ lineage: count, term: count, version: count, id: count });
 const claim = record<ToldClaim>({
   id: count,

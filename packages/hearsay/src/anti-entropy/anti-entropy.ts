@@ -274,12 +274,18 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   }
 
   #reconcile(
-    { id, store, peers = 1 }: Extract<AntiEntropyCommand, { readonly type: "reconcile" }>,
+    {
+      id,
+      store,
+      peers = 1,
+      peer: named,
+    }: Extract<AntiEntropyCommand, { readonly type: "reconcile" }>,
     moment: Moment,
   ): void {
     this.#attempt(id, store, moment, () => {
       const row = this.#stores.find(store);
-      const chosen = this.#sampler.sample(peers, NO_PEER, moment.rng);
+      const isNamed = named !== undefined && this.#peers.has(named);
+      const chosen = isNamed ? [named] : this.#sampler.sample(peers, NO_PEER, moment.rng);
       for (const peer of chosen) this.#begin([row], peer, moment);
       tell(moment, { type: "reconciling", id, store, peers: chosen.length });
     });

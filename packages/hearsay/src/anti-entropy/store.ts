@@ -16,7 +16,7 @@
  * @see docs/protocols/anti-entropy.md
  * @module
  */
-import type { ChannelSet, Instant, NodeEvent, Rng, Saved } from "../kernel/index.ts";
+import type { ChannelSet, Instant, NodeEvent, PeerId, Rng, Saved } from "../kernel/index.ts";
 
 /** What a store and a comparison are given with each call. Valid during the call. */
 export interface StoreTurn {
@@ -213,6 +213,8 @@ export type AntiEntropyCommand =
       readonly store: string;
       /** @default 1 */
       readonly peers?: number;
+      /** The one to compare with. @default they are drawn by lot */
+      readonly peer?: PeerId;
     }
   /**
    * Sets the wall clock; mutations do so, too. Send it from time to time, and whenever the clock

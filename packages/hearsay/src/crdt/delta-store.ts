@@ -171,6 +171,11 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     this.#boundSeen();
   }
 
+  /** Whether a write was seen here. */
+  hasSeen(replica: string, number: number): boolean {
+    return this.seen.has(replica, number);
+  }
+
   /**
    * Keeps the memory of seen writes within its limits. It forgets some, and never closes a gap: a write in it
    * may still come, and would count as deleted.

@@ -133,7 +133,16 @@ export class HybridClock {
    * the future, `arrived` is the present time.
    */
   tickAfter(replaced: number, wallMs: number): Pick<AgedRow, "order" | "arrived"> {
-    const order = Math.max(this.tick(wallMs), replaced + 1);
+    return this.#after(this.tick(wallMs), replaced, wallMs);
+  }
+
+  /** What `tickAfter` would return. The clock stays as it is. */
+  peekAfter(replaced: number, wallMs: number): Pick<AgedRow, "order" | "arrived"> {
+    return this.#after(Math.max(this.#last + 1, stampOf(Math.floor(wallMs))), replaced, wallMs);
+  }
+
+  #after(stamp: number, replaced: number, wallMs: number): Pick<AgedRow, "order" | "arrived"> {
+    const order = Math.max(stamp, replaced + 1);
     const isAhead = stampMs(order) > wallMs + this.maxDriftMs;
     return isAhead ? { order, arrived: Math.floor(wallMs) } : { order };
   }

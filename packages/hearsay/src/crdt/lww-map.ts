@@ -59,6 +59,18 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
     return this.#write(key, value, wallMs, expires);
   }
 
+  /**
+   * The row that a write would make; without a value, a deletion. Nothing changes. Give it a replica and a number of your own,
+   * and merge it.
+   * @throws HearsayError as `set` does
+   */
+  draft(key: string, value: V | undefined, wallMs: number, expires?: number): Row<V> {
+    this.checkKey("key", key);
+    if (value !== undefined) this.#guard.check(value);
+    const { order, arrived } = this.clock.peekAfter(this.row(key)?.order ?? 0, wallMs);
+    return this.rowToWrite(key, order, value, true, timesOf(arrived, expires));
+  }
+
   #write(key: string, value: V | undefined, wallMs: number, expires?: number): Delta<V> {
     const { order, arrived } = this.clock.tickAfter(this.row(key)?.order ?? 0, wallMs);
     return this.write(key, order, value, timesOf(arrived, expires));

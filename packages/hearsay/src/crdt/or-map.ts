@@ -169,6 +169,25 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return this.has(key) ? this.#write(key, undefined, wallMs, forgottenMs) : NO_DELTA;
   }
 
+  /**
+   * The row that a write would make; without a value, a deletion. Nothing changes. Give it a replica and a number of your own,
+   * and merge it.
+   * @throws HearsayError as `set` does
+   */
+  draft(
+    key: string,
+    value: V | undefined,
+    wallMs: number,
+    expires?: number,
+    forgottenMs?: number,
+  ): Row<Sibling<V>> {
+    this.checkKey("key", key);
+    if (value !== undefined) this.#guard.check(value);
+    const after = this.#replaced(key, wallMs, forgottenMs);
+    const { order, arrived } = this.clock.peekAfter(this.siblings(key)[0]?.order ?? 0, wallMs);
+    return this.rowToWrite(key, order, { after, value }, true, timesOf(arrived, expires));
+  }
+
   /** `wallMs` is our wall clock: a row further ahead than clocks may differ is refused until the time has come. */
   override merge(delta: Delta<Sibling<V>>, wallMs: number): MergeOutcome {
     this.#arriving.clear();
@@ -348,6 +367,16 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     expires?: number,
   ): Delta<Sibling<V>> {
     const siblings = this.siblings(key);
+    const after = this.#replaced(key, wallMs, forgottenMs);
+    // Siblings begin with the latest.
+    const { order, arrived } = this.clock.tickAfter(siblings[0]?.order ?? 0, wallMs);
+    const times = timesOf(arrived, expires);
+    return this.mutate(key, order, { after, value }, DotSet.of(siblings), true, times);
+  }
+
+  /** The writes that the next one of a key names. */
+  #replaced(key: string, wallMs: number, forgottenMs: number | undefined): ReplacedWrite[] {
+    const siblings = this.siblings(key);
     const isRecent = (ms: number): boolean =>
       this.clock.isRecent(stampOf(ms), forgottenMs ?? 0, wallMs);
     const after =
@@ -358,10 +387,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
         `${MAX_AFTER} replicas have written key ${JSON.stringify(key)}, and not all have seen that`,
       );
     }
-    // Siblings begin with the latest.
-    const { order, arrived } = this.clock.tickAfter(siblings[0]?.order ?? 0, wallMs);
-    const times = timesOf(arrived, expires);
-    return this.mutate(key, order, { after, value }, DotSet.of(siblings), true, times);
+    return after;
   }
 
   #put(key: string, siblings: readonly SiblingRow<V>[]): void {

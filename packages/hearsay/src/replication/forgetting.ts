@@ -87,6 +87,11 @@ export class Forgetting {
     return this.#learntAt !== this.#step || (this.#hasMissed && this.#learntTick !== this.#tick);
   }
 
+  /** The next comparison asks what the other node has seen. */
+  askAgain(): void {
+    this.#learntAt = -1;
+  }
+
   /** A comparison has brought rows. This node has not seen those that they replaced, and the nodes that have may end soon. */
   missed(): void {
     this.#hasMissed = true;

@@ -89,6 +89,16 @@ export class HostedMap {
     return this.#state === "open";
   }
 
+  /** Changes of the store that its snapshot has. */
+  get savedChanges(): number {
+    return this.#savedChanges;
+  }
+
+  /** The next snapshot does not wait for the interval. */
+  saveSoon(): void {
+    this.#savedAt = undefined;
+  }
+
   /** Opens the store. The node runs. */
   open(): void {
     this.#state = "opening";

@@ -85,9 +85,15 @@ export class HostedMaps {
     this.#maps.get(store)?.hurry();
   }
 
-  /** A store has changed, or has taken up its snapshot. */
-  changed(store: string): void {
+  /** The changes of a store that its snapshot has. */
+  savedChanges(store: string): number {
+    return this.#maps.get(store)?.savedChanges ?? 0;
+  }
+
+  /** A store has changed, or has taken up its snapshot. With `isUrgent`, its snapshot does not wait for the interval. */
+  changed(store: string, isUrgent = false): void {
     const map = this.#maps.get(store);
+    if (isUrgent) map?.saveSoon();
     if (map !== undefined) this.#saveAt(map.saveAt(this.#options.everyMs));
   }
 

@@ -8,6 +8,7 @@
  * @see docs/maps.md
  * @module
  */
+export { hasCheckpoint, writeAgreedRows } from "./agreed-rows.ts";
 export { replicaOfSum } from "./counter/sum-names.ts";
 export { kindOf, KINDS } from "./kinds/kinds.ts";
 export { checkStoreName, KIND_NAMES, readStoreName, storeNameOf } from "./kinds/names.ts";
@@ -39,3 +40,12 @@ export { mapValue } from "./kinds/map-value.ts";
 export { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
 export { RecentWrites } from "./recent-writes.ts";
 export type { SnapshotStore } from "./snapshot-store.ts";
+export { UpdateTurns } from "./update-turns.ts";
+export type { UpdateCall } from "./update-turns.ts";
+export { decideUpdate, updatedBytes } from "./update-verdicts.ts";
+export type {
+  AskedUpdate,
+  ExchangeVerdict,
+  UpdateOutcome,
+  ValueExchange,
+} from "./update-verdicts.ts";

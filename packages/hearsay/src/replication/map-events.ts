@@ -30,9 +30,19 @@ export type MapWrite = (
 /** In a counter, this key stands for the latest sums of this node, whose names change. */
 export const OWN_SUMS = "";
 
+/** What the members of a map have agreed on: see `agreed-rows.ts`. */
+export type AgreedMutation =
+  /** Committed rows. */
+  | { readonly type: "agreed"; readonly records: readonly Uint8Array[] }
+  /** The store has all rows that were committed before this checkpoint. */
+  | { readonly type: "checkpoint"; readonly checkpoint: string }
+  /** The next comparison also brings the checkpoints of the other node. */
+  | { readonly type: "askSeen" };
+
 /** What a store can be asked to do. */
 export type MapMutation =
   | MapWrite
+  | AgreedMutation
   /**
    * The rows of a snapshot. The store takes them up after a comparison with another node, so that it knows which of them
    * were deleted meanwhile; or after `patienceMs` without a comparison.

@@ -14,6 +14,7 @@ import { HybridClock } from "../crdt/index.ts";
 import type { CrdtLimits, Delta, DotRuns, Row } from "../crdt/index.ts";
 import { later, NEVER } from "../kernel/index.ts";
 import type { Instant, Saved } from "../kernel/index.ts";
+import { takeAgreed } from "./agreed-rows.ts";
 import { ClusterTime } from "./cluster-time.ts";
 import type { SavedClusterTime } from "./cluster-time.ts";
 import { FoldingCounter } from "./counter/folding-counter.ts";
@@ -222,7 +223,30 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       this.#takeUp(turn);
       return undefined;
     }
+    if (asked.type === "agreed" || asked.type === "checkpoint" || asked.type === "askSeen") {
+      takeAgreed(this, asked, turn);
+      return undefined;
+    }
     return this.copies.mutate(asked, turn);
+  }
+
+  /**
+   * The row that a write would make now; without a value, a deletion. Nothing changes.
+   * @throws HearsayError as the write would
+   */
+  draft(
+    {
+      key,
+      value,
+      ttlMs,
+    }: { key: string; value: Uint8Array | undefined; ttlMs: number | undefined },
+    wallMs: number,
+    now: Instant,
+  ): Row<unknown> {
+    if (this.map.draft === undefined) throw new Error(`BUG: ${this.name} is no map`);
+    const writeMs = Math.floor(this.#time.read(wallOf({ wallMs }), now).clusterMs);
+    const expires = value === undefined || ttlMs === undefined ? undefined : writeMs + ttlMs;
+    return this.map.draft(key, value, writeMs, expires, this.forgetting.beforeMs);
   }
 
   merge(delta: Uint8Array, turn: StoreTurn): boolean {

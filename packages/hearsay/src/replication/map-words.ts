@@ -70,7 +70,7 @@ export function areRowWords([tag]: Uint8Array): boolean {
 }
 
 /** The wall clock as messages show it. */
-export function wallOf({ wallMs }: StoreTurn): number {
+export function wallOf({ wallMs }: Pick<StoreTurn, "wallMs">): number {
   return Math.min(Math.max(0, Math.floor(wallMs)), LAST_WALL_MS);
 }
 

@@ -21,7 +21,13 @@ import type { SavedGatheredWrites } from "./gathered-writes.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
 import { LastKeys } from "./last-keys.ts";
 import type { SavedLastKeys } from "./last-keys.ts";
-import type { AwaitedCopies, MapEvent, MapMutation, MapWrite } from "./map-events.ts";
+import type {
+  AgreedMutation,
+  AwaitedCopies,
+  MapEvent,
+  MapMutation,
+  MapWrite,
+} from "./map-events.ts";
 import type { MapCodec } from "./map-words.ts";
 
 /** The map, as its writes see it. */
@@ -49,8 +55,11 @@ export interface SavedOwnWrites {
   readonly isEnding: boolean;
 }
 
-/** All mutations but those of snapshots. */
-export type OwnMutation = Exclude<MapMutation, { readonly type: "load" | "takeUp" }>;
+/** All mutations but those of snapshots and of agreement. */
+export type OwnMutation = Exclude<
+  MapMutation,
+  AgreedMutation | { readonly type: "load" | "takeUp" }
+>;
 
 export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
   wanted: StoreCopies["wanted"];

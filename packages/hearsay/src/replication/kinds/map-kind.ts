@@ -37,6 +37,16 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   replaces(row: Row<V>): boolean;
   /** Another replica has seen these writes, and all of its rows among them are here. */
   noteSeen(context: DotRuns): void;
+  /** Whether a write was seen here. */
+  hasSeen(replica: string, number: number): boolean;
+  /** The row that a write to a map would make, without any change. @default it is no map */
+  draft?(
+    key: string,
+    value: unknown,
+    wallMs: number,
+    expires?: number,
+    forgottenMs?: number,
+  ): Row<V>;
   /** The writes that were seen here, in at most so many bytes: of the replicas that wrote last. */
   seenWithin(maxBytes: number): DotRuns;
   /** Keeps the memory of seen writes within its limits. */

@@ -6,9 +6,10 @@
  * @module
  */
 import type { AgreementEvent, ClaimEnd, Halt, LedgerRecord } from "../../agreement/index.ts";
-import type { RingCommand, RingState } from "../../agreement/index.ts";
+import type { CommittedRecords, RingCommand, RingState } from "../../agreement/index.ts";
 import { MAX_CLAIMS } from "../../agreement/index.ts";
-import { HearsayError } from "../../kernel/index.ts";
+import { HearsayError, NO_PEER } from "../../kernel/index.ts";
+import type { PeerId } from "../../kernel/index.ts";
 import { hasTags, Rendezvous, weightOf } from "../../ownership/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import type { FacetHost } from "../facets/facet-host.ts";
@@ -65,7 +66,8 @@ export class Group {
   readonly #claims = new Map<number, ClaimOptions & { isGranted: boolean }>();
   readonly #records = new Map<number, (isCommitted: boolean) => void>();
   readonly #watchers = new Set<() => void>();
-  readonly #recordWatchers = new Set<(keys: readonly string[] | undefined) => void>();
+  readonly #recordWatchers = new Set<(committed: CommittedRecords) => void>();
+  #beforeRetiring: () => void = () => {};
   #phase: "new" | "loading" | "open" | "closed" = "new";
   /** Without a policy, members agree only once there is something to give out. */
   #isDormant: boolean;
@@ -121,6 +123,18 @@ export class Group {
     return (state && this.#ports.host.running?.agreement.haltOf(state)) ?? NOT_READY;
   }
 
+  /** The one that it follows; after `close`, the last one that was announced. */
+  get coordinator(): string | undefined {
+    if (!this.isClosed) return this.state?.coordinator;
+    return this.#ports.host.running?.agreement.roster.hintOf(this.name)?.coordinator;
+  }
+
+  /** `undefined` also if it is this node. */
+  get coordinatorPeer(): PeerId | undefined {
+    const peer = this.#ports.host.running?.agreement.roster.peerOf(this.coordinator ?? "");
+    return peer === NO_PEER ? undefined : peer;
+  }
+
   /** Living members of 9fb040c and earlier. */
   get elders(): readonly string[] {
     return this.state?.ledger?.elders ?? [];
@@ -150,8 +164,21 @@ export class Group {
     return () => void this.#watchers.delete(watcher);
   }
 
-  /** Calls back with the keys of committed records; with `undefined` if any may have changed. */
-  watchRecords(watcher: (keys: readonly string[] | undefined) => void): Unsubscribe {
+  /** Calls back before this node asks to be removed. Records of that call still reach the next coordinator. */
+  beforeRetiring(callback: () => void): void {
+    this.#beforeRetiring = callback;
+  }
+
+  /** The store of the records has this checkpoint; without one, it lacks something. */
+  keep(checkpoint: string | undefined): void {
+    const { state } = this;
+    if (state !== undefined && state.wanted.kept !== checkpoint) {
+      this.#command({ type: "keep", checkpoint });
+    }
+  }
+
+  /** Calls back with the records of each commit. */
+  watchRecords(watcher: (committed: CommittedRecords) => void): Unsubscribe {
     this.#recordWatchers.add(watcher);
     return () => void this.#recordWatchers.delete(watcher);
   }
@@ -190,13 +217,14 @@ export class Group {
   wake(): void {
     if (!this.#isDormant) return;
     this.#isDormant = false;
-    if (this.#phase === "open") this.#open(undefined);
+    if (this.state?.isDormant === true) this.#open(undefined);
   }
 
   /** The node has become ready, or its tags have changed. */
   refresh(): void {
     const { host, readiness, file } = this.#ports;
     if (host.running === undefined || this.isClosed) return;
+    if (!this.isEligible) this.#beforeRetiring();
     if (this.#phase === "open") return this.#command({ type: "wish", ...this.#wish });
     // A node that merely hears no seed may be the one that is cut off. An arbiter knows better.
     const isAlone =
@@ -210,13 +238,18 @@ export class Group {
   /** The machine leaves the view when all grants are released. */
   close(): void {
     const wasOpen = this.#phase === "open";
+    if (wasOpen) this.#beforeRetiring();
     this.#phase = "closed";
     if (wasOpen) this.#command({ type: "close" });
     for (const id of this.#claims.keys()) this.#endClaim(id, "ineligible");
-    for (const resolve of this.#records.values()) resolve(false);
-    this.#records.clear();
     for (const watcher of this.#watchers) watcher();
     this.#watchers.clear();
+  }
+
+  /** It gets no further events. Until then, a closed group still learns whether its last records are committed. */
+  end(): void {
+    for (const resolve of this.#records.values()) resolve(false);
+    this.#records.clear();
   }
 
   deliver(event: AgreementEvent): void {
@@ -233,7 +266,7 @@ export class Group {
         this.#records.delete(event.id);
         return;
       case "recordsChanged":
-        for (const watcher of this.#recordWatchers) watcher(event.keys);
+        for (const watcher of this.#recordWatchers) watcher(event);
         return;
       default:
     }

@@ -36,6 +36,7 @@ interface Entry {
 const EVENTS: ReadonlySet<string> = new Set<AgreementEvent["type"]>([
   "ringChanged",
   "ringLeft",
+  "ringAsked",
   "claimGranted",
   "claimEnded",
   "recorded",
@@ -52,6 +53,7 @@ export class Groups implements Facet {
   readonly #entries = new Map<string, Entry>();
   readonly #dismissals = new Map<number, (isKnown: boolean) => void>();
   readonly #onLeft: (() => void)[] = [];
+  #onAsked: (ring: string, rule: string) => void = () => {};
   #count = 0;
   /** Its last messages may still be on their way. */
   #hasLeftAny = false;
@@ -75,6 +77,7 @@ export class Groups implements Facet {
     const { rule, policy } = options;
     this.#sweep();
     const before = this.#entries.get(name);
+    before?.group.end();
     const trouble = (error: Error): void => host.trouble(error);
     const hasVotes = store !== undefined && rule !== "all" && rule !== "arbiter";
     const file = hasVotes
@@ -95,6 +98,16 @@ export class Groups implements Facet {
     if (this.#isOver) group.close();
     else group.refresh();
     return group;
+  }
+
+  /** Calls back when another member founds or coordinates a ring that is not open here. */
+  watchAsked(watcher: (ring: string, rule: string) => void): void {
+    this.#onAsked = watcher;
+  }
+
+  /** The policy of a ring that other members have founded. */
+  announcedRule(name: string): string | undefined {
+    return this.#ports.host.running?.agreement.roster.hintOf(name)?.rule;
   }
 
   /** Resolves with whether a view of any member has this name. */
@@ -145,6 +158,7 @@ export class Groups implements Facet {
       this.#dismissals.delete(told.id);
       return true;
     }
+    if (told.type === "ringAsked") this.#onAsked(told.ring, told.rule);
     const entry = this.#entries.get(told.ring);
     if (entry !== undefined) this.#hear(entry, told);
     return true;
@@ -154,6 +168,7 @@ export class Groups implements Facet {
     this.#isOver = true;
     for (const { group, file, arbiter } of this.#entries.values()) {
       group.close();
+      group.end();
       file?.end();
       arbiter?.end();
     }
@@ -198,6 +213,7 @@ export class Groups implements Facet {
     for (const [name, { group, file, arbiter }] of this.#entries) {
       if (!group.isClosed || agreement?.ring(name) !== undefined) continue;
       this.#entries.delete(name);
+      group.end();
       file?.end();
       arbiter?.end();
     }

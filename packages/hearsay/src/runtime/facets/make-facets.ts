@@ -18,7 +18,7 @@ import { NodeChannels } from "../channels/node-channels.ts";
 import type { FacetHost } from "./facet-host.ts";
 import { Maps } from "../maps/index.ts";
 import type { ResolvedMaps } from "../maps/index.ts";
-import { UPDATE_REQUESTS } from "../maps/map-updates.ts";
+import { UPDATE_REQUESTS } from "../maps/update-ports.ts";
 import { NodeMapHost } from "./node-map-host.ts";
 import { NodeState } from "../methods/node-state.ts";
 import type { StateOptions } from "../methods/node-state.ts";
@@ -77,12 +77,16 @@ export function makeFacets(
     readiness,
     requests: nodeRequests,
   });
-  if (nodeRequests !== undefined) sharedMaps?.connect(nodeRequests);
+  const trouble = (error: Error): void => host.trouble(error);
+  if (nodeRequests !== undefined) {
+    const node = { self: options.name, clock: ports.clock, groups, rings, trouble };
+    sharedMaps?.connect({ ...node, requests: nodeRequests });
+  }
   const work = {
     rings,
     clock: ports.clock,
     threw: (what: string, error: unknown) => host.threw(what, error),
-    trouble: (error: Error) => host.trouble(error),
+    trouble,
   };
   return {
     groups,
@@ -194,8 +198,7 @@ function makeRequests({ name: self }: FacetOptions, host: FacetHost, rings: Ring
   return new NodeRequests({
     self,
     isRunning: () => host.running !== undefined,
-    // Updates of maps rely on the gap that their ring leaves between two owners.
-    needsOwner: (name) => name === UPDATE_REQUESTS,
+    checksOwner: (name) => name === UPDATE_REQUESTS,
     endsLine: (name, member, rank) => machine().endsLine(name, member, rank),
     command: (command) => host.need().driver.post(machine().name, command),
     ring: (name) => rings.followed(name),

@@ -7,7 +7,7 @@ import { resolveMembershipConfig } from "../../membership/index.ts";
 import type { SnapshotStore } from "../../replication/index.ts";
 import { Groups } from "../agreement/groups.ts";
 import type { Ports } from "../host/clock.ts";
-import { UPDATE_REQUESTS } from "../maps/map-updates.ts";
+import { UPDATE_REQUESTS } from "../maps/update-ports.ts";
 import { Readiness } from "../ownership/readiness.ts";
 import { Rings } from "../ownership/rings.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";

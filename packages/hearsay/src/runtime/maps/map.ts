@@ -12,8 +12,9 @@ import { checkInteger, HearsayError, optionError } from "../../kernel/index.ts";
 import type { MapRowChange } from "../../replication/index.ts";
 import { jsonEncoding } from "../topics/topic-encoding.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
-import { checkUpdateOptions } from "./map-updates.ts";
-import type { ChangeValues, UpdateOptions } from "./map-updates.ts";
+import { checkUpdateOptions } from "./update-options.ts";
+import type { ChangeValues } from "./own-updates.ts";
+import type { UpdateOptions } from "./update-options.ts";
 import { checkSetOptions, checkWriteOptions } from "./write-options.ts";
 import type { SetOptions, WriteOptions } from "./write-options.ts";
 import { copyOf } from "../methods/payload.ts";
@@ -110,11 +111,11 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
   }
 
   /**
-   * Changes a value by what it is: `fn` gets the value that the key's owner has, and the owner takes the result only if nothing has
+   * Changes a value by what it is: `fn` gets the value that the map's owner has, and the owner takes the result only if nothing has
    * changed meanwhile. Otherwise `fn` runs again, with the new value. Return `undefined` to delete the key.
    * @returns the new value; other nodes, and `get` on this one, have it a moment later
    * @throws HearsayError as `set` does, and what `fn` throws; `ERR_TIMEOUT`; `ERR_HANDLER` if the owner refuses the value. A `RequestError`
-   *   with `mayHaveRun` says that the value may have changed
+   *   with `mayHaveRun` says that the value may have changed; `ERR_NO_OWNER` that the policy forbids updates here
    */
   async update(
     key: string,
@@ -137,7 +138,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
   }
 
   /**
-   * Adds a whole number to the one that a key has, or to 0. The key's owner adds, so additions of all nodes count, and each gets a
+   * Adds a whole number to the one that a key has, or to 0. The map's owner adds, so additions of all nodes count, and each gets a
    * result of its own.
    * @returns the new number; other nodes, and `get` on this one, have it a moment later
    * @throws HearsayError `ERR_OPTION`, also for a map with an encoding of its own; `ERR_STATE`. A `RequestError` with the code

@@ -28,7 +28,7 @@ import type { LastWritesPorts } from "./last-writes.ts";
 import { fullError, separatedError, shownName } from "./map-troubles.ts";
 import type { ResolvedMaps } from "./map-options.ts";
 import { MapUpdates } from "./map-updates.ts";
-import type { HeldMap, UpdateRequests } from "./map-updates.ts";
+import type { UpdatedMap, UpdatingNode } from "./update-ports.ts";
 import { MapWrites } from "./map-writes.ts";
 import type { AskedWrite } from "./map-writes.ts";
 import { checkWriteOptions } from "./write-options.ts";
@@ -108,7 +108,7 @@ export class Maps implements Facet {
     this.#hosted = new HostedMaps(host, {
       config: options.config,
       everyMs: options.snapshotEveryMs,
-      replica: () => `${rng.below(TWO_32).toString(36)}${rng.below(0x1_0000).toString(36)}`,
+      replica: () => newReplica(rng),
     });
     this.#writes = new MapWrites(host, rng.below(TWO_32));
     this.#lastWrites = new LastWrites(ports, this.#writes);
@@ -118,14 +118,8 @@ export class Maps implements Facet {
   }
 
   /** Values can be updated by requests to the owners of their keys. */
-  connect(requests: UpdateRequests): void {
-    const { host } = this.#ports;
-    this.#updates = new MapUpdates({
-      requests,
-      held: (store) => this.#held(store),
-      now: () => host.now(),
-      after: (ms, callback) => host.after(ms, callback),
-    });
+  connect(node: UpdatingNode): void {
+    this.#updates = new MapUpdates(node, (store) => this.#holdOwned(store));
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
@@ -262,20 +256,28 @@ export class Maps implements Facet {
     this.#lastWrites.close();
   }
 
-  /** A map of which this node owns a key. It opens the map if no program has. */
-  #held(store: string): HeldMap | undefined {
+  /** Beside members of 9fb040c, each member owns keys. It opens the map if no program has. */
+  #holdOwned(store: string): void {
     if (!this.#open.has(store)) this.#hold(store);
     const open = this.#open.get(store);
-    if (!(open?.shared instanceof ReplicatedMap)) return undefined;
-    open.askedAt = this.#ports.host.now();
+    if (open !== undefined) open.askedAt = this.#ports.host.now();
+  }
+
+  #updated(store: string): UpdatedMap {
+    const { host, rng } = this.#ports;
+    const hosted = this.#hosted;
     return {
-      ready: () => open.ready,
-      values: (key) => this.#ports.host.store(store)?.values(key) ?? [],
+      store,
+      host,
+      ready: () => (hosted.isReady(store) ? host.store(store) : undefined),
       write: (key, value, ttlMs) => {
         const write: AskedWrite =
           value === undefined ? { type: "delete", key } : { type: "set", key, value, ttlMs };
         return this.#writes.write(store, write, checkWriteOptions(undefined));
       },
+      save: (isUrgent) => hosted.changed(store, isUrgent),
+      savedChanges: () => hosted.savedChanges(store),
+      newReplica: () => newReplica(rng),
     };
   }
 
@@ -310,6 +312,7 @@ export class Maps implements Facet {
     }
     const open = new OpenMap(name, kind, (one) => make(this.#portsOf(one, name)));
     this.#open.set(open.store, open);
+    if (open.shared instanceof ReplicatedMap) this.#updates?.opened(this.#updated(open.store));
     if (this.#ended !== undefined) {
       open.close(this.#ended);
       return open.shared;
@@ -328,6 +331,7 @@ export class Maps implements Facet {
     if (open === undefined) return;
     if (error === undefined)
       this.#ports.ready(open.shared.name, this.#ports.host.store(store)?.inStepWith);
+    this.#updates?.ready(store);
     open.settle(error);
   }
 
@@ -337,6 +341,7 @@ export class Maps implements Facet {
 
   /** Takes a map from the program. Returns the error for what still waits. */
   #remove(open: OpenMap): Error {
+    this.#updates?.closed(open.store);
     this.#open.delete(open.store);
     const closed = new HearsayError("ERR_STATE", `${JSON.stringify(open.shared.name)} was closed`);
     open.close(closed);
@@ -369,11 +374,9 @@ export class Maps implements Facet {
       kind: open.kind.label,
       write: (asked, options) => this.#writes.write(open.store, asked, options),
       update: async (key, change, options) => {
-        await this.#needUpdates().update(open.store, key, change, options);
+        await this.#needUpdates().of(open.store).update(key, change, options);
       },
-      add: async (key, amount, { ttlMs, ...options }) => {
-        return this.#needUpdates().add({ store: open.store, key, amount, ttlMs }, options);
-      },
+      add: (key, amount, options) => this.#needUpdates().of(open.store).add(key, amount, options),
       store: () => this.#ports.host.store(open.store),
       ready: () => open.ready,
       close: (options) => this.#close(open, options),
@@ -427,6 +430,10 @@ export class Maps implements Facet {
     const open = this.#open.get(store);
     if (open !== undefined) open.isHeld = true;
   }
+}
+
+function newReplica(rng: Rng): string {
+  return `${rng.below(TWO_32).toString(36)}${rng.below(0x1_0000).toString(36)}`;
 }
 
 /** @throws HearsayError `ERR_OPTION` */

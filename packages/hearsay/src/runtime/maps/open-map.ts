@@ -17,7 +17,7 @@ export class OpenMap<S extends AnyShared = AnyShared> {
   readonly ready: Promise<void>;
   /** Whether it is open only because other nodes have it: the option `holdAll`. */
   isHeld = false;
-  /** When this node has last decided on an update, as the owner of a key. */
+  /** When this node has last decided on an update, as the owner of a key beside members of 9fb040c. */
   askedAt = 0;
   #resolve = (): void => {};
   #reject = (_error: Error): void => {};

@@ -12,7 +12,8 @@ import type { AbortOptions } from "../../kernel/index.ts";
 import type { KindLabel, MapEvent, MapRowChange, MapStore } from "../../replication/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
-import type { ChangeValues, UpdateOptions } from "./map-updates.ts";
+import type { ChangeValues } from "./own-updates.ts";
+import type { UpdateOptions } from "./update-options.ts";
 import type { AskedWrite } from "./map-writes.ts";
 import type { CheckedWriteOptions } from "./write-options.ts";
 

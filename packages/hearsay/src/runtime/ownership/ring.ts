@@ -180,6 +180,11 @@ export class Ring {
     return this.#ports.group as Group;
   }
 
+  /** @internal Why this node names no owner for any key. */
+  get refusal(): Refused<NoOwnerReason> | undefined {
+    return this.#hold().view.refusal;
+  }
+
   /** @internal Members may have changed: informs the watchers. */
   refresh(): void {
     this.#cancel();

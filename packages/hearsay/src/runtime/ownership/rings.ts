@@ -31,7 +31,7 @@ export interface RingsPorts extends Omit<OpenRingPorts, "present" | "cameAt" | "
   /** While it runs: its earliest timer, and when its process stood still. */
   node(): PresentNode | undefined;
   readonly membership: MembershipConfig;
-  /** Whether a new owner of this ring waits until the earlier one knows of it, also under the policy `all`. */
+  /** Whether a new owner of this ring waits until the earlier one knows of it, as members of 9fb040c expect for updates of maps. */
   needsGap(name: string): boolean;
 }
 
@@ -48,8 +48,13 @@ const MEMBER_CHANGES: ReadonlySet<string> = new Set<string>([
 ]);
 
 export class Rings implements Facet {
+  readonly attendance: Attendance;
+  /** A halt is reported after this time. */
+  readonly haltMs: number;
+  /** The timed gap between two owners. Members send each piece of news for a third of this time. */
+  readonly gapMs: number;
   readonly #ports: RingsPorts;
-  readonly #attendance: Attendance;
+  readonly #openWatchers = new Map<string, () => void>();
   readonly #introductions: Introductions;
   readonly #ringPorts: OpenRingPorts;
   readonly #open = new Map<string, OpenRing>();
@@ -63,7 +68,9 @@ export class Rings implements Facet {
 
   constructor(ports: RingsPorts) {
     this.#ports = ports;
-    this.#attendance = new Attendance(ports);
+    this.attendance = new Attendance(ports);
+    this.haltMs = ports.haltMs;
+    this.gapMs = 3 * ports.membership.retransmitMult * ports.membership.gossipIntervalMs;
     this.#introductions = new Introductions({
       now: () => ports.now(),
       others: () => (ports.isRunning() ? this.#others() : []),
@@ -72,8 +79,8 @@ export class Rings implements Facet {
     this.#ringPorts = {
       ...ports,
       present: () => this.#present(),
-      cameAt: () => this.#attendance.cameAt,
-      isAway: () => this.#attendance.isAway,
+      cameAt: () => this.attendance.cameAt,
+      isAway: () => this.attendance.isAway,
     };
   }
 
@@ -107,6 +114,11 @@ export class Rings implements Facet {
     return this.#open.get(name)?.ring;
   }
 
+  /** Calls back when the ring of this name is opened or closed. */
+  watchOpen(name: string, watcher: () => void): void {
+    this.#openWatchers.set(name, watcher);
+  }
+
   /** The ring that requests of this name follow: the one that is open, else one of all members. */
   followed(name: string): Ring {
     const open = this.#open.get(name);
@@ -132,7 +144,7 @@ export class Rings implements Facet {
 
   deliver(event: NodeEvent): boolean {
     if (!MEMBER_CHANGES.has(event.type)) return false;
-    this.#attendance.hear(event);
+    this.attendance.hear(event);
     if (event.type === "join") this.#introductions.heard();
     this.#changed();
     return false;
@@ -141,7 +153,7 @@ export class Rings implements Facet {
   /** The node is ready, or has found others after all. */
   ready(): void {
     if (this.#ports.readiness.by === "joined") {
-      this.#attendance.came();
+      this.attendance.came();
       this.#introductions.joined();
     }
     this.#changed();
@@ -173,18 +185,21 @@ export class Rings implements Facet {
       const message = `${MAX_RINGS} rings are open already: close those that you no longer need`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
-    const use = { settleMs: this.#settleMs(name), closed: () => void this.#open.delete(name) };
+    const closed = (): void => {
+      this.#open.delete(name);
+      this.#openWatchers.get(name)?.();
+    };
+    const use = { settleMs: this.#settleMs(name), closed };
     const open = new OpenRing(name, options, use, this.#ringPorts);
     this.#open.set(name, open);
     if (this.#ended === undefined) open.refresh();
     else open.end(this.#ended);
+    this.#openWatchers.get(name)?.();
     return open;
   }
 
-  /** Members send each piece of news for a third of this time. */
   #settleMs(name: string): number {
-    const { retransmitMult, gossipIntervalMs } = this.#ports.membership;
-    return this.#ports.needsGap(name) ? 3 * retransmitMult * gossipIntervalMs : 0;
+    return this.#ports.needsGap(name) ? this.gapMs : 0;
   }
 
   #changed(): void {

@@ -36,6 +36,21 @@ export interface HandlerPorts {
 /** Handlers of a node. More are refused with `ERR_OPTION`. */
 const MAX_HANDLERS = 1024;
 
+/** A request as hearsay's own handlers see it: `signal` costs more. */
+export type CancellableRequest = ReceivedRequest & { readonly isCancelled: boolean };
+
+/** Thrown by hearsay's own handlers, for another failure than `ERR_HANDLER`. */
+export class HandlerRefusal extends Error {
+  readonly code: ErrorCode;
+  readonly hasRun: boolean;
+
+  constructor(code: ErrorCode, words: string, hasRun: boolean) {
+    super(words);
+    this.code = code;
+    this.hasRun = hasRun;
+  }
+}
+
 export class Handlers {
   readonly #ports: HandlerPorts;
   readonly #byName = new Map<string, RequestHandler>();
@@ -156,6 +171,9 @@ export class Handlers {
       if (isStream(answer)) await this.#sendParts(event, answer, running);
       else this.#answer(event, await answer);
     } catch (error) {
+      if (error instanceof HandlerRefusal) {
+        return this.#refuse(handling, error.code, error.message, error.hasRun);
+      }
       const { message, ...thrown } = describeThrown(error);
       this.#refuse(handling, "ERR_HANDLER", message, true, thrown);
     }

@@ -31,8 +31,8 @@ export interface NodeRequestsPorts extends Omit<HandlerPorts, "isMine" | "before
   readonly self: string;
   /** Whether the machine takes commands. */
   isRunning(): boolean;
-  /** Whether only the owner of a key may get the requests of a name, under every policy. */
-  needsOwner(name: string): boolean;
+  /** Whether the handler of a name checks by itself that this node owns the key. */
+  checksOwner(name: string): boolean;
   /** See `Requests.endsLine`. */
   endsLine(name: string, member: string, rank: number): boolean;
   /** The ring whose owners get the requests of a name. */
@@ -45,6 +45,8 @@ export interface NodeRequestsPorts extends Omit<HandlerPorts, "isMine" | "before
 interface Question {
   readonly command: { -readonly [Field in keyof RequestCommand]: RequestCommand[Field] };
   readonly signal: AbortSignalLike | undefined;
+  /** Names the owner, in place of a ring. */
+  readonly ownerOf?: () => string;
 }
 
 /** A request whose outcome the application waits for. */
@@ -52,6 +54,7 @@ interface OpenRequest {
   readonly command: RequestCommand;
   readonly answer: AnswerStream<unknown> | ((value: unknown) => void);
   readonly fail: (error: unknown) => void;
+  readonly ownerOf: Question["ownerOf"];
   /** Takes the listener off the caller's signal. */
   readonly release: (() => void) | undefined;
 }
@@ -76,7 +79,7 @@ export class NodeRequests implements Facet {
     this.#ports = ports;
     this.handlers = new Handlers({
       ...ports,
-      isMine: (name, key) => ports.ring(name).isMine(key),
+      isMine: (name, key) => ports.checksOwner(name) || ports.ring(name).isMine(key),
       before: (name, key) => this.#before(name, key),
       changed: (handler, isPresent) => {
         if (ports.isRunning()) ports.command({ type: "handler", handler, isPresent });
@@ -91,6 +94,20 @@ export class NodeRequests implements Facet {
   request(name: string, key: string, value: unknown, options: RequestOptions): Promise<unknown> {
     return new Promise((resolve, reject) => {
       this.#begin(this.#toOwner(name, key, value, options), resolve, reject);
+    });
+  }
+
+  /** `ownerOf` names the member for each attempt, and throws as `ring.owner` does. */
+  requestVia(
+    ownerOf: () => string,
+    name: string,
+    key: string,
+    value: unknown,
+    options: RequestOptions,
+  ): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      const { command, signal } = this.#toOwner(name, key, value, options);
+      this.#begin({ command, signal, ownerOf }, resolve, reject);
     });
   }
 
@@ -224,15 +241,21 @@ export class NodeRequests implements Facet {
   }
 
   #begin(
-    { command, signal }: Question,
+    { command, signal, ownerOf }: Question,
     answer: OpenRequest["answer"],
     fail: OpenRequest["fail"],
   ): void {
     const { id } = command;
     if (signal?.aborted === true) return fail(signal.reason);
-    this.#open.set(id, { command, answer, fail, release: signal && this.#listen(id, signal) });
+    this.#open.set(id, {
+      command,
+      answer,
+      fail,
+      ownerOf,
+      release: signal && this.#listen(id, signal),
+    });
     try {
-      if (command.isOwned === true) Object.assign(command, this.#ownerOf(command));
+      if (command.isOwned === true) Object.assign(command, this.#ownerOf(command, ownerOf));
       this.#ports.command(command);
     } catch (error) {
       this.#end(id)?.fail(error);
@@ -243,19 +266,20 @@ export class NodeRequests implements Facet {
     const open = this.#open.get(id);
     if (open === undefined) return;
     try {
-      this.#ports.command({ type: "route", id, ...this.#ownerOf(open.command) });
+      this.#ports.command({ type: "route", id, ...this.#ownerOf(open.command, open.ownerOf) });
     } catch (error) {
       this.#cancel(id)?.fail(error);
     }
   }
 
   /** @throws HearsayError `ERR_NO_OWNER` if that will not change soon */
-  #ownerOf({ handler, key = "" }: RequestCommand): RequestRoute {
+  #ownerOf({ handler, key = "" }: RequestCommand, ownerOf: Question["ownerOf"]): RequestRoute {
     const { endsLine } = this.#ports;
     try {
+      if (ownerOf !== undefined) return { to: ownerOf(), passesOn: false };
       const ring = this.#ports.ring(handler);
       const to = ring.owner(key);
-      const passesOn = this.#passesOn(handler, ring);
+      const passesOn = passesKeysOn(ring);
       if (!passesOn || endsLine(handler, to, 0)) return { to, passesOn };
       const line = keyLineOf(ring, key, (member, rank) => endsLine(handler, member, rank));
       return { to, passesOn, line };
@@ -268,7 +292,7 @@ export class NodeRequests implements Facet {
   #before(name: string, key: string): readonly string[] | undefined {
     const { self } = this.#ports;
     const ring = this.#ports.ring(name);
-    if (!this.#passesOn(name, ring)) return undefined;
+    if (!passesKeysOn(ring)) return undefined;
     try {
       const { members } = keyLineOf(ring, key, (member) => member === self);
       return members.at(-1) === self ? members.slice(0, -1) : undefined;
@@ -277,11 +301,6 @@ export class NodeRequests implements Facet {
       if (error instanceof HearsayError) return undefined;
       throw error;
     }
-  }
-
-  /** A policy promises that only the owner acts for a key. */
-  #passesOn(name: string, ring: Ring): boolean {
-    return ring.options.policy === "all" && !this.#ports.needsOwner(name);
   }
 
   #onAnswer(event: Extract<RequestsEvent, { type: "requestAnswered" }>): void {
@@ -313,6 +332,11 @@ export class NodeRequests implements Facet {
     open?.release?.();
     return open;
   }
+}
+
+/** A policy promises that only the owner acts for a key. */
+function passesKeysOn(ring: Ring): boolean {
+  return ring.options.policy === "all";
 }
 
 function streamOf(open: OpenRequest | undefined): AnswerStream<unknown> | undefined {

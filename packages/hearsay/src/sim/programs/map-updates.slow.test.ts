@@ -2,7 +2,7 @@
  * Updates of values in maps: changes that depend on the value, while members come and go.
  * @module
  */
-import { expect, test } from "vitest";
+import { test } from "vitest";
 import type { HearsayNode } from "../../runtime/index.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
@@ -28,19 +28,5 @@ test("no increment is lost while members join and leave", async () => {
     await Promise.all(newcomers);
     await counting;
     await cluster.until(() => KEYS.every((key) => a.map("stock").get(key) === 300));
-  });
-});
-
-test("owners of keys make room for new maps when programs have closed the old ones", async () => {
-  const cluster = new VirtualCluster({ seed: 4 });
-  await cluster.run(async () => {
-    const [a, b] = await cluster.form(["a", "b", "c"], { preset: "local" });
-    for (let i = 0; i < 1023; i++) b.map(`own-${i}`);
-    for (const name of ["monday", "tuesday"]) {
-      const views = a.map<number>(name);
-      expect(await Promise.all(KEYS.map((key) => views.add(key)))).toEqual(KEYS.map(() => 1));
-      await views.close();
-      await cluster.sleep("70s");
-    }
   });
 });

@@ -21,7 +21,7 @@ test("400 increments from two nodes come to 400, on all nodes", async () => {
   });
 });
 
-test("updates at once from one node count, too, also for keys that no program has open at their owner", async () => {
+test("updates at once from one node count, too", async () => {
   const cluster = new VirtualCluster({ seed: 2 });
   await cluster.run(async () => {
     const [a, b] = await cluster.form(["a", "b", "c", "d"], { preset: "local" });

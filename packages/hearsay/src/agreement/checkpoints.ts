@@ -1,0 +1,97 @@
+/**
+ * Keeps the records of a ledger few. Their protocol copies them into a store of its own, and they then leave the ledger.
+ *
+ *     many records ──▶ the coordinator names the next checkpoint ──▶ all members have kept it ──▶ it is the base
+ *
+ * A node has kept a checkpoint if its store has all records that were committed before. Only such a node is admitted to the view.
+ * So each member has all that was ever committed, in its store or in its ledger, as with the snapshots of Raft.
+ * @module
+ */
+import { decodeUtf8, encodeUtf8 } from "../codec/index.ts";
+import { later } from "../kernel/index.ts";
+import type { Ledger, LedgerRecord, ViewMember } from "./ledger.ts";
+import { MAX_RECORD_BYTES, MAX_RECORDS } from "./limits.ts";
+import type { Lead, RingStep } from "./ring-state.ts";
+import type { RingWish } from "./wire.ts";
+
+/** Each is `series.number`, or empty if there is none. It includes the lower numbers of its series. */
+export interface Checkpoints {
+  /** Records from before it have left the ledger. */
+  readonly base: string;
+  readonly next: string;
+}
+
+/** The key of the record that has them. */
+export const CHECKPOINTS_KEY = "";
+
+/** So little stays in the ledger, and needs no store. */
+const FEW_RECORDS = 256;
+const FEW_BYTES: number = 32 << 10;
+const NONE: Checkpoints = { base: "", next: "" };
+
+export function checkpointsOf({ records }: Ledger): Checkpoints {
+  const value = records.get(CHECKPOINTS_KEY);
+  if (value === undefined) return NONE;
+  const [base = "", next = ""] = decodeUtf8(value).split(" ");
+  return { base, next };
+}
+
+/** Whether a node has all that has left the ledger. */
+export function hasKeptBase(ledger: Ledger, { kept }: RingWish): boolean {
+  const { base, next } = checkpointsOf(ledger);
+  return base === "" || kept === base || kept === next;
+}
+
+/** Whether a node has said nothing of its store, though records have left the ledger. */
+export function lacksStore(ledger: Ledger, { kept }: RingWish): boolean {
+  return kept === undefined && checkpointsOf(ledger).base !== "";
+}
+
+/** Whether writers must wait for the next checkpoint. */
+export function isLedgerFull(ledger: Ledger): boolean {
+  return exceeds(ledger, MAX_RECORDS, MAX_RECORD_BYTES);
+}
+
+/** The records of the next publication: these writes, after a step towards the next checkpoint. */
+export function nextRecords(
+  { now, timing }: RingStep,
+  lead: Lead,
+  ledger: Ledger,
+  view: readonly ViewMember[],
+  writes: readonly LedgerRecord[],
+): readonly LedgerRecord[] {
+  const { checkpoint } = lead;
+  const { base, next } = checkpointsOf(ledger);
+  const records: LedgerRecord[] = [];
+  if (checkpoint.covered !== undefined) {
+    const isKept = ({ name, run }: ViewMember): boolean => {
+      const follower = lead.followers.get(name);
+      return follower?.run === run && follower.wish.kept === next;
+    };
+    if (view.length > 0 && view.every(isKept)) {
+      records.push(recordOf({ base: next, next: "" }));
+      for (const key of checkpoint.covered) records.push({ key, value: undefined });
+      checkpoint.covered = undefined;
+      // A far node that waits for its admission must not always be a checkpoint behind.
+      checkpoint.dueAt = later(now, timing.beatMs);
+    }
+  } else if (now >= checkpoint.dueAt && exceeds(ledger, FEW_RECORDS, FEW_BYTES)) {
+    checkpoint.series ||= ledger.position.id.toString(36);
+    records.push(recordOf({ base, next: `${checkpoint.series}.${++checkpoint.number}` }));
+    checkpoint.covered = new Set(ledger.records.keys());
+    checkpoint.covered.delete(CHECKPOINTS_KEY);
+  }
+  for (const { key } of writes) checkpoint.covered?.delete(key);
+  return records.concat(writes);
+}
+
+function recordOf({ base, next }: Checkpoints): LedgerRecord {
+  return { key: CHECKPOINTS_KEY, value: encodeUtf8(`${base} ${next}`) };
+}
+
+function exceeds({ records }: Ledger, most: number, mostBytes: number): boolean {
+  if (records.size > most) return true;
+  let bytes = 0;
+  for (const { length } of records.values()) bytes += length;
+  return bytes > mostBytes;
+}

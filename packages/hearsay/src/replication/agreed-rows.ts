@@ -1,0 +1,51 @@
+/**
+ * Rows that the members of a map have agreed on, as the store takes them.
+ *
+ * A checkpoint is a write without a row. It spreads only with what a node has seen, which counts when the receiver has all rows
+ * of the sender (see `Forgetting`), and is saved only with the rows. So a store that has seen it has all rows from before it.
+ * @module
+ */
+import type { StoreTurn } from "../anti-entropy/index.ts";
+import { Reader, Writer } from "../codec/index.ts";
+import type { Dot, Row } from "../crdt/index.ts";
+import { DecodeError } from "../kernel/index.ts";
+import type { AgreedMutation } from "./map-events.ts";
+import type { MapStore } from "./map-store.ts";
+
+/** The rows of one key, as a record. */
+export function writeAgreedRows({ codec }: MapStore, rows: readonly Row<unknown>[]): Uint8Array {
+  const writer = new Writer(new Uint8Array(codec.rows.sizeOf(rows)));
+  codec.rows.write(writer, rows);
+  return writer.bytes;
+}
+
+export function hasCheckpoint({ map }: MapStore, checkpoint: string): boolean {
+  const { replica, number } = dotOf(checkpoint);
+  return checkpoint === "" || map.hasSeen(replica, number);
+}
+
+export function takeAgreed(store: MapStore, asked: AgreedMutation, turn: StoreTurn): void {
+  if (asked.type === "askSeen") return store.forgetting.askAgain();
+  if (asked.type === "checkpoint") {
+    const { replica, number } = dotOf(asked.checkpoint);
+    store.map.noteSeen([[replica, [1, number]]]);
+    store.changes++;
+    return;
+  }
+  const rows = asked.records.flatMap((bytes) => {
+    try {
+      return store.codec.rows.read(new Reader(bytes));
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      turn.drop(error.reason);
+      return [];
+    }
+  });
+  store.takeRows(rows, turn);
+}
+
+function dotOf(checkpoint: string): Dot {
+  const [series = "", text] = checkpoint.split(".");
+  const number = Number(text);
+  return { replica: `~${series}`, number: Number.isSafeInteger(number) && number > 0 ? number : 1 };
+}

@@ -1,0 +1,146 @@
+/**
+ * The holders of one map, as a group of agreement. Its coordinator owns all keys of the map.
+ *
+ * The group has the policy and the tags of the ring "hearsay.maps", and begins with the first update on any holder. With a policy,
+ * it begins only where that ring may act, so no cut makes two of it.
+ *
+ * Members of 9fb040c know no groups. While one lives, keys have their owners in that ring, with a timed gap between two owners.
+ * @module
+ */
+import { cutText, HearsayError } from "../../kernel/index.ts";
+import type { NoOwnerReason, Refused } from "../../ownership/index.ts";
+import type { AskedUpdate } from "../../replication/index.ts";
+import type { Group } from "../agreement/group.ts";
+import { HaltWatch } from "../ownership/halt-watch.ts";
+import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
+import { MapRecords } from "./map-records.ts";
+import { shownName } from "./map-troubles.ts";
+import { UPDATE_REQUESTS } from "./update-ports.ts";
+import type { UpdatedMap, UpdatingNode } from "./update-ports.ts";
+
+/** Stands before the name of the store in that of its group. */
+export const GROUP_PREFIX: string = `${UPDATE_REQUESTS}/`;
+
+/** Units of a long key that decide on its owner among members of 9fb040c. */
+const MOST_UNITS = 80;
+
+export class MapGroup {
+  readonly group: Group;
+  readonly records: MapRecords;
+  /** The policy, as requests name it. */
+  readonly rule: string;
+  readonly #node: UpdatingNode;
+  readonly #name: string;
+  readonly #watch: HaltWatch;
+  /** Whether members of 9fb040c live, once that is known, and when it has last changed. */
+  #hasElders: boolean | undefined;
+  #eldersChangedAt = -Infinity;
+  #asked = 0;
+
+  constructor(map: UpdatedMap, options: ResolvedRingOptions, node: UpdatingNode) {
+    this.#node = node;
+    this.#name = JSON.stringify(shownName(map.store));
+    this.rule = String(options.rule);
+    this.group = node.groups.open(GROUP_PREFIX + map.store, options, true);
+    this.records = new MapRecords(map, this.group);
+    this.#watch = new HaltWatch(node.clock, node.rings.haltMs, (forMs) => this.#report(forMs));
+    this.group.watch(() => this.#review());
+  }
+
+  get hasPolicy(): boolean {
+    return this.rule !== "all";
+  }
+
+  /** Whether keys have their owners by the rules of 9fb040c. */
+  get followsElders(): boolean {
+    return this.#hasElders === true && !this.hasPolicy;
+  }
+
+  /** @throws HearsayError `ERR_NO_OWNER`, with the reason */
+  ownerOf(key: string): string {
+    const { self, rings } = this.#node;
+    const { group } = this;
+    const refusal = this.wake();
+    if (refusal !== undefined) throw this.#noOwner(refusal);
+    if (this.followsElders) return rings.followed(UPDATE_REQUESTS).owner(ownedKey(key));
+    const { state, coordinator } = group;
+    if (coordinator !== undefined && (coordinator !== self || !group.isClosed)) return coordinator;
+    if (state?.ledger !== undefined || state?.awaited !== undefined) throw this.#halted();
+    // A node that may not found the group asks others, until a holder does.
+    const others = group.isEligible ? [] : rings.followed(UPDATE_REQUESTS).members;
+    const other = others[this.#asked++ % others.length];
+    if (other !== undefined) return other;
+    throw this.#noOwner({ why: "notAgreed", words: group.halt.words });
+  }
+
+  /** Why this node must not decide on a request now. */
+  objection({ key, rule }: AskedUpdate): string | undefined {
+    const { self, clock, rings } = this.#node;
+    const refusal = this.wake();
+    if (refusal !== undefined) return refusal.words;
+    if (rule !== (this.followsElders ? undefined : this.rule)) {
+      return rule === undefined || rule === this.rule
+        ? "the holders do not agree yet on whether an older version of hearsay runs"
+        : `${self} has the policy ${this.rule} for ring ${UPDATE_REQUESTS}, and the caller ${rule}`;
+    }
+    if (clock.now() < this.#eldersChangedAt + rings.gapMs) {
+      return "a member with an older version of hearsay has just come or gone";
+    }
+    const isOwner = this.followsElders
+      ? rings.followed(UPDATE_REQUESTS).isMine(ownedKey(key))
+      : this.#isCoordinator;
+    return isOwner ? undefined : `${self} does not own this key of map ${this.#name} now`;
+  }
+
+  /** Begins to agree with the other holders. Returns why the policy forbids updates here. */
+  wake(): Refused<NoOwnerReason> | undefined {
+    const { rings } = this.#node;
+    const isGuarded = this.hasPolicy && !this.group.isClosed;
+    const refusal = isGuarded ? rings.followed(UPDATE_REQUESTS).refusal : undefined;
+    if (refusal === undefined) this.group.wake();
+    return refusal;
+  }
+
+  get #isCoordinator(): boolean {
+    const { state, mayAct } = this.group;
+    if (state?.lead === undefined || !state.told.isEligible || !mayAct) return false;
+    return this.hasPolicy || !this.#node.rings.attendance.isAway;
+  }
+
+  #review(): void {
+    const { group } = this;
+    this.#watch.set(this.hasPolicy && group.isHalted);
+    if (group.isClosed) return this.records.end();
+    if (group.state?.ledger === undefined) return;
+    const hasElders = group.elders.length > 0;
+    if (this.#hasElders === !hasElders && !this.hasPolicy) {
+      this.#eldersChangedAt = this.#node.clock.now();
+    }
+    this.#hasElders = hasElders;
+  }
+
+  #halted(): HearsayError {
+    const { why, words, cure, missing } = this.group.halt;
+    if (missing.length === 0) return this.#noOwner({ why: "notAgreed", words });
+    return this.#noOwner({ why, words: `${words}. ${cure}` });
+  }
+
+  #noOwner({ why, words }: Refused<NoOwnerReason>): HearsayError {
+    const message = `map ${this.#name} has no owner here: ${words}`;
+    return new HearsayError("ERR_NO_OWNER", message, { received: why });
+  }
+
+  #report(forMs: number): void {
+    // That ring reports a halt of its own.
+    if (this.#node.rings.find(UPDATE_REQUESTS)?.group.isHalted !== false) return;
+    const { why, words, cure } = this.group.halt;
+    const since = `have halted here for ${Math.round(forMs / 1000)} s`;
+    const message = `updates of map ${this.#name} ${since}: ${words}. ${cure}`;
+    this.#node.trouble(new HearsayError("ERR_HALTED", message, { received: why }));
+  }
+}
+
+/** The key of a request. Among members of 9fb040c, it decides on the owner. */
+export function ownedKey(key: string): string {
+  return cutText(` ${key}`, MOST_UNITS);
+}

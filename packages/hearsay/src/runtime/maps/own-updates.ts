@@ -1,0 +1,144 @@
+/**
+ * The updates that this node makes to one map. Each goes to the owner, which takes it only if nothing has changed meanwhile.
+ *
+ *     caller   4 ◀──── "it is 4, and your turn" ── owner
+ *              4 ──fn──▶ 5 ── "4 becomes 5" ─────▶ owner: done, or "no: it is 6", and the function runs again
+ *
+ * @module
+ */
+import { encodeBase64 } from "../../codec/index.ts";
+import { HearsayError, later, untilAborted } from "../../kernel/index.ts";
+import { updatedBytes } from "../../replication/index.ts";
+import type { AskedUpdate, ExchangeVerdict, ValueExchange } from "../../replication/index.ts";
+import type { RequestOptions } from "../requests/request-options.ts";
+import { ownedKey } from "./map-group.ts";
+import type { MapGroup } from "./map-group.ts";
+import { UPDATE_TIMEOUT_MS } from "./update-options.ts";
+import type { UpdateOptions } from "./update-options.ts";
+import { UPDATE_REQUESTS } from "./update-ports.ts";
+import type { UpdatingNode } from "./update-ports.ts";
+
+/** Makes the next value of a key. It gets several values after concurrent writes, the latest first. */
+export type ChangeValues = (values: readonly Uint8Array[]) => Promise<Uint8Array | undefined>;
+
+/** Ends a request that was written for other rules than hold now. */
+const OTHER_RULES = new Error("the rules of ownership have changed");
+
+export class OwnUpdates {
+  readonly #store: string;
+  readonly #node: UpdatingNode;
+  readonly #holders: () => MapGroup;
+  /**
+   * The last update of each key that is under way here: the next one waits for it, in place of a race against it. It resolves with
+   * the owner's values, unless it has failed.
+   */
+  readonly #last = new Map<string, Promise<readonly string[] | undefined>>();
+
+  constructor(store: string, node: UpdatingNode, holders: () => MapGroup) {
+    this.#store = store;
+    this.#node = node;
+    this.#holders = holders;
+  }
+
+  /** Has the owner add to the number of a key. Resolves with the new one. */
+  add(key: string, amount: number, options: UpdateOptions): Promise<number> {
+    const { timeoutMs = UPDATE_TIMEOUT_MS, signal, ttlMs } = options;
+    const addition = { store: this.#store, key, amount, ttlMs };
+    return this.#ask(addition, { timeoutMs, signal }) as Promise<number>;
+  }
+
+  /** Settles when the owner has taken what `change` makes of its value. */
+  async update(key: string, change: ChangeValues, options: UpdateOptions): Promise<void> {
+    const earlier = this.#last.get(key) ?? Promise.resolve(undefined);
+    const own = this.#try(key, change, options, earlier);
+    // One that gives up does not let the next overtake the earlier ones.
+    const last = earlier.then(() => own).catch(() => undefined);
+    this.#last.set(key, last);
+    const forget = (): void => {
+      if (this.#last.get(key) === last) this.#last.delete(key);
+    };
+    void last.then(forget);
+    await own;
+    forget();
+  }
+
+  async #try(
+    key: string,
+    change: ChangeValues,
+    { timeoutMs = UPDATE_TIMEOUT_MS, signal, ttlMs }: UpdateOptions,
+    earlier: Promise<readonly string[] | undefined>,
+  ): Promise<readonly string[]> {
+    const { clock } = this.#node;
+    const endsAt = later(clock.now(), timeoutMs);
+    const read = { store: this.#store, key, before: [] };
+    const ask = (exchange: ValueExchange, retry: boolean): Promise<ExchangeVerdict> => {
+      const options = { timeoutMs: this.#leftMs(endsAt), signal, retry };
+      return this.#ask(exchange, options) as Promise<ExchangeVerdict>;
+    };
+    const tooLate = (why: string): HearsayError => {
+      const message = `${JSON.stringify(key)} was not updated within ${timeoutMs} ms: ${why}`;
+      return new HearsayError("ERR_TIMEOUT", message);
+    };
+    const inTime = <T>(promise: Promise<T>, why: string): Promise<T> => {
+      let cancel = (): void => {};
+      const overdue = new Promise<never>((_, reject) => {
+        cancel = clock.wake(endsAt, () => reject(tooLate(why)));
+      });
+      return untilAborted(Promise.race([promise, overdue]), { signal }).finally(cancel);
+    };
+    let before = await inTime(earlier, "earlier updates of this node have not ended");
+    let hasTurn = before === undefined;
+    before ??= (await ask({ ...read, turn: "take" }, true)).values;
+    try {
+      for (;;) {
+        const changed = change(before.map(updatedBytes));
+        const value = await inTime(changed, "the function has not returned");
+        const exchange = { ...read, before, after: value && encodeBase64(value), ttlMs };
+        const verdict: ExchangeVerdict = await ask({ ...exchange, isSlow: hasTurn }, false);
+        if (verdict.isDone) return verdict.values;
+        hasTurn = true;
+        if (clock.now() >= endsAt) throw tooLate("others have changed it again and again");
+        before = verdict.values;
+      }
+    } catch (error) {
+      // If this is lost, the turn ends by its time.
+      if (hasTurn) this.#ask({ ...read, turn: "pass" }, { timeoutMs: 1000 }).catch(() => {});
+      throw error;
+    }
+  }
+
+  async #ask(
+    asked: AskedUpdate,
+    options: RequestOptions & { timeoutMs: number },
+  ): Promise<unknown> {
+    const { clock, requests } = this.#node;
+    const endsAt = later(clock.now(), options.timeoutMs);
+    const ruleOf = ({ followsElders, rule }: MapGroup): string | undefined => {
+      return followsElders ? undefined : rule;
+    };
+    for (let limits = options; ; limits = { ...options, timeoutMs: this.#leftMs(endsAt) }) {
+      const rule = ruleOf(this.#holders());
+      const ownerOf = (): string => {
+        const holders = this.#holders();
+        if (ruleOf(holders) !== rule) throw OTHER_RULES;
+        return holders.ownerOf(asked.key);
+      };
+      try {
+        const value = { ...asked, rule };
+        return await requests.requestVia(
+          ownerOf,
+          UPDATE_REQUESTS,
+          ownedKey(asked.key),
+          value,
+          limits,
+        );
+      } catch (error) {
+        if (error !== OTHER_RULES) throw error;
+      }
+    }
+  }
+
+  #leftMs(endsAt: number): number {
+    return Math.max(1, Math.ceil(endsAt - this.#node.clock.now()));
+  }
+}
