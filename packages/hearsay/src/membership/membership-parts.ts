@@ -148,7 +148,7 @@ export function makeParts(
   const { peers, ackPayload: defaultPayload } = init;
   const answering = { call, peers, table, local, relay, pingSender, defaultPayload };
   const responder = new Responder(answering);
-  const excusing = [prober, relay, suspicions, takeovers, pings, pathTrials];
+  const excusing = [prober, relay, suspicions, takeovers, pings, pathTrials, pushPull];
   const selfDistrust = new SelfDistrust(config, health, excusing);
   const gossiper = new Gossiper(config, table);
   const own = { tags: init.tags ?? new Map<string, string>(), cluster: init.cluster };

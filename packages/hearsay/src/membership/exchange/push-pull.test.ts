@@ -168,6 +168,16 @@ describe("whoever dials", () => {
     expect(timeout(199)).toEqual([]);
     expect(timeout(200)).toEqual(["abort 1", "exchanged 1: timedOut"]);
   });
+
+  test.each([
+    { sleptFrom: 50, leftMs: 150 },
+    { sleptFrom: 190, leftMs: 100 },
+  ])("has $leftMs ms left after it slept from $sleptFrom ms on", ({ sleptFrom, leftMs }) => {
+    const { open, pushPull } = pushPullOf();
+    open(0, "b:1");
+    pushPull.excuse(5000 - sleptFrom, at(5000));
+    expect(pushPull.deadline).toBe(5000 + leftMs);
+  });
 });
 
 describe("whoever accepts", () => {

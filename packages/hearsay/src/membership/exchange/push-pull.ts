@@ -172,6 +172,18 @@ export class PushPull {
     }
   }
 
+  /**
+   * We were `lateMs` late ourselves: every exchange gets that time back, and a probe interval at
+   * least, because the other side may still wait for our next step.
+   */
+  excuse(lateMs: number, now: Instant): void {
+    const { probeIntervalMs, streamTimeoutMs } = this.#config;
+    const leastMs = Math.min(probeIntervalMs, streamTimeoutMs);
+    for (const [id, at] of this.#deadlines.entries()) {
+      this.#deadlines.set(id, later(now, Math.max(at + lateMs - now, leastMs)));
+    }
+  }
+
   save(): SavedPushPull {
     return {
       sessions: [...this.#sessions.values()].map((session) => session.save()),

@@ -2,7 +2,7 @@
  * Self-distrust: a node that was asleep does not judge what it has missed.
  *
  *     deadline          now
- *        ├──── late ─────┤   the budget of every probe, errand and suspicion under way moves along
+ *        ├──── late ─────┤   the budget of every probe, suspicion and exchange under way moves along
  *        │    asleep     ├─── a probe timeout, a suspicion's least time: no accusation before
  *
  * A process that is stopped, swapped out or busy wakes up late. Everything that it waited for seems
