@@ -115,7 +115,7 @@ export class Ferry {
   /** A link is up, ours or another's: what waits for it goes out. */
   linkUp(peer: PeerId, turn: Turn): void {
     const waiting = this.#crossings.get(peer)?.waiting.splice(0) ?? [];
-    for (const frame of waiting) this.#links.sendFramed(peer, frame, false, turn);
+    for (const frame of waiting) this.#links.writer.sendFramed(peer, frame, false, turn);
   }
 
   /** A link is gone, or did not come up: what waits for it is lost, as packets may be. */
@@ -188,7 +188,7 @@ export class Ferry {
     if (!isUp && crossing.waiting.length >= MAX_WAITING) return turn.drop("ferryFull");
     if (!isUp) crossing.waiting.push(frame);
     if (known === undefined || !isUp) this.#hold(peer, turn);
-    if (isUp) this.#links.sendFramed(peer, frame, false, turn);
+    if (isUp) this.#links.writer.sendFramed(peer, frame, false, turn);
   }
 
   #hold(peer: PeerId, turn: Turn): void {

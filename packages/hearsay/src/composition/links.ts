@@ -19,32 +19,27 @@ import { DecodeError, later } from "../kernel/index.ts";
 import type {
   Address,
   ChannelSet,
-  Instant,
   PeerId,
   Peers,
   StreamFailure,
   StreamId,
   TenantInput,
 } from "../kernel/index.ts";
-import { Congestion } from "./congestion.ts";
-import { frame, frameOf, HEADER_BYTES } from "./frames.ts";
+import { frame } from "./frames.ts";
 import { readHello, writeHello } from "./hello.ts";
 import type { Hello } from "./hello.ts";
 import { Link } from "./link.ts";
 import type { SavedLink } from "./link.ts";
-import type { Outgoing } from "./packet.ts";
+import { LinkWriter } from "./link-writer.ts";
+import type { LinkWriterConfig } from "./link-writer.ts";
 import type { StreamOwner } from "./stream-owner.ts";
 import { LINK_OPENER } from "./stream-router.ts";
 import type { Streams } from "./streams.ts";
 import type { Turn } from "./turn.ts";
 
-export interface LinksConfig {
+export interface LinksConfig extends LinkWriterConfig {
   /** Links, also those being opened. More are closed (`tooManyLinks`). */
   readonly maxLinks: number;
-  /** Bytes of the largest message on a link. Larger ones are dropped (`frameTooLarge`). */
-  readonly maxFrameBytes: number;
-  /** Bytes of a link that are not sent yet. Further messages are dropped (`linkBacklogFull`). */
-  readonly maxLinkBacklogBytes: number;
 }
 
 /** This node's name, address and channels for hellos. */
@@ -83,6 +78,7 @@ export interface SavedLinks {
 }
 
 export class Links implements StreamOwner {
+  readonly writer: LinkWriter;
   readonly #config: LinksConfig;
   readonly #self: LinksSelf;
   readonly #peers: Peers;
@@ -93,9 +89,6 @@ export class Links implements StreamOwner {
   readonly #byPeer = new Map<PeerId, Link>();
   /** Accepted links that wait for the end of our own dial to the same peer. */
   readonly #spares = new Map<PeerId, Link>();
-  readonly #congestion: Congestion;
-  /** The last message that was sent, as a frame: it is made once for all links that it goes to. */
-  #framed: { readonly outgoing: Outgoing; readonly bytes: Uint8Array } | undefined;
 
   constructor(
     config: LinksConfig,
@@ -105,7 +98,7 @@ export class Links implements StreamOwner {
     events: LinkEvents,
   ) {
     this.#config = config;
-    this.#congestion = new Congestion(config.maxLinkBacklogBytes);
+    this.writer = new LinkWriter(config, this.#byPeer, streams);
     this.#self = self;
     this.#peers = peers;
     this.#streams = streams;
@@ -115,26 +108,6 @@ export class Links implements StreamOwner {
   /** Links that are up or on their way. */
   get size(): number {
     return this.#byStream.size;
-  }
-
-  /** Whether a link has so much unsent data that senders should wait for `linksDrained`. */
-  get isCongested(): boolean {
-    return this.#congestion.isCongested;
-  }
-
-  /** The same, but for links that hold up all others: those are left behind after a while. */
-  isWaitedFor(now: Instant): boolean {
-    return this.#congestion.isWaitedFor(now, this.#byPeer.size);
-  }
-
-  /** Bytes that were sent to a peer and not handed on yet. */
-  backlogOf(peer: PeerId): number {
-    return this.#byPeer.get(peer)?.backlogBytes ?? 0;
-  }
-
-  /** Bytes that were sent on links and not handed on yet. */
-  get backlogBytes(): number {
-    return this.#congestion.backlogBytes;
   }
 
   /** Whether no further link may be. */
@@ -214,44 +187,6 @@ export class Links implements StreamOwner {
     this.#end(link, "timedOut", turn);
   }
 
-  /** Sends on the link if it is up and its backlog has room; a paced tenant keeps its own share of that small. */
-  send(peer: PeerId, outgoing: Outgoing, isPaced: boolean, turn: Turn): void {
-    const { size } = outgoing;
-    const link = this.#roomFor(peer, size, isPaced, turn);
-    if (link === undefined) return;
-    if (this.#framed?.outgoing !== outgoing) {
-      const bytes = frameOf(size, (target, at) => void outgoing.encodeInto(target, at));
-      this.#framed = { outgoing, bytes };
-    }
-    this.#streams().write(link.stream, this.#framed.bytes, turn);
-  }
-
-  /** The same of a whole frame, with its length. */
-  sendFramed(peer: PeerId, framed: Uint8Array, isPaced: boolean, turn: Turn): void {
-    const link = this.#roomFor(peer, framed.length - HEADER_BYTES, isPaced, turn);
-    if (link !== undefined) this.#streams().write(link.stream, framed, turn);
-  }
-
-  /** `tenant` wants to know when all that was sent has been handed on. */
-  awaitFree(tenant: number, peer: PeerId): void {
-    const link = this.#byPeer.get(peer);
-    if (link?.up === true) link.awaiting.add(tenant);
-  }
-
-  /** The link to a peer, with so many bytes more in its backlog; `undefined` if it does not take them. */
-  #roomFor(peer: PeerId, size: number, isPaced: boolean, turn: Turn): Link | undefined {
-    const link = this.#byPeer.get(peer);
-    const isUp = link?.up === true;
-    const fits = isPaced || (isUp && this.#congestion.hasRoom(link, size));
-    if (isUp && size <= this.#config.maxFrameBytes && fits) {
-      this.#congestion.update(link, link.backlogBytes + size, turn);
-      return link;
-    }
-    const isTooLarge = size > this.#config.maxFrameBytes;
-    turn.drop(!isUp ? "noLink" : isTooLarge ? "frameTooLarge" : "linkBacklogFull");
-    return undefined;
-  }
-
   /** An accepted stream has opened as a link; its hello follows. */
   accept(stream: StreamId, turn: Turn): void {
     if (this.isFull) this.#events.makeRoom();
@@ -280,7 +215,7 @@ export class Links implements StreamOwner {
   writable(stream: StreamId, turn: Turn): void {
     const link = this.#byStream.get(stream);
     if (link === undefined) return;
-    this.#congestion.update(link, 0, turn);
+    this.writer.empty(link, turn);
     if (link.awaiting.size === 0 || link.peer === undefined) return;
     const tenants = [...link.awaiting];
     link.awaiting.clear();
@@ -313,7 +248,7 @@ export class Links implements StreamOwner {
   restore({ links, byPeer, spares }: SavedLinks): void {
     for (const saved of links) {
       const link = Link.restored(saved, this.#config.maxFrameBytes);
-      this.#congestion.restore(link, link.upAt);
+      this.writer.restore(link);
       this.#byStream.set(link.stream, link);
     }
     const linkOn = (stream: StreamId): Link => this.#byStream.get(stream) as Link;
@@ -416,7 +351,7 @@ export class Links implements StreamOwner {
 
   #forget(link: Link, turn: Turn): void {
     this.#byStream.delete(link.stream);
-    this.#congestion.update(link, 0, turn);
+    this.writer.empty(link, turn);
     const peer = link.peer;
     if (peer === undefined) return;
     if (this.#byPeer.get(peer) === link) this.#byPeer.delete(peer);

@@ -176,22 +176,22 @@ export class NodeMachine {
    * Whether links have so much unsent data that senders should wait for the event `linksDrained`.
    */
   get isCongested(): boolean {
-    return this.#links.isCongested;
+    return this.#links.writer.isCongested;
   }
 
   /** Whether publishers should wait, because a link has taken too much and may flow again. */
   isWaitedFor(now: Instant): boolean {
-    return this.#links.isWaitedFor(now);
+    return this.#links.writer.isWaitedFor(now);
   }
 
   /** Bytes that were sent to a peer on its link and not handed on yet. */
   linkBacklogOf(peer: PeerId): number {
-    return this.#links.backlogOf(peer);
+    return this.#links.writer.backlogOf(peer);
   }
 
   /** Bytes that were sent on links and not handed on yet. */
   get linkBacklogBytes(): number {
-    return this.#links.backlogBytes;
+    return this.#links.writer.backlogBytes;
   }
 
   /** Living members that this node reaches only through a third one, as far as it talks to them. @internal */

@@ -118,11 +118,11 @@ export class TenantDesk implements SessionEffects {
     if (this.#linked?.message !== message) {
       this.#linked = new Outgoing(this.#registry.typeOf(this.#tenant, message), message);
     }
-    this.#links.send(peer, this.#linked, this.#isPaced, this.#turn);
+    this.#links.writer.send(peer, this.#linked, this.#isPaced, this.#turn);
   }
 
   awaitLink(peer: PeerId): void {
-    this.#links.awaitFree(this.#tenant, peer);
+    this.#links.writer.awaitFree(this.#tenant, peer);
   }
 
   unlink(peer: PeerId): void {

@@ -81,6 +81,7 @@ const GROUPS: readonly Group[] = [
       ["composition/config.ts", "CompositionConfig"],
       ["composition/streams.ts", "StreamsConfig"],
       ["composition/links.ts", "LinksConfig"],
+      ["composition/link-writer.ts", "LinkWriterConfig"],
     ],
     defaults: resolveCompositionConfig(),
   },

@@ -111,6 +111,6 @@ export class Forwarder {
       target.set(frame, at + header.length);
     });
     this.#pool.touch(peer, true);
-    this.#links.sendFramed(peer, framed, false, this.#turn);
+    this.#links.writer.sendFramed(peer, framed, false, this.#turn);
   }
 }

@@ -48,7 +48,7 @@ export class FrameSender {
       writeFrame(header, pieces, target, at + start);
     });
     this.#pool.touch(route, relayed !== undefined);
-    this.#links.sendFramed(route, framed, pieces.length > 0, this.#turn);
+    this.#links.writer.sendFramed(route, framed, pieces.length > 0, this.#turn);
   }
 }
 

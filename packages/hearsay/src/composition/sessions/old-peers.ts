@@ -32,7 +32,7 @@ export function sendToOldPeer(
   pool.keep(peer);
   while (queue.isReady && hasRoom()) {
     const piece = queue.takeWhole();
-    if (piece.bytes.length > 0) links.sendFramed(peer, frame(piece.bytes), true, turn);
+    if (piece.bytes.length > 0) links.writer.sendFramed(peer, frame(piece.bytes), true, turn);
     shares.settle(session, piece);
   }
 }

@@ -329,8 +329,8 @@ export class Sessions {
   /** If not, the session goes on when the link has sent all that it has. */
   #hasRoom(session: Session, link: PeerId): boolean {
     const { links } = this.#parts;
-    if (links.backlogOf(link) < LINK_BYTES) return true;
-    links.awaitFree(SESSIONS, link);
+    if (links.writer.backlogOf(link) < LINK_BYTES) return true;
+    links.writer.awaitFree(SESSIONS, link);
     this.#blocked.add(session);
     return false;
   }
