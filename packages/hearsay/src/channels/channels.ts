@@ -7,24 +7,22 @@
  * @module
  */
 import { assertNever, CONTROL_FLOW, Deadlines, earlier, later } from "../kernel/index.ts";
-import { LivingMembers, NEVER, unknownMemberWords } from "../kernel/index.ts";
+import { LivingMembers, unknownMemberWords } from "../kernel/index.ts";
 import type { ErrorCode, Instant, NodeSignal, PeerId, Peers, Rng, Saved } from "../kernel/index.ts";
 import type { SessionEffects, SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
 import type { TenantWire } from "../kernel/index.ts";
 import { Conversations } from "./conversations.ts";
 import type { Conversation, SavedConversations } from "./conversations.ts";
 import type { ChannelEnd, ChannelsCommand, ChannelsEvent } from "./events.ts";
+import { Receipts, CHANNEL_WINDOW_BYTES } from "./receipts.ts";
+import type { SavedReceipts } from "./receipts.ts";
 import { CHANNELS_LETTER, CHANNELS_MESSAGES, MAX_CHANNEL_VALUE_BYTES } from "./wire.ts";
 import type { ChannelsMessage, ChannelValue } from "./wire.ts";
 
-/** Bytes of one channel that a member has not handled, from which on a sender waits. */
-const WINDOW_BYTES: number = 1 << 20;
-/** The same for a sender that does not wait. Then `send` is refused with `ERR_QUEUE_FULL`, and `publish` gives the member up. */
+/** Bytes of one channel that a member has not handled, for a sender that does not wait. Then `send` is refused with `ERR_QUEUE_FULL`, and `publish` gives the member up. */
 const MAX_CHANNEL_BACKLOG_BYTES: number = 64 << 20;
 /** What a value counts beside its bytes. */
 const VALUE_BYTES = 128;
-/** Handled values are reported after this time, or when a quarter of the window is free. */
-const REPORT_MS = 20;
 /** A living member whose conversation has ended is asked again after this time. */
 const REOPEN_MS = 1000;
 /** Flows of a session that conversations are spread over. */
@@ -32,14 +30,12 @@ const FLOWS = 0xff_ffff;
 
 type Effects = SessionEffects<ChannelsMessage>;
 
-interface SavedChannels {
+interface SavedChannels extends SavedReceipts {
   readonly members: ReadonlyMap<string, PeerId>;
   readonly conversations: SavedConversations;
   readonly full: readonly PeerId[];
   readonly flushes: ReadonlyMap<number, PeerId>;
   readonly reopenings: readonly (readonly [PeerId, Instant])[];
-  readonly unreported: readonly number[];
-  readonly reportAt: Instant;
 }
 
 export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
@@ -55,8 +51,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
   readonly #full = new Set<PeerId>();
   readonly #flushes = new Map<number, PeerId>();
   readonly #reopenings = new Deadlines<PeerId>();
-  readonly #unreported = new Set<number>();
-  #reportAt: Instant = NEVER;
+  readonly #receipts = new Receipts(this.#conversations);
 
   constructor(peers: Peers) {
     this.#peers = peers;
@@ -64,7 +59,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
   }
 
   get deadline(): Instant {
-    return earlier(this.#reportAt, this.#reopenings.next);
+    return earlier(this.#receipts.deadline, this.#reopenings.next);
   }
 
   /** The conversations of a channel, or the one with a member. */
@@ -77,7 +72,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
 
   /** Whether a sender need not wait for the member of this conversation. */
   hasRoom({ sentBytes, handledBytes }: Readonly<Conversation>): boolean {
-    return sentBytes - handledBytes < WINDOW_BYTES;
+    return sentBytes - handledBytes < CHANNEL_WINDOW_BYTES;
   }
 
   /** Why a value cannot be sent to a member. */
@@ -135,8 +130,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
       full: [...this.#full],
       flushes: new Map(this.#flushes),
       reopenings: this.#reopenings.entries(),
-      unreported: [...this.#unreported],
-      reportAt: this.#reportAt,
+      ...this.#receipts.save(),
     };
   }
 
@@ -147,8 +141,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     for (const peer of saved.full) this.#full.add(peer);
     for (const [id, peer] of saved.flushes) this.#flushes.set(id, peer);
     for (const [peer, at] of saved.reopenings) this.#reopenings.set(peer, at);
-    for (const number of saved.unreported) this.#unreported.add(number);
-    this.#reportAt = saved.reportAt;
+    this.#receipts.restore(saved);
   }
 
   #onCommand(command: ChannelsCommand, now: Instant, effects: Effects): void {
@@ -167,7 +160,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
         if (command.to === undefined) return this.#publish(command.name, command, now, effects);
         return this.#sendTo(command.name, command.to, command, effects);
       case "take":
-        return this.#take(command, now, effects);
+        return this.#receipts.take(command, now, effects);
       case "ask":
         for (const one of command.conversations.flatMap((n) => conversations.numbered(n) ?? [])) {
           effects.post(
@@ -196,9 +189,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
       case "value":
         return this.#onValue(one, message, now, effects);
       case "ask":
-        one.asked = message.count;
-        if (one.taken >= one.asked) this.#report(one, effects);
-        return;
+        return this.#receipts.ask(one, message.count, effects);
       case "taken":
         one.handled = Math.min(message.count, one.sent);
         one.handledBytes = Math.min(message.bytes, one.sentBytes);
@@ -228,7 +219,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
 
   #rehear(one: Conversation, effects: Effects): void {
     const { name, member } = one;
-    this.#unreported.delete(one.number);
+    this.#receipts.forget(one);
     this.#conversations.unhear(one);
     tell({ type: "channelDown", name, member, reason: "closed", wasUp: true, lost: 0 }, effects);
   }
@@ -260,11 +251,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
       if (this.#full.has(peer)) this.#reopenings.set(peer, later(now, REOPEN_MS));
       else for (const name of this.#conversations.names) this.#invite(name, peer, effects);
     }
-    if (now < this.#reportAt) return;
-    this.#reportAt = NEVER;
-    for (const number of this.#unreported) {
-      this.#report(this.#conversations.numbered(number) as Conversation, effects);
-    }
+    this.#receipts.handleTimeout(now, effects);
   }
 
   #isMember(peer: PeerId): boolean {
@@ -307,27 +294,6 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     effects.post(one.peer, value, 1 + (one.number % FLOWS));
   }
 
-  #take(command: Extract<ChannelsCommand, { type: "take" }>, now: Instant, effects: Effects): void {
-    const one = this.#conversations.numbered(command.conversation);
-    if (one?.otherNumber !== command.direction) return;
-    one.taken += command.count;
-    one.takenBytes += command.bytes;
-    const isAsked = one.asked > 0 && one.taken >= one.asked;
-    if (isAsked || one.takenBytes - one.reportedBytes >= WINDOW_BYTES / 4) {
-      return this.#report(one, effects);
-    }
-    this.#unreported.add(one.number);
-    this.#reportAt = earlier(this.#reportAt, later(now, REPORT_MS));
-  }
-
-  #report(one: Conversation, effects: Effects): void {
-    const { peer, otherNumber: number, taken: count, takenBytes: bytes } = one;
-    this.#unreported.delete(one.number);
-    one.reportedBytes = bytes;
-    if (count >= one.asked) one.asked = 0;
-    effects.post(peer, { type: "taken", number, count, bytes }, CONTROL_FLOW);
-  }
-
   #giveUp(one: Conversation, now: Instant, effects: Effects): void {
     this.#hangUp(one, "overLimit", effects);
     if (this.#isMember(one.peer)) this.#reopenings.set(one.peer, later(now, REOPEN_MS));
@@ -335,7 +301,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
 
   /** Ends a conversation, and says so to its member. */
   #hangUp(one: Conversation, reason: ChannelEnd, effects: Effects): void {
-    if (this.#unreported.has(one.number)) this.#report(one, effects);
+    this.#receipts.flush(one, effects);
     effects.post(one.peer, { type: "end", number: one.number }, CONTROL_FLOW);
     this.#end(one, reason, effects);
   }
@@ -344,7 +310,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     const { name, member, peer } = one;
     const wasUp = one.otherNumber !== 0;
     this.#conversations.end(one);
-    this.#unreported.delete(one.number);
+    this.#receipts.forget(one);
     if (wasUp && !this.#conversations.isUp(peer)) effects.expect(peer, false);
     // What was published to a member that has no such channel was not meant for it.
     const lost = wasUp || one.isAddressed ? one.sent - one.handled : 0;
