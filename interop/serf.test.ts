@@ -4,7 +4,7 @@
 import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { isNightly } from "../scripts/gate.mjs";
+import { LOOPBACK, isNightly } from "../scripts/gate.mjs";
 import { startMember } from "./test/member-process.ts";
 import type { MemberProcess } from "./test/member-process.ts";
 import { lacksSerf, SerfAgent } from "./test/serf.ts";
@@ -39,8 +39,7 @@ describe.skipIf(lacksSerf)("beside serf agents", () => {
     second = await SerfAgent.start("serf-2", { role: "web" }, PROFILE);
     ours = createNode({
       name: "ours-1",
-      bind: "127.0.0.1:0",
-      preset: "local",
+      ...LOOPBACK,
       tags: { role: "cache", zone: "b" },
     });
     for (const type of ["join", "suspect", "alive", "update", "leave", "fail"] as const) {

@@ -55,6 +55,16 @@ export function promptly(ms, patienceMs = PATIENCE_MS) {
 }
 
 /**
+ * Options of a node on real sockets: `createNode({ ...LOOPBACK, name })`. The preset `local` gives
+ * a join one second and a ping 200 ms, which a busy machine can miss.
+ */
+export const LOOPBACK = /** @type {const} */ ({
+  bind: "127.0.0.1:0",
+  preset: "local",
+  membership: sized({ streamTimeoutMs: PATIENCE_MS, probeTimeoutMs: 500 }, {}),
+});
+
+/**
  * Whether tests must be skipped because this machine lacks something. With `CI=true` it throws
  * instead.
  * @param {string | undefined} why What is missing; `undefined` if nothing is.

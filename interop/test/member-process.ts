@@ -2,11 +2,11 @@
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
+import { LOOPBACK } from "../../scripts/gate.mjs";
 
 const PROGRAM = `
 import { createNode } from "hearsay";
-const { name, seeds, tags } = JSON.parse(process.argv[1]);
-const node = createNode({ name, seeds, tags, bind: "127.0.0.1:0", preset: "local" });
+const node = createNode(JSON.parse(process.argv[1]));
 await node.start();
 process.stdout.write(node.address + "\\n");
 `;
@@ -22,7 +22,7 @@ export async function startMember(
   seeds: readonly string[],
   tags: Record<string, string> = {},
 ): Promise<MemberProcess> {
-  const argument = JSON.stringify({ name, seeds, tags });
+  const argument = JSON.stringify({ ...LOOPBACK, name, seeds, tags });
   const child: ChildProcess = spawn(
     process.execPath,
     ["--input-type=module", "--eval", PROGRAM, argument],

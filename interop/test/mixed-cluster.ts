@@ -1,6 +1,7 @@
 /** hearsay nodes in this process and Serf agents in their own, which all end together. */
 import { createNode } from "hearsay";
 import type { HearsayNode, NodeOptions } from "hearsay";
+import { LOOPBACK } from "../../scripts/gate.mjs";
 import { SerfAgent } from "./serf.ts";
 
 export class MixedCluster {
@@ -9,7 +10,7 @@ export class MixedCluster {
 
   /** A started node of the `local` preset. */
   async node(name: string, options: Partial<NodeOptions> = {}): Promise<HearsayNode> {
-    const node = createNode({ name, bind: "127.0.0.1:0", preset: "local", ...options });
+    const node = createNode({ name, ...LOOPBACK, ...options });
     this.#nodes.push(node);
     await node.start();
     return node;

@@ -5,7 +5,7 @@ import { execFile, spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { promisify } from "node:util";
 import { freePort } from "../../scripts/free-port.mjs";
-import { isNightly, lacksProgram } from "../../scripts/gate.mjs";
+import { isNightly, lacksProgram, PATIENCE_MS, sized } from "../../scripts/gate.mjs";
 import { until } from "./until.ts";
 import { isLateness } from "./usual-complaints.ts";
 import type { Within } from "./within.ts";
@@ -140,8 +140,20 @@ export class SerfAgent {
     return (await this.members()).find((member) => member.name === name);
   }
 
+  /**
+   * `serf join`. The profile `local` waits one second for the other side, and Serf has no option
+   * for that: the gate asks again after this limit, and after no other error.
+   */
   async join(address: string): Promise<void> {
-    await this.#ask("join", address);
+    const end = performance.now() + sized(PATIENCE_MS, 0);
+    for (;;) {
+      try {
+        return void (await this.#ask("join", address));
+      } catch (error) {
+        const { stdout = "", stderr = "" } = error as { stdout?: string; stderr?: string };
+        if (!`${stdout}${stderr}`.includes("i/o timeout") || performance.now() > end) throw error;
+      }
+    }
   }
 
   /** `serf tags` on a running agent. */

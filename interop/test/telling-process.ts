@@ -5,6 +5,7 @@
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
+import { LOOPBACK } from "../../scripts/gate.mjs";
 import { until } from "./until.ts";
 import type { Within } from "./within.ts";
 
@@ -63,7 +64,7 @@ export class TellingProcess {
 
   constructor(name: string, options: TellingOptions = {}, within: Within = (...line) => line) {
     this.name = name;
-    const argument = JSON.stringify({ name, bind: "127.0.0.1:0", preset: "local", ...options });
+    const argument = JSON.stringify({ name, ...LOOPBACK, ...options });
     const flags = ["--input-type=module", "--eval", PROGRAM, argument];
     const [program, ...more] = within(process.execPath, ...flags);
     this.#child = spawn(program, more, {

@@ -3,8 +3,8 @@ import { Command, memberStates, PROCESS_TEST_MS } from "@hearsay/terminal/test/p
 import { sees, startAgent } from "../test/agent-process.ts";
 
 it("an event stream shows the death of a member", { timeout: PROCESS_TEST_MS }, async () => {
-  const a = await startAgent("a");
-  const b = await startAgent("b", "--join", a.ready.address);
+  const a = await startAgent("a", "--preset", "local");
+  const b = await startAgent("b", "--preset", "local", "--join", a.ready.address);
   const answer = await fetch(`http://${a.ready.http}/v1/events`);
   const body = answer.body as unknown as AsyncIterable<Uint8Array>;
   await sees(a.ready, "b", "alive");

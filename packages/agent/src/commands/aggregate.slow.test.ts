@@ -2,6 +2,7 @@
 import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { defineAggregates } from "../agent/aggregates.ts";
 import { runCommand } from "../cli.ts";
 import { createApi } from "../http/api.ts";
@@ -15,7 +16,7 @@ const servers: HttpServer[] = [];
 beforeAll(async () => {
   for (const [i, name] of ["a", "b"].entries()) {
     const aggregates = { intervalMs: 30, cycles: 12, replyMs: 25 };
-    const node = createNode({ name, bind: "127.0.0.1:0", preset: "local", aggregates });
+    const node = createNode({ name, ...LOOPBACK, aggregates });
     await node.start();
     nodes.push(node);
     defineAggregates(node);

@@ -2,6 +2,7 @@
 import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { PATIENCE_MS, LOOPBACK } from "../../../../scripts/gate.mjs";
 import { runCommand } from "../cli.ts";
 import { createApi } from "../http/api.ts";
 import { serveHttp } from "../http/server.ts";
@@ -17,8 +18,7 @@ beforeAll(async () => {
     const tags = { role: name === "a" ? "db" : "web" };
     const node = createNode({
       name,
-      bind: "127.0.0.1:0",
-      preset: "local",
+      ...LOOPBACK,
       serf: { coordinates: true },
       tags,
     });
@@ -61,7 +61,8 @@ it("asks all members, or some, and names those that are silent", async () => {
   nodes[1]!.serf.on("query", (question) => {
     if (question.name === "load") void question.respond(`${Buffer.from(question.payload)} 0.5\n`);
   });
-  expect(await run("query", "--tag", "role=^web$", "load", "cpu")).toEqual({
+  const patiently = ["--timeout", String(PATIENCE_MS / 1000)];
+  expect(await run("query", ...patiently, "--tag", "role=^web$", "load", "cpu")).toEqual({
     status: 0,
     stdout: "b: cpu 0.5\n",
     stderr: "",

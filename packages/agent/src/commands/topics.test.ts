@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { runCommand } from "../cli.ts";
 import { createApi } from "../http/api.ts";
 import { serveHttp } from "../http/server.ts";
@@ -20,7 +21,7 @@ let folder: string;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "hearsay-topics-"));
   for (const name of ["a", "b"]) {
-    const node = createNode({ name, bind: "127.0.0.1:0", preset: "local" });
+    const node = createNode({ name, ...LOOPBACK });
     await node.start();
     nodes.push(node);
     servers.push(await serveHttp(createApi(node), { host: "127.0.0.1", port: 0 }));

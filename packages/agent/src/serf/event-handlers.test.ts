@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import { afterAll, afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { PATIENCE_MS } from "../../../../scripts/gate.mjs";
 import { ClusterEvents } from "./cluster-events.ts";
 import type { EventKind } from "./event-filter.ts";
 import { EventHandlers, parseEventHandler } from "./event-handlers.ts";
@@ -57,7 +58,7 @@ test("scripts run in order, get users' text as text, and answer queries", async 
   await node.start();
   await node.serf.event("$(touch x)`id`", "first");
   await node.serf.event("bad", "second\n");
-  const answers = await node.serf.query("load", "now").all();
+  const answers = await node.serf.query("load", "now", { timeoutMs: PATIENCE_MS }).all();
   expect(answers.map(({ text }) => text)).toEqual(["a\nnow\n"]);
   expect(readFileSync(file, "utf8")).toBe("$(touch x)`id` web first\nbad web second\n");
   expect(warnings).toMatchObject([{ name: "bad", failure: "status 3", output: "disk is full\n" }]);

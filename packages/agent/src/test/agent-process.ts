@@ -19,20 +19,12 @@ afterEach(async () => {
   }
 });
 
+/** With the preset `lan`. A test that waits for a death passes `--preset local`. */
 export async function startAgent(
   name: string,
   ...more: string[]
 ): Promise<{ agent: Command; ready: Ready }> {
-  const own = [
-    "--name",
-    name,
-    "--bind",
-    "127.0.0.1:0",
-    "--http",
-    "127.0.0.1:0",
-    "--preset",
-    "local",
-  ];
+  const own = ["--name", name, "--bind", "127.0.0.1:0", "--http", "127.0.0.1:0"];
   const agent = new Command(["agent", ...own, "--ready-json", ...more]);
   commands.push(agent);
   await agent.shows(/\n/u);

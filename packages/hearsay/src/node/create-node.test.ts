@@ -1,6 +1,7 @@
 /** The application's view, on real sockets. */
 import { networkInterfaces } from "node:os";
 import { afterEach, describe, expect, test, vi } from "vitest";
+import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { createNode } from "../entry/index.ts";
 import type { HearsayEvent, HearsayNode, NodeOptions } from "../entry/index.ts";
 
@@ -11,7 +12,7 @@ afterEach(async () => {
 });
 
 function make(name: string, options: Partial<NodeOptions> = {}): HearsayNode {
-  const node = createNode({ name, bind: "127.0.0.1:0", preset: "local", ...options });
+  const node = createNode({ name, ...LOOPBACK, ...options });
   nodes.push(node);
   return node;
 }
@@ -75,7 +76,7 @@ describe("a cluster of two", () => {
   });
 
   test("tells how far away a member is, and what its application puts on its acks", async () => {
-    const a = await start("a", { membership: { probeEvents: true } });
+    const a = await start("a", { membership: { ...LOOPBACK.membership, probeEvents: true } });
     const b = await start("b");
     await b.join(a.address);
     b.setAckPayload(bytes("rack 7"));
@@ -165,12 +166,11 @@ test("metadata is of the application's own type, kept apart from the tags that i
   }
   const a = createNode<Load>({
     name: "a",
-    bind: "127.0.0.1:0",
-    preset: "local",
+    ...LOOPBACK,
     tags: { role: "db" },
     metadata: { cpu: 0.1, zone: "east" },
   });
-  const b = createNode<Load>({ name: "b", bind: "127.0.0.1:0", preset: "local" });
+  const b = createNode<Load>({ name: "b", ...LOOPBACK });
   nodes.push(a as HearsayNode, b as HearsayNode);
   await a.start();
   await b.start();

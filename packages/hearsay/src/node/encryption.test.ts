@@ -1,6 +1,7 @@
 /** Keys, labels and the allow-list, on real sockets and as options. */
 import { connect } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
+import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { createNode } from "../entry/index.ts";
 import type { HearsayNode, NodeOptions } from "../entry/index.ts";
 import { addressPort } from "../kernel/index.ts";
@@ -15,7 +16,7 @@ afterEach(async () => {
 });
 
 async function start(name: string, options: Partial<NodeOptions> = {}): Promise<HearsayNode> {
-  const node = createNode({ name, bind: "127.0.0.1:0", preset: "local", ...options });
+  const node = createNode({ name, ...LOOPBACK, ...options });
   nodes.push(node);
   await node.start();
   return node;
@@ -101,7 +102,10 @@ describe("who does not belong joins nobody and harms nobody", () => {
 });
 
 test("a state that is written row by row goes out as one frame", async () => {
-  const options = { encryption: { keys: [key(1)] }, membership: { stateRowsPerWrite: 1 } };
+  const options = {
+    encryption: { keys: [key(1)] },
+    membership: { ...LOOPBACK.membership, stateRowsPerWrite: 1 },
+  };
   const a = await start("a", options);
   const b = await start("b", options);
   const c = await start("c", options);

@@ -5,7 +5,7 @@ import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import { afterEach, expect, test } from "vitest";
-import { promptly } from "../../../../scripts/gate.mjs";
+import { LOOPBACK, promptly } from "../../../../scripts/gate.mjs";
 import { createNode, HearsayError } from "../entry/index.ts";
 import type { HearsayNode, NodeOptions } from "../entry/index.ts";
 import { addressHost, addressPort, Sfc32 } from "../kernel/index.ts";
@@ -21,7 +21,7 @@ async function pair(
 ): Promise<{ a: HearsayNode; b: HearsayNode; troubles: Error[] }> {
   const troubles: Error[] = [];
   for (const name of ["a", "b"]) {
-    const node = createNode({ name, bind: "127.0.0.1:0", preset: "local", ...options });
+    const node = createNode({ name, ...LOOPBACK, ...options });
     nodes.push(node);
     await node.start();
     node.on("trouble", ({ error }) => {

@@ -5,6 +5,7 @@
 import { once } from "node:events";
 import { setImmediate } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
+import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { createNode } from "../entry/index.ts";
 import type { HearsayNode, NodeOptions } from "../entry/index.ts";
 
@@ -28,7 +29,7 @@ async function allClosed(): Promise<void> {
 }
 
 function make(options: Partial<NodeOptions> = {}): HearsayNode {
-  return createNode({ name: "n", bind: "127.0.0.1:0", preset: "local", ...options });
+  return createNode({ name: "n", ...LOOPBACK, ...options });
 }
 
 test.each([0, 1, 2, 3, 5, 8, 20])(

@@ -10,6 +10,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { createNode } from "../entry/index.ts";
 import type { HearsayNode, MapsOptions, NodeOptions } from "../entry/index.ts";
 
@@ -35,7 +36,7 @@ describe("a map", () => {
 
   async function start(name: string, maps?: MapsOptions, more: Partial<NodeOptions> = {}) {
     const seeds = nodes.slice(0, 1).map((node) => node.address);
-    const options = { name, bind: "127.0.0.1:0", preset: "local", seeds, ...more } as const;
+    const options = { name, ...LOOPBACK, seeds, ...more } as const;
     const node = createNode({ ...options, ...(maps && { maps }) });
     nodes.push(node);
     await node.start();
@@ -388,13 +389,12 @@ describe("a map", () => {
 
 describe("a shared set", () => {
   test("has what one adds, and keeps it when another removes it at once", async () => {
-    const a = createNode({ name: "a", bind: "127.0.0.1:0", preset: "local" });
+    const a = createNode({ name: "a", ...LOOPBACK });
     await a.start();
     const maps = { holdAll: true };
     const b = createNode({
       name: "b",
-      bind: "127.0.0.1:0",
-      preset: "local",
+      ...LOOPBACK,
       seeds: [a.address],
       maps,
     });
@@ -428,10 +428,9 @@ describe("a shared set", () => {
 describe("a shared counter", () => {
   test("counts what is counted at once, each once, and goes on after its nodes have ended", async () => {
     const directory = mkdtempSync(join(tmpdir(), "hearsay-"));
-    const options = { bind: "127.0.0.1:0", preset: "local" } as const;
-    const a = createNode({ ...options, name: "a", maps: { snapshots: directory } });
+    const a = createNode({ ...LOOPBACK, name: "a", maps: { snapshots: directory } });
     await a.start();
-    const b = createNode({ ...options, name: "b", seeds: [a.address] });
+    const b = createNode({ ...LOOPBACK, name: "b", seeds: [a.address] });
     await b.start();
     let again: HearsayNode | undefined;
     try {
@@ -450,7 +449,7 @@ describe("a shared counter", () => {
       expect(right.value).toBe(15);
       await b.stop();
       await a.stop();
-      again = createNode({ ...options, name: "a", maps: { snapshots: directory } });
+      again = createNode({ ...LOOPBACK, name: "a", maps: { snapshots: directory } });
       await again.start();
       const hits = again.counter("hits");
       await hits.ready();

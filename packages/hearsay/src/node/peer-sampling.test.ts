@@ -1,5 +1,6 @@
 /** Peer sampling beside membership, on real UDP. */
 import { afterEach, expect, test } from "vitest";
+import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { createNode } from "../entry/index.ts";
 import type { HearsayNode } from "../entry/index.ts";
 import { PeerSampling } from "../overlay/index.ts";
@@ -16,8 +17,7 @@ test("nodes on one host fill their views with each other, and exchange them", as
   for (const name of names) {
     const node = createNode({
       name,
-      bind: "127.0.0.1:0",
-      preset: "local",
+      ...LOOPBACK,
       tenants: ({ address, peers }) => {
         const config = { viewSize: 8, intervalMs: 50 };
         const sampling = new PeerSampling({ self: { name, address }, peers, config });

@@ -1,5 +1,6 @@
 /** The state of members, as an application uses it, on real sockets. */
 import { afterEach, describe, expect, test, vi } from "vitest";
+import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { createNode } from "../entry/index.ts";
 import type { HearsayNode, NodeOptions, StateChange } from "../entry/index.ts";
 import { VirtualCluster } from "../sim/index.ts";
@@ -13,7 +14,7 @@ afterEach(async () => {
 const state = { intervalMs: 100, eagerMs: 20 };
 
 function make(name: string, options: Partial<NodeOptions> = {}): HearsayNode {
-  const node = createNode({ name, bind: "127.0.0.1:0", preset: "local", state, ...options });
+  const node = createNode({ name, ...LOOPBACK, state, ...options });
   nodes.push(node);
   return node;
 }

@@ -1,5 +1,6 @@
 /** The third tenant beside membership and messages, on real UDP and TCP. */
 import { afterEach, expect, test } from "vitest";
+import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { Toy } from "../composition/test/toy.ts";
 import type { ToyEvent } from "../composition/test/toy.ts";
 import { createNode } from "../entry/index.ts";
@@ -18,8 +19,7 @@ test("a tenant given to createNode waves, asks, links and spreads news on real s
   for (const name of ["a", "b"]) {
     const node = createNode({
       name,
-      bind: "127.0.0.1:0",
-      preset: "local",
+      ...LOOPBACK,
       // The one line of registration.
       tenants: ({ peers, sampler }) => [new Toy(name, peers, sampler, 20, 0 as Instant)],
     });

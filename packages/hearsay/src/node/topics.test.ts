@@ -1,5 +1,6 @@
 /** Topics, as an application uses them, on real sockets. */
 import { afterEach, describe, expect, test, vi } from "vitest";
+import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { bytesEncoding, createNode, textEncoding } from "../entry/index.ts";
 import type { HearsayNode, NodeOptions, TopicEncoding, TopicMessage } from "../entry/index.ts";
 
@@ -10,7 +11,7 @@ afterEach(async () => {
 });
 
 function make(name: string, options: Partial<NodeOptions> = {}): HearsayNode {
-  const node = createNode({ name, bind: "127.0.0.1:0", preset: "local", ...options });
+  const node = createNode({ name, ...LOOPBACK, ...options });
   nodes.push(node);
   return node;
 }
