@@ -2,7 +2,7 @@
  * A campaign on a real Redis, with workers in processes of their own. One dies during its work.
  */
 import { execFile, spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -10,6 +10,7 @@ import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { lacksProgram, sized } from "../scripts/gate.mjs";
 import { freePort } from "../scripts/free-port.mjs";
+import { removeFolder } from "./test/remove-folder.ts";
 import { until } from "./test/until.ts";
 
 const PROGRAM = fileURLToPath(new URL("../packages/agent/bin/hearsay.js", import.meta.url));
@@ -53,7 +54,7 @@ test.skipIf(lacksProgram("redis-server"))(
       expect(queued).toMatchObject({ seeds: SEEDS, missing: 0 });
     } finally {
       for (const process of [...workers, redis]) process.kill("SIGKILL");
-      rmSync(folder, { recursive: true, force: true });
+      removeFolder(folder);
     }
   },
 );

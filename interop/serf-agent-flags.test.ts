@@ -5,13 +5,14 @@
  */
 import { execFile, spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { HearsayCommand } from "./test/hearsay-command.ts";
 import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
+import { removeFolder } from "./test/remove-folder.ts";
 import { lacksSerf } from "./test/serf.ts";
 import { until } from "./test/until.ts";
 import type { CommandLine } from "./test/within.ts";
@@ -75,7 +76,7 @@ describe.skipIf(isMissing)("serf agent and hearsay agent with the same flags", (
   afterAll(() => {
     for (const child of running) child.kill("SIGKILL");
     network?.remove();
-    rmSync(folder, { recursive: true, force: true });
+    removeFolder(folder);
   });
 
   /** What an operator sees of one agent. */

@@ -7,12 +7,13 @@
  */
 import { execFile, spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { freePort } from "../scripts/free-port.mjs";
+import { removeFolder } from "./test/remove-folder.ts";
 import { lacksSerf, SerfAgent } from "./test/serf.ts";
 import { QUERY } from "./test/chance.ts";
 import { until } from "./test/until.ts";
@@ -193,7 +194,7 @@ describe.skipIf(lacksSerf)("serf's command line", () => {
     theirs?.kill();
     ours?.kill("SIGKILL");
     vi.unstubAllEnvs();
-    rmSync(folder, { recursive: true, force: true });
+    removeFolder(folder);
   });
 
   test("serf info names the same figures, but for those of Go", async () => {

@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { isNightly } from "../scripts/gate.mjs";
 import { freePort } from "../scripts/free-port.mjs";
 import { HearsayCommand } from "./test/hearsay-command.ts";
+import { removeFolder } from "./test/remove-folder.ts";
 import { lacksSerf, SerfAgent } from "./test/serf.ts";
 import { QUERY } from "./test/chance.ts";
 import { until } from "./test/until.ts";
@@ -80,7 +81,7 @@ describe.skipIf(lacksSerf)("event handlers", () => {
 
   afterAll(() => {
     for (const agent of agents) agent.kill("SIGKILL");
-    rmSync(folder, { recursive: true, force: true });
+    removeFolder(folder);
   });
 
   test("events reach them in order, with text that a shell would carry out", async () => {

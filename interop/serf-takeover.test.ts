@@ -3,7 +3,7 @@
  * multicast DNS.
  */
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -11,6 +11,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { HearsayCommand } from "./test/hearsay-command.ts";
 import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
 import { freePort } from "../scripts/free-port.mjs";
+import { removeFolder } from "./test/remove-folder.ts";
 import { lacksSerf, SerfAgent } from "./test/serf.ts";
 import { until } from "./test/until.ts";
 
@@ -34,7 +35,7 @@ beforeEach(() => {
 
 afterEach(() => {
   for (const process of running.splice(0)) process.kill("SIGKILL");
-  rmSync(folder, { recursive: true });
+  removeFolder(folder);
 });
 
 describe.skipIf(lacksSerf)("with the files of Serf's agent", () => {

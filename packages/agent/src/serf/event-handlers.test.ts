@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createNode } from "hearsay";
@@ -87,7 +87,10 @@ test("a script that hangs is ended, and what waits at the end is counted", async
   await vi.waitFor(() => expect(debug).toHaveBeenCalledTimes(1));
   expect(readFileSync(file, "utf8")).toBe("cleaned up\nnext\n");
   expect(warnings).toMatchObject([[{ name: "hang", failure: "ended after 9 s" }, {}]]);
-  await node.serf.event("hang", "1");
+  const release = join(folder, "release");
+  const waiting = `user:wait=until [ -e ${release} ]; do sleep 0.1; done`;
+  handlers.use([waiting, "user:next=true"].map(parseEventHandler));
+  await node.serf.event("wait");
   await node.serf.event("next", "2");
   await node.serf.event("next", "3");
   handlers.close();
@@ -95,4 +98,7 @@ test("a script that hangs is ended, and what waits at the end is counted", async
     { count: 2 },
     "event handlers were not run: the agent has ended",
   ]);
+  // The script that runs goes on, and must not outlive the test.
+  writeFileSync(release, "");
+  await vi.waitFor(() => expect(debug).toHaveBeenCalledTimes(2));
 });
