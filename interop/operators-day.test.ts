@@ -46,6 +46,8 @@ type Machines = readonly [OperatorsMachine, OperatorsMachine, OperatorsMachine, 
 interface Step extends Partial<Sight> {
   readonly what: string;
   readonly serfMembers: string;
+  /** What the doctor finds when the agent has forgotten the dead, after 15 s. A busy machine may look no sooner. */
+  readonly doctorLater?: string;
   act(machines: Machines): Promise<void> | void;
   undo?(machines: Machines): Promise<void> | void;
 }
@@ -78,6 +80,7 @@ const DAY: readonly Step[] = [
     log: "c died",
     metrics: "1 dead, 2 alive",
     doctor: "unreachable c",
+    doctorLater: "member-dead c",
     serfMembers: "a alive, b alive, c failed",
   },
   {
@@ -116,6 +119,7 @@ const DAY: readonly Step[] = [
     log: "b died, d died",
     metrics: "1 alive, 1 left, 2 dead",
     doctor: "node-alone a, unreachable a b, unreachable a d",
+    doctorLater: "node-alone a",
     serfMembers: "a alive, b failed, c failed, d failed",
   },
   {
@@ -204,13 +208,15 @@ async function expectStep(machine: OperatorsMachine, step: Step): Promise<void> 
 async function expectSight(
   what: string,
   machine: OperatorsMachine,
-  expected: Partial<Sight>,
+  expected: Partial<Sight> & Pick<Step, "doctorLater">,
 ): Promise<void> {
   let wrong = ["the agents do not answer"];
   const isSeen = async (): Promise<boolean> => {
     const sight = await machine.look();
+    const doctor = isNightly || machine.hasTriedDead ? undefined : expected.doctorLater;
+    const due = doctor === undefined ? expected : { ...expected, doctor };
     wrong = COLUMNS.flatMap((column) => {
-      const [seen, wanted = seen] = [sight[column], expected[column]];
+      const [seen, wanted = seen] = [sight[column], due[column]];
       return shows(column, seen, wanted) ? [] : `${column} has "${seen}", not "${wanted}"`;
     });
     return wrong.length === 0;

@@ -79,6 +79,8 @@ describe.skipIf(lacksSerf)("with the files of Serf's agent", () => {
     const ours = started(new HearsayCommand((...line) => line, "agent", ...flags));
     await until("our agent runs", 30_000, () => ours.stdout.includes(address));
     await seen({ role: "web" });
+    // The other may never have missed the agent, and gossip can overtake the state exchange.
+    await until("it has caught up", 10_000, () => read(`${folder}/deployed`) !== "");
     await other.event("deploy", "v2");
     await until("the handler has run", 10_000, () => read(`${folder}/deployed`).includes("v2"));
     expect(read(`${folder}/deployed`)).toBe("while-away\nv2\n");

@@ -5,6 +5,7 @@
 import { execFile } from "node:child_process";
 import { readFileSync, readlinkSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
+import type { NodeReport } from "hearsay";
 import { promisify } from "node:util";
 import { HearsayCommand } from "./hearsay-command.ts";
 import type { Namespaces } from "./namespaces.ts";
@@ -38,6 +39,8 @@ const KEY = Buffer.alloc(32, 1).toString("base64");
 const DISK = "size=256k";
 
 export class OperatorsMachine {
+  /** Whether the doctor, at the last look, tried the path to a dead member. It does until the agent forgets it. */
+  hasTriedDead = false;
   readonly #network: Namespaces;
   readonly #at: number;
   #agent: HearsayCommand | undefined;
@@ -150,9 +153,15 @@ export class OperatorsMachine {
     const serfMembers = await this.serfMembers();
     // Last, and so of a state that the members already show.
     const doctor = await this.#run("doctor", "--json");
-    const { findings } = JSON.parse(doctor.stdout) as {
+    const { findings, reports } = JSON.parse(doctor.stdout) as {
       findings: { code: string; about: string[] }[];
+      reports: NodeReport[];
     };
+    this.hasTriedDead = reports.some(({ members: all, paths }) => {
+      return all.some(
+        ({ name, state }) => state === "dead" && paths.some((to) => to.name === name),
+      );
+    });
     return {
       members,
       log: this.#newLines(),

@@ -68,9 +68,14 @@ describe("hearsay kv", () => {
   });
 
   it("sets a value and an element for some time", async () => {
-    await kv(0, "set", "leases", "job", "ann", "--ttl-ms", "200", "--copies", "1");
-    await command(0, "set", "add", "online", "ann", "--ttl-ms", "200", "--copies", "1");
+    const lease = async (ttlMs: string): Promise<void> => {
+      await kv(0, "set", "leases", "job", "ann", "--ttl-ms", ttlMs, "--copies", "1");
+      await command(0, "set", "add", "online", "ann", "--ttl-ms", ttlMs, "--copies", "1");
+    };
+    await lease("600000");
     expect(await kv(1, "get", "leases", "job")).toEqual(said("ann\n"));
+    expect(await command(1, "set", "list", "online")).toEqual(said("ann\n"));
+    await lease("200");
     await until(async () => {
       expect(await kv(1, "get", "leases", "job")).toMatchObject({ status: 1 });
       expect(await command(1, "set", "list", "online")).toEqual(said("\n"));
