@@ -93,7 +93,8 @@ afterEach(() => {
 /** Two members, `a` and `b`, that see each other. */
 async function pair(): Promise<{ ward: Ward; agent: HearsayCommand; b: TellingProcess }> {
   ward = new Ward(3);
-  const agent = await ward.agent();
+  // With `local` it forgets a silent member after 20 s, and the doctor no longer tries the path.
+  const agent = await ward.agent("--preset", "lan");
   const b = await ward.node("b", 1);
   await until("b sees a", 10_000, async () => (await b.look()).about === "a b");
   return { ward, agent, b };
