@@ -14,6 +14,12 @@ const HERE: Within = (...line) => line;
 
 const run = promisify(execFile);
 
+/** With `-join`, an agent ends if its seed does not answer within a second. In the gate it asks again. */
+function patiently(flag: string): string[] {
+  if (isNightly || !flag.startsWith("-join=")) return [flag];
+  return [`-retry${flag}`, "-retry-interval=1s"];
+}
+
 export const lacksSerf: boolean = lacksProgram("serf");
 
 export interface SerfMember {
@@ -87,7 +93,7 @@ export class SerfAgent {
       "-profile=local",
       "-log-level=debug",
     ];
-    const [program, ...line] = within("serf", "agent", ...flags, ...more);
+    const [program, ...line] = within("serf", "agent", ...flags, ...more.flatMap(patiently));
     const process = spawn(program, line, { stdio: ["ignore", "pipe", "pipe"] });
     const agent = new SerfAgent(place, process, within);
     const silence = (): string => `${name} answers\n${agent.log}`;
