@@ -22,7 +22,7 @@ beforeAll(async () => {
   const file = join(folder, "node_modules", "hearsay", "dist", "runtime", "index.js");
   const { HearsayNode, resolveNodeOptions } = await import(pathToFileURL(file).href);
   makeNode = (options, ports) => new HearsayNode(resolveNodeOptions(options), ports);
-}, 60_000);
+});
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 

@@ -13,8 +13,8 @@ export const PROGRAM: string = fileURLToPath(
   new URL("../../../agent/bin/hearsay.js", import.meta.url),
 );
 
-/** Bound of a test that starts processes: other tests keep the machine busy. */
-export const PROCESS_TEST_MS = 120_000;
+/** A bound for a test of processes that hangs, not for a slow one: other tests keep the machine busy. */
+export const PROCESS_TEST_MS = 300_000;
 
 export class Command {
   readonly child: ChildProcess;
