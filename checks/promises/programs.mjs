@@ -4,9 +4,16 @@
  */
 import { cpSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { isNightly } from "../../scripts/gate.mjs";
 import { checkExamples } from "../examples.mjs";
 import { root } from "../sources.mjs";
 import { isRepeated } from "./baseline.mjs";
+
+/**
+ * In the baselines these need a quiet machine: they give up after ten seconds, take an early estimate, or
+ * read a lease of 300 ms. The gate runs those of `examples/`, which make the same calls and wait.
+ */
+const NEED_LUCK = new Set(["partial-views.mjs", "mean-load.mjs", "state.mjs"]);
 
 /**
  * @param {import("./baseline.mjs").Comparison} comparison
@@ -18,9 +25,10 @@ export async function checkPrograms(comparison, assertions) {
   for (const file of readdirSync(join(work, "examples"))) {
     const path = join("examples", file);
     if (!path.endsWith(".mjs")) continue;
+    const isLeftOut = !isNightly && NEED_LUCK.has(file);
     // `../examples.mjs` runs those that the repository still has.
     const paths = [path, path.replace(/mjs$/u, "out")];
-    if (isRepeated(comparison, paths, [root])) rmSync(join(work, path));
+    if (isLeftOut || isRepeated(comparison, paths, [root])) rmSync(join(work, path));
   }
   await checkExamples(work, assertions, 300_000, 2);
 }
