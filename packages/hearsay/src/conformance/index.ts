@@ -5,6 +5,8 @@
  * implementation breaks the rule.
  * @module
  */
+export { arbiterConformance } from "./arbiter.ts";
+export type { ArbiterCase, ArbiterStage, ArbiterSubject } from "./arbiter.ts";
 export { latticeConformance } from "./lattice.ts";
 export type { LatticeCase, LatticeReplica, LatticeSubject } from "./lattice.ts";
 export { samplerConformance } from "./sampler.ts";

@@ -1,5 +1,5 @@
 /**
- * `hearsay/conformance`: suites for transports, samplers, lattices and protocols of your own.
+ * `hearsay/conformance`: suites for transports, samplers, lattices, arbiters and protocols of your own.
  * @module
  */
 export * from "../conformance/index.ts";
