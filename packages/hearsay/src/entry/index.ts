@@ -37,6 +37,7 @@ export type {
 } from "../diagnosis/index.ts";
 export { HearsayError } from "../kernel/index.ts";
 export type { AbortOptions, AbortSignalLike, Address, ErrorCode } from "../kernel/index.ts";
+export type { Arbiter, ArbiterRecord } from "../kernel/index.ts";
 export { explainInWords } from "../membership/index.ts";
 export type {
   ApplicationVersions,

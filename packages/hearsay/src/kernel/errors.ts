@@ -55,6 +55,8 @@ export type ErrorCode =
   | "ERR_RECORDING"
   /** A snapshot of a map could not be written or read. Check the disk; the node goes on without it. */
   | "ERR_SNAPSHOT"
+  /** An arbiter cannot be reached, or refuses a call. The message names the cure, such as a missing grant. A swap may have taken effect. */
+  | "ERR_ARBITER"
   /** The clock of this node, or of another one, is wrong. Synchronize the machines, for example by NTP. */
   | "ERR_CLOCK"
   /** This node, or its snapshot, was separated from the others for very long, and a counter may have lost additions. Check its value. */

@@ -1,0 +1,11 @@
+/**
+ * `hearsay/arbiters`: PostgreSQL or Kubernetes decides which side of a cut network acts.
+ * @see docs/arbiters.md
+ * @module
+ */
+export type { Arbiter, ArbiterRecord } from "../kernel/index.ts";
+export { kubernetesArbiter } from "../node/arbiters/kubernetes.ts";
+export type { KubernetesArbiterOptions } from "../node/arbiters/kubernetes-options.ts";
+export { postgresArbiter } from "../node/arbiters/postgres.ts";
+export type { PostgresQuery } from "../node/arbiters/postgres-database.ts";
+export type { PostgresArbiterOptions } from "../node/arbiters/postgres-options.ts";

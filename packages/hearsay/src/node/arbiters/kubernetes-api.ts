@@ -1,0 +1,108 @@
+/**
+ * Requests to the API server of Kubernetes, as a service account.
+ * @module
+ */
+import type { ClientRequest, IncomingMessage } from "node:http";
+import type { Agent } from "node:https";
+import { abortable, describeThrown } from "../../kernel/index.ts";
+import type { AbortOptions } from "../../kernel/index.ts";
+import { https } from "../builtins.ts";
+import { arbiterError } from "./arbiter-error.ts";
+import type { KubernetesPlace } from "./kubernetes-options.ts";
+import { readAccountFile } from "./service-account.ts";
+
+export interface ApiRequest {
+  readonly method: "GET" | "POST" | "PUT";
+  readonly path: string;
+  readonly body?: object;
+}
+
+export interface ApiAnswer {
+  readonly status: number;
+  readonly text: string;
+}
+
+/** Bytes in an answer to the Kubernetes arbiter. A longer answer is an error. */
+const MAX_API_ANSWER_BYTES = 2 * 1024 * 1024;
+
+/** Load balancers forget idle connections without a word, so the arbiter closes them first. */
+const IDLE_MS = 30_000;
+
+export class KubernetesApi {
+  readonly #place: KubernetesPlace;
+  /** Its idle connections do not keep the process alive. */
+  readonly #agent: Agent = new (https().Agent)({ keepAlive: true, timeout: IDLE_MS });
+
+  constructor(place: KubernetesPlace) {
+    this.#place = place;
+  }
+
+  /** @throws HearsayError `ERR_ARBITER` if no answer comes; the reason of the signal */
+  send(request: ApiRequest, options: AbortOptions): Promise<ApiAnswer> {
+    return abortable(() => this.#exchange(request, options), options);
+  }
+
+  async #exchange(
+    { method, path, body }: ApiRequest,
+    { signal }: AbortOptions,
+  ): Promise<ApiAnswer> {
+    const { server, serviceAccountDirectory, timeoutMs } = this.#place;
+    // Kubernetes replaces both files while the pod runs.
+    const token = readAccountFile(serviceAccountDirectory, "token");
+    const ca = readAccountFile(serviceAccountDirectory, "ca.crt");
+    let request: ClientRequest | undefined;
+    const giveUp = (): void => void request?.destroy(new Error(`no answer in ${timeoutMs} ms`));
+    const timer = setTimeout(giveUp, timeoutMs);
+    signal?.addEventListener("abort", giveUp);
+    try {
+      request = https().request(server + path, {
+        method,
+        agent: this.#agent,
+        ca,
+        // NODE_TLS_REJECT_UNAUTHORIZED=0 must not give the token to another server.
+        rejectUnauthorized: true,
+        headers: {
+          accept: "application/json",
+          authorization: `Bearer ${token}`,
+          "content-type": "application/json",
+          "user-agent": "hearsay",
+        },
+      });
+      return await answerTo(request.end(body && JSON.stringify(body)));
+    } catch (cause) {
+      throw connectionError(cause, server);
+    } finally {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", giveUp);
+    }
+  }
+}
+
+function answerTo(request: ClientRequest): Promise<ApiAnswer> {
+  return new Promise((resolve, reject) => {
+    request.on("error", reject);
+    request.once("response", (response: IncomingMessage) => {
+      textOf(response).then((text) => resolve({ status: response.statusCode ?? 0, text }), reject);
+    });
+  });
+}
+
+async function textOf(response: AsyncIterable<Buffer>): Promise<string> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of response) {
+    bytes += chunk.length;
+    if (bytes > MAX_API_ANSWER_BYTES) throw new Error(`more than ${MAX_API_ANSWER_BYTES} bytes`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks).toString();
+}
+
+function connectionError(cause: unknown, server: string): Error {
+  const { message, code } = describeThrown(cause);
+  const cure = /CERT|SIGNATURE/u.test(String(code))
+    ? "check that ca.crt of the service account belongs to this server"
+    : "check that the API server runs, and that no NetworkPolicy keeps the pod from it";
+  const received = code === undefined ? `"${message}"` : `"${message}" (${code})`;
+  return arbiterError("Kubernetes", { expected: `an answer of ${server}`, received, cure, cause });
+}
