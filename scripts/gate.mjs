@@ -71,10 +71,11 @@ export function lacks(why) {
  * Like `lacks`, for a program on the PATH: `test.skipIf(lacksProgram("zsh"))`. `.ci/run` must
  * install it.
  * @param {string} program
- * @param {string} [source] The package of Debian that has it.
+ * @param {string} [source] The package that has it.
+ * @param {string} [distribution] Where that package is from.
  * @returns {boolean}
  */
-export function lacksProgram(program, source = program) {
+export function lacksProgram(program, source = program, distribution = "Debian") {
   const isThere = spawnSync("sh", ["-c", 'command -v "$0"', program]).status === 0;
-  return lacks(isThere ? undefined : `${program} is not installed (Debian: ${source})`);
+  return lacks(isThere ? undefined : `${program} is not installed (${distribution}: ${source})`);
 }
