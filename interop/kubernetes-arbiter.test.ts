@@ -7,6 +7,7 @@ import { kubernetesArbiter } from "hearsay/arbiters";
 import type { Arbiter, KubernetesArbiterOptions } from "hearsay/arbiters";
 import { arbiterConformance } from "hearsay/conformance";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { NODE_STORIES, play, SERVER_STORIES } from "./test/arbitrated-stories.ts";
 import { writeCertificate } from "./test/certificate.ts";
 import { API_PORT, KubernetesServer, lacksKubernetes } from "./test/kubernetes-server.ts";
 import { blockOfManual } from "./test/manual.ts";
@@ -118,5 +119,19 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
     const outcomes = await Promise.allSettled([connect({ timeoutMs: 500 }).read("cached")]);
     kubernetes.etcd.resume();
     expect(outcomes).toMatchObject([{ reason: { code: "ERR_ARBITER" } }]);
+  });
+
+  describe("with real nodes", () => {
+    const store = () => ({
+      kubernetes: { server: kubernetes.url, serviceAccountDirectory: account },
+    });
+
+    test.concurrent.for(NODE_STORIES)("%s", async ([, story]) => {
+      expect(await play(story, store())).toEqual([]);
+    });
+
+    test.for(SERVER_STORIES)("%s", async ([, story]) => {
+      expect(await play(story, store(), [kubernetes.etcd, kubernetes.apiServer])).toEqual([]);
+    });
   });
 });

@@ -6,6 +6,7 @@ import { arbiterConformance } from "hearsay/conformance";
 import { Client } from "pg";
 import type { Pool } from "pg";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { NODE_STORIES, play, SERVER_STORIES } from "./test/arbitrated-stories.ts";
 import { blockOfManual } from "./test/manual.ts";
 import { lacksPostgres, PostgresServer } from "./test/postgres-server.mjs";
 
@@ -144,5 +145,17 @@ describe.skipIf(lacksPostgres())("PostgreSQL", () => {
       rmSync(signal);
       await postgres.process.start();
     }
+  });
+
+  describe("with real nodes", () => {
+    const store = () => ({ postgres: postgres.connection });
+
+    test.concurrent.for(NODE_STORIES)("%s", async ([, story]) => {
+      expect(await play(story, store())).toEqual([]);
+    });
+
+    test.for(SERVER_STORIES)("%s", async ([, story]) => {
+      expect(await play(story, store(), [postgres.process])).toEqual([]);
+    });
   });
 });

@@ -1,0 +1,58 @@
+/**
+ * A node that runs a job and takes a lock again and again, both under an arbiter, and reports each of their runs.
+ * `Holders` starts it.
+ * @module
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { createNode } from "hearsay";
+import { kubernetesArbiter, postgresArbiter } from "hearsay/arbiters";
+
+const LOCK_TURNS = 8;
+
+const { node: options, store, cluster } = JSON.parse(process.argv[2]);
+process.on("disconnect", () => process.exit());
+
+const policy = { arbiter: await connect() };
+const node = createNode(options);
+node.on("trouble", ({ error }) => process.send({ trouble: error.message }));
+await node.start();
+await node.ready();
+process.send({ address: node.address });
+
+node.single("job", (run) => hold("job", run, Infinity), { policy });
+for (;;) {
+  try {
+    await node.lock("lock", (run) => hold("lock", run, LOCK_TURNS), { policy });
+  } catch (error) {
+    process.send({ trouble: error.message });
+    await sleep(100);
+  }
+}
+
+async function connect() {
+  if (store.postgres === undefined) return kubernetesArbiter({ ...store.kubernetes, cluster });
+  const { Pool } = await import("pg");
+  const pool = new Pool({ ...store.postgres, max: 2 });
+  pool.on("error", () => {});
+  return postgresArbiter(pool, { cluster });
+}
+
+/**
+ * A process that stood still cannot abort a signal in time. So `heldAt` is not the present: it is a time after which the event loop
+ * has run its timers twice, and has left the signal alone. No load on the machine can make that time too late.
+ */
+async function hold(kind, { signal, token }, turns) {
+  const run = { kind, token, startedAt: now() };
+  const times = [run.startedAt];
+  for (let turn = 0; turn < turns && !signal.aborted; turn++) {
+    process.send({ run: { ...run, heldAt: times.at(-3) } });
+    await sleep(25);
+    times.push(now());
+  }
+  process.send({ run: { ...run, endedAt: now() } });
+}
+
+/** The same in all processes of a machine. */
+function now() {
+  return Number(process.hrtime.bigint()) / 1e6;
+}
