@@ -43,8 +43,8 @@ export class Child {
     return next(this.#child);
   }
 
-  end() {
-    this.#child.kill();
+  end(signal = "SIGTERM") {
+    this.#child.kill(signal);
   }
 }
 

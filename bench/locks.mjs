@@ -1,0 +1,172 @@
+/**
+ * `node.lock` beside `pg_advisory_lock` and a Redis lock: the time until a waiter gets the lock of a holder that was killed or frozen,
+ * the load on the database while locks are held, and locks a second. All on loopback, with the preset `lan`.
+ *
+ * Run it: `node bench/locks.mjs [ROUNDS]`. It needs PostgreSQL and redis-server.
+ * @module
+ */
+import { randomUUID } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import { PostgresServer } from "../interop/test/postgres-server.mjs";
+import { startRedis } from "./beside-redis.mjs";
+import { askAll, Child, isChild, milliseconds, serve, sum } from "./children.mjs";
+import { LOCKS } from "./lock-clients.mjs";
+import { digits, printMachine, spread, table } from "./measure.mjs";
+
+const PROCESSES = 3;
+/** Until the members of a new cluster have agreed, and all waiters wait. */
+const SETTLE_MS = 4000;
+const GIVE_UP_MS = 30_000;
+const LOAD_MS = 10_000;
+const RATE_MS = 3000;
+const LOADS = [3, 20].flatMap((nodes) => [1, 100].map((locks) => ({ nodes, locks })));
+
+if (isChild()) serveLocks();
+else await compare(Number(process.argv[2] ?? 6));
+
+function serveLocks() {
+  const clients = [];
+  const holding = [];
+  serve({
+    async open({ kind, place }) {
+      clients.push(await LOCKS[kind](place));
+      return { address: clients.at(-1).address };
+    },
+    warm: ({ client }) => clients[client].lock("warm", () => {}),
+    /** Asks for a lock, and never gives it back. */
+    take({ key, client = 0 }) {
+      const forever = (resolve) => () => new Promise(() => resolve({ at: milliseconds() }));
+      holding.push(new Promise((resolve) => void clients[client].lock(key, forever(resolve))));
+    },
+    held: () => holding.at(-1),
+    count: () => ({
+      statements: sum(
+        clients.map(({ counts }) => counts),
+        "statements",
+      ),
+    }),
+    async cycle({ keys, ms }) {
+      const end = milliseconds() + ms;
+      let locks = 0;
+      const count = () => void (milliseconds() < end && locks++);
+      const loop = async (key) => {
+        while (milliseconds() < end) await clients[0].lock(key, count);
+      };
+      await Promise.all(keys.map(loop));
+      return { locks };
+    },
+  });
+}
+
+async function compare(rounds) {
+  printMachine();
+  const postgres = await PostgresServer.create({ fsync: "on", max_connections: "300" });
+  const redis = await startRedis();
+  const servers = { postgres: postgres.connection, redisPort: redis.port };
+  const kinds = Object.keys(LOCKS);
+  const rows = [];
+  /** These measurements mostly wait, so all kinds run side by side. */
+  const addRow = async (title, measure) => {
+    rows.push([title, ...(await Promise.all(kinds.map(measure)))]);
+  };
+  try {
+    for (const [signal, fate] of [
+      ["SIGKILL", "killed"],
+      ["SIGSTOP", "frozen"],
+    ]) {
+      await addRow(`failover, holder ${fate}`, (kind) => failovers(kind, servers, signal, rounds));
+    }
+    for (const { nodes, locks } of LOADS) {
+      await addRow(`statements/s, nodes: ${nodes}, locks: ${locks}`, (kind) => {
+        return withCluster(kind, servers, nodes, (children) => load(children, nodes, locks));
+      });
+    }
+    const rates = [];
+    for (const kind of kinds) rates.push(await withCluster(kind, servers, PROCESSES, rate));
+    rows.push(["locks/s, one name", ...rates.map(({ one }) => one)]);
+    rows.push(["locks/s, 30 names", ...rates.map(({ many }) => many)]);
+    table(["", ...kinds], rows);
+  } finally {
+    await Promise.all([postgres.remove(), redis.end()]);
+  }
+}
+
+/** Node `i` is client `i / PROCESSES` of process `i % PROCESSES`. */
+async function withCluster(kind, servers, nodes, measure) {
+  const children = Array.from({ length: PROCESSES }, () => new Child(new URL(import.meta.url)));
+  try {
+    const scope = randomUUID();
+    const seeds = [];
+    for (let i = 0; i < nodes; i++) {
+      const place = { ...servers, scope, name: `n${i}`, seeds };
+      const { address } = await children[i % PROCESSES].ask({ type: "open", kind, place });
+      if (i === 0 && address !== undefined) seeds.push(address);
+    }
+    // Each takes a lock once, so that all members vote.
+    for (let i = 0; i < nodes; i++)
+      await children[i % PROCESSES].ask({ type: "warm", client: Math.floor(i / PROCESSES) });
+    return await measure(children);
+  } finally {
+    for (const child of children) child.end("SIGKILL");
+  }
+}
+
+/** Each process is the holder in turn: a node of hearsay may be the coordinator too, or not. */
+async function failovers(kind, servers, signal, rounds) {
+  const seconds = [];
+  for (let round = 0; round < rounds; round++) {
+    const ms = await withCluster(kind, servers, PROCESSES, (children) => {
+      return failover(children[round % PROCESSES], children, signal);
+    });
+    if (ms === Infinity) return `none in ${GIVE_UP_MS / 1000} s`;
+    seconds.push(ms / 1000);
+  }
+  return `${spread(seconds)} s`;
+}
+
+async function failover(holder, children, signal) {
+  const waiters = children.filter((child) => child !== holder);
+  await holder.ask({ type: "take", key: "lock" });
+  await holder.ask({ type: "held" });
+  await askAll(waiters, { type: "take", key: "lock" });
+  // The fault comes at any moment between two renewals.
+  await sleep(SETTLE_MS + Math.random() * 2000);
+  const faultAt = milliseconds();
+  holder.end(signal);
+  const never = sleep(GIVE_UP_MS, { at: Infinity }, { ref: false });
+  const { at } = await Promise.race([...waiters.map((one) => one.ask({ type: "held" })), never]);
+  if (at < faultAt) throw new Error("a waiter had the lock before the fault");
+  return at - faultAt;
+}
+
+/** Each lock has a holder, and a waiter on the next node. */
+async function load(children, nodes, locks) {
+  for (let lock = 0; lock < locks; lock++) {
+    for (const node of [lock % nodes, (lock + 1) % nodes]) {
+      const take = { type: "take", key: `lock ${lock}`, client: Math.floor(node / PROCESSES) };
+      await children[node % PROCESSES].ask(take);
+    }
+  }
+  await sleep(SETTLE_MS);
+  const count = async () => sum(await askAll(children, { type: "count" }), "statements");
+  const [before, startedAt] = [await count(), milliseconds()];
+  await sleep(LOAD_MS);
+  return digits((((await count()) - before) * 1000) / (milliseconds() - startedAt));
+}
+
+/** The function of each lock returns at once. */
+async function rate(children) {
+  const perSecond = async (keysOf) => {
+    const rates = [];
+    for (let round = 0; round < 5; round++) {
+      const asked = children.map((child, i) =>
+        child.ask({ type: "cycle", keys: keysOf(i), ms: RATE_MS }),
+      );
+      rates.push((sum(await Promise.all(asked), "locks") * 1000) / RATE_MS);
+    }
+    return spread(rates);
+  };
+  const one = await perSecond(() => ["lock"]);
+  const many = await perSecond((i) => Array.from({ length: 10 }, (_, key) => `${i} ${key}`));
+  return { one, many };
+}
