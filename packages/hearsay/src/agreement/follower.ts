@@ -16,9 +16,9 @@ import { persist, ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
 import { becomeOrphan, defect, forgetLedger, isStranded } from "./roles.ts";
 import { announceTo, sendStatus } from "./statements.ts";
-import type { Announcement, Beat, CoordinatorMessage, LedgerCommit } from "./wire.ts";
+import type { RingAnnouncement, Beat, CoordinatorMessage, LedgerCommit } from "./wire.ts";
 
-export function hearAnnounce(step: RingStep, from: string, announce: Announcement): void {
+export function hearAnnounce(step: RingStep, from: string, announce: RingAnnouncement): void {
   const { ring } = step;
   const { term, lineage } = announce;
   const own = ledgerPositionOf(ring).lineage;
