@@ -46,6 +46,7 @@ async function hold(kind, { signal, token }, turns) {
   const times = [run.startedAt];
   for (let turn = 0; turn < turns && !signal.aborted; turn++) {
     process.send({ run: { ...run, heldAt: times.at(-3) } });
+    // Real time: the length of a turn. A longer one only makes the run longer.
     await sleep(25);
     times.push(now());
   }

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { afterEach, expect, test, vi } from "vitest";
 import { kubernetesArbiter } from "./kubernetes.ts";
-import { reasonOf, recordOf } from "./lease-answers.ts";
+import { failureReasonOf, recordOf } from "./lease-answers.ts";
 import { leaseName } from "./lease-name.ts";
 
 /** This folder has no token, so no request is sent. */
@@ -60,7 +60,7 @@ test.each([
   [200, "null"],
   [200, '{ "metadata": { "uid": "u", "resourceVersion": "1" } }'],
 ])("status %d with %s is neither a record nor its absence", (status, text) => {
-  expect(reasonOf({ status, text })).toBeUndefined();
+  expect(failureReasonOf({ status, text })).toBeUndefined();
   expect(() => recordOf({ status, text }, "shop", "a")).toThrow(
     expect.objectContaining({ code: "ERR_ARBITER" }),
   );

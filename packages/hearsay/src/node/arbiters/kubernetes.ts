@@ -9,7 +9,7 @@ import { KubernetesApi } from "./kubernetes-api.ts";
 import type { ApiRequest } from "./kubernetes-api.ts";
 import { resolveKubernetesOptions } from "./kubernetes-options.ts";
 import type { KubernetesArbiterOptions } from "./kubernetes-options.ts";
-import { preconditionsOf, reasonOf, recordOf, VALUE_ANNOTATION } from "./lease-answers.ts";
+import { preconditionsOf, failureReasonOf, recordOf, VALUE_ANNOTATION } from "./lease-answers.ts";
 import { leaseName } from "./lease-name.ts";
 
 const API_VERSION = "coordination.k8s.io/v1";
@@ -34,7 +34,9 @@ export function kubernetesArbiter(options: KubernetesArbiterOptions = {}): Arbit
       const lease = leaseName(cluster, name);
       // A `get` without a resourceVersion returns the most recent state.
       const answer = await api.send({ method: "GET", path: `${leases}/${lease}` }, abort);
-      return reasonOf(answer) === "NotFound" ? undefined : recordOf(answer, namespace, lease);
+      return failureReasonOf(answer) === "NotFound"
+        ? undefined
+        : recordOf(answer, namespace, lease);
     },
 
     async swap(name, version, value, abort = {}) {
@@ -49,7 +51,8 @@ export function kubernetesArbiter(options: KubernetesArbiterOptions = {}): Arbit
           ? { method: "POST", path: leases, body }
           : { method: "PUT", path: `${leases}/${lease}`, body };
       const answer = await api.send(request, abort);
-      const isLost = reasonOf(answer) === (version === undefined ? "AlreadyExists" : "Conflict");
+      const isLost =
+        failureReasonOf(answer) === (version === undefined ? "AlreadyExists" : "Conflict");
       return isLost ? undefined : recordOf(answer, namespace, lease).version;
     },
   };

@@ -21,7 +21,7 @@ interface ApiObject {
 }
 
 /** The reason of a failure, such as `NotFound`. The status alone could come from a proxy. */
-export function reasonOf(answer: ApiAnswer): unknown {
+export function failureReasonOf(answer: ApiAnswer): unknown {
   return parse(answer).reason;
 }
 
