@@ -9,19 +9,12 @@
  */
 import { decodeUtf8, encodeUtf8 } from "../codec/index.ts";
 import { later } from "../kernel/index.ts";
-import type { Ledger, LedgerRecord, ViewMember } from "./ledger.ts";
+import type { Checkpoints, Ledger, LedgerRecord, ViewMember } from "./ledger.ts";
 import { MAX_RECORD_BYTES, MAX_RECORDS } from "./limits.ts";
 import type { Lead, RingStep } from "./ring-state.ts";
 import type { RingWish } from "./wire.ts";
 
-/** Each is `series.number`, or empty if there is none. It includes the lower numbers of its series. */
-export interface Checkpoints {
-  /** Records from before it have left the ledger. */
-  readonly base: string;
-  readonly next: string;
-}
-
-/** The key of the record that has them. */
+/** The key of the record that has the checkpoints. */
 export const CHECKPOINTS_KEY = "";
 
 /** So little stays in the ledger, and needs no store. */

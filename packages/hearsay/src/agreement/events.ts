@@ -3,8 +3,7 @@
  * @module
  */
 import type { ArbiterRecord } from "../kernel/index.ts";
-import type { Checkpoints } from "./checkpoints.ts";
-import type { LedgerRecord } from "./ledger.ts";
+import type { Checkpoints, LedgerRecord } from "./ledger.ts";
 import type { QuorumRule } from "./quorums.ts";
 import type { KeyClaim } from "./wire.ts";
 

@@ -13,7 +13,6 @@
  */
 export { AgreementProtocol } from "./agreement.ts";
 export { isLedgerFull } from "./checkpoints.ts";
-export type { Checkpoints } from "./checkpoints.ts";
 export type {
   AgreementCommand,
   AgreementEvent,
@@ -21,7 +20,7 @@ export type {
   CommittedRecords,
   RingCommand,
 } from "./events.ts";
-export type { LedgerRecord, ViewMember } from "./ledger.ts";
+export type { Checkpoints, LedgerRecord, ViewMember } from "./ledger.ts";
 export { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS } from "./limits.ts";
 export type { QuorumRule } from "./quorums.ts";
 export type { RingState } from "./ring-state.ts";

@@ -40,6 +40,13 @@ export interface LedgerRecord {
   readonly value: Uint8Array | undefined;
 }
 
+/** Each is `series.number`, or empty if there is none. It includes the lower numbers of its series. */
+export interface Checkpoints {
+  /** Records from before it have left the ledger. */
+  readonly base: string;
+  readonly next: string;
+}
+
 /** The place of a ledger in the history of its ring. */
 export interface LedgerPosition {
   /** When the ring was founded, with some random bits. Of two rings that were founded apart, the older one goes on. */

@@ -9,22 +9,33 @@ import type { StoreTurn } from "../anti-entropy/index.ts";
 import { Reader, Writer } from "../codec/index.ts";
 import type { Dot, Row } from "../crdt/index.ts";
 import { DecodeError } from "../kernel/index.ts";
+import type { Forgetting } from "./forgetting.ts";
+import type { SharedCrdt } from "./kinds/map-kind.ts";
 import type { AgreedMutation } from "./map-events.ts";
-import type { MapStore } from "./map-store.ts";
+import type { MapCodec } from "./map-words.ts";
+
+/** A map's store, as agreed rows see it. */
+export interface AgreedStore {
+  readonly map: SharedCrdt;
+  readonly codec: MapCodec<unknown>;
+  readonly forgetting: Forgetting;
+  changes: number;
+  takeRows(rows: readonly Row<unknown>[], turn: StoreTurn): unknown;
+}
 
 /** The rows of one key, as a record. */
-export function writeAgreedRows({ codec }: MapStore, rows: readonly Row<unknown>[]): Uint8Array {
+export function writeAgreedRows({ codec }: AgreedStore, rows: readonly Row<unknown>[]): Uint8Array {
   const writer = new Writer(new Uint8Array(codec.rows.sizeOf(rows)));
   codec.rows.write(writer, rows);
   return writer.bytes;
 }
 
-export function hasCheckpoint({ map }: MapStore, checkpoint: string): boolean {
+export function hasCheckpoint({ map }: AgreedStore, checkpoint: string): boolean {
   const { replica, number } = dotOf(checkpoint);
   return checkpoint === "" || map.hasSeen(replica, number);
 }
 
-export function takeAgreed(store: MapStore, asked: AgreedMutation, turn: StoreTurn): void {
+export function takeAgreed(store: AgreedStore, asked: AgreedMutation, turn: StoreTurn): void {
   if (asked.type === "askSeen") return store.forgetting.askAgain();
   if (asked.type === "checkpoint") {
     const { replica, number } = dotOf(asked.checkpoint);

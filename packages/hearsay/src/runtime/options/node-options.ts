@@ -20,7 +20,7 @@ import type { TopicsOptions } from "../topics/delivery-options.ts";
 import type { Logger } from "../host/clock.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { WireOptions } from "./encryption-options.ts";
-import type { MapsOptions } from "../maps/index.ts";
+import type { MapsOptions } from "../maps/map-options.ts";
 import type { MetadataCodec } from "./metadata.ts";
 import type { StateOptions } from "../methods/node-state.ts";
 import type { TenantContext } from "../lifecycle/tenant-context.ts";

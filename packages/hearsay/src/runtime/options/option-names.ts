@@ -11,7 +11,7 @@ import type { RecordingOptions } from "../../recording/index.ts";
 import type { TopicsOptions } from "../topics/delivery-options.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { EncryptionOptions } from "./encryption-options.ts";
-import type { MapsOptions } from "../maps/index.ts";
+import type { MapsOptions } from "../maps/map-options.ts";
 import type { NodeOptions } from "./node-options.ts";
 
 type Names<T> = Readonly<Record<keyof T, true>>;
