@@ -2,6 +2,7 @@
 import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { runCommand } from "../cli.ts";
 import { createApi } from "../http/api.ts";
 import { serveHttp } from "../http/server.ts";
@@ -15,7 +16,7 @@ const servers: HttpServer[] = [];
 beforeAll(async () => {
   for (const name of ["a", "b"]) {
     const maps = { holdAll: true };
-    const node = createNode({ name, bind: "127.0.0.1:0", preset: "local", maps });
+    const node = createNode({ name, ...LOOPBACK, maps });
     await node.start();
     nodes.push(node);
     servers.push(await serveHttp(createApi(node), { host: "127.0.0.1", port: 0 }));
@@ -67,9 +68,14 @@ describe("hearsay kv", () => {
   });
 
   it("sets a value and an element for some time", async () => {
-    await kv(0, "set", "leases", "job", "ann", "--ttl-ms", "200", "--copies", "1");
-    await command(0, "set", "add", "online", "ann", "--ttl-ms", "200", "--copies", "1");
+    const lease = async (ttlMs: string): Promise<void> => {
+      await kv(0, "set", "leases", "job", "ann", "--ttl-ms", ttlMs, "--copies", "1");
+      await command(0, "set", "add", "online", "ann", "--ttl-ms", ttlMs, "--copies", "1");
+    };
+    await lease("600000");
     expect(await kv(1, "get", "leases", "job")).toEqual(said("ann\n"));
+    expect(await command(1, "set", "list", "online")).toEqual(said("ann\n"));
+    await lease("200");
     await until(async () => {
       expect(await kv(1, "get", "leases", "job")).toMatchObject({ status: 1 });
       expect(await command(1, "set", "list", "online")).toEqual(said("\n"));

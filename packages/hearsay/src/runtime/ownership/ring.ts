@@ -15,7 +15,7 @@ import {
   untilAborted,
 } from "../../kernel/index.ts";
 import type { AbortOptions, Instant } from "../../kernel/index.ts";
-import { NO_VIEW, ownerIn } from "../../ownership/index.ts";
+import { ownerIn } from "../../ownership/index.ts";
 import type { Succeeded, NoOwnerReason, Refused } from "../../ownership/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
@@ -175,12 +175,6 @@ export class Ring {
     this.#ports.close();
   }
 
-  /** @internal @deprecated Use `halt` of `node.rings()`. */
-  get refusal(): Refused<NoOwnerReason> | undefined {
-    if (!this.#ports.isRunning()) return NO_VIEW.refusal;
-    return this.#ports.isAway() ? PAUSED : this.#hold().view.refusal;
-  }
-
   /** @internal @deprecated Always 0: with a policy, a key moves when its lease has ended. */
   get settleMs(): number {
     return 0;
@@ -195,6 +189,11 @@ export class Ring {
   /** @internal What its members agree on. */
   get group(): Group {
     return this.#ports.group as Group;
+  }
+
+  /** @internal Why this node names no owner for any key. */
+  get refusal(): Refused<NoOwnerReason> | undefined {
+    return this.#hold().view.refusal;
   }
 
   /** @internal Members may have changed: informs the watchers. */
