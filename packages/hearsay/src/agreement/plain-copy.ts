@@ -8,6 +8,15 @@ export function copyOfPlain<T>(value: T): T {
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return value;
   if (Array.isArray(value)) return value.map(copyOfPlain) as T;
   if (value instanceof Set) return new Set(value) as T;
-  if (value instanceof Map) return new Map(copyOfPlain([...value])) as T;
-  return Object.fromEntries(copyOfPlain(Object.entries(value))) as T;
+  if (value instanceof Map) {
+    const map = new Map<unknown, unknown>();
+    for (const [key, entry] of value) map.set(key, copyOfPlain(entry));
+    return map as T;
+  }
+  const copy = { ...value } as Record<string, unknown>;
+  for (const key of Object.keys(copy)) {
+    const field = copy[key];
+    if (typeof field === "object") copy[key] = copyOfPlain(field);
+  }
+  return copy as T;
 }
