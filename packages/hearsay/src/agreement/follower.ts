@@ -111,8 +111,10 @@ function accept(step: RingStep, from: string, change: LedgerChange): void {
   const { ring } = step;
   const { id, term, version } = ledgerPositionOf(ring);
   if (change.position.term !== ring.term) return;
+  // Without a policy, another side can have reached the same term, and a higher version.
+  const isOthers = change.baseId === 0 && change.position.id !== id && from !== step.self;
   // A coordinator has applied its own change already.
-  if (term !== ring.term || version < change.position.version) {
+  if (isOthers || term !== ring.term || version < change.position.version) {
     if (change.baseId !== 0 && change.baseId !== id) return enrol(step, from);
     takeChange(step, change);
   }

@@ -92,8 +92,8 @@ function reviewHolding(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
   if (!hasLease) return "leaseEnded";
   if (isLeased(ring.rule) && (!isMine || grant.token !== claim.token)) return "moved";
   if (grant === undefined || !ring.isCommitted) return undefined;
-  // Where two sides meet, the run with the greater token goes on.
-  return (isMine ? grant.isRecalled : grant.token > claim.token) ? "moved" : undefined;
+  // Where two sides meet, the run with the greater token goes on. If both have counted on to the same, the ledger decides.
+  return (isMine ? grant.isRecalled : grant.token >= claim.token) ? "moved" : undefined;
 }
 
 /** A tick needs no lease: its grant never moves unless this node returns it. */

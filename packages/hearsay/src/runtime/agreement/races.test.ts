@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { RingState } from "../../agreement/index.ts";
 import type { AgreementMessage } from "../../agreement/wire.ts";
-import { cut, doubt, heal, kill, release, reset, restart, retag } from "./test/faults.ts";
+import { cut, doubt, heal, kill, release, reset, restart, retag, split } from "./test/faults.ts";
 import * as machine from "./test/machine.ts";
 import type { NodeInput } from "./test/model-node.ts";
 import { heldBy } from "./test/properties.ts";
@@ -125,6 +125,30 @@ describe("with quorums", () => {
     heal(world);
     run(world, 2000);
     expect(world.around.history.grants.get("tick:t")?.name).toBe("c");
+  });
+});
+
+describe("without a policy", () => {
+  test("of two holders with the same token, one stops when the sides meet", () => {
+    const world = begin({ rule: "all", nodes: 3 });
+    split(world, [A]);
+    world.command(C, { type: "close" });
+    until(world, () => ringOf(world, B).lead !== undefined);
+    heal(world);
+    until(world, () => isSettled(world));
+  });
+
+  test("a side gives up its ledger also if that has the same term and a higher version", () => {
+    const world = begin({ rule: "all", nodes: 3 });
+    split(world, [B]);
+    retag(world, A);
+    for (let i = 0; i < 20; i++) {
+      run(world, 500);
+      release(world, C);
+    }
+    expect(ringOf(world, B).term).toBe(ringOf(world, C).term);
+    heal(world);
+    until(world, () => isSettled(world));
   });
 });
 

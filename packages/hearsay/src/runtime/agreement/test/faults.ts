@@ -66,7 +66,7 @@ export const FAULTS = {
       .map((i) => fault(`join ${NAMES[i]}`, () => world.open(i))),
   leave: (world) =>
     each(world, "leave", (i) => {
-      world.around.hasForgotten = true;
+      forget(world, i);
       world.command(i, { type: "close" });
     }),
   /** A node loses the tags of the ring, or gets them back. */
@@ -142,7 +142,7 @@ export function kill(world: World, i: number, reason: "refused" | "replaced" = "
 }
 
 export function restart(world: World, i: number): void {
-  if (world.around.hosts[i]!.file === undefined) world.around.hasForgotten = true;
+  if (world.around.hosts[i]!.file === undefined) forget(world, i);
   const { roster } = world.nodes[i]!.protocol;
   kill(world, i, "replaced");
   for (const [peer, { name }] of world.nodes.entries()) {
@@ -172,6 +172,10 @@ export function doubt(world: World, index: number, isLate: boolean): void {
   if (isLate) world.around.lateSwap = body as ArbiterCall;
   else world.serve(body as ArbiterCall);
   world.failCall(from);
+}
+
+function forget({ around, nodes }: World, i: number): void {
+  around.forgotten = [...around.forgotten, nodes[i]!.ring!.seat];
 }
 
 function fault(name: string, strike: () => void): Fault {

@@ -46,6 +46,7 @@ export function isSettled({ nodes, network, around }: World): boolean {
   const held = new Set(open.flatMap(heldBy));
   const eligible = open.filter(({ ring }) => ring!.wanted.isEligible);
   return (
+    held.size === open.flatMap(heldBy).length &&
     ledger.members.length === eligible.length &&
     open.every((node) => {
       const { ledger: own, coordinator, isCommitted, wanted, run, claims } = node.ring!;

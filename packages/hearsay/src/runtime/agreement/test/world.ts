@@ -3,6 +3,10 @@
  * @module
  */
 import type { AgreementEvent, QuorumRule, RingCommand } from "../../../agreement/index.ts";
+import type { ViewMember } from "../../../agreement/index.ts";
+import { viewsOf } from "../../../agreement/ledger.ts";
+import { isLeased, isQuorum } from "../../../agreement/quorums.ts";
+import { votersOf } from "../../../agreement/tally.ts";
 import type { ArbiterRecord, PeerId, Saved } from "../../../kernel/index.ts";
 import { Ids, ModelNode, NAMES, RING } from "./model-node.ts";
 import type { Machine, NodeInput, NodeOutputs } from "./model-node.ts";
@@ -40,8 +44,9 @@ interface Surroundings {
   record: ArbiterRecord | undefined;
   /** A swap that has failed for its caller, and arrives after the next call. */
   lateSwap: ArbiterCall | undefined;
-  /** Whether a voter has lost its seat; and whether a quorum has, which ends the guarantee. */
-  hasForgotten: boolean;
+  /** Seats whose nodes have left, or have restarted without a disk. */
+  forgotten: readonly number[];
+  /** A quorum has lost its memory, which ends all promises. */
   isVoid: boolean;
 }
 
@@ -81,7 +86,7 @@ export class World implements NodeOutputs {
       history: { tip: 0, size: 0, coordinators: new Map(), grants: new Map() },
       record: undefined,
       lateSwap: undefined,
-      hasForgotten: false,
+      forgotten: [],
       isVoid: false,
     };
     for (const i of names.keys()) this.start(i);
@@ -118,9 +123,9 @@ export class World implements NodeOutputs {
 
   open(i: number, locks: readonly string[] = LOCKS): void {
     const { rule, hasDisks = false } = this.setting;
-    this.nodes[i]!.openings++;
-    // Wall clocks are hours apart, so tokens cannot grow by them.
-    const wallMs = (NAMES.length - i) * HOUR_MS + this.around.time;
+    const openings = ++this.nodes[i]!.openings;
+    // Wall clocks are hours apart, so tokens cannot grow by them. A restart takes no time, but must not repeat a lineage.
+    const wallMs = (NAMES.length - i) * HOUR_MS + openings * 1000 + this.around.time;
     const memory = { wallMs, hasDisk: hasDisks, saved: this.around.hosts[i]!.file };
     this.command(i, {
       type: "open",
@@ -155,7 +160,7 @@ export class World implements NodeOutputs {
     this.steps++;
     node.handle(input, time);
     const { ring } = node;
-    if (ring === undefined || this.around.isVoid) return;
+    if (ring === undefined || !this.#isPromised) return;
     this.properties.checkLedger(history, ring);
     this.properties.checkActors(node, this.nodes, time);
   }
@@ -185,6 +190,7 @@ export class World implements NodeOutputs {
     const { version, value } = call;
     const isStored = value !== undefined && version === record?.version;
     if (isStored) around.record = { version: String(Number(version ?? 0) + 1), value };
+    if (isStored && value.includes('"seats":[]')) this.#beginAnew();
     const answer = isStored || value === undefined ? around.record : undefined;
     around.lateSwap = undefined;
     if (lateSwap !== undefined) this.serve(lateSwap);
@@ -229,6 +235,9 @@ export class World implements NodeOutputs {
   }
 
   post(from: number, to: number, message: Parameters<NodeOutputs["post"]>[2]): void {
+    // The last member has left. Tokens of the next ring with quorums grow only by the wall clock.
+    if (message.type === "announce" && message.isOver)
+      this.around.isVoid ||= this.setting.rule !== "arbiter";
     if (this.around.hosts[to]!.state === "dead") return;
     const input = { type: "message", message, peer: from, isPosted: true };
     this.network.send(from, to, input as unknown as NodeInput);
@@ -237,7 +246,7 @@ export class World implements NodeOutputs {
   notify(i: number, event: AgreementEvent): void {
     const { around, network } = this;
     const node = this.nodes[i]!;
-    if (!around.isVoid) this.properties.checkGrant(around.history, node, event);
+    if (this.#isPromised) this.properties.checkGrant(around.history, node, event);
     if (event.type === "ringSave") network.send(DISK, i, event);
     else if (event.type === "arbiterCall") {
       this.amend(i, { call: { id: event.id, failsAt: around.time + CALL_LIMIT_MS } });
@@ -247,18 +256,32 @@ export class World implements NodeOutputs {
       network.send(i, i, commandOf({ type: "release", id: event.id }));
       if (LOCKS.includes(key) && event.why !== "ineligible")
         network.send(i, i, commandOf(this.claim(i, key)));
-    } else if (event.type === "ringMemoryLost") this.#loseMemory(event.cause);
+    } else if (event.type === "ringMemoryLost") this.#loseMemory(node);
+  }
+
+  /** Under `all`, each side acts. The only promise is that a whole network settles. */
+  get #isPromised(): boolean {
+    return isLeased(this.setting.rule) && !this.around.isVoid;
   }
 
   /** With an arbiter, leases and tokens are still promised. With quorums, nothing is. */
-  #loseMemory(cause: string): void {
+  #loseMemory({ name, ring }: ModelNode): void {
     const { around } = this;
+    const { rule } = this.setting;
+    const remembers = (view: readonly ViewMember[]): boolean => {
+      const present = votersOf(view, ({ seat }) => !around.forgotten.includes(seat));
+      return isQuorum(rule, present);
+    };
     this.properties.reached.add("memory lost");
-    if (this.setting.rule === "arbiter") {
-      around.history.tip = 0;
-      around.history.grants.delete("tick:t");
-    } else if (around.hasForgotten && cause === "restarted") around.isVoid = true;
-    else throw new Violation("no commit is lost", `the ring reports lost memory: ${cause}`);
+    if (rule === "arbiter") this.#beginAnew();
+    else if (ring?.ledger !== undefined && !viewsOf(ring.ledger).every(remembers))
+      around.isVoid = true;
+    else throw new Violation("no commit is lost", `${name} gives up a quorum that remembers`);
+  }
+
+  #beginAnew(): void {
+    this.around.history.tip = 0;
+    this.around.history.grants.delete("tick:t");
   }
 
   #newNode(i: number): ModelNode {
