@@ -2,6 +2,7 @@
  * Ordinary programs in virtual time: nodes of `createNode` on virtual machines.
  * @module
  */
+export { VirtualArbiter } from "./virtual-arbiter.ts";
 export { VirtualCluster } from "./virtual-cluster.ts";
 export type {
   CommonOptions,
