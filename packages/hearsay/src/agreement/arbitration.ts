@@ -20,6 +20,8 @@ import { becomeOrphan } from "./roles.ts";
 
 /** Tokens that one swap reserves. */
 const RESERVED_TOKENS: number = 1 << 20;
+/** No member has it. */
+const NO_SEAT = 0;
 
 export function hearArbiter(step: RingStep, { id, record, hasFailed }: ArbiterAnswer): void {
   const { ring, now, timing } = step;
@@ -100,7 +102,8 @@ function seize(step: RingStep): void {
   const isListed = seats.includes(ring.seat) && ring.ledger !== undefined;
   // A seat that may lack something waits until all leases have ended. Those that are listed have had their chance by then.
   const waitMs = isListed ? timing.silenceMs : Math.max(ring.graceMs, timing.graceMs);
-  const isInvited = isListed && (tenure?.term === handedOver || tenure?.run === ring.run);
+  const isOwn = tenure?.run === ring.run;
+  const isInvited = isListed ? isOwn || tenure?.term === handedOver : isOwn && tenure.round === 0;
   if (seats.length > 0 && !isInvited && now < later(seenAt, waitMs)) return;
   const isGone = (seat: number): boolean => {
     const member = ring.ledger?.members.find((one) => one.seat === seat);
@@ -116,7 +119,9 @@ function seize(step: RingStep): void {
   );
   const term = Math.max(ring.term, ring.highestTerm, tenure?.term ?? 0) + 1;
   const own = { term, round: 0, coordinator: step.self, run: ring.run };
-  callArbiter(step, { ...own, seats: [ring.seat, ...others], ceiling: floor + RESERVED_TOKENS });
+  // If the answer is lost, the record must not say that an outdated ledger has all that is committed.
+  const seat = isListed || ring.ledger === undefined ? ring.seat : NO_SEAT;
+  callArbiter(step, { ...own, seats: [seat, ...others], ceiling: floor + RESERVED_TOKENS });
 }
 
 /** @param seenAt since when the record `before` was known */
@@ -139,6 +144,9 @@ function succeed(
   if (before !== undefined && before.seats.length > 0) {
     step.tell({ type: "ringMemoryLost", cause: "restarted", names: [before.coordinator] });
   }
+  // All leases have ended, and others may have had these jobs and locks since, with greater tokens.
+  const grants = ring.ledger?.grants;
+  for (const [key, { ttlMs }] of grants ?? []) if (ttlMs === 0) grants?.delete(key);
   const { seat, run, told } = ring;
   const own = { name: step.self, seat, run, weight: told.weight, settledWeight: 0, isVoter: true };
   takeOffice(step, { leasesEndAt: now, members: [own] });

@@ -165,3 +165,10 @@ test("without a policy, a ring with jobs and ticks sends nothing at rest", async
   await cluster.sleep("10m");
   expect(messages()).toEqual([]);
 });
+
+test("a lock takes the options of its ring, also the weights", async () => {
+  const cluster = new VirtualCluster();
+  const [a] = await cluster.form(["a"]);
+  a.ring("work", { ...MAJORITY, weightTag: "cores" });
+  expect(await cluster.run(() => a.lock("x", () => 7, { ring: "work" }))).toBe(7);
+});
