@@ -22,6 +22,8 @@ export interface ProgramCampaignOptions extends TrialPlanOptions {
   readonly firstSeed?: number;
   /** Trials that look for fewer faults after a failure; 0 for none. @default 100 */
   readonly maxTries?: number;
+  /** Writes the faults of a seed, in place of `nodes` and `faults`. @default `planTrial` */
+  readonly plan?: (seed: number) => string;
 }
 
 /** What a campaign has run. */
@@ -76,7 +78,7 @@ export async function runCampaign(
   const faults: Record<string, number> = {};
   let virtualMs = 0;
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
-    const plan = planTrial(seed, options);
+    const plan = options.plan?.(seed) ?? planTrial(seed, options);
     const report = await runTrial(make(seed), plan);
     if ("error" in report) throw await smallest(seed, plan, report, make, maxTries);
     virtualMs += report.virtualMs;

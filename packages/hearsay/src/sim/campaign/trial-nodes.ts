@@ -60,7 +60,7 @@ export class TrialNodes {
       case "drift":
       case "disk":
         for (const name of command.names) {
-          if (!this.#names.has(name)) throw new ScenarioError(line, `there is no node ${name}`);
+          if (!this.#exists(name)) throw new ScenarioError(line, `there is no node ${name}`);
           await this.#befall(name, command);
         }
         return;
@@ -74,6 +74,15 @@ export class TrialNodes {
     await Promise.all(this.#leaving);
     const running = new Set(this.#cluster.nodes.map(({ name }) => name));
     for (const name of this.#names) if (!running.has(name)) await this.#cluster.restart(name);
+  }
+
+  /** The trial may have launched it itself. */
+  #exists(name: string): boolean {
+    try {
+      return this.#cluster.node(name).name === name;
+    } catch {
+      return false;
+    }
   }
 
   async #add(name: string, line: number): Promise<void> {

@@ -20,12 +20,21 @@ import { TrialNodes } from "./trial-nodes.ts";
 export interface Trial {
   /** Options of every node, such as `tenants` with a protocol of your own; or a function of the node's name. */
   readonly options?: CommonOptions | ((name: string) => CommonOptions);
+  /** Called before the first node starts, with the names of those that will: the place to make a `VirtualArbiter`. */
+  readonly begin?: (cluster: VirtualCluster, names: readonly string[]) => void;
   /** Runs beside every node, again after each restart. */
   readonly program?: Program;
   /** Latency, loss and other properties of the network before the first fault. */
   readonly network?: NetworkOptions;
   /** Makes nodes of other releases of hearsay. @default all are of this one */
   readonly makeNode?: MakeNode;
+  /**
+   * Gets each line of the faults, for commands of your own. `usual` carries out one that trials know.
+   * @default calls `usual`
+   */
+  readonly obey?: (line: string, cluster: VirtualCluster, usual: () => Promise<void>) => unknown;
+  /** Whether nodes that are down start again after the faults. @default true */
+  readonly revives?: boolean;
   /** Throws if something is wrong now. Called every 100 ms, also during faults. */
   readonly always?: (cluster: VirtualCluster) => void;
   /** Throws if something is wrong when the faults are over. It can wait: `await cluster.until(…)`. */
@@ -78,11 +87,15 @@ export async function runTrial(trial: Trial, faults: string): Promise<TrialRepor
   try {
     await cluster.run(
       async () => {
+        trial.begin?.(cluster, names);
         await nodes.form(names);
         look();
-        for (const line of lines) await nodes.obey(parseTrialCommand(line), line.number);
+        for (const line of lines) {
+          const usual = (): Promise<void> => nodes.obey(parseTrialCommand(line), line.number);
+          await (trial.obey === undefined ? usual() : trial.obey(line.text, cluster, usual));
+        }
         cluster.calm();
-        await nodes.reviveAll();
+        if (trial.revives !== false) await nodes.reviveAll();
         phase = "reunion";
         await cluster.until(() => haveMet(cluster.nodes), { within: REUNION });
         phase = "check";
