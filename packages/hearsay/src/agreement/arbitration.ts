@@ -20,8 +20,6 @@ import { becomeOrphan } from "./roles.ts";
 
 /** Tokens that one swap reserves. */
 const RESERVED_TOKENS: number = 1 << 20;
-/** No member has it. */
-const NO_SEAT = 0;
 
 export function hearArbiter(step: RingStep, { id, record, hasFailed }: ArbiterAnswer): void {
   const { ring, now, timing } = step;
@@ -102,15 +100,14 @@ function seize(step: RingStep): void {
   const isListed = seats.includes(ring.seat) && ring.ledger !== undefined;
   // A seat that may lack something waits until all leases have ended. Those that are listed have had their chance by then.
   const waitMs = isListed ? timing.silenceMs : Math.max(ring.graceMs, timing.graceMs);
-  const isOwn = tenure?.run === ring.run;
-  const isInvited = isListed ? isOwn || tenure?.term === handedOver : isOwn && tenure.round === 0;
+  const isInvited = isListed && (tenure?.term === handedOver || tenure?.run === ring.run);
   if (seats.length > 0 && !isInvited && now < later(seenAt, waitMs)) return;
   const isGone = (seat: number): boolean => {
     const member = ring.ledger?.members.find((one) => one.seat === seat);
     if (member === undefined) return true;
     return roster.isGone(member.name) || (member.run === tenure?.run && !isInvited);
   };
-  const others = isListed ? seats.filter((seat) => seat !== ring.seat && !isGone(seat)) : [];
+  const others = seats.filter((seat) => seat !== ring.seat && !isGone(seat));
   const floor = Math.max(
     tenure?.ceiling ?? 0,
     ring.ledger?.lastToken ?? 0,
@@ -119,9 +116,9 @@ function seize(step: RingStep): void {
   );
   const term = Math.max(ring.term, ring.highestTerm, tenure?.term ?? 0) + 1;
   const own = { term, round: 0, coordinator: step.self, run: ring.run };
-  // If the answer is lost, the record must not say that an outdated ledger has all that is committed.
-  const seat = isListed || ring.ledger === undefined ? ring.seat : NO_SEAT;
-  callArbiter(step, { ...own, seats: [seat, ...others], ceiling: floor + RESERVED_TOKENS });
+  // A seat that was not listed lists itself only in office: after a swap in doubt, it would take its old ledger for the latest.
+  const next = isListed ? [ring.seat, ...others] : seats;
+  callArbiter(step, { ...own, seats: next, ceiling: floor + RESERVED_TOKENS });
 }
 
 /** @param seenAt since when the record `before` was known */
@@ -144,9 +141,9 @@ function succeed(
   if (before !== undefined && before.seats.length > 0) {
     step.tell({ type: "ringMemoryLost", cause: "restarted", names: [before.coordinator] });
   }
-  // All leases have ended, and others may have had these jobs and locks since, with greater tokens.
-  const grants = ring.ledger?.grants;
-  for (const [key, { ttlMs }] of grants ?? []) if (ttlMs === 0) grants?.delete(key);
+  // Greater tokens may have been given since. A tick stays, so that it does not run again.
+  for (const { key, ttlMs } of ring.ledger?.grants.values() ?? [])
+    if (ttlMs === 0) ring.ledger?.grants.delete(key);
   const { seat, run, told } = ring;
   const own = { name: step.self, seat, run, weight: told.weight, settledWeight: 0, isVoter: true };
   takeOffice(step, { leasesEndAt: now, members: [own] });

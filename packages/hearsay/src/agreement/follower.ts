@@ -8,6 +8,7 @@
 import { assertNever, later, NEVER } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import { standAtOnce } from "./candidate.ts";
+import { CHECKPOINTS_KEY, checkpointsOf } from "./checkpoints.ts";
 import { applyChange, emptyLedger } from "./ledger.ts";
 import type { LedgerChange } from "./ledger.ts";
 import { reviewClaims, toldClaim } from "./own-claims.ts";
@@ -125,7 +126,11 @@ export function takeChange(step: RingStep, change: LedgerChange): void {
   const before = ring.ledger?.members;
   ring.ledger = applyChange(base ?? emptyLedger(), change);
   ring.isCommitted = false;
-  if (base === undefined) ring.changedRecords = undefined;
+  if (base === undefined) {
+    ring.changedRecords = undefined;
+    // It may have missed the commit of a member that this ledger removes again, and must still leave that one its keys.
+    ring.committed &&= ring.ledger.prior;
+  }
   for (const { key } of change.records) ring.changedRecords?.push(key);
   persist(ring);
   vouch(step);
@@ -143,19 +148,32 @@ function hearCommit(step: RingStep, { version, isPriorOnly }: LedgerCommit): voi
 
 export function takeCommit(step: RingStep): void {
   const { ring } = step;
-  if (ring.ledger === undefined || ring.isCommitted) return;
+  if (ring.ledger === undefined) return;
   const { members } = ring.ledger;
+  // Also for a commit that it knows: if it was no member when it retired, no other may follow.
+  if (ring.isRetired && members.every(({ run }) => run !== ring.run)) ring.isRetired = false;
+  if (ring.isCommitted) return;
   // A view without voters would be a quorum of itself. Only its coordinator keeps it, to end the ring.
   if (members.length === 0 && ring.lead === undefined) return endRing(step);
   dropPrior(step);
   ring.isCommitted = true;
   ring.committed = members;
-  if (ring.isRetired && members.every(({ run }) => run !== ring.run)) ring.isRetired = false;
-  const keys = ring.changedRecords;
-  ring.changedRecords = [];
-  if (keys?.length !== 0) step.tell({ type: "recordsChanged", keys });
+  tellRecords(step);
   reviewClaims(step);
   step.tell({ type: "ringChanged" });
+}
+
+/** Reports the records that have changed, if they are committed. */
+export function tellRecords({ ring, tell }: RingStep): void {
+  const { ledger, changedRecords } = ring;
+  if (ledger === undefined || !ring.isCommitted || changedRecords?.length === 0) return;
+  ring.changedRecords = [];
+  const keys = [...(changedRecords ?? ledger.records.keys())];
+  const records = keys
+    .filter((key) => key !== CHECKPOINTS_KEY)
+    .map((key) => ({ key, value: ledger.records.get(key) }));
+  const isWhole = changedRecords === undefined;
+  tell({ type: "recordsChanged", records, checkpoints: checkpointsOf(ledger), isWhole });
 }
 
 function dropPrior({ ring }: RingStep): void {
@@ -164,14 +182,16 @@ function dropPrior({ ring }: RingStep): void {
   ring.ledger.prior = undefined;
 }
 
-function hearBeat(step: RingStep, from: string, { round, stamp, leaseMs, graceMs }: Beat): void {
+function hearBeat(step: RingStep, from: string, beat: Beat): void {
   const { ring, now } = step;
+  const { round, stamp, version, leaseMs, graceMs } = beat;
   if (ledgerPositionOf(ring).term !== ring.term) return;
   ring.lastBeat = { term: ring.term, round };
   ring.graceMs = Math.max(ring.graceMs, graceMs);
   vouch(step);
   answer(step, from);
   if (stamp === undefined || !(stamp <= now && now < stamp + leaseMs)) return;
+  if (ledgerPositionOf(ring).version < version) return;
   const hadLease = ring.leaseUntil !== undefined;
   ring.leaseUntil = Math.max(ring.leaseUntil ?? now, stamp + leaseMs) as Instant;
   if (hadLease) return;

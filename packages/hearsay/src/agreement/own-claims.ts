@@ -57,12 +57,11 @@ export function tellWish(step: RingStep): void {
   const isWanted = wanted.isEligible && !wanted.isClosing && !ring.isRetired;
   const isEligible = isWanted || (told.isEligible && [...ring.claims.values()].some(isAtWork));
   const isClosing = wanted.isClosing && !isEligible;
-  const { weight } = wanted;
-  if (isEligible === told.isEligible && isClosing === told.isClosing && weight === told.weight) {
-    return;
-  }
+  const { weight, kept } = wanted;
+  const isSame = isEligible === told.isEligible && isClosing === told.isClosing;
+  if (isSame && weight === told.weight && kept === told.kept) return;
   if (told.isEligible && !isEligible && ring.ledger !== undefined) ring.isRetired = true;
-  ring.told = { isEligible, weight, isClosing };
+  ring.told = { isEligible, weight, isClosing, ...(kept !== undefined && { kept }) };
   if (ring.coordinator === undefined) return;
   sendTo(step, ring.coordinator, { type: "wish", wish: ring.told });
 }
@@ -103,7 +102,10 @@ function reviewTick(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
   const grant = ring.isCommitted ? ring.ledger?.grants.get(claim.key) : undefined;
   const isLate = now - claim.since >= claim.ttlMs;
   if (claim.phase === "held") {
-    if (grant?.isTaken === true || isLate) releaseClaim(step, claim.id);
+    // Without the claim, the coordinator would take a grant that is still open for returned.
+    const known = ring.ledger?.grants.get(claim.key);
+    const isOpen = known?.run === ring.run && known.claim === claim.id;
+    if (grant?.isTaken === true || (isLate && !isOpen)) releaseClaim(step, claim.id);
     return undefined;
   }
   if (!ring.wanted.isEligible || ring.wanted.isClosing) return "ineligible";
