@@ -55,6 +55,16 @@ export function promptly(ms, patienceMs = PATIENCE_MS) {
 }
 
 /**
+ * Options of a node on real sockets: `createNode({ ...LOOPBACK, name })`. The preset `local` gives
+ * a join one second and a ping 200 ms, which a busy machine can miss.
+ */
+export const LOOPBACK = /** @type {const} */ ({
+  bind: "127.0.0.1:0",
+  preset: "local",
+  membership: sized({ streamTimeoutMs: PATIENCE_MS, probeTimeoutMs: 500 }, {}),
+});
+
+/**
  * Whether tests must be skipped because this machine lacks something. With `CI=true` it throws
  * instead.
  * @param {string | undefined} why What is missing; `undefined` if nothing is.
@@ -71,10 +81,11 @@ export function lacks(why) {
  * Like `lacks`, for a program on the PATH: `test.skipIf(lacksProgram("zsh"))`. `.ci/run` must
  * install it.
  * @param {string} program
- * @param {string} [source] The package of Debian that has it.
+ * @param {string} [source] The package that has it.
+ * @param {string} [distribution] Where that package is from.
  * @returns {boolean}
  */
-export function lacksProgram(program, source = program) {
+export function lacksProgram(program, source = program, distribution = "Debian") {
   const isThere = spawnSync("sh", ["-c", 'command -v "$0"', program]).status === 0;
-  return lacks(isThere ? undefined : `${program} is not installed (Debian: ${source})`);
+  return lacks(isThere ? undefined : `${program} is not installed (${distribution}: ${source})`);
 }

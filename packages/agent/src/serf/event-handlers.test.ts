@@ -1,9 +1,10 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import { afterAll, afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { PATIENCE_MS } from "../../../../scripts/gate.mjs";
 import { ClusterEvents } from "./cluster-events.ts";
 import type { EventKind } from "./event-filter.ts";
 import { EventHandlers, parseEventHandler } from "./event-handlers.ts";
@@ -57,7 +58,7 @@ test("scripts run in order, get users' text as text, and answer queries", async 
   await node.start();
   await node.serf.event("$(touch x)`id`", "first");
   await node.serf.event("bad", "second\n");
-  const answers = await node.serf.query("load", "now").all();
+  const answers = await node.serf.query("load", "now", { timeoutMs: PATIENCE_MS }).all();
   expect(answers.map(({ text }) => text)).toEqual(["a\nnow\n"]);
   expect(readFileSync(file, "utf8")).toBe("$(touch x)`id` web first\nbad web second\n");
   expect(warnings).toMatchObject([{ name: "bad", failure: "status 3", output: "disk is full\n" }]);
@@ -86,7 +87,10 @@ test("a script that hangs is ended, and what waits at the end is counted", async
   await vi.waitFor(() => expect(debug).toHaveBeenCalledTimes(1));
   expect(readFileSync(file, "utf8")).toBe("cleaned up\nnext\n");
   expect(warnings).toMatchObject([[{ name: "hang", failure: "ended after 9 s" }, {}]]);
-  await node.serf.event("hang", "1");
+  const release = join(folder, "release");
+  const waiting = `user:wait=until [ -e ${release} ]; do sleep 0.1; done`;
+  handlers.use([waiting, "user:next=true"].map(parseEventHandler));
+  await node.serf.event("wait");
   await node.serf.event("next", "2");
   await node.serf.event("next", "3");
   handlers.close();
@@ -94,4 +98,7 @@ test("a script that hangs is ended, and what waits at the end is counted", async
     { count: 2 },
     "event handlers were not run: the agent has ended",
   ]);
+  // The script that runs goes on, and must not outlive the test.
+  writeFileSync(release, "");
+  await vi.waitFor(() => expect(debug).toHaveBeenCalledTimes(2));
 });
