@@ -143,7 +143,11 @@ function awaitedAtFounding({ ring, roster, self }: RingStep, { answers }: Electi
   if (missing.length > 0 || typeof ring.rule === "number") return missing;
   const failed = roster.failedSince(ring.orphanedAt - FAILED_COUNT_MS);
   const known = [...new Set([self, ...roster.living, ...failed])].toSorted();
-  const present = known.map((name) => name === self || !roster.isGone(name) || !isMissing(name));
+  // A session ends before its peer's death is announced. Only a member that cannot answer counts without an answer.
+  const isMute = (name: string): boolean => {
+    return !roster.isGone(name) && (!roster.listens(name) || roster.elders.has(name));
+  };
+  const present = known.map((name) => name === self || !isMissing(name) || isMute(name));
   return isQuorum(ring.rule, present) ? [] : known.filter((_, i) => present[i] !== true);
 }
 
