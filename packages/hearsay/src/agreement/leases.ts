@@ -16,7 +16,7 @@ import { ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { Follower, Lead, RingStep } from "./ring-state.ts";
 import { becomeOrphan } from "./roles.ts";
 import { votersOf } from "./tally.ts";
-import { SILENT_BEATS } from "./timing.ts";
+import { FEW_FOLLOWERS, SILENT_BEATS } from "./timing.ts";
 
 /** Sends a round if one is due. A coordinator whose rounds get no quorum resigns, so that its followers are free to vote. */
 export function beat(step: RingStep, lead: Lead): void {
@@ -41,7 +41,7 @@ export function beat(step: RingStep, lead: Lead): void {
 export function hurry(step: RingStep, lead: Lead, follower: Follower): void {
   if (!isLeased(step.ring.rule) || !isShort(step, lead, follower)) return;
   // Each round costs a message to every follower, so many followers share one.
-  const waitMs = lead.followers.size > 16 ? step.timing.turnMs : 0;
+  const waitMs = lead.followers.size > FEW_FOLLOWERS ? step.timing.turnMs : 0;
   lead.hurryAt = earlier(lead.hurryAt, later(step.now, waitMs));
 }
 

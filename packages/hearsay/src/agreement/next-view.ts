@@ -13,6 +13,7 @@ import { hasEnough, isAnswering, isSilent, leaseEndOf } from "./leases.ts";
 import type { Ledger, ViewMember } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import type { Follower, Lead, RingStep } from "./ring-state.ts";
+import { FEW_FOLLOWERS } from "./timing.ts";
 
 export function nextView(step: RingStep, lead: Lead, ledger: Ledger): ViewMember[] {
   // Below a fixed quorum nobody acts, and each voter that is kept is one more that can bring it back.
@@ -29,9 +30,12 @@ export function nextView(step: RingStep, lead: Lead, ledger: Ledger): ViewMember
     // A new coordinator gives members time to enrol. That must not bring back the vote of one that is cut off.
     const mayVote = member.isVoter || followerOf(lead, member) !== undefined;
     const isVoter = (isKept && member.isVoter) || (mayVote && !isSilent(step, lead, member));
-    return withVote(reweigh(lead, ledger, member, settledVersion), isVoter);
+    const next = withVote(reweigh(lead, ledger, member, settledVersion), isVoter);
+    // A process that has given up its ledger votes with a new seat.
+    const { seat } = followerOf(lead, member) ?? member;
+    return seat === member.seat ? next : { ...next, seat };
   });
-  admit(lead, ledger, view);
+  admit(step, lead, ledger, view);
   if (view.some(({ isVoter }) => isVoter)) return view;
   // From the members as they were: a vote that is taken and given back is no change.
   return stayers.map((member) => withVote(member, true));
@@ -84,8 +88,9 @@ function reweigh(
   return wished === weight || !(wished >= 0) ? member : { ...member, weight: wished };
 }
 
-function admit(lead: Lead, ledger: Ledger, view: ViewMember[]): void {
+function admit({ now, timing }: RingStep, lead: Lead, ledger: Ledger, view: ViewMember[]): void {
   const runs = new Set(ledger.members.map(({ run }) => run));
+  const before = view.length;
   for (const follower of lead.followers.values()) {
     const { name, seat, run, wish } = follower;
     if (runs.has(run) || !wish.isEligible || !isAnswering(follower) || !(wish.weight >= 0))
@@ -96,7 +101,14 @@ function admit(lead: Lead, ledger: Ledger, view: ViewMember[]): void {
     const holder = view[former];
     // Two processes with copies of one disk must not vote twice.
     if (holder !== undefined && followerOf(lead, holder) !== undefined) continue;
+    if (now < lead.admitsAt) {
+      lead.reviewAt = earlier(lead.reviewAt, lead.admitsAt);
+      return;
+    }
     if (holder !== undefined) view[former] = { ...holder, isVoter: false };
     view.push({ name, seat, run, weight: wish.weight, settledWeight: 0, isVoter: true });
   }
+  // Each publication goes to every follower. With an arbiter it can commit at once, and then each newcomer would get its own.
+  if (view.length > before && lead.followers.size > FEW_FOLLOWERS)
+    lead.admitsAt = later(now, timing.turnMs);
 }

@@ -37,8 +37,15 @@ export function winElection(step: RingStep, election: Election, mandate: Mandate
   const leasesMs = backers.reduce((most, [, status]) => Math.max(most, status.leasesMs), 0);
   if (mandate.type === "elected") return takeOffice(step, { leasesEndAt: later(now, leasesMs) });
   const before = ring.ledger?.members ?? [];
-  const runs = new Set(backers.map(([, { run }]) => run));
-  const stayers = before.map((member) => ({ ...member, isVoter: runs.has(member.run) }));
+  // A process that has given up its ledger votes with a new seat.
+  const seats = new Map(backers.map(([, { run, seat }]) => [run, seat]));
+  const stayers = before.map((member) => {
+    return {
+      ...member,
+      seat: seats.get(member.run) ?? member.seat,
+      isVoter: seats.has(member.run),
+    };
+  });
   const hasStayers = stayers.some(({ isVoter }) => isVoter);
   const newcomers = backers
     .filter(
@@ -134,6 +141,7 @@ function newLead(now: Instant, inheritedEndAt: Instant, floor: number, hasBeats:
     unconfirmedBeats: 0,
     beatAt: hasBeats ? now : NEVER,
     hurryAt: NEVER,
+    admitsAt: -Infinity as Instant,
     inheritedEndAt,
     leasesEndAt: new Map(),
   };

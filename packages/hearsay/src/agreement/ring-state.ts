@@ -142,6 +142,8 @@ export interface Lead {
   /** When it next looks at what only time changes. */
   reviewAt: Instant;
   witnesses: readonly string[];
+  /** It admits no member before this. */
+  admitsAt: Instant;
   /** New tokens must exceed this. */
   floor: number;
   /** The last token of a history that a follower has given up. */

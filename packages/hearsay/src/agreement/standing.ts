@@ -38,7 +38,11 @@ export function haltOf(ring: Readonly<RingState>, roster: ClusterRoster, self: s
     return roster.isLiving(name) && !roster.isGone(name) && !ring.unanswered.has(name);
   };
   const views = ledger === undefined || !isLeased(rule) ? [] : viewsOf(ledger);
-  const short = views.findLast((view) => !isQuorum(rule, votersOf(view, isHere)));
+  // Members that are back without their memory have no vote while others are missing. Then elections fail although enough are here.
+  const isStuck = ring.coordinator === undefined && ring.failures > 0;
+  const short =
+    views.findLast((view) => !isQuorum(rule, votersOf(view, isHere))) ??
+    views.findLast((view) => isStuck && votersOf(view, isHere).includes(false));
   const voters = short?.filter(({ isVoter }) => isVoter) ?? [];
   const missing = [...new Set(voters.filter((one) => !isHere(one)).map(({ name }) => name))];
   if (missing.length > 0) {

@@ -22,6 +22,8 @@ export interface AgreementTiming {
 
 /** Beats without an answer after which a member is silent. Counted in beats, so a coordinator that stood still blames no member. */
 export const SILENT_BEATS = 3;
+/** A coordinator with more followers waits a turn, so that several of them share a round or a publication. */
+export const FEW_FOLLOWERS = 16;
 
 export function timingOf(probeIntervalMs: number): AgreementTiming {
   const beatMs = probeIntervalMs / 2;
