@@ -38,9 +38,12 @@ export function haltOf(ring: Readonly<RingState>, roster: ClusterRoster, self: s
     return roster.isLiving(name) && !roster.isGone(name) && !ring.unanswered.has(name);
   };
   const views = ledger === undefined || !isLeased(rule) ? [] : viewsOf(ledger);
+  // Members that are back without their memory have no vote while others are missing. Then elections fail although enough are here.
+  const isStuck = ring.coordinator === undefined && ring.failures > 0;
+  const short = views.filter((view) => !isQuorum(rule, votersOf(view, isHere)));
   // In the middle of a change both views count, and an operator must learn of all that are missing at once.
-  const short = views.filter((view) => !isQuorum(rule, votersOf(view, isHere))).flat();
-  const seats = new Map(short.filter(({ isVoter }) => isVoter).map((one) => [one.seat, one]));
+  const waiting = (short.length === 0 && isStuck ? views : short).flat();
+  const seats = new Map(waiting.filter(({ isVoter }) => isVoter).map((one) => [one.seat, one]));
   const voters = [...seats.values()];
   const missing = [...new Set(voters.filter((one) => !isHere(one)).map(({ name }) => name))];
   if (missing.length > 0) {
