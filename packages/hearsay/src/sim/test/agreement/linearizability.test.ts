@@ -1,0 +1,50 @@
+import { expect, test } from "vitest";
+import { firstIllegalCall, jsonLinesOf } from "./linearizability.ts";
+import type { Call } from "./linearizability.ts";
+
+type Row = [f: Call["f"], value: number, seen: number | null, from: number, to: number | null];
+
+function history(...rows: Row[]): Call[] {
+  return rows.map(([f, value, seen, calledMs, returnedMs]) => {
+    return { key: "k", process: "a", f, value, seen, calledMs, returnedMs };
+  });
+}
+
+const isRight = (...rows: Row[]): boolean => firstIllegalCall(history(...rows)) === undefined;
+
+test("calls that overlap may take effect in any order, and others may not", () => {
+  expect(isRight(["add", 1, 2, 0, 5], ["add", 1, 1, 4, 9])).toBe(true);
+  expect(isRight(["add", 1, 2, 0, 3], ["add", 1, 1, 4, 9])).toBe(false);
+  expect(isRight(["add", 1, 1, 0, 5], ["add", 1, 1, 4, 9])).toBe(false);
+});
+
+test("a call without an outcome takes effect late, or never, but only once", () => {
+  const open: Row = ["add", 1, null, 0, null];
+  expect(isRight(open, ["add", 1, 1, 2, 3])).toBe(true);
+  expect(isRight(open, ["add", 1, 1, 2, 3], ["add", 1, 3, 4, 5])).toBe(true);
+  expect(isRight(open, ["add", 1, 2, 2, 3], ["add", 1, 4, 4, 5])).toBe(false);
+  expect(isRight(...Array.from({ length: 200 }, () => open), ["add", 1, 202, 2, 3])).toBe(false);
+});
+
+test("an update that is lost is found", () => {
+  expect(isRight(["update", 7, 0, 0, 1], ["update", 8, 7, 2, 3])).toBe(true);
+  expect(isRight(["update", 7, 0, 0, 1], ["update", 8, 0, 2, 3])).toBe(false);
+});
+
+test("a lock has one holder, and its tokens grow", () => {
+  const first: Row[] = [
+    ["acquire", 5, null, 0, 1],
+    ["release", 5, null, 4, 4],
+  ];
+  expect(isRight(...first, ["acquire", 6, null, 0, 5])).toBe(true);
+  expect(isRight(...first, ["acquire", 6, null, 0, 3])).toBe(false);
+  expect(isRight(...first, ["acquire", 4, null, 0, 5])).toBe(false);
+});
+
+test("each key is judged alone, and a history is a line of JSON for each call", () => {
+  const [call] = history(["add", 1, 1, 0, 1]) as [Call];
+  const calls = [call, { ...call, key: "other" }];
+  expect(firstIllegalCall(calls)).toBeUndefined();
+  const lines = jsonLinesOf(calls).trimEnd().split("\n");
+  expect(lines.map((line) => JSON.parse(line))).toEqual(calls);
+});

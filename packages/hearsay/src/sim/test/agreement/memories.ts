@@ -1,0 +1,128 @@
+/**
+ * Whether the condition of the guarantee still holds for a ring: that no quorum has lost its memory, and that it has one history.
+ *
+ * The nodes are asked only which views they hold. Which voter has lost its memory follows from the faults, and quorums are counted here.
+ * @module
+ */
+import type { RingState, ViewMember } from "../../../agreement/index.ts";
+import type { Fleet, Memory, Process } from "./fleet.ts";
+import type { Setup } from "./setup.ts";
+
+/** Why a history is outside the guarantee. */
+export type Excuse =
+  | "quorumForgot"
+  | "strangersMet"
+  | "foundingMissed"
+  | "noMembers"
+  | "listedSeatsLost"
+  | "quorumDismissed";
+
+export class Memories {
+  /** From the moment at which the condition has failed. */
+  excuse: Excuse | undefined;
+  readonly #ring: string;
+  readonly #setup: Setup;
+  readonly #fleet: Fleet;
+  readonly #seats = new Map<number, Memory>();
+  readonly #states = new Map<Process, () => Readonly<RingState> | undefined>();
+  /** Memories that have known the ring, or a member that has. */
+  readonly #told = new Set<Memory>();
+  /** Processes that ran when the ring was founded, and have had no ledger of it. */
+  readonly #unaware = new Set<Process>();
+  #listed: readonly number[] = [];
+
+  constructor(ring: string, setup: Setup, fleet: Fleet) {
+    this.#ring = ring;
+    this.#setup = setup;
+    this.#fleet = fleet;
+  }
+
+  follow(process: Process, state: () => Readonly<RingState> | undefined): void {
+    this.#states.set(process, state);
+  }
+
+  /** Called before each judgement, and when a process has ended. */
+  review(): void {
+    if (this.excuse === undefined) this.excuse = this.#findExcuse();
+    for (const process of this.#states.keys()) if (process.isOver) this.#states.delete(process);
+  }
+
+  /** Whether the nodes that run have a quorum of the latest view that they know, by their memory, or all by their names. */
+  get hasSurvived(): boolean {
+    const { running } = this.#fleet;
+    const present = new Set([...running.values()].map(({ memory }) => memory));
+    const remembers = ({ seat }: ViewMember) => present.has(this.#seats.get(seat) as Memory);
+    const isBack = (one: ViewMember) => !one.isVoter || running.has(one.name) || remembers(one);
+    const ledgers = [...this.#states.values()].flatMap((state) => state()?.ledger ?? []);
+    const [latest] = ledgers.toSorted(({ position: a }, { position: b }) => {
+      return a.lineage - b.lineage || b.term - a.term || b.version - a.version;
+    });
+    if (latest === undefined) return this.#fleet.retired.size === 0;
+    return [latest.members, latest.prior ?? latest.members].every((view) => {
+      return this.#isQuorum(view, remembers) || view.every(isBack);
+    });
+  }
+
+  #findExcuse(): Excuse | undefined {
+    const states = [...this.#states].map(([process, state]) => ({ process, state: state() }));
+    for (const { process, state } of states) {
+      if (state !== undefined) this.#seats.set(state.seat, process.memory);
+      if (state?.ledger === undefined) continue;
+      this.#told.add(process.memory);
+      this.#unaware.delete(process);
+    }
+    if (this.#told.size === 0) {
+      for (const { process } of states) this.#unaware.add(process);
+      return undefined;
+    }
+    const isKept = this.#ring.startsWith("hearsay.maps")
+      ? () => true
+      : (one: Process) => one.isWorker;
+    if (!this.#fleet.staying.some(isKept) && !this.#fleet.hasKilled) return "noMembers";
+    if (this.#setup.policy === "arbiter") return this.#arbitersExcuse();
+    // Its founders are a quorum of the cluster. With a node that has missed it, one that forgets can be another.
+    const isMissed = [...this.#unaware].some(({ isOver }) => !isOver);
+    if (isMissed && [...this.#told].some((memory) => memory.isLost)) return "foundingMissed";
+    const isLost = ({ seat }: ViewMember): boolean => this.#seats.get(seat)?.isLost === true;
+    for (const { process, state } of states) {
+      const { members, prior } = state?.ledger ?? {};
+      if ([members, prior].some((view) => view !== undefined && this.#isQuorum(view, isLost)))
+        return "quorumForgot";
+      if (this.#isStranger(process)) return "strangersMet";
+    }
+    return undefined;
+  }
+
+  /** Whether it has joined a cluster in which no member can know of the ring. */
+  #isStranger({ node, memory, isEnding }: Process): boolean {
+    if (this.#told.has(memory) || isEnding) return false;
+    const others = node.members().filter(({ name }) => name !== node.name);
+    const isTold = others.some(({ name }) => {
+      const other = this.#fleet.running.get(name);
+      return other !== undefined && this.#told.has(other.memory);
+    });
+    if (isTold) this.#told.add(memory);
+    return !isTold && (others.length > 0 || this.#fleet.running.size === 1);
+  }
+
+  /** Each seat that the arbiter lists has all that is agreed. Any other may take the record if these do not. */
+  #arbitersExcuse(): Excuse | undefined {
+    const value = this.#fleet.arbiter.record(this.#ring)?.value ?? '{"seats":[]}';
+    const { seats } = JSON.parse(value) as { seats: number[] };
+    const before = this.#listed;
+    this.#listed = seats;
+    const isKept = before.length === 0 || seats.some((seat) => before.includes(seat));
+    return isKept ? undefined : "listedSeatsLost";
+  }
+
+  #isQuorum(view: readonly ViewMember[], passes: (voter: ViewMember) => boolean): boolean {
+    const { policy, least } = this.#setup;
+    const voters = view.filter(({ isVoter }) => isVoter).map(passes);
+    const [count, all, hasOldest] = [voters.filter(Boolean).length, voters.length, voters[0]];
+    if (count === 0 || count === all) return count > 0;
+    if (policy === "none") return false;
+    if (policy === "quorum") return count >= least || 2 * count > all;
+    if (policy !== "oldest") return 2 * count > all || (2 * count === all && hasOldest === true);
+    return hasOldest === true ? count > 1 || all === 2 : count === all - 1 && count > 1;
+  }
+}

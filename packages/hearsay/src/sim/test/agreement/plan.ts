@@ -1,0 +1,191 @@
+/**
+ * The faults of a history of agreement. No fault waits for the end of another. Beside the commands of trials:
+ *
+ *     leave | stop | close | kill n1     the process ends so
+ *     restart n1,  reinstall n1          it starts again, on its disk or on an empty one
+ *     add x1,  replace n1 x1             a new name, on an empty disk or on that of n1
+ *     retire n1                          it does not come back after the faults
+ *     role n1 worker | idle,  weight n1 3
+ *     arbiter down | slow 700 | lossy | cut n1 | mended
+ *     coordinator isolate | pause | kill | restart       strikes the one that coordinates now
+ *     revive                             after the faults, all that are not retired run and meet
+ *
+ * @module
+ */
+import { Sfc32 } from "../../../kernel/index.ts";
+import type { Rng } from "../../../kernel/index.ts";
+import { Stage } from "../../campaign/stage.ts";
+import { trialFaults } from "../../campaign/trial-faults.ts";
+import type { Setup } from "./setup.ts";
+
+interface Scene {
+  readonly stage: Stage;
+  readonly rng: Rng;
+  readonly setup: Setup;
+}
+
+type Act = (scene: Scene) => string[];
+
+const PAUSES_MS = [0, 3, 10, 100, 500, 1000, 1600, 2500, 4000, 7000] as const;
+/** A deployment of a large cluster is cut short. */
+const MOST_DEPLOYED = 8;
+/** Two clocks then differ by less than a fifth, which agreement assumes. */
+const MOST_DRIFT_PERCENT = 8;
+
+const pick = <T>(rng: Rng, all: readonly T[]): T => all[rng.below(all.length)] as T;
+
+function end({ stage }: Scene, how: string, names: readonly string[], isForGood = false): string[] {
+  for (const name of names) stage.set(name, isForGood ? "left" : "dead");
+  return [`${how} ${names.join(" ")}`, ...(isForGood ? [`retire ${names.join(" ")}`] : [])];
+}
+
+function start({ stage, rng, setup }: Scene, name: string, how = rng.below(4)): string[] {
+  if (how < 2 || !setup.hasDisks) stage.set(name, "live");
+  if (how < 2 || !setup.hasDisks) return [`restart ${name}`];
+  if (how === 2) return (stage.set(name, "live"), [`reinstall ${name}`]);
+  const heir = stage.newcomer();
+  stage.set(name, "left");
+  stage.set(heir, "live");
+  return [`replace ${name} ${heir}`];
+}
+
+function add({ stage, setup }: Scene): string[] {
+  if (stage.running.length + stage.dead.length > setup.nodes) return [];
+  const name = stage.newcomer();
+  stage.set(name, "live");
+  return [`add ${name}`];
+}
+
+/** One node a second. Other faults may strike in between. */
+const deploy: Act = (scene) => {
+  const { stage, rng, setup } = scene;
+  const how = pick(rng, ["leave", "stop", "close", "kill"]);
+  const style = rng.below(6);
+  const names = rng.below(2) === 0 ? stage.live : stage.live.toReversed();
+  const lines: string[] = [];
+  for (const name of names.slice(0, MOST_DEPLOYED)) {
+    if (!stage.live.includes(name)) continue;
+    if (style < 4)
+      lines.push(...end(scene, how, [name]), "run 500ms", ...start(scene, name, style));
+    else if (style === 4) lines.push(...end(scene, how, [name], true), ...add(scene), "run 500ms");
+    else lines.push(...add(scene), "run 500ms", ...end(scene, how, [name], true));
+    lines.push("run 500ms");
+    const isStruck = !setup.isOrderly && rng.below(6) === 0;
+    if (isStruck) lines.push(...pick(rng, Object.values(FAULTS))(scene));
+  }
+  return lines;
+};
+
+const scale: Act = (scene) => {
+  const { stage, rng } = scene;
+  if (stage.live.length < 2) return [];
+  const last = stage.one(stage.live);
+  const others = stage.live.filter((name) => name !== last);
+  const how = pick(rng, ["leave", "stop", "close"]);
+  const isAtOnce = others.length > MOST_DEPLOYED || rng.below(2) === 0;
+  const down = isAtOnce
+    ? end(scene, how, others)
+    : others.flatMap((name) => end(scene, how, [name]).concat("run 1000ms"));
+  return [...down, "run 3000ms", ...others.flatMap((name) => start(scene, name))];
+};
+
+const role: Act = ({ stage, rng }) => {
+  if (stage.live.length === 0) return [];
+  const names = stage.some(stage.live, stage.live.length).join(" ");
+  const back = [`run ${pick(rng, PAUSES_MS)}ms`, `role ${names} worker`];
+  return [`role ${names} idle`, ...(rng.below(3) > 0 ? back : [])];
+};
+
+const weight: Act = ({ stage, rng }) => {
+  if (stage.live.length === 0) return [];
+  return stage.some(stage.live, 3).map((name) => `weight ${name} ${1 + rng.below(8)}`);
+};
+
+function partition({ stage, rng }: Scene): string[] {
+  const { all } = stage;
+  const side = stage.some(all, all.length - 1);
+  const [one, other] = [side.join(" "), all.filter((name) => !side.includes(name)).join(" ")];
+  return [rng.below(4) === 0 ? `cut ${one} -> ${other}` : `partition ${one} | ${other}`];
+}
+
+const coordinator: Act = ({ rng }) => {
+  return [`coordinator ${pick(rng, ["isolate", "isolate", "pause", "kill", "restart"])}`];
+};
+
+const usual = (name: string): Act => {
+  const [fault] = trialFaults([name]);
+  return ({ stage, rng }) => fault?.commands(stage, rng) ?? [];
+};
+
+const FAULTS: Readonly<Record<string, Act>> = {
+  sides: partition,
+  moreSides: partition,
+  flap: (scene) => {
+    const [cut, ms] = [partition(scene), pick(scene.rng, [200, 700, 1600, 2500])];
+    const once = [...cut, `run ${ms}ms`, "repair", `run ${ms >> 1}ms`];
+    return [...once, ...once, ...once];
+  },
+  end: (scene) => {
+    const { stage, rng } = scene;
+    if (stage.live.length < 2) return [];
+    const names = stage.some(stage.live, rng.below(4) === 0 ? stage.live.length - 1 : 1);
+    const how = pick(rng, ["kill", "kill", "kill", "leave", "stop", "close"]);
+    return end(scene, how, names, rng.below(3) === 0);
+  },
+  restart: (scene) => {
+    const { dead, running } = scene.stage;
+    const from = dead.length > 0 ? dead : running;
+    if (from.length === 0) return [];
+    const names = scene.stage.some(from, scene.rng.below(3) === 0 ? from.length : 1);
+    return names.flatMap((name) => start(scene, name));
+  },
+  add,
+  coordinator,
+  pause: ({ stage, rng }) => {
+    if (stage.live.length === 0) return [];
+    const names = stage.some(stage.live, 1 + (stage.live.length >> 1)).join(" ");
+    return [`pause ${names} for ${100 + rng.below(12_000)}ms`];
+  },
+  drift: ({ stage, rng }) => {
+    const fast = stage.some(stage.all, stage.all.length - 1);
+    const slow = stage.all.filter((name) => !fast.includes(name));
+    const percent = MOST_DRIFT_PERCENT >> rng.below(2);
+    return [`drift ${fast.join(" ")} ${percent}%`, `drift ${slow.join(" ")} -${percent}%`];
+  },
+  disk: ({ stage, rng, setup }) => {
+    const state = pick(rng, ["slow", "slow", "full", "denied", "mended"]);
+    return setup.hasDisks ? [`disk ${stage.one(stage.all)} ${state}`] : [];
+  },
+  ...Object.fromEntries(
+    "partition cut repair clog firewall loss delay slow clock"
+      .split(" ")
+      .map((name) => [name, usual(name)]),
+  ),
+};
+
+const arbiter: Act = ({ stage, rng }) => {
+  const cut = `cut ${stage.some(stage.all, stage.all.length - 1).join(" ")}`;
+  const slow = `slow ${pick(rng, [100, 400, 1000, 3000])}`;
+  const mended = rng.below(2) === 0 ? [`run ${pick(rng, PAUSES_MS)}ms`, "arbiter mended"] : [];
+  return [`arbiter ${pick(rng, ["down", "lossy", slow, cut])}`, ...mended];
+};
+
+export function planOf(setup: Setup): string {
+  const { seed, nodes, policy, isOrderly } = setup;
+  const rng = new Sfc32(seed);
+  const scene = { stage: new Stage(nodes, rng), rng, setup };
+  const steps = [deploy, scale, role, weight];
+  const swarm = [...steps, ...Object.values(FAULTS)].filter(() => rng.below(2) === 0);
+  swarm.push(partition, coordinator, FAULTS["end"] as Act, FAULTS["restart"] as Act);
+  if (policy === "arbiter") swarm.push(arbiter, arbiter, arbiter);
+  // Some faults strike while the rings are founded.
+  const firstMs = isOrderly || rng.below(8) > 0 ? 3000 : rng.below(1500);
+  const lines = [`cluster ${scene.stage.range} seed=${seed}`, `run ${firstMs}ms`];
+  for (let acts = isOrderly ? 2 + rng.below(2) : 4 + rng.below(7); acts > 0; acts--) {
+    lines.push(...pick(rng, isOrderly ? [deploy, ...steps] : swarm)(scene));
+    lines.push(`run ${isOrderly ? 2000 : pick(rng, PAUSES_MS)}ms`);
+  }
+  // Leases end, and others take over, before the faults do.
+  if (!isOrderly && rng.below(2) === 0) lines.push("run 8000ms");
+  return `${[...lines, "calm", "revive"].join("\n")}\n`;
+}
