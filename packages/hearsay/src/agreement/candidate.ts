@@ -17,7 +17,7 @@ import { persist, ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { Election, RingStep } from "./ring-state.ts";
 import { becomeOrphan, defect, isStranded, rankOf, staggerOf } from "./roles.ts";
 import { announceTo, sendStatus } from "./statements.ts";
-import { tally } from "./tally.ts";
+import { mayRunOtherwise, tally } from "./tally.ts";
 import type { Mandate } from "./tally.ts";
 import type { Canvass, RingStatus } from "./wire.ts";
 
@@ -40,7 +40,7 @@ export function campaign(step: RingStep): void {
     return;
   }
   canvass(step, 0, isWide, isWide ? roster.listeners : nearest(step));
-  if (ring.rule === "arbiter" && (ring.ledger !== undefined || isWide)) consultArbiter(step);
+  if (ring.rule === "arbiter" && ring.ledger !== undefined) consultArbiter(step);
 }
 
 /** Without a poll: the coordinator has handed over, or is this node and needs a higher term. */
@@ -160,7 +160,11 @@ function fail(step: RingStep): void {
   const { ring, now, timing } = step;
   const pauseMs = timing.turnMs * ((1 << Math.min(ring.failures++, 10)) - 1);
   const longestMs = ring.rule === "arbiter" ? timing.beatMs : timing.leaseMs / 3;
-  ring.unanswered = ring.election?.pending ?? new Set();
+  const { election } = ring;
+  // An arbiter knows nothing of the same ring under another policy.
+  const isNew = ring.rule === "arbiter" && ring.ledger === undefined && election?.isWide === true;
+  if (isNew && !mayRunOtherwise(step, election)) consultArbiter(step);
+  ring.unanswered = election?.pending ?? new Set();
   ring.election = undefined;
   ring.campaignAt = later(now, Math.min(pauseMs, longestMs) + staggerOf(step));
   step.tell({ type: "ringChanged" });

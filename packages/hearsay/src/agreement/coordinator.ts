@@ -7,6 +7,7 @@ import { assertNever, earlier, later, NEVER } from "../kernel/index.ts";
 import { keepTenure, listedSeats } from "./arbitration.ts";
 import { standAtOnce } from "./candidate.ts";
 import { lacksStore, nextRecords } from "./checkpoints.ts";
+import { awaitsHeir, dissolve } from "./dissolution.ts";
 import { takeCommit } from "./follower.ts";
 import { beat, countRound, hurry, isAnswering, isBacked } from "./leases.ts";
 import { snapshotOf } from "./ledger.ts";
@@ -17,7 +18,7 @@ import { publish, witnessesOf } from "./office.ts";
 import { isLeased } from "./quorums.ts";
 import { ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { Follower, Lead, RingStep } from "./ring-state.ts";
-import { becomeOrphan, forgetLedger } from "./roles.ts";
+import { becomeOrphan } from "./roles.ts";
 import { announceTo } from "./statements.ts";
 import type { Accepted, Enrol, FollowerMessage, RingStatus, ToldClaim } from "./wire.ts";
 
@@ -52,6 +53,8 @@ export function hearFollower(
 export function hearOutsider(step: RingStep, lead: Lead, from: string, status: RingStatus): void {
   const { ring } = step;
   lead.isDue = true;
+  if (status.rule !== String(ring.rule) || !status.wish.isEligible)
+    lead.lastCall?.pending.delete(from);
   if (status.rule !== String(ring.rule)) {
     dropFollower(step, lead, from);
     if (ring.ledger?.members.some(({ name }) => name === from) === true) lead.closed.add(from);
@@ -103,6 +106,7 @@ function enrolFollower(step: RingStep, lead: Lead, name: string, enrol: Enrol): 
   };
   for (const claim of enrol.claims) queueClaim(step, follower, claim);
   lead.followers.set(name, follower);
+  lead.lastCall?.pending.delete(name);
   lead.closed.delete(name);
   lead.floor = Math.max(lead.floor, floor);
   lead.strangersFloor = Math.max(lead.strangersFloor, enrol.strangersFloor);
@@ -189,6 +193,8 @@ function proceed(step: RingStep, lead: Lead, ledger: Ledger): void {
     if (lead.beats > 1) return;
   }
   const view = nextView(step, lead, ledger);
+  if (view.length > 0) lead.lastCall = undefined;
+  else if (awaitsHeir(step, lead, ledger)) return;
   const before = new Set(ledger.members);
   const members = view.filter((member) => !before.has(member));
   for (const { run } of view) runs.delete(run);
@@ -243,17 +249,6 @@ function handOver(step: RingStep, lead: Lead, ledger: Ledger): boolean {
   sendTo(step, heir.name, { type: "takeOver" });
   becomeOrphan(step, step.timing.beatMs);
   return true;
-}
-
-/** The last member has left. Whoever opens the ring next founds it anew. */
-function dissolve(step: RingStep, lead: Lead): void {
-  const { ring, roster } = step;
-  if (ring.rule === "arbiter" && listedSeats(step).size > 0) return;
-  const others = new Set([...roster.listeners, ...lead.followers.keys()]);
-  others.delete(step.self);
-  announceTo(step, others, true);
-  roster.setHint(ring.name, undefined);
-  forgetLedger(step);
 }
 
 /** Asks members that have not enrolled whether they still have the ring open, and old ones whether they were upgraded. */

@@ -15,7 +15,7 @@ import { reviewClaims, toldClaim } from "./own-claims.ts";
 import { isLeased } from "./quorums.ts";
 import { persist, ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
-import { becomeOrphan, defect, forgetLedger, isStranded } from "./roles.ts";
+import { becomeOrphan, defect, endLedger, isStranded } from "./roles.ts";
 import { announceTo, sendStatus } from "./statements.ts";
 import type { RingAnnouncement, Beat, CoordinatorMessage, LedgerCommit } from "./wire.ts";
 
@@ -70,7 +70,7 @@ export function expireLease(step: RingStep): void {
 }
 
 function endRing(step: RingStep): void {
-  forgetLedger(step);
+  endLedger(step);
   step.ring.hasLeft = step.ring.told.isClosing;
 }
 
@@ -159,6 +159,7 @@ export function takeCommit(step: RingStep): void {
   if (members.length === 0 && ring.lead === undefined) return endRing(step);
   dropPrior(step);
   ring.isCommitted = true;
+  ring.ticks = [];
   ring.committed = members;
   tellRecords(step);
   reviewClaims(step);

@@ -74,6 +74,7 @@ export function takeOffice(step: RingStep, { leasesEndAt, members }: Inheritance
   ring.campaignAt = NEVER;
   ring.lead = newLead(now, leasesEndAt, ring.floor, isLeased(ring.rule));
   const ledger = ring.ledger ?? emptyLedger();
+  if (ring.ledger === undefined) for (const tick of ring.ticks) ledger.grants.set(tick.key, tick);
   for (const name of ledger.elders) if (roster.isLiving(name)) roster.elders.add(name);
   const elders = [...roster.elders];
   if (members === undefined) {
@@ -141,6 +142,7 @@ function newLead(now: Instant, inheritedEndAt: Instant, floor: number, hasBeats:
     unconfirmedBeats: 0,
     beatAt: hasBeats ? now : NEVER,
     hurryAt: NEVER,
+    lastCall: undefined,
     admitsAt: -Infinity as Instant,
     inheritedEndAt,
     leasesEndAt: new Map(),

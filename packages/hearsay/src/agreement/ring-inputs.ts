@@ -79,7 +79,10 @@ export function hear(step: RingStep, from: string, message: RingMessage): void {
       if (lead !== undefined && from !== step.self) hearOutsider(step, lead, from, message);
       return;
     case "announce":
-      return isAlike ? hearAnnounce(step, from, message) : undefined;
+      if (isAlike) hearAnnounce(step, from, message);
+      if (!message.isOver) return;
+      ring.floor = Math.max(ring.floor, message.lastToken);
+      return reconsider(step);
     case "enrol":
     case "wish":
     case "claim":

@@ -11,7 +11,14 @@ import { NEVER } from "../kernel/index.ts";
 import type { Instant, Rng } from "../kernel/index.ts";
 import type { OpenRingCommand, RingEvent } from "./events.ts";
 import { NO_POSITION } from "./ledger.ts";
-import type { Ledger, LedgerChange, LedgerPosition, LedgerRecord, ViewMember } from "./ledger.ts";
+import type {
+  Grant,
+  Ledger,
+  LedgerChange,
+  LedgerPosition,
+  LedgerRecord,
+  ViewMember,
+} from "./ledger.ts";
 import type { QuorumRule } from "./quorums.ts";
 import type { ClusterRoster } from "./roster.ts";
 import type { AgreementTiming } from "./timing.ts";
@@ -34,6 +41,8 @@ export interface RingState {
   ledger: Ledger | undefined;
   /** The last token of a ledger that it has given up. */
   floor: number;
+  /** The ticks of a ledger that it has left, for the case that it founds the ring again. */
+  ticks: readonly Grant[];
 
   // As a follower.
   /** The same, if that ledger was of a ring that was founded apart. */
@@ -142,6 +151,8 @@ export interface Lead {
   /** When it next looks at what only time changes. */
   reviewAt: Instant;
   witnesses: readonly string[];
+  /** Before the last member leaves: those that may have just opened the ring. */
+  lastCall: { readonly pending: Set<string>; readonly endsAt: Instant } | undefined;
   /** It admits no member before this. */
   admitsAt: Instant;
   /** New tokens must exceed this. */
@@ -272,6 +283,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     term: 0,
     ledger: undefined,
     floor: 0,
+    ticks: [],
     strangersFloor: 0,
     wanted: wish,
     told: wish,

@@ -34,7 +34,7 @@ export function becomeOrphan(step: RingStep, waitMs = 0): void {
 }
 
 /** Gives up the ledger, and with it the seat: a voter that has forgotten must not count as the same one. */
-export function forgetLedger(step: RingStep): void {
+function forgetLedger(step: RingStep): void {
   const { ring } = step;
   becomeOrphan(step);
   if (ring.ledger === undefined) return;
@@ -49,6 +49,14 @@ export function forgetLedger(step: RingStep): void {
   ring.orphanedAt = step.now;
   persist(ring);
   step.tell({ type: "ringChanged" });
+}
+
+/** It has left the ring in good order, or the ring is over. */
+export function endLedger(step: RingStep): void {
+  const { ring } = step;
+  if (ring.ledger !== undefined)
+    ring.ticks = [...ring.ledger.grants.values()].filter(({ isTaken }) => isTaken);
+  forgetLedger(step);
 }
 
 /** Leaves its history for that of a ring which was founded apart. */

@@ -24,6 +24,13 @@ const REMOVE = "Bring them back. If they have ended for good, remove each with f
 const CONNECT =
   "If it lasts, check that the members can reach each other by TCP, and that none hangs";
 
+const DISK_HALT: Halt = {
+  why: "noLease",
+  words: "this node waits for its disk to store its votes, and is silent until then",
+  cure: "Mend the disk, or start this node without it",
+  missing: [],
+};
+
 export function mayAct(ring: Readonly<RingState>, now: Instant): boolean {
   if (ring.committed === undefined) return false;
   return !isLeased(ring.rule) || (ring.leaseUntil !== undefined && now < ring.leaseUntil);
@@ -32,7 +39,8 @@ export function mayAct(ring: Readonly<RingState>, now: Instant): boolean {
 /** For a node that may not act, or that has no coordinator. */
 export function haltOf(ring: Readonly<RingState>, roster: ClusterRoster, self: string): Halt {
   const { rule, ledger, awaited } = ring;
-  if (rule === "arbiter") return arbitratedHalt(ring);
+  if (ring.disk.saved < ring.disk.asked) return DISK_HALT;
+  if (rule === "arbiter" && (awaited?.length ?? 0) === 0) return arbitratedHalt(ring);
   const isHere = ({ name, seat }: ViewMember): boolean => {
     if (name === self) return seat === ring.seat;
     return roster.isLiving(name) && !roster.isGone(name) && !ring.unanswered.has(name);

@@ -66,8 +66,9 @@ export function announceTo(step: RingStep, names: Iterable<string>, isOver = fal
   const { lineage } = ledgerPositionOf(ring);
   const witnesses = ring.lead?.witnesses ?? [];
   const rule = String(ring.rule);
+  const lastToken = ring.ledger?.lastToken ?? 0;
   for (const name of names)
-    sendTo(step, name, { type: "announce", rule, lineage, witnesses, isOver });
+    sendTo(step, name, { type: "announce", rule, lineage, witnesses, isOver, lastToken });
 }
 
 function witnessesOf(roster: ClusterRoster, ring: string): string[] {

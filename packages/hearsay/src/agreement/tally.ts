@@ -76,6 +76,20 @@ function backs(
   return (isFree || isAbandoned) && !isAhead(position, ledgerPositionOf(ring));
 }
 
+/** Whether the ring may go on under another policy: at a member that has answered, or at one that is missing. */
+export function mayRunOtherwise(step: RingStep, { answers, pending }: Election): boolean {
+  const { ring, roster } = step;
+  const own = String(ring.rule);
+  const witnesses = new Set([...answers.values()].flatMap((status) => status.witnesses));
+  const missing = [...witnesses].filter((name) => !answers.has(name) && !roster.hasEnded(name));
+  ring.awaited = missing.length > 0 ? missing : undefined;
+  const hint = roster.hintOf(ring.name);
+  const isHinted = hint !== undefined && hint.rule !== own && pending.has(hint.coordinator);
+  const isOther = ({ rule, position }: RingStatus): boolean =>
+    rule !== "" && rule !== own && position.lineage !== 0;
+  return isHinted || missing.length > 0 || [...answers.values()].some(isOther);
+}
+
 /** Of two policies for one ring, the one that has a view goes on, or else the first by name. */
 function hasObjection(
   { ring }: RingStep,

@@ -10,7 +10,7 @@ import type { VoterState } from "./wire.ts";
 
 /** Asks for a write, if something has changed and none is under way. */
 export function saveVoter({ ring, tell }: RingStep): void {
-  const { disk, name, term, seat, formerSeat, floor } = ring;
+  const { disk, name, term, seat, formerSeat, floor, ticks } = ring;
   if (disk.asked === disk.count || disk.saved < disk.asked) return;
   const ledger = ring.ledger && snapshotOf(ring.ledger);
   const rule = String(ring.rule);
@@ -23,6 +23,7 @@ export function saveVoter({ ring, tell }: RingStep): void {
     formerSeat,
     floor,
     ledger,
+    ticks,
   } as const;
   const bytes = new Uint8Array(VOTER_STATE.sizeOf(state));
   VOTER_STATE.encodeInto(state, bytes, 0);
@@ -35,6 +36,7 @@ export function restoreVoter({ ring, now, timing }: RingStep, bytes: Uint8Array)
   const state = decode(bytes);
   if (state?.ring !== ring.name) return;
   ring.floor = state.floor;
+  ring.ticks = state.ticks;
   if (state.rule !== String(ring.rule)) {
     ring.floor = Math.max(state.floor, state.ledger?.lastToken ?? 0);
     return;

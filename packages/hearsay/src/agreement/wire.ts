@@ -95,6 +95,8 @@ export interface RingAnnouncement extends OfTerm<"announce"> {
   readonly witnesses: readonly string[];
   /** The last member has left the ring. */
   readonly isOver: boolean;
+  /** For the ring that follows it, also under another policy. */
+  readonly lastToken: number;
 }
 
 export interface Enrol extends OfTerm<"enrol"> {
@@ -176,6 +178,7 @@ export interface VoterState extends OfTerm<"voterState"> {
   readonly formerSeat: number;
   readonly floor: number;
   readonly ledger: LedgerChange | undefined;
+  readonly ticks: readonly Grant[];
 }
 
 const MOST_MEMBERS = 65_536;
@@ -272,6 +275,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     lineage: count,
     witnesses: names,
     isOver: bool(),
+    lastToken: count,
   }),
   channelMessage<Enrol>(letter, 35, "enrol", {
     ...head,
@@ -318,5 +322,13 @@ export const VOTER_STATE: MessageType<VoterState> = channelMessage<VoterState>(
   letter,
   1,
   "voterState",
-  { ...head, rule, seat: count, formerSeat: count, floor: count, ledger: optional(change) },
+  {
+    ...head,
+    rule,
+    seat: count,
+    formerSeat: count,
+    floor: count,
+    ledger: optional(change),
+    ticks: list(grant, MAX_GRANTS),
+  },
 );

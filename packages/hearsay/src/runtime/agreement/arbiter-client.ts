@@ -42,6 +42,7 @@ export class ArbiterClient {
   call(question: ArbiterQuestion, done: (outcome: ArbiterOutcome) => void): void {
     const { clock, leaseMs } = this.#ports;
     const controller = new AbortController();
+    const calledAt = clock.now();
     let isOpen = true;
     const settle = (
       record: ArbiterRecord | undefined,
@@ -50,7 +51,16 @@ export class ArbiterClient {
       if (!isOpen) return;
       isOpen = false;
       cancel();
-      if (failure !== undefined) this.#report(failure.error);
+      const tookMs = Math.round(clock.now() - calledAt);
+      if (failure !== undefined) {
+        const said = describeThrown(failure.error).message;
+        this.#report(`has failed: ${said}. While it does, no lease is renewed`, failure.error);
+      } else if (tookMs > leaseMs / 5) {
+        this.#report(
+          `took ${tookMs} ms for a call. Beyond ${leaseMs / 5} ms, leases end and jobs move`,
+          undefined,
+        );
+      }
       done({ record, hasFailed: failure !== undefined });
     };
     // A later answer would bring leases that are nearly over.
@@ -83,12 +93,11 @@ export class ArbiterClient {
     return checked(next === undefined ? undefined : { version: next, value });
   }
 
-  #report(cause: unknown): void {
+  #report(what: string, cause: unknown): void {
     const now = this.#ports.clock.now();
     if (now - this.#reportedAt < REPEAT_MS) return;
     this.#reportedAt = now;
-    const said = describeThrown(cause).message;
-    const message = `the arbiter of ring ${this.#ring} has failed: ${said}. While it does, no lease is renewed`;
+    const message = `the arbiter of ring ${this.#ring} ${what}`;
     this.#ports.trouble(new HearsayError("ERR_ARBITER", message, { cause }));
   }
 }

@@ -86,7 +86,7 @@ export class VoterFile {
 
   #report(what: string, cause: unknown): void {
     const why = cause === undefined ? "" : ` (${describeThrown(cause).message})`;
-    const message = `the file with this node's votes in ring ${this.#ring} ${what}${why}. Check the disk: without the file, a restart costs the ring a vote`;
+    const message = `the file with this node's votes in ring ${this.#ring} ${what}${why}. Check the disk: without the file, a restart costs the ring a vote; and while an old file cannot be deleted, this node does not vote`;
     if (!this.#isOver) this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }));
   }
 }

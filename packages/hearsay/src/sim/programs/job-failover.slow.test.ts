@@ -3,7 +3,7 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
-import type { HearsayError } from "../../kernel/index.ts";
+import type { Arbiter, ArbiterRecord, HearsayError } from "../../kernel/index.ts";
 import type { HearsayNode, SingleJob, SingleOptions } from "../../runtime/index.ts";
 import { between } from "../network/place.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
@@ -287,6 +287,50 @@ test("a policy can change in a deployment: the new one waits for the old one, an
   await cluster.run(() => a.close());
   await cluster.sleep("3s");
   expect(next.isHere).toBe(true);
+});
+
+function arbiterOf(cluster: VirtualCluster, delayMs: number): Arbiter {
+  const records = new Map<string, ArbiterRecord>();
+  let versions = 0;
+  return {
+    read: (name) => cluster.sleep(delayMs).then(() => records.get(name)),
+    swap: async (name, version, value) => {
+      await cluster.sleep(delayMs);
+      if (records.get(name)?.version !== version) return undefined;
+      records.set(name, { version: String(++versions), value });
+      return String(versions);
+    },
+  };
+}
+
+test("a job passes from a majority to an arbiter and back, with growing tokens", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const policies = ["majority", { arbiter: arbiterOf(cluster, 1) }, "majority"] as const;
+  const nodes = await cluster.form(["a", "b", "c"]);
+  const tokens: number[] = [];
+  let before: SingleJob | undefined;
+  await cluster.run(async () => {
+    for (const [i, policy] of policies.entries()) {
+      const job = nodes[i]!.single("x", ({ token }) => tokens.push(token), { policy });
+      await cluster.sleep(before === undefined ? "5s" : "500ms");
+      expect(job.isHere).toBe(before === undefined);
+      await before?.stop();
+      await cluster.until(() => job.isHere);
+      before = job;
+    }
+  });
+  expect(tokens).toEqual(tokens.toSorted((x, y) => x - y));
+});
+
+test("a slow arbiter, and a disk that keeps a voter silent, are named", async () => {
+  const { cluster, troubles } = await start("abc", { policy: "majority" }, ON_DISK);
+  cluster.node("b").ring("slow", { policy: { arbiter: arbiterOf(cluster, 1400) } });
+  cluster.disk("a").isDenied = true;
+  await cluster.run(() => cluster.node("c").close());
+  await cluster.sleep("20s");
+  const said = troubles.map(({ message }) => message).join();
+  expect(said).toContain("the arbiter of ring slow took 1400 ms");
+  expect(said).toContain("waits for its disk");
 });
 
 test("jobs spread when they start, and move to a newcomer only with rebalance", async () => {

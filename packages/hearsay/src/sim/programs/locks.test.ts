@@ -150,6 +150,30 @@ test.each(["all", "majority"] as const)(
   },
 );
 
+test("ticks and numbers outlast a successor that has only just started, and a clean restart", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const program = (node: HearsayNode): void => {
+    for (const ring of ["cron", "hearsay.maps"]) node.ring(ring, MAJORITY);
+    node.map("ids");
+  };
+  const use = (node: HearsayNode) =>
+    Promise.all([node.ring("cron").once("x"), node.map("ids").add("id")]);
+  await cluster.run(async () => {
+    const a = await cluster.launch({ name: "a" }, program);
+    expect(await use(a)).toEqual([true, 1]);
+    const b = await cluster.launch(
+      { name: "b", seeds: ["a", "b"], maps: { snapshots: "data" } },
+      program,
+    );
+    await b.ready();
+    await a.close();
+    expect(await use(b)).toEqual([false, 2]);
+    await b.close();
+    await cluster.restart(a).then((node) => node.ring("cron").close());
+    expect(await (await cluster.restart(b)).ring("cron").once("x")).toBe(false);
+  });
+});
+
 test("without a policy, a ring with jobs and ticks sends nothing at rest", async () => {
   const handle = vi.spyOn(AgreementProtocol.prototype, "handle");
   onTestFinished(() => handle.mockRestore());
