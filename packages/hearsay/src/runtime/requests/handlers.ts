@@ -42,12 +42,21 @@ export type CancellableRequest = ReceivedRequest & { readonly isCancelled: boole
 /** Thrown by hearsay's own handlers, for another failure than `ERR_HANDLER`. */
 export class HandlerRefusal extends Error {
   readonly code: ErrorCode;
-  readonly hasRun: boolean;
+  readonly #hasRun: boolean;
 
   constructor(code: ErrorCode, words: string, hasRun: boolean) {
     super(words);
     this.code = code;
-    this.hasRun = hasRun;
+    this.#hasRun = hasRun;
+  }
+
+  /** `instanceof` would throw for a revoked proxy, and a handler may throw anything. */
+  static is(thrown: unknown): thrown is HandlerRefusal {
+    return typeof thrown === "object" && thrown !== null && #hasRun in thrown;
+  }
+
+  get hasRun(): boolean {
+    return this.#hasRun;
   }
 }
 
@@ -171,7 +180,7 @@ export class Handlers {
       if (isStream(answer)) await this.#sendParts(event, answer, running);
       else this.#answer(event, await answer);
     } catch (error) {
-      if (error instanceof HandlerRefusal) {
+      if (HandlerRefusal.is(error)) {
         return this.#refuse(handling, error.code, error.message, error.hasRun);
       }
       const { message, ...thrown } = describeThrown(error);
