@@ -23,13 +23,14 @@ export interface AgreedStore {
   takeRows(rows: readonly Row<unknown>[], turn: StoreTurn): unknown;
 }
 
-/** The rows of one key, as a record. */
+/** @internal The rows of one key, as a record. */
 export function writeAgreedRows({ codec }: AgreedStore, rows: readonly Row<unknown>[]): Uint8Array {
   const writer = new Writer(new Uint8Array(codec.rows.sizeOf(rows)));
   codec.rows.write(writer, rows);
   return writer.bytes;
 }
 
+/** @internal */
 export function hasCheckpoint({ map }: AgreedStore, checkpoint: string): boolean {
   const { replica, number } = dotOf(checkpoint);
   return checkpoint === "" || map.hasSeen(replica, number);

@@ -11,6 +11,7 @@ import { Deadlines, later } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import type { AskedUpdate } from "./update-verdicts.ts";
 
+/** @internal */
 export interface UpdateCall {
   /** A node has one `update` of a key under way at a time. */
   readonly from: string;
@@ -29,6 +30,7 @@ interface Line<Call> {
 const TURN_MS = 1000;
 const SLOW_TURN_MS = 4000;
 
+/** @internal */
 export class UpdateTurns<Call extends UpdateCall> {
   readonly #lines = new Map<string, Line<Call>>();
   /** Keys with waiting calls, and without a holder. */
@@ -45,6 +47,7 @@ export class UpdateTurns<Call extends UpdateCall> {
     return this.#free.size > 0;
   }
 
+  /** A call has come. */
   add(call: Call): void {
     const { from, asked } = call;
     let line = this.#lines.get(asked.key);

@@ -12,7 +12,7 @@ interface OfKey {
   readonly rule?: string | undefined;
 }
 
-/** Replaces the values of a key, if they are still those of `before`. */
+/** @internal Replaces the values of a key, if they are still those of `before`. */
 export interface ValueExchange extends OfKey {
   readonly before: readonly string[];
   /** `undefined` deletes the key. */
@@ -28,14 +28,16 @@ export interface ValueAddition extends OfKey {
   readonly amount: number;
 }
 
+/** @internal */
 export type AskedUpdate = ValueExchange | ValueAddition;
 
-/** The answer to an exchange. If it is not done, the caller has the turn. */
+/** @internal The answer to an exchange. If it is not done, the caller has the turn. */
 export interface ExchangeVerdict {
   readonly isDone: boolean;
   readonly values: readonly string[];
 }
 
+/** @internal */
 export interface UpdateOutcome {
   readonly answer: ExchangeVerdict | number;
   /** Whether the key must be written. A value that stays the same is written too: that renews or clears its time to live. */
@@ -44,6 +46,7 @@ export interface UpdateOutcome {
 }
 
 /**
+ * @internal
  * @param known the values of the key, the latest first
  * @throws Error if there is no whole number to add to, or the request is invalid
  */
@@ -63,7 +66,10 @@ export function decideUpdate(asked: AskedUpdate, known: readonly Uint8Array[]): 
   return { answer, isWrite: value !== undefined || known.length > 0, value };
 }
 
-/** @throws Error */
+/**
+ * @internal
+ * @throws Error
+ */
 export function updatedBytes(text: string): Uint8Array {
   const bytes = decodeBase64(text);
   if (bytes === undefined) throw new Error("the value of an update is not base64");
