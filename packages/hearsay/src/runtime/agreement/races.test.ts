@@ -133,7 +133,7 @@ describe("without a policy", () => {
     const world = begin({ rule: "all", nodes: 3 });
     split(world, [A]);
     world.command(C, { type: "close" });
-    until(world, () => ringOf(world, B).lead !== undefined);
+    until(world, () => ringOf(world, C).ledger?.position.term === 2);
     heal(world);
     until(world, () => isSettled(world));
   });

@@ -21,6 +21,7 @@ export type Property =
 
 export type Milestone =
   | "commit"
+  | "commit by the prior view alone"
   | "new coordinator"
   | "grant moves"
   | "view grows"
@@ -42,6 +43,8 @@ export interface History {
   /** The id of the latest committed ledger, and the size of its view. */
   tip: number;
   size: number;
+  /** With an arbiter, a ring can begin anew. Ledgers of earlier terms may then be lost. */
+  firstTerm: number;
   /** Runs, by lineage and term. */
   readonly coordinators: Map<string, number>;
   readonly grants: Map<string, { readonly name: string; readonly token: number }>;
@@ -65,18 +68,11 @@ export class Properties {
   checkLedger(history: History, { lead, ledger, isCommitted, run }: Readonly<RingState>): void {
     if (ledger === undefined) return;
     const { id, lineage, term, version } = ledger.position;
-    if (lead !== undefined) {
-      const office = `${lineage} ${term}`;
-      if ((history.coordinators.get(office) ?? run) !== run)
-        throw new Violation("one coordinator in a term", `term ${term}`);
-      if (history.coordinators.set(office, run).size > 1) this.reached.add("new coordinator");
-    }
+    if (lead !== undefined) this.#checkOffice(history, `${lineage} ${term}`, run);
     // A coordinator can commit one ledger and publish the next in one step.
     if (!isCommitted && (lead?.committedVersion ?? 0) === 0) return;
     const committed = isCommitted ? id : this.#ids.baseOf(id);
-    if (lead === undefined || committed === history.tip) return;
-    // With an arbiter, a deposed coordinator can learn late of a commit that its successor has.
-    if (this.#ids.descends(history.tip, committed) && term < latestTermOf(history)) return;
+    if (term < history.firstTerm || this.#ids.descends(history.tip, committed)) return;
     if (!this.#ids.descends(committed, history.tip))
       throw new Violation("no commit is lost", `term ${term}, version ${version}`);
     const size = (isCommitted ? ledger.members : ledger.prior)?.length ?? 0;
@@ -135,6 +131,14 @@ export class Properties {
     return bits;
   }
 
+  #checkOffice({ coordinators }: History, office: string, run: number): void {
+    const holder = coordinators.get(office);
+    if (holder === run) return;
+    if (holder !== undefined) throw new Violation("one coordinator in a term", office);
+    coordinators.set(office, run);
+    this.reached.add("new coordinator");
+  }
+
   #textOf(view: readonly ViewMember[]): string {
     let text = this.#texts.get(view);
     if (text === undefined) {
@@ -152,6 +156,9 @@ export function heldBy({ ring }: ModelNode): string[] {
   return held;
 }
 
-function latestTermOf({ coordinators }: History): number {
-  return Math.max(...Array.from(coordinators.keys(), (office) => Number(office.split(" ")[1])));
+export function beginAnew(history: History): void {
+  const terms = Array.from(history.coordinators.keys(), (office) => Number(office.split(" ")[1]));
+  history.firstTerm = Math.max(0, ...terms) + 1;
+  history.tip = 0;
+  history.grants.delete("tick:t");
 }

@@ -32,7 +32,6 @@ export function settledWorld(setting: Setting, machine: Machine): World {
       settle();
     }
   }
-  world.around.history.coordinators.clear();
   world.properties.reached.clear();
   return world;
 }

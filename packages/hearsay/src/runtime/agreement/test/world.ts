@@ -12,7 +12,7 @@ import { Ids, ModelNode, NAMES, RING } from "./model-node.ts";
 import type { Machine, NodeInput, NodeOutputs } from "./model-node.ts";
 import { ARBITER, DISK, Network } from "./network.ts";
 import type { ArbiterCall } from "./network.ts";
-import { Properties, Violation } from "./properties.ts";
+import { beginAnew, Properties, Violation } from "./properties.ts";
 import type { History } from "./properties.ts";
 
 export interface Setting {
@@ -83,7 +83,7 @@ export class World implements NodeOutputs {
     this.around = {
       time: 0,
       hosts: names.map(() => ({ state: "running", file: undefined, claims: 0, call: undefined })),
-      history: { tip: 0, size: 0, coordinators: new Map(), grants: new Map() },
+      history: { tip: 0, size: 0, firstTerm: 0, coordinators: new Map(), grants: new Map() },
       record: undefined,
       lateSwap: undefined,
       forgotten: [],
@@ -190,7 +190,7 @@ export class World implements NodeOutputs {
     const { version, value } = call;
     const isStored = value !== undefined && version === record?.version;
     if (isStored) around.record = { version: String(Number(version ?? 0) + 1), value };
-    if (isStored && value.includes('"seats":[]')) this.#beginAnew();
+    if (isStored && value.includes('"seats":[]')) beginAnew(around.history);
     const answer = isStored || value === undefined ? around.record : undefined;
     around.lateSwap = undefined;
     if (lateSwap !== undefined) this.serve(lateSwap);
@@ -235,6 +235,8 @@ export class World implements NodeOutputs {
   }
 
   post(from: number, to: number, message: Parameters<NodeOutputs["post"]>[2]): void {
+    if (message.type === "commit" && message.isPriorOnly)
+      this.properties.reached.add("commit by the prior view alone");
     // The last member has left. Tokens of the next ring with quorums grow only by the wall clock.
     if (message.type === "announce" && message.isOver)
       this.around.isVoid ||= this.setting.rule !== "arbiter";
@@ -273,15 +275,10 @@ export class World implements NodeOutputs {
       return isQuorum(rule, present);
     };
     this.properties.reached.add("memory lost");
-    if (rule === "arbiter") this.#beginAnew();
+    if (rule === "arbiter") beginAnew(around.history);
     else if (ring?.ledger !== undefined && !viewsOf(ring.ledger).every(remembers))
       around.isVoid = true;
     else throw new Violation("no commit is lost", `${name} gives up a quorum that remembers`);
-  }
-
-  #beginAnew(): void {
-    this.around.history.tip = 0;
-    this.around.history.grants.delete("tick:t");
   }
 
   #newNode(i: number): ModelNode {

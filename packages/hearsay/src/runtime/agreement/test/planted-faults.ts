@@ -1,0 +1,160 @@
+/**
+ * Faults that are planted in the production sources, to show that the model check can fail.
+ *
+ * If a change of the sources has removed a text that is replaced here, plant the same fault in the new code.
+ * @module
+ */
+import { fileURLToPath } from "node:url";
+import { runInThisContext } from "node:vm";
+import { rolldown } from "rolldown";
+import type { Machine } from "./model-node.ts";
+import type { Property } from "./properties.ts";
+import type { Scope } from "./search.ts";
+
+export interface PlantedFault {
+  readonly name: string;
+  /** Below `src`. */
+  readonly file: string;
+  readonly right: string;
+  readonly wrong: string;
+  /** A small scope that finds it, and the property that it breaks first. */
+  readonly scope: Scope;
+  readonly breaks: Property;
+}
+
+const THREE = { rule: "majority", nodes: 3 } as const;
+const PAIR = { rule: "arbiter", nodes: 2 } as const;
+
+export const PLANTED_FAULTS: readonly PlantedFault[] = [
+  {
+    name: "the prior view needs no quorum",
+    file: "agreement/ledger.ts",
+    right: "? [members] : [members, prior]",
+    wrong: "? [members] : [members]",
+    scope: { ...THREE, faults: [["leave c"], ["cut a"]] },
+    breaks: "no commit is lost",
+  },
+  {
+    name: "a voter that has forgotten keeps its seat",
+    file: "agreement/ring-state.ts",
+    right: "seat: drawId(rng),",
+    wrong: "seat: 1000 + rng.below(1024),",
+    scope: { ...THREE, faults: [["delay ac"], ["release a"], ["restart b"], ["cut a"]] },
+    breaks: "no commit is lost",
+  },
+  {
+    name: "a restarted voter counts while the others can still be a quorum",
+    file: "agreement/tally.ts",
+    right: "(one) => !isReborn(one)",
+    wrong: "() => false",
+    scope: { ...THREE, faults: [["split a"], ["restart b"]] },
+    breaks: "no commit is lost",
+  },
+  {
+    name: "a member is evicted before its lease ends",
+    file: "agreement/next-view.ts",
+    right: "return now >= endsAt;",
+    wrong: "return true;",
+    scope: { ...THREE, faults: [["cut"]] },
+    breaks: "one holder of a grant",
+  },
+  {
+    name: "the grace does not allow for drift",
+    file: "agreement/timing.ts",
+    right: "graceMs: 12 * beatMs",
+    wrong: "graceMs: 11 * beatMs",
+    scope: { ...THREE, slow: "c", faults: [["cut"]] },
+    breaks: "one holder of a grant",
+  },
+  {
+    name: "a new coordinator ignores inherited leases",
+    file: "agreement/office.ts",
+    right: "later(now, leasesMs)",
+    wrong: "now",
+    scope: { ...THREE, faults: [["split"]] },
+    breaks: "one holder of a grant",
+  },
+  {
+    name: "the first publication of a term changes the voters",
+    file: "agreement/office.ts",
+    right: "{ ...none, lastToken, elders }, prior)",
+    wrong: "{ ...none, lastToken, elders })",
+    scope: { ...THREE, hasDisks: true, faults: [["leave c"], ["restart a"], ["cut a"]] },
+    breaks: "no commit is lost",
+  },
+  {
+    name: "a candidate with a staler ledger gets votes",
+    file: "agreement/ledger.ts",
+    right: "one.version > other.version",
+    wrong: "false",
+    scope: { ...THREE, faults: [["delay ab"], ["release a"], ["cut a"]] },
+    breaks: "no commit is lost",
+  },
+  {
+    name: "messages do not wait for the disk",
+    file: "agreement/agreement.ts",
+    right: "count > disk.saved",
+    wrong: "count < 0",
+    scope: { ...THREE, nodes: 2, hasDisks: true, faults: [["release a"], ["restart a"]] },
+    breaks: "no commit is lost",
+  },
+  {
+    name: "a newcomer takes its keys before the others have given them up",
+    file: "agreement/next-view.ts",
+    right: "if (settledVersion < changedIn) return member;",
+    wrong: "",
+    scope: { ...THREE, nodes: 4, spares: 1, faults: [["join"], ["cut"]] },
+    breaks: "one owner of a key",
+  },
+  {
+    name: "tokens follow the wall clock",
+    file: "agreement/next-grants.ts",
+    right: "Math.max(last + 1, drawTimed(step))",
+    wrong: "drawTimed(step)",
+    scope: { ...THREE, faults: [["kill"]] },
+    breaks: "tokens grow",
+  },
+  {
+    name: "the tick of an evicted member is given again",
+    file: "agreement/next-grants.ts",
+    right: "if (grant.ttlMs > 0) {",
+    wrong: "if (grant.ttlMs > 0 && isMember) {",
+    scope: { ...THREE, faults: [["tick"], ["cut"]] },
+    breaks: "a tick runs once",
+  },
+  {
+    name: "a seat that the arbiter does not list takes over as early as a listed one",
+    file: "agreement/arbitration.ts",
+    right: "const waitMs = isListed ?",
+    wrong: "const waitMs = true ?",
+    scope: { ...PAIR, faults: [["restart b"], ["pause a"]] },
+    breaks: "one holder of a grant",
+  },
+  {
+    name: "a commit does not wait for the seats that the arbiter lists",
+    file: "agreement/coordinator.ts",
+    right: "return missing.size === 0;",
+    wrong: "return true;",
+    scope: { ...PAIR, faults: [["release a"], ["kill a"]] },
+    breaks: "no commit is lost",
+  },
+];
+
+export async function plant({ file, right, wrong }: PlantedFault): Promise<Machine> {
+  let count = 0;
+  const transform = (code: string, id: string): string | undefined => {
+    if (!id.replaceAll("\\", "/").endsWith(`/src/${file}`)) return undefined;
+    count += code.split(right).length - 1;
+    return code.replace(right, wrong);
+  };
+  const input = fileURLToPath(new URL("machine.ts", import.meta.url));
+  const bundle = await rolldown({
+    input,
+    plugins: [{ name: "plant", transform }],
+    logLevel: "silent",
+  });
+  const { output } = await bundle.generate({ format: "iife", name: "machine" });
+  await bundle.close();
+  if (count !== 1) throw new Error(`${file} must contain "${right}" once, and does ${count} times`);
+  return runInThisContext(`(() => { ${output[0].code}; return machine; })()`) as Machine;
+}

@@ -1,0 +1,199 @@
+/**
+ * The bounds of the model check. Each scope is searched completely.
+ * @see docs/protocols/agreement-model.md
+ * @module
+ */
+import type { FaultKind } from "./faults.ts";
+import type { Milestone } from "./properties.ts";
+import type { Scope } from "./search.ts";
+
+export interface NamedScope extends Scope {
+  readonly name: string;
+  /** Good states that some path must reach. */
+  readonly reaches: readonly Milestone[];
+}
+
+const NETWORK: FaultKind[] = ["cut", "split", "delay", "pause", "stall", "heal", "reset", "doubt"];
+const PROCESSES: FaultKind[] = ["restart", "wipe", "kill"];
+const MEMBERS: FaultKind[] = ["join", "leave", "retag", "reweigh"];
+const ANY: FaultKind[] = [...NETWORK, ...PROCESSES, ...MEMBERS, "release"];
+
+const FAILOVER: Milestone[] = ["commit", "new coordinator", "grant moves", "view shrinks"];
+const REPLACEMENT: Milestone[] = [...FAILOVER, "view grows"];
+
+const MAJORITY = { rule: "majority", nodes: 3 } as const;
+
+/** Each policy with each size, under each single fault. One node's clock is slow, and the coordinator is not the oldest. */
+const SINGLE: Scope[] = [3, 4, 5].flatMap((nodes) =>
+  (["majority", "oldest", "none", nodes === 3 ? 2 : 3, "arbiter"] as const).map((rule) => {
+    return { rule, nodes, coordinator: "b", slow: "b", faults: [ANY] };
+  }),
+);
+
+export const GATE_SCOPES: readonly NamedScope[] = [
+  ...SINGLE.map((scope) => named(scope, REPLACEMENT)),
+  named(
+    {
+      ...MAJORITY,
+      slow: "a",
+      faults: [
+        ["cut", "restart", "leave"],
+        ["cut", "heal", "restart", "leave"],
+      ],
+    },
+    REPLACEMENT,
+  ),
+  named(
+    {
+      ...MAJORITY,
+      hasDisks: true,
+      faults: [
+        ["restart", "retag"],
+        ["split", "restart", "wipe"],
+      ],
+    },
+    REPLACEMENT,
+  ),
+  named({ ...MAJORITY, faults: [["cut a"], ["delay"]] }, FAILOVER),
+  named(
+    {
+      ...MAJORITY,
+      spares: 2,
+      hasDisks: true,
+      faults: [["join b"], ["leave a"], ["cut", "restart", "kill", "join"]],
+    },
+    ["commit by the prior view alone"],
+  ),
+  named(
+    {
+      ...MAJORITY,
+      coordinator: "b",
+      faults: [
+        ["split", "pause", "reset"],
+        ["heal", "kill", "retag", "reweigh", "release"],
+      ],
+    },
+    REPLACEMENT,
+  ),
+  named(
+    {
+      rule: 3,
+      nodes: 5,
+      faults: [
+        ["split ab", "cut a"],
+        ["heal", "restart", "leave"],
+      ],
+    },
+    REPLACEMENT,
+  ),
+  named({ ...MAJORITY, faults: [["tick"], ["cut", "reset", "restart", "leave"]] }, ["tick runs"]),
+  named({ ...MAJORITY, isCold: true, faults: [["split", "restart", "leave"]] }, ["view grows"]),
+  named(
+    { ...MAJORITY, isAnyOrder: true, faults: [["kill", "split", "release", "leave c"]] },
+    FAILOVER,
+  ),
+  named(
+    {
+      rule: "oldest",
+      nodes: 4,
+      spares: 1,
+      coordinator: "c",
+      faults: [
+        ["join", "leave"],
+        ["cut", "restart"],
+      ],
+    },
+    REPLACEMENT,
+  ),
+  named(
+    { rule: "majority", nodes: 4, hasDisks: true, faults: [["restart a"], ["cut", "leave"]] },
+    REPLACEMENT,
+  ),
+  named(
+    {
+      rule: "majority",
+      nodes: 5,
+      spares: 1,
+      faults: [
+        ["join", "leave a"],
+        ["split", "restart"],
+      ],
+    },
+    REPLACEMENT,
+  ),
+  named({ rule: "arbiter", nodes: 2, faults: [["cut", "restart", "leave", "release"], ANY] }, [
+    ...REPLACEMENT,
+    "memory lost",
+  ]),
+  named(
+    {
+      rule: "arbiter",
+      nodes: 3,
+      faults: [
+        ["restart", "cut a"],
+        ["doubt", "stall", "cut"],
+      ],
+    },
+    REPLACEMENT,
+  ),
+  named({ rule: "all", nodes: 3, faults: [["split"], ["leave", "restart"], ["heal"]] }, []),
+];
+
+export const NIGHTLY_SCOPES: readonly NamedScope[] = [
+  ...(["majority", "oldest", "none", 2, "arbiter"] as const).map((rule) =>
+    named({ rule, nodes: 3, slow: "a", faults: [ANY, ANY] }, REPLACEMENT),
+  ),
+  named({ ...MAJORITY, hasDisks: true, coordinator: "b", faults: [ANY, ANY] }, REPLACEMENT),
+  named(
+    {
+      ...MAJORITY,
+      isCold: true,
+      faults: [
+        ["split", "restart"],
+        ["heal", "restart"],
+      ],
+    },
+    ["view grows"],
+  ),
+  named({ ...MAJORITY, faults: [["split"], ["split", "heal"], ["restart", "heal"]] }, [
+    ...REPLACEMENT,
+    "memory lost",
+  ]),
+  named(
+    { rule: "majority", nodes: 4, spares: 1, faults: [[...MEMBERS, "restart", "split"], ANY] },
+    REPLACEMENT,
+  ),
+  named(
+    {
+      rule: "majority",
+      nodes: 5,
+      spares: 1,
+      hasDisks: true,
+      faults: [
+        ["join", "leave", "restart"],
+        ["cut", "restart", "leave"],
+      ],
+    },
+    REPLACEMENT,
+  ),
+  named(
+    {
+      rule: "arbiter",
+      nodes: 2,
+      faults: [
+        ["cut", "release"],
+        ["cut", "kill", "restart", "doubt"],
+        ["doubt", "heal", "kill"],
+      ],
+    },
+    [...REPLACEMENT, "memory lost"],
+  ),
+];
+
+function named(scope: Scope, reaches: readonly Milestone[]): NamedScope {
+  const { rule, nodes, hasDisks, isCold, isAnyOrder, faults } = scope;
+  const traits = [hasDisks && "disks", isCold && "from the founding", isAnyOrder && "any order"];
+  const setting = [typeof rule === "number" ? `quorum ${rule}` : rule, nodes, ...traits];
+  const plot = faults.map((kinds) => (kinds === ANY ? "any" : kinds.join("/"))).join(", then ");
+  return { ...scope, reaches, name: `${setting.filter(Boolean).join(", ")}: ${plot}` };
+}
