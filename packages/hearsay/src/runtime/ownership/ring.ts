@@ -175,6 +175,17 @@ export class Ring {
     this.#ports.close();
   }
 
+  /** @internal @deprecated Always 0: with a policy, a key moves when its lease has ended. */
+  get settleMs(): number {
+    return 0;
+  }
+
+  /** @internal @deprecated Use `owners`. */
+  rankOf(key: string, most: number): number {
+    const rank = this.#hold().view.owners.owners(key, most).indexOf(this.#ports.self);
+    return rank === -1 ? most : rank;
+  }
+
   /** @internal What its members agree on. */
   get group(): Group {
     return this.#ports.group as Group;

@@ -13,8 +13,10 @@ import type { Group, ClaimHandle } from "../agreement/group.ts";
 import type { Clock } from "../host/clock.ts";
 import { Work } from "../lifecycle/work.ts";
 import { HaltWatch } from "../ownership/halt-watch.ts";
+import type { OwnHalt } from "../ownership/halts.ts";
+import type { RingHalt } from "../ownership/ring-view.ts";
 import { JobCall, reasonOf } from "./job-call.ts";
-import type { OldAnswer, OldQuestion } from "./old-jobs.ts";
+import type { OldAnswer, OldQuestion, OldRival } from "./old-jobs.ts";
 import type { ResolvedSingleOptions, SingleFunction } from "./single-options.ts";
 
 /** A job that a node takes part in. */
@@ -24,9 +26,7 @@ export interface JobView {
   /** The member that runs it, as far as this node knows. */
   readonly runner: string | undefined;
   /** While there is none: for how long, the reason, and what an operator can do. */
-  readonly halt:
-    | { readonly forMs: number; readonly words: string; readonly cure: string }
-    | undefined;
+  readonly halt: RingHalt | undefined;
 }
 
 export interface SingleJobPorts {
@@ -34,10 +34,11 @@ export interface SingleJobPorts {
   readonly group: Group;
   readonly clock: Clock;
   /** A member of 9fb040c that has the job open. */
-  oldRunner(signal: AbortSignalLike): Promise<string | undefined>;
+  oldRival(signal: AbortSignalLike): Promise<OldRival | undefined>;
   /** The function has thrown. */
   threw(error: unknown): void;
   trouble(error: Error): void;
+  halted(): void;
   /** The job is over on this node. */
   ended(): void;
 }
@@ -59,6 +60,19 @@ const IDLE_MS = 30_000;
 /** An older member that has the job open is asked again after this time. */
 const ASK_AGAIN_MS = 1000;
 
+const NO_TAGS = {
+  why: "noTags",
+  words: "no member that has the job open has its tags",
+  cure: "Give a member the tags",
+  missing: [],
+};
+const NOT_GRANTED = {
+  why: "notGranted",
+  words: "this node waits for the coordinator to give the job to a member",
+  cure: "If it lasts, check that the members can reach each other by TCP, and that none hangs",
+  missing: [],
+};
+
 export class SingleJob {
   /** The name that the job was given. */
   readonly name: string;
@@ -70,7 +84,7 @@ export class SingleJob {
   /** Callbacks for the end of the present turn. */
   readonly #watchers = new Set<() => void>();
   #turn: Turn | undefined;
-  #elder: string | undefined;
+  #rival: OldRival | undefined;
   #isOver = false;
   /** Ends the wait for the tags of the job. */
   #wake: () => void = () => {};
@@ -100,7 +114,8 @@ export class SingleJob {
   get runner(): string | undefined {
     const { self, group } = this.#ports;
     const holder = group.holderOf(`job:${this.name}`);
-    return this.isHere ? self : holder === self ? this.#elder : holder;
+    const elder = this.#rival?.isRunner === true ? this.#rival.name : undefined;
+    return this.isHere ? self : holder === self ? elder : holder;
   }
 
   /**
@@ -128,6 +143,17 @@ export class SingleJob {
     };
   }
 
+  /** @internal Whether it is reported to have no runner. */
+  get isHalted(): boolean {
+    return this.#idle.isReported;
+  }
+
+  /** @internal Its halt, unless that is the halt of its ring. */
+  get ownHalt(): OwnHalt | undefined {
+    const halt = this.isHalted && !this.#ports.group.isHalted ? this.view.halt : undefined;
+    return halt && { kind: "job", name: this.name, ...halt };
+  }
+
   /** @internal Ends the job, for a node that ends. */
   endAsWork(): Work {
     this.#isOver = true;
@@ -142,6 +168,12 @@ export class SingleJob {
       giveUp: () => this.#call?.giveUp(),
     }));
   }
+
+  /** @internal @deprecated Does nothing: the job follows its ring by itself. */
+  refresh(_left: readonly string[] = []): void {}
+
+  /** @internal @deprecated Does nothing: the coordinator finds a second run. */
+  async meet(_member: string): Promise<void> {}
 
   /** @internal Answers a member of 9fb040c. */
   async answer({ type }: OldQuestion, signal: AbortSignalLike): Promise<OldAnswer> {
@@ -198,8 +230,8 @@ export class SingleJob {
       !signal.aborted;
       retryMs = Math.min(2 * retryMs, LAST_RETRY_MS)
     ) {
-      const token = await this.#claim(controller);
-      if (token === undefined || !(await this.#outwaitElders(token, signal))) break;
+      const token = await this.#win(controller);
+      if (token === undefined || signal.aborted) break;
       (this.#turn as Turn).isRunning = true;
       this.#idle.set(false);
       const { stopWithinMs } = this.#options;
@@ -210,6 +242,7 @@ export class SingleJob {
     }
     const turn = this.#turn;
     this.#turn = undefined;
+    this.#rival = undefined;
     turn?.holding.release();
     this.#tellWatchers();
   }
@@ -234,36 +267,49 @@ export class SingleJob {
     });
   }
 
-  /** Returns whether the job may start. While this node asks, it tells older members that it has the job, so none starts it meanwhile. */
-  async #outwaitElders(token: number, signal: AbortSignalLike): Promise<boolean> {
-    const turn = this.#turn as Turn;
+  /** Resolves with a token once no older member is in the way. Ends early when the signal aborts. */
+  async #win(controller: AbortController): Promise<number | undefined> {
+    const { signal } = controller;
     while (!signal.aborted) {
-      turn.token = token;
-      const elder =
-        this.#ports.group.elders.length === 0 ? undefined : await this.#ports.oldRunner(signal);
-      if (elder !== undefined && this.#elder === undefined && !signal.aborted)
-        this.#reportElder(elder);
-      this.#elder = elder;
-      if (elder === undefined) break;
-      turn.token = undefined;
-      this.#idle.set(false);
-      this.#tellWatchers();
-      await this.#sleep(ASK_AGAIN_MS, signal);
+      const token = await this.#claim(controller);
+      if (token === undefined) break;
+      if (!(await this.#hasRival(token, signal))) return token;
+      // Older members draw greater tokens meanwhile, so a new claim follows.
+      do await this.#sleep(ASK_AGAIN_MS, signal);
+      while (!signal.aborted && (await this.#hasRival(undefined, signal)));
     }
-    return !signal.aborted;
+    return undefined;
   }
 
-  get #whyIdle(): { readonly words: string; readonly cure: string } {
+  /** While this node asks with a token, it tells older members that it has the job, so none starts it meanwhile. */
+  async #hasRival(token: number | undefined, signal: AbortSignalLike): Promise<boolean> {
+    const turn = this.#turn as Turn;
+    turn.token = token;
+    const rival =
+      this.#ports.group.elders.length === 0 ? undefined : await this.#ports.oldRival(signal);
+    if (rival !== undefined && this.#rival === undefined && !signal.aborted)
+      this.#reportElder(rival.name);
+    this.#rival = rival;
+    if (rival === undefined) return false;
+    turn.token = undefined;
+    this.#idle.set(!rival.isRunner && !this.#isOver);
+    this.#tellWatchers();
+    return true;
+  }
+
+  get #whyIdle(): Omit<RingHalt, "forMs"> {
     const { group } = this.#ports;
-    if (group.isHalted) return { words: group.halt.words, cure: group.halt.cure };
-    const words = "no member that has the job open has its tags";
-    return group.isEligible
-      ? { words: "it is about to start", cure: "Wait" }
-      : { words, cure: "Give a member the tags" };
+    if (group.isHalted) return group.halt;
+    if (this.#rival !== undefined) {
+      const words = `${this.#rival.name} has it open or does not answer, and runs an older version of hearsay`;
+      return { why: "olderMember", words, cure: "Upgrade it", missing: [] };
+    }
+    return group.isEligible ? NOT_GRANTED : NO_TAGS;
   }
 
   #reportIdle(): void {
     const { words, cure } = this.#whyIdle;
+    this.#ports.halted();
     const message = `job ${this.name} has had no runner for ${Math.round(this.#idle.forMs / 1000)} s, as far as this node sees: ${words}. ${cure}`;
     this.#ports.trouble(new HearsayError("ERR_HALTED", message, { received: "noRunner" }));
   }
