@@ -40,9 +40,10 @@ export class Violation extends Error {
 
 /** What the properties remember of a path. It is part of the state. */
 export interface History {
-  /** The id of the latest committed ledger, and the size of its view. */
+  /** The id of the latest committed ledger, its lineage, and its view. */
   tip: number;
-  size: number;
+  lineage: number;
+  view: readonly ViewMember[];
   /** With an arbiter, a ring can begin anew. Ledgers of earlier terms may then be lost. */
   firstTerm: number;
   /** Runs, by lineage and term. */
@@ -75,12 +76,13 @@ export class Properties {
     if (term < history.firstTerm || this.#ids.descends(history.tip, committed)) return;
     if (!this.#ids.descends(committed, history.tip))
       throw new Violation("no commit is lost", `term ${term}, version ${version}`);
-    const size = (isCommitted ? ledger.members : ledger.prior)?.length ?? 0;
+    const view = (isCommitted ? ledger.members : ledger.prior) ?? [];
+    const growth = view.length - history.view.length;
     this.reached.add("commit");
-    if (size !== history.size)
-      this.reached.add(size > history.size ? "view grows" : "view shrinks");
+    if (growth !== 0) this.reached.add(growth > 0 ? "view grows" : "view shrinks");
     history.tip = committed;
-    history.size = size;
+    history.lineage = lineage;
+    history.view = view;
   }
 
   checkGrant(history: History, node: ModelNode, event: AgreementEvent): void {
@@ -154,6 +156,10 @@ export function heldBy({ ring }: ModelNode): string[] {
   for (const { key, phase, ttlMs } of ring?.claims.values() ?? [])
     if (phase === "held" && ttlMs === 0) held.push(key);
   return held;
+}
+
+export function emptyHistory(): History {
+  return { tip: 0, lineage: 0, view: [], firstTerm: 0, coordinators: new Map(), grants: new Map() };
 }
 
 export function beginAnew(history: History): void {

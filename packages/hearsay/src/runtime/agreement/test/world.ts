@@ -12,7 +12,7 @@ import { Ids, ModelNode, NAMES, RING } from "./model-node.ts";
 import type { Machine, NodeInput, NodeOutputs } from "./model-node.ts";
 import { ARBITER, DISK, Network } from "./network.ts";
 import type { ArbiterCall } from "./network.ts";
-import { beginAnew, Properties, Violation } from "./properties.ts";
+import { beginAnew, emptyHistory, Properties, Violation } from "./properties.ts";
 import type { History } from "./properties.ts";
 
 export interface Setting {
@@ -83,7 +83,7 @@ export class World implements NodeOutputs {
     this.around = {
       time: 0,
       hosts: names.map(() => ({ state: "running", file: undefined, claims: 0, call: undefined })),
-      history: { tip: 0, size: 0, firstTerm: 0, coordinators: new Map(), grants: new Map() },
+      history: emptyHistory(),
       record: undefined,
       lateSwap: undefined,
       forgotten: [],
@@ -161,8 +161,12 @@ export class World implements NodeOutputs {
     node.handle(input, time);
     const { ring } = node;
     if (ring === undefined || !this.#isPromised) return;
-    this.properties.checkLedger(history, ring);
-    this.properties.checkActors(node, this.nodes, time);
+    // If all that had the ledger have forgotten it, the ring is founded again, and no node can report the loss.
+    const isRefounded =
+      ring.lead !== undefined && ring.ledger?.position.lineage !== history.lineage;
+    if (isRefounded && !this.#remembers(history.view)) this.around.isVoid = true;
+    else this.properties.checkLedger(history, ring);
+    if (!this.around.isVoid) this.properties.checkActors(node, this.nodes, time);
   }
 
   /** Returns the node that has got it, if any. */
@@ -269,16 +273,16 @@ export class World implements NodeOutputs {
   /** With an arbiter, leases and tokens are still promised. With quorums, nothing is. */
   #loseMemory({ name, ring }: ModelNode): void {
     const { around } = this;
-    const { rule } = this.setting;
-    const remembers = (view: readonly ViewMember[]): boolean => {
-      const present = votersOf(view, ({ seat }) => !around.forgotten.includes(seat));
-      return isQuorum(rule, present);
-    };
+    const views = ring?.ledger === undefined ? [] : viewsOf(ring.ledger);
     this.properties.reached.add("memory lost");
-    if (rule === "arbiter") beginAnew(around.history);
-    else if (ring?.ledger !== undefined && !viewsOf(ring.ledger).every(remembers))
-      around.isVoid = true;
+    if (this.setting.rule === "arbiter") beginAnew(around.history);
+    else if (views.some((view) => !this.#remembers(view))) around.isVoid = true;
     else throw new Violation("no commit is lost", `${name} gives up a quorum that remembers`);
+  }
+
+  #remembers(view: readonly ViewMember[]): boolean {
+    const present = votersOf(view, ({ seat }) => !this.around.forgotten.includes(seat));
+    return isQuorum(this.setting.rule, present);
   }
 
   #newNode(i: number): ModelNode {
