@@ -232,7 +232,11 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
       return members.some((member) => member.name === name) || awaited?.includes(name) === true;
     });
     this.roster.dismiss(name, turn.now);
-    this.#eachRing(turn, reconsider);
+    this.#eachRing(turn, (step) => {
+      const awaited = step.ring.awaited?.filter((other) => other !== name);
+      step.ring.awaited = awaited?.length === 0 ? undefined : awaited;
+      reconsider(step);
+    });
     return isInView || this.roster.isWitness(name);
   }
 

@@ -52,7 +52,7 @@ export function haltOf(ring: Readonly<RingState>, roster: ClusterRoster, self: s
   // In the middle of a change both views count, and an operator must learn of all that are missing at once.
   const waiting = (short.length === 0 && isStuck ? views : short).flat();
   const seats = new Map(waiting.filter(({ isVoter }) => isVoter).map((one) => [one.seat, one]));
-  const voters = [...seats.values()];
+  const voters = [...seats.values()].filter(({ name }) => !roster.isDismissed(name));
   const missing = [...new Set(voters.filter((one) => !isHere(one)).map(({ name }) => name))];
   if (missing.length > 0) {
     const seen = `${voters.filter(isHere).length} of ${voters.length} agreed members`;

@@ -13,6 +13,8 @@ import type { AskedUpdate } from "../../replication/index.ts";
 import type { Group } from "../agreement/group.ts";
 import { HaltWatch } from "../ownership/halt-watch.ts";
 import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
+import { ringViewOf } from "../ownership/ring-view.ts";
+import type { RingView } from "../ownership/ring-view.ts";
 import { MapRecords } from "./map-records.ts";
 import { shownName } from "./map-troubles.ts";
 import { UPDATE_REQUESTS } from "./update-ports.ts";
@@ -45,6 +47,14 @@ export class MapGroup {
     this.records = new MapRecords(map, this.group);
     this.#watch = new HaltWatch(node.clock, node.rings.haltMs, (forMs) => this.#report(forMs));
     this.group.watch(() => this.#review());
+    if (this.hasPolicy && !this.group.isClosed) node.rings.others.add(this);
+  }
+
+  /** `undefined` before the first update. */
+  get view(): RingView | undefined {
+    const { group } = this;
+    if (group.state?.isDormant !== false) return undefined;
+    return ringViewOf(group, group.isHalted ? group.halt : undefined, this.#watch.forMs);
   }
 
   get hasPolicy(): boolean {
@@ -110,7 +120,10 @@ export class MapGroup {
   #review(): void {
     const { group } = this;
     this.#watch.set(this.hasPolicy && group.isHalted);
-    if (group.isClosed) return this.records.end();
+    if (group.isClosed) {
+      this.#node.rings.others.delete(this);
+      return this.records.end();
+    }
     if (group.state?.ledger === undefined) return;
     const hasElders = group.elders.length > 0;
     if (this.#hasElders === !hasElders && !this.hasPolicy) {

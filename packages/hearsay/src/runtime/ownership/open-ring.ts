@@ -18,6 +18,7 @@ import { GossipOutlook } from "./outlook.ts";
 import type { Outlook, OutlookPorts } from "./outlook.ts";
 import { Ring } from "./ring.ts";
 import type { ResolvedRingOptions } from "./ring-options.ts";
+import { ringViewOf } from "./ring-view.ts";
 import type { RingView } from "./ring-view.ts";
 
 export interface OpenRingPorts extends OutlookPorts {
@@ -89,19 +90,7 @@ export class OpenRing {
   }
 
   get view(): RingView {
-    const { name, options } = this.ring;
-    const { coordinator, ledger } = this.#group?.state ?? {};
-    const voters =
-      ledger?.members.filter(({ isVoter }) => isVoter).map((member) => member.name) ?? [];
-    const policy = typeof options.rule === "number" ? `quorum ${options.rule}` : options.rule;
-    const halt = this.#halt;
-    return {
-      name,
-      policy,
-      coordinator,
-      voters,
-      halt: halt && { ...halt, forMs: this.#watch.forMs },
-    };
+    return ringViewOf(this.ring.group, this.#halt, this.#watch.forMs);
   }
 
   /** Once it is reported as a trouble. */

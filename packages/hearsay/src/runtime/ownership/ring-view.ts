@@ -2,6 +2,8 @@
  * What a node reports of a ring, for programs, metrics and the doctor.
  * @module
  */
+import type { Halt } from "../../agreement/index.ts";
+import type { Group } from "../agreement/group.ts";
 
 /** Why a ring or a job stands still at this node. */
 export interface RingHalt {
@@ -29,4 +31,17 @@ export interface RingView {
   readonly voters: readonly string[];
   /** `undefined` while the ring works here. */
   readonly halt: RingHalt | undefined;
+}
+
+/** @internal */
+export function ringViewOf(group: Group, halt: Halt | undefined, forMs: number): RingView {
+  const { name, options, state } = group;
+  const voters = state?.ledger?.members.filter(({ isVoter }) => isVoter) ?? [];
+  return {
+    name,
+    policy: typeof options.rule === "number" ? `quorum ${options.rule}` : options.rule,
+    coordinator: state?.coordinator,
+    voters: voters.map((voter) => voter.name),
+    halt: halt && { ...halt, forMs },
+  };
 }

@@ -49,6 +49,8 @@ const MEMBER_CHANGES: ReadonlySet<string> = new Set<string>([
 ]);
 
 export class Rings implements Facet {
+  /** Groups that are listed with the rings: those of maps. */
+  readonly others: Set<{ readonly view: RingView | undefined }> = new Set();
   readonly attendance: Attendance;
   /** A halt is reported after this time. */
   readonly haltMs: number;
@@ -136,7 +138,7 @@ export class Rings implements Facet {
   }
 
   views(): RingView[] {
-    return Array.from(this.#open.values(), ({ view }) => view);
+    return [...this.#open.values(), ...this.others].flatMap(({ view }) => view ?? []);
   }
 
   get size(): number {

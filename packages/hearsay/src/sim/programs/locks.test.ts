@@ -174,6 +174,21 @@ test("ticks and numbers outlast a successor that has only just started, and a cl
   });
 });
 
+test("a map whose only holder has crashed is listed as halted, until that is removed", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const program = (node: HearsayNode): void => void node.ring("hearsay.maps", MAJORITY);
+  const [a, b] = await cluster.form(["a", "b", "c"], {}, program);
+  await cluster.run(async () => {
+    await a.map("ids").add("id");
+    await cluster.kill(a);
+    await cluster.sleep("10s");
+    await expect(b.map("ids").add("id")).rejects.toThrow("forceLeave");
+    expect(b.rings()[1]).toMatchObject({ name: "hearsay.maps/ids", halt: { missing: ["a"] } });
+    await b.forceLeave("a");
+    expect(await b.map("ids").add("id")).toBe(1);
+  });
+});
+
 test("without a policy, a ring with jobs and ticks sends nothing at rest", async () => {
   const handle = vi.spyOn(AgreementProtocol.prototype, "handle");
   onTestFinished(() => handle.mockRestore());
