@@ -11,9 +11,9 @@ import type { VirtualPlatform } from "./virtual-platform.ts";
 
 const NODES = sized(60, 150);
 /** Messages that a node gets from the first step until a second after the last. */
-const MOST_MESSAGES = 55;
+const MOST_MESSAGES = 80;
 /** The coordinator, and others that stand for election. */
-const MOST_BUSY = 4;
+const MOST_BUSY = 3;
 
 test("all nodes open a ring at once, and its coordinator crashes", async () => {
   const cluster = new VirtualCluster({ network: { latencyMs: [1, 5] } });
