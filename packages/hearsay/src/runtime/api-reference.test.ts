@@ -100,6 +100,11 @@ const GROUPS: readonly Group[] = [
     from: [["sim/programs/virtual-disk.ts", "VirtualDisk"]],
   },
   {
+    title: "Virtual arbiter",
+    intro: "`new VirtualArbiter(cluster)` of `hearsay/sim`. See [testing](testing.md#faults).",
+    from: [["sim/programs/virtual-arbiter.ts", "VirtualArbiter"]],
+  },
+  {
     title: "World",
     intro: "`new World(options)` of `hearsay/sim`. See [simulator](simulator.md).",
     from: [["sim/world/world.ts", "World"]],
