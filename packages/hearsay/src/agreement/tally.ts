@@ -104,11 +104,22 @@ function hasObjection(
 }
 
 function recovery(
-  { ring: { rule }, roster }: RingStep,
+  { ring, roster }: RingStep,
   { answers }: Election,
   ledger: Ledger,
   seats: ReadonlySet<number>,
 ): Mandate | undefined {
+  const { rule } = ring;
+  // This ledger may be old, and its voters may have left in good order. Then they know who has come after them.
+  const known = new Set(viewsOf(ledger).flatMap((view) => view.map(({ name }) => name)));
+  const named = [...answers.values()].flatMap((status) =>
+    status.rule === "" ? status.witnesses : [],
+  );
+  const heirs = named.filter(
+    (name) => !known.has(name) && !answers.has(name) && !roster.hasEnded(name),
+  );
+  ring.awaited = heirs.length > 0 ? [...new Set(heirs)] : undefined;
+  if (heirs.length > 0) return undefined;
   const formerSeats = new Set(Array.from(answers.values(), ({ formerSeat }) => formerSeat));
   const isPresent = ({ seat }: ViewMember): boolean => seats.has(seat);
   const isDismissed = (one: ViewMember): boolean => !isPresent(one) && roster.isDismissed(one.name);

@@ -249,6 +249,22 @@ test("a job that only a member beyond a cut has had is not founded again", async
   expect(b.rings()[0]!.halt!.missing).toEqual(["a"]);
 });
 
+test("a member with an old view does not go on with those that have left it", async () => {
+  const started = await start("abc", { policy: "majority" });
+  const { cluster, jobs, launch, expectOneAfterAnother } = started;
+  cluster.links.isolate(["c"]);
+  await cluster.sleep("15s");
+  for (const name of "de") await launch(name, ["a"]);
+  await cluster.sleep("5s");
+  for (const name of "ab") await cluster.run(() => jobs.get(name)!.stop());
+  await cluster.sleep("1s");
+  cluster.repair();
+  cluster.partition([..."abc"], [..."de"]);
+  await cluster.sleep("1m");
+  expectOneAfterAnother();
+  expect(cluster.node("c").rings()[0]!.halt!.missing).toEqual(["d", "e"]);
+});
+
 test("of two rings that were founded apart one goes on, with a token above both", async () => {
   const cluster = new VirtualCluster({ seed: 1 });
   const tokens = new Map<string, number>();

@@ -156,8 +156,8 @@ test("ticks and numbers outlast a successor that has only just started, and a cl
     for (const ring of ["cron", "hearsay.maps"]) node.ring(ring, MAJORITY);
     node.map("ids");
   };
-  const use = (node: HearsayNode) =>
-    Promise.all([node.ring("cron").once("x"), node.map("ids").add("id")]);
+  const use = (node: HearsayNode): Promise<unknown> =>
+    Promise.all([node.ring("cron").once("x"), node.map<number>("ids").add("id")]);
   await cluster.run(async () => {
     const a = await cluster.launch({ name: "a" }, program);
     expect(await use(a)).toEqual([true, 1]);
@@ -179,13 +179,13 @@ test("a map whose only holder has crashed is listed as halted, until that is rem
   const program = (node: HearsayNode): void => void node.ring("hearsay.maps", MAJORITY);
   const [a, b] = await cluster.form(["a", "b", "c"], {}, program);
   await cluster.run(async () => {
-    await a.map("ids").add("id");
+    await a.map<number>("ids").add("id");
     await cluster.kill(a);
     await cluster.sleep("10s");
-    await expect(b.map("ids").add("id")).rejects.toThrow("forceLeave");
+    await expect(b.map<number>("ids").add("id")).rejects.toThrow("forceLeave");
     expect(b.rings()[1]).toMatchObject({ name: "hearsay.maps/ids", halt: { missing: ["a"] } });
     await b.forceLeave("a");
-    expect(await b.map("ids").add("id")).toBe(1);
+    expect(await b.map<number>("ids").add("id")).toBe(1);
   });
 });
 
