@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { startAgent } from "./agent.mjs";
 import { commandOf, copyPrograms, isRepeated, readJson, runProgram } from "./baseline.mjs";
+import { eventually } from "./member.mjs";
 import { checkRecording } from "./recordings.mjs";
 import { checkSerfFiles } from "./serf-files.mjs";
 
@@ -71,6 +72,12 @@ async function checkAgent(name, today, cwd, content, assertions) {
       `an agent reads a keyring of ${name}`,
       `expected ${JSON.stringify(content.keys)}, got ${JSON.stringify(keys)}`,
     );
+    const stored = ["flags", "hits", "tags"];
+    const opened = async () => {
+      const { maps } = await agent.ask("/v1/maps");
+      return stored.filter((map) => maps.some((/** @type {any} */ one) => one.name === map));
+    };
+    await eventually(stored, opened, "the maps of the snapshots");
     const { entries } = await agent.ask("/v1/maps/flags");
     const { value } = await agent.ask("/v1/counters/hits");
     const { elements } = await agent.ask("/v1/sets/tags");
