@@ -220,7 +220,8 @@ export class OperatorsMachine {
     return listed(
       Array.from(stdout.matchAll(told), ({ groups = {} }) => {
         const { state, failing, reason, value } = groups;
-        if (value === "0") return "";
+        // A member that is killed while it writes a stream leaves that truncated.
+        if (value === "0" || reason === "truncated") return "";
         return state === undefined ? (failing ?? reason ?? "") : `${value} ${state}`;
       }).filter((text) => text !== ""),
     );
