@@ -65,6 +65,7 @@ const FIELDS: Readonly<Record<string, object>> = {
   refusal: { id: 1, code: "ERR_HANDLER", words: "no", hasRun: true },
   leaving: {},
   released: {},
+  presence: { handler: "echo", isPresent: true },
   more: { id: 1, bytes: 4096 },
   "j end": { id: 1 },
   "j cancel": { id: 1 },
