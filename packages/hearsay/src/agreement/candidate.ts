@@ -1,5 +1,5 @@
 /**
- * Elections. A candidate first polls, which binds nobody, and asks for votes only if it would get them. So a node that is cut off
+ * Elections. A candidate first polls, which binds no voter, and asks for votes only if it would get them. So a node that is cut off
  * never disturbs a coordinator (Raft's pre-vote).
  *
  *     first attempt    the members of its view; without one, a few members that can name the coordinator

@@ -16,10 +16,10 @@ import { nextGrants } from "./next-grants.ts";
 import { followerOf, nextView } from "./next-view.ts";
 import { publish, witnessesOf } from "./office.ts";
 import { isLeased } from "./quorums.ts";
-import { ledgerPositionOf, sendTo } from "./ring-state.ts";
+import { sendTo } from "./ring-state.ts";
 import type { Follower, Lead, RingStep } from "./ring-state.ts";
 import { becomeOrphan } from "./roles.ts";
-import { announceTo } from "./statements.ts";
+import { announceTo, askStatus } from "./statements.ts";
 import type { Accepted, Enrol, FollowerMessage, RingStatus, ToldClaim } from "./wire.ts";
 
 export function hearFollower(
@@ -253,7 +253,7 @@ function handOver(step: RingStep, lead: Lead, ledger: Ledger): boolean {
 
 /** Asks members that have not enrolled whether they still have the ring open, and old ones whether they were upgraded. */
 function callMissing(step: RingStep, lead: Lead, { members }: Ledger): void {
-  const { ring, roster, now, timing } = step;
+  const { roster, now, timing } = step;
   const absent = members.filter(({ name }) => !lead.followers.has(name) && !lead.closed.has(name));
   const names = [...absent.map(({ name }) => name), ...roster.elders].filter((name) =>
     roster.listens(name),
@@ -266,11 +266,5 @@ function callMissing(step: RingStep, lead: Lead, { members }: Ledger): void {
   for (const name of lead.closed)
     if (members.every((one) => one.name !== name)) lead.closed.delete(name);
   if (isFirst) return;
-  const question = {
-    term: 0,
-    attempt: 0,
-    rule: String(ring.rule),
-    position: ledgerPositionOf(ring),
-  };
-  for (const name of names) sendTo(step, name, { type: "canvass", ...question });
+  askStatus(step, names);
 }

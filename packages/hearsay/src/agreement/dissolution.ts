@@ -1,5 +1,5 @@
 /**
- * How a ring ends when its last member leaves. Whoever opens it next founds it anew.
+ * How a ring ends when its last member leaves. The next node that opens it founds it anew.
  *
  * Its ticks and records would end with it. So the coordinator first asks all members of the cluster whether one has just opened the
  * ring, and hands over to that one.
@@ -8,24 +8,17 @@
 import { earlier, later } from "../kernel/index.ts";
 import { listedSeats } from "./arbitration.ts";
 import type { Ledger } from "./ledger.ts";
-import { ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { Lead, RingStep } from "./ring-state.ts";
 import { endLedger } from "./roles.ts";
-import { announceTo } from "./statements.ts";
+import { announceTo, askStatus } from "./statements.ts";
 
 /** Whether the last member must stay a moment. It waits one beat at most: a voter that ended without its removal would halt the ring. */
 export function awaitsHeir(step: RingStep, lead: Lead, { grants, records }: Ledger): boolean {
-  const { ring, roster, now, timing } = step;
+  const { roster, now, timing } = step;
   if (records.size === 0 && ![...grants.values()].some(({ ttlMs }) => ttlMs > 0)) return false;
   if (lead.lastCall === undefined) {
     const asked = roster.listeners.filter((name) => !lead.followers.has(name));
-    const question = {
-      term: 0,
-      attempt: 0,
-      rule: String(ring.rule),
-      position: ledgerPositionOf(ring),
-    };
-    for (const name of asked) sendTo(step, name, { type: "canvass", ...question });
+    askStatus(step, asked);
     lead.lastCall = { pending: new Set(asked), endsAt: later(now, timing.beatMs) };
   }
   const { pending, endsAt } = lead.lastCall;

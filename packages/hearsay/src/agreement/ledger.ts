@@ -1,5 +1,5 @@
 /**
- * What the members of a ring agree on: its view, who holds which grant, and records of other protocols.
+ * What the members of a ring agree on: its view, its grants, and records of other protocols.
  *
  * The coordinator publishes one change at a time. A node has only the latest ledger that it has accepted, as in Elasticsearch's
  * cluster coordination; there is no log.
@@ -9,9 +9,9 @@
 /** One process in a view. */
 export interface ViewMember {
   readonly name: string;
-  /** Who votes. It lasts as long as the memory of its votes: on a disk, also beyond the process and its name. */
+  /** Identifies the voter. It lasts as long as the memory of its votes: on a disk, also beyond the process and its name. */
   readonly seat: number;
-  /** Who holds leases and grants: one opening of the ring in one process. */
+  /** Identifies the holder of leases and grants: one opening of the ring in one process. */
   readonly run: number;
   readonly weight: number;
   /** The weight that all members are known to have accepted; 0 for a newcomer. */

@@ -16,7 +16,7 @@ import type { Follower, Lead, RingStep } from "./ring-state.ts";
 import { FEW_FOLLOWERS } from "./timing.ts";
 
 export function nextView(step: RingStep, lead: Lead, ledger: Ledger): ViewMember[] {
-  // Below a fixed quorum nobody acts, and each voter that is kept is one more that can bring it back.
+  // Below a fixed quorum no member acts. The view then keeps its voters, because each can restore the quorum.
   const mayShrink = hasEnough(step, lead, isAnswering);
   const stayers = ledger.members.filter((member) => {
     const follower = followerOf(lead, member);

@@ -1,5 +1,5 @@
 /**
- * What a node knows of the cluster, for all of its rings: who lives, who has gone, and who coordinates which ring.
+ * What a node knows of the cluster, for all of its rings: the living members, those that have gone, and each ring's coordinator.
  *
  * None of this takes a voter out of a quorum, except the word of an operator.
  * @module

@@ -34,6 +34,18 @@ export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = fal
   });
 }
 
+/** Asks members for their status, outside any election. */
+export function askStatus(step: RingStep, names: Iterable<string>): void {
+  const { ring } = step;
+  const question = {
+    term: 0,
+    attempt: 0,
+    rule: String(ring.rule),
+    position: ledgerPositionOf(ring),
+  };
+  for (const name of names) sendTo(step, name, { type: "canvass", ...question });
+}
+
 /** The answer of a node that does not have the ring open. */
 export function closedStatus(
   ring: string,
