@@ -2,7 +2,7 @@
  * A node with a wrong key, with a key where others have none, or with another label joins no
  * cluster, whichever side connects. It does no harm, and each side learns the reason.
  *
- * Debian's Serf (0.8) has no labels, so it is a peer without one. `node/encryption.test.ts` tests
+ * Debian's Serf (0.8) has no labels, so it is a peer without one. `node/encryption.slow.test.ts` tests
  * two different labels.
  */
 import { randomBytes } from "node:crypto";
