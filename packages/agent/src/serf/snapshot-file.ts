@@ -96,10 +96,12 @@ export class SerfSnapshot {
    * @param catchesUp whether its first join brings events that it has missed meanwhile
    */
   async resume({ name, serf }: SnapshotNode, catchesUp: boolean): Promise<void> {
-    if (this.#clocks.size === 0) return;
-    const next = (line: string): number => (this.#clocks.get(line) ?? 0) + 1;
-    const [members, events, queries] = [next("clock"), next("event-clock"), next("query-clock")];
-    await serf.resume({ members, events, queries });
+    // An agent that was killed soon after its join has written members, and no clock yet.
+    if (this.#clocks.size > 0) {
+      const next = (line: string): number => (this.#clocks.get(line) ?? 0) + 1;
+      const [members, events, queries] = [next("clock"), next("event-clock"), next("query-clock")];
+      await serf.resume({ members, events, queries });
+    }
     const hasOthers = [...this.#members.keys()].some((member) => member !== name);
     if (catchesUp && hasOthers) await serf.replay();
   }
