@@ -34,7 +34,7 @@ import { folderOf, importsOf, isTest, librarySources, readTree, root } from "./s
  *     recording
  *     composition  replication  agreement
  *     membership messaging overlay ...       siblings meet only through contracts in kernel
- *     codec
+ *     codec  multicast
  *     kernel
  * @type {Plan}
  */
@@ -42,9 +42,10 @@ export const library = {
   sources: librarySources,
   layers: [
     ["kernel"],
-    ["codec"],
+    ["codec", "multicast"],
     [
       "membership",
+      "directory",
       "messaging",
       "requests",
       "channels",

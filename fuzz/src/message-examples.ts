@@ -21,6 +21,7 @@ const source = {
   sourceNode: "bob",
 };
 const target = { target: Uint8Array.of(10, 0, 0, 3), port: 7946, node: "eve" };
+const row = { member: "bob", version: 9, run: 7, keys: ["tt"] };
 const accusation = { incarnation: 1_700_000_000, node: "eve", from: "bob" };
 
 /** By type, or by letter and type if two channels have types of one name. */
@@ -72,6 +73,12 @@ const FIELDS: Readonly<Record<string, object>> = {
   multicast: { to: "bob", until: "eve", packet: Uint8Array.of(7, 1, 0, 3, 8, 3, 0x80) },
   digest: { since: 7, marks: Uint8Array.of(0, 9), isAnswer: false },
   bundle: { packet: Uint8Array.of(7, 1, 0, 3, 8, 3, 0x80) },
+  "m changes": { id: 1, reach: 1 << 30, changes: { ...row, base: 7, closed: ["sm"] } },
+  "m echo": { id: 1, versions: [row] },
+  "m check": { sum: 7 },
+  "m versions": { versions: [row], isAll: true },
+  "m want": { members: ["bob"] },
+  "m rows": { rows: [row], isLast: true },
   elsewhere: { aggregate: "load", epoch: 1, cycle: 3 },
 };
 

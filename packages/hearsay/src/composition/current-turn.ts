@@ -8,7 +8,8 @@
  * @module
  */
 import { invariant, NEVER } from "../kernel/index.ts";
-import type { Instant, Rng, SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
+import type { DirectoryInput, Instant, Rng, SessionInput } from "../kernel/index.ts";
+import type { Tenant, TenantInput } from "../kernel/index.ts";
 import type { NodeEffects } from "./host.ts";
 import { Drops } from "./stats.ts";
 import type { TenantDesk } from "./tenant-desk.ts";
@@ -20,7 +21,10 @@ import type { Turn } from "./turn.ts";
  */
 const MAX_PENDING_INPUTS = 1 << 22;
 
-type Input = TenantInput | { readonly type: "session"; readonly news: SessionInput };
+type Input =
+  | TenantInput
+  | { readonly type: "session"; readonly news: SessionInput }
+  | { readonly type: "directory"; readonly news: DirectoryInput };
 
 interface Pending {
   readonly tenant: number;
@@ -92,6 +96,12 @@ export class CurrentTurn implements Turn {
     this.deliver(tenant, { type: "session", news });
   }
 
+  informOfDirectory(sender: number, news: DirectoryInput): void {
+    for (const [i, tenant] of this.#tenants.entries()) {
+      if (i !== sender && tenant.handleDirectory) this.deliver(i, { type: "directory", news });
+    }
+  }
+
   together(work: () => void): void {
     if (this.#draining) return work();
     this.#draining = true;
@@ -124,9 +134,11 @@ export class CurrentTurn implements Turn {
   #handle(tenant: number, input: Input): void {
     const desk = this.desks[tenant] as TenantDesk;
     const machine = this.#tenants[tenant] as Tenant;
+    const { now, rng } = this;
     try {
-      if (input.type !== "session") machine.handle(input, this.now, this.rng, desk);
-      else machine.handleSession?.(input.news, this.now, this.rng, desk);
+      if (input.type === "session") machine.handleSession?.(input.news, now, rng, desk);
+      else if (input.type === "directory") machine.handleDirectory?.(input.news, now, rng, desk);
+      else machine.handle(input, now, rng, desk);
     } finally {
       this.#deadlines[tenant] = machine.deadline;
     }

@@ -35,8 +35,8 @@ interface HelloRecord {
   readonly opening: Uint8Array | undefined;
 }
 
-/** Channels in a hello: the letters from a to z. */
-const MAX_CHANNELS = 26;
+/** Channels in a hello: the letters from a to z and from A to E. */
+const MAX_CHANNELS = 31;
 /** Bytes of the frame in a hello. Longer ones are invalid (`tooLarge`). */
 const MAX_OPENING_BYTES = 256;
 

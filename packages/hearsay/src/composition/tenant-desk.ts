@@ -5,13 +5,14 @@
 import { MAIN_FLOW, NO_PEER, Slab } from "../kernel/index.ts";
 import type {
   Address,
+  DirectoryEffects,
+  DirectoryInput,
   ExchangeId,
   Message,
   NodeEvent,
   NodeSignal,
   PeerId,
   Peers,
-  SessionEffects,
   StreamPart,
 } from "../kernel/index.ts";
 import type { Exchanges } from "./exchanges.ts";
@@ -40,7 +41,7 @@ export interface DeskParts {
 
 const POSTED = /* @__PURE__ */ new Slab();
 
-export class TenantDesk implements SessionEffects {
+export class TenantDesk implements DirectoryEffects {
   readonly #tenant: number;
   readonly #tenants: number;
   readonly #peers: Peers;
@@ -158,6 +159,10 @@ export class TenantDesk implements SessionEffects {
     for (let other = 0; other < this.#tenants; other++) {
       if (other !== this.#tenant) this.#turn.deliver(other, { type: "signal", signal });
     }
+  }
+
+  signalDirectory(input: DirectoryInput): void {
+    this.#turn.informOfDirectory(this.#tenant, input);
   }
 
   notify(event: NodeEvent): void {

@@ -8,6 +8,19 @@ import type { Channel, ChannelSet } from "./ids.ts";
 
 const FIRST = 0x61;
 const COUNT = 26;
+/** The small letters are all taken. Capabilities go on with `A` to `E`, which versions up to 9fb040c pass over. */
+const FIRST_CAPITAL = 0x41;
+const CAPITALS = 5;
+
+/** The capability of nodes that have a directory. @internal */
+export const HAS_DIRECTORY = "A" as Channel;
+
+/** The place of a letter in a set; -1 for any other character. */
+function bitOf(code: number): number {
+  if (code >= FIRST) return code < FIRST + COUNT ? code - FIRST : -1;
+  const capital = code - FIRST_CAPITAL;
+  return capital >= 0 && capital < CAPITALS ? COUNT + capital : -1;
+}
 
 /**
  * Brands a letter, for a protocol of your own: one of `PROGRAM_CHANNELS`.
@@ -20,7 +33,7 @@ export function channel(letter: string): Channel {
 
 /** The set that holds exactly `letter`. */
 export function channelBit(letter: Channel): ChannelSet {
-  return (1 << (letter.charCodeAt(0) - FIRST)) as ChannelSet;
+  return (1 << bitOf(letter.charCodeAt(0))) as ChannelSet;
 }
 
 /**
@@ -32,18 +45,19 @@ export const STREAMS_ONLY: Channel = registeredChannel("streamsOnly");
 /** Reads a capability tag such as `"mt"`; letters of versions to come are ignored. */
 export function parseChannels(tag: string): ChannelSet {
   let set = 0;
-  for (let i = 0; i < tag.length && i < COUNT; i++) {
-    const bit = tag.charCodeAt(i) - FIRST;
-    if (bit >= 0 && bit < COUNT) set |= 1 << bit;
+  for (let i = 0; i < tag.length && i < COUNT + CAPITALS; i++) {
+    const bit = bitOf(tag.charCodeAt(i));
+    if (bit >= 0) set |= 1 << bit;
   }
   return set as ChannelSet;
 }
 
-/** Writes a capability tag, letters in alphabetical order. */
+/** Writes a capability tag, letters in alphabetical order, the capitals last. */
 export function formatChannels(set: ChannelSet): string {
   let tag = "";
-  for (let bit = 0; bit < COUNT; bit++) {
-    if ((set & (1 << bit)) !== 0) tag += String.fromCharCode(FIRST + bit);
+  for (let bit = 0; bit < COUNT + CAPITALS; bit++) {
+    const code = bit < COUNT ? FIRST + bit : FIRST_CAPITAL + bit - COUNT;
+    if ((set & (1 << bit)) !== 0) tag += String.fromCharCode(code);
   }
   return tag;
 }

@@ -11,6 +11,7 @@ export * from "./channel-registry.ts";
 export * from "./cidr.ts";
 export * from "./deadlines.ts";
 export * from "./decode-error.ts";
+export * from "./directory.ts";
 export * from "./errors.ts";
 export { IdTable } from "./id-table.ts";
 export * from "./ids.ts";

@@ -12,6 +12,7 @@
  * @module
  */
 import type { Address } from "./address.ts";
+import type { DirectoryInput } from "./directory.ts";
 import type { Channel, ChannelSet, ExchangeId, PeerId } from "./ids.ts";
 import type { Message, MessageType } from "./message.ts";
 import type { Rng } from "./random.ts";
@@ -47,6 +48,13 @@ export interface Tenant<M extends Message = Message, C extends Command = Command
   handle(input: TenantInput<M, C>, now: Instant, rng: Rng, effects: TenantEffects<M>): void;
   /** Applies news of a session, under the rules of `handle`. Needed with `wire.sessions`. */
   handleSession?(input: SessionInput, now: Instant, rng: Rng, effects: SessionEffects<M>): void;
+  /** Applies an input of or for the directory, under the rules of `handle`. @internal */
+  handleDirectory?(
+    input: DirectoryInput,
+    now: Instant,
+    rng: Rng,
+    effects: DirectoryEffects<M>,
+  ): void;
   /** All of its state between two inputs. A node with a tenant that has no `save` cannot be written out. */
   save?(): Saved;
   /**
@@ -257,6 +265,12 @@ export interface SessionEffects<M extends Message = Message> extends TenantEffec
    * peer's process is noticed at once.
    */
   expect(peer: PeerId, isExpected: boolean): void;
+}
+
+/** The effects that a node gives to each of its tenants, for one that uses the directory. @internal */
+export interface DirectoryEffects<M extends Message = Message> extends SessionEffects<M> {
+  /** Sends an input to `handleDirectory` of the other tenants, after this `handle`. */
+  signalDirectory(input: DirectoryInput): void;
 }
 
 /** Signals between tenants. */

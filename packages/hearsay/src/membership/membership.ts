@@ -210,6 +210,11 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     return member === undefined ? undefined : viewOf(member);
   }
 
+  /** The metadata of a member as it is kept: the same object until it changes. @internal */
+  metaOf(name: string): Uint8Array | undefined {
+    return this.#table.get(name)?.meta;
+  }
+
   /** Why the member with this name is what it is, as far as we remember; `undefined` if we know nothing of it. */
   explain(name: string, now: Instant): Explanation | undefined {
     return explain(name, now, this.#parts);

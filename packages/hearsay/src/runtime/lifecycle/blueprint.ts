@@ -32,6 +32,7 @@ export interface Blueprint {
   readonly now: Instant;
   readonly cluster: string | undefined;
   readonly tags: Tags;
+  readonly zoneTag: string | false | undefined;
   readonly membership: MembershipOptions;
   readonly messaging: Partial<MessagingConfig>;
   readonly composition: Partial<CompositionConfig>;
@@ -75,6 +76,7 @@ export function blueprintOf(
     name: options.name,
     cluster: options.cluster,
     tags: options.tags,
+    zoneTag: options.zoneTag,
     membership: options.membership,
     messaging: options.messaging,
     composition: options.composition,

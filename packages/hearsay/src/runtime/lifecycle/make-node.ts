@@ -8,6 +8,7 @@ import type { AntiEntropy } from "../../anti-entropy/index.ts";
 import { Channels } from "../../channels/index.ts";
 import { borrowedLetter, NodeMachine, PeerTable } from "../../composition/index.ts";
 import { HEARTBEAT_CHANNEL, HeartbeatDetection } from "../../detection/index.ts";
+import { Directory } from "../../directory/index.ts";
 import type { HearsayError, Incarnation, Tenant } from "../../kernel/index.ts";
 import { areSerfs, Membership } from "../../membership/index.ts";
 import { Messaging } from "../../messaging/index.ts";
@@ -21,12 +22,14 @@ import { serfMembersOf } from "../serf/serf-members.ts";
 import type { TenantContext } from "./tenant-context.ts";
 import type { Blueprint, NodeHooks } from "./blueprint.ts";
 import { configsOf } from "./configs.ts";
+import { zonesOf } from "./zones.ts";
 
 export interface MadeNode {
   readonly machine: NodeMachine;
   readonly peers: PeerTable;
   readonly membership: Membership;
   readonly messaging: Messaging;
+  readonly directory: Directory;
   readonly broadcast: BroadcastTenants | undefined;
   readonly averaging: Averaging | undefined;
   readonly exchange: ThreeWayExchange | undefined;
@@ -104,6 +107,8 @@ export function makeNode(
     now,
     datagramBytes,
   };
+  const zoneOf = zonesOf(membership, blueprint.zoneTag);
+  const directory = new Directory({ name, epoch, peers, zoneOf });
   const linked = config.maxFrameBytes - PUBLICATION_MARGIN_BYTES;
   const bytes = { datagram: datagramBytes, linked };
   const broadcast = configs.topics && new BroadcastTenants(configs.topics, context, bytes);
@@ -113,7 +118,7 @@ export function makeNode(
       sampler: new Speakers(AVERAGING_CHANNEL, peers, membership.sampler),
       config: configs.aggregates,
     });
-  const all: Tenant[] = [membership, messaging, ...(broadcast?.all ?? [])];
+  const all: Tenant[] = [membership, messaging, directory, ...(broadcast?.all ?? [])];
   if (serf !== undefined) all.push(serf);
   if (averaging !== undefined) all.push(averaging);
   const antiEntropy = configs.maps && mapMachine(context, configs.maps, datagramBytes);
@@ -162,6 +167,7 @@ export function makeNode(
     peers,
     membership,
     messaging,
+    directory,
     channels,
     agreement,
     ...others,

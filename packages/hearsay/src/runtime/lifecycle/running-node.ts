@@ -8,6 +8,7 @@ import type { AntiEntropy } from "../../anti-entropy/index.ts";
 import type { Channels } from "../../channels/index.ts";
 import type { NodeMachine } from "../../composition/index.ts";
 import type { HeartbeatDetection } from "../../detection/index.ts";
+import type { Directory } from "../../directory/index.ts";
 import { Sfc32 } from "../../kernel/index.ts";
 import type { Address, Rng } from "../../kernel/index.ts";
 import type { Membership, MembershipCommand } from "../../membership/index.ts";
@@ -37,6 +38,7 @@ export interface RunningNode {
   readonly handler: InputHandler;
   readonly membership: Membership;
   readonly messaging: Messaging;
+  readonly directory: Directory;
   readonly broadcast: BroadcastTenants | undefined;
   readonly averaging: Averaging | undefined;
   readonly exchange: ThreeWayExchange | undefined;

@@ -148,6 +148,11 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
    */
   readonly seedRetryMs?: number;
   /**
+   * The tag that names the zone of a member; the same on every node. A message on a topic or a write to a map crosses into each
+   * other zone once. `false` for no zones. @default the first that a member has of `zone`, `az` and `region`
+   */
+  readonly zoneTag?: string | false;
+  /**
    * Ms after which a node whose seeds do not answer is `ready` as the only one. `Infinity` for
    * never. @default 30000
    */

@@ -44,6 +44,7 @@ const NODE: Names<NodeOptions> = {
   eventBuffer: true,
   recording: true,
   seedRetryMs: true,
+  zoneTag: true,
   aloneAfterMs: true,
   closeTimeoutMs: true,
   closeOnSignals: true,

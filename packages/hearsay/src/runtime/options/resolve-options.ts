@@ -95,6 +95,7 @@ export interface CheckedNodeOptions<Metadata = unknown> {
   readonly eventBuffer: EventBuffer;
   readonly recording: RecordingOptions | undefined;
   readonly seedRetryMs: number;
+  readonly zoneTag: string | false | undefined;
   readonly aloneAfterMs: number;
   readonly closeTimeoutMs: number;
   readonly closeOnSignals: boolean;
@@ -156,6 +157,7 @@ export function checkNodeOptions<Metadata = unknown>(
     eventBuffer: checkEventBuffer({ ...DEFAULT_EVENT_BUFFER, ...options.eventBuffer }),
     recording: options.recording === undefined ? undefined : checkRecording(options.recording),
     seedRetryMs: checkSeedRetry(options.seedRetryMs ?? 1000),
+    zoneTag: checkZoneTag(options.zoneTag),
     aloneAfterMs: checkAloneAfter(options.aloneAfterMs ?? 30_000),
     closeTimeoutMs,
     closeOnSignals,
@@ -352,4 +354,9 @@ export function advertisedAddress(
   if (advertise === undefined) return advertisable(bound);
   if (addressPort(advertise) !== 0) return advertise;
   return `${advertise.slice(0, advertise.lastIndexOf(":"))}:${addressPort(bound)}` as Address;
+}
+
+function checkZoneTag(tag: unknown): string | false | undefined {
+  if (tag === undefined || tag === false || (typeof tag === "string" && tag !== "")) return tag;
+  throw optionError("zoneTag", "the name of a tag, or false for no zones", tag);
 }

@@ -1,0 +1,5 @@
+/**
+ * The directory: which members have which topic or store open.
+ * @module
+ */
+export { Directory } from "./directory.ts";

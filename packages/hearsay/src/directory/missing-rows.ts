@@ -1,0 +1,131 @@
+/**
+ * Rows of which another node has a newer version, and the requests for them.
+ *
+ * The node that has named the version is asked first, twice if need be, and then the row's own member. So a newcomer gets the whole
+ * table on one connection.
+ * @module
+ */
+import { Deadlines, later, NO_PEER } from "../kernel/index.ts";
+import type { Instant, PeerId } from "../kernel/index.ts";
+import type { PacedPosts } from "./paced-posts.ts";
+import type { Roster } from "./roster.ts";
+import type { DirectoryTable } from "./table.ts";
+import type { DirectoryTurn } from "./turn.ts";
+import type { RowVersion } from "./wire.ts";
+
+/** Time for a wave that is under way to arrive by itself. */
+export const WAVE_GRACE_MS = 250;
+/** A node that has not answered by then is not waited for, unless the row is its own. */
+const ANSWER_MS = 1000;
+const ATTEMPTS_AT_SOURCE = 2;
+
+interface MissingRow {
+  version: number;
+  readonly source: PeerId;
+  attempts: number;
+  /** The node whose answer is open, or `NO_PEER`. */
+  asked: PeerId;
+  /** Whether a wave of this node waits for it. */
+  isAwaited: boolean;
+}
+
+export interface SavedMissingRows {
+  readonly rows: readonly (readonly [string, Readonly<MissingRow>])[];
+  readonly timers: readonly (readonly [string, Instant])[];
+}
+
+export class MissingRows {
+  readonly #roster: Roster;
+  readonly #table: DirectoryTable;
+  readonly #posts: PacedPosts;
+  readonly #rows = new Map<string, MissingRow>();
+  readonly #timers = new Deadlines<string>();
+  #awaited = 0;
+
+  constructor(roster: Roster, table: DirectoryTable, posts: PacedPosts) {
+    this.#roster = roster;
+    this.#table = table;
+    this.#posts = posts;
+  }
+
+  get deadline(): Instant {
+    return this.#timers.next;
+  }
+
+  /** Whether a wave of this node waits for any row. */
+  get areAwaited(): boolean {
+    return this.#awaited > 0;
+  }
+
+  isAwaited(member: string): boolean {
+    return this.#rows.get(member)?.isAwaited === true;
+  }
+
+  /** `source` may have this version. It is asked at `at`, if the row is still behind then. */
+  note({ member, version }: RowVersion, source: PeerId, at: Instant, isAwaited = false): void {
+    if (version <= this.#table.versionOf(member) || this.#roster.named(member) === undefined)
+      return;
+    const known = this.#rows.get(member);
+    const row = known ?? { version, source, attempts: 0, asked: NO_PEER, isAwaited: false };
+    // A member that changes names all the time is always ahead, so an earlier goal stays.
+    if (isAwaited && !row.isAwaited) {
+      row.version = version;
+      row.isAwaited = true;
+      this.#awaited++;
+    }
+    this.#rows.set(member, row);
+    if (row.asked === NO_PEER && at < this.#timers.get(member)) this.#timers.set(member, at);
+  }
+
+  /** The row of this member has changed, or the member is gone. */
+  review(member: string): void {
+    const row = this.#rows.get(member);
+    if (row === undefined) return;
+    const isGone = this.#roster.named(member) === undefined;
+    if (isGone || this.#table.versionOf(member) >= row.version) this.#delete(member, row);
+  }
+
+  /** This node has answered in full, or its session has ended. `isFinal`: it will not say more of its own row. */
+  onAnswered(peer: PeerId, isFinal: boolean, now: Instant): void {
+    for (const [member, row] of this.#rows) {
+      if (row.asked !== peer) continue;
+      row.asked = NO_PEER;
+      if (isFinal && this.#roster.named(member) === peer) this.#delete(member, row);
+      else this.#timers.set(member, later(now, WAVE_GRACE_MS));
+    }
+  }
+
+  timeout(turn: DirectoryTurn): void {
+    const wanted = new Map<PeerId, string[]>();
+    for (;;) {
+      const member = this.#timers.takeDue(turn.now);
+      if (member === undefined) break;
+      const row = this.#rows.get(member) as MissingRow;
+      const owner = this.#roster.named(member) as PeerId;
+      const hasFailed = row.asked !== NO_PEER || row.attempts++ >= ATTEMPTS_AT_SOURCE;
+      row.asked = hasFailed || !this.#roster.has(row.source) ? owner : row.source;
+      if (row.asked !== owner) this.#timers.set(member, later(turn.now, ANSWER_MS));
+      const members = wanted.get(row.asked) ?? [];
+      members.push(member);
+      wanted.set(row.asked, members);
+    }
+    for (const [peer, members] of wanted) this.#posts.add(peer, { type: "want", members }, turn);
+  }
+
+  save(): SavedMissingRows {
+    const rows = Array.from(this.#rows, ([member, row]) => [member, { ...row }] as const);
+    return { rows, timers: this.#timers.entries() };
+  }
+
+  restore({ rows, timers }: SavedMissingRows): void {
+    for (const [member, row] of rows) this.#rows.set(member, { ...row });
+    for (const [member, at] of timers) this.#timers.set(member, at);
+    this.#awaited = rows.filter(([, row]) => row.isAwaited).length;
+  }
+
+  #delete(member: string, row: MissingRow): void {
+    this.#rows.delete(member);
+    this.#timers.delete(member);
+    if (row.isAwaited) this.#awaited--;
+  }
+}

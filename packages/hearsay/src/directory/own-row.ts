@@ -1,0 +1,115 @@
+/**
+ * The keys of this node, and how far the others know them.
+ *
+ *     declared ──▶ waits for a wave ──▶ in the wave ──▶ settled
+ *
+ * One wave is under way at a time, so changes that come fast travel together.
+ * @module
+ */
+import type { Rng } from "../kernel/index.ts";
+import type { Row, RowChanges } from "./wire.ts";
+
+/** Versions for each second since 1970: a process begins above those of the one before it. */
+const VERSIONS_A_SECOND: number = 1 << 20;
+
+export interface SavedOwnRow {
+  readonly keys: readonly string[];
+  readonly waiting: readonly string[];
+  readonly underWay: readonly string[] | undefined;
+  readonly numbers: readonly [run: number, version: number, base: number];
+  readonly isComplete: boolean;
+}
+
+export class OwnRow {
+  readonly member: string;
+  /** 0 until this node has a row. */
+  version = 0;
+  /** Whether a wave with the whole row has asked all members for theirs. */
+  isComplete = false;
+  readonly #epoch: number;
+  readonly #keys = new Set<string>();
+  #waiting = new Set<string>();
+  #underWay: ReadonlySet<string> | undefined;
+  #run = 0;
+  /** The version of the latest wave; 0 if the next one has the whole row. */
+  #base = 0;
+
+  constructor(member: string, epoch: number) {
+    this.member = member;
+    this.#epoch = epoch;
+  }
+
+  /** Whether a wave can begin, and has something to say. */
+  get isDue(): boolean {
+    return this.#underWay === undefined && this.version > this.#base;
+  }
+
+  get row(): Row {
+    return { member: this.member, version: this.version, run: this.#run, keys: [...this.#keys] };
+  }
+
+  isSettled(key: string): boolean {
+    return this.isComplete && !this.#waiting.has(key) && this.#underWay?.has(key) !== true;
+  }
+
+  /** Whether the origin of these changes must know this row before they count as settled. */
+  concerns({ base, keys }: RowChanges): boolean {
+    return base === 0 ? this.#keys.size > 0 : keys.some((key) => this.#keys.has(key));
+  }
+
+  /** Begins a run, unless the present one has reached this version, which others have. */
+  outgrow(version: number, rng: Rng): void {
+    if (this.version > 0 && this.version >= version) return;
+    const least = Math.max(this.#epoch * VERSIONS_A_SECOND, version);
+    this.version = this.#run = least + 1 + rng.below(VERSIONS_A_SECOND / 2);
+    this.beginAnew();
+  }
+
+  /** The next wave has the whole row, and asks all members for theirs. */
+  beginAnew(): void {
+    this.#base = 0;
+    this.isComplete = false;
+  }
+
+  declare(key: string, isOpen: boolean): void {
+    if (isOpen) this.#keys.add(key);
+    else if (!this.#keys.delete(key)) return;
+    this.#waiting.add(key);
+    this.version++;
+  }
+
+  beginWave(): RowChanges {
+    const { member, version } = this;
+    const base = this.#base;
+    const changed = [...this.#waiting];
+    const keys = base === 0 ? [...this.#keys] : changed.filter((key) => this.#keys.has(key));
+    const closed = base === 0 ? [] : changed.filter((key) => !this.#keys.has(key));
+    this.#underWay = this.#waiting;
+    this.#waiting = new Set();
+    this.#base = version;
+    return { member, version, run: this.#run, keys, base, closed };
+  }
+
+  endWave(): void {
+    this.#underWay = undefined;
+    this.isComplete = this.#base !== 0;
+  }
+
+  save(): SavedOwnRow {
+    return {
+      keys: [...this.#keys],
+      waiting: [...this.#waiting],
+      underWay: this.#underWay && [...this.#underWay],
+      numbers: [this.#run, this.version, this.#base],
+      isComplete: this.isComplete,
+    };
+  }
+
+  restore({ keys, waiting, underWay, numbers, isComplete }: SavedOwnRow): void {
+    for (const key of keys) this.#keys.add(key);
+    this.#waiting = new Set(waiting);
+    this.#underWay = underWay && new Set(underWay);
+    [this.#run, this.version, this.#base] = numbers;
+    this.isComplete = isComplete;
+  }
+}

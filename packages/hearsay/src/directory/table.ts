@@ -1,0 +1,208 @@
+/**
+ * The keys of the other members, and for each key the living members that have it.
+ *
+ * The row of a member that is not known to live is kept for a while, outside the index: it may be ahead of the news of its join, or
+ * its member may return.
+ * @module
+ */
+import { later, NO_PEER } from "../kernel/index.ts";
+import type { Instant, PeerId } from "../kernel/index.ts";
+import { ringPlaceOf } from "../multicast/index.ts";
+import { DIRECTORY_KINDS, namesAmong } from "./keys.ts";
+import type { Roster } from "./roster.ts";
+import type { DirectoryTurn } from "./turn.ts";
+import type { Row, RowChanges, RowVersion } from "./wire.ts";
+
+/** Rows of the directory whose members are not known to live. Beyond it, the oldest is forgotten. */
+const MAX_ABSENT_ROWS = 1024;
+/** How long such a row is kept. A member that returns later costs one transfer of its row. */
+const ABSENT_MS = 60_000;
+
+const NOBODY: readonly PeerId[] = [];
+
+interface KeptRow {
+  run: number;
+  version: number;
+  readonly keys: Set<string>;
+  /** `NO_PEER` while its member is absent. */
+  peer: PeerId;
+}
+
+export interface SavedDirectoryTable {
+  readonly rows: readonly (Row & { readonly peer: PeerId })[];
+  readonly index: ReadonlyMap<string, readonly PeerId[]>;
+  readonly absent: ReadonlyMap<string, Instant>;
+}
+
+export class DirectoryTable {
+  readonly #roster: Roster;
+  readonly #rows = new Map<string, KeptRow>();
+  readonly #index = new Map<string, readonly PeerId[]>();
+  /** When each such row is forgotten, the soonest first. */
+  readonly #absent = new Map<string, Instant>();
+
+  constructor(roster: Roster) {
+    this.#roster = roster;
+  }
+
+  get keys(): Iterable<string> {
+    return this.#index.keys();
+  }
+
+  membersWith(key: string): readonly PeerId[] {
+    return this.#index.get(key) ?? NOBODY;
+  }
+
+  /** 0 without a row. */
+  versionOf(member: string): number {
+    return this.#rows.get(member)?.version ?? 0;
+  }
+
+  runOf(member: string): number {
+    return this.#rows.get(member)?.run ?? 0;
+  }
+
+  rowOf(member: string): Row | undefined {
+    const row = this.#rows.get(member);
+    return row && { member, version: row.version, run: row.run, keys: [...row.keys] };
+  }
+
+  /** Of the living members. */
+  versions(): RowVersion[] {
+    const versions: RowVersion[] = [];
+    for (const [member, { version, peer }] of this.#rows) {
+      if (peer !== NO_PEER) versions.push({ member, version });
+    }
+    return versions;
+  }
+
+  /** Returns false if earlier changes are missing. */
+  apply(changes: RowChanges, turn: DirectoryTurn): boolean {
+    const { member, run, base, version } = changes;
+    const row = this.#rows.get(member);
+    if (row !== undefined && version <= row.version) return true;
+    if (base === 0) return this.replace(changes, turn);
+    if (row?.run !== run || row.version < base) return false;
+    row.version = version;
+    this.#close(row, changes.closed, turn);
+    this.#open(row, changes.keys, turn);
+    return true;
+  }
+
+  /** Returns whether the row is news. */
+  replace({ member, run, version, keys }: Row, turn: DirectoryTurn): boolean {
+    if (version <= this.versionOf(member)) return false;
+    const row = this.#rows.get(member) ?? this.#add(member, turn.now);
+    const kept = new Set(keys);
+    const closed = [...row.keys].filter((key) => !kept.has(key));
+    const opened = row.run === run ? keys.filter((key) => !row.keys.has(key)) : keys;
+    row.run = run;
+    row.version = version;
+    this.#close(row, closed, turn);
+    this.#open(row, opened, turn);
+    return true;
+  }
+
+  /** The member lives. */
+  attach(member: string, peer: PeerId, turn: DirectoryTurn): void {
+    const row = this.#rows.get(member);
+    if (row === undefined) return;
+    this.#absent.delete(member);
+    row.peer = peer;
+    this.#list(peer, [...row.keys], turn);
+  }
+
+  /** The member is gone. */
+  detach(member: string, turn: DirectoryTurn): void {
+    const row = this.#rows.get(member);
+    if (row === undefined) return;
+    this.#unlist(row.peer, [...row.keys], turn);
+    row.peer = NO_PEER;
+    this.#setAbsent(member, turn.now);
+  }
+
+  /** Forgets the rows of members that have been absent for long, or of too many. */
+  sweep(now: Instant): void {
+    for (const [member, until] of this.#absent) {
+      if (until > now && this.#absent.size <= MAX_ABSENT_ROWS) return;
+      this.#absent.delete(member);
+      this.#rows.delete(member);
+    }
+  }
+
+  save(): SavedDirectoryTable {
+    const rows = Array.from(this.#rows, ([member, { run, version, keys, peer }]) => {
+      return { member, run, version, keys: [...keys], peer };
+    });
+    return { rows, index: new Map(this.#index), absent: new Map(this.#absent) };
+  }
+
+  restore({ rows, index, absent }: SavedDirectoryTable): void {
+    for (const { member, run, version, keys, peer } of rows) {
+      this.#rows.set(member, { run, version, keys: new Set(keys), peer });
+    }
+    for (const [key, peers] of index) this.#index.set(key, peers);
+    for (const [member, until] of absent) this.#absent.set(member, until);
+  }
+
+  #add(member: string, now: Instant): KeptRow {
+    const peer = this.#roster.named(member) ?? NO_PEER;
+    const row: KeptRow = { run: 0, version: 0, keys: new Set(), peer };
+    this.#rows.set(member, row);
+    if (peer === NO_PEER) this.#setAbsent(member, now);
+    return row;
+  }
+
+  #setAbsent(member: string, now: Instant): void {
+    this.#absent.set(member, later(now, ABSENT_MS));
+    this.sweep(now);
+  }
+
+  #open(row: KeptRow, keys: readonly string[], turn: DirectoryTurn): void {
+    for (const key of keys) row.keys.add(key);
+    if (row.peer !== NO_PEER) this.#list(row.peer, keys, turn);
+  }
+
+  #close(row: KeptRow, keys: readonly string[], turn: DirectoryTurn): void {
+    const closed = keys.filter((key) => row.keys.delete(key));
+    if (row.peer !== NO_PEER) this.#unlist(row.peer, closed, turn);
+  }
+
+  #list(peer: PeerId, keys: readonly string[], turn: DirectoryTurn): void {
+    // Most keys have one member, and share this list.
+    const alone = [peer];
+    for (const key of keys) {
+      const others = this.#index.get(key);
+      if (others === undefined) this.#index.set(key, alone);
+      else if (!others.includes(peer)) this.#index.set(key, others.concat(peer));
+    }
+    report(peer, keys, true, turn);
+  }
+
+  #unlist(peer: PeerId, keys: readonly string[], turn: DirectoryTurn): void {
+    for (const key of keys) {
+      const others = this.membersWith(key).filter((other) => other !== peer);
+      if (others.length === 0) this.#index.delete(key);
+      else this.#index.set(key, others);
+    }
+    report(peer, keys, false, turn);
+  }
+}
+
+/** Equal for equal sets of versions, in any order. */
+export function sumOfVersions(versions: readonly RowVersion[]): number {
+  let sum = 0;
+  for (const { member, version } of versions) {
+    sum = (sum + ringPlaceOf(`${version} ${member}`)) >>> 0;
+  }
+  return sum;
+}
+
+function report(peer: PeerId, keys: readonly string[], isOpen: boolean, turn: DirectoryTurn): void {
+  if (keys.length === 0) return;
+  for (const kind of DIRECTORY_KINDS) {
+    const names = [...namesAmong(keys, kind)];
+    if (names.length === 0) continue;
+    turn.effects.signalDirectory({ type: "changed", kind, peer, names, isOpen });
+  }
+}

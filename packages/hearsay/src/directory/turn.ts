@@ -1,0 +1,12 @@
+/**
+ * What the parts of the directory get with each input.
+ * @module
+ */
+import type { DirectoryEffects, Instant, Rng } from "../kernel/index.ts";
+import type { DirectoryMessage } from "./wire.ts";
+
+export interface DirectoryTurn {
+  readonly now: Instant;
+  readonly rng: Rng;
+  readonly effects: DirectoryEffects<DirectoryMessage>;
+}

@@ -1,0 +1,105 @@
+/**
+ * Messages of the directory in sessions, each `08 6d kind [fields]`. They share the letter of messages to members.
+ *
+ *     changes ──▶ down the tree      keys that one member has opened and closed
+ *     ◀── echo                       all below have them; which of those have such a key too
+ *     check ──▶                      a sum over all rows
+ *     ◀── versions ──▶               of all rows if the sums differ, or of rows that the receiver may lack
+ *     want ──▶  ◀── rows
+ *
+ * A key is the first letter of its kind, and a name.
+ * @module
+ */
+import { bool, channelMessage, int, list, record, text, uint32 } from "../codec/index.ts";
+import { MAX_NAME_BYTES, registeredChannel } from "../kernel/index.ts";
+import type { MessageType } from "../kernel/index.ts";
+import { EVERY_ZONE } from "../multicast/index.ts";
+
+/** Keys of one member: its topics and stores. A message with more is invalid (`tooMany`). */
+const MAX_MEMBER_KEYS: number = 1 << 21;
+/** Members in one message of the directory. A message with more is invalid (`tooMany`). */
+const MAX_LISTED_MEMBERS: number = 1 << 16;
+/** Bytes of a key of the directory. Longer ones are invalid (`tooLarge`). */
+const MAX_DIRECTORY_KEY_BYTES = 256;
+
+/** A state of the keys of one member. Versions grow, also from one process to the next. */
+export interface RowVersion {
+  readonly member: string;
+  readonly version: number;
+}
+
+export interface Row extends RowVersion {
+  /** The first version of the member's process. */
+  readonly run: number;
+  readonly keys: readonly string[];
+}
+
+/** The keys that have changed between two versions; with the `base` 0, all keys. */
+export interface RowChanges extends Row {
+  readonly base: number;
+  readonly closed: readonly string[];
+}
+
+interface Changes {
+  readonly type: "changes";
+  readonly id: number;
+  readonly reach: number;
+  readonly changes: RowChanges;
+}
+
+interface Echo {
+  readonly type: "echo";
+  readonly id: number;
+  readonly versions: readonly RowVersion[];
+}
+
+interface Check {
+  readonly type: "check";
+  readonly sum: number;
+}
+
+interface Versions {
+  readonly type: "versions";
+  readonly versions: readonly RowVersion[];
+  /** They are all that the sender has, and it wants to hear of newer ones. */
+  readonly isAll: boolean;
+}
+
+interface Want {
+  readonly type: "want";
+  readonly members: readonly string[];
+}
+
+interface Rows {
+  readonly type: "rows";
+  readonly rows: readonly Row[];
+  /** Nothing more follows on this `want`. */
+  readonly isLast: boolean;
+}
+
+export type DirectoryMessage = Changes | Echo | Check | Versions | Want | Rows;
+
+const LETTER = registeredChannel("messaging");
+const member = text(MAX_NAME_BYTES);
+const count = int(0);
+/** Leaves room to count on, whatever a peer says. */
+const version = int(0, 0x18_0000_0000_0000);
+const keys = list(text(MAX_DIRECTORY_KEY_BYTES), MAX_MEMBER_KEYS);
+const versions = list(record<RowVersion>({ member, version }), MAX_LISTED_MEMBERS);
+const ROW = { member, version, run: version, keys };
+
+export const DIRECTORY_MESSAGES: readonly MessageType<DirectoryMessage>[] = [
+  channelMessage<Changes>(LETTER, 48, "changes", {
+    id: count,
+    reach: int(0, EVERY_ZONE - 1),
+    changes: record<RowChanges>({ ...ROW, base: version, closed: keys }),
+  }),
+  channelMessage<Echo>(LETTER, 49, "echo", { id: count, versions }),
+  channelMessage<Check>(LETTER, 50, "check", { sum: uint32() }),
+  channelMessage<Versions>(LETTER, 51, "versions", { versions, isAll: bool() }),
+  channelMessage<Want>(LETTER, 52, "want", { members: list(member, MAX_LISTED_MEMBERS) }),
+  channelMessage<Rows>(LETTER, 53, "rows", {
+    rows: list(record<Row>(ROW), MAX_LISTED_MEMBERS),
+    isLast: bool(),
+  }),
+];

@@ -1,0 +1,69 @@
+/**
+ * The contract of the directory: which members have which topic or store open.
+ *
+ *     tenant ── declare ──▶ directory ── to all members ──▶ their directories ── changed ──▶ their tenants
+ *     tenant ◀─ settled ─── directory ◀─ their answers ────┘
+ *
+ * The directory sleeps until a tenant of some node needs it.
+ * @see docs/protocols/directory.md
+ * @module
+ */
+import type { PeerId } from "./ids.ts";
+
+/** Names of two kinds never meet. @internal */
+export type DirectoryKind = "topic" | "store";
+
+/** Where members stand, seen from this node. @internal */
+export interface MemberPlaces {
+  /** The zone of this node; empty without one. */
+  readonly zone: string;
+  zoneOf(peer: PeerId): string;
+  /** How far the member is ahead of this node on the ring of hashed names. */
+  distanceTo(peer: PeerId): number;
+}
+
+/** What tenants can read of the directory. @internal */
+export interface DirectoryView extends MemberPlaces {
+  /** Living members of hearsay that have no directory, such as those of 9fb040c. */
+  readonly oldMembers: ReadonlySet<PeerId>;
+  /** Whether this node has asked all members for their names, and has the answers. It asks at `wake` or `declare`. */
+  readonly isComplete: boolean;
+  /** The other living members that have this name open. The list is not changed later. */
+  membersWith(kind: DirectoryKind, name: string): readonly PeerId[];
+  /** The names that other living members have open. */
+  names(kind: DirectoryKind): Iterable<string>;
+  /** The living member with this name, if it has a directory. */
+  member(name: string): PeerId | undefined;
+  /**
+   * Whether every member that answers knows what this node has declared of this name, and this node knows each of them that has
+   * it open. It turns false again when a node that was alone finds others.
+   */
+  isSettled(kind: DirectoryKind, name: string): boolean;
+}
+
+/** What `handleDirectory` of a tenant receives; a tenant passes over what is not meant for it. @internal */
+export type DirectoryInput =
+  /** For the directory: this node has opened or closed a name. */
+  | {
+      readonly type: "declare";
+      readonly kind: DirectoryKind;
+      readonly name: string;
+      readonly isOpen: boolean;
+    }
+  /** For the directory: a tenant wants the names of all members, and declares none. */
+  | { readonly type: "wake" }
+  /**
+   * A member has opened or closed names, or has come or gone with them. One that has restarted, or has opened a name anew, is
+   * reported again. `membersWith` shows it already.
+   */
+  | {
+      readonly type: "changed";
+      readonly kind: DirectoryKind;
+      readonly peer: PeerId;
+      readonly names: readonly string[];
+      readonly isOpen: boolean;
+    }
+  /** `isComplete` or `isSettled` may have become true. */
+  | { readonly type: "settled" }
+  /** The zone of a member, or of this node, has changed. */
+  | { readonly type: "zonesChanged" };

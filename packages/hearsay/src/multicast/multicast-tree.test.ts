@@ -1,0 +1,54 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import type { PeerId } from "../kernel/index.ts";
+import { EVERY_ZONE, MAX_DIRECT, MulticastTree, ringPlaceOf, WHOLE_RING } from "./index.ts";
+
+function world(zones: readonly number[]) {
+  const all = zones.map((_, i) => i as PeerId);
+  const places = all.map((peer) => ringPlaceOf(`node-${peer}`));
+  const trees = all.map((self) => {
+    return new MulticastTree(
+      all.filter((peer) => peer !== self),
+      {
+        zone: `${zones[self]}`,
+        zoneOf: (peer) => `${zones[peer]}`,
+        distanceTo: (peer) => (places[peer]! - places[self]! + WHOLE_RING) % WHOLE_RING,
+      },
+    );
+  });
+  /** Every copy of one message of member 0, as [sender, receiver]. `silent` passes nothing on. */
+  const copies = (silent = -1, at = 0, reach = EVERY_ZONE): [number, number][] => {
+    return trees[at]!.branches(reach).flatMap((first) => {
+      const branch = first.peer === silent ? trees[at]!.substitute(first) : first;
+      return branch ? [[at, branch.peer], ...copies(silent, branch.peer, branch.reach)] : [];
+    });
+  };
+  return { all, trees, copies };
+}
+
+const zones = fc.array(fc.nat(2), { minLength: 2, maxLength: 80, size: "max" });
+
+test("each member gets one copy, also beside a silent one, and each other zone is entered once", () => {
+  fc.assert(
+    fc.property(zones, fc.nat(80), (zoneOf, silent) => {
+      const { all, copies } = world(zoneOf);
+      const sent = copies(silent);
+      const others = all.filter((peer) => peer !== 0 && peer !== silent);
+      expect(sent.map(([, to]) => to).toSorted((a, b) => a - b)).toEqual(others);
+      const entered = sent.filter(([from, to]) => zoneOf[from] !== zoneOf[to]);
+      const otherZones = new Set(others.map((peer) => zoneOf[peer]));
+      otherZones.delete(zoneOf[0]);
+      expect(entered).toHaveLength(otherZones.size);
+    }),
+    { numRuns: 40 },
+  );
+});
+
+test("a few members get it directly, and among 500 a node has about log n receivers", () => {
+  const few = world(Array.from({ length: MAX_DIRECT + 1 }, () => 0));
+  expect(few.copies().filter(([from]) => from !== 0)).toEqual([]);
+  const many = world(Array.from({ length: 500 }, () => 0));
+  const counts = many.trees.map((tree) => tree.branches(EVERY_ZONE).length);
+  expect(Math.max(...counts)).toBeLessThanOrEqual(14);
+  expect(many.copies()).toHaveLength(499);
+});

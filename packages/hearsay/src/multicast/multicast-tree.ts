@@ -1,0 +1,104 @@
+/**
+ * To whom a node sends a message for a group, and how far each of them must pass it on.
+ *
+ *     self   a   b c   d e f g            the members of this node's zone, by their distance on the ring
+ *           [a] [b c] [d e f g]           a, b and d get it, each for the members up to the next of them
+ *
+ * The receivers are Chord's fingers: the first member beyond each power of two. So a node has about log n of them, the same for
+ * all messages, and a member that comes or goes changes few. Parts are measured on the ring and not counted in members, so two
+ * nodes that know different members still send no second copy. Each other zone gets one copy, at a gateway.
+ * @see El-Ansary, Alima, Brand, Haridi 2003, Efficient broadcast in structured P2P networks
+ * @module
+ */
+import type { MemberPlaces, PeerId } from "../kernel/index.ts";
+import { WHOLE_RING } from "./ring-place.ts";
+
+/** The reach of a message at its origin. */
+export const EVERY_ZONE: number = WHOLE_RING + 1;
+
+/** So many members of a zone get a message directly. Fingers would save hardly a connection, and cost a hop. */
+export const MAX_DIRECT = 12;
+
+interface Place {
+  readonly peer: PeerId;
+  readonly zone: string;
+  readonly distance: number;
+}
+
+/** A receiver, which passes the message on to the members of its zone that are less than `reach` ahead of it. */
+export interface Branch extends Place {
+  readonly reach: number;
+}
+
+const NO_BRANCHES: readonly Branch[] = [];
+
+export class MulticastTree {
+  readonly #zone: string;
+  /** All members, the nearest first. */
+  readonly #ring: readonly Place[];
+  #fromOrigin: readonly Branch[] | undefined;
+
+  /** @param members the group, without this node */
+  constructor(members: Iterable<PeerId>, places: MemberPlaces) {
+    const ring = Array.from(members, (peer) => {
+      return { peer, zone: places.zoneOf(peer), distance: places.distanceTo(peer) };
+    });
+    this.#zone = places.zone;
+    this.#ring = ring.toSorted((a, b) => a.distance - b.distance);
+  }
+
+  get size(): number {
+    return this.#ring.length;
+  }
+
+  /** The receivers of a message that has come with this reach. Those of `EVERY_ZONE` are the same list each time. */
+  branches(reach: number): readonly Branch[] {
+    if (reach === 0) return NO_BRANCHES;
+    if (reach !== EVERY_ZONE) return this.#inZone(reach);
+    return (this.#fromOrigin ??= [...this.#gateways(), ...this.#inZone(WHOLE_RING)]);
+  }
+
+  /** The branch for the rest of a part whose receiver does not pass the message on. */
+  substitute({ zone, distance, reach }: Branch): Branch | undefined {
+    const next = this.#ring.find((place) => place.zone === zone && place.distance > distance);
+    if (next === undefined || next.distance >= distance + reach) return undefined;
+    return { ...next, reach: distance + reach - next.distance };
+  }
+
+  /** The next members on the ring, of any zone. */
+  successors(count: number): PeerId[] {
+    return this.#ring.slice(0, count).map(({ peer }) => peer);
+  }
+
+  #gateways(): Branch[] {
+    const first = new Map<string, Branch>();
+    for (const place of this.#ring) {
+      if (place.zone === this.#zone || first.has(place.zone)) continue;
+      first.set(place.zone, { ...place, reach: WHOLE_RING });
+    }
+    return [...first.values()];
+  }
+
+  #inZone(reach: number): Branch[] {
+    const within: Place[] = [];
+    for (const place of this.#ring) {
+      if (place.distance >= reach) break;
+      if (place.zone === this.#zone) within.push(place);
+    }
+    if (reach === WHOLE_RING && within.length <= MAX_DIRECT) {
+      return within.map(({ peer, zone, distance }) => ({ peer, zone, distance, reach: 0 }));
+    }
+    const fingers: Place[] = [];
+    let power = 0;
+    for (const place of within) {
+      if (place.distance < power) continue;
+      fingers.push(place);
+      for (power ||= 1; power <= place.distance; power *= 2);
+    }
+    // The farthest first: its part is the largest.
+    const branches = fingers.map(({ peer, zone, distance }, i) => {
+      return { peer, zone, distance, reach: (fingers[i + 1]?.distance ?? reach) - distance };
+    });
+    return branches.toReversed();
+  }
+}

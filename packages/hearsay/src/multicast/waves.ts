@@ -1,0 +1,257 @@
+/**
+ * Waves: a message goes down a multicast tree in sessions, and an echo comes back when all below have it.
+ *
+ *     origin ── wave ──▶ relay ── wave ──▶ leaf
+ *            ◀─ echo ──        ◀─ echo ──          each with the findings of its part
+ *
+ * A receiver whose echo is late is asked for an acknowledgement of its session. If that is late too, the receiver is silent: it
+ * keeps its copy, and the next member takes over its part. So one that stands still delays a wave by at most `SILENT_WITHIN_MS`,
+ * and later waves not at all. Receivers must take a second copy without harm.
+ * @see Segall 1983, Distributed network protocols: propagation of information with feedback
+ * @module
+ */
+import { Deadlines, later, NEVER, NO_PEER } from "../kernel/index.ts";
+import type { Instant, PeerId, Peers, SessionInput } from "../kernel/index.ts";
+import type { Branch, MulticastTree } from "./multicast-tree.ts";
+
+/** How long an echo may take before its sender is probed, and how long the probe: a dial between continents fits. */
+const PROBE_AFTER_MS = 250;
+const PROBE_MS = 500;
+
+/** The longest time for which a wave waits for a member that stands still. */
+export const SILENT_WITHIN_MS: number = PROBE_AFTER_MS + PROBE_MS;
+
+/** The ticket of the flushes that probe; a tenant's own tickets are above it. */
+export const PROBE_TICKET = 0;
+
+/** What waves ask of their tenant. `T` is the tenant's turn: its effects and the time. */
+export interface WavePorts<P, F, T> {
+  treeOf(payload: P): MulticastTree;
+  /** Posts a wave. With the `id` 0, no echo is wanted. */
+  send(peer: PeerId, id: number, reach: number, payload: P, turn: T): void;
+  /** Posts an echo; or, with `NO_PEER`, a wave of this node has ended. */
+  echo(peer: PeerId, id: number, findings: readonly F[], turn: T): void;
+  /** Calls `effects.flush` with `PROBE_TICKET`. */
+  probe(peer: PeerId, turn: T): void;
+  /** What the echo says of a member that has not answered. @default nothing */
+  passedOver?(peer: PeerId, payload: P): readonly F[];
+}
+
+/** Where a wave has come from: `NO_PEER` and any number of the tenant's, if it begins here. */
+export interface WaveSource {
+  readonly peer: PeerId;
+  readonly id: number;
+  readonly reach: number;
+}
+
+interface Wave<P, F> {
+  readonly source: WaveSource;
+  readonly payload: P;
+  readonly findings: F[];
+  /** Echoes that are missing, and one for this node until `finish`. */
+  awaited: number;
+}
+
+interface Delegation {
+  readonly wave: number;
+  readonly branch: Branch;
+}
+
+interface Receiver {
+  readonly delegations: Map<number, Delegation>;
+  isProbed: boolean;
+  isSilent: boolean;
+}
+
+export interface SavedWaves<P, F> {
+  readonly waves: ReadonlyMap<number, Wave<P, F>>;
+  readonly receivers: ReadonlyMap<PeerId, Receiver>;
+  readonly timers: readonly (readonly [PeerId, Instant])[];
+  readonly count: number;
+}
+
+export class Waves<P, F, T extends { readonly now: Instant }> {
+  readonly #peers: Peers;
+  readonly #ports: WavePorts<P, F, T>;
+  readonly #waves = new Map<number, Wave<P, F>>();
+  /** Those that owe an echo, or are silent. */
+  readonly #receivers = new Map<PeerId, Receiver>();
+  readonly #timers = new Deadlines<PeerId>();
+  #count = 0;
+
+  constructor(peers: Peers, ports: WavePorts<P, F, T>) {
+    this.#peers = peers;
+    this.#ports = ports;
+  }
+
+  get deadline(): Instant {
+    return this.#timers.next;
+  }
+
+  /** Waves that have not ended here. */
+  get size(): number {
+    return this.#waves.size;
+  }
+
+  /** Passes a wave on. Returns its number for `finish`. */
+  begin(source: WaveSource, payload: P, turn: T): number {
+    const number = ++this.#count;
+    const wave: Wave<P, F> = { source, payload, findings: [], awaited: 1 };
+    this.#waves.set(number, wave);
+    if (source.reach === 0) return number;
+    for (const branch of this.#ports.treeOf(payload).branches(source.reach)) {
+      this.#delegate(number, wave, branch, turn);
+    }
+    return number;
+  }
+
+  /** This node has done its own share of a wave. */
+  finish(number: number, findings: readonly F[], turn: T): void {
+    const wave = this.#waves.get(number) as Wave<P, F>;
+    for (const finding of findings) wave.findings.push(finding);
+    if (--wave.awaited > 0) return;
+    this.#waves.delete(number);
+    const { peer, id } = wave.source;
+    const isWanted = peer === NO_PEER || (id !== 0 && this.#peers.has(peer));
+    if (isWanted) this.#ports.echo(peer, id, wave.findings, turn);
+  }
+
+  onEcho(peer: PeerId, id: number, findings: readonly F[], turn: T): void {
+    const receiver = this.#receivers.get(peer);
+    const delegation = receiver?.delegations.get(id);
+    if (receiver === undefined || delegation === undefined) return;
+    receiver.delegations.delete(id);
+    this.#heard(peer, receiver, turn);
+    this.finish(delegation.wave, findings, turn);
+  }
+
+  /** Give it every input of sessions. */
+  onSession(input: SessionInput, turn: T): void {
+    const { peer } = input;
+    const receiver = this.#receivers.get(peer);
+    if (receiver === undefined) return;
+    if (input.type === "flushed" && input.ticket === PROBE_TICKET) {
+      return this.#heard(peer, receiver, turn);
+    }
+    if (input.type !== "sessionDown") return;
+    receiver.isProbed = false;
+    // A peer that has lost the session can be reached in a new one.
+    receiver.isSilent = input.reason !== "replaced";
+    this.#withdraw(peer, receiver, turn);
+    if (input.reason === "dead") this.#receivers.delete(peer);
+  }
+
+  /** The peer is no member any more, and no longer in any tree. */
+  onGone(peer: PeerId, turn: T): void {
+    const receiver = this.#receivers.get(peer);
+    if (receiver === undefined) return;
+    receiver.isSilent = true;
+    this.#withdraw(peer, receiver, turn);
+    this.#receivers.delete(peer);
+  }
+
+  timeout(turn: T): void {
+    for (;;) {
+      const peer = this.#timers.takeDue(turn.now);
+      if (peer === undefined) return;
+      const receiver = this.#receivers.get(peer) as Receiver;
+      if (receiver.isProbed) {
+        receiver.isSilent = true;
+        this.#withdraw(peer, receiver, turn);
+      } else {
+        this.#probe(peer, receiver, turn);
+        this.#timers.set(peer, later(turn.now, PROBE_MS));
+      }
+    }
+  }
+
+  save(): SavedWaves<P, F> {
+    return {
+      waves: copyOfWaves(this.#waves),
+      receivers: copyOfReceivers(this.#receivers),
+      timers: this.#timers.entries(),
+      count: this.#count,
+    };
+  }
+
+  restore({ waves, receivers, timers, count }: SavedWaves<P, F>): void {
+    for (const [number, wave] of copyOfWaves(waves)) this.#waves.set(number, wave);
+    for (const [peer, receiver] of copyOfReceivers(receivers)) this.#receivers.set(peer, receiver);
+    for (const [peer, at] of timers) this.#timers.set(peer, at);
+    this.#count = count;
+  }
+
+  /** Gives a part to its first member that is not silent. */
+  #delegate(number: number, wave: Wave<P, F>, first: Branch | undefined, turn: T): void {
+    const { payload } = wave;
+    for (let branch = first; branch !== undefined; branch = this.#passOver(wave, branch)) {
+      const { peer, reach } = branch;
+      const receiver = this.#receiverOf(peer);
+      if (receiver.isSilent) {
+        this.#ports.send(peer, 0, 0, payload, turn);
+        this.#probe(peer, receiver, turn);
+        continue;
+      }
+      const id = ++this.#count;
+      wave.awaited++;
+      receiver.delegations.set(id, { wave: number, branch });
+      if (this.#timers.get(peer) === NEVER) this.#timers.set(peer, later(turn.now, PROBE_AFTER_MS));
+      return this.#ports.send(peer, id, reach, payload, turn);
+    }
+  }
+
+  #passOver(wave: Wave<P, F>, branch: Branch): Branch | undefined {
+    wave.findings.push(...(this.#ports.passedOver?.(branch.peer, wave.payload) ?? []));
+    return this.#ports.treeOf(wave.payload).substitute(branch);
+  }
+
+  /** The echoes of this receiver will not come: its parts are given out again. */
+  #withdraw(peer: PeerId, receiver: Receiver, turn: T): void {
+    const delegations = [...receiver.delegations.values()];
+    const { isSilent } = receiver;
+    receiver.delegations.clear();
+    this.#timers.delete(peer);
+    for (const { wave: number, branch } of delegations) {
+      const wave = this.#waves.get(number) as Wave<P, F>;
+      this.#delegate(number, wave, isSilent ? this.#passOver(wave, branch) : branch, turn);
+      this.finish(number, [], turn);
+    }
+  }
+
+  #heard(peer: PeerId, receiver: Receiver, turn: T): void {
+    receiver.isProbed = receiver.isSilent = false;
+    if (receiver.delegations.size > 0) {
+      return this.#timers.set(peer, later(turn.now, PROBE_AFTER_MS));
+    }
+    this.#timers.delete(peer);
+    this.#receivers.delete(peer);
+  }
+
+  #probe(peer: PeerId, receiver: Receiver, turn: T): void {
+    if (!receiver.isProbed) this.#ports.probe(peer, turn);
+    receiver.isProbed = true;
+  }
+
+  #receiverOf(peer: PeerId): Receiver {
+    let receiver = this.#receivers.get(peer);
+    if (receiver === undefined) {
+      receiver = { delegations: new Map(), isProbed: false, isSilent: false };
+      this.#receivers.set(peer, receiver);
+    }
+    return receiver;
+  }
+}
+
+function copyOfWaves<P, F>(waves: ReadonlyMap<number, Wave<P, F>>): Map<number, Wave<P, F>> {
+  const copies = new Map<number, Wave<P, F>>();
+  for (const [number, wave] of waves) copies.set(number, { ...wave, findings: [...wave.findings] });
+  return copies;
+}
+
+function copyOfReceivers(receivers: ReadonlyMap<PeerId, Receiver>): Map<PeerId, Receiver> {
+  const copies = new Map<PeerId, Receiver>();
+  for (const [peer, one] of receivers) {
+    copies.set(peer, { ...one, delegations: new Map(one.delegations) });
+  }
+  return copies;
+}
