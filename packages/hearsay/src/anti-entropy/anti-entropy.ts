@@ -1,19 +1,21 @@
 /**
  * Anti-entropy: stores of one name at different nodes come to the same.
  *
- *     mutate ──▶ store ── delta ──▶ news ──▶ some peers, and on from them     at once; nearly all nodes
- *     every intervalMs     words ──▶ one peer                                 what news has missed
+ *     mutate ──▶ store ── delta ──▶ the other holders       at once: see `Changes`
+ *     every intervalMs     words ──▶ one holder             what changes have missed
  *                          ◀── words
- *                          words ──▶ …                                        until nothing differs
+ *                          words ──▶ …                      until nothing differs
  *
  * Promise: a change that is in the store of one node that lives is in those of all it can reach,
  * eventually, whatever is lost; its price is one comparison a node and round. One machine hosts any
  * number of stores, of any kind that `make` can make; they share rounds, packets and limits. A node
  * without stores sleeps.
  *
- * Messages that fit a packet use datagrams. A larger comparison uses a stream, where it then stays.
- * Larger changes, and those that wait for copies, use sessions: see `Changes`. Each round has an upper limit; the rest waits for the next round, which continues where
- * differences remain.
+ * In a `HearsayNode`, the directory lists the holders of each store. A machine without one takes each member for a holder, and
+ * spreads changes by rumor.
+ *
+ * Words that fit a packet use datagrams. A larger comparison uses a stream, where it then stays. Each round has an upper limit; the
+ * rest waits for the next round, which continues where differences remain.
  * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance, sections 1.2
  * and 1.3
  * @module
@@ -29,6 +31,8 @@ import {
 } from "../kernel/index.ts";
 import type {
   Channel,
+  DirectoryInput,
+  DirectoryView,
   ExchangeInput,
   Instant,
   PeerId,
@@ -47,10 +51,13 @@ import type { SavedChanges } from "./changes.ts";
 import { resolveAntiEntropyConfig } from "./config.ts";
 import type { AntiEntropyConfig } from "./config.ts";
 import { HostedStores } from "./hosted-stores.ts";
-import type { SavedHostedStores, StoreRow } from "./hosted-stores.ts";
+import type { SavedHostedStores } from "./hosted-stores.ts";
+import { ListedHolders } from "./listed-holders.ts";
 import { guarded } from "./moment.ts";
 import type { Moment } from "./moment.ts";
-import { answerUnposted, unpostedAnswer } from "./old-peers.ts";
+import { answerUnposted, unlistedAmong, unpostedAnswer } from "./old-peers.ts";
+import { Searches } from "./searches.ts";
+import type { SavedSearches } from "./searches.ts";
 import { Speaker } from "./speaker.ts";
 import type { SavedSpeaker } from "./speaker.ts";
 import type {
@@ -61,14 +68,15 @@ import type {
   StoreSpec,
   StoreTurn,
 } from "./store.ts";
+import { Summaries } from "./summaries.ts";
+import { Talks } from "./talks.ts";
 import {
   ANTI_ENTROPY_CHANNEL,
   ANTI_ENTROPY_MESSAGES,
-  bytesOf,
   ENVELOPE_BYTES,
   MAX_STORE_NAME,
 } from "./wire.ts";
-import type { AntiEntropyMessage, Talk, TalkPart } from "./wire.ts";
+import type { AntiEntropyMessage } from "./wire.ts";
 
 /** Options of `AntiEntropy`. */
 export interface AntiEntropyOptions {
@@ -86,6 +94,8 @@ export interface AntiEntropyOptions {
   readonly config?: Partial<AntiEntropyConfig>;
   /** Letters that other nodes learn of this one: what its comparisons and stores read besides. @default none */
   readonly capabilities?: readonly Channel[];
+  /** Lists the holders of each store. @default each member may hold any store @internal */
+  readonly directory?: DirectoryView | undefined;
 }
 
 type Effects = SessionEffects<AntiEntropyMessage>;
@@ -95,6 +105,9 @@ interface SavedAntiEntropy {
   readonly stores: SavedHostedStores;
   readonly speaker: SavedSpeaker;
   readonly changes: SavedChanges;
+  readonly searches: SavedSearches;
+  readonly summaries: readonly string[];
+  readonly isListing: boolean;
   readonly roundAt: Instant;
   readonly wallOrigin: number | undefined;
 }
@@ -108,16 +121,26 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   readonly #config: AntiEntropyConfig;
   readonly #peers: Peers;
   readonly #sampler: PeerSampler;
+  /** The members of which the directory does not say what they hold. */
+  readonly #unlisted: PeerSampler;
+  readonly #directory: DirectoryView | undefined;
+  readonly #holders: ListedHolders;
   readonly #epoch: number;
   readonly #stores: HostedStores;
   readonly #speaker: Speaker;
   readonly #changes: Changes;
+  readonly #searches: Searches;
+  readonly #talks: Talks;
+  readonly #summaries: Summaries;
+  /** Whether the application waits for `storesListed`. */
+  #isListing = false;
   #roundAt: Instant = NEVER;
   /** The wall clock when the host's clock was 0. */
   #wallOrigin: number | undefined;
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor({ name, peers, sampler, make, epoch, config, capabilities }: AntiEntropyOptions) {
+  constructor(options: AntiEntropyOptions) {
+    const { peers, sampler, make, epoch, config, capabilities, directory } = options;
     const [channel, messages] = [ANTI_ENTROPY_CHANNEL, ANTI_ENTROPY_MESSAGES];
     const sessions = { fullBytes: MAX_POSTED_BYTES, isReadByOldPeers: true };
     this.wire = { channel, messages, capabilities, sessions };
@@ -127,20 +150,37 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.#epoch = epoch;
     this.#stores = new HostedStores(make, this.#config.maxStores);
     this.#speaker = new Speaker(this.#config, peers);
-    this.#changes = new Changes({
-      name: name ?? `${epoch}`,
+    this.#directory = directory;
+    this.#holders = new ListedHolders(directory, peers);
+    this.#unlisted = directory === undefined ? sampler : unlistedAmong(directory, peers);
+    const parts = {
+      name: options.name ?? `${epoch}`,
       config: this.#config,
       peers,
-      sampler,
+      holders: this.#holders,
+      sampler: this.#unlisted,
       speaker: this.#speaker,
       stores: this.#stores,
-      turn: (store, moment) => this.#turn(store, moment),
-      compare: (store, peer, moment) => this.#begin([this.#stores.find(store)], peer, moment),
+      turn: (store: string, moment: Moment, room?: number) => this.#turn(store, moment, room),
+    };
+    const compare = (store: string, peer: PeerId, moment: Moment, isPosted = false): void =>
+      this.#talks.begin([this.#stores.find(store)], peer, moment, isPosted);
+    const searches = new Searches({ ...parts, compare });
+    const knowsHolders = (store: string): boolean => searches.knowsHolders(store);
+    const changes = new Changes({ ...parts, members: sampler, compare, knowsHolders });
+    const talks = new Talks({ ...parts, searches, unknown: (store, moment) => changes.unknown(store, moment) });
+    this.#searches = searches;
+    this.#changes = changes;
+    this.#talks = talks;
+    this.#summaries = new Summaries({
+      ...parts,
+      isSearching: (store) => searches.has(store),
+      compare: (rows, peer, moment) => talks.begin(rows, peer, moment),
     });
   }
 
   get deadline(): Instant {
-    return earlier(this.#roundAt, this.#changes.deadline);
+    return earlier(earlier(this.#roundAt, this.#searches.deadline), this.#changes.deadline);
   }
 
   /** Names of the stores of this node. */
@@ -163,16 +203,22 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       stores: this.#stores.save(),
       speaker: this.#speaker.save(),
       changes: this.#changes.save(),
+      searches: this.#searches.save(),
+      summaries: this.#summaries.save(),
+      isListing: this.#isListing,
       roundAt: this.#roundAt,
       wallOrigin: this.#wallOrigin,
     };
   }
 
   restore(saved: Saved): void {
-    const { stores, speaker, changes, roundAt, wallOrigin } = saved as SavedAntiEntropy;
+    const { stores, speaker, changes, roundAt, wallOrigin, ...rest } = saved as SavedAntiEntropy;
     this.#stores.restore(stores);
     this.#speaker.restore(speaker);
     this.#changes.restore(changes);
+    this.#searches.restore(rest.searches);
+    this.#summaries.restore(rest.summaries);
+    this.#isListing = rest.isListing;
     this.#roundAt = roundAt;
     this.#wallOrigin = wallOrigin;
   }
@@ -191,6 +237,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         return this.#onMessage(input, moment);
       case "timeout":
         if (now >= this.#roundAt) this.#round(moment);
+        this.#searches.timeout(moment);
         return this.#changes.timeout(moment);
       case "command":
         return this.#onCommand(input.command, moment);
@@ -208,7 +255,32 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   }
 
   handleSession(input: SessionInput, now: Instant, rng: Rng, effects: Effects): void {
-    this.#changes.onSession(input, { now, rng, effects });
+    const moment: Moment = { now, rng, effects };
+    this.#changes.onSession(input, moment);
+    if (input.type === "sessionDown" && input.reason === "refused") this.#searches.onEnded(input.peer, moment);
+  }
+
+  /** @internal */
+  handleDirectory(input: DirectoryInput, now: Instant, rng: Rng, effects: Effects): void {
+    const moment: Moment = { now, rng, effects };
+    if (input.type === "zonesChanged") this.#holders.zonesChanged();
+    if (input.type === "settled") this.#onSettled(moment);
+    if (input.type !== "changed" || input.kind !== "store") return;
+    const { peer, names, isOpen } = input;
+    for (const store of names) {
+      if (this.#stores.get(store) !== undefined) {
+        this.#changes.onListedHolder(store, peer, isOpen, moment);
+        this.#searches.onHolder(store, peer, isOpen);
+      } else if (isOpen) tell(moment, { type: "storeUnknown", store });
+    }
+  }
+
+  #onSettled(moment: Moment): void {
+    this.#changes.settled(moment);
+    this.#searches.settled(moment);
+    if (!this.#isListing || this.#directory?.isComplete === false) return;
+    this.#isListing = false;
+    tell(moment, { type: "storesListed" });
   }
 
   /** On a busy node, a large message takes long to arrive: its store learns that the sender lives. */
@@ -235,6 +307,14 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         return this.#close(command.id, command.store, moment);
       case "reconcile":
         return this.#reconcile(command, moment);
+      case "search":
+        this.#searches.begin(command.store, moment);
+        this.#changes.settled(moment);
+        return tell(moment, { type: "reconciling", id: command.id, store: command.store, peers: 0 });
+      case "list":
+        this.#isListing = true;
+        this.#holders.wake(moment);
+        return this.#onSettled(moment);
       default:
         assertNever(command);
     }
@@ -242,7 +322,10 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
 
   #open({ id, store, kind, options }: { readonly id: number } & StoreSpec, moment: Moment): void {
     this.#attempt(id, store, moment, () => {
+      const isNew = this.#stores.get(store) === undefined;
       this.#stores.open({ store, kind, options });
+      if (isNew) this.#holders.declare(store, true, moment);
+      this.#searches.opened(store);
       // Anywhere within an interval, so that a cluster started at once does not compare at once.
       if (this.#roundAt === NEVER) {
         this.#roundAt = later(moment.now, 1 + moment.rng.below(this.#config.intervalMs));
@@ -254,7 +337,9 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
 
   #close(id: number, store: string, moment: Moment): void {
     this.#stores.close(store);
+    this.#holders.declare(store, false, moment);
     this.#changes.closed(store);
+    this.#searches.closed(store);
     if (this.#stores.size === 0) this.#roundAt = NEVER;
     tell(moment, { type: "storeClosed", id, store });
   }
@@ -285,10 +370,17 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.#attempt(id, store, moment, () => {
       const row = this.#stores.find(store);
       const isNamed = named !== undefined && this.#peers.has(named);
-      const chosen = isNamed ? [named] : this.#sampler.sample(peers, NO_PEER, moment.rng);
-      for (const peer of chosen) this.#begin([row], peer, moment);
+      const chosen = isNamed ? [named] : this.#draw(store, peers, moment.rng);
+      for (const peer of chosen) this.#talks.begin([row], peer, moment);
       tell(moment, { type: "reconciling", id, store, peers: chosen.length });
     });
+  }
+
+  /** Some holders of a store; unlisted members if too few are listed. */
+  #draw(store: string, count: number, rng: Rng): PeerId[] {
+    const listed = [...this.#holders.of(store)];
+    while (listed.length > count) listed.splice(rng.below(listed.length), 1);
+    return listed.concat(this.#unlisted.sample(count - listed.length, NO_PEER, rng));
   }
 
   /** An error of the caller is reported to the caller; nothing has changed then. */
@@ -302,7 +394,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     }
   }
 
-  /** One round: some stores are compared with one peer. */
+  /** One round: summaries for listed holders; and if the lot falls on an unlisted member, some stores are compared with it. */
   #round(moment: Moment): void {
     const { intervalMs, storesPerRound } = this.#config;
     this.#roundAt = later(moment.now, intervalMs);
@@ -310,34 +402,34 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.#speaker.renew(moment.effects, (message) => this.#onStreamed(message, moment));
     const chosen = this.#stores.takeTurns(storesPerRound);
     for (const { spec, store } of chosen) store.tend?.(this.#turn(spec.store, moment));
+    this.#summaries.round(moment);
+    if (this.#unlisted.size === 0) return;
     for (const peer of this.#sampler.sample(1, NO_PEER, moment.rng)) {
-      this.#begin(chosen, peer, moment);
+      if (!this.#holders.lists(peer)) this.#talks.begin(chosen, peer, moment);
     }
-  }
-
-  #begin(rows: readonly StoreRow[], peer: PeerId, moment: Moment): void {
-    const { packetBytes } = this.#config;
-    const parts: TalkPart[] = [];
-    for (const { spec, comparison } of rows) {
-      if (this.#speaker.isTalking(spec.store, peer)) continue;
-      const room = packetBytes - ENVELOPE_BYTES - 3 * spec.store.length;
-      const turn = this.#turn(spec.store, moment, room);
-      const words =
-        comparison.beginWith === undefined
-          ? comparison.begin(turn)
-          : comparison.beginWith(this.#peers.channelsOf(peer), turn);
-      if (words !== undefined) parts.push({ store: spec.store, step: 0, words });
-    }
-    this.#speaker.say(parts, peer, moment.effects);
   }
 
   #onMessage({ message, peer, carrier, isPosted }: MessageInput, moment: Moment): void {
     const { effects } = moment;
+    this.#changes.heard(peer);
     switch (message.type) {
+      case "change":
+        return this.#changes.onChange(message, peer, moment);
+      case "changeWave":
+        return this.#changes.onWave(message, peer, moment);
+      case "changeEcho":
+        return this.#changes.onEcho(message, peer, moment);
+      case "summary":
+        return guarded(moment, () => this.#summaries.onSummary(message, peer, moment));
+      case "seek":
+        return this.#searches.onSeek(message, peer, isPosted === true, moment);
+      case "sought":
+        return this.#searches.onSought(message, peer, isPosted === true, moment);
       case "talk":
-        this.#speaker.say(this.#answers(message, moment), peer, effects);
+        this.#talks.say(this.#talks.answers(message, moment), peer, isPosted === true, moment);
+        if (this.#holders.lists(peer)) return;
         for (const { store, step } of message.parts) {
-          if (step <= 1) this.#changes.onHolder(store, peer, moment);
+          if (step <= 1) this.#changes.onUnlistedHolder(store, peer, moment);
         }
         return;
       case "news":
@@ -359,7 +451,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   #onStreamed(message: AntiEntropyMessage, moment: Moment): AntiEntropyMessage | undefined {
     switch (message.type) {
       case "talk": {
-        const parts = this.#answers(message, moment);
+        const parts = this.#talks.answers(message, moment);
         return parts.length === 0 ? undefined : { type: "talk", parts };
       }
       case "news":
@@ -367,29 +459,10 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         return undefined;
       case "offer":
         return unpostedAnswer(this.#changes.onOffer(message, NO_PEER, moment));
-      case "confirmed":
-      case "declined":
+      default:
         moment.effects.drop("unasked");
         return undefined;
-      default:
-        assertNever(message);
     }
-  }
-
-  #answers({ parts }: Talk, moment: Moment): TalkPart[] {
-    const { maxSteps } = this.#config;
-    const answers: TalkPart[] = [];
-    for (const { store, step, words } of parts) {
-      const row = this.#stores.get(store);
-      if (row === undefined) this.#changes.unknown(store, moment);
-      else if (step + 1 >= maxSteps) moment.effects.drop("talkTooLong");
-      else if (this.#speaker.mayAnswer(moment.effects)) {
-        const turn = this.#turn(store, moment);
-        const answer = guarded(moment, () => row.comparison.answer(bytesOf(words), turn));
-        if (answer !== undefined) answers.push({ store, step: step + 1, words: answer });
-      }
-    }
-    return answers;
   }
 
   #turn(store: string, moment: Moment, packetBytes: number = this.#config.packetBytes): StoreTurn {

@@ -1,5 +1,5 @@
 /**
- * The peers to which a node posts changes. They stay the same while the members do, so that a change finds its connections open.
+ * The unlisted members to which a node posts changes. They stay the same while the members do, so that a change finds its connections open.
  *
  *     first     the next member on a ring of hashed names     so every member is the partner of another one
  *     others    in an order that differs for each node        so a change needs few steps

@@ -1,5 +1,5 @@
 /**
- * Sends changes: to some peers at once, which pass them on.
+ * Sends changes to unlisted members by rumor: to some at once, which pass them on. It also knows which sessions are full or connected.
  *
  *     fits a packet ─────────────────────────▶ datagrams, to peers drawn by lot
  *     larger, one of many, or waits for copies ─▶ sessions, to the partners of this node
@@ -13,7 +13,7 @@ import { readableBy } from "./old-peers.ts";
 import type { ChangePartners } from "./change-partners.ts";
 import type { Speaker } from "./speaker.ts";
 import { sizeOfMessage } from "./wire.ts";
-import type { News, Offer } from "./wire.ts";
+import type { Change, News, Offer } from "./wire.ts";
 
 export interface ChangeSenderParts {
   readonly config: AntiEntropyConfig;
@@ -35,7 +35,7 @@ export interface SavedChangeSender {
 }
 
 /** For so long after an answer, the connection to a peer is probably open. */
-const CONNECTED_MS = 10_000;
+const CONNECTED_MS = 50_000;
 
 export class ChangeSender {
   readonly #parts: ChangeSenderParts;
@@ -63,43 +63,45 @@ export class ChangeSender {
   ): number {
     const { peers, sampler, partners, speaker } = this.#parts;
     let told = 0;
-    if (count === 0) return told;
-    if (!isOneOfMany && this.fitsPacket(change)) {
+    if (count === 0 || sampler.size === 0) return told;
+    if (!isOneOfMany && this.#fitsPacket(change)) {
       for (const peer of sampler.sample(count, except, moment.rng)) {
         if (speaker.send(readableBy(peer, peers, change), peer, moment.effects)) told++;
       }
       return told;
     }
     const chosen = partners.order.slice(0, count + 1).filter((peer) => peer !== except);
-    for (const peer of chosen.slice(0, count)) if (this.#post(change, peer, moment)) told++;
+    for (const peer of chosen.slice(0, count)) if (this.post(change, peer, moment)) told++;
     return told;
   }
 
-  /**
-   * Posts an offer; false if there is no room for it now. A new connection takes two round trips, so a peer without one also gets a
-   * small offer in a datagram.
-   */
+  /** Posts an offer; false if there is no room for it now. */
   offer(offer: Offer, peer: PeerId, isOneOfMany: boolean, moment: Moment): boolean {
-    const { peers, speaker } = this.#parts;
-    if (!this.#post(offer, peer, moment)) return false;
-    if (!isOneOfMany && !this.isConnected(peer, moment.now) && this.fitsPacket(offer)) {
-      speaker.send(readableBy(peer, peers, offer), peer, moment.effects);
-    }
+    if (!this.post(offer, peer, moment)) return false;
+    if (!isOneOfMany) this.hasten(offer, peer, moment);
     return true;
   }
 
-  /** Sends a small offer as news, which gets no answer. */
-  inform({ store, hops, delta }: Offer, peer: PeerId, { effects }: Moment): boolean {
-    return this.#parts.speaker.send({ type: "news", store, hops, delta }, peer, effects);
+  /** A new connection takes two round trips, so a peer without one also gets a small offer in a datagram. */
+  hasten(offer: Offer, peer: PeerId, { now, effects }: Moment): void {
+    const { peers, speaker } = this.#parts;
+    const isConnected = now - (this.#contacts.get(peer)?.at ?? -Infinity) <= CONNECTED_MS;
+    if (isConnected || !this.#fitsPacket(offer)) return;
+    speaker.send(readableBy(peer, peers, offer), peer, effects);
   }
 
-  fitsPacket(change: News | Offer): boolean {
-    return sizeOfMessage(change) <= this.#parts.config.packetBytes;
+  /** Returns false if there is no room for it now. */
+  post(change: News | Offer | Change, peer: PeerId, { effects }: Moment): boolean {
+    const { peers, speaker } = this.#parts;
+    if (this.#full.has(peer)) effects.drop("peerFull");
+    else if (change.type !== "change") return speaker.post(readableBy(peer, peers, change), peer, effects);
+    // The session has limits of its own, and a change that is left out would be late by a round.
+    else effects.post(peer, change);
+    return !this.#full.has(peer);
   }
 
-  /** Whether the connection to a peer is probably open. */
-  isConnected(peer: PeerId, now: Instant): boolean {
-    return now - (this.#contacts.get(peer)?.at ?? -Infinity) <= CONNECTED_MS;
+  isFull(peer: PeerId): boolean {
+    return this.#full.has(peer);
   }
 
   /** A peer has answered an offer on a connection. */
@@ -133,10 +135,7 @@ export class ChangeSender {
     for (const [peer, contact] of contacts) this.#contacts.set(peer, { ...contact });
   }
 
-  #post(change: News | Offer, peer: PeerId, { effects }: Moment): boolean {
-    const { peers, speaker } = this.#parts;
-    if (!this.#full.has(peer)) return speaker.post(readableBy(peer, peers, change), peer, effects);
-    effects.drop("peerFull");
-    return false;
+  #fitsPacket(change: News | Offer): boolean {
+    return sizeOfMessage(change) <= this.#parts.config.packetBytes;
   }
 }

@@ -1,17 +1,23 @@
 /**
  * The changes of all stores, on their way out and in.
  *
- *     news ──▶ merge ──▶ passed on, if it was new
- *     offer ─▶ the same ──▶ confirmed     this node has the change, and stays
- *                      └──▶ declined      it does not hold the store, refuses the change, or is about to end
+ *     change ──▶ passed on within its reach ──▶ merge          between listed holders: `ChangeTree`, `ChangeWaves`
+ *     news ────▶ merge ──▶ passed on, if it was new            with unlisted members: `ChangeSender`
  *
- * A node that opens a store compares it with the peers whose offers it has declined. They then send these again.
+ *     either with a ticket ──▶ confirmed     this node has the change, and stays
+ *                         └──▶ declined      it does not hold the store, refuses the change, or is about to end
+ *
+ * A node that opens a store compares it with the unlisted members whose offers it has declined. They then send these again.
  * @module
  */
 import { earlier, NEVER, NO_PEER } from "../kernel/index.ts";
-import type { Instant, NodeSignal, PeerId, SessionInput } from "../kernel/index.ts";
+import type { Instant, NodeSignal, PeerId, PeerSampler, SessionInput } from "../kernel/index.ts";
 import { ChangeSender } from "./change-sender.ts";
 import type { ChangeSenderParts, SavedChangeSender } from "./change-sender.ts";
+import { ChangeTree } from "./change-tree.ts";
+import type { SavedChangeTree } from "./change-tree.ts";
+import { ChangeWaves } from "./change-waves.ts";
+import type { Reached, SavedChangeWaves } from "./change-waves.ts";
 import type { HostedStores } from "./hosted-stores.ts";
 import { guarded } from "./moment.ts";
 import type { Moment } from "./moment.ts";
@@ -20,20 +26,26 @@ import type { SavedChangePartners } from "./change-partners.ts";
 import { StoreOffers } from "./store-offers.ts";
 import type { SavedStoreOffers, StoreOffersParts } from "./store-offers.ts";
 import type { AntiEntropyEvent, WantedCopies } from "./store.ts";
-import { bytesOf } from "./wire.ts";
-import type { Confirmed, Declined, News, Offer } from "./wire.ts";
+import { bytesOf, NO_TICKET } from "./wire.ts";
+import type { Change, ChangeEcho, ChangeWave, Confirmed, Declined, News, Offer } from "./wire.ts";
 
 export interface ChangesParts
-  extends Omit<ChangeSenderParts, "partners">, Pick<StoreOffersParts, "turn" | "compare"> {
+  extends Omit<ChangeSenderParts, "partners">, Pick<StoreOffersParts, "holders" | "turn" | "compare"> {
   /** The name of this node. */
   readonly name: string;
   readonly stores: HostedStores;
+  /** All members that have stores; `sampler` has the unlisted ones. */
+  readonly members: PeerSampler;
+  /** Whether this node and the other holders of a store know each other. */
+  knowsHolders(store: string): boolean;
 }
 
 export interface SavedChanges {
   readonly deadline: Instant;
   readonly partners: SavedChangePartners;
   readonly sender: SavedChangeSender;
+  readonly tree: SavedChangeTree;
+  readonly waves: SavedChangeWaves;
   readonly offers: readonly (readonly [store: string, offers: SavedStoreOffers])[];
   readonly declined: readonly (readonly [store: string, peer: PeerId])[];
 }
@@ -42,18 +54,31 @@ export interface SavedChanges {
 const MAX_DECLINED = 64;
 
 export class Changes {
-  deadline: Instant = NEVER;
   readonly #parts: ChangesParts;
   readonly #partners: ChangePartners;
   readonly #sender: ChangeSender;
+  readonly #tree: ChangeTree;
+  readonly #waves: ChangeWaves;
   /** Of the stores that can wait for copies. */
   readonly #offers = new Map<string, StoreOffers>();
   #declined: SavedChanges["declined"] = [];
+  #offersAt: Instant = NEVER;
 
   constructor(parts: ChangesParts) {
     this.#parts = parts;
     this.#partners = new ChangePartners(parts.name, parts.peers, parts.sampler);
     this.#sender = new ChangeSender({ ...parts, partners: this.#partners });
+    this.#tree = new ChangeTree(parts.holders, this.#sender);
+    this.#waves = new ChangeWaves({
+      ...parts,
+      sender: this.#sender,
+      unlisted: () => this.#partners.order,
+      offeringOf: (store) => parts.stores.get(store)?.store.copies?.offering,
+    });
+  }
+
+  get deadline(): Instant {
+    return earlier(this.#offersAt, this.#waves.deadline);
   }
 
   opened(store: string, moment: Moment): void {
@@ -67,6 +92,17 @@ export class Changes {
 
   closed(store: string): void {
     this.#offers.delete(store);
+    this.#tree.closed(store);
+    this.#waves.closed(store);
+  }
+
+  /** The holders of some stores may be known now. */
+  settled(moment: Moment): void {
+    for (const store of this.#tree.early) {
+      if (this.#parts.knowsHolders(store)) this.#tree.resend(store, moment);
+    }
+    if (this.#offersAt !== NEVER) for (const offers of this.#offers.values()) offers.settled(moment);
+    this.#waves.resume(moment);
   }
 
   /** Sends a change of this node, to at least as many peers as it wants copies. Returns the number of peers. */
@@ -88,34 +124,57 @@ export class Changes {
     isOneOfMany: boolean,
     moment: Moment,
   ): void {
-    const { config, sampler } = this.#parts;
-    const hops = sampler.size <= config.newsFanout ? 0 : config.newsHops;
+    const { config, members } = this.#parts;
+    const hops = members.size <= config.newsFanout ? 0 : config.newsHops;
     this.#start({ type: "news", store, hops, delta }, wanted, isOneOfMany, moment);
+  }
+
+  /** Passes a change of a listed holder on, merges it, and answers if it has a ticket. */
+  onChange(change: Change, from: PeerId, moment: Moment): void {
+    const { store, delta, ticket } = change;
+    this.#tree.relay(change, moment);
+    this.#mergeListed(store, delta, moment);
+    if (ticket === NO_TICKET) return;
+    const answer = this.#answerTo(change, moment);
+    moment.effects.post(from, answer.type === "confirmed" ? { ...answer, holder: "" } : answer);
+  }
+
+  onWave(wave: ChangeWave, from: PeerId, moment: Moment): void {
+    const { store, delta } = wave;
+    const take = (): Reached => {
+      if (!this.#mergeListed(store, delta, moment)) return { holders: 1, refusals: 0 };
+      const answer = this.#answerTo({ store, delta, ticket: NO_TICKET }, moment);
+      return { holders: 1, refusals: Number(answer.type === "declined" && !answer.isEnding) };
+    };
+    this.#waves.onWave(wave, from, take, moment);
+  }
+
+  onEcho(echo: ChangeEcho, from: PeerId, moment: Moment): void {
+    this.#waves.onEcho(echo, from, moment);
+    this.#waves.resume(moment);
   }
 
   /** Merges a change, and passes it on if it was new and has not come far enough. */
   onNews({ store, hops, delta }: News | Offer, from: PeerId, moment: Moment): void {
-    const { stores, config, turn } = this.#parts;
+    const { stores, config, holders, turn } = this.#parts;
     const row = stores.get(store);
     if (row === undefined) return this.unknown(store, moment);
     const gained = guarded(moment, () => row.store.merge(bytesOf(delta), turn(store, moment)));
-    const left = Math.min(hops, config.newsHops) - 1;
-    if (gained !== true || left < 0) return;
-    const news: News = { type: "news", store, hops: left, delta };
+    // A listed holder sends the same along the tree.
+    if (gained !== true || config.newsHops === 0 || holders.lists(from)) return;
+    if (config.newsFanout > 0) this.#tree.start(store, bytesOf(delta), undefined, moment);
+    if (hops === 0) return;
+    const news: News = { type: "news", store, hops: Math.min(hops, config.newsHops) - 1, delta };
     this.#sender.tell(news, this.#sender.fanout, from, false, moment);
   }
 
   /** Takes up a change as news, and returns the answer. */
   onOffer(offer: Offer, from: PeerId, moment: Moment): Confirmed | Declined {
-    const { store, ticket, delta } = offer;
+    const { store } = offer;
     this.onNews(offer, from, moment);
-    const row = this.#parts.stores.get(store);
-    if (row === undefined && from !== NO_PEER) this.#noteDeclined(store, from);
-    const copies = row?.store.copies;
-    const holder = guarded(moment, () => copies?.confirm(bytesOf(delta), moment.now));
-    if (holder === undefined) return { type: "declined", store, ticket, isEnding: false };
-    if (copies?.isEnding === true) return { type: "declined", store, ticket, isEnding: true };
-    return { type: "confirmed", store, ticket, holder };
+    const isUnknown = this.#parts.stores.get(store) === undefined;
+    if (isUnknown && from !== NO_PEER) this.#noteDeclined(store, from);
+    return this.#answerTo(offer, moment);
   }
 
   /** `way` is how the answer came. */
@@ -128,17 +187,35 @@ export class Changes {
     const { store, ticket } = answer;
     const offers = this.#offers.get(store);
     if (way !== "datagram") this.#sender.answered(from, way === "session", moment.now);
+    const { peers, holders, stores, turn } = this.#parts;
+    const isListed = holders.lists(from);
+    if (!isListed) this.#waves.onUnlisted(store, from, ticket, moment);
     if (answer.type === "declined") {
+      if (isListed) this.#tree.doubt(from, moment.now);
       return offers?.answered(ticket, from, answer.isEnding ? "ending" : "declined", moment);
     }
-    const { stores, turn } = this.#parts;
-    stores.get(store)?.store.copies?.confirmed(ticket, answer.holder, turn(store, moment));
+    const holder = answer.holder === "" ? peers.nameOf(from) : answer.holder;
+    stores.get(store)?.store.copies?.confirmed(ticket, holder, turn(store, moment));
     offers?.answered(ticket, from, "confirmed", moment);
   }
 
-  /** A peer begins a comparison of a store, or answers the first words of one. */
-  onHolder(store: string, peer: PeerId, moment: Moment): void {
+  /** A peer has sent any message. */
+  heard(peer: PeerId): void {
+    this.#tree.forget(peer);
+  }
+
+  /** An unlisted member begins a comparison of a store, or answers the first words of one. */
+  onUnlistedHolder(store: string, peer: PeerId, moment: Moment): void {
     this.#offers.get(store)?.heard(peer, moment);
+    this.#waves.onUnlisted(store, peer, undefined, moment);
+  }
+
+  /** A member has opened or closed a store, or has come or gone with it. */
+  onListedHolder(store: string, peer: PeerId, isOpen: boolean, moment: Moment): void {
+    const offers = this.#offers.get(store);
+    if (!isOpen) return offers?.lost(peer, "declined", moment);
+    this.#tree.forget(peer);
+    offers?.appeared(peer, ["declined", "ending"], moment);
   }
 
   /** A peer mentions a store that is not open here. */
@@ -153,17 +230,27 @@ export class Changes {
     this.#partners.renew();
     if (type === "peerDown") {
       this.#sender.forget(peer);
+      this.#tree.forget(peer);
+      this.#waves.onGone(peer, moment);
+      this.#waves.resume(moment);
       for (const offers of this.#offers.values()) offers.lost(peer, "declined", moment);
-    } else if (this.deadline !== NEVER && this.#partners.order.includes(peer)) {
+    } else if (this.#offersAt !== NEVER && this.#partners.order.includes(peer)) {
       for (const offers of this.#offers.values()) offers.appeared(peer, ["declined"], moment);
     }
   }
 
   onSession(input: SessionInput, moment: Moment): void {
     this.#sender.handleSession(input);
+    this.#tree.handleSession(input, moment.now);
+    this.#waves.onSession(input, moment);
+    this.#waves.resume(moment);
     const { peer } = input;
+    const { holders } = this.#parts;
     if (input.type === "sessionFree") {
-      for (const offers of this.#offers.values()) offers.appeared(peer, [], moment);
+      for (const [store, offers] of this.#offers) {
+        const mayHold = !holders.lists(peer) || holders.of(store).includes(peer);
+        if (mayHold) offers.appeared(peer, [], moment);
+      }
     } else if (input.type === "sessionDown") {
       const { reason } = input;
       const isGone = reason === "dead" || reason === "refused" || reason === "incapable";
@@ -178,27 +265,33 @@ export class Changes {
   }
 
   timeout(moment: Moment): void {
-    if (moment.now < this.deadline) return;
-    this.deadline = NEVER;
+    this.#waves.timeout(moment);
+    this.#waves.resume(moment);
+    if (moment.now < this.#offersAt) return;
+    this.#offersAt = NEVER;
     for (const offers of this.#offers.values()) {
       offers.timeout(moment);
-      this.deadline = earlier(this.deadline, offers.deadline);
+      this.#offersAt = earlier(this.#offersAt, offers.deadline);
     }
   }
 
   save(): SavedChanges {
     return {
-      deadline: this.deadline,
+      deadline: this.#offersAt,
       partners: this.#partners.save(),
       sender: this.#sender.save(),
+      tree: this.#tree.save(),
+      waves: this.#waves.save(),
       offers: Array.from(this.#offers, ([store, offers]) => [store, offers.save()]),
       declined: this.#declined,
     };
   }
 
   /** The stores are restored already. */
-  restore({ deadline, partners, sender, offers, declined }: SavedChanges): void {
-    this.deadline = deadline;
+  restore({ deadline, partners, sender, tree, waves, offers, declined }: SavedChanges): void {
+    this.#offersAt = deadline;
+    this.#tree.restore(tree);
+    this.#waves.restore(waves);
     this.#partners.restore(partners);
     this.#sender.restore(sender);
     for (const [store, saved] of offers) this.#addOffers(store)?.restore(saved);
@@ -211,26 +304,64 @@ export class Changes {
     isOneOfMany: boolean,
     moment: Moment,
   ): number {
-    const sender = this.#sender;
-    if (wanted === undefined) return sender.tell(news, sender.fanout, NO_PEER, isOneOfMany, moment);
-    const { store, hops, delta } = news;
-    const offer: Offer = { type: "offer", store, hops, delta, ticket: wanted.ticket };
+    const { store, hops } = news;
+    const delta = bytesOf(news.delta);
+    const { config, holders, knowsHolders } = this.#parts;
     const offers = this.#offers.get(store);
+    if (wanted?.isForAll === true) {
+      this.#waves.start(store, delta, wanted.ticket, moment);
+      if (wanted.copies === 0) return holders.of(store).length;
+    } else if (!knowsHolders(store) && holders.hasDirectory && config.newsFanout > 0) {
+      this.#tree.keep(store, delta);
+    }
+    const sender = this.#sender;
+    if (wanted === undefined) {
+      if (config.newsFanout === 0) return 0;
+      const { size } = this.#tree.start(store, delta, undefined, moment);
+      return size + sender.tell(news, sender.fanout, NO_PEER, isOneOfMany, moment);
+    }
+    const offer: Offer = { type: "offer", store, hops, delta, ticket: wanted.ticket };
     if (offers?.awaits(wanted.ticket) !== true) {
+      const { size } = this.#tree.start(store, delta, wanted, moment);
       const count = Math.max(sender.fanout, wanted.copies);
-      return sender.tell(offer, count, NO_PEER, isOneOfMany, moment);
+      return size + sender.tell(offer, count, NO_PEER, isOneOfMany, moment);
     }
     const told = offers.start(offer, wanted, isOneOfMany, moment);
-    this.deadline = earlier(this.deadline, offers.deadline);
+    this.#offersAt = earlier(this.#offersAt, offers.deadline);
     return told;
   }
 
+  /** Returns whether the store is open here. Unlisted members get as much of the change as a rumor would bring them. */
+  #mergeListed(store: string, delta: Uint8Array | undefined, moment: Moment): boolean {
+    const { stores, config, sampler, members, holders, turn } = this.#parts;
+    const row = stores.get(store);
+    if (row === undefined) {
+      this.unknown(store, moment);
+      return false;
+    }
+    const gained = guarded(moment, () => row.store.merge(bytesOf(delta), turn(store, moment)));
+    const fanout = Math.min(config.newsFanout, members.size);
+    if (gained !== true || sampler.size === 0 || members.size <= fanout || config.newsHops === 0) return true;
+    const drawn = members.sample(fanout, NO_PEER, moment.rng).filter((peer) => !holders.lists(peer));
+    const news: News = { type: "news", store, hops: config.newsHops - 1, delta };
+    this.#sender.tell(news, drawn.length, NO_PEER, false, moment);
+    return true;
+  }
+
+  #answerTo({ store, delta, ticket }: Pick<Offer, "store" | "delta" | "ticket">, moment: Moment): Confirmed | Declined {
+    const copies = this.#parts.stores.get(store)?.store.copies;
+    const holder = guarded(moment, () => copies?.confirm(bytesOf(delta), moment.now));
+    if (holder === undefined) return { type: "declined", store, ticket, isEnding: false };
+    if (copies?.isEnding === true) return { type: "declined", store, ticket, isEnding: true };
+    return { type: "confirmed", store, ticket, holder };
+  }
+
   #addOffers(store: string): StoreOffers | undefined {
-    const { stores, config, peers, turn, compare } = this.#parts;
+    const { stores, config, peers, holders, turn, compare } = this.#parts;
     const offering = stores.get(store)?.store.copies?.offering;
     if (offering === undefined || this.#offers.has(store)) return undefined;
     const [partners, sender, hops] = [this.#partners, this.#sender, config.newsHops];
-    const parts = { peers, partners, sender, hops, turn, compare };
+    const parts = { peers, holders, tree: this.#tree, partners, sender, hops, turn, compare };
     const offers = new StoreOffers(store, offering, parts);
     this.#offers.set(store, offers);
     return offers;

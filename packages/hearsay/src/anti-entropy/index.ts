@@ -31,17 +31,25 @@ export type {
   StoreCopies,
   StoreMaker,
   StoreOffering,
+  StoreSearch,
   StoreSpec,
+  StoreSummary,
   StoreTurn,
   WantedCopies,
 } from "./store.ts";
 export { ANTI_ENTROPY_CHANNEL, ANTI_ENTROPY_MESSAGES, MAX_STORE_NAME, ROW_RANGES } from "./wire.ts";
 export type {
   AntiEntropyMessage,
+  Change,
+  ChangeEcho,
+  ChangeWave,
   Confirmed,
   Declined,
   News,
   Offer,
+  Seek,
+  Sought,
+  Summary,
   Talk,
   TalkPart,
 } from "./wire.ts";

@@ -1,7 +1,7 @@
 /**
  * The offers of one store that wait for copies, and which peers get them next.
  *
- *     offer ──▶ partners ── confirmed by enough ──▶ done
+ *     offer ──▶ holders ─── confirmed by enough ──▶ done
  *                  ├─ declined, or session down ─┐
  *                  └─ slow ──────────────────────┴─▶ as many other members again ──▶ … ──▶ all members
  *
@@ -118,6 +118,11 @@ export class OpenOffers {
       const was = asked.get(peer);
       if (was === "waiting" || was === "postponed") asked.set(peer, state);
     }
+    this.#goOnIfShort(moment);
+  }
+
+  /** All holders are known now. */
+  settled(moment: Moment): void {
     this.#goOnIfShort(moment);
   }
 

@@ -82,9 +82,9 @@ export class Speaker {
   }
 
   /** In the session with the peer. Returns false if it is not sent at all. */
-  post(message: AntiEntropyMessage, peer: PeerId, effects: Effects): boolean {
+  post(message: AntiEntropyMessage, peer: PeerId, effects: Effects, flow?: number): boolean {
     if (this.#allowedSize(message, effects) === undefined) return false;
-    effects.post(peer, message);
+    effects.post(peer, message, flow);
     return true;
   }
 

@@ -1,5 +1,6 @@
 /**
- * Finds peers that confirm the changes of one store. It remembers which peers hold the store, and how fast they answer.
+ * Finds peers that confirm the changes of one store: listed holders, those of other zones first, then unlisted members. Of these, it
+ * remembers which hold the store.
  *
  * Changes that a program awaits go on to other members slowly. The last changes of a store that ends go on fast: there is little time,
  * and many members may have ended unnoticed.
@@ -7,17 +8,23 @@
  */
 import { earlier } from "../kernel/index.ts";
 import type { Instant, PeerId, Peers } from "../kernel/index.ts";
+import { EVERY_ZONE, SILENT_WITHIN_MS } from "../multicast/index.ts";
 import type { ChangeSender } from "./change-sender.ts";
+import type { ChangeTree } from "./change-tree.ts";
+import type { ListedHolders } from "./listed-holders.ts";
 import type { Moment } from "./moment.ts";
 import { confirmingByContext } from "./old-peers.ts";
 import { OpenOffers } from "./open-offers.ts";
 import type { OfferedStore, OfferState, SavedOpenOffers } from "./open-offers.ts";
 import type { ChangePartners } from "./change-partners.ts";
 import type { StoreOffering, StoreTurn, WantedCopies } from "./store.ts";
+import { bytesOf } from "./wire.ts";
 import type { Offer } from "./wire.ts";
 
 export interface StoreOffersParts {
   readonly peers: Peers;
+  readonly holders: ListedHolders;
+  readonly tree: ChangeTree;
   readonly partners: ChangePartners;
   readonly sender: ChangeSender;
   /** How often receivers pass on a change. */
@@ -33,9 +40,10 @@ export interface SavedStoreOffers {
   readonly heard: readonly PeerId[];
   readonly found: readonly PeerId[];
   readonly usualMs: number;
+  readonly hasAskedAgain: boolean;
 }
 
-/** Holders of a store that are asked for copies before other members. Beyond it, the one silent for longest is forgotten. */
+/** Holders of an older version that are asked for copies before other such members. Beyond it, the one silent for longest is forgotten. */
 const MAX_HEARD_HOLDERS = 16;
 /** Peers count as slow after so many times the usual time of a confirmation, within these bounds. */
 const PATIENCE = { times: 4, leastMs: 100, mostMs: 1000 } as const;
@@ -50,20 +58,20 @@ export class StoreOffers {
   readonly #parts: StoreOffersParts;
   readonly #awaited: OpenOffers;
   readonly #last: OpenOffers;
-  /** Peers that have compared the store with this node, the latest last. */
+  /** Unlisted members that have compared the store with this node, the latest last. */
   readonly #heard = new Set<PeerId>();
-  /** The peers that were the first to confirm the latest offer. They get the next one at once. */
+  /** The unlisted members that were the first to confirm the latest offer. They get the next one at once. */
   #found: readonly PeerId[] = [];
   #usualMs = 0;
+  /** Whether the store was declared a second time. */
+  #hasAskedAgain = false;
 
   constructor(name: string, offering: StoreOffering, parts: StoreOffersParts) {
     this.#name = name;
     this.#offering = offering;
     this.#parts = parts;
     const store = this.#asOffered();
-    const { times, leastMs, mostMs } = PATIENCE;
-    const patienceMs = (): number => Math.min(Math.max(leastMs, times * this.#usualMs), mostMs);
-    this.#awaited = new OpenOffers(store, { patienceMs, growth: 1 });
+    this.#awaited = new OpenOffers(store, { patienceMs: () => this.#patienceMs(), growth: 1 });
     this.#last = new OpenOffers(store, LAST_PACE);
   }
 
@@ -78,24 +86,18 @@ export class StoreOffers {
 
   /** Sends a new offer. Returns the number of peers. */
   start(offer: Offer, wanted: WantedCopies, isOneOfMany: boolean, moment: Moment): number {
-    const { partners, sender } = this.#parts;
+    const { partners, sender, tree } = this.#parts;
     const asked = new Map<PeerId, OfferState>();
-    let told = 0;
+    const listed = tree.start(this.#name, bytesOf(offer.delta), wanted, moment);
+    let told = listed.size;
+    for (const [peer, isAsked] of listed) {
+      if (!isAsked) continue;
+      asked.set(peer, "waiting");
+      if (!isOneOfMany) sender.hasten(offer, peer, moment);
+    }
     const first = partners.order.slice(0, Math.max(sender.fanout, wanted.copies));
-    const found = this.#found;
-    // Answers that a write does not need would slow down a program that awaits one write after the other.
-    const areFoundEnough =
-      !isOneOfMany &&
-      wanted.isLast !== true &&
-      found.length >= wanted.copies &&
-      found.every((peer) => sender.isConnected(peer, moment.now)) &&
-      sender.fitsPacket(offer);
-    for (const peer of found.concat(first)) {
+    for (const peer of this.#found.concat(first)) {
       if (asked.has(peer)) continue;
-      if (areFoundEnough && !found.includes(peer)) {
-        if (sender.inform(offer, peer, moment)) told++;
-        continue;
-      }
       const isSent = sender.offer(offer, peer, isOneOfMany, moment);
       asked.set(peer, isSent ? "waiting" : "postponed");
       if (isSent) told++;
@@ -110,7 +112,7 @@ export class StoreOffers {
     this.#last.answered(ticket, peer, state, moment);
   }
 
-  /** A peer compares the store, so it holds it. It may not have held it when it got an offer. */
+  /** An unlisted member compares the store, so it holds it. It may not have held it when it got an offer. */
   heard(peer: PeerId, moment: Moment): void {
     this.#heard.delete(peer);
     this.#heard.add(peer);
@@ -134,6 +136,11 @@ export class StoreOffers {
     this.#last.lost(peer, state, moment);
   }
 
+  settled(moment: Moment): void {
+    this.#awaited.settled(moment);
+    this.#last.settled(moment);
+  }
+
   timeout(moment: Moment): void {
     if (moment.now >= this.#awaited.deadline) this.#awaited.expired(moment);
     if (moment.now >= this.#last.deadline) this.#last.expired(moment);
@@ -141,10 +148,12 @@ export class StoreOffers {
 
   save(): SavedStoreOffers {
     const [awaited, last] = [this.#awaited.save(), this.#last.save()];
-    return { awaited, last, heard: [...this.#heard], found: this.#found, usualMs: this.#usualMs };
+    const [heard, found] = [[...this.#heard], this.#found];
+    return { awaited, last, heard, found, usualMs: this.#usualMs, hasAskedAgain: this.#hasAskedAgain };
   }
 
-  restore({ awaited, last, heard, found, usualMs }: SavedStoreOffers): void {
+  restore({ awaited, last, heard, found, usualMs, hasAskedAgain }: SavedStoreOffers): void {
+    this.#hasAskedAgain = hasAskedAgain;
     this.#awaited.restore(awaited);
     this.#last.restore(last);
     for (const peer of heard) this.#heard.add(peer);
@@ -157,31 +166,59 @@ export class StoreOffers {
     if (this.#found.includes(peer)) this.#found = this.#found.filter((other) => other !== peer);
   }
 
+  /** A holder of this zone must not take the place of one that is only far away. */
+  #patienceMs(): number {
+    const { holders } = this.#parts;
+    const [first] = holders.treeOf(this.#name).branches(EVERY_ZONE);
+    const isNear = first === undefined || holders.isNear(first.peer);
+    const leastMs = isNear ? PATIENCE.leastMs : SILENT_WITHIN_MS;
+    return Math.min(Math.max(leastMs, PATIENCE.times * this.#usualMs), PATIENCE.mostMs);
+  }
+
+  /**
+   * Whether no further holder will be listed. A member with `holdAll` opens a store when it learns of it, so only the answer to a
+   * second declaration names it.
+   */
+  #knowsAllHolders(moment: Moment): boolean {
+    const { holders } = this.#parts;
+    if (!holders.isSettled(this.#name)) return false;
+    if (this.#hasAskedAgain || !holders.hasDirectory || holders.of(this.#name).length > 0) return true;
+    this.#hasAskedAgain = true;
+    holders.declare(this.#name, true, moment);
+    return false;
+  }
+
   #asOffered(): OfferedStore {
     const [store, offering, parts] = [this.#name, this.#offering, this.#parts];
-    const { peers, partners, sender, hops } = parts;
+    const { peers, holders, tree, partners, sender, hops } = parts;
     return {
       awaits: (ticket) => offering.awaits(ticket),
       candidates: () => {
-        const holders = [...this.#heard].filter((peer) => peers.has(peer));
-        return [...holders.toReversed(), ...partners.order];
+        const heard = [...this.#heard].filter((peer) => peers.has(peer));
+        return [...tree.candidates(store), ...heard.toReversed(), ...partners.order];
       },
       send: (ticket, to, isOneOfMany, moment) => {
-        const offer: Offer = { type: "offer", store, hops, delta: offering.delta(ticket), ticket };
-        return to.filter((peer) => sender.offer(offer, peer, isOneOfMany, moment));
+        const delta = offering.delta(ticket);
+        const offer: Offer = { type: "offer", store, hops, delta, ticket };
+        return to.filter((peer) => {
+          if (!holders.lists(peer)) return sender.offer(offer, peer, isOneOfMany, moment);
+          return sender.post({ type: "change", store, delta, reach: 0, ticket }, peer, moment);
+        });
       },
       silent: (waiting, moment) => {
         const known = waiting.filter((peer) => peers.has(peer));
+        for (const peer of known) if (holders.lists(peer)) tree.doubt(peer, moment.now);
         for (const peer of confirmingByContext(known, peers, moment.rng)) {
           parts.compare(store, peer, moment);
         }
       },
-      placed: (holders, tookMs) => {
-        this.#found = holders.filter((peer) => peers.has(peer));
+      placed: (at, tookMs) => {
+        this.#found = at.filter((peer) => peers.has(peer) && !holders.lists(peer));
         if (tookMs !== undefined) this.#usualMs += (tookMs - this.#usualMs) / USUAL_OF;
       },
       unplaced: (ticket, ending, isAnswered, moment) => {
-        offering.unplaced(ticket, ending, isAnswered, parts.turn(store, moment));
+        const isOver = isAnswered && this.#knowsAllHolders(moment);
+        offering.unplaced(ticket, ending, isOver, parts.turn(store, moment));
       },
     };
   }

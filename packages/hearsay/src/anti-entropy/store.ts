@@ -17,6 +17,7 @@
  * @module
  */
 import type { ChannelSet, Instant, NodeEvent, PeerId, Rng, Saved } from "../kernel/index.ts";
+import type { Fingerprint } from "./fingerprint.ts";
 
 /** What a store and a comparison are given with each call. Valid during the call. */
 export interface StoreTurn {
@@ -78,6 +79,8 @@ export interface WantedCopies {
   readonly ticket: number;
   /** How many other nodes must confirm it. */
   readonly copies: number;
+  /** Whether it waits for all holders, too. It needs `StoreOffering.everywhere`. @default false */
+  readonly isForAll?: boolean;
   /** Whether the store is about to end. Its change then goes on to other members sooner. @default false */
   readonly isLast?: boolean;
 }
@@ -114,6 +117,36 @@ export interface StoreOffering {
    * none is silent. As long as the store waits, members that join or open the store get the offer.
    */
   unplaced(ticket: number, ending: number, isAnswered: boolean, turn: StoreTurn): void;
+  /** Every holder that answers has the change with this ticket. */
+  everywhere?(ticket: number, turn: StoreTurn): void;
+}
+
+/** A store in a few bytes, so that one fingerprint can stand for many stores. */
+export interface StoreSummary {
+  /** The same at two nodes if a comparison would change neither. */
+  fingerprint(): Fingerprint;
+  /** Whether the store wants a comparison even then. */
+  isDue(): boolean;
+  /** Another node has the same fingerprint, and this wall clock. */
+  agreed(holder: string, wallMs: number, turn: StoreTurn): void;
+}
+
+/** A store that looks for its contents at other nodes after it was opened. */
+export interface StoreSearch {
+  /** Whether it still looks for them. */
+  isOn(): boolean;
+  /** Whether it has got all that another holder had. */
+  isFound(): boolean;
+  /** Whether contents are on their way here. */
+  isReceiving(now: Instant): boolean;
+  /** Whether it has no room for more. */
+  isFull(): boolean;
+  /** How much it has by itself, with its snapshot. */
+  rows(): number;
+  /** How many nodes have shown in a comparison that they search too, and have nothing more. */
+  others(): number;
+  /** No other node has the contents. */
+  end(turn: StoreTurn): void;
 }
 
 /** How two stores find out what differs. It keeps nothing; its store keeps all. */
@@ -130,6 +163,10 @@ export interface Comparison {
    * @throws DecodeError when the bytes are no words
    */
   answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined;
+  /** @default the store is compared by itself in each round */
+  readonly summary?: StoreSummary;
+  /** @default the store is complete when it is opened */
+  readonly search?: StoreSearch;
 }
 
 /**
@@ -216,6 +253,10 @@ export type AntiEntropyCommand =
       /** The one to compare with. @default they are drawn by lot */
       readonly peer?: PeerId;
     }
+  /** Begins the search of a store, which goes on until the store has its contents. `reconciling`. */
+  | { readonly type: "search"; readonly id: number; readonly store: string }
+  /** Asks all members for the names of their stores. `storeUnknown` names them, and `storesListed` follows. */
+  | { readonly type: "list" }
   /**
    * Sets the wall clock; mutations do so, too. Send it from time to time, and whenever the clock
    * was changed.
@@ -240,7 +281,9 @@ export type AntiEntropyEvent =
       /** Peers with which a comparison was started. */
       readonly peers: number;
     }
-  /** A peer mentions a store that is not open here. */
+  /** The directory has the names of the stores of all members that answer. */
+  | { readonly type: "storesListed" }
+  /** A peer mentions or opens a store that is not open here. */
   | { readonly type: "storeUnknown"; readonly store: string }
   /** The caller's doing: code and message of the error that the store has thrown. Nothing has changed. */
   | {

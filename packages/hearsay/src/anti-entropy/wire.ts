@@ -1,11 +1,20 @@
 /**
- * Anti-entropy on the wire: in datagrams what fits one. Larger changes go in sessions, larger comparisons over a stream.
+ * Anti-entropy on the wire: in datagrams what fits one. Changes go in sessions, larger comparisons over a stream.
  *
  *     08 65 01 [[[store, step, words], …]]      talk      conversations, one of each store
  *     08 65 02 [store, hops, delta]             news      a change, told at once; to be passed on so often
  *     08 65 03 [store, hops, delta, ticket]     offer     the same, and the receiver confirms that it has it
  *     08 65 04 [store, ticket, holder]          confirmed
  *     08 65 05 [store, ticket, is ending]       declined  only in answer to an offer that came in a session
+ *
+ * Between nodes with a directory:
+ *
+ *     08 65 06 [store, delta, reach, ticket]    change      for the holders within `reach`; with a ticket, answered like an offer
+ *     08 65 07 [store, delta, reach, id]        changeWave  the same; answered when all these holders have it
+ *     08 65 08 [id, holders, refusals]          changeEcho
+ *     08 65 09 [store, is chosen]               seek        does the receiver have the contents?
+ *     08 65 0a [store, state, rows]             sought
+ *     08 65 0b [wall, [high, low, …]]           summary     fingerprints of all stores that the two share
  *
  *     stream:  E0 65   length u32 be  message   length u32 be  message …       one conversation, both sides in turn
  *
@@ -23,10 +32,12 @@ import {
   readArrayHeader,
   record,
   text,
+  uint32,
 } from "../codec/index.ts";
 import type { Reader, WireMessage } from "../codec/index.ts";
 import { DecodeError, encode, registeredChannel } from "../kernel/index.ts";
 import type { Channel, Message, MessageType } from "../kernel/index.ts";
+import { WHOLE_RING } from "../multicast/index.ts";
 
 export const ANTI_ENTROPY_CHANNEL: Channel = registeredChannel("antiEntropy");
 
@@ -50,6 +61,10 @@ export const MAX_TALKS = 256;
  * much a node reads.
  */
 export const MAX_BYTES: number = 16 << 20;
+/** Lanes of the sums in a summary. One with more is invalid (`tooMany`). */
+const MAX_SUMMARY_LANES = 2048;
+/** The ticket of a change that is not to be answered. */
+export const NO_TICKET = 0;
 /** Bytes of a message around its stores' own. */
 export const ENVELOPE_BYTES = 16;
 
@@ -89,6 +104,7 @@ export interface Confirmed extends Message {
   readonly type: "confirmed";
   readonly store: string;
   readonly ticket: number;
+  /** Empty in answer to a `change`: the session names the sender. */
   readonly holder: string;
 }
 
@@ -101,8 +117,67 @@ export interface Declined extends Message {
   readonly isEnding: boolean;
 }
 
+/** A write on its way along the tree of the holders. */
+export interface Change extends Message {
+  readonly type: "change";
+  readonly store: string;
+  readonly delta: Uint8Array | undefined;
+  /** The part of the ring for which the receiver passes it on. */
+  readonly reach: number;
+  /** 0 if the receiver is not to confirm it. */
+  readonly ticket: number;
+}
+
+/** A write that waits for all holders. */
+export interface ChangeWave extends Message {
+  readonly type: "changeWave";
+  readonly store: string;
+  readonly delta: Uint8Array | undefined;
+  readonly reach: number;
+  /** Names it in the echo; 0 if none is wanted. */
+  readonly id: number;
+}
+
+/** The holders within the reach of a wave have answered. */
+export interface ChangeEcho extends Message {
+  readonly type: "changeEcho";
+  readonly id: number;
+  /** How many there were, with those that were passed over. */
+  readonly holders: number;
+  /** How many of them have refused the write. */
+  readonly refusals: number;
+}
+
+/** A node that has opened a store asks whether the receiver has its contents. */
+export interface Seek extends Message {
+  readonly type: "seek";
+  readonly store: string;
+  /** All holders search, and the receiver has the most rows: it is to end its search. */
+  readonly isChosen: boolean;
+}
+
+/** The answer to `seek`. It is sent again when the state changes. */
+export interface Sought extends Message {
+  readonly type: "sought";
+  readonly store: string;
+  /** `opening`: the sender has not read its snapshot, or does not know its members. */
+  readonly state: "opening" | "searching" | "complete" | "closed";
+  /** What it has, with its snapshot. */
+  readonly rows: number;
+}
+
+/** Fingerprints of the stores that sender and receiver both hold. */
+export interface Summary extends Message {
+  readonly type: "summary";
+  /** The sender's wall clock, in ms since 1970. */
+  readonly wallMs: number;
+  /** Two lanes for each bucket of names. */
+  readonly sums: readonly number[];
+}
+
 /** A message of anti-entropy. */
-export type AntiEntropyMessage = Talk | News | Offer | Confirmed | Declined;
+export type AntiEntropyMessage =
+  | Talk | News | Offer | Confirmed | Declined | Change | ChangeWave | ChangeEcho | Seek | Sought | Summary;
 
 const NAME = text(MAX_STORE_NAME);
 const PART = record<TalkPart>({ store: NAME, step: int(0, 65_535), words: bytes(MAX_BYTES) });
@@ -140,8 +215,23 @@ const DECLINED: WireMessage<Declined> = channelMessage<Declined>(
   { store: NAME, ticket: TICKET, isEnding: bool() },
 );
 
+const COUNT = int(0, Number.MAX_SAFE_INTEGER);
+const SPREAD = { store: NAME, delta: bytes(MAX_BYTES), reach: int(0, WHOLE_RING) };
+
 /** By kind − 1. */
-const TYPES = [TALK, NEWS, OFFER, CONFIRMED, DECLINED] as const;
+const TYPES = [
+  TALK,
+  NEWS,
+  OFFER,
+  CONFIRMED,
+  DECLINED,
+  channelMessage<Change>(ANTI_ENTROPY_CHANNEL, 6, "change", { ...SPREAD, ticket: TICKET }),
+  channelMessage<ChangeWave>(ANTI_ENTROPY_CHANNEL, 7, "changeWave", { ...SPREAD, id: COUNT }),
+  channelMessage<ChangeEcho>(ANTI_ENTROPY_CHANNEL, 8, "changeEcho", { id: COUNT, holders: uint32(), refusals: uint32() }),
+  channelMessage<Seek>(ANTI_ENTROPY_CHANNEL, 9, "seek", { store: NAME, isChosen: bool() }),
+  channelMessage<Sought>(ANTI_ENTROPY_CHANNEL, 10, "sought", { store: NAME, state: text(16), rows: COUNT }),
+  channelMessage<Summary>(ANTI_ENTROPY_CHANNEL, 11, "summary", { wallMs: COUNT, sums: list(uint32(), MAX_SUMMARY_LANES) }),
+] as const;
 
 /** The messages of anti-entropy. */
 export const ANTI_ENTROPY_MESSAGES: readonly MessageType<AntiEntropyMessage>[] = TYPES;

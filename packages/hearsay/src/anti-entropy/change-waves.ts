@@ -1,0 +1,230 @@
+/**
+ * Changes that wait for all holders: a wave down the multicast tree, and an echo that counts who has it.
+ *
+ *     waits until the holders are known ──▶ wave ── echo ─┬─ all holders are counted ─────────▶ everywhere
+ *                                                          └─ some are new or missing ─▶ wave ─▶ everywhere
+ *
+ * A holder that the second wave misses is not settled yet. So it gets the change from the holder that it compares with.
+ * @module
+ */
+import { earlier, NO_PEER } from "../kernel/index.ts";
+import type { Instant, PeerId, Peers, SessionInput } from "../kernel/index.ts";
+import { EVERY_ZONE, PROBE_TICKET, Waves } from "../multicast/index.ts";
+import type { SavedWaves } from "../multicast/index.ts";
+import type { ChangeSender } from "./change-sender.ts";
+import type { ListedHolders } from "./listed-holders.ts";
+import type { Moment } from "./moment.ts";
+import { UnlistedWaits } from "./old-peers.ts";
+import type { SavedUnlistedWaits } from "./old-peers.ts";
+import type { StoreOffering, StoreTurn } from "./store.ts";
+import { bytesOf } from "./wire.ts";
+import type { ChangeEcho, ChangeWave } from "./wire.ts";
+
+export interface ChangeWavesParts {
+  readonly peers: Peers;
+  readonly holders: ListedHolders;
+  readonly sender: ChangeSender;
+  /** The members that may hold any store. */
+  unlisted(): readonly PeerId[];
+  /** Whether this node and the other holders of a store know each other. */
+  knowsHolders(store: string): boolean;
+  offeringOf(store: string): StoreOffering | undefined;
+  turn(store: string, moment: Moment): StoreTurn;
+}
+
+/** What has become of a change at the holders of a part of the tree. */
+export type Reached = Pick<ChangeEcho, "holders" | "refusals">;
+
+interface Payload {
+  readonly store: string;
+  readonly delta: Uint8Array;
+}
+
+interface OwnWave extends Payload {
+  readonly ticket: number;
+  /** The holders at the start of the first wave; `undefined` from the second one on. */
+  first: readonly PeerId[] | undefined;
+  /** Of the listed and the unlisted holders: how many of the two have not answered. */
+  awaited: number;
+  isRefused: boolean;
+}
+
+export interface SavedChangeWaves {
+  readonly waves: SavedWaves<Payload, Reached>;
+  readonly unlisted: SavedUnlistedWaits;
+  readonly queues: readonly (readonly [store: string, tickets: readonly number[]])[];
+  readonly own: readonly (readonly [id: number, wave: OwnWave])[];
+  readonly count: number;
+}
+
+/** Bytes of this node's changes that are on their way to all holders. Further ones wait for their turn. */
+const MAX_WAVE_BYTES: number = 2 << 20;
+const PASSED_OVER: readonly Reached[] = [{ holders: 1, refusals: 0 }];
+
+export class ChangeWaves {
+  readonly #parts: ChangeWavesParts;
+  readonly #waves: Waves<Payload, Reached, Moment>;
+  readonly #unlisted: UnlistedWaits;
+  /** By store: the tickets of changes whose wave has not begun. */
+  readonly #queues = new Map<string, Set<number>>();
+  readonly #own = new Map<number, OwnWave>();
+  #bytes = 0;
+  #count = 0;
+
+  constructor(parts: ChangeWavesParts) {
+    const { peers, holders, sender } = parts;
+    this.#parts = parts;
+    this.#unlisted = new UnlistedWaits(peers, sender, (id, moment) => this.#answered(id, moment));
+    this.#waves = new Waves(peers, {
+      treeOf: ({ store }) => holders.treeOf(store),
+      send: (peer, id, reach, { store, delta }, { effects }) => {
+        if (id === 0 && sender.isFull(peer)) return effects.drop("peerFull");
+        effects.post(peer, { type: "changeWave", store, delta, reach, id });
+      },
+      echo: (peer, id, findings, moment) => {
+        const reached = sumOf(findings);
+        if (peer === NO_PEER) this.#onOwnEcho(id, reached, moment);
+        else moment.effects.post(peer, { type: "changeEcho", id, ...reached });
+      },
+      probe: (peer, { effects }) => effects.flush(peer, PROBE_TICKET),
+      passedOver: () => PASSED_OVER,
+    });
+  }
+
+  get deadline(): Instant {
+    return earlier(this.#waves.deadline, this.#unlisted.deadline);
+  }
+
+  /** A change of this node waits for all holders. Its delta is asked for again if its wave cannot begin now. */
+  start(store: string, delta: Uint8Array, ticket: number, moment: Moment): void {
+    if (!this.#queues.has(store) && this.#mayBegin(store)) {
+      return this.#begin({ store, delta }, ticket, moment);
+    }
+    this.#queues.set(store, (this.#queues.get(store) ?? new Set<number>()).add(ticket));
+  }
+
+  /** Begins the waves that have waited for the holders to be known, or for room. */
+  resume(moment: Moment): void {
+    for (const [store, tickets] of this.#queues) {
+      const offering = this.#parts.offeringOf(store);
+      for (const ticket of tickets) {
+        if (offering?.awaits(ticket) !== true) tickets.delete(ticket);
+        else if (!this.#mayBegin(store)) break;
+        else {
+          tickets.delete(ticket);
+          this.#begin({ store, delta: offering.delta(ticket) }, ticket, moment);
+        }
+      }
+      if (tickets.size === 0) this.#queues.delete(store);
+    }
+  }
+
+  /** Passes a wave on. `take` merges its change here. */
+  onWave({ store, delta, reach, id }: ChangeWave, peer: PeerId, take: () => Reached, moment: Moment): void {
+    const wave = this.#waves.begin({ peer, id, reach }, { store, delta: bytesOf(delta) }, moment);
+    this.#waves.finish(wave, [take()], moment);
+  }
+
+  onEcho({ id, holders, refusals }: ChangeEcho, peer: PeerId, moment: Moment): void {
+    this.#waves.onEcho(peer, id, [{ holders, refusals }], moment);
+  }
+
+  /** An unlisted member has answered an offer; or, without a ticket, has shown that it holds the store. */
+  onUnlisted(store: string, peer: PeerId, ticket: number | undefined, moment: Moment): void {
+    this.#unlisted.heard(store, peer, ticket, moment);
+  }
+
+  onSession(input: SessionInput, moment: Moment): void {
+    this.#waves.onSession(input, moment);
+  }
+
+  onGone(peer: PeerId, moment: Moment): void {
+    this.#waves.onGone(peer, moment);
+    this.#unlisted.gone(peer, moment);
+  }
+
+  closed(store: string): void {
+    this.#queues.delete(store);
+    this.#unlisted.closed(store);
+  }
+
+  timeout(moment: Moment): void {
+    this.#waves.timeout(moment);
+    this.#unlisted.timeout(moment);
+  }
+
+  save(): SavedChangeWaves {
+    return {
+      waves: this.#waves.save(),
+      unlisted: this.#unlisted.save(),
+      queues: Array.from(this.#queues, ([store, tickets]) => [store, [...tickets]]),
+      own: Array.from(this.#own, ([id, wave]) => [id, { ...wave }]),
+      count: this.#count,
+    };
+  }
+
+  restore({ waves, unlisted, queues, own, count }: SavedChangeWaves): void {
+    this.#waves.restore(waves);
+    this.#unlisted.restore(unlisted);
+    for (const [store, tickets] of queues) this.#queues.set(store, new Set(tickets));
+    for (const [id, wave] of own) {
+      this.#own.set(id, { ...wave });
+      this.#bytes += wave.delta.length;
+    }
+    this.#count = count;
+  }
+
+  #mayBegin(store: string): boolean {
+    return this.#bytes < MAX_WAVE_BYTES && this.#parts.knowsHolders(store);
+  }
+
+  #begin({ store, delta }: Payload, ticket: number, moment: Moment): void {
+    const { holders, unlisted } = this.#parts;
+    const id = ++this.#count;
+    const isAwaited = this.#unlisted.start(id, { store, delta, ticket }, unlisted(), moment);
+    const awaited = isAwaited ? 2 : 1;
+    this.#own.set(id, { store, delta, ticket, first: holders.of(store), awaited, isRefused: false });
+    this.#bytes += delta.length;
+    this.#send(id, { store, delta }, moment);
+  }
+
+  #send(id: number, payload: Payload, moment: Moment): void {
+    const wave = this.#waves.begin({ peer: NO_PEER, id, reach: EVERY_ZONE }, payload, moment);
+    this.#waves.finish(wave, [], moment);
+  }
+
+  #onOwnEcho(id: number, { holders, refusals }: Reached, moment: Moment): void {
+    const wave = this.#own.get(id) as OwnWave;
+    const { store, delta, first } = wave;
+    const present = this.#parts.holders.of(store);
+    wave.isRefused = refusals > 0;
+    if (first === undefined || (holders >= present.length && isAmong(present, first))) {
+      return this.#answered(id, moment);
+    }
+    wave.first = undefined;
+    this.#send(id, { store, delta }, moment);
+  }
+
+  #answered(id: number, moment: Moment): void {
+    const wave = this.#own.get(id) as OwnWave;
+    if (--wave.awaited > 0) return;
+    const { store, delta, ticket, isRefused } = wave;
+    const { offeringOf, turn } = this.#parts;
+    this.#own.delete(id);
+    this.#bytes -= delta.length;
+    if (!isRefused) offeringOf(store)?.everywhere?.(ticket, turn(store, moment));
+  }
+}
+
+function sumOf(findings: readonly Reached[]): Reached {
+  let [holders, refusals] = [0, 0];
+  for (const one of findings) {
+    holders += one.holders;
+    refusals += one.refusals;
+  }
+  return { holders, refusals };
+}
+
+function isAmong(some: readonly PeerId[], all: readonly PeerId[]): boolean {
+  return some === all || some.every((peer) => all.includes(peer));
+}

@@ -1,0 +1,73 @@
+/**
+ * The holders of each store, as the directory lists them. Without a directory, none is listed.
+ * @module
+ */
+import { HAS_DIRECTORY } from "../kernel/index.ts";
+import type { DirectoryEffects, DirectoryView, PeerId, Peers } from "../kernel/index.ts";
+import { MulticastTree } from "../multicast/index.ts";
+import type { Moment } from "./moment.ts";
+
+const NONE: readonly PeerId[] = [];
+const NO_PLACES = { zone: "", zoneOf: (): string => "", distanceTo: (): number => 0 };
+
+export class ListedHolders {
+  readonly #peers: Peers;
+  readonly #directory: DirectoryView | undefined;
+  /** By the directory's list, which is replaced when it changes. */
+  #trees = new WeakMap<readonly PeerId[], MulticastTree>();
+
+  constructor(directory: DirectoryView | undefined, peers: Peers) {
+    this.#peers = peers;
+    this.#directory = directory;
+  }
+
+  get hasDirectory(): boolean {
+    return this.#directory !== undefined;
+  }
+
+  /** The other living members that have the store open. */
+  of(store: string): readonly PeerId[] {
+    return this.#directory?.membersWith("store", store) ?? NONE;
+  }
+
+  treeOf(store: string): MulticastTree {
+    const holders = this.of(store);
+    let tree = this.#trees.get(holders);
+    if (tree === undefined) {
+      tree = new MulticastTree(holders, this.#directory ?? NO_PLACES);
+      this.#trees.set(holders, tree);
+    }
+    return tree;
+  }
+
+  /** Whether the directory says which stores this peer holds. */
+  lists(peer: PeerId): boolean {
+    const directory = this.#directory;
+    if (directory === undefined || !this.#peers.has(peer)) return false;
+    return this.#peers.understands(peer, HAS_DIRECTORY);
+  }
+
+  /** Whether a holder is in the zone of this node. */
+  isNear(peer: PeerId): boolean {
+    return this.#directory?.zoneOf(peer) === this.#directory?.zone;
+  }
+
+  /** Whether this node and the other holders of a store know each other. */
+  isSettled(store: string): boolean {
+    return this.#directory?.isSettled("store", store) ?? true;
+  }
+
+  declare(name: string, isOpen: boolean, { effects }: Moment): void {
+    if (this.#directory === undefined) return;
+    (effects as DirectoryEffects).signalDirectory({ type: "declare", kind: "store", name, isOpen });
+  }
+
+  /** Asks the directory for the names of all members. */
+  wake({ effects }: Moment): void {
+    if (this.#directory !== undefined) (effects as DirectoryEffects).signalDirectory({ type: "wake" });
+  }
+
+  zonesChanged(): void {
+    this.#trees = new WeakMap();
+  }
+}

@@ -1,0 +1,294 @@
+/**
+ * A store that was just opened looks for a holder that has the contents, and compares itself with that one.
+ *
+ *     seek ──▶ its parent ─┬─ complete ──▶ compare ──▶ complete ──▶ tells its own askers
+ *                          ├─ searching ─▶ waits until it is told
+ *                          └─ silent ────▶ the next ancestor
+ *     the root asks all holders. If all search too, the one with the most rows counts as complete.
+ *
+ * So the nodes of a zone that open a store at once ask one node each, and the contents go down a tree. A silent holder may have the
+ * contents: the root waits until it answers, closes the store, or is declared dead.
+ * @module
+ */
+import { Deadlines, later, NEVER, NO_PEER } from "../kernel/index.ts";
+import type { Instant, PeerId, Peers, PeerSampler } from "../kernel/index.ts";
+import type { HostedStores } from "./hosted-stores.ts";
+import type { ListedHolders } from "./listed-holders.ts";
+import type { Moment } from "./moment.ts";
+import { isNotAmongUnlisted, nextUnlisted } from "./old-peers.ts";
+import { ancestorsOf, copyOfSearchState, newSearchState } from "./search-state.ts";
+import type { SearchState } from "./search-state.ts";
+import type { StoreSearch, StoreTurn } from "./store.ts";
+import type { Seek, Sought } from "./wire.ts";
+
+export interface SearchesParts {
+  /** The name of this node. */
+  readonly name: string;
+  readonly peers: Peers;
+  readonly holders: ListedHolders;
+  /** The members that may hold any store. */
+  readonly sampler: PeerSampler;
+  readonly stores: HostedStores;
+  turn(store: string, moment: Moment): StoreTurn;
+  compare(store: string, peer: PeerId, moment: Moment, isPosted: boolean): void;
+}
+
+export interface SavedSearches {
+  readonly states: readonly (readonly [store: string, state: SearchState])[];
+  readonly due: readonly (readonly [store: string, at: Instant])[];
+}
+
+/** Time between two tries. */
+const TRY_MS = 200;
+/** In every so many tries, a node asks its parent again, and uses sessions: they find a way round, and show that a process has ended. */
+const THOROUGH_EVERY = 5;
+/** Questions of a root in its first try, in later ones, and in sessions. Each answer makes room for one more. */
+const ASKED = { first: 8, later: 32, posted: 4 } as const;
+/**
+ * Ms without progress after which a map is ready with what it has, although a living member may have more. A full map answers once a
+ * minute.
+ */
+const MAX_SEARCH_MS = 65_000;
+
+export class Searches {
+  readonly #parts: SearchesParts;
+  readonly #states = new Map<string, SearchState>();
+  readonly #due = new Deadlines<string>();
+
+  constructor(parts: SearchesParts) {
+    this.#parts = parts;
+  }
+
+  get deadline(): Instant {
+    return this.#due.next;
+  }
+
+  has(store: string): boolean {
+    return this.#states.has(store);
+  }
+
+  /** Whether this node and the other holders know each other. The application begins a search when the node knows its members. */
+  knowsHolders(store: string): boolean {
+    return this.#states.get(store)?.phase !== "opening" && this.#parts.holders.isSettled(store);
+  }
+
+  /** Whether a comparison could end a search before all writers send their changes here. */
+  isTooEarly(store: string): boolean {
+    return this.#parts.holders.hasDirectory && this.#states.get(store)?.dueAt === NEVER;
+  }
+
+  opened(store: string): void {
+    if (!this.has(store) && this.#searchOf(store)?.isOn() === true) {
+      this.#states.set(store, newSearchState());
+    }
+  }
+
+  closed(store: string): void {
+    this.#states.delete(store);
+    this.#due.delete(store);
+  }
+
+  /** The store has loaded its snapshot. */
+  begin(store: string, moment: Moment): void {
+    const state = this.#states.get(store);
+    if (state?.phase !== "opening") return;
+    state.phase = "searching";
+    this.#tellAskers(store, state, moment);
+    this.#start(store, state, moment);
+  }
+
+  /** Declarations may be settled now. */
+  settled(moment: Moment): void {
+    for (const [store, state] of this.#states) this.#start(store, state, moment);
+  }
+
+  /** Ends the search if a comparison, or the application, has ended it for the store. */
+  review(store: string, moment: Moment): void {
+    const state = this.#states.get(store);
+    const search = this.#searchOf(store);
+    if (state === undefined || search === undefined || state.phase === "givenUp") return;
+    if (search.isOn()) return this.#conclude(store, state, search, moment);
+    this.#due.delete(store);
+    if (search.isFound()) this.#states.delete(store);
+    else state.phase = "givenUp";
+    this.#tellAskers(store, state, moment);
+  }
+
+  onSeek({ store, isChosen }: Seek, peer: PeerId, isPosted: boolean, moment: Moment): void {
+    const state = this.#states.get(store);
+    if (isChosen && state?.phase === "searching" && state.dueAt !== NEVER) {
+      state.askers.add(peer);
+      return this.#end(store, state, moment);
+    }
+    state?.askers.add(peer);
+    if (isPosted) moment.effects.post(peer, this.#answer(store));
+    else moment.effects.send(peer, this.#answer(store));
+  }
+
+  onSought({ store, ...answer }: Sought, peer: PeerId, isPosted: boolean, moment: Moment): void {
+    const state = this.#states.get(store);
+    if (state?.phase !== "searching" || state.dueAt === NEVER) return;
+    const search = this.#searchOf(store) as StoreSearch;
+    state.answers.set(peer, { state: answer.state, rows: answer.rows });
+    state.unanswered.delete(peer);
+    if (answer.state === "complete") {
+      state.queue = [];
+      state.awaited?.add(peer);
+      if (state.hasCompared && !isPosted) return;
+      state.hasCompared = true;
+      return this.#parts.compare(store, peer, moment, isPosted);
+    }
+    const next = state.queue.pop();
+    if (next !== undefined) this.#ask(store, state, next, false, moment);
+    if (answer.state !== "opening" && state.awaited?.delete(peer) === true) {
+      this.#conclude(store, state, search, moment);
+    }
+  }
+
+  /** A member has opened or closed a store, or has come or gone with it. */
+  onHolder(store: string, peer: PeerId, isOpen: boolean): void {
+    const state = this.#states.get(store);
+    if (state === undefined) return;
+    // It may have handed the contents to one that has answered already.
+    const isStale = !isOpen && state.answers.get(peer)?.state !== "searching";
+    if (isStale) [state.awaited, state.queue] = [undefined, []];
+    if (isStale) state.answers.clear();
+    state.answers.delete(peer);
+    state.unanswered.delete(peer);
+    if (isOpen) return;
+    state.askers.delete(peer);
+    state.queue = state.queue.filter((other) => other !== peer);
+  }
+
+  /** The process of a member has ended. */
+  onEnded(peer: PeerId, moment: Moment): void {
+    for (const store of this.#states.keys()) {
+      this.onSought({ type: "sought", store, state: "closed", rows: 0 }, peer, false, moment);
+    }
+  }
+
+  timeout(moment: Moment): void {
+    for (let store; (store = this.#due.takeDue(moment.now)) !== undefined;) {
+      this.#try(store, this.#states.get(store) as SearchState, moment);
+    }
+  }
+
+  save(): SavedSearches {
+    return {
+      states: Array.from(this.#states, ([store, state]) => [store, copyOfSearchState(state)]),
+      due: this.#due.entries(),
+    };
+  }
+
+  restore({ states, due }: SavedSearches): void {
+    for (const [store, state] of states) this.#states.set(store, copyOfSearchState(state));
+    for (const [store, at] of due) this.#due.set(store, at);
+  }
+
+  #searchOf(store: string): StoreSearch | undefined {
+    return this.#parts.stores.get(store)?.comparison.search;
+  }
+
+  #start(store: string, state: SearchState, moment: Moment): void {
+    if (state.phase !== "searching" || state.dueAt !== NEVER || !this.knowsHolders(store)) return;
+    state.since = moment.now;
+    this.#try(store, state, moment);
+  }
+
+  #try(store: string, state: SearchState, moment: Moment): void {
+    const { now } = moment;
+    const search = this.#searchOf(store) as StoreSearch;
+    state.dueAt = later(now, TRY_MS);
+    this.#due.set(store, state.dueAt);
+    state.hasCompared = false;
+    if (!search.isOn()) return this.review(store, moment);
+    if (search.isFull() || now - state.since > MAX_SEARCH_MS) return this.#end(store, state, moment);
+    if (search.isReceiving(now)) {
+      [state.since, state.tries, state.awaited] = [now, 0, undefined];
+      return;
+    }
+    const isThorough = ++state.tries % THOROUGH_EVERY === 0;
+    [state.awaited, state.queue] = [undefined, []];
+    if (this.#asksAncestor(store, state, isThorough, moment)) return;
+    this.#askAll(store, state, isThorough, moment);
+    this.#conclude(store, state, search, moment);
+  }
+
+  /** Returns false if this node has no ancestor that answers. It then acts as a root. */
+  #asksAncestor(store: string, state: SearchState, isThorough: boolean, moment: Moment): boolean {
+    const { name, peers, holders } = this.#parts;
+    const near = holders.of(store).filter((peer) => holders.isNear(peer));
+    for (const peer of ancestorsOf(store, name, near, (one) => peers.nameOf(one))) {
+      const answer = state.answers.get(peer)?.state;
+      const isSilent = state.unanswered.has(peer);
+      const isSlow = answer === "opening" && state.tries > THOROUGH_EVERY;
+      if (answer === "closed" || isSlow) continue;
+      if (isThorough || (!isSilent && (answer === undefined || answer === "complete"))) {
+        this.#ask(store, state, peer, isThorough && answer === "complete", moment);
+      }
+      if (isSilent) continue;
+      // It has the time limit for both.
+      if (answer === "searching") state.since = moment.now;
+      return true;
+    }
+    return false;
+  }
+
+  #askAll(store: string, state: SearchState, isThorough: boolean, moment: Moment): void {
+    const { holders, sampler, compare } = this.#parts;
+    const awaited = holders.of(store).filter((peer) => {
+      const answer = state.answers.get(peer)?.state;
+      return state.unanswered.has(peer) || (answer !== "searching" && answer !== "closed");
+    });
+    const rankOf = (peer: PeerId): number =>
+      2 * (state.unanswered.get(peer) ?? 0) + Number(!holders.isNear(peer));
+    state.awaited = new Set(awaited);
+    state.queue = awaited.sort((a, b) => rankOf(b) - rankOf(a));
+    const count = state.tries === 1 ? ASKED.first : ASKED.later;
+    for (const [i, peer] of state.queue.splice(-count).toReversed().entries()) {
+      this.#ask(store, state, peer, isThorough && i < ASKED.posted, moment);
+    }
+    for (const peer of nextUnlisted(state, sampler, moment.rng)) compare(store, peer, moment, false);
+  }
+
+  #ask(store: string, state: SearchState, peer: PeerId, isPosted: boolean, moment: Moment): void {
+    const seek: Seek = { type: "seek", store, isChosen: false };
+    state.unanswered.set(peer, (state.unanswered.get(peer) ?? 0) + 1);
+    if (isPosted) moment.effects.post(peer, seek);
+    else moment.effects.send(peer, seek);
+  }
+
+  /** If all holders search, none has more than its snapshot and its first writes. The one with the most goes first. */
+  #conclude(store: string, state: SearchState, search: StoreSearch, moment: Moment): void {
+    const { holders, sampler } = this.#parts;
+    if (state.awaited?.size !== 0 || search.isReceiving(moment.now)) return;
+    const { length } = sampler.sample(sampler.size, NO_PEER, moment.rng);
+    if (!isNotAmongUnlisted(state, search.others(), length)) return;
+    const rowsOf = (peer: PeerId): number => state.answers.get(peer)?.rows ?? 0;
+    const [richest] = holders.of(store).toSorted((a, b) => rowsOf(b) - rowsOf(a));
+    if (richest === undefined || rowsOf(richest) <= search.rows()) {
+      return this.#end(store, state, moment);
+    }
+    state.awaited.add(richest);
+    moment.effects.send(richest, { type: "seek", store, isChosen: true });
+  }
+
+  #end(store: string, state: SearchState, moment: Moment): void {
+    this.closed(store);
+    this.#searchOf(store)?.end(this.#parts.turn(store, moment));
+    this.#tellAskers(store, state, moment);
+  }
+
+  #tellAskers(store: string, { askers }: SearchState, { effects }: Moment): void {
+    const answer = this.#answer(store);
+    for (const peer of askers) if (this.#parts.peers.has(peer)) effects.send(peer, answer);
+  }
+
+  #answer(store: string): Sought {
+    const phase = this.#states.get(store)?.phase ?? "complete";
+    if (phase === "givenUp" || this.#parts.stores.get(store) === undefined) {
+      return { type: "sought", store, state: "closed", rows: 0 };
+    }
+    return { type: "sought", store, state: phase, rows: this.#searchOf(store)?.rows() ?? 0 };
+  }
+}

@@ -1,0 +1,150 @@
+/**
+ * The regular comparison with listed holders: one fingerprint stands for all stores that two nodes share.
+ *
+ *     one sum ──▶                                the same: over
+ *     ◀── a sum for each bucket of names
+ *     comparisons of the stores in the buckets that differ ──▶
+ *
+ * So stores without changes cost one small packet a round together. Most summaries stay within the zone: a comparison would carry
+ * changes across that are on their way already.
+ * @module
+ */
+import { DecodeError } from "../kernel/index.ts";
+import type { PeerId, Peers, Rng } from "../kernel/index.ts";
+import type { AntiEntropyConfig } from "./config.ts";
+import { HASHER } from "./fingerprint.ts";
+import type { HostedStores, StoreRow } from "./hosted-stores.ts";
+import type { ListedHolders } from "./listed-holders.ts";
+import type { Moment } from "./moment.ts";
+import type { Speaker } from "./speaker.ts";
+import type { StoreTurn } from "./store.ts";
+import { ENVELOPE_BYTES } from "./wire.ts";
+import type { Summary } from "./wire.ts";
+
+export interface SummariesParts {
+  readonly config: AntiEntropyConfig;
+  readonly peers: Peers;
+  readonly holders: ListedHolders;
+  readonly stores: HostedStores;
+  readonly speaker: Speaker;
+  /** Whether a store still looks for its contents. It then chooses its partners itself. */
+  isSearching(store: string): boolean;
+  turn(store: string, moment: Moment): StoreTurn;
+  compare(rows: readonly StoreRow[], peer: PeerId, moment: Moment): void;
+}
+
+/** Summaries that a node sends in one round. If its stores have more groups of holders, these take turns. */
+const MAX_SUMMARIES = 4;
+/** Buckets of names in a summary. */
+const MAX_BUCKETS = 256;
+/** Bytes of a sum: two lanes. */
+const SUM_BYTES = 10;
+/** Bytes of a summary beside its sums and its envelope. */
+const HEAD_BYTES = 16;
+/** The first words about a store take as many bytes as so many sums. */
+const SUMS_PER_TALK = 9;
+
+export class Summaries {
+  readonly #parts: SummariesParts;
+  /** The stores that have had their turn. */
+  readonly #covered = new Set<string>();
+
+  constructor(parts: SummariesParts) {
+    this.#parts = parts;
+  }
+
+  round(moment: Moment): void {
+    const { holders, stores, isSearching } = this.#parts;
+    let sent = 0;
+    for (const store of stores.names) {
+      if (this.#covered.has(store) || holders.of(store).length === 0 || isSearching(store)) continue;
+      if (sent++ === MAX_SUMMARIES) return;
+      const peer = this.#partnerOf(store, moment.rng);
+      const shared = this.#sharedWith(peer);
+      for (const { spec } of shared) this.#covered.add(spec.store);
+      this.#send(this.#sumsOf(shared, 1), peer, moment);
+      const due = shared.filter(({ comparison }) => comparison.summary?.isDue() !== false);
+      this.#parts.compare(this.#some(due, moment.rng), peer, moment);
+    }
+    this.#covered.clear();
+  }
+
+  /** @throws DecodeError */
+  onSummary({ wallMs, sums }: Summary, peer: PeerId, moment: Moment): void {
+    const { config, peers, speaker, turn, compare } = this.#parts;
+    const buckets = sums.length / 2;
+    if (buckets < 1 || !Number.isInteger(buckets)) throw new DecodeError("malformed", "half a sum");
+    if (!speaker.mayAnswer(moment.effects)) return;
+    const shared = this.#sharedWith(peer);
+    const own = this.#sumsOf(shared, buckets);
+    const [equal, different]: [StoreRow[], StoreRow[]] = [[], []];
+    for (const row of shared) {
+      const at = 2 * bucketOf(row, buckets);
+      (own[at] === sums[at] && own[at + 1] === sums[at + 1] ? equal : different).push(row);
+    }
+    for (const { spec, comparison } of this.#some(equal, moment.rng)) {
+      comparison.summary?.agreed(peers.nameOf(peer), wallMs, turn(spec.store, moment));
+    }
+    if (buckets > 1 || different.length <= 2) {
+      return compare(this.#some(different, moment.rng), peer, moment);
+    }
+    // With this many, the sums take as many bytes as the comparisons of one bucket.
+    const best = Math.ceil(Math.sqrt(SUMS_PER_TALK * shared.length));
+    const most = Math.floor((config.packetBytes - ENVELOPE_BYTES - HEAD_BYTES) / SUM_BYTES);
+    this.#send(this.#sumsOf(shared, Math.min(best, most, MAX_BUCKETS)), peer, moment);
+  }
+
+  save(): readonly string[] {
+    return [...this.#covered];
+  }
+
+  restore(covered: readonly string[]): void {
+    for (const store of covered) this.#covered.add(store);
+  }
+
+  /** About one holder of each zone asks another zone in a round. */
+  #partnerOf(store: string, rng: Rng): PeerId {
+    const { holders } = this.#parts;
+    const all = holders.of(store);
+    const near = all.filter((peer) => holders.isNear(peer));
+    const isCrossing = near.length < all.length && rng.below(near.length + 1) === 0;
+    const group = isCrossing ? all.filter((peer) => !holders.isNear(peer)) : near;
+    return group[rng.below(group.length)] as PeerId;
+  }
+
+  #sharedWith(peer: PeerId): StoreRow[] {
+    const { holders, stores, isSearching } = this.#parts;
+    const names = stores.names.filter((one) => holders.of(one).includes(peer) && !isSearching(one));
+    return names.map((name) => stores.find(name));
+  }
+
+  #sumsOf(rows: readonly StoreRow[], buckets: number): number[] {
+    const sums = Array.from({ length: 2 * buckets }, () => 0);
+    for (const row of rows) {
+      const { high, low } = row.comparison.summary?.fingerprint() ?? { high: 0, low: 0 };
+      const at = 2 * bucketOf(row, buckets);
+      const named = HASHER.begin(1).text(row.spec.store).word(high).word(low);
+      sums[at] = ((sums[at] as number) + named.high) >>> 0;
+      sums[at + 1] = ((sums[at + 1] as number) + named.low) >>> 0;
+    }
+    return sums;
+  }
+
+  #send(sums: readonly number[], peer: PeerId, moment: Moment): void {
+    const { speaker, turn } = this.#parts;
+    const wallMs = Math.min(Math.max(0, Math.floor(turn("", moment).wallMs)), Number.MAX_SAFE_INTEGER);
+    speaker.send({ type: "summary", wallMs, sums }, peer, moment.effects);
+  }
+
+  /** As many as a round may have, from a place drawn by lot. */
+  #some(rows: readonly StoreRow[], rng: Rng): readonly StoreRow[] {
+    const { storesPerRound } = this.#parts.config;
+    if (rows.length <= storesPerRound) return rows;
+    const first = rng.below(rows.length);
+    return Array.from({ length: storesPerRound }, (_, i) => rows[(first + i) % rows.length] as StoreRow);
+  }
+}
+
+function bucketOf({ spec }: StoreRow, buckets: number): number {
+  return buckets === 1 ? 0 : HASHER.begin(2).text(spec.store).high % buckets;
+}
