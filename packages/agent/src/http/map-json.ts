@@ -14,6 +14,7 @@ export const mapsSchema = z.object({
       /** Keys with several values. */
       conflicts: z.number(),
       deleted: z.number(),
+      bytes: z.number().optional(),
       holders: z.array(z.string()),
       writes: z.number(),
       changes: z.number(),

@@ -66,6 +66,7 @@ export class HostedStores {
   }
 
   close(store: string): void {
+    this.#rows.get(store)?.store.close?.();
     this.#rows.delete(store);
   }
 

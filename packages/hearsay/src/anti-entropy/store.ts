@@ -61,6 +61,8 @@ export interface Store {
   save(): Saved;
   /** Of an empty one. */
   restore(saved: Saved): void;
+  /** The machine has removed the store. */
+  close?(): void;
   /** Regular work before comparisons, such as forgetting old data. Its amount is limited. */
   tend?(turn: StoreTurn): void;
   /**

@@ -218,6 +218,11 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return this.siblings(row.key).some((other) => !this.isDeletion(other) && takesAway(row, other));
   }
 
+  /** The rows that a row would take away. */
+  replacedBy(row: SiblingRow<V>): readonly SiblingRow<V>[] {
+    return this.siblings(row.key).filter((other) => takesAway(row, other));
+  }
+
   /** Forgets deletions, and what writers had seen, from before this time; returns how many deletions. */
   forget(beforeMs: number, nowMs: number): number {
     if (this.#prunable.size === 0 || beforeMs <= this.#oldestMs) return 0;

@@ -60,6 +60,11 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     return this.hasValue(row.key) && !this.covers(row);
   }
 
+  /** The rows that a row would take the place of. */
+  replacedBy(row: Row<V>): readonly Row<V>[] {
+    return this.covers(row) ? [] : this.rowsAt(row.key);
+  }
+
   /** The value of a row is gone: it becomes a deletion. Returns whether it had one. */
   expire(row: Row<V>): boolean {
     if (row.value === undefined || this.#rows.get(row.key) !== row) return false;

@@ -59,6 +59,8 @@ export interface SnapshotForm<V> {
   readonly limits: CrdtLimits;
   /** @default a table in JavaScript */
   readonly crc32?: Crc32 | undefined;
+  /** Sees each row that is read, and decides whether it stays in memory. @default all do */
+  readonly keeps?: ((row: Row<V>) => boolean) | undefined;
 }
 
 const MAGIC = encodeUtf8("hsmap\n");
@@ -133,6 +135,7 @@ class Reading<V> {
   readonly #view: DataView;
   readonly #crc32: Crc32;
   readonly #delta: Field<Delta<V>>;
+  readonly #keeps: (row: Row<V>) => boolean;
   readonly #rows: Row<V>[] = [];
   readonly #context = new DotSet();
   #at: number;
@@ -144,12 +147,13 @@ class Reading<V> {
   constructor(
     bytes: Uint8Array,
     at: number,
-    { value, limits, crc32 = tableCrc32 }: SnapshotForm<V>,
+    { value, limits, crc32 = tableCrc32, keeps = () => true }: SnapshotForm<V>,
   ) {
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.#at = at;
     this.#crc32 = crc32;
+    this.#keeps = keeps;
     this.#delta = deltaField(value, limits);
   }
 
@@ -180,7 +184,7 @@ class Reading<V> {
     }
     const { rows, context, floor } = this.#delta.read(reader);
     if (kind === "end" && this.#damage !== undefined) return;
-    for (const row of rows) this.#rows.push(row);
+    for (const row of rows) if (this.#keeps(row)) this.#rows.push(row);
     this.#context.addAll(DotSet.from(context));
     this.#floor = Math.max(this.#floor, floor);
   }

@@ -16,6 +16,8 @@ type Https = typeof import("node:https");
 type Net = typeof import("node:net");
 type Os = typeof import("node:os");
 type Timers = typeof import("node:timers/promises");
+type V8 = typeof import("node:v8");
+type Workers = typeof import("node:worker_threads");
 type Zlib = typeof import("node:zlib");
 
 export const crypto: () => Crypto = builtin("node:crypto");
@@ -27,6 +29,8 @@ export const https: () => Https = builtin("node:https");
 export const net: () => Net = builtin("node:net");
 export const os: () => Os = builtin("node:os");
 export const timers: () => Timers = builtin("node:timers/promises");
+export const v8: () => V8 = builtin("node:v8");
+export const workers: () => Workers = builtin("node:worker_threads");
 export const zlib: () => Zlib = builtin("node:zlib");
 
 function builtin<T>(name: string): () => T {

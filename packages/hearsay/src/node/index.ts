@@ -7,6 +7,7 @@ import { nodeAead, PooledNonces } from "./aead.ts";
 import { NodeClock } from "./clock.ts";
 import { nativeCrc32 } from "./crc32.ts";
 import { entropyRng } from "./entropy.ts";
+import { heapBytes } from "./heap.ts";
 import { DnsResolver } from "./resolver.ts";
 import { closeOnSignals } from "./signals.ts";
 import { SnapshotFiles } from "./snapshot-files.ts";
@@ -50,5 +51,6 @@ export function nodePorts(): Ports {
     },
     onSignal: closeOnSignals,
     crc32: nativeCrc32,
+    heapBytes,
   };
 }

@@ -12,6 +12,7 @@ import { DecodeError } from "../kernel/index.ts";
 import type { Forgetting } from "./forgetting.ts";
 import type { SharedCrdt } from "./kinds/map-kind.ts";
 import type { AgreedMutation } from "./map-events.ts";
+import type { MapRoom } from "./map-room.ts";
 import type { MapCodec } from "./map-words.ts";
 
 /** A map's store, as agreed rows see it. */
@@ -19,6 +20,7 @@ export interface AgreedStore {
   readonly map: SharedCrdt;
   readonly codec: MapCodec<unknown>;
   readonly forgetting: Forgetting;
+  readonly room: MapRoom;
   changes: number;
   takeRows(rows: readonly Row<unknown>[], turn: StoreTurn): unknown;
 }
@@ -36,6 +38,7 @@ export function hasCheckpoint({ map }: AgreedStore, checkpoint: string): boolean
   return checkpoint === "" || map.hasSeen(replica, number);
 }
 
+/** @throws HearsayError `ERR_QUEUE_FULL` */
 export function takeAgreed(store: AgreedStore, asked: AgreedMutation, turn: StoreTurn): void {
   if (asked.type === "askSeen") return store.forgetting.askAgain();
   if (asked.type === "checkpoint") {
@@ -53,6 +56,8 @@ export function takeAgreed(store: AgreedStore, asked: AgreedMutation, turn: Stor
       return [];
     }
   });
+  // A row that was left out would be missing behind the next checkpoint. The records wait until there is room.
+  store.room.checkAll(rows, store.map);
   store.takeRows(rows, turn);
 }
 

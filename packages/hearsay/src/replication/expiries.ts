@@ -21,6 +21,12 @@ export class Expiries {
     }
   }
 
+  /** A deletion is forgotten. Its key must not stay here until a value that is long gone would have expired. */
+  forgot(row: Row<unknown>, map: SharedCrdt): void {
+    const isAwaited = (other: Row<unknown>): boolean => other !== row && other.expires !== undefined;
+    if (!map.rowsAt(row.key).some(isAwaited)) this.#due.delete(row.key);
+  }
+
   /** Deletes values whose time is over. Returns their keys. */
   expire(map: SharedCrdt, nowMs: number): string[] {
     const expired = new Set<string>();

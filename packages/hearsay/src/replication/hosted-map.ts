@@ -103,12 +103,14 @@ export class HostedMap {
   open(): void {
     this.#state = "opening";
     const { replica, config, searches = true } = this.#options;
-    const { limits, maxDriftMs, forgetAfterMs } = config;
+    const { limits, maxDriftMs, forgetAfterMs, maxBytes, maxMapBytes } = config;
     const options: MapStoreOptions = {
       replica: replica(),
       limits,
       maxDriftMs,
       forgetAfterMs,
+      ...(maxBytes !== undefined && { maxBytes }),
+      ...(maxMapBytes !== undefined && { maxMapBytes }),
       ...(searches && { searches }),
     };
     const { store, kind } = this;

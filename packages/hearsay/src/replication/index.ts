@@ -31,6 +31,8 @@ export { HostedMaps } from "./hosted-maps.ts";
 export type { HostedMapsOptions } from "./hosted-maps.ts";
 export { mutationOf, numbered } from "./map-host.ts";
 export type { MapCommand, MapHost, MapSnapshots, SnapshotRead } from "./map-host.ts";
+export { adviceFor } from "./map-room.ts";
+export type { Shortage } from "./map-room.ts";
 export { mapMachine, mapMaker } from "./map-machine.ts";
 export type { MapMachineContext, MapsConfig } from "./map-machine.ts";
 export { readMapSnapshot, writeMapSnapshot } from "./map-snapshot.ts";

@@ -6,6 +6,7 @@
  * @module
  */
 import type { Delta } from "../crdt/index.ts";
+import type { Shortage } from "./map-room.ts";
 
 /** A write of the application. */
 export type MapWrite = (
@@ -112,8 +113,11 @@ export type MapEvent =
   | { readonly type: "mapClockOff"; readonly map: string; readonly offMs: number }
   /** Another node has sent a message about a store that is not open here. */
   | { readonly type: "storeUnknown"; readonly store: string }
-  /** The map has twice as many keys as it may have, and refuses further ones of other nodes; or no longer does. */
-  | { readonly type: "mapFull"; readonly map: string; readonly isFull: boolean }
+  /**
+   * The map has twice as many keys as it may have, or twice the bytes of `shortage`, and refuses further rows of other nodes; or no
+   * longer does.
+   */
+  | { readonly type: "mapFull"; readonly map: string; readonly isFull: boolean; readonly shortage?: Shortage }
   /**
    * Other nodes have folded the sums of a counter while this node, or its snapshot, was separated from them. `addedAgain` is what this
    * node had added since.

@@ -8,6 +8,7 @@ import type { Peers, PeerSampler } from "../kernel/index.ts";
 import { Speakers } from "../overlay/index.ts";
 import { kindNamed } from "./kinds/kinds.ts";
 import { MapComparison } from "./map-comparison.ts";
+import { MapMemory } from "./map-room.ts";
 import { MapStore } from "./map-store.ts";
 import type { MapStoreConfig, MapStoreOptions } from "./map-store.ts";
 
@@ -29,8 +30,9 @@ export interface MapMachineContext {
 
 /** Makes the stores of the node with this name. */
 export function mapMaker(holder: string): StoreMaker {
+  const memory = new MapMemory();
   return ({ store: name, kind, options }) => {
-    const store = new MapStore(name, kindNamed(kind), options as MapStoreOptions, holder);
+    const store = new MapStore(name, kindNamed(kind), options as MapStoreOptions, holder, memory);
     return { store, comparison: new MapComparison(holder, store) };
   };
 }

@@ -18,15 +18,16 @@ export function writeMapSnapshot(
 }
 
 /**
- * What a snapshot has of this map, as far as it is whole.
+ * What a snapshot has of this map, as far as it is whole. `keeps` sees each row, and decides whether it stays in memory.
  * @throws DecodeError `unsupported` for a format that is newer than this program
  */
 export function readMapSnapshot(
   store: MapStore,
   bytes: Uint8Array,
   crc32?: Crc32,
+  keeps?: SnapshotForm<unknown>["keeps"],
 ): Snapshot<unknown> {
-  const snapshot = readSnapshot(bytes, formOf(store, crc32));
+  const snapshot = readSnapshot(bytes, { ...formOf(store, crc32), keeps });
   if (snapshot.damage === undefined) return snapshot;
   // Rows that it has lost must not count as seen: the node would take them for deleted.
   const { rows, floor } = snapshot.saved;

@@ -27,6 +27,8 @@ import { Holders } from "./holders.ts";
 import type { SavedHolders } from "./holders.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
 import type { MapEvent, MapMutation } from "./map-events.ts";
+import { MapMemory, MapRoom } from "./map-room.ts";
+import type { ByteLimits } from "./map-room.ts";
 import { MapCodec, wallOf } from "./map-words.ts";
 import { OwnWrites } from "./own-writes.ts";
 import type { SavedOwnWrites } from "./own-writes.ts";
@@ -37,7 +39,7 @@ import { Transfer } from "./transfer.ts";
 import type { SavedTransfer } from "./transfer.ts";
 
 /** The same for all maps of a node. */
-export interface MapStoreConfig {
+export interface MapStoreConfig extends ByteLimits {
   /** Limits that differ from the defaults. */
   readonly limits: Partial<CrdtLimits>;
   /** How far clocks may differ, in ms. */
@@ -69,6 +71,8 @@ interface SavedMapStore extends SavedOwnWrites {
   /** None in recordings of earlier versions. */
   readonly search?: SavedSearch;
   readonly folding?: SavedFolding;
+  /** None if it has refused no row for its bytes. */
+  readonly lacked?: number;
 }
 
 interface KeptMap {
@@ -92,6 +96,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   readonly index: RowIndex = new RowIndex();
   readonly transfer: Transfer = new Transfer();
   readonly search: Search;
+  readonly room: MapRoom;
   readonly copies: OwnWrites<C>;
   /** Only a counter has it. */
   readonly folding: Folding | undefined;
@@ -112,15 +117,19 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   #isFull = false;
 
   /**
-   * `holder` is the name of this node.
+   * `holder` is the name of this node, and `memory` is shared by all its maps.
    * @throws HearsayError `ERR_OPTION`
    */
   constructor(
     name: string,
     kind: MapKind<unknown, C>,
-    { replica, limits, maxDriftMs, forgetAfterMs, searches = false }: MapStoreOptions,
-    holder: string = replica,
+    options: MapStoreOptions,
+    holder: string = options.replica,
+    memory: MapMemory = new MapMemory(),
   ) {
+    const { replica, limits, maxDriftMs, forgetAfterMs, searches = false } = options;
+    const room = new MapRoom(kind.label, options, memory);
+    this.room = room;
     this.name = name;
     this.kind = kind;
     this.search = new Search(searches);
@@ -129,12 +138,21 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       added: (row: Row<unknown>): void => {
         this.index.added(row);
         this.#expiries.added(row);
+        room.count(row, 1);
       },
-      removed: (row: Row<unknown>): void => this.index.removed(row),
-      forgot: (row: Row<unknown>): void => this.forgetting.forgot(row),
+      removed: (row: Row<unknown>): void => {
+        this.index.removed(row);
+        room.count(row, -1);
+      },
+      forgot: (row: Row<unknown>): void => {
+        this.forgetting.forgot(row);
+        this.#expiries.forgot(row, this.map);
+      },
       replaced: (old: Row<unknown>, row: Row<unknown>): void => {
         this.index.replaced(old, row);
         this.#expiries.added(row);
+        room.count(old, -1);
+        room.count(row, 1);
       },
     };
     this.map = kind.make({ replica, clock: this.#clock, limits, observer });
@@ -146,7 +164,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     const folded: FoldedStore = {
       name,
       clusterMs,
-      isPartial: ({ now }) => this.search.isOn || this.transfer.isUnderWay(now),
+      isPartial: ({ now }) => this.search.isOn || this.transfer.isUnderWay(now) || this.#lacksRoom,
       changed: (keys, turn) => this.#tellChanges(keys, false, turn),
     };
     const folding =
@@ -154,9 +172,10 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     const changed = (keys: readonly string[], turn: StoreTurn): void =>
       this.#tellChanges(keys, true, turn);
     this.folding = folding;
-    const [heardAt, isInStep] = [(): Instant => this.heardAt, (): boolean => this.isInStep];
+    const heardAt = (): Instant => this.heardAt;
+    const isInStep = (): boolean => this.isInStep && !this.#lacksRoom;
     this.copies = new OwnWrites(
-      { name, kind, map, codec, forgetting, folding, heardAt, isInStep, clusterMs, changed },
+      { name, kind, map, codec, forgetting, folding, room, heardAt, isInStep, clusterMs, changed },
       holder,
     );
   }
@@ -214,7 +233,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined {
     const asked = mutation as MapMutation;
     if (asked.type === "load") {
-      this.#kept = { saved: asked.saved, until: later(turn.now, asked.patienceMs) };
+      this.#keep({ saved: asked.saved, until: later(turn.now, asked.patienceMs) });
       if (this.isInStep) this.#takeUp(turn);
       return undefined;
     }
@@ -246,7 +265,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     if (this.map.draft === undefined) throw new Error(`BUG: ${this.name} is no map`);
     const writeMs = Math.floor(this.#time.read(wallOf({ wallMs }), now).clusterMs);
     const expires = value === undefined || ttlMs === undefined ? undefined : writeMs + ttlMs;
-    return this.map.draft(key, value, writeMs, expires, this.forgetting.beforeMs);
+    const row = this.map.draft(key, value, writeMs, expires, this.forgetting.beforeMs);
+    this.room.checkWrite(key, value?.length, expires !== undefined, this.map.rowsAt(key));
+    return row;
   }
 
   merge(delta: Uint8Array, turn: StoreTurn): boolean {
@@ -263,7 +284,15 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     const refusals = this.map.refusals;
     this.folding?.meets(rows, turn);
     const all = this.map.withImplied?.(rows) ?? rows;
-    const gained = this.#merge(this.#withoutDeleted(all, turn), context, turn);
+    const alive = this.#withoutDeleted(all, turn);
+    const fitting = this.room.admit(alive, this.map);
+    const isWhole = fitting.length === alive.length;
+    const gained = this.#merge(fitting, isWhole ? context : [], turn);
+    if (!isWhole) {
+      this.forgetting.refused();
+      for (let i = fitting.length; i < alive.length; i++) turn.drop("tooManyBytes");
+      this.#tellFull(turn);
+    }
     const now = this.map.refusals;
     if (now === refusals) return gained;
     for (const reason of REASONS) {
@@ -274,15 +303,22 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   }
 
   #tellFull(turn: StoreTurn): void {
-    const { isFull } = this.map;
+    // A loaded snapshot has mostly the same rows as the others send: its room is free again in a moment.
+    const shortage = this.isLoading ? undefined : this.room.shortage;
+    const isFull = this.map.isFull || shortage !== undefined;
     if (isFull === this.#isFull) return;
     this.#isFull = isFull;
-    tell(turn, { type: "mapFull", map: this.name, isFull });
+    tell(turn, { type: "mapFull", map: this.name, isFull, ...(shortage && { shortage }) });
+  }
+
+  /** Whether other nodes have rows for which there are no bytes left here. */
+  get #lacksRoom(): boolean {
+    return this.room.shortage !== undefined;
   }
 
   /** Whether it is full, and compares itself with no other node now: there would be the same differences every time. */
   rests({ now }: StoreTurn): boolean {
-    return this.map.isFull && now % FULL_EVERY_MS >= FULL_FOR_MS;
+    return (this.map.isFull || this.#lacksRoom) && now % FULL_EVERY_MS >= FULL_FOR_MS;
   }
 
   /** What another node still has although it was deleted here is deleted there, too. Returns the other rows. */
@@ -320,6 +356,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
 
   /** This node lacks nothing that the holder has. `isSearching`: neither node knows yet whether a third one has more. */
   nothingMissing(holder: string, turn: StoreTurn, isSearching = false): void {
+    if (this.#lacksRoom) return;
     this.folding?.received(holder, turn);
     if (this.isInStep) return;
     if (isSearching && this.search.isOn) {
@@ -346,11 +383,17 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     if (this.#kept !== undefined && now >= this.#kept.until) this.#takeUp(turn);
     if (now >= this.#contextsUntil) this.#contextsUntil = NEVER;
     this.#holders.forget(now, HOLDER_MS);
+    if (!this.#lacksRoom) this.room.lacked = 0;
     if (this.#isFull) this.#tellFull(turn);
     const expired = this.#expiries.expire(this.map, this.#clusterMs(turn));
     if (expired.length > 0) this.#tellChanges(expired, false, turn);
     this.folding?.tend(turn);
-    this.forget(turn);
+    const { hasTooManyDeletions } = this.room;
+    this.forget(turn, hasTooManyDeletions ? this.map.middleDeletionMs(this.#clusterMs(turn)) : 0);
+  }
+
+  close(): void {
+    this.room.close();
   }
 
   /**
@@ -389,6 +432,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       isFull: this.#isFull,
       search: this.search.save(),
       ...(this.folding && { folding: this.folding.save() }),
+      ...(this.room.lacked !== 0 && { lacked: this.room.lacked }),
     };
   }
 
@@ -399,7 +443,8 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     this.#time.restore(from.time);
     this.#holders.restore(from.holders);
     this.copies.restore(from);
-    this.#kept = from.kept;
+    this.#keep(from.kept);
+    this.room.lacked = from.lacked ?? 0;
     this.transfer.restore(from.transfer);
     this.#contextsUntil = from.contextsUntil;
     this.forgetting.restore(from.forgetting);
@@ -410,10 +455,16 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     if (from.folding !== undefined) this.folding?.restore(from.folding);
   }
 
+  #keep(kept: KeptMap | undefined): void {
+    this.#kept = kept;
+    this.room.hold(kept?.saved.rows ?? []);
+  }
+
+  /** Takes all rows, whatever their bytes: they have had their room since they were loaded. */
   #takeUp(turn: StoreTurn): void {
     if (this.#kept === undefined) return;
     const { saved } = this.#kept;
-    this.#kept = undefined;
+    this.#keep(undefined);
     const { horizonMs } = this.forgetting;
     const nowMs = this.#clusterMs(turn);
     const rows = this.folding?.load(saved.rows, turn) ?? saved.rows;

@@ -28,6 +28,7 @@ import type {
   MapMutation,
   MapWrite,
 } from "./map-events.ts";
+import type { MapRoom } from "./map-room.ts";
 import type { MapCodec } from "./map-words.ts";
 
 /** The map, as its writes see it. */
@@ -38,6 +39,7 @@ export interface WrittenMap<C extends SharedCrdt> {
   readonly codec: MapCodec<unknown>;
   readonly forgetting: Forgetting;
   readonly folding: Folding | undefined;
+  readonly room: MapRoom;
   /** When another holder has last sent a message. */
   heardAt(): Instant;
   /** Whether it has all that another holder had at some time. */
@@ -173,6 +175,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     const { kind, map, codec, forgetting } = this.#store;
     const { awaited } = asked;
     if (awaited !== undefined) this.#awaited.checkRoom();
+    this.#checkRoom(asked);
     const delta = kind.write(map, asked, this.#store.clusterMs(turn), forgetting.beforeMs);
     const [row] = delta.rows;
     if (row === undefined) {
@@ -198,6 +201,19 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     }
     turn.spread(bytes, awaited && this.#toConfirm(awaited));
     return undefined;
+  }
+
+  /** @throws HearsayError `ERR_QUEUE_FULL` */
+  #checkRoom(asked: MapWrite): void {
+    const { kind, map, room } = this.#store;
+    if (asked.type === "add") return room.checkWrite(OWN_SUMS, 0, false, map.rowsAt(OWN_SUMS));
+    const known = map.rowsAt(asked.key);
+    if (asked.type === "set") {
+      room.checkWrite(asked.key, asked.value.length, asked.ttlMs !== undefined, known);
+    } else if (kind.label === "last-writer-wins") {
+      // Only this kind remembers the deletion of a key that it does not have.
+      room.checkWrite(asked.key, undefined, false, known);
+    }
   }
 
   #spread(turn: StoreTurn, isMany: boolean | undefined, isLast = false): void {

@@ -35,6 +35,8 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   covers(row: Row<V>): boolean;
   /** Whether a row would take the place of a value that is here. */
   replaces(row: Row<V>): boolean;
+  /** The rows that a row would take the place of. */
+  replacedBy(row: Row<V>): readonly Row<V>[];
   /** Another replica has seen these writes, and all of its rows among them are here. */
   noteSeen(context: DotRuns): void;
   /** Whether a write was seen here. */

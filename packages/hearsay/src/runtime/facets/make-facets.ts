@@ -16,7 +16,7 @@ import type { RunningNode } from "../lifecycle/running-node.ts";
 import type { Ports } from "../host/clock.ts";
 import { NodeChannels } from "../channels/node-channels.ts";
 import type { FacetHost } from "./facet-host.ts";
-import { Maps } from "../maps/index.ts";
+import { Maps, withinHeap } from "../maps/index.ts";
 import type { ResolvedMaps } from "../maps/index.ts";
 import { UPDATE_REQUESTS } from "../maps/update-ports.ts";
 import { NodeMapHost } from "./node-map-host.ts";
@@ -249,7 +249,7 @@ function makeMaps(
 ): Maps {
   const mapHost = new NodeMapHost(host, ports, seeds.length > 0, store);
   return new Maps({
-    options,
+    options: withinHeap(options, ports.heapBytes),
     host: mapHost,
     snapshots: mapHost.snapshots,
     rng: ports.rng,

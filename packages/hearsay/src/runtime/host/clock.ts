@@ -73,6 +73,8 @@ export interface Ports {
   readonly onSignal?: (close: () => void) => () => void;
   /** @default a table in JavaScript */
   readonly crc32?: Crc32;
+  /** Bytes that the heap can hold. The default of `maps.maxBytes` follows it. @default 2 GiB */
+  readonly heapBytes?: () => number;
   /** What encryption stands on. Without both there is none. */
   readonly aead?: Aead;
   readonly nonces?: NonceSource;

@@ -4,7 +4,7 @@
  * @module
  */
 export type { MapsOptions, ResolvedMaps } from "./map-options.ts";
-export { resolveMaps } from "./map-options.ts";
+export { resolveMaps, withinHeap } from "./map-options.ts";
 export { ReplicatedCounter } from "./counter.ts";
 export type { CounterChange } from "./counter.ts";
 export type { UpdateOptions } from "./update-options.ts";
@@ -13,6 +13,7 @@ export { ReplicatedMap } from "./map.ts";
 export type { MapChange, MergeValues } from "./map.ts";
 export { ReplicatedSet } from "./set.ts";
 export type { SetChange } from "./set.ts";
+export type { ClearOptions, KeyOptions } from "./key-options.ts";
 export type { CloseOptions, MapView } from "./shared-value.ts";
 export { Maps } from "./maps.ts";
 export type { MapOptions } from "./maps.ts";

@@ -22,6 +22,14 @@ export interface MapsOptions {
   readonly snapshotEveryMs?: number;
   /** Whether this node opens every map that other nodes have open. @default false */
   readonly holdAll?: boolean;
+  /**
+   * Bytes of memory for all maps, sets and counters of this node. Beyond them, its writes that need more are refused with
+   * `ERR_QUEUE_FULL`. It accepts those of other nodes, and snapshots, up to twice as much. At least 1024. @default a quarter of the
+   * heap; 512 MiB in the simulator and in browsers
+   */
+  readonly maxBytes?: number;
+  /** The same for each map, set or counter. At least 1024. @default `maxBytes` */
+  readonly maxMapBytes?: number;
   /** Limits of each map; the same on every node. */
   readonly limits?: Partial<CrdtLimits>;
   /** Ms by which clocks may differ; the same on every node. Range 1..86,400,000. @default 60000 */
@@ -45,6 +53,9 @@ export interface ResolvedMaps {
 }
 
 const YEAR_MS = 31_536_000_000;
+const LEAST_BYTES = 1024;
+/** The heap of a platform that does not report its own. */
+const USUAL_HEAP_BYTES = 0x8000_0000;
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveMaps(maps: MapsOptions | false): ResolvedMaps | undefined {
@@ -67,8 +78,27 @@ export function resolveMaps(maps: MapsOptions | false): ResolvedMaps | undefined
     const expected = `at most ${most}, half of antiEntropy.maxWordsBytes`;
     throw optionError("maps.limits.maxValueBytes", expected, maxValueBytes);
   }
-  const config = { limits, maxDriftMs, forgetAfterMs, antiEntropy };
+  const config = { limits, maxDriftMs, forgetAfterMs, antiEntropy, ...checkBytes(maps) };
   return { config, snapshots, snapshotEveryMs, holdAll };
+}
+
+/** Fills in the default of `maxBytes`. With the writes of other nodes, maps then take up to half of the heap. */
+export function withinHeap(maps: ResolvedMaps, heapBytes: (() => number) | undefined): ResolvedMaps {
+  if (maps.config.maxBytes !== undefined) return maps;
+  const heap = heapBytes?.() ?? Infinity;
+  const maxBytes = Math.floor((Number.isFinite(heap) ? heap : USUAL_HEAP_BYTES) / 4);
+  return { ...maps, config: { ...maps.config, maxBytes } };
+}
+
+function checkBytes(maps: MapsOptions): Pick<MapsOptions, "maxBytes" | "maxMapBytes"> {
+  const given: { maxBytes?: number; maxMapBytes?: number } = {};
+  for (const name of ["maxBytes", "maxMapBytes"] as const) {
+    const bytes = maps[name];
+    if (bytes === undefined) continue;
+    checkInteger(`maps.${name}`, bytes, LEAST_BYTES, Number.MAX_SAFE_INTEGER);
+    given[name] = bytes;
+  }
+  return given;
 }
 
 function checkSnapshots(snapshots: string | SnapshotStore): void {

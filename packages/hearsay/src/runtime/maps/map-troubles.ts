@@ -3,9 +3,15 @@
  * @module
  */
 import { HearsayError } from "../../kernel/index.ts";
-import { readStoreName } from "../../replication/index.ts";
+import { adviceFor, readStoreName } from "../../replication/index.ts";
+import type { Shortage } from "../../replication/index.ts";
 
-export function fullError(store: string): HearsayError {
+export function fullError(store: string, shortage?: Shortage): HearsayError {
+  if (shortage !== undefined) {
+    const { option, limit, used } = shortage;
+    const message = `map ${shownName(store)} is incomplete on this node, which has no room for the writes of others: expected at most twice ${option} (${limit} bytes), got ${used} and more. ${adviceFor(shortage)}`;
+    return new HearsayError("ERR_QUEUE_FULL", message, { option, received: used });
+  }
   const message = `map ${shownName(store)} has twice as many keys as maps.limits.maxEntries allows: this node takes no new ones of others until some are deleted`;
   return new HearsayError("ERR_QUEUE_FULL", message, { option: "limits.maxEntries" });
 }

@@ -12,6 +12,7 @@ import { checkInteger, HearsayError, optionError } from "../../kernel/index.ts";
 import type { MapRowChange } from "../../replication/index.ts";
 import { jsonEncoding } from "../topics/topic-encoding.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
+import type { ClearOptions, KeyOptions } from "./key-options.ts";
 import { checkUpdateOptions } from "./update-options.ts";
 import type { ChangeValues } from "./own-updates.ts";
 import type { UpdateOptions } from "./update-options.ts";
@@ -90,7 +91,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
    * Sets a key. Resolves when the value is set on this node and on its way to others; with `copies`, when so many other nodes
    * have confirmed it.
    * @throws HearsayError `ERR_OPTION` if the key is no text or too long, or the encoding refuses the value;
-   *   `ERR_MESSAGE_TOO_LARGE` if the value is too large; `ERR_QUEUE_FULL` if there are too many keys; `ERR_TIMEOUT` if there are
+   *   `ERR_MESSAGE_TOO_LARGE` if the value is too large; `ERR_QUEUE_FULL` if there are too many keys or bytes; `ERR_TIMEOUT` if there are
    *   not enough copies in time; `ERR_STATE` if the node does not run
    */
   async set(key: string, value: V, asked?: SetOptions): Promise<void> {
@@ -160,12 +161,43 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
     return this.ports.add(key, amount, options);
   }
 
-  /** All keys with their values, as this node has them now. */
-  *entries(): IterableIterator<[key: string, value: V]> {
-    for (const key of this.store?.keys() ?? []) {
-      const value = this.get(key);
-      if (value !== undefined) yield [key, value];
-    }
+  /**
+   * Deletes the keys that this node has now, or those with a `prefix`, each as `delete` does. Keys that are set meanwhile, or
+   * that have not reached this node yet, stay.
+   * @throws HearsayError as `set` does; some keys may be deleted then
+   */
+  clear(options: ClearOptions = {}): Promise<void> {
+    return this.deleteChosen(options);
+  }
+
+  /**
+   * All keys, or those with a `prefix`, as this node has them now. Their order differs between nodes.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  keys(options: KeyOptions = {}): IterableIterator<string> {
+    return this.chosenKeys(options);
+  }
+
+  /**
+   * The values of all keys, or of those with a `prefix`, as this node has them now.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  values(options: KeyOptions = {}): IterableIterator<V> {
+    return this.#read(this.chosenKeys(options), (_key, value) => value);
+  }
+
+  /**
+   * All keys with their values, or those with a `prefix`, as this node has them now. `for (const [key, value] of map)` gives
+   * all of them, too.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  entries(options: KeyOptions = {}): IterableIterator<[key: string, value: V]> {
+    return this.#read<[string, V]>(this.chosenKeys(options), (key, value) => [key, value]);
+  }
+
+  /** The same as `entries()`. */
+  [Symbol.iterator](): IterableIterator<[key: string, value: V]> {
+    return this.entries();
   }
 
   /** The keys that have several values, with all of these, as this node has them now. */
@@ -199,6 +231,13 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
 
   get #encoding(): TopicEncoding<V> {
     return this.#form.encoding ?? (JSON_VALUES as TopicEncoding<V>);
+  }
+
+  *#read<T>(keys: Iterable<string>, itemOf: (key: string, value: V) => T): IterableIterator<T> {
+    for (const key of keys) {
+      const value = this.get(key);
+      if (value !== undefined) yield itemOf(key, value);
+    }
   }
 
   #settled(values: readonly V[], key: string): V | undefined {

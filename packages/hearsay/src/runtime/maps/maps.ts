@@ -202,7 +202,7 @@ export class Maps implements Facet {
         this.#clocks.off(event.offMs);
         return true;
       case "mapFull":
-        if (event.isFull) this.#ports.trouble(fullError(event.map));
+        if (event.isFull) this.#ports.trouble(fullError(event.map, event.shortage));
         return true;
       case "mapSeparated":
         this.#ports.trouble(separatedError(event.map, event.addedAgain));

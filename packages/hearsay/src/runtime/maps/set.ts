@@ -10,6 +10,7 @@
 import type { MapRowChange } from "../../replication/index.ts";
 import { checkSetOptions, checkWriteOptions } from "./write-options.ts";
 import type { SetOptions, WriteOptions } from "./write-options.ts";
+import type { ClearOptions, KeyOptions } from "./key-options.ts";
 import { checkText } from "./map.ts";
 import { SharedValue } from "./shared-value.ts";
 import type { SharedPorts } from "./shared-value.ts";
@@ -43,7 +44,7 @@ export class ReplicatedSet extends SharedValue<SetChange> {
 
   /**
    * Adds an element. Adding it again protects it from removals by nodes that have not seen this addition.
-   * @throws HearsayError `ERR_OPTION` if the element is no text or too long; `ERR_QUEUE_FULL` if there are too many;
+   * @throws HearsayError `ERR_OPTION` if the element is no text or too long; `ERR_QUEUE_FULL` if there are too many elements or bytes;
    *   `ERR_TIMEOUT` if there are not enough copies in time; `ERR_STATE` if the node does not run
    */
   async add(element: string, asked?: SetOptions): Promise<void> {
@@ -62,9 +63,26 @@ export class ReplicatedSet extends SharedValue<SetChange> {
     await this.write({ type: "delete", key: element }, checkWriteOptions(options));
   }
 
-  /** All elements, as this node has them now. */
-  *values(): IterableIterator<string> {
-    yield* this.store?.keys() ?? [];
+  /**
+   * Removes the elements that this node has now, or those with a `prefix`, each as `delete` does. Elements that are added
+   * meanwhile stay.
+   * @throws HearsayError as `add` does; some elements may be removed then
+   */
+  clear(options: ClearOptions = {}): Promise<void> {
+    return this.deleteChosen(options);
+  }
+
+  /**
+   * All elements, or those with a `prefix`, as this node has them now. `for (const element of set)` gives all of them, too.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  values(options: KeyOptions = {}): IterableIterator<string> {
+    return this.chosenKeys(options);
+  }
+
+  /** The same as `values()`. */
+  [Symbol.iterator](): IterableIterator<string> {
+    return this.values();
   }
 
   protected told({ key: element, values }: MapRowChange, isLocal: boolean): SetChange {

@@ -12,6 +12,8 @@ import type { AbortOptions } from "../../kernel/index.ts";
 import type { KindLabel, MapEvent, MapRowChange, MapStore } from "../../replication/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
+import { checkClearOptions, checkKeyOptions } from "./key-options.ts";
+import type { ClearOptions, KeyOptions } from "./key-options.ts";
 import type { ChangeValues } from "./own-updates.ts";
 import type { UpdateOptions } from "./update-options.ts";
 import type { AskedWrite } from "./map-writes.ts";
@@ -24,6 +26,8 @@ export interface MapView {
   readonly kind: KindLabel;
   /** How many keys have a value, or how many elements a set has. */
   readonly keys: number;
+  /** Memory that it takes, as `maps.maxBytes` estimates it, with deleted keys that are still remembered. */
+  readonly bytes: number;
   /** Keys with several values. */
   readonly conflicts: number;
   /** Deleted keys that are still remembered, because other nodes may not have seen the deletion. */
@@ -70,6 +74,9 @@ export interface SharedPorts {
   onError(error: unknown): void;
   readonly buffer: EventBuffer;
 }
+
+/** Deletions of `clear` that are under way at a time. */
+const CLEARED_AT_ONCE = 1000;
 
 type Changed = Extract<MapEvent, { readonly type: "mapChanged" }>;
 
@@ -137,6 +144,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
       name: this.name,
       kind: this.ports.kind,
       keys: store?.size ?? 0,
+      bytes: store?.room.bytes ?? 0,
       conflicts: [...(store?.conflicts() ?? [])].length,
       deleted: store?.map.tombstones ?? 0,
       holders: store?.holders ?? [],
@@ -199,6 +207,31 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     if (pending !== undefined) return this.#counted(pending);
     this.#writes++;
     return undefined;
+  }
+
+  /** @throws HearsayError `ERR_OPTION` */
+  protected chosenKeys(options: KeyOptions): IterableIterator<string> {
+    return this.#keysWith(checkKeyOptions(options));
+  }
+
+  /** Deletes the chosen keys that are here now, but for those that are written before their turn. */
+  protected async deleteChosen(asked: ClearOptions): Promise<void> {
+    const [prefix, options] = checkClearOptions(asked);
+    this.checkOpen();
+    const stampOf = (key: string): number => this.store?.map.rowsAt(key)[0]?.order ?? 0;
+    const keys = [...this.#keysWith(prefix)];
+    const stamps = keys.map(stampOf);
+    for (let first = 0; first < keys.length; first += CLEARED_AT_ONCE) {
+      const deletions = keys.slice(first, first + CLEARED_AT_ONCE).map(async (key, i) => {
+        if (stampOf(key) > (stamps[first + i] as number)) return;
+        await this.write({ type: "delete", key }, options);
+      });
+      await Promise.all(deletions);
+    }
+  }
+
+  *#keysWith(prefix: string): IterableIterator<string> {
+    for (const key of this.store?.keys() ?? []) if (key.startsWith(prefix)) yield key;
   }
 
   async #counted(pending: Promise<void>): Promise<void> {

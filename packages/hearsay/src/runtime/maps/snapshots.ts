@@ -3,7 +3,7 @@
  *
  *     open ───▶ read ──▶ whole ──▶ the map
  *                │  └──▶ damaged ──▶ what is whole of it, and the one before it; set aside, and reported
- *                └──▶ unreadable ──▶ left alone, reported once, tried again: nothing replaces it until then
+ *                └──▶ unreadable, or too large ──▶ left alone, reported once, tried again: nothing replaces it until then
  *     change ─▶ write ─▶ failed ──▶ reported once, tried again
  *     close ──▶ delete
  *
@@ -15,13 +15,14 @@ import { joinSaved } from "../../crdt/index.ts";
 import type { Delta, Snapshot } from "../../crdt/index.ts";
 import type { ReportedSnapshot } from "../../diagnosis/index.ts";
 import { HearsayError } from "../../kernel/index.ts";
-import { readMapSnapshot, writeMapSnapshot } from "../../replication/index.ts";
+import { writeMapSnapshot } from "../../replication/index.ts";
 import type {
   MapSnapshots,
   MapStore,
   SnapshotRead,
   SnapshotStore,
 } from "../../replication/index.ts";
+import { NoRoomError, SnapshotDecoder } from "./snapshot-decoder.ts";
 
 export interface SnapshotsPorts {
   readonly store: SnapshotStore;
@@ -49,12 +50,14 @@ export class Snapshots implements MapSnapshots {
   readonly #ports: SnapshotsPorts;
   /** By map. Each was reported. */
   readonly #troubles = new Map<string, ReportedSnapshot>();
+  readonly #decoder: SnapshotDecoder;
   #written = 0;
   #failures = 0;
   #damaged = 0;
 
   constructor(ports: SnapshotsPorts) {
     this.#ports = ports;
+    this.#decoder = new SnapshotDecoder(ports.crc32);
   }
 
   get stats(): SnapshotStats {
@@ -89,7 +92,16 @@ export class Snapshots implements MapSnapshots {
   }
 
   read(store: MapStore, done: (read: SnapshotRead) => void): void {
-    void this.#read(store).then(done);
+    const refused = (error: unknown): SnapshotRead => {
+      if (!(error instanceof NoRoomError)) throw error;
+      this.#failed(store.name, "read", error);
+      return "unreadable";
+    };
+    void this.#read(store).catch(refused).then((read) => {
+      if (read !== "unreadable") this.#troubles.delete(store.name);
+      this.#decoder.release(store);
+      done(read);
+    });
   }
 
   write(store: MapStore, done: (isWritten: boolean) => void): void {
@@ -111,7 +123,7 @@ export class Snapshots implements MapSnapshots {
     }
   }
 
-  /** Never rejects. */
+  /** @throws NoRoomError */
   async #read(store: MapStore): Promise<SnapshotRead> {
     const map = store.name;
     let bytes: Uint8Array | undefined;
@@ -121,13 +133,13 @@ export class Snapshots implements MapSnapshots {
       this.#failed(map, "read", error);
       return "unreadable";
     }
-    this.#troubles.delete(map);
     const previous = bytes === undefined ? await this.#previous(store) : undefined;
     if (bytes === undefined) return previous ?? "none";
     let snapshot: Snapshot<unknown>;
     try {
-      snapshot = readMapSnapshot(store, bytes, this.#ports.crc32);
+      snapshot = this.#decoder.decode(store, bytes);
     } catch (error) {
+      if (error instanceof NoRoomError) throw error;
       await this.#setAside(map, "cannot be used", error);
       return (await this.#previous(store)) ?? "none";
     }
@@ -146,14 +158,15 @@ export class Snapshots implements MapSnapshots {
     return older === undefined ? saved : joinSaved(older, saved);
   }
 
-  /** The snapshot before the last one, as far as it is whole. It is a help, so an error with it is none. */
+  /** The snapshot before the last one, as far as it is whole. It is a help, so an error with it is none. @throws NoRoomError */
   async #previous(store: MapStore): Promise<Delta<unknown> | undefined> {
     try {
       const bytes = await this.#ports.store.readPrevious?.(store.name);
       if (bytes === undefined) return undefined;
-      const { head, saved } = readMapSnapshot(store, bytes, this.#ports.crc32);
+      const { head, saved } = this.#decoder.decode(store, bytes);
       return head === undefined || head.of === store.name ? saved : undefined;
-    } catch {
+    } catch (error) {
+      if (error instanceof NoRoomError) throw error;
       return undefined;
     }
   }

@@ -88,6 +88,8 @@ const MAPS: Names<MapsOptions> = {
   snapshots: true,
   snapshotEveryMs: true,
   holdAll: true,
+  maxBytes: true,
+  maxMapBytes: true,
   limits: true,
   maxDriftMs: true,
   forgetAfterMs: true,

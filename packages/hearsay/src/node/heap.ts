@@ -1,0 +1,19 @@
+/**
+ * How much of the heap can hold data that stays.
+ * @module
+ */
+import { v8, workers } from "./builtins.ts";
+
+const MIB = 1 << 20;
+const OLD_SPACE_FLAG = /--max[-_]old[-_]space[-_]size=(\d+)/gu;
+
+/**
+ * The limit of the old generation, in bytes. V8 reports it only together with the young one, which has up to 192 MiB even where a
+ * flag makes the old one small.
+ */
+export function heapBytes(): number {
+  const flags = `${process.env["NODE_OPTIONS"] ?? ""} ${process.execArgv.join(" ")}`;
+  const flagged = Number([...flags.matchAll(OLD_SPACE_FLAG)].at(-1)?.[1]);
+  const oldMib = flagged || workers().resourceLimits?.maxOldGenerationSizeMb || Infinity;
+  return Math.min(oldMib * MIB, v8().getHeapStatistics().heap_size_limit || Infinity);
+}
