@@ -32,7 +32,10 @@ test.each(KINDS.slice(0, sized(1, 3)))(
     const lines = stdout.trim().split("\n");
     expect(lines).toHaveLength(2);
     for (const [i, line] of lines.entries()) {
-      const { code, bytes, memory } = JSON.parse(line) as Record<"code" | "bytes" | "memory", number>;
+      const { code, bytes, memory } = JSON.parse(line) as Record<
+        "code" | "bytes" | "memory",
+        number
+      >;
       expect(code).toBe("ERR_QUEUE_FULL");
       expect(bytes / LIMIT).toBeCloseTo(i + 1, 2);
       // Compiled code and the buffers of connections are in the memory, too.

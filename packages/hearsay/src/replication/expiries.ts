@@ -23,7 +23,8 @@ export class Expiries {
 
   /** A deletion is forgotten. Its key must not stay here until a value that is long gone would have expired. */
   forgot(row: Row<unknown>, map: SharedCrdt): void {
-    const isAwaited = (other: Row<unknown>): boolean => other !== row && other.expires !== undefined;
+    const isAwaited = (other: Row<unknown>): boolean =>
+      other !== row && other.expires !== undefined;
     if (!map.rowsAt(row.key).some(isAwaited)) this.#due.delete(row.key);
   }
 

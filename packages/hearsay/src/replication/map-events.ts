@@ -6,7 +6,7 @@
  * @module
  */
 import type { Delta } from "../crdt/index.ts";
-import type { Shortage } from "./map-room.ts";
+import type { Shortage } from "./shortage.ts";
 
 /** A write of the application. */
 export type MapWrite = (
@@ -117,7 +117,12 @@ export type MapEvent =
    * The map has twice as many keys as it may have, or twice the bytes of `shortage`, and refuses further rows of other nodes; or no
    * longer does.
    */
-  | { readonly type: "mapFull"; readonly map: string; readonly isFull: boolean; readonly shortage?: Shortage }
+  | {
+      readonly type: "mapFull";
+      readonly map: string;
+      readonly isFull: boolean;
+      readonly shortage?: Shortage;
+    }
   /**
    * Other nodes have folded the sums of a counter while this node, or its snapshot, was separated from them. `addedAgain` is what this
    * node had added since.

@@ -13,8 +13,10 @@ import { MERGE_ROOM } from "../crdt/index.ts";
 import type { Row } from "../crdt/index.ts";
 import { HearsayError } from "../kernel/index.ts";
 import type { KindLabel, SharedCrdt } from "./kinds/map-kind.ts";
-import { plainWeight, ROW_WEIGHTS, weightOf } from "./row-weights.ts";
+import { plainWeight, ROW_WEIGHTS, rowWeight } from "./row-weights.ts";
 import type { RowWeights } from "./row-weights.ts";
+import { adviceFor } from "./shortage.ts";
+import type { Shortage } from "./shortage.ts";
 
 /** Limits of the memory of maps, in bytes. */
 export interface ByteLimits {
@@ -36,14 +38,6 @@ export class MapMemory {
   get total(): number {
     return this.values + this.deletions + this.loaded;
   }
-}
-
-/** A limit that has no room for something. */
-export interface Shortage {
-  readonly option: "maps.maxBytes" | "maps.maxMapBytes";
-  readonly limit: number;
-  /** Bytes that are taken. */
-  readonly used: number;
 }
 
 interface Account extends Omit<Shortage, "used"> {
@@ -108,7 +102,7 @@ export class MapRoom {
   }
 
   weightOf(row: Row<unknown>): number {
-    return weightOf(this.#weights, row);
+    return rowWeight(this.#weights, row);
   }
 
   /** A row has come into the map (1), or has left it (-1). */
@@ -227,13 +221,6 @@ export class MapRoom {
     }
     return undefined;
   }
-}
-
-/** What a program can do about a limit. */
-export function adviceFor({ option }: Pick<Shortage, "option">): string {
-  return option === "maps.maxBytes"
-    ? "Delete keys, close maps, or raise maps.maxBytes; its default is a quarter of the heap (--max-old-space-size)"
-    : "Delete keys, or raise maps.maxMapBytes";
 }
 
 function noRoomError(shortage: Shortage, bytes: number, what: string): HearsayError {

@@ -41,7 +41,7 @@ export const ROW_WEIGHTS: Readonly<Record<KindLabel, RowWeights>> = {
   counter: { rowBytes: 256, lengthOf: () => 0, namedBy: () => 0 },
 };
 
-export function weightOf(weights: RowWeights, row: Row<unknown>): number {
+export function rowWeight(weights: RowWeights, row: Row<unknown>): number {
   const plain = plainWeight(weights, row.key, weights.lengthOf(row), row.expires !== undefined);
   return plain + NAMED_BYTES * weights.namedBy(row);
 }

@@ -38,7 +38,8 @@ export function checkClearOptions(options: ClearOptions): [prefix: string, Check
   checkNames(options, CLEAR_OPTIONS, "options");
   const { prefix, ...others } = options;
   // A prefix that a program has forgotten to fill must not delete everything.
-  if ("prefix" in options && typeof prefix !== "string") throw optionError("prefix", "text", prefix);
+  if ("prefix" in options && typeof prefix !== "string")
+    throw optionError("prefix", "text", prefix);
   return [checkKeyOptions({ prefix: prefix ?? "" }), checkWriteOptions(others)];
 }
 

@@ -83,7 +83,10 @@ export function resolveMaps(maps: MapsOptions | false): ResolvedMaps | undefined
 }
 
 /** Fills in the default of `maxBytes`. With the writes of other nodes, maps then take up to half of the heap. */
-export function withinHeap(maps: ResolvedMaps, heapBytes: (() => number) | undefined): ResolvedMaps {
+export function withinHeap(
+  maps: ResolvedMaps,
+  heapBytes: (() => number) | undefined,
+): ResolvedMaps {
   if (maps.config.maxBytes !== undefined) return maps;
   const heap = heapBytes?.() ?? Infinity;
   const maxBytes = Math.floor((Number.isFinite(heap) ? heap : USUAL_HEAP_BYTES) / 4);

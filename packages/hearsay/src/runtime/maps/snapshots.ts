@@ -97,11 +97,13 @@ export class Snapshots implements MapSnapshots {
       this.#failed(store.name, "read", error);
       return "unreadable";
     };
-    void this.#read(store).catch(refused).then((read) => {
-      if (read !== "unreadable") this.#troubles.delete(store.name);
-      this.#decoder.release(store);
-      done(read);
-    });
+    void this.#read(store)
+      .catch(refused)
+      .then((read) => {
+        if (read !== "unreadable") this.#troubles.delete(store.name);
+        this.#decoder.release(store);
+        done(read);
+      });
   }
 
   write(store: MapStore, done: (isWritten: boolean) => void): void {

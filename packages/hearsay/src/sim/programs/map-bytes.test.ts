@@ -100,7 +100,11 @@ describe("limits in bytes", () => {
     const cluster = new VirtualCluster({ seed: 4 });
     await cluster.run(async () => {
       const start = async (maxBytes: number): Promise<[HearsayNode, string[]]> => {
-        const node = cluster.createNode({ ...local, name: "a", maps: { snapshots: "d", maxBytes } });
+        const node = cluster.createNode({
+          ...local,
+          name: "a",
+          maps: { snapshots: "d", maxBytes },
+        });
         const troubles = troublesOf(node);
         await node.start();
         await Promise.all([node.map("m").ready(), node.map("n").ready()]);
@@ -136,7 +140,9 @@ describe("limits in bytes", () => {
 
   test("a limit must be a number of bytes", () => {
     const cluster = new VirtualCluster();
-    expect(() => cluster.createNode({ name: "a", maps: { maxBytes: 64 } })).toThrow("maps.maxBytes");
+    expect(() => cluster.createNode({ name: "a", maps: { maxBytes: 64 } })).toThrow(
+      "maps.maxBytes",
+    );
   });
 });
 

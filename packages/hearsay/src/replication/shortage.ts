@@ -1,0 +1,19 @@
+/**
+ * Which limit of the memory of maps is reached, and what helps.
+ * @module
+ */
+
+/** A limit that has no room for something. */
+export interface Shortage {
+  readonly option: "maps.maxBytes" | "maps.maxMapBytes";
+  readonly limit: number;
+  /** Bytes that are taken. */
+  readonly used: number;
+}
+
+/** What a program can do about a limit. */
+export function adviceFor({ option }: Pick<Shortage, "option">): string {
+  return option === "maps.maxBytes"
+    ? "Delete keys, close maps, or raise maps.maxBytes; its default is a quarter of the heap (--max-old-space-size)"
+    : "Delete keys, or raise maps.maxMapBytes";
+}
