@@ -193,6 +193,22 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     return this.#sampler.sample(this.#sampler.size, NO_PEER, new Sfc32(0)).length;
   }
 
+  /** The stores that other members have open, as far as the directory lists them. @internal */
+  get listedStores(): Iterable<string> {
+    return this.#directory?.names("store") ?? [];
+  }
+
+  /** The names of the members of which the directory does not say what they hold. @internal */
+  get unlistedMembers(): string[] {
+    const all = this.#unlisted.sample(this.#unlisted.size, NO_PEER, new Sfc32(0));
+    return all.map((peer) => this.#peers.nameOf(peer));
+  }
+
+  /** The names of the other members that the directory lists as holders of a store. @internal */
+  listedHolders(store: string): string[] {
+    return this.#holders.of(store).map((peer) => this.#peers.nameOf(peer));
+  }
+
   /** The store of this name, to read. */
   store(name: string): Store | undefined {
     return this.#stores.get(name)?.store;
@@ -271,7 +287,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       if (this.#stores.get(store) !== undefined) {
         this.#changes.onListedHolder(store, peer, isOpen, moment);
         this.#searches.onHolder(store, peer, isOpen);
-      } else if (isOpen) tell(moment, { type: "storeUnknown", store });
+      } else if (isOpen && this.#holders.of(store).length === 1) tell(moment, { type: "storeUnknown", store });
     }
   }
 

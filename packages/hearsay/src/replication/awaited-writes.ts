@@ -51,8 +51,8 @@ export class AwaitedWrites {
     );
   }
 
-  add({ ticket, copies, key, dot }: AwaitedRow): void {
-    this.#waiting.set(ticket, { ticket, copies, key, dot, holders: new Set() });
+  add({ ticket, copies, isForAll = false, key, dot }: AwaitedRow): void {
+    this.#waiting.set(ticket, { ticket, copies, isForAll, key, dot, holders: new Set() });
   }
 
   /** Whether this write waits, or one of this group. */
@@ -87,7 +87,7 @@ export class AwaitedWrites {
     this.#groups.set(number, sent);
     if (this.#groups.size > 2 * this.#waiting.size + SPARE_GROUPS) this.#dropOldGroups();
     const copies = waiting.reduce((most, one) => Math.max(most, one.copies), 0);
-    return { ticket: number, copies };
+    return { ticket: number, copies, isForAll: waiting.some((one) => one.isForAll) };
   }
 
   /** A holder has confirmed a write, or a group of them. Returns the tickets that have enough copies now. */
@@ -104,9 +104,17 @@ export class AwaitedWrites {
   settle(number: number, further: number): number[] {
     const done = this.ticketsOf(number).filter((ticket) => {
       const waiting = this.#waiting.get(ticket);
-      return waiting !== undefined && waiting.holders.size + further >= waiting.copies;
+      return waiting?.isForAll === false && waiting.holders.size + further >= waiting.copies;
     });
     for (const ticket of done) this.delete(ticket);
+    return done;
+  }
+
+  /** All holders have a write, or a group. Returns the tickets that have waited for that. */
+  everywhere(number: number): number[] {
+    const done = this.ticketsOf(number).filter((ticket) => this.#waiting.get(ticket)?.isForAll);
+    for (const ticket of done) this.delete(ticket);
+    if (!this.has(number)) this.#groups.delete(number);
     return done;
   }
 
@@ -123,9 +131,9 @@ export class AwaitedWrites {
     return done;
   }
 
-  #confirm({ ticket, copies, holders }: Waiting, holder: string): boolean {
+  #confirm({ ticket, copies, isForAll, holders }: Waiting, holder: string): boolean {
     holders.add(holder);
-    if (holders.size < copies) return false;
+    if (isForAll === true || holders.size < copies) return false;
     this.delete(ticket);
     return true;
   }

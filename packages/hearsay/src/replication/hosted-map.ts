@@ -1,11 +1,9 @@
 /**
  * How a node opens a map, and when the map is ready.
  *
- *     open ──▶ read the snapshot ──▶ load ──▶ compare with another holder ──▶ take up ──▶ ready
- *                                                │ ├─ silent, or searches too:    ▲
- *                                                │ │  the next ones               │
- *                                                │ └─ all others search too ──────┤
- *                                                └─ nothing came for 3 s ─────────┘
+ *     open ──▶ read the snapshot ──▶ load ──▶ the node has joined ──▶ search ──▶ take up ──▶ ready
+ *
+ * The machine searches for another holder: see `anti-entropy/searches.ts`.
  *
  * The store takes up its snapshot after a first comparison: it then knows what others have deleted, and deleted keys
  * stay deleted.
@@ -20,14 +18,10 @@ import { mutationOf } from "./map-host.ts";
 import type { MapCommand, MapHost, MapSnapshots } from "./map-host.ts";
 import type { MapStore, MapStoreConfig, MapStoreOptions } from "./map-store.ts";
 
-/** Time between two tries to find another node that holds a map. */
+/** Time between two looks at whether a map is ready, for a host that reports no events. */
 export const ASK_MS = 200;
-/** After this time without progress, the node waits for no other holder. */
+/** How long a snapshot waits for a first comparison. */
 const PATIENCE_MS = 3000;
-/** It asks at least so often, also if it was too busy to do so in that time. */
-const TRIES: number = PATIENCE_MS / ASK_MS;
-/** Nodes that are asked at once, if the first one searches too. */
-const MANY = 8;
 
 /** @internal */
 export interface HostedMapOptions {
@@ -53,7 +47,7 @@ export class HostedMap {
   readonly #onReady: (error?: Error) => void;
   #state: "new" | "opening" | "open" | "failed" = "new";
   #isEnding = false;
-  /** Ends the pause between two tries. */
+  /** Ends the pause between two looks. */
   #hurry: (() => void) | undefined;
   /** Changes of the store that its snapshot has. */
   #savedChanges = 0;
@@ -99,8 +93,8 @@ export class HostedMap {
     this.#savedAt = undefined;
   }
 
-  /** Opens the store. The node runs. */
-  open(): void {
+  /** Opens the store. The node runs. The search begins when `knowsMembers` is true. */
+  open(knowsMembers: () => boolean = () => true): void {
     this.#state = "opening";
     const { replica, config, searches = true } = this.#options;
     const { limits, maxDriftMs, forgetAfterMs, maxBytes, maxMapBytes } = config;
@@ -114,7 +108,7 @@ export class HostedMap {
       ...(searches && { searches }),
     };
     const { store, kind } = this;
-    this.#command({ type: "open", store, kind: kind.name, options }, () => this.#load());
+    this.#command({ type: "open", store, kind: kind.name, options }, () => this.#load(knowsMembers));
   }
 
   /** Stops looking for other holders: the node is about to stop. */
@@ -196,10 +190,10 @@ export class HostedMap {
     });
   }
 
-  #load(): void {
+  #load(knowsMembers: () => boolean): void {
     const next = (): void => {
       if (this.#options.searches === false) return this.#settle();
-      this.#search(later(this.#host.now(), PATIENCE_MS), TRIES);
+      this.#when(knowsMembers, () => this.#search());
     };
     const store = this.#host.store(this.store);
     const { snapshots, isAlone } = this.#host;
@@ -230,44 +224,27 @@ export class HostedMap {
     });
   }
 
-  /** Compares the map with other nodes until this node has all that one of them has. */
-  #search(end: Instant, tries: number): void {
-    const host = this.#host;
-    const store = host.store(this.store);
-    if (store?.isInStep === false && store.transfer.mayGoOn(host.now()) && !this.#isEnding) {
-      return this.#pause(() => this.#search(later(host.now(), PATIENCE_MS), TRIES));
-    }
-    const searching = store?.search.others ?? 0;
-    const isNowhere = searching > 0 && searching >= (host.others ?? Infinity);
-    const isOver = this.#isEnding || host.isAlone || isNowhere || (tries <= 0 && host.now() >= end);
-    if (!isOver && store?.isInStep === false) {
-      const peers = searching > 0 ? MANY : 1;
-      return this.#command({ type: "reconcile", store: this.store, peers }, () => {
-        this.#pause(() => this.#search(end, tries - 1));
-      });
-    }
-    if (store?.isLoading !== true && store?.search.isOn !== true) return this.#settle();
-    this.#mutate({ type: "takeUp" }, () => this.#settle());
+  #search(): void {
+    const { store: name } = this;
+    const isOver = (): boolean => this.#host.store(name)?.search.isOn !== true;
+    const finish = (): void => {
+      if (isOver() && this.#host.store(name)?.isLoading !== true) return this.#settle();
+      this.#mutate({ type: "takeUp" }, () => this.#settle());
+    };
+    if (this.#isEnding) return finish();
+    this.#command({ type: "search", store: name }, () => this.#when(isOver, finish));
   }
 
-  #pause(next: () => void): void {
-    if (this.#isEnding) return next();
-    const host = this.#host;
-    let isOver = false;
-    const go = (): void => {
-      if (isOver) return;
-      isOver = true;
+  /** Goes on when the condition holds, or the map ends. */
+  #when(holds: () => boolean, next: () => void): void {
+    if (this.#isEnding || holds()) return next();
+    const look = (): void => {
       cancel();
       this.#hurry = undefined;
-      next();
+      this.#when(holds, next);
     };
-    let cancel = host.after(ASK_MS, () => {
-      if (host.nextTurn === undefined) return go();
-      // On a busy node, the answer may have come and not been read yet.
-      cancel = host.after(PATIENCE_MS, go);
-      host.nextTurn(go);
-    });
-    this.#hurry = go;
+    const cancel = this.#host.after(ASK_MS, look);
+    this.#hurry = look;
   }
 
   #settle(error?: Error): void {

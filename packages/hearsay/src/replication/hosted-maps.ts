@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { NEVER } from "../kernel/index.ts";
+import { later, NEVER } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import { HostedMap } from "./hosted-map.ts";
 import type { HostedMapOptions } from "./hosted-map.ts";
@@ -25,6 +25,8 @@ export interface HostedMapsOptions extends HostedMapOptions {
 const CLOCK_MS = 5000;
 /** From a first change to the snapshot: changes that come together are written together. */
 const SOON_MS = 100;
+/** A node with seeds that has found no member counts as alone after this time. */
+const ALONE_AFTER_MS = 3000;
 
 export class HostedMaps {
   readonly #host: MapHost;
@@ -33,6 +35,7 @@ export class HostedMaps {
   readonly #maps = new Map<string, HostedMap>();
   #isRunning = false;
   #isSaving = false;
+  #aloneAt: Instant = NEVER;
   #stopClock: () => void = () => {};
   /** When the next snapshots are written. */
   #nextSave: Instant = NEVER;
@@ -55,7 +58,7 @@ export class HostedMaps {
     this.#maps.set(map.store, map);
     if (this.#isRunning) {
       this.#setClock();
-      map.open();
+      map.open(() => this.knowsMembers);
     }
     return map;
   }
@@ -64,7 +67,20 @@ export class HostedMaps {
   start(): void {
     this.#isRunning = true;
     this.#tick();
-    for (const map of this.#maps.values()) map.open();
+    this.#aloneAt = later(this.#host.now(), ALONE_AFTER_MS);
+    for (const map of this.#maps.values()) map.open(() => this.knowsMembers);
+  }
+
+  /** Whether the node has joined its cluster, or is alone. Before that, it would find no holder. */
+  get knowsMembers(): boolean {
+    const host = this.#host;
+    if (host.now() >= this.#aloneAt || host.isAlone) return true;
+    return host.others !== 0 && host.isJoining !== true;
+  }
+
+  /** A member has joined. */
+  joined(): void {
+    if (this.#host.now() < this.#aloneAt) for (const map of this.#maps.values()) map.hurry();
   }
 
   /** This node no longer holds a map. Calls back when its last snapshot is written, or deleted if `isKept` is false. */

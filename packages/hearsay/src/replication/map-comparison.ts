@@ -2,22 +2,27 @@
  * How two replicas of a map find out what differs: row by row, or by contexts with a node of an earlier version.
  * @module
  */
-import { ROW_RANGES } from "../anti-entropy/index.ts";
-import type { Comparison, StoreTurn } from "../anti-entropy/index.ts";
+import { HASHER, ROW_RANGES } from "../anti-entropy/index.ts";
+import type { Comparison, StoreSearch, StoreSummary, StoreTurn } from "../anti-entropy/index.ts";
 import { channelBit, includesChannels } from "../kernel/index.ts";
 import type { ChannelSet } from "../kernel/index.ts";
 import { ContextComparison } from "./context-comparison.ts";
+import type { MapEvent, MapMutation } from "./map-events.ts";
 import type { MapStore } from "./map-store.ts";
-import { areRowWords } from "./map-words.ts";
+import { areRowWords, wallOf } from "./map-words.ts";
 import { RowComparison } from "./row-comparison.ts";
 
 export class MapComparison implements Comparison {
+  readonly summary: StoreSummary;
+  readonly search: StoreSearch;
   readonly #store: MapStore;
   readonly #rows: RowComparison;
   readonly #contexts: ContextComparison;
 
   /** `holder` is the name of this node. */
   constructor(holder: string, store: MapStore) {
+    this.summary = summaryOf(store);
+    this.search = searchOf(store);
     this.#store = store;
     this.#rows = new RowComparison(holder, store);
     this.#contexts = new ContextComparison(holder, store);
@@ -40,4 +45,34 @@ export class MapComparison implements Comparison {
     this.#store.needsContexts(turn);
     return this.#contexts.answer(words, turn);
   }
+}
+
+function summaryOf(store: MapStore): StoreSummary {
+  return {
+    fingerprint() {
+      const { high, low } = store.index.tree.total;
+      const rows = HASHER.begin(5).word(high).word(low);
+      return rows.number(Math.floor(store.forgetting.earlyMs)).text(store.folding?.totalName ?? "").end();
+    },
+    isDue: () => store.forgetting.wantsContext,
+    agreed(holder, wallMs, turn) {
+      store.heard(holder, wallOf({ wallMs }), turn);
+      store.nothingMissing(holder, turn);
+    },
+  };
+}
+
+function searchOf(store: MapStore): StoreSearch {
+  return {
+    isOn: () => store.search.isOn,
+    isFound: () => store.isInStep,
+    isReceiving: (now) => store.transfer.mayGoOn(now),
+    isFull: () => store.map.isFull || store.room.shortage !== undefined,
+    rows: () => store.index.tree.size + store.loadedRows,
+    others: () => store.search.others,
+    end(turn) {
+      store.mutate({ type: "takeUp" } satisfies MapMutation, turn);
+      turn.notify<MapEvent>({ type: "mapSearchEnded", map: store.name });
+    },
+  };
 }

@@ -73,6 +73,8 @@ export type MapMutation =
 export interface AwaitedCopies {
   readonly ticket: number;
   readonly copies: number;
+  /** Whether it waits for all holders instead. `copies` is 0 then. @default false */
+  readonly isForAll?: boolean;
 }
 
 /** What has become of the latest keys of a store that ends. */
@@ -109,9 +111,13 @@ export type MapEvent =
   | { readonly type: "mapInStep"; readonly map: string; readonly holder: string }
   /** Another node has nothing more than this one, but searches for the map, too. */
   | { readonly type: "mapSearched"; readonly map: string; readonly holder: string }
+  /** No other node has more of the map, or there is no room for it. */
+  | { readonly type: "mapSearchEnded"; readonly map: string }
+  /** The node knows the stores of all members that answer. */
+  | { readonly type: "storesListed" }
   /** This node's clock differs from the others by more than clocks may, or no longer does. */
   | { readonly type: "mapClockOff"; readonly map: string; readonly offMs: number }
-  /** Another node has sent a message about a store that is not open here. */
+  /** Another node has opened, or sent a message about, a store that is not open here. */
   | { readonly type: "storeUnknown"; readonly store: string }
   /**
    * The map has twice as many keys as it may have, or twice the bytes of `shortage`, and refuses further rows of other nodes; or no

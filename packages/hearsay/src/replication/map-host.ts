@@ -21,7 +21,7 @@ export interface MapHost {
   wallMs(): number;
   /** Calls back once, after `ms`; the returned function cancels that. */
   after(ms: number, callback: () => void): () => void;
-  /** Calls back when what has come from other nodes was read. @default it is read before any timer */
+  /** Calls back when what has come from other nodes was read. `HostedMaps` does not need it. */
   nextTurn?(callback: () => void): void;
   /** Hands a command to the node's anti-entropy. `done` gets the error of a command that is refused. */
   command(command: MapCommand, done?: (error?: Error) => void): void;
@@ -31,6 +31,8 @@ export interface MapHost {
   readonly isAlone: boolean;
   /** How many other members have maps. @default unknown */
   readonly others?: number | undefined;
+  /** Whether the first attempt to join is under way. @default false */
+  readonly isJoining?: boolean;
   /** @default maps do not outlive the process */
   readonly snapshots?: MapSnapshots | undefined;
 }

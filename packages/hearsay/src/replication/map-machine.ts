@@ -4,7 +4,7 @@
  */
 import { ANTI_ENTROPY_CHANNEL, AntiEntropy, ROW_RANGES } from "../anti-entropy/index.ts";
 import type { AntiEntropyConfig, StoreMaker } from "../anti-entropy/index.ts";
-import type { Peers, PeerSampler } from "../kernel/index.ts";
+import type { DirectoryView, Peers, PeerSampler } from "../kernel/index.ts";
 import { Speakers } from "../overlay/index.ts";
 import { kindNamed } from "./kinds/kinds.ts";
 import { MapComparison } from "./map-comparison.ts";
@@ -26,6 +26,8 @@ export interface MapMachineContext {
   readonly sampler: PeerSampler;
   /** Seconds since 1970 at boot. */
   readonly epoch: number;
+  /** Lists the holders of each map. @default each member may hold any map @internal */
+  readonly directory?: DirectoryView;
 }
 
 /** Makes the stores of the node with this name. */
@@ -38,11 +40,13 @@ export function mapMaker(holder: string): StoreMaker {
 }
 
 export function mapMachine(
-  { name, peers, sampler, epoch }: MapMachineContext,
+  context: MapMachineContext,
   { antiEntropy }: Partial<Pick<MapsConfig, "antiEntropy">>,
   packetBytes: number,
 ): AntiEntropy {
+  const { name, peers, sampler, epoch, directory } = context;
   return new AntiEntropy({
+    directory,
     name,
     peers,
     sampler: new Speakers(ANTI_ENTROPY_CHANNEL, peers, sampler),

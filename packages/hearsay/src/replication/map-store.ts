@@ -200,7 +200,12 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     return this.#kept !== undefined;
   }
 
-  /** Other nodes that hold the map, as far as this node knows. */
+  /** Rows of that snapshot. */
+  get loadedRows(): number {
+    return this.#kept?.saved.rows.length ?? 0;
+  }
+
+  /** Other nodes that have sent a message about the map within a day. */
   get holders(): readonly string[] {
     return this.#holders.names;
   }

@@ -81,6 +81,9 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
       // When a whole cluster ends, its last writes must not wait for a node that stays.
       for (const kept of this.#awaited.settle(number, ending)) this.#tellKept(kept, turn);
     },
+    everywhere: (number, turn) => {
+      for (const kept of this.#awaited.everywhere(number)) this.#tellKept(kept, turn);
+    },
   };
   readonly #store: WrittenMap<C>;
   readonly #holder: string;

@@ -1,11 +1,10 @@
 /**
- * Whether a node still looks for the contents of a map, and who else does.
+ * Whether a node still looks for the contents of a map, and who else has shown in a comparison that it does.
  *
  *     dan ── ranges, asks ──▶ cee    searches too: what cee lacks may be at ann
  *     dan ── ranges, asks ──▶ ann    has the map: dan has everything of ann, and is ready
  *
- * Nodes that start together would otherwise find each other equal, and empty, while a third one has the map. If all others
- * search too, nobody has it.
+ * Nodes that start together would otherwise find each other equal, and empty, while a third one has the map.
  * @module
  */
 

@@ -268,4 +268,14 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
   maps(): MapView[] {
     return this.#life.facets.maps?.views() ?? [];
   }
+
+  /**
+   * Whether a map, set or counter of this name exists: open on this node, in its snapshots, or open on another member. It opens
+   * nothing, except with `maps.holdAll`.
+   * @throws HearsayError `ERR_STATE` if the node does not run
+   */
+  async hasMap(name: string): Promise<boolean> {
+    this.#life.need();
+    return this.#life.facets.need("maps").has(name);
+  }
 }

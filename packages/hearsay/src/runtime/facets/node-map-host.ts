@@ -44,6 +44,26 @@ export class NodeMapHost implements WritingHost {
     return this.#node.running?.antiEntropy?.partners;
   }
 
+  get isJoining(): boolean {
+    return this.#node.firstJoin() !== undefined;
+  }
+
+  get listedStores(): Iterable<string> {
+    return this.#node.running?.antiEntropy?.listedStores ?? [];
+  }
+
+  get hasOldMembers(): boolean {
+    return (this.#node.running?.antiEntropy?.unlistedMembers.length ?? 0) > 0;
+  }
+
+  holdersOf(store: string): string[] {
+    const machine = this.#node.running?.antiEntropy;
+    if (machine === undefined) return [];
+    const old = new Set(machine.unlistedMembers);
+    const heard = old.size === 0 ? [] : (this.store(store)?.holders ?? []);
+    return [...machine.listedHolders(store), ...heard.filter((name) => old.has(name))];
+  }
+
   now(): Instant {
     return this.#clock.now();
   }
@@ -61,7 +81,9 @@ export class NodeMapHost implements WritingHost {
   }
 
   command(command: MapCommand, done: (error?: Error) => void = () => {}): void {
-    if (command.type === "clock") return this.#node.running?.driver.command(TENANT, command);
+    if (command.type === "clock" || command.type === "list") {
+      return this.#node.running?.driver.command(TENANT, command);
+    }
     this.#node.ask(TENANT, (id) => numbered(command, id), done);
   }
 

@@ -72,7 +72,7 @@ export class ClosingMaps {
 
   async #close(store: string, closed: Error, keepSnapshot: boolean | undefined): Promise<void> {
     const { host, trouble } = this.#ports;
-    const isShared = (host.store(store)?.holders.length ?? 0) > 0;
+    const isShared = this.#lastWrites.isShared(store);
     const needsHolder = keepSnapshot === undefined && host.snapshots !== undefined && isShared;
     if (!needsHolder && !this.#lastWrites.hasAny(store)) {
       return this.drop(store, closed, keepSnapshot ?? true);

@@ -35,6 +35,12 @@ export class LastWrites {
     return this.#ports.host.store(store)?.copies.last.hasAny === true;
   }
 
+  /** Whether another node holds a store, or has done so lately. */
+  isShared(store: string): boolean {
+    const { host } = this.#ports;
+    return (host.store(store)?.holders.length ?? 0) > 0 || host.holdersOf(store).length > 0;
+  }
+
   /** A store that is about to end confirms no write of others. */
   setEnding(store: string, isEnding: boolean): void {
     if (this.#ports.host.store(store)?.copies.isEnding === !isEnding) {
@@ -53,8 +59,9 @@ export class LastWrites {
     const store = host.store(name);
     if (store === undefined || !(needsHolder || this.hasAny(name)))
       return Promise.resolve(NOT_ASKED);
-    const { holders, search, copies } = store;
-    const isShared = holders.length > 0 || search.isOn || copies.last.copied.hasAny;
+    const { search, copies } = store;
+    const wasShared = this.isShared(name);
+    const isShared = wasShared || search.isOn || copies.last.copied.hasAny;
     const isUrgent = needsHolder || (isShared && copies.last.hasRecent);
     const joined = firstJoin();
     const waiters = this.#waiters.get(name) ?? new Set();
@@ -66,7 +73,7 @@ export class LastWrites {
         waiters.delete(waiter);
         if (waiters.size === 0) this.#waiters.delete(name);
         // A map that only this node holds is no trouble, and neither is the end of the last member.
-        const mayBeShared = store.holders.length > 0 || (isLate && search.isOn);
+        const mayBeShared = wasShared || this.isShared(name) || (isLate && search.isOn);
         resolve(mayBeShared && !isLastMember ? outcome : { ...outcome, unconfirmed: 0 });
       };
       const begin = (): void => {

@@ -25,6 +25,12 @@ type OmitAwaited<W> = W extends unknown ? Omit<W, "awaited"> : never;
 export interface WritingHost extends MapHost {
   /** Calls back when the event loop has gone on. */
   nextTurn(callback: () => void): void;
+  /** The other living members that have a store open. */
+  holdersOf(store: string): string[];
+  /** The stores that other members have open, but for those of older versions. */
+  readonly listedStores: Iterable<string>;
+  /** Whether a member of an older version lives, which does not say what it has open. */
+  readonly hasOldMembers: boolean;
 }
 
 /** Writes in one turn of the event loop, after which a program waits for the next turn. */
@@ -139,8 +145,9 @@ export class MapWrites {
   ): Promise<void> {
     const ticket = ++this.#tickets;
     const late = (): Error => {
-      const holders = this.#host.store(store)?.holders.length ?? 0;
-      const message = `copies: fewer than ${copies} other nodes confirmed the write within ${timeoutMs} ms; ${holders} are known to have this name open. The write stays set on this node`;
+      const holders = this.#host.holdersOf(store).length;
+      const lacking = copies === "all" ? "not all holders" : `fewer than ${copies} other nodes`;
+      const message = `copies: ${lacking} confirmed the write within ${timeoutMs} ms; ${holders} are known to have this name open. The write stays set on this node`;
       return new HearsayError("ERR_TIMEOUT", message, { option: "copies", received: copies });
     };
     const kept = new Promise<void>((resolve, reject) => {
@@ -148,7 +155,8 @@ export class MapWrites {
       this.#awaited.set(ticket, { store, resolve, reject, endsAt, late });
       this.#lookAt(endsAt);
     });
-    this.#host.command(command({ ticket, copies }), (error) => {
+    const wanted = copies === "all" ? { ticket, copies: 0, isForAll: true } : { ticket, copies };
+    this.#host.command(command(wanted), (error) => {
       if (error !== undefined) this.#fail(ticket, error);
     });
     return kept;

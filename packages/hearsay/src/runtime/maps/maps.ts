@@ -27,6 +27,7 @@ import { LastWrites } from "./last-writes.ts";
 import type { LastWritesPorts } from "./last-writes.ts";
 import { fullError, separatedError, shownName } from "./map-troubles.ts";
 import type { ResolvedMaps } from "./map-options.ts";
+import { MapLookups } from "./map-lookups.ts";
 import { MapUpdates } from "./map-updates.ts";
 import type { UpdatedMap, UpdatingNode } from "./update-ports.ts";
 import { MapWrites } from "./map-writes.ts";
@@ -77,6 +78,7 @@ export interface MapsPorts extends LastWritesPorts {
 const MAX_MAPS = 1024;
 /** After this time without a message of another node that has it, a map that is only held can make room for another. */
 const HELD_MS = 60_000;
+const HOLD_AGAIN_MS = 1000;
 const MAP_OPTIONS: Readonly<Record<keyof MapOptions<unknown>, true>> = {
   encoding: true,
   conflict: true,
@@ -92,6 +94,7 @@ export class Maps implements Facet {
   readonly #closing: ClosingMaps;
   readonly #clocks: ClockReports;
   readonly #kinds: KindReports;
+  readonly #lookups: MapLookups;
   /** By name in the cluster. */
   readonly #open = new Map<string, OpenMap>();
   #updates: MapUpdates | undefined;
@@ -101,6 +104,8 @@ export class Maps implements Facet {
   #isEnding = false;
   /** Ends the wait for snapshots that could not be listed. */
   #stopAsking: () => void = () => {};
+  /** Ends the wait before the next try to hold all maps. */
+  #stopHolding: (() => void) | undefined;
 
   constructor(ports: MapsPorts) {
     const { host, options, rng, trouble } = ports;
@@ -115,6 +120,7 @@ export class Maps implements Facet {
     this.#closing = new ClosingMaps(ports, this.#hosted, this.#writes, this.#lastWrites);
     this.#clocks = new ClockReports(trouble);
     this.#kinds = new KindReports(trouble);
+    this.#lookups = new MapLookups(ports, this.#hosted, (name) => this.#named(name) !== undefined);
   }
 
   /** Values can be updated by requests to the owners of their keys. */
@@ -168,6 +174,16 @@ export class Maps implements Facet {
     return [...this.#open.values()].map(({ shared }) => shared.view());
   }
 
+  /**
+   * Whether this node, its snapshots or another member has a map, set or counter of this name. With `holdAll`, it is open then.
+   * @throws HearsayError `ERR_STATE`
+   */
+  async has(name: string): Promise<boolean> {
+    const store = await this.#lookups.find(name);
+    if (store !== undefined) this.#heardOf(store);
+    return store !== undefined || this.#named(name) !== undefined;
+  }
+
   /** With `holdAll`, the node also opens the maps that have snapshots on this machine. */
   start(): void {
     this.#hosted.start();
@@ -176,6 +192,7 @@ export class Maps implements Facet {
 
   /** Takes the events of maps; false for any other event. */
   deliver(told: NodeEvent): boolean {
+    if (told.type === "join") this.#hosted.joined();
     const event = told as MapEvent;
     switch (event.type) {
       case "mapChanged":
@@ -184,6 +201,7 @@ export class Maps implements Facet {
         return true;
       case "mapInStep":
       case "mapSearched":
+      case "mapSearchEnded":
         this.#hosted.inStep(event.map);
         return true;
       case "mapLoaded":
@@ -197,6 +215,9 @@ export class Maps implements Facet {
         return true;
       case "storeUnknown":
         this.#heardOf(event.store);
+        return true;
+      case "storesListed":
+        this.#lookups.listed();
         return true;
       case "mapClockOff":
         this.#clocks.off(event.offMs);
@@ -254,6 +275,8 @@ export class Maps implements Facet {
     for (const open of this.#open.values()) open.close(error);
     this.#writes.close(error);
     this.#lastWrites.close();
+    this.#lookups.close(error);
+    this.#stopHolding?.();
   }
 
   /** Beside members of 9fb040c, each member owns keys. It opens the map if no program has. */
@@ -322,6 +345,10 @@ export class Maps implements Facet {
       this.#hosted.open(name, kind, (error) => this.#settle(store, error));
     } else if (this.#hosted.isReady(store)) this.#settle(store);
     this.#lastWrites.setEnding(store, this.#isEnding);
+    for (const other of Object.values(KIND_NAMES)) {
+      const isHeld = other !== kind && this.#ports.host.holdersOf(storeNameOf(other, name)).length > 0;
+      if (isHeld) this.#kinds.differs(name, kind, other);
+    }
     return open.shared;
   }
 
@@ -345,6 +372,7 @@ export class Maps implements Facet {
     this.#open.delete(open.store);
     const closed = new HearsayError("ERR_STATE", `${JSON.stringify(open.shared.name)} was closed`);
     open.close(closed);
+    this.#holdAllSoon();
     return closed;
   }
 
@@ -378,6 +406,7 @@ export class Maps implements Facet {
       },
       add: (key, amount, options) => this.#needUpdates().of(open.store).add(key, amount, options),
       store: () => this.#ports.host.store(open.store),
+      holders: () => this.#ports.host.holdersOf(open.store),
       ready: () => open.ready,
       close: (options) => this.#close(open, options),
       undecodable: (key, error) => undecodable(name, key, error),
@@ -418,11 +447,24 @@ export class Maps implements Facet {
     if (this.#ports.options.holdAll) this.#hold(store);
   }
 
+  /** The directory reports each store once. One that has found no room, or was closed here, is tried again. */
+  #holdAllSoon(): void {
+    const { host, options } = this.#ports;
+    if (!options.holdAll || this.#ended !== undefined) return;
+    this.#stopHolding ??= host.after(HOLD_AGAIN_MS, () => {
+      this.#stopHolding = undefined;
+      for (const store of [...host.listedStores]) {
+        this.#heardOf(store);
+        if (this.#stopHolding !== undefined) return;
+      }
+    });
+  }
+
   /** Opens a store that no program uses here. */
   #hold(store: string): void {
     const read = readStoreName(store);
     if (read === undefined || this.#named(read.name) !== undefined) return;
-    if (this.#open.size >= MAX_MAPS && !this.#makeRoom()) return;
+    if (this.#open.size >= MAX_MAPS && !this.#makeRoom()) return this.#holdAllSoon();
     const { kind, name } = read;
     if (kind.label === "set") this.set(name);
     else if (kind.label === "counter") this.counter(name);

@@ -1,7 +1,7 @@
 /**
  * What shared maps, sets and counters have in common: reads are local, writes go through the machine, changes are watched.
  *
- *     write ──▶ this node, at once ──▶ some others, at once ──▶ all others, eventually
+ *     write ──▶ this node, at once ──▶ all other holders, at once; after a fault, eventually
  *                  │
  *     read  ◀──────┴──▶ watchers
  *
@@ -32,7 +32,7 @@ export interface MapView {
   readonly conflicts: number;
   /** Deleted keys that are still remembered, because other nodes may not have seen the deletion. */
   readonly deleted: number;
-  /** Other nodes that have it open, as far as this node knows. */
+  /** The other living members that have it open. */
   readonly holders: readonly string[];
   /** Writes of this node since it was opened, and changes by all nodes. */
   readonly writes: number;
@@ -66,6 +66,7 @@ export interface SharedPorts {
   /** Has the owner of a key add to its number. */
   add(key: string, amount: number, options: UpdateOptions): Promise<number>;
   store(): MapStore | undefined;
+  holders(): readonly string[];
   ready(): Promise<void>;
   /** This node no longer holds it. */
   close(options: CloseOptions): Promise<void>;
@@ -102,8 +103,8 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   /**
-   * Resolves when the snapshot is loaded, and one other node that has it open was compared; or after three seconds without
-   * any progress. You can read and write before that.
+   * Resolves when the snapshot is loaded, and this node has all that another holder has, or no holder has anything. From then on it
+   * gets every write at once. It waits for a silent holder until that is declared dead. You can read and write before that.
    */
   ready(options: AbortOptions = {}): Promise<void> {
     return untilAborted(this.ports.ready(), options);
@@ -147,7 +148,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
       bytes: store?.room.bytes ?? 0,
       conflicts: [...(store?.conflicts() ?? [])].length,
       deleted: store?.map.tombstones ?? 0,
-      holders: store?.holders ?? [],
+      holders: store === undefined ? [] : this.ports.holders(),
       writes: this.#writes,
       changes: this.#changes,
       watchers: this.#watchers,

@@ -2,17 +2,18 @@
  * Options of writes to maps, sets and counters.
  * @module
  */
-import { checkInteger, checkNames } from "../../kernel/index.ts";
+import { checkInteger, checkNames, optionError } from "../../kernel/index.ts";
 import type { AbortOptions } from "../../kernel/index.ts";
 
 /** Options of a write to a shared map, set or counter. */
 export interface WriteOptions extends AbortOptions {
   /**
    * Other nodes that must have the write before the promise resolves. With 1, the write survives
-   * the crash of any one node. @default 0: resolves when the write is set on this node and on its
-   * way
+   * the crash of any one node; a node in another zone is preferred. With `"all"`, every holder can read the write afterwards; a
+   * holder that is silent for 0.75 s is passed over, and a node that is alone does not wait. @default 0: resolves when the write is
+   * set on this node and on its way
    */
-  readonly copies?: number;
+  readonly copies?: number | "all";
   /**
    * Ms to wait for the copies. Then the promise rejects with `ERR_TIMEOUT`, and the write stays.
    * @default 10000
@@ -40,7 +41,7 @@ const MOST_TTL_MS = 31_536_000_000;
 
 /** Options of a write, checked. */
 export interface CheckedWriteOptions extends AbortOptions {
-  readonly copies: number;
+  readonly copies: number | "all";
   readonly timeoutMs: number;
   readonly ttlMs: number | undefined;
 }
@@ -62,7 +63,10 @@ export function checkSetOptions(asked: SetOptions | undefined): CheckedWriteOpti
 }
 
 function checked({ copies, timeoutMs, ttlMs, signal }: SetOptions): CheckedWriteOptions {
-  if (copies !== undefined) checkInteger("copies", copies, 0, 4096);
+  if (typeof copies === "string" && copies !== "all") {
+    throw optionError("copies", 'a whole number, or "all"', copies);
+  }
+  if (copies !== undefined && copies !== "all") checkInteger("copies", copies, 0, 4096);
   if (timeoutMs !== undefined) checkInteger("timeoutMs", timeoutMs, 1, 3_600_000);
   if (ttlMs !== undefined) checkTtl(ttlMs);
   return {
