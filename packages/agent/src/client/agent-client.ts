@@ -184,7 +184,7 @@ export class AgentClient {
     return this.#call("GET", `/v1/counters/${segment(counter)}`, isCounter);
   }
 
-  count(counter: string, amount: number, copies: number): Promise<Of<typeof isCounter>> {
+  count(counter: string, amount: number, copies: number | "all"): Promise<Of<typeof isCounter>> {
     const path = `/v1/counters/${segment(counter)}${queryOf({ copies })}`;
     return this.#call("POST", path, isCounter, { amount });
   }
@@ -336,7 +336,7 @@ type Of<F> = F extends Form<infer T> ? T : never;
 
 /** How a key is written. */
 export interface WriteQuery {
-  readonly copies: number;
+  readonly copies: number | "all";
   readonly conflict: string | undefined;
   /** Ms after which it is gone. */
   readonly ttlMs?: number | undefined;

@@ -2,14 +2,17 @@
  * `--copies` and `--ttl-ms`, of the commands that write what the cluster shares.
  * @module
  */
+import { expected } from "@hearsay/terminal";
 import type { Flags } from "../configuration/option-sources.ts";
 import { wholeNumberFlag } from "./command.ts";
 
-export const COPIES = ["--copies <nodes>", "wait until this many other nodes have it"] as const;
+export const COPIES = ["--copies <nodes>", 'wait until this many other nodes have it, or "all" that hold it'] as const;
 
 /** @throws UsageError */
-export function copiesOf(flags: Flags): number {
-  return wholeNumberFlag(flags, "copies", 0) ?? 0;
+export function copiesOf({ copies = "0" }: Flags): number | "all" {
+  if (copies === "all") return copies;
+  if (/^\d+$/u.test(String(copies))) return Number(copies);
+  throw expected("--copies", 'a whole number of 0 or more, or "all"', String(copies));
 }
 
 /** For how long a value or an element stays. */
@@ -21,7 +24,8 @@ export function ttlOf(flags: Flags): number | undefined {
 }
 
 /** What follows the news that something is written. */
-export function copiesWords(copies: number): string {
+export function copiesWords(copies: number | "all"): string {
+  if (copies === "all") return ", and all holders that answer have it";
   if (copies === 0) return "";
   return copies === 1 ? ", and another node has it" : `, and ${copies} other nodes have it`;
 }

@@ -42,7 +42,9 @@ export const valueSchema = z.object({
   values,
 });
 
-export const writtenSchema = z.object({ map: z.string(), key: z.string(), copies: z.number() });
+export const copiesSchema = z.union([z.number(), z.literal("all")]);
+
+export const writtenSchema = z.object({ map: z.string(), key: z.string(), copies: copiesSchema });
 
 const change = { at: z.iso.datetime(), map: z.string(), key: z.string() };
 

@@ -5,7 +5,7 @@
  *     GET    /v1/maps/:map                all keys with their values
  *     GET    /v1/maps/:map/changes        what is there, then what changes, as server-sent events
  *     GET    /v1/maps/:map/keys/:key      one value
- *     PUT    /v1/maps/:map/keys/:key      the body is the value; ?copies=1 waits until another node has it; ?ttlMs= for a while
+ *     PUT    /v1/maps/:map/keys/:key      the body is the value; ?copies=1 waits until another node has it, ?copies=all for all; ?ttlMs= for a while
  *     DELETE /v1/maps/:map/keys/:key      ?copies= as above
  *
  * A write opens a map that is not open yet: with last-writer-wins, or with
@@ -30,7 +30,7 @@ import {
 } from "./map-json.ts";
 import type { MapJson } from "./map-json.ts";
 import { MapChanges } from "./map-changes.ts";
-import { isMapOpen, isOpenSoon } from "./opened-maps.ts";
+import { isMapOpen, mapExists } from "./opened-maps.ts";
 import type { OpenedNode } from "./opened-maps.ts";
 import { actionRoute, bytesRoute, eventsRoute, readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
@@ -46,7 +46,9 @@ export const MAX_VALUE_BYTES = 65_536;
 const kindQuery = { conflict: z.enum(["last-writer-wins", "observed-remove"]).optional() };
 
 /** Other nodes that are to have it before the answer comes. */
-export const copiesQuery = { copies: z.coerce.number("a whole number").int().min(0).default(0) };
+export const copiesQuery = {
+  copies: z.union([z.literal("all"), z.coerce.number().int().min(0)], 'a whole number, or "all"').default(0),
+};
 
 /** Time after which the value is deleted. */
 export const ttlQuery = { ttlMs: z.coerce.number("a number of milliseconds").optional() };
@@ -141,7 +143,7 @@ function writingRoutes(node: MapNode): readonly Route[] {
       path: "/v1/maps/{map}/keys/{key}",
       operation: "setKey",
       summary:
-        "set a key to the JSON body; with copies, wait until this many other nodes have it; with ttlMs, for this time",
+        "set a key to the JSON body; with copies, wait until this many other nodes, or all holders, have it; with ttlMs, for this time",
       bytes: "the value, in JSON",
       maxBytes: MAX_VALUE_BYTES,
       answer: writtenSchema,
@@ -174,13 +176,13 @@ function mapOf(node: MapNode, name: string, conflict: Conflict): ReplicatedMap {
   return node.map(name, conflict === undefined ? {} : { conflict });
 }
 
-/** A map that has just been opened waits for another member's copy, for some seconds at most. */
+/** A map that has just been opened waits for its snapshot and for another member's copy. */
 async function readyMap(
   node: MapNode,
   name: string,
   conflict: Conflict,
 ): Promise<ReplicatedMap | undefined> {
-  if (!(await isOpenSoon(node, conflict ?? "last-writer-wins", name))) return undefined;
+  if (!(await mapExists(node, conflict ?? "last-writer-wins", name))) return undefined;
   const map = mapOf(node, name, conflict);
   await map.ready();
   return map;

@@ -13,8 +13,9 @@
  */
 import type { HearsayNode } from "hearsay";
 import * as z from "zod";
+import { copiesSchema } from "./map-json.ts";
 import { copiesQuery, OPEN_ERRORS, ttlQuery, WRITE_ERRORS } from "./map-routes.ts";
-import { isOpenSoon } from "./opened-maps.ts";
+import { mapExists } from "./opened-maps.ts";
 import type { OpenedNode } from "./opened-maps.ts";
 import { actionRoute, readingRoute, writingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
@@ -29,7 +30,7 @@ export const setSchema = z.object({ set: z.string(), elements: z.array(z.string(
 export const elementSchema = z.object({
   set: z.string(),
   element: z.string(),
-  copies: z.number(),
+  copies: copiesSchema,
 });
 
 const amountSchema = z.object({ amount: z.number().int().default(1) });
@@ -44,7 +45,7 @@ export function setRoutes(node: SetNode): readonly Route[] {
       answer: counterSchema,
       errors: OPEN_ERRORS,
       handle: async ({ params: { counter } }) => {
-        if (!(await isOpenSoon(node, "counter", counter))) return { counter, value: 0 };
+        if (!(await mapExists(node, "counter", counter))) return { counter, value: 0 };
         const open = node.counter(counter);
         await open.ready();
         return { counter, value: open.value };
@@ -73,7 +74,7 @@ export function setRoutes(node: SetNode): readonly Route[] {
       answer: setSchema,
       errors: OPEN_ERRORS,
       handle: async ({ params: { set } }) => {
-        if (!(await isOpenSoon(node, "set", set))) return { set, elements: [] };
+        if (!(await mapExists(node, "set", set))) return { set, elements: [] };
         const open = node.set(set);
         await open.ready();
         return { set, elements: [...open.values()].sort() };

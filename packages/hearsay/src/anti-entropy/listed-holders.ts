@@ -30,6 +30,11 @@ export class ListedHolders {
     return this.#directory?.membersWith("store", store) ?? NONE;
   }
 
+  /** The holders, and the members of which the directory cannot say whether they are. */
+  possible(store: string): readonly PeerId[] {
+    return this.of(store).concat(this.#directory?.unheard ?? NONE);
+  }
+
   treeOf(store: string): MulticastTree {
     const holders = this.of(store);
     let tree = this.#trees.get(holders);

@@ -20,8 +20,8 @@ import type { Confirmed, Declined, News, Offer } from "./wire.ts";
 
 /** Peers of c5a98ea that are asked for their context at a time. */
 const COMPARED = 3;
-/** Unlisted members that do not hold a store are silent. A search ends after so many tries, 3 s, and asks at most so many in one. */
-const SEARCH = { tries: 15, most: 16 } as const;
+/** Unlisted members that do not hold a store are silent. A search ends after so many tries, 3.2 s, and asks at most so many in one. */
+const SEARCH = { tries: 6, most: 64 } as const;
 
 /** The members without a directory that have stores. */
 export function unlistedAmong(directory: DirectoryView, peers: Peers): PeerSampler {
@@ -43,14 +43,14 @@ export function unlistedAmong(directory: DirectoryView, peers: Peers): PeerSampl
 /** The unlisted members with which a search compares its store in this try: each in turn, and more in each try. */
 export function nextUnlisted(state: SearchState, sampler: PeerSampler, rng: Rng): PeerId[] {
   if (state.unlisted.length === 0) state.unlisted = sampler.sample(sampler.size, NO_PEER, rng);
-  const next = state.unlisted.splice(-Math.min(state.tries * state.tries, SEARCH.most));
+  const next = state.unlisted.splice(-Math.min(state.tries * state.tries * state.tries, SEARCH.most));
   if (state.unlisted.length === 0) state.passes++;
   return next;
 }
 
 /** Whether no unlisted member has the contents of a store. `searching` of the `members` have shown that they search too. */
 export function isNotAmongUnlisted(state: SearchState, searching: number, members: number): boolean {
-  return searching >= members || (state.tries > SEARCH.tries && state.passes > 1);
+  return searching >= members || (state.tries > SEARCH.tries && state.passes > 0);
 }
 
 /** A change as this peer reads it. */

@@ -38,12 +38,12 @@ export interface SavedSearches {
   readonly due: readonly (readonly [store: string, at: Instant])[];
 }
 
-/** Time between two tries. */
-const TRY_MS = 200;
+/** Time between two tries. It grows, so that a node that is too busy to read the answers does not get more of them. */
+const TRY_MS = { first: 200, longest: 1000 } as const;
 /** In every so many tries, a node asks its parent again, and uses sessions: they find a way round, and show that a process has ended. */
-const THOROUGH_EVERY = 5;
+const THOROUGH_EVERY = 3;
 /** Questions of a root in its first try, in later ones, and in sessions. Each answer makes room for one more. */
-const ASKED = { first: 8, later: 32, posted: 4 } as const;
+const ASKED = { first: 8, later: 64, posted: 8 } as const;
 /**
  * Ms without progress after which a map is ready with what it has, although a living member may have more. A full map answers once a
  * minute.
@@ -198,7 +198,7 @@ export class Searches {
   #try(store: string, state: SearchState, moment: Moment): void {
     const { now } = moment;
     const search = this.#searchOf(store) as StoreSearch;
-    state.dueAt = later(now, TRY_MS);
+    state.dueAt = later(now, Math.min(TRY_MS.first * Math.max(1, state.tries), TRY_MS.longest));
     this.#due.set(store, state.dueAt);
     state.hasCompared = false;
     if (!search.isOn()) return this.review(store, moment);
@@ -236,7 +236,7 @@ export class Searches {
 
   #askAll(store: string, state: SearchState, isThorough: boolean, moment: Moment): void {
     const { holders, sampler, compare } = this.#parts;
-    const awaited = holders.of(store).filter((peer) => {
+    const awaited = holders.possible(store).filter((peer) => {
       const answer = state.answers.get(peer)?.state;
       return state.unanswered.has(peer) || (answer !== "searching" && answer !== "closed");
     });
@@ -265,7 +265,7 @@ export class Searches {
     const { length } = sampler.sample(sampler.size, NO_PEER, moment.rng);
     if (!isNotAmongUnlisted(state, search.others(), length)) return;
     const rowsOf = (peer: PeerId): number => state.answers.get(peer)?.rows ?? 0;
-    const [richest] = holders.of(store).toSorted((a, b) => rowsOf(b) - rowsOf(a));
+    const [richest] = holders.possible(store).toSorted((a, b) => rowsOf(b) - rowsOf(a));
     if (richest === undefined || rowsOf(richest) <= search.rows()) {
       return this.#end(store, state, moment);
     }

@@ -65,6 +65,7 @@ interface SavedDirectory {
   readonly heldUntil: readonly (readonly [number, Instant])[];
   readonly times: readonly [roundAt: Instant, waveAt: Instant];
   readonly hasEcho: boolean;
+  readonly passedOver: readonly string[];
 }
 
 export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
@@ -90,6 +91,8 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   #waveAt: Instant = NEVER;
   /** The wave of this node has come back, and waits for the rows that it has named. */
   #hasEcho = false;
+  /** The members that the latest wave with the whole row has passed over. */
+  #passedOver: readonly string[] = [];
 
   constructor({ name, epoch, peers, zoneOf }: DirectoryOptions) {
     const posts = this.#posts;
@@ -115,6 +118,9 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
         else posts.add(peer, { type: "echo", id, versions }, turn);
       },
       probe: (peer, { effects }) => effects.flush(peer, PROBE_TICKET),
+      passedOver: (peer, { base }) => {
+        return base === 0 && peers.has(peer) ? [{ member: peers.nameOf(peer), version: 0 }] : [];
+      },
     });
   }
 
@@ -134,6 +140,11 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
 
   get isComplete(): boolean {
     return this.#own.isComplete;
+  }
+
+  get unheard(): readonly PeerId[] {
+    const names = this.#passedOver.filter((name) => this.#table.versionOf(name) === 0);
+    return names.flatMap((name) => this.#roster.named(name) ?? []);
   }
 
   zoneOf(peer: PeerId): string {
@@ -207,6 +218,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
       heldUntil: this.#heldUntil.entries(),
       times: [this.#roundAt, this.#waveAt],
       hasEcho: this.#hasEcho,
+      passedOver: this.#passedOver,
     };
   }
 
@@ -223,6 +235,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     for (const [wave, at] of saved.heldUntil) this.#heldUntil.set(wave, at);
     [this.#roundAt, this.#waveAt] = saved.times;
     this.#hasEcho = saved.hasEcho;
+    this.#passedOver = saved.passedOver;
   }
 
   #wake(turn: DirectoryTurn): void {
@@ -302,7 +315,11 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     this.#waves.finish(wave, versions, turn);
   }
 
-  #onOwnEcho(versions: readonly RowVersion[], { now, rng }: DirectoryTurn): void {
+  #onOwnEcho(all: readonly RowVersion[], { now, rng }: DirectoryTurn): void {
+    const versions = all.filter(({ version }) => version > 0);
+    if (!this.#own.isComplete) {
+      this.#passedOver = all.filter(({ version }) => version === 0).map(({ member }) => member);
+    }
     // One that has just reported has answered, and knows most rows.
     const source = this.#roster.tree.branches(EVERY_ZONE).find(({ peer }) => {
       const name = this.#peers.nameOf(peer);

@@ -28,6 +28,8 @@ export interface DirectoryView extends MemberPlaces {
   readonly oldMembers: ReadonlySet<PeerId>;
   /** Whether this node has asked all members for their names, and has the answers. It asks at `wake` or `declare`. */
   readonly isComplete: boolean;
+  /** Living members that were silent when this node asked, and whose names it has not learnt since. They may have any name open. */
+  readonly unheard: readonly PeerId[];
   /** The other living members that have this name open. The list is not changed later. */
   membersWith(kind: DirectoryKind, name: string): readonly PeerId[];
   /** The names that other living members have open. */

@@ -18,8 +18,9 @@ import { mutationOf } from "./map-host.ts";
 import type { MapCommand, MapHost, MapSnapshots } from "./map-host.ts";
 import type { MapStore, MapStoreConfig, MapStoreOptions } from "./map-store.ts";
 
-/** Time between two looks at whether a map is ready, for a host that reports no events. */
+/** Time until a first look at whether a map is ready. The events of the machine make it look sooner. */
 export const ASK_MS = 200;
+const LONGEST_PAUSE_MS = 1000;
 /** How long a snapshot waits for a first comparison. */
 const PATIENCE_MS = 3000;
 
@@ -236,14 +237,14 @@ export class HostedMap {
   }
 
   /** Goes on when the condition holds, or the map ends. */
-  #when(holds: () => boolean, next: () => void): void {
+  #when(holds: () => boolean, next: () => void, pauseMs: number = ASK_MS): void {
     if (this.#isEnding || holds()) return next();
     const look = (): void => {
       cancel();
       this.#hurry = undefined;
-      this.#when(holds, next);
+      this.#when(holds, next, Math.min(pauseMs + ASK_MS, LONGEST_PAUSE_MS));
     };
-    const cancel = this.#host.after(ASK_MS, look);
+    const cancel = this.#host.after(pauseMs, look);
     this.#hurry = look;
   }
 

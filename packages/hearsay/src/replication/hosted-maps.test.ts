@@ -25,8 +25,7 @@ interface Timer {
 /** A host whose time the test moves, and whose other nodes answer a comparison when the test says so. */
 class Host implements MapHost {
   readonly isAlone: boolean;
-  /** Whether another node has the map, and answers. */
-  isAnswered = false;
+  isJoining = false;
   others: number | undefined;
   snapshots: MapSnapshots | undefined;
   /** As the machine's event of a change. */
@@ -69,15 +68,13 @@ class Host implements MapHost {
       this.store(command.store)?.mutate(command.mutation, this.#turn);
       this.onChange(command.store);
     }
-    if (command.type === "reconcile" && this.isAnswered) {
-      this.store(command.store)?.nothingMissing("other", this.#turn);
-    }
+    if (command.type === "search" && this.isAlone) this.store(command.store)?.search.end();
     done();
   }
 
-  /** Another node is equal, but has just started, too. */
-  meet(holder: string): void {
-    this.store("map")?.nothingMissing(holder, this.#turn, true);
+  /** Another node has the map, and has answered. */
+  answer(): void {
+    this.store("map")?.nothingMissing("other", this.#turn);
   }
 
   store(name: string): MapStore | undefined {
@@ -142,14 +139,16 @@ class Disk implements MapSnapshots {
 
 interface Scene extends Partial<HostedMapsOptions> {
   readonly isAlone?: boolean;
+  readonly others?: number;
   readonly refusal?: HearsayError;
   /** Whether there are snapshots, from the beginning or after the start. */
   readonly disk?: "full" | "empty";
 }
 
 /** A node that has begun to open one map. */
-function scene({ isAlone = false, refusal, disk: content, ...options }: Scene = {}) {
+function scene({ isAlone = false, others, refusal, disk: content, ...options }: Scene = {}) {
   const host = new Host(isAlone, refusal);
+  host.others = others;
   const disk = new Disk();
   if (content === "full") host.snapshots = disk;
   const outcomes: (Error | "ready")[] = [];
@@ -167,40 +166,34 @@ describe("a hosted map", () => {
   test("is ready at once where there is no other node", () => {
     const { host, outcomes } = scene({ isAlone: true });
     expect(outcomes).toEqual(["ready"]);
-    expect(host.commands).toEqual(["clock", "open", "takeUp"]);
+    expect(host.commands).toEqual(["clock", "open", "search"]);
   });
 
   test("is ready when another node has compared it", () => {
     const { host, outcomes } = scene();
     host.run(1000);
     expect(outcomes).toEqual([]);
-    host.isAnswered = true;
-    host.run(400);
-    expect(outcomes).toEqual(["ready"]);
-  });
-
-  test("is ready after three seconds in which no other node answers", () => {
-    const { host, outcomes } = scene();
-    host.run(2999);
-    expect(outcomes).toEqual([]);
-    host.run(1);
-    expect(outcomes).toEqual(["ready"]);
-    expect(host.commands.filter((type) => type === "reconcile")).toHaveLength(15);
-  });
-
-  test("is ready when all others search for it, too, and not before", () => {
-    const { host, outcomes } = scene();
-    host.others = 2;
-    host.meet("bob");
+    host.answer();
     host.run(1000);
-    expect(outcomes).toEqual([]);
-    host.meet("bob");
-    host.run(400);
-    expect(outcomes).toEqual([]);
-    host.meet("cee");
-    host.run(200);
     expect(outcomes).toEqual(["ready"]);
-    expect(host.store("map")?.search.isOn).toBe(false);
+  });
+
+  test("is searched for when the node has joined", () => {
+    const { host, maps } = scene({ others: 0 });
+    [host.others, host.isJoining] = [1, true];
+    host.run(1000);
+    expect(host.commands).not.toContain("search");
+    host.isJoining = false;
+    maps.joined();
+    expect(host.commands).toContain("search");
+  });
+
+  test("is searched for after three seconds in which the node has found no member", () => {
+    const { host } = scene({ others: 0 });
+    host.run(2999);
+    expect(host.commands).not.toContain("search");
+    host.run(1);
+    expect(host.commands).toContain("search");
   });
 
   test("begins no comparison of its own without a search", () => {
@@ -229,16 +222,15 @@ describe("the snapshot of a map", () => {
     disk.finish();
     host.run(1000);
     expect(keys()).toEqual([]);
-    host.isAnswered = true;
-    host.run(400);
+    host.answer();
+    host.run(1000);
     expect(outcomes).toEqual(["ready"]);
     expect(keys()).toEqual(["kept"]);
   });
 
-  test("is taken up without a comparison where no other node answers", () => {
-    const { host, disk, keys } = scene({ disk: "full" });
+  test("is taken up without a comparison where no other node has the map", () => {
+    const { host, disk, keys } = scene({ disk: "full", isAlone: true });
     disk.finish();
-    host.run(3000);
     expect(host.commands.at(-1)).toBe("takeUp");
     expect(keys()).toEqual(["kept"]);
   });

@@ -80,7 +80,10 @@ describe("close keeps the snapshot", () => {
       cluster.partition(["a"], ["b"]);
       await a.map("m").set("k", 2);
       await a.map("m").close();
+      // Until then, the session would still deliver the key.
+      await cluster.until(() => a.members().every(({ name, state }) => name === "a" || state === "dead"));
       cluster.repair();
+      await a.join(cluster.node("b").address);
       await a.map("m").ready();
       await a.map("m").close();
       expect(hasSnapshot(a)).toBe(true);

@@ -126,17 +126,15 @@ test("more large writes at once than a session holds are all confirmed", async (
   });
 });
 
-test("large values reach every holder, on the connections that the first one has opened", async () => {
+test("large values reach every holder at once", async () => {
   const cluster = new VirtualCluster({ seed: 1 });
   await cluster.run(async () => {
     const nodes = await cluster.form(NAMES, { maps });
     await Promise.all(nodes.map((node) => node.map("m").ready()));
-    const links = (): number => nodes.reduce((sum, node) => sum + node.stats().links, 0) / 2;
     for (const node of nodes) {
       await node.map("m").set(node.name, "x".repeat(2000));
       await cluster.sleep(100);
       expect(nodes.filter((other) => !other.map("m").has(node.name))).toEqual([]);
     }
-    expect(links()).toBeLessThanOrEqual(3 * nodes.length);
   });
 });

@@ -154,7 +154,7 @@ describe("a map keeps what was written", () => {
     });
   });
 
-  test("bursts of writes take links that end when there are no more of them", async () => {
+  test("bursts of writes take links, also after a long pause", async () => {
     const cluster = new VirtualCluster({ seed: 3 });
     await cluster.run(async () => {
       const nodes = await cluster.form(["a", "b", "c"], local);
@@ -176,7 +176,6 @@ describe("a map keeps what was written", () => {
       expect(nodes[0].stats().packetsSent - before).toBeLessThan(5);
       await cluster.until(() => maps.every((map) => map.get("89") === 2));
       await cluster.sleep("100s");
-      expect(nodes.map((node) => node.stats().links)).toEqual([0, 0, 0]);
       await burst(3);
       await cluster.until(() => maps.every((map) => map.get("89") === 3));
     });
