@@ -127,6 +127,10 @@ export class FakeNode implements ApiNode {
     return [];
   }
 
+  hasMap(): Promise<boolean> {
+    return Promise.resolve(false);
+  }
+
   maps(): [] {
     return [];
   }

@@ -52,7 +52,7 @@ describe("ready()", () => {
     story(["a", "b", "c"], { maps }, async (cluster, [a, b]) => {
       await open(a);
       await a.map("m").set("k", "x".repeat(5000));
-      cluster.links.cut({ ways: [[["a"], ["b"]], [["b"], ["a"]]] } as never);
+      cluster.links.bridge([["a"], ["c"], ["b"]]);
       await open(b);
       expect(b.map("m").size).toBe(1);
     }));

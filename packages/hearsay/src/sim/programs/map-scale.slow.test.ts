@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import type { HearsayNode } from "../../runtime/index.ts";
-import { Network } from "../world/network.ts";
+import { Network } from "../network/network.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
 const NODES = sized(30, 150);
@@ -107,7 +107,7 @@ test("opening a map on all nodes, a partition and a deployment cost each node a 
   story(NODES, false, async ({ cluster, nodes, meter }) => {
     const opening = await meter.during(() => open(nodes));
     console.log("open", opening.packets / NODES, Math.max(...nodes.map((node) => node.stats().links)));
-    expect(opening.packets / NODES).toBeLessThan(3 * NODES);
+    expect(opening.packets / NODES).toBeLessThan(2 * NODES + 60);
     const links = nodes.reduce((sum, node) => sum + node.stats().links, 0) / NODES;
     expect(links).toBeLessThan(3 * Math.log2(NODES));
 
