@@ -51,10 +51,12 @@ export const isValue = object<z.output<typeof valueSchema>>({
   values,
 });
 
+const copies = (value: unknown): value is number | "all" => number(value) || value === "all";
+
 export const isWritten = object<z.output<typeof writtenSchema>>({
   map: text,
   key: text,
-  copies: number,
+  copies,
 });
 
 const change = { at: instant, map: text, key: text, local: boolean };
@@ -73,5 +75,5 @@ export const isSet = object<z.output<typeof setSchema>>({ set: text, elements: l
 export const isElement = object<z.output<typeof elementSchema>>({
   set: text,
   element: text,
-  copies: number,
+  copies,
 });

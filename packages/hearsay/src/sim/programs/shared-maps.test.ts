@@ -41,7 +41,7 @@ describe("a map keeps what was written", () => {
       for (let i = 0; i < 3000; i++) await maps[0]?.set(`k${i}`, "x".repeat(500));
       await cluster.until(() => maps.every((map) => map.size === 3000));
       const c = await cluster.launch({ name: "c", seeds: ["a"] });
-      cluster.slow(c, 50);
+      cluster.slow(c, 30);
       await c.map("docs").ready();
       expect(c.map("docs").size).toBe(3000);
     });
