@@ -55,6 +55,8 @@ interface SavedCrossing {
 export interface SavedFerry {
   readonly lost: readonly PeerId[];
   readonly crossings: readonly SavedCrossing[];
+  readonly bytesSent: number;
+  readonly bytesReceived: number;
 }
 
 export class Ferry {
@@ -70,6 +72,9 @@ export class Ferry {
   #askedOnLink = false;
   /** When `timeout` must next be called. A field: it is looked up at every input. */
   deadline: Instant = NEVER;
+  /** Bytes of the packets that were no datagrams. */
+  bytesSent = 0;
+  bytesReceived = 0;
 
   constructor(streamsOnly: boolean, peers: Peers, links: Links) {
     this.#streamsOnly = streamsOnly;
@@ -86,9 +91,12 @@ export class Ferry {
   /** Sends a packet the way that reaches the peer; `peer` may be `NO_PEER`. */
   send(to: Address, peer: PeerId, packet: Packet, checksum: boolean, turn: Turn): void {
     const passenger = this.#passenger(to, peer);
-    if (passenger !== NO_PEER) this.#cross(passenger, packet, turn);
-    else if (this.#streamsOnly) turn.drop("noDatagrams");
-    else turn.host.datagram(to, peer, packet, checksum);
+    if (passenger === NO_PEER && !this.#streamsOnly) {
+      return turn.host.datagram(to, peer, packet, checksum);
+    }
+    this.bytesSent += packet.size;
+    if (passenger === NO_PEER) turn.drop("noDatagrams");
+    else this.#cross(passenger, packet, turn);
   }
 
   handleSignal(signal: NodeSignal, turn: Turn): void {
@@ -135,10 +143,13 @@ export class Ferry {
     const crossings = [...this.#crossings].map(([peer, { usedAt, waiting }]) => {
       return { peer, usedAt, waiting: [...waiting] };
     });
-    return { lost: [...(this.#lost ?? [])], crossings };
+    const { bytesSent, bytesReceived } = this;
+    return { lost: [...(this.#lost ?? [])], crossings, bytesSent, bytesReceived };
   }
 
-  restore({ lost, crossings }: SavedFerry): void {
+  restore({ lost, crossings, bytesSent, bytesReceived }: SavedFerry): void {
+    this.bytesSent = bytesSent;
+    this.bytesReceived = bytesReceived;
     for (const peer of lost) this.#lose(peer);
     for (const { peer, usedAt, waiting } of crossings) {
       this.#crossings.set(peer, { usedAt, waiting: [...waiting] });

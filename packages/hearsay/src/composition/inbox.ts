@@ -81,6 +81,7 @@ export class Inbox {
   frame(peer: PeerId, bytes: Uint8Array): void {
     if (bytes[0] !== PACKET_FRAME) return this.#readLinked(peer, bytes);
     this.#ferriedBy = peer;
+    this.#ferry.bytesReceived += bytes.length - 1;
     this.datagram(this.#peers.addressOf(peer), bytes.subarray(1));
     this.#ferriedBy = NO_PEER;
   }

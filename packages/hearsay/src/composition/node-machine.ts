@@ -144,11 +144,16 @@ export class NodeMachine {
 
   /** Counters since the start. */
   stats(): NodeStats {
+    const [streams, ferry] = [this.#streams, this.#ferry];
     return {
       packetsSent: this.#outbox.packetsSent,
       packetsReceived: this.#inbox.packetsReceived,
       bytesSent: this.#outbox.bytesSent,
       bytesReceived: this.#inbox.bytesReceived,
+      streamBytesSent: streams.bytesSent,
+      streamBytesReceived: streams.bytesReceived,
+      totalBytesSent: this.#outbox.bytesSent - ferry.bytesSent + streams.bytesSent,
+      totalBytesReceived: this.#inbox.bytesReceived - ferry.bytesReceived + streams.bytesReceived,
       messagesReceived: this.#inbox.messagesReceived,
       drops: this.#turn.drops.snapshot(),
       queues: this.#outbox.queueStats(),

@@ -14,9 +14,15 @@ export interface QueueStats {
 export interface NodeStats {
   readonly packetsSent: number;
   readonly packetsReceived: number;
-  /** Without envelope, IP and UDP headers. */
+  /** Bytes of packets only, also of those that go on links. All counts of bytes leave out envelopes, and the headers of IP, UDP and TCP. */
   readonly bytesSent: number;
   readonly bytesReceived: number;
+  /** Bytes on links and on all other streams, such as state exchanges. */
+  readonly streamBytesSent: number;
+  readonly streamBytesReceived: number;
+  /** All traffic: datagrams and streams. A packet that goes on a link counts once. */
+  readonly totalBytesSent: number;
+  readonly totalBytesReceived: number;
   readonly messagesReceived: number;
   /** Omitted operations, by reason. */
   readonly drops: Readonly<Record<string, number>>;

@@ -32,9 +32,13 @@ export interface SavedStreams {
   readonly rows: readonly SavedStream[];
   readonly silence: readonly (readonly [stream: StreamId, at: Instant])[];
   readonly dialed: number;
+  readonly bytesSent: number;
+  readonly bytesReceived: number;
 }
 
 export class Streams {
+  bytesSent = 0;
+  bytesReceived = 0;
   readonly #config: StreamsConfig;
   readonly #router: StreamRouter;
   readonly #acceptors: StreamAcceptors;
@@ -80,12 +84,16 @@ export class Streams {
   }
 
   write(id: StreamId, bytes: Uint8Array, turn: Turn): void {
-    if (this.#rows.get(id)?.finished === false) turn.host.write(id, bytes);
+    if (this.#rows.get(id)?.finished !== false) return;
+    this.bytesSent += bytes.length;
+    turn.host.write(id, bytes);
   }
 
   writePart(id: StreamId, part: StreamPart, turn: Turn): void {
     if (turn.host.writePart === undefined) return this.write(id, part.encode(), turn);
-    if (this.#rows.get(id)?.finished === false) turn.host.writePart(id, part);
+    if (this.#rows.get(id)?.finished !== false) return;
+    this.bytesSent += part.size;
+    turn.host.writePart(id, part);
   }
 
   finish(id: StreamId, turn: Turn): void {
@@ -116,6 +124,7 @@ export class Streams {
     if (this.#silence.get(stream.id) < Infinity) this.#awaitMore(stream, turn);
     switch (input.type) {
       case "chunk":
+        this.bytesReceived += input.part?.size ?? input.bytes.length;
         if (input.part !== undefined && this.#router.part(stream, input.part, turn)) return;
         return this.#onChunk(stream, input.bytes, turn);
       case "writable":
@@ -143,10 +152,13 @@ export class Streams {
 
   save(): SavedStreams {
     const rows = [...this.#rows.values()].map((stream) => stream.save(this.#ownerName(stream)));
-    return { rows, silence: this.#silence.entries(), dialed: this.#dialed };
+    const { bytesSent, bytesReceived } = this;
+    return { rows, silence: this.#silence.entries(), dialed: this.#dialed, bytesSent, bytesReceived };
   }
 
-  restore({ rows, silence, dialed }: SavedStreams): void {
+  restore({ rows, silence, dialed, bytesSent, bytesReceived }: SavedStreams): void {
+    this.bytesSent = bytesSent;
+    this.bytesReceived = bytesReceived;
     for (const saved of rows) {
       const owner = saved.owner === undefined ? undefined : this.#acceptors[saved.owner];
       const stream = Stream.restored(saved, owner);

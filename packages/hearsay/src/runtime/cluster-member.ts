@@ -369,7 +369,10 @@ export class ClusterMember<Metadata> {
     return abortable(() => this.#life.facets.need("halts").gather(), options);
   }
 
-  /** Counters since `start`. */
+  /**
+   * Counters since `start`. `totalBytesSent` and `totalBytesReceived` have all traffic; `bytesSent` has only packets, and
+   * `streamBytesSent` only links and other streams.
+   */
   stats(): HearsayStats {
     const { machine, driver, membership } = this.#life.need();
     const members = { alive: 0, suspect: 0, dead: 0, left: 0 };
