@@ -84,10 +84,26 @@ function trafficOf({ stats }: AgentFigures): readonly Family[] {
     counter("hearsay_packets_received_total", "Packets received.", stats.packetsReceived),
     counter("hearsay_sent_bytes_total", "Bytes of packets sent.", stats.bytesSent),
     counter("hearsay_received_bytes_total", "Bytes of packets received.", stats.bytesReceived),
-    counter("hearsay_stream_sent_bytes_total", "Bytes sent on links and other streams.", stats.streamBytesSent),
-    counter("hearsay_stream_received_bytes_total", "Bytes received on links and other streams.", stats.streamBytesReceived),
-    counter("hearsay_network_sent_bytes_total", "All bytes sent, in datagrams and on streams.", stats.totalBytesSent),
-    counter("hearsay_network_received_bytes_total", "All bytes received, in datagrams and on streams.", stats.totalBytesReceived),
+    counter(
+      "hearsay_stream_sent_bytes_total",
+      "Bytes sent on links and other streams.",
+      stats.streamBytesSent,
+    ),
+    counter(
+      "hearsay_stream_received_bytes_total",
+      "Bytes received on links and other streams.",
+      stats.streamBytesReceived,
+    ),
+    counter(
+      "hearsay_network_sent_bytes_total",
+      "All bytes sent, in datagrams and on streams.",
+      stats.totalBytesSent,
+    ),
+    counter(
+      "hearsay_network_received_bytes_total",
+      "All bytes received, in datagrams and on streams.",
+      stats.totalBytesReceived,
+    ),
     counter("hearsay_messages_received_total", "Messages in packets.", stats.messagesReceived),
     counters("hearsay_drops_total", "What exceeded a limit or was refused, by reason.", "reason", {
       ...NO_DROPS,

@@ -18,4 +18,9 @@ export interface Broadcaster<M extends Message = Message> extends Tenant<M, Publ
   ): boolean;
   /** Another node has this publication, perhaps from an earlier run of this node. */
   resume?(id: PublicationId): void;
+  /**
+   * The machine around this one knows for certain of some publications that they were never delivered here. They are new, however
+   * far behind their numbers are. @default a publication counts as seen when `SEEN_WINDOW` later ones were
+   */
+  consult?(isUndelivered: (id: PublicationId) => boolean): void;
 }

@@ -31,6 +31,8 @@ export class Publisher {
   /** Made when the first publication comes: most nodes of a large experiment never see one. */
   #seen: SeenOrigins | undefined;
   #published = 0;
+  /** Corrects the windows, which count all numbers behind them as seen. */
+  isUndelivered: ((id: PublicationId) => boolean) | undefined;
 
   constructor({ name, epoch, maxOrigins }: PublisherOptions) {
     this.#name = name;
@@ -79,9 +81,10 @@ export class Publisher {
     this.#seen.restore(seen);
   }
 
-  see({ origin, epoch, number }: PublicationId, now: Instant): Sighting {
+  see(id: PublicationId, now: Instant): Sighting {
     this.#seen ??= new SeenOrigins(this.#maxOrigins);
-    return this.#seen.see(origin, epoch, number, now);
+    const sighting = this.#seen.see(id.origin, id.epoch, id.number, now);
+    return sighting === "repeated" && this.isUndelivered?.(id) === true ? "new" : sighting;
   }
 
   hasSeen({ origin, epoch, number }: PublicationId): boolean {
@@ -90,6 +93,7 @@ export class Publisher {
 
   /** The same of a number in a run. */
   has(origin: string, epoch: number, number: number): boolean {
-    return this.#seen?.has(origin, epoch, number) ?? false;
+    if (this.#seen?.has(origin, epoch, number) !== true) return false;
+    return this.isUndelivered?.({ origin, epoch, number }) !== true;
   }
 }

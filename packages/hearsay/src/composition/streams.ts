@@ -153,7 +153,13 @@ export class Streams {
   save(): SavedStreams {
     const rows = [...this.#rows.values()].map((stream) => stream.save(this.#ownerName(stream)));
     const { bytesSent, bytesReceived } = this;
-    return { rows, silence: this.#silence.entries(), dialed: this.#dialed, bytesSent, bytesReceived };
+    return {
+      rows,
+      silence: this.#silence.entries(),
+      dialed: this.#dialed,
+      bytesSent,
+      bytesReceived,
+    };
   }
 
   restore({ rows, silence, dialed, bytesSent, bytesReceived }: SavedStreams): void {

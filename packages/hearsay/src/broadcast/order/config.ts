@@ -11,7 +11,7 @@ export interface OrderOptions {
    * 10,000
    */
   readonly waitMs?: number;
-  /** Publications that wait for an earlier one. Range 1..1,048,576. @default 1024 */
+  /** Publications that wait for an earlier one. Range 1..1,048,576. @default 4096 */
   readonly maxHeld?: number;
   /**
    * Bytes of the publications that wait for an earlier one. Range 1024..1,073,741,824. @default 16
@@ -26,7 +26,7 @@ export interface OrderOptions {
 
 const DEFAULTS: Required<OrderOptions> = {
   waitMs: 10_000,
-  maxHeld: 1024,
+  maxHeld: 4096,
   maxHeldBytes: 16 << 20,
   maxOrigins: 4096,
   topics: "all",

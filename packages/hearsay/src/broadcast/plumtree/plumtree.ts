@@ -183,6 +183,10 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     this.#publisher.resume(id);
   }
 
+  consult(isUndelivered: (id: PublicationId) => boolean): void {
+    this.#publisher.isUndelivered = isUndelivered;
+  }
+
   handle(
     input: TenantInput<PlumtreeMessage, PublishCommand>,
     now: Instant,

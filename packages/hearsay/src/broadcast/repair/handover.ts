@@ -2,29 +2,43 @@
  * Sends publications of the recent log to a node whose digest lacks them.
  *
  *     to a new neighbour    at once, on its link: what was published within the last seconds
- *     to any other node     in packets: what came two seconds ago or earlier, since younger ones may be on their way;
- *                           what does not fit a packet, on a link that is kept for as long
+ *     to any other node     what came two seconds ago or earlier, since younger ones may be on their way: in packets, or
+ *                           if these are too few or too small, on a link, as fast as the link takes them
  *
  * @module
  */
 import { later } from "../../kernel/index.ts";
 import type { Instant, PeerId, TenantEffects } from "../../kernel/index.ts";
+import type { PublicationId } from "../publication.ts";
+import { isWanted } from "./recent-log.ts";
 import type { Kept, OriginDigest, RecentLog } from "./recent-log.ts";
 import { handedSize, MAX_DIGESTED } from "./wire.ts";
 import type { Handed, RepairDigest, RepairMessage } from "./wire.ts";
 
-/** Large publications that wait for a link, by peer. */
-export type SavedHandover = ReadonlyMap<PeerId, readonly Handed[]>;
+/** Publications that wait for a link, by peer. */
+export type SavedHandover = ReadonlyMap<PeerId, readonly PublicationId[]>;
+
+type Effects = TenantEffects<RepairMessage>;
+
+interface Packed {
+  readonly deltas: readonly (readonly Handed[])[];
+  /** How many of the publications are dealt with. */
+  readonly count: number;
+  /** Whether one of them fits no packet. */
+  readonly hasLarge: boolean;
+}
 
 /** Ms for which a publication may still be on its way by the machine inside. */
 const SETTLED_MS = 2000;
-/** Packets that answer one digest. The answer says that there is more. */
+/** Packets that answer one digest. More goes on a link. */
 const MAX_PACKETS = 4;
 /**
- * Peers that wait for large publications at a time, and how many each. The others are sent after a
+ * Peers that get missed publications on a link at a time. The others get those that fit a packet, and the rest after a
  * later comparison (`tooManyRepairs`).
  */
 const MAX_OWED = 8;
+/** Bytes that a link gets before it must have handed them on: new publications keep their room on it. */
+const WINDOW_BYTES: number = 256 << 10;
 /** What a new neighbour is given at once: publications of the last seconds, by age, number and bytes. */
 const NEW_MS = 10_000;
 /**
@@ -41,12 +55,13 @@ export const OVERHEAD_BYTES = 16;
 
 export class Handover {
   readonly #log: RecentLog;
-  readonly #packetBytes: number;
-  readonly #owed = new Map<PeerId, readonly Handed[]>();
+  /** Bytes of the publications in one packet. */
+  readonly #room: number;
+  readonly #owed = new Map<PeerId, readonly PublicationId[]>();
 
   constructor(log: RecentLog, packetBytes: number) {
     this.#log = log;
-    this.#packetBytes = packetBytes;
+    this.#room = packetBytes - OVERHEAD_BYTES;
   }
 
   /**
@@ -74,60 +89,45 @@ export class Handover {
     }
   }
 
-  /** What fits a packet goes in datagrams, in some packets at most. */
-  give(
-    digest: RepairDigest,
-    to: PeerId,
-    now: Instant,
-    effects: TenantEffects<RepairMessage>,
-  ): void {
-    const most = this.#packetBytes - OVERHEAD_BYTES;
-    const packets: Handed[][] = [[]];
-    const large: Handed[] = [];
-    let room = most;
-    const isAll = this.#log.delta(digest, later(now, -SETTLED_MS), (kept) => {
-      const handed = handOver(kept, now);
-      const size = handedSize(handed);
-      if (size > most) return large.push(handed) < MAX_OWED;
-      let packet = packets.at(-1) as Handed[];
-      if (size > room || packet.length >= MAX_DIGESTED) {
-        if (packets.length >= MAX_PACKETS) return false;
-        packet = [];
-        packets.push(packet);
-        room = most;
-      }
-      room -= size;
-      packet.push(handed);
+  /** What fits some packets goes in datagrams. All else goes on a link, which is asked for if there is none. */
+  give(digest: RepairDigest, to: PeerId, now: Instant, effects: Effects): void {
+    const owed = this.#owed.get(to);
+    if (owed !== undefined) return void this.#owed.set(to, stillWanted(owed, digest));
+    const missed: PublicationId[] = [];
+    this.#log.delta(digest, later(now, -SETTLED_MS), ({ origin, epoch, number }) => {
+      missed.push({ origin, epoch, number });
       return true;
     });
-    for (const [i, publications] of packets.entries()) {
-      const more = !isAll && i === packets.length - 1;
-      if (publications.length > 0) effects.send(to, { type: "delta", more, publications });
+    const packed = this.#pack(missed, now, MAX_PACKETS);
+    const fits = packed.count === missed.length && !packed.hasLarge;
+    if (!fits && this.#owed.size < MAX_OWED) {
+      this.#owed.set(to, missed);
+      return effects.link(to);
     }
-    if (large.length > 0) this.#owe(to, large, effects);
+    if (!fits) effects.drop("tooManyRepairs");
+    this.#sendPackets(missed, to, now, effects);
   }
 
-  /** What does not fit a packet goes over a link, which is asked for if there is none. */
-  #owe(peer: PeerId, large: readonly Handed[], effects: TenantEffects<RepairMessage>): void {
-    if (this.#owed.has(peer)) return;
-    if (this.#owed.size >= MAX_OWED) return effects.drop("tooManyRepairs");
-    this.#owed.set(peer, large);
-    effects.link(peer);
+  /** The link is up, or has handed on all that it was given: the next publications follow. */
+  sendOwed(peer: PeerId, now: Instant, effects: Effects): void {
+    const owed = this.#owed.get(peer);
+    if (owed === undefined) return;
+    const { deltas, count } = this.#pack(owed, now);
+    if (count < owed.length) this.#owed.set(peer, owed.slice(count));
+    else this.#owed.delete(peer);
+    for (const publications of deltas) {
+      effects.sendLinked(peer, { type: "delta", more: false, publications });
+    }
+    if (count < owed.length) effects.awaitLink(peer);
+    else effects.unlink(peer);
   }
 
-  /** The link for what did not fit a packet is up. */
-  linkUp(peer: PeerId, effects: TenantEffects<RepairMessage>): void {
+  /** Without a link, what fits a packet still gets through. */
+  linkDown(peer: PeerId, now: Instant, effects: Effects): void {
     const owed = this.#owed.get(peer);
     if (owed === undefined) return;
     this.#owed.delete(peer);
-    for (const handed of owed) {
-      effects.sendLinked(peer, { type: "delta", more: false, publications: [handed] });
-    }
-    effects.unlink(peer);
-  }
-
-  linkDown(peer: PeerId): void {
-    this.#owed.delete(peer);
+    this.#sendPackets(owed, peer, now, effects);
   }
 
   save(): SavedHandover {
@@ -137,6 +137,50 @@ export class Handover {
   restore(owed: SavedHandover): void {
     for (const [peer, publications] of owed) this.#owed.set(peer, publications);
   }
+
+  /** Sends the first publications that fit a packet, and says whether there are more of them. */
+  #sendPackets(ids: readonly PublicationId[], to: PeerId, now: Instant, effects: Effects): void {
+    const small = ids.filter((id) => {
+      const kept = this.#log.get(id);
+      return kept !== undefined && handedSize(handOver(kept, now)) <= this.#room;
+    });
+    const { deltas, count } = this.#pack(small, now, MAX_PACKETS);
+    for (const [i, publications] of deltas.entries()) {
+      const more = count < small.length && i === deltas.length - 1;
+      effects.send(to, { type: "delta", more, publications });
+    }
+  }
+
+  /** Packs the first publications that the log still holds. Each delta fits a packet, or has a single publication. */
+  #pack(ids: readonly PublicationId[], now: Instant, maxDeltas = Infinity): Packed {
+    const deltas: Handed[][] = [];
+    let [count, bytes, room, hasLarge] = [0, 0, 0, false];
+    for (; count < ids.length && bytes < WINDOW_BYTES; count++) {
+      const kept = this.#log.get(ids[count] as PublicationId);
+      if (kept === undefined) continue;
+      const handed = handOver(kept, now);
+      const size = handedSize(handed);
+      if (size > room || deltas.at(-1)?.length === MAX_DIGESTED) {
+        if (deltas.length >= maxDeltas) break;
+        deltas.push([]);
+        room = this.#room;
+      }
+      deltas.at(-1)?.push(handed);
+      room -= size;
+      bytes += size;
+      hasLarge ||= size > this.#room;
+    }
+    return { deltas, count, hasLarge };
+  }
+}
+
+/** Those publications that a later digest does not show to have arrived, perhaps from another node. */
+function stillWanted(owed: readonly PublicationId[], digest: RepairDigest): PublicationId[] {
+  const theirs = new Map(digest.origins.map((one) => [one.origin, one]));
+  return owed.filter((id) => {
+    const row = theirs.get(id.origin);
+    return row === undefined || isWanted(row, id);
+  });
 }
 
 /** Whether a node with this digest has had an earlier publication of the same run. */

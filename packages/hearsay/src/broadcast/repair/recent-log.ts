@@ -156,6 +156,14 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
     return this.get(id) !== undefined;
   }
 
+  /** Whether this publication was certainly never added. */
+  lacks(id: PublicationId): boolean {
+    const { maxOrigins, maxCount } = this.#limits;
+    // With fewer origins than publications, it can have forgotten an origin whose publications other logs still hold.
+    if (this.#origins.size >= maxOrigins && maxOrigins < maxCount) return false;
+    return this.#logOf(id)?.wants(id.number) ?? false;
+  }
+
   get(id: PublicationId): Kept | undefined {
     return this.#logOf(id)?.kept.get(id.number);
   }
@@ -211,7 +219,7 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
       if (kept.at > until) return true;
       if (!this.#isKept(kept)) continue;
       const row = theirs.get(kept.origin);
-      if (row === undefined ? !complete : !wants(row, kept)) continue;
+      if (row === undefined ? !complete : !isWanted(row, kept)) continue;
       if (!take(kept)) return false;
     }
     return true;
@@ -339,7 +347,8 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
   }
 }
 
-function wants({ epoch, floor, ranges }: OriginDigest, kept: Kept): boolean {
+/** Whether the sender of a digest wants a publication of this origin. */
+export function isWanted({ epoch, floor, ranges }: OriginDigest, kept: PublicationId): boolean {
   if (epoch !== kept.epoch) return epoch < kept.epoch;
   if (kept.number <= floor) return false;
   for (let i = 0; i + 1 < ranges.length; i += 2) {

@@ -14,7 +14,7 @@
  *
  * It works around any broadcast machine, with its letter: `new Repaired(new RumorMongering(…), …)`.
  * The machine inside delivers missing publications and spreads them in its own way. Publications
- * that fit a packet use datagrams, others a link that is kept meanwhile. Those of the last two
+ * that fit a few packets use datagrams, others a link that is kept meanwhile. Those of the last two
  * seconds are left out, because they are still on their way and would arrive twice.
  * @see Demers et al. 1987, sections 1.3 and 1.5: anti-entropy as a backup, with a list of recent
  * updates
@@ -101,6 +101,7 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
     this.#intervalMs = intervalMs;
     this.#packetBytes = packetBytes;
     this.#log = new RecentLog(limits);
+    inner.consult?.((id) => this.#log.lacks(id));
     this.#handover = new Handover(this.#log, packetBytes);
     this.#diverted = new DivertedEffects<M>((event) => this.#onEvent(event));
   }
@@ -169,9 +170,10 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
       case "signal":
         return this.#onSignal(input.signal, effects);
       case "linkUp":
-        return this.#handover.linkUp(input.peer, effects);
+      case "linkFree":
+        return this.#handover.sendOwed(input.peer, now, effects);
       case "linkDown":
-        return this.#handover.linkDown(input.peer);
+        return this.#handover.linkDown(input.peer, now, effects);
       default:
         return;
     }

@@ -71,6 +71,12 @@ export class CrowdDesk implements TenantEffects {
     this.#network.linked(node, end, tenant, message);
   }
 
+  /** The links of a crowd hand on everything at once. */
+  awaitLink(peer: PeerId): void {
+    const isUp = this.#network.links.find(this.node, peer)?.up === true;
+    if (isUp) this.#around.pend(this.tenant, { type: "linkFree", peer });
+  }
+
   unlink(peer: PeerId): void {
     const end = this.#network.links.find(this.node, peer);
     if (end === undefined) return;
@@ -108,10 +114,6 @@ export class CrowdDesk implements TenantEffects {
 
   dial(): void {
     unavailable("dial");
-  }
-
-  awaitLink(): void {
-    unavailable("awaitLink");
   }
 
   write(): void {

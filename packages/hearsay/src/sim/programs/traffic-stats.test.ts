@@ -8,7 +8,7 @@ test.each([false, true])("the totals have every byte once (tcpOnly: %s)", async 
     const [a, b] = await cluster.form(["a", "b"], { preset: "local", tcpOnly });
     b.handle("length", (text: string) => text.length);
     await cluster.sleep("3s");
-    await a.request("length", "x".repeat(50_000), { to: "b" });
+    await a.requestTo("b", "length", "x".repeat(50_000));
     const [sent, received] = [a.stats(), b.stats()];
     expect(sent.bytesSent).toBeGreaterThan(0);
     expect(sent.bytesSent).toBeLessThan(10_000);
