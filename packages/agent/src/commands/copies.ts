@@ -6,7 +6,10 @@ import { expected } from "@hearsay/terminal";
 import type { Flags } from "../configuration/option-sources.ts";
 import { wholeNumberFlag } from "./command.ts";
 
-export const COPIES = ["--copies <nodes>", 'wait until this many other nodes have it, or "all" that hold it'] as const;
+export const COPIES = [
+  "--copies <nodes>",
+  'wait until this many other nodes have it, or "all" that hold it',
+] as const;
 
 /** @throws UsageError */
 export function copiesOf({ copies = "0" }: Flags): number | "all" {

@@ -47,7 +47,9 @@ const kindQuery = { conflict: z.enum(["last-writer-wins", "observed-remove"]).op
 
 /** Other nodes that are to have it before the answer comes. */
 export const copiesQuery = {
-  copies: z.union([z.literal("all"), z.coerce.number().int().min(0)], 'a whole number, or "all"').default(0),
+  copies: z
+    .union([z.literal("all"), z.coerce.number().int().min(0)], 'a whole number, or "all"')
+    .default(0),
 };
 
 /** Time after which the value is deleted. */

@@ -168,7 +168,11 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     const searches = new Searches({ ...parts, compare });
     const knowsHolders = (store: string): boolean => searches.knowsHolders(store);
     const changes = new Changes({ ...parts, members: sampler, compare, knowsHolders });
-    const talks = new Talks({ ...parts, searches, unknown: (store, moment) => changes.unknown(store, moment) });
+    const talks = new Talks({
+      ...parts,
+      searches,
+      unknown: (store, moment) => changes.unknown(store, moment),
+    });
     this.#searches = searches;
     this.#changes = changes;
     this.#talks = talks;
@@ -273,7 +277,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   handleSession(input: SessionInput, now: Instant, rng: Rng, effects: Effects): void {
     const moment: Moment = { now, rng, effects };
     this.#changes.onSession(input, moment);
-    if (input.type === "sessionDown" && input.reason === "refused") this.#searches.onEnded(input.peer, moment);
+    if (input.type === "sessionDown" && input.reason === "refused")
+      this.#searches.onEnded(input.peer, moment);
   }
 
   /** @internal */
@@ -287,7 +292,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       if (this.#stores.get(store) !== undefined) {
         this.#changes.onListedHolder(store, peer, isOpen, moment);
         this.#searches.onHolder(store, peer, isOpen);
-      } else if (isOpen && this.#holders.of(store).length === 1) tell(moment, { type: "storeUnknown", store });
+      } else if (isOpen && this.#holders.of(store).length === 1)
+        tell(moment, { type: "storeUnknown", store });
     }
   }
 
@@ -326,7 +332,12 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       case "search":
         this.#searches.begin(command.store, moment);
         this.#changes.settled(moment);
-        return tell(moment, { type: "reconciling", id: command.id, store: command.store, peers: 0 });
+        return tell(moment, {
+          type: "reconciling",
+          id: command.id,
+          store: command.store,
+          peers: 0,
+        });
       case "list":
         this.#isListing = true;
         this.#holders.wake(moment);

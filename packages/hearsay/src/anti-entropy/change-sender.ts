@@ -94,7 +94,8 @@ export class ChangeSender {
   post(change: News | Offer | Change, peer: PeerId, { effects }: Moment): boolean {
     const { peers, speaker } = this.#parts;
     if (this.#full.has(peer)) effects.drop("peerFull");
-    else if (change.type !== "change") return speaker.post(readableBy(peer, peers, change), peer, effects);
+    else if (change.type !== "change")
+      return speaker.post(readableBy(peer, peers, change), peer, effects);
     // The session has limits of its own, and a change that is left out would be late by a round.
     else effects.post(peer, change);
     return !this.#full.has(peer);

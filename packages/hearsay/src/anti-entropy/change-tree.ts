@@ -57,12 +57,18 @@ export class ChangeTree {
    * Sends a change of this node. Those in other zones are the first that are asked to confirm it. Returns the receivers, each with
    * whether it was asked.
    */
-  start(store: string, delta: Uint8Array, wanted: WantedCopies | undefined, moment: Moment): Map<PeerId, boolean> {
+  start(
+    store: string,
+    delta: Uint8Array,
+    wanted: WantedCopies | undefined,
+    moment: Moment,
+  ): Map<PeerId, boolean> {
     const told = new Map<PeerId, boolean>();
     let missing = wanted?.isLast === true ? Infinity : (wanted?.copies ?? 0);
     for (const { peer, reach } of this.#branches(store, EVERY_ZONE, moment)) {
       const ticket = missing > 0 && wanted !== undefined ? wanted.ticket : NO_TICKET;
-      if (!this.#sender.post({ type: "change", store, delta, reach, ticket }, peer, moment)) continue;
+      if (!this.#sender.post({ type: "change", store, delta, reach, ticket }, peer, moment))
+        continue;
       told.set(peer, missing > 0);
       if (!this.#doubted.has(peer)) missing--;
     }
@@ -81,7 +87,10 @@ export class ChangeTree {
   candidates(store: string): PeerId[] {
     const rankOf = (peer: PeerId): number =>
       2 * Number(this.#doubted.has(peer)) + Number(this.#holders.isNear(peer));
-    return this.#holders.treeOf(store).successors(Infinity).sort((a, b) => rankOf(a) - rankOf(b));
+    return this.#holders
+      .treeOf(store)
+      .successors(Infinity)
+      .sort((a, b) => rankOf(a) - rankOf(b));
   }
 
   /** Keeps a change until `resend`. */
@@ -138,7 +147,8 @@ export class ChangeTree {
   #branches(store: string, reach: number, { now }: Moment): readonly Branch[] {
     const tree = this.#holders.treeOf(store);
     const usual = tree.branches(reach);
-    const isWeak = ({ peer }: Branch): boolean => this.#doubted.has(peer) || this.#sender.isFull(peer);
+    const isWeak = ({ peer }: Branch): boolean =>
+      this.#doubted.has(peer) || this.#sender.isFull(peer);
     if (!usual.some(isWeak)) return usual;
     const branches: Branch[] = [];
     for (const first of usual) {

@@ -120,7 +120,12 @@ export class ChangeWaves {
   }
 
   /** Passes a wave on. `take` merges its change here. */
-  onWave({ store, delta, reach, id }: ChangeWave, peer: PeerId, take: () => Reached, moment: Moment): void {
+  onWave(
+    { store, delta, reach, id }: ChangeWave,
+    peer: PeerId,
+    take: () => Reached,
+    moment: Moment,
+  ): void {
     const wave = this.#waves.begin({ peer, id, reach }, { store, delta: bytesOf(delta) }, moment);
     this.#waves.finish(wave, [take()], moment);
   }
@@ -183,7 +188,14 @@ export class ChangeWaves {
     const id = ++this.#count;
     const isAwaited = this.#unlisted.start(id, { store, delta, ticket }, unlisted(), moment);
     const awaited = isAwaited ? 2 : 1;
-    this.#own.set(id, { store, delta, ticket, first: holders.of(store), awaited, isRefused: false });
+    this.#own.set(id, {
+      store,
+      delta,
+      ticket,
+      first: holders.of(store),
+      awaited,
+      isRefused: false,
+    });
     this.#bytes += delta.length;
     this.#send(id, { store, delta }, moment);
   }

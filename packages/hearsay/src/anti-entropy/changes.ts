@@ -11,7 +11,7 @@
  * @module
  */
 import { earlier, NEVER, NO_PEER } from "../kernel/index.ts";
-import type { Instant, NodeSignal, PeerId, PeerSampler, SessionInput } from "../kernel/index.ts";
+import type { Instant, NodeSignal, PeerId, SessionInput } from "../kernel/index.ts";
 import { ChangeSender } from "./change-sender.ts";
 import type { ChangeSenderParts, SavedChangeSender } from "./change-sender.ts";
 import { ChangeTree } from "./change-tree.ts";
@@ -30,12 +30,12 @@ import { bytesOf, NO_TICKET } from "./wire.ts";
 import type { Change, ChangeEcho, ChangeWave, Confirmed, Declined, News, Offer } from "./wire.ts";
 
 export interface ChangesParts
-  extends Omit<ChangeSenderParts, "partners">, Pick<StoreOffersParts, "holders" | "turn" | "compare"> {
+  extends
+    Omit<ChangeSenderParts, "partners">,
+    Pick<StoreOffersParts, "holders" | "members" | "turn" | "compare"> {
   /** The name of this node. */
   readonly name: string;
   readonly stores: HostedStores;
-  /** All members that have stores; `sampler` has the unlisted ones. */
-  readonly members: PeerSampler;
   /** Whether this node and the other holders of a store know each other. */
   knowsHolders(store: string): boolean;
 }
@@ -101,7 +101,8 @@ export class Changes {
     for (const store of this.#tree.early) {
       if (this.#parts.knowsHolders(store)) this.#tree.resend(store, moment);
     }
-    if (this.#offersAt !== NEVER) for (const offers of this.#offers.values()) offers.settled(moment);
+    if (this.#offersAt !== NEVER)
+      for (const offers of this.#offers.values()) offers.settled(moment);
     this.#waves.resume(moment);
   }
 
@@ -341,14 +342,20 @@ export class Changes {
     }
     const gained = guarded(moment, () => row.store.merge(bytesOf(delta), turn(store, moment)));
     const fanout = Math.min(config.newsFanout, members.size);
-    if (gained !== true || sampler.size === 0 || members.size <= fanout || config.newsHops === 0) return true;
-    const drawn = members.sample(fanout, NO_PEER, moment.rng).filter((peer) => !holders.lists(peer));
+    if (gained !== true || sampler.size === 0 || members.size <= fanout || config.newsHops === 0)
+      return true;
+    const drawn = members
+      .sample(fanout, NO_PEER, moment.rng)
+      .filter((peer) => !holders.lists(peer));
     const news: News = { type: "news", store, hops: config.newsHops - 1, delta };
     this.#sender.tell(news, drawn.length, NO_PEER, false, moment);
     return true;
   }
 
-  #answerTo({ store, delta, ticket }: Pick<Offer, "store" | "delta" | "ticket">, moment: Moment): Confirmed | Declined {
+  #answerTo(
+    { store, delta, ticket }: Pick<Offer, "store" | "delta" | "ticket">,
+    moment: Moment,
+  ): Confirmed | Declined {
     const copies = this.#parts.stores.get(store)?.store.copies;
     const holder = guarded(moment, () => copies?.confirm(bytesOf(delta), moment.now));
     if (holder === undefined) return { type: "declined", store, ticket, isEnding: false };
@@ -357,11 +364,21 @@ export class Changes {
   }
 
   #addOffers(store: string): StoreOffers | undefined {
-    const { stores, config, peers, holders, turn, compare } = this.#parts;
+    const { stores, config, peers, holders, members, turn, compare } = this.#parts;
     const offering = stores.get(store)?.store.copies?.offering;
     if (offering === undefined || this.#offers.has(store)) return undefined;
     const [partners, sender, hops] = [this.#partners, this.#sender, config.newsHops];
-    const parts = { peers, holders, tree: this.#tree, partners, sender, hops, turn, compare };
+    const parts = {
+      peers,
+      holders,
+      members,
+      tree: this.#tree,
+      partners,
+      sender,
+      hops,
+      turn,
+      compare,
+    };
     const offers = new StoreOffers(store, offering, parts);
     this.#offers.set(store, offers);
     return offers;

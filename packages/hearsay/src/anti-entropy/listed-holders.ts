@@ -25,6 +25,12 @@ export class ListedHolders {
     return this.#directory !== undefined;
   }
 
+  /** Whether the directory has the names of all members. Right after a join, it has not. */
+  get isComplete(): boolean {
+    const directory = this.#directory;
+    return directory === undefined || (directory.isComplete && directory.unheard.length === 0);
+  }
+
   /** The other living members that have the store open. */
   of(store: string): readonly PeerId[] {
     return this.#directory?.membersWith("store", store) ?? NONE;
@@ -69,7 +75,8 @@ export class ListedHolders {
 
   /** Asks the directory for the names of all members. */
   wake({ effects }: Moment): void {
-    if (this.#directory !== undefined) (effects as DirectoryEffects).signalDirectory({ type: "wake" });
+    if (this.#directory !== undefined)
+      (effects as DirectoryEffects).signalDirectory({ type: "wake" });
   }
 
   zonesChanged(): void {

@@ -9,7 +9,15 @@
  * @module
  */
 import { later, NEVER, NO_PEER } from "../kernel/index.ts";
-import type { Carrier, DirectoryView, Instant, PeerId, Peers, PeerSampler, Rng } from "../kernel/index.ts";
+import type {
+  Carrier,
+  DirectoryView,
+  Instant,
+  PeerId,
+  Peers,
+  PeerSampler,
+  Rng,
+} from "../kernel/index.ts";
 import { SILENT_WITHIN_MS } from "../multicast/index.ts";
 import type { ChangeSender } from "./change-sender.ts";
 import type { Moment } from "./moment.ts";
@@ -34,7 +42,8 @@ export function unlistedAmong(directory: DirectoryView, peers: Peers): PeerSampl
         return peer !== except && peers.understands(peer, ANTI_ENTROPY_CHANNEL);
       });
       const chosen: PeerId[] = [];
-      while (chosen.length < count && all.length > 0) chosen.push(...all.splice(rng.below(all.length), 1));
+      while (chosen.length < count && all.length > 0)
+        chosen.push(...all.splice(rng.below(all.length), 1));
       return chosen;
     },
   };
@@ -43,13 +52,19 @@ export function unlistedAmong(directory: DirectoryView, peers: Peers): PeerSampl
 /** The unlisted members with which a search compares its store in this try: each in turn, and more in each try. */
 export function nextUnlisted(state: SearchState, sampler: PeerSampler, rng: Rng): PeerId[] {
   if (state.unlisted.length === 0) state.unlisted = sampler.sample(sampler.size, NO_PEER, rng);
-  const next = state.unlisted.splice(-Math.min(state.tries * state.tries * state.tries, SEARCH.most));
+  const next = state.unlisted.splice(
+    -Math.min(state.tries * state.tries * state.tries, SEARCH.most),
+  );
   if (state.unlisted.length === 0) state.passes++;
   return next;
 }
 
 /** Whether no unlisted member has the contents of a store. `searching` of the `members` have shown that they search too. */
-export function isNotAmongUnlisted(state: SearchState, searching: number, members: number): boolean {
+export function isNotAmongUnlisted(
+  state: SearchState,
+  searching: number,
+  members: number,
+): boolean {
   return searching >= members || (state.tries > SEARCH.tries && state.passes > 0);
 }
 
@@ -120,7 +135,12 @@ export class UnlistedWaits {
   }
 
   /** Offers a change to these members. Returns whether `done` will be called. */
-  start(id: number, change: Pick<Offer, "store" | "delta" | "ticket">, members: readonly PeerId[], moment: Moment): boolean {
+  start(
+    id: number,
+    change: Pick<Offer, "store" | "delta" | "ticket">,
+    members: readonly PeerId[],
+    moment: Moment,
+  ): boolean {
     const { store, ticket } = change;
     const peers = new Set<PeerId>();
     for (const peer of members) {

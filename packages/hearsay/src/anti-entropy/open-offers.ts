@@ -166,7 +166,7 @@ export class OpenOffers {
   /** Sends an offer to further members. Returns whether there were any. */
   #goOn(offer: OpenOffer, moment: Moment): boolean {
     const { ticket, copies, asked } = offer;
-    const count = Math.max(copies, this.#pace.growth * asked.size);
+    const count = Math.max(copies, this.#pace.growth * Math.max(1, asked.size));
     const next = new Set<PeerId>();
     for (const peer of this.#store.candidates()) {
       if (!asked.has(peer)) next.add(peer);

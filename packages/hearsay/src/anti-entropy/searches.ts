@@ -202,7 +202,8 @@ export class Searches {
     this.#due.set(store, state.dueAt);
     state.hasCompared = false;
     if (!search.isOn()) return this.review(store, moment);
-    if (search.isFull() || now - state.since > MAX_SEARCH_MS) return this.#end(store, state, moment);
+    if (search.isFull() || now - state.since > MAX_SEARCH_MS)
+      return this.#end(store, state, moment);
     if (search.isReceiving(now)) {
       [state.since, state.tries, state.awaited] = [now, 0, undefined];
       return;
@@ -248,7 +249,8 @@ export class Searches {
     for (const [i, peer] of state.queue.splice(-count).toReversed().entries()) {
       this.#ask(store, state, peer, isThorough && i < ASKED.posted, moment);
     }
-    for (const peer of nextUnlisted(state, sampler, moment.rng)) compare(store, peer, moment, false);
+    for (const peer of nextUnlisted(state, sampler, moment.rng))
+      compare(store, peer, moment, false);
   }
 
   #ask(store: string, state: SearchState, peer: PeerId, isPosted: boolean, moment: Moment): void {

@@ -6,8 +6,8 @@
  * and many members may have ended unnoticed.
  * @module
  */
-import { earlier } from "../kernel/index.ts";
-import type { Instant, PeerId, Peers } from "../kernel/index.ts";
+import { earlier, NO_PEER, Sfc32 } from "../kernel/index.ts";
+import type { Instant, PeerId, Peers, PeerSampler } from "../kernel/index.ts";
 import { EVERY_ZONE, SILENT_WITHIN_MS } from "../multicast/index.ts";
 import type { ChangeSender } from "./change-sender.ts";
 import type { ChangeTree } from "./change-tree.ts";
@@ -24,6 +24,8 @@ import type { Offer } from "./wire.ts";
 export interface StoreOffersParts {
   readonly peers: Peers;
   readonly holders: ListedHolders;
+  /** All members that have stores. */
+  readonly members: PeerSampler;
   readonly tree: ChangeTree;
   readonly partners: ChangePartners;
   readonly sender: ChangeSender;
@@ -71,8 +73,14 @@ export class StoreOffers {
     this.#offering = offering;
     this.#parts = parts;
     const store = this.#asOffered();
+    // A script may end before the directory has its first answers.
+    const candidates = (): PeerId[] => {
+      const { holders, members } = parts;
+      const others = holders.isComplete ? [] : members.sample(members.size, NO_PEER, new Sfc32(0));
+      return [...store.candidates(), ...others];
+    };
     this.#awaited = new OpenOffers(store, { patienceMs: () => this.#patienceMs(), growth: 1 });
-    this.#last = new OpenOffers(store, LAST_PACE);
+    this.#last = new OpenOffers({ ...store, candidates }, LAST_PACE);
   }
 
   get deadline(): Instant {
@@ -149,7 +157,14 @@ export class StoreOffers {
   save(): SavedStoreOffers {
     const [awaited, last] = [this.#awaited.save(), this.#last.save()];
     const [heard, found] = [[...this.#heard], this.#found];
-    return { awaited, last, heard, found, usualMs: this.#usualMs, hasAskedAgain: this.#hasAskedAgain };
+    return {
+      awaited,
+      last,
+      heard,
+      found,
+      usualMs: this.#usualMs,
+      hasAskedAgain: this.#hasAskedAgain,
+    };
   }
 
   restore({ awaited, last, heard, found, usualMs, hasAskedAgain }: SavedStoreOffers): void {
@@ -182,7 +197,8 @@ export class StoreOffers {
   #knowsAllHolders(moment: Moment): boolean {
     const { holders } = this.#parts;
     if (!holders.isSettled(this.#name)) return false;
-    if (this.#hasAskedAgain || !holders.hasDirectory || holders.of(this.#name).length > 0) return true;
+    if (this.#hasAskedAgain || !holders.hasDirectory || holders.of(this.#name).length > 0)
+      return true;
     this.#hasAskedAgain = true;
     holders.declare(this.#name, true, moment);
     return false;

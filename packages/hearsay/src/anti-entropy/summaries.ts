@@ -57,7 +57,8 @@ export class Summaries {
     const { holders, stores, isSearching } = this.#parts;
     let sent = 0;
     for (const store of stores.names) {
-      if (this.#covered.has(store) || holders.of(store).length === 0 || isSearching(store)) continue;
+      if (this.#covered.has(store) || holders.of(store).length === 0 || isSearching(store))
+        continue;
       if (sent++ === MAX_SUMMARIES) return;
       const peer = this.#partnerOf(store, moment.rng);
       const shared = this.#sharedWith(peer);
@@ -132,7 +133,10 @@ export class Summaries {
 
   #send(sums: readonly number[], peer: PeerId, moment: Moment): void {
     const { speaker, turn } = this.#parts;
-    const wallMs = Math.min(Math.max(0, Math.floor(turn("", moment).wallMs)), Number.MAX_SAFE_INTEGER);
+    const wallMs = Math.min(
+      Math.max(0, Math.floor(turn("", moment).wallMs)),
+      Number.MAX_SAFE_INTEGER,
+    );
     speaker.send({ type: "summary", wallMs, sums }, peer, moment.effects);
   }
 
@@ -141,7 +145,10 @@ export class Summaries {
     const { storesPerRound } = this.#parts.config;
     if (rows.length <= storesPerRound) return rows;
     const first = rng.below(rows.length);
-    return Array.from({ length: storesPerRound }, (_, i) => rows[(first + i) % rows.length] as StoreRow);
+    return Array.from(
+      { length: storesPerRound },
+      (_, i) => rows[(first + i) % rows.length] as StoreRow,
+    );
   }
 }
 

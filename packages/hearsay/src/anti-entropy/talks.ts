@@ -54,7 +54,8 @@ export class Talks {
   say(parts: readonly TalkPart[], peer: PeerId, isPosted: boolean, { effects }: Moment): void {
     const { speaker } = this.#parts;
     if (!isPosted) return speaker.say(parts, peer, effects);
-    for (const part of parts) speaker.post({ type: "talk", parts: [part] }, peer, effects, TALK_FLOW);
+    for (const part of parts)
+      speaker.post({ type: "talk", parts: [part] }, peer, effects, TALK_FLOW);
   }
 
   answers({ parts }: Talk, moment: Moment): TalkPart[] {

@@ -177,7 +177,17 @@ export interface Summary extends Message {
 
 /** A message of anti-entropy. */
 export type AntiEntropyMessage =
-  | Talk | News | Offer | Confirmed | Declined | Change | ChangeWave | ChangeEcho | Seek | Sought | Summary;
+  | Talk
+  | News
+  | Offer
+  | Confirmed
+  | Declined
+  | Change
+  | ChangeWave
+  | ChangeEcho
+  | Seek
+  | Sought
+  | Summary;
 
 const NAME = text(MAX_STORE_NAME);
 const PART = record<TalkPart>({ store: NAME, step: int(0, 65_535), words: bytes(MAX_BYTES) });
@@ -227,10 +237,21 @@ const TYPES = [
   DECLINED,
   channelMessage<Change>(ANTI_ENTROPY_CHANNEL, 6, "change", { ...SPREAD, ticket: TICKET }),
   channelMessage<ChangeWave>(ANTI_ENTROPY_CHANNEL, 7, "changeWave", { ...SPREAD, id: COUNT }),
-  channelMessage<ChangeEcho>(ANTI_ENTROPY_CHANNEL, 8, "changeEcho", { id: COUNT, holders: uint32(), refusals: uint32() }),
+  channelMessage<ChangeEcho>(ANTI_ENTROPY_CHANNEL, 8, "changeEcho", {
+    id: COUNT,
+    holders: uint32(),
+    refusals: uint32(),
+  }),
   channelMessage<Seek>(ANTI_ENTROPY_CHANNEL, 9, "seek", { store: NAME, isChosen: bool() }),
-  channelMessage<Sought>(ANTI_ENTROPY_CHANNEL, 10, "sought", { store: NAME, state: text(16), rows: COUNT }),
-  channelMessage<Summary>(ANTI_ENTROPY_CHANNEL, 11, "summary", { wallMs: COUNT, sums: list(uint32(), MAX_SUMMARY_LANES) }),
+  channelMessage<Sought>(ANTI_ENTROPY_CHANNEL, 10, "sought", {
+    store: NAME,
+    state: text(16),
+    rows: COUNT,
+  }),
+  channelMessage<Summary>(ANTI_ENTROPY_CHANNEL, 11, "summary", {
+    wallMs: COUNT,
+    sums: list(uint32(), MAX_SUMMARY_LANES),
+  }),
 ] as const;
 
 /** The messages of anti-entropy. */

@@ -109,7 +109,9 @@ export class HostedMap {
       ...(searches && { searches }),
     };
     const { store, kind } = this;
-    this.#command({ type: "open", store, kind: kind.name, options }, () => this.#load(knowsMembers));
+    this.#command({ type: "open", store, kind: kind.name, options }, () =>
+      this.#load(knowsMembers),
+    );
   }
 
   /** Stops looking for other holders: the node is about to stop. */

@@ -52,7 +52,10 @@ function summaryOf(store: MapStore): StoreSummary {
     fingerprint() {
       const { high, low } = store.index.tree.total;
       const rows = HASHER.begin(5).word(high).word(low);
-      return rows.number(Math.floor(store.forgetting.earlyMs)).text(store.folding?.totalName ?? "").end();
+      return rows
+        .number(Math.floor(store.forgetting.earlyMs))
+        .text(store.folding?.totalName ?? "")
+        .end();
     },
     isDue: () => store.forgetting.wantsContext,
     agreed(holder, wallMs, turn) {

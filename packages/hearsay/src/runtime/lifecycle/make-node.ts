@@ -121,7 +121,8 @@ export function makeNode(
   const all: Tenant[] = [membership, messaging, directory, ...(broadcast?.all ?? [])];
   if (serf !== undefined) all.push(serf);
   if (averaging !== undefined) all.push(averaging);
-  const antiEntropy = configs.maps && mapMachine({ ...context, directory }, configs.maps, datagramBytes);
+  const antiEntropy =
+    configs.maps && mapMachine({ ...context, directory }, configs.maps, datagramBytes);
   if (antiEntropy !== undefined) all.push(antiEntropy);
   const requests =
     blueprint.requests &&

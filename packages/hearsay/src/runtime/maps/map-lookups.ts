@@ -69,7 +69,10 @@ export class MapLookups {
 
   async #pause(): Promise<void> {
     let cancel = (): void => {};
-    const paused = this.#wait(this.#pausing, (go) => (cancel = this.#ports.host.after(LOOK_MS, go)));
+    const paused = this.#wait(
+      this.#pausing,
+      (go) => (cancel = this.#ports.host.after(LOOK_MS, go)),
+    );
     await paused.finally(() => cancel());
   }
 

@@ -346,7 +346,8 @@ export class Maps implements Facet {
     } else if (this.#hosted.isReady(store)) this.#settle(store);
     this.#lastWrites.setEnding(store, this.#isEnding);
     for (const other of Object.values(KIND_NAMES)) {
-      const isHeld = other !== kind && this.#ports.host.holdersOf(storeNameOf(other, name)).length > 0;
+      const isHeld =
+        other !== kind && this.#ports.host.holdersOf(storeNameOf(other, name)).length > 0;
       if (isHeld) this.#kinds.differs(name, kind, other);
     }
     return open.shared;
@@ -453,7 +454,7 @@ export class Maps implements Facet {
     if (!options.holdAll || this.#ended !== undefined) return;
     this.#stopHolding ??= host.after(HOLD_AGAIN_MS, () => {
       this.#stopHolding = undefined;
-      for (const store of [...host.listedStores]) {
+      for (const store of host.listedStores) {
         this.#heardOf(store);
         if (this.#stopHolding !== undefined) return;
       }

@@ -53,7 +53,8 @@ export class VirtualMapHost implements MapHost {
 
   command(command: MapCommand, done: () => void = () => {}): void {
     const { world, node, nextId } = this.#options;
-    const asked = command.type === "clock" || command.type === "list" ? command : numbered(command, nextId());
+    const asked =
+      command.type === "clock" || command.type === "list" ? command : numbered(command, nextId());
     world.command(node, "antiEntropy", asked);
     done();
   }

@@ -81,7 +81,9 @@ describe("close keeps the snapshot", () => {
       await a.map("m").set("k", 2);
       await a.map("m").close();
       // Until then, the session would still deliver the key.
-      await cluster.until(() => a.members().every(({ name, state }) => name === "a" || state === "dead"));
+      await cluster.until(() =>
+        a.members().every(({ name, state }) => name === "a" || state === "dead"),
+      );
       cluster.repair();
       await a.join(cluster.node("b").address);
       await a.map("m").ready();

@@ -84,10 +84,20 @@ describe('copies: "all"', () => {
   test("takes one round trip, for maps, sets and counters", () =>
     story(["a", "b", "c"], { maps }, async (cluster, nodes) => {
       const [a, , c] = nodes;
-      await Promise.all(nodes.flatMap((node) => [open(node), node.set("s").ready(), node.counter("n").ready()]));
+      await Promise.all(
+        nodes.flatMap((node) => [open(node), node.set("s").ready(), node.counter("n").ready()]),
+      );
       const began = cluster.now();
-      await Promise.all([a.map("m").set("k", 1, all), a.set("s").add("e", all), a.counter("n").add(2, all)]);
-      expect([c.map("m").get("k"), c.set("s").has("e"), c.counter("n").value]).toEqual([1, true, 2]);
+      await Promise.all([
+        a.map("m").set("k", 1, all),
+        a.set("s").add("e", all),
+        a.counter("n").add(2, all),
+      ]);
+      expect([c.map("m").get("k"), c.set("s").has("e"), c.counter("n").value]).toEqual([
+        1,
+        true,
+        2,
+      ]);
       expect(cluster.now() - began).toBeLessThan(3);
     }));
 
@@ -130,7 +140,8 @@ describe('copies: "all"', () => {
     story(["a", "b"], { maps }, async (_, [a, b]) => {
       await open(a, b);
       const value = "x".repeat(60_000);
-      const write = (i: number): Promise<void> => a.map("m").set(`${i}`, i % 3 === 0 ? i : value, i % 6 === 0 ? { copies: 1 } : all);
+      const write = (i: number): Promise<void> =>
+        a.map("m").set(`${i}`, i % 3 === 0 ? i : value, i % 6 === 0 ? { copies: 1 } : all);
       await Promise.all(Array.from({ length: 150 }, (_none, i) => write(i)));
       expect(b.map("m").size).toBe(150);
     }));

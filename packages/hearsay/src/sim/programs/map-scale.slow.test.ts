@@ -31,7 +31,9 @@ class Meter {
     }
   }
 
-  async during(act: () => Promise<unknown>): Promise<Pick<Meter, "packets" | "bytes" | "crossingBytes">> {
+  async during(
+    act: () => Promise<unknown>,
+  ): Promise<Pick<Meter, "packets" | "bytes" | "crossingBytes">> {
     this.packets = this.bytes = this.crossingBytes = 0;
     await act();
     return { packets: this.packets, bytes: this.bytes, crossingBytes: this.crossingBytes };
@@ -44,7 +46,11 @@ interface Scene {
   readonly meter: Meter;
 }
 
-async function story(count: number, hasZones: boolean, tell: (scene: Scene) => Promise<void>): Promise<void> {
+async function story(
+  count: number,
+  hasZones: boolean,
+  tell: (scene: Scene) => Promise<void>,
+): Promise<void> {
   const meter = new Meter();
   const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [0.5, 1.5] } });
   const act = async (): Promise<void> => {
@@ -70,7 +76,9 @@ test("three holders among many work as three among three", () =>
     await open(holders);
     for (const [i, writer] of holders.entries()) {
       await writer.map("m").set(`k${i}`, i, { copies: 1, timeoutMs: 20 });
-      await cluster.until(() => holders.every((node) => node.map("m").has(`k${i}`)), { within: 20 });
+      await cluster.until(() => holders.every((node) => node.map("m").has(`k${i}`)), {
+        within: 20,
+      });
     }
     expect(holders[0]?.map("m").view().holders.toSorted()).toEqual(["n6", "n7"]);
     const newcomers = nodes.slice(8);
@@ -87,7 +95,11 @@ describe.each([10, NODES])("among %i holders", (count) => {
       for (const map of maps) await map.set("first", 0, { copies: "all" });
       await cluster.sleep("2s");
       const idle = await meter.during(() => cluster.sleep(20 * 40));
-      for (const [size, copies] of [[100, 0], [100, 1], [2000, 0]] as const) {
+      for (const [size, copies] of [
+        [100, 0],
+        [100, 1],
+        [2000, 0],
+      ] as const) {
         const { bytes } = await meter.during(async () => {
           for (let i = 0; i < 20; i++) {
             const [key, began] = [`${size} ${copies} ${i}`, cluster.now()];
@@ -97,7 +109,6 @@ describe.each([10, NODES])("among %i holders", (count) => {
             await cluster.sleep(20);
           }
         });
-        console.log("bytes", count, size, copies, (bytes - idle.bytes) / 20 / (count - 1));
         expect((bytes - idle.bytes) / 20 / (count - 1)).toBeLessThan(1.5 * size + 100);
       }
     }));
@@ -106,14 +117,18 @@ describe.each([10, NODES])("among %i holders", (count) => {
 test("opening a map on all nodes, a partition and a deployment cost each node a bounded rate", () =>
   story(NODES, false, async ({ cluster, nodes, meter }) => {
     const opening = await meter.during(() => open(nodes));
-    console.log("open", opening.packets / NODES, Math.max(...nodes.map((node) => node.stats().links)));
+      "open",
+      opening.packets / NODES,
+      Math.max(...nodes.map((node) => node.stats().links)),
+    );
     expect(opening.packets / NODES).toBeLessThan(2 * NODES + 60);
     const links = nodes.reduce((sum, node) => sum + node.stats().links, 0) / NODES;
     expect(links).toBeLessThan(3 * Math.log2(NODES));
 
     const busiestSecond = async (isOver: () => boolean): Promise<number> => {
       let most = 0;
-      while (!isOver()) most = Math.max(most, (await meter.during(() => cluster.sleep("1s"))).packets);
+      while (!isOver())
+        most = Math.max(most, (await meter.during(() => cluster.sleep("1s"))).packets);
       return most / NODES;
     };
     const hasAll = (): boolean => cluster.nodes.every((node) => node.map("m").size === NODES);
@@ -137,7 +152,6 @@ test("opening a map on all nodes, a partition and a deployment cost each node a 
       await Promise.all([...batch, cluster.sleep("1s")]);
     }
     isDeployed = true;
-    console.log("rates", repair, await rate, links);
     expect([repair, await rate].filter((packets) => packets > 150)).toEqual([]);
   }));
 
@@ -165,7 +179,6 @@ test("idle maps cost a constant together, and a busy one is found among them", (
     await Promise.all(names.map((name) => open(nodes, name)));
     await cluster.sleep("10s");
     const many = await idleBytes();
-    console.log("idle", one, many);
     expect(many).toBeLessThan(one + 30);
 
     // A process that is killed leaves a write at one of the two others.
@@ -174,7 +187,9 @@ test("idle maps cost a constant together, and a busy one is found among them", (
     await a.map("77").set("k", 1, { copies: 1 });
     await cluster.kill(a);
     cluster.repair();
-    const { bytes } = await meter.during(() => cluster.until(() => c.map("77").has("k"), { within: "5s" }));
+    const { bytes } = await meter.during(() =>
+      cluster.until(() => c.map("77").has("k"), { within: "5s" }),
+    );
     expect(bytes).toBeLessThan(8000);
   }));
 
@@ -187,13 +202,12 @@ describe("with zones", () => {
       await first[0]?.map("m").set("first", value);
       const opening = await meter.during(() => open(nodes));
       const idle = await meter.during(() => open(nodes, "empty"));
-      console.log("cross", (opening.crossingBytes - idle.crossingBytes) / value.length);
       for (const copies of [0, 1, "all"] as const) {
         const { crossingBytes } = await meter.during(async () => {
-          for (const node of nodes.slice(0, 5)) await node.map("m").set(node.name, value, { copies });
+          for (const node of nodes.slice(0, 5))
+            await node.map("m").set(node.name, value, { copies });
           await cluster.sleep("1s");
         });
-        console.log("cross", crossingBytes / value.length / 5 / (ZONES - 1));
         expect(crossingBytes / value.length / 5 / (ZONES - 1)).toBeLessThan(1.2);
       }
     }));
