@@ -46,6 +46,7 @@ export const library = {
     [
       "membership",
       "directory",
+      "pubsub",
       "messaging",
       "requests",
       "channels",

@@ -22,6 +22,8 @@ const source = {
 };
 const target = { target: Uint8Array.of(10, 0, 0, 3), port: 7946, node: "eve" };
 const row = { member: "bob", version: 9, run: 7, keys: ["tt"] };
+const stream = { id: 7, topic: "t", origin: "bob", epoch: 1_700_000_000 };
+const edge = { isTree: true, reach: 1 << 30 };
 const accusation = { incarnation: 1_700_000_000, node: "eve", from: "bob" };
 
 /** By type, or by letter and type if two channels have types of one name. */
@@ -79,6 +81,21 @@ const FIELDS: Readonly<Record<string, object>> = {
   "m versions": { versions: [row], isAll: true },
   "m want": { members: ["bob"] },
   "m rows": { rows: [row], isLast: true },
+  "b run": {
+    stream,
+    position: 1,
+    count: 1,
+    number: 1,
+    ageMs: 5,
+    hops: 1,
+    askAfterMs: 0,
+    ...edge,
+    payloads: Uint8Array.of(1, 7),
+  },
+  "b have": { stream, head: 3, waitMs: 250, ...edge },
+  "b gone": { stream, position: 2, number: 2, ageMs: 5 },
+  graftStream: { id: 7, position: 1 },
+  pruneStream: { id: 7 },
   elsewhere: { aggregate: "load", epoch: 1, cycle: 3 },
 };
 

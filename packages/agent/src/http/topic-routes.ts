@@ -9,7 +9,7 @@
  * @module
  */
 import { bytesEncoding } from "hearsay";
-import type { HearsayNode, TopicMessage } from "hearsay";
+import type { HearsayNode, TopicMessage, TopicOptions } from "hearsay";
 import * as z from "zod";
 import { ApiError } from "./errors.ts";
 import { EventStream, frame } from "./event-stream.ts";
@@ -74,7 +74,7 @@ export const topicMessageSchema = z.discriminatedUnion("type", [
     /** Base64. */
     payload: z.string(),
   }),
-  /** The reader was too slow for this many messages. */
+  /** The reader was too slow for this many messages, or no node can repair them. */
   z.object({ type: z.literal("missed"), count: z.number() }),
 ]);
 
@@ -85,7 +85,7 @@ export function topicRoutes(
   slots: StreamSlots,
 ): readonly Route[] {
   const followed = new FollowedTopics(node);
-  const open = (name: string) => node.topic<Uint8Array>(name, encodingFor(node, name));
+  const open = (name: string) => node.topic<Uint8Array>(name, optionsFor(node, name));
   return [
     readingRoute({
       method: "GET",
@@ -151,15 +151,15 @@ export function topicRoutes(
   ];
 }
 
-/** A topic that is open has its encoding already. */
-function encodingFor(node: TopicNode, name: string): { encoding?: typeof bytesEncoding } {
-  return isTopicOpen(node, name) ? {} : { encoding: bytesEncoding };
+/** A topic that is open has its options already. A stream has new messages only. */
+function optionsFor(node: TopicNode, name: string): TopicOptions<Uint8Array> {
+  return isTopicOpen(node, name) ? {} : { encoding: bytesEncoding, history: false };
 }
 
 function messageJson(
   item: TopicMessage<Uint8Array> | { type: "missed"; count: number },
 ): TopicMessageJson {
-  if (item.type === "missed") return item;
+  if (item.type === "missed") return { type: item.type, count: item.count };
   const { type, topic, origin, number, hops, value } = item;
   const payload = Buffer.from(value).toString("base64");
   return { type, at: new Date().toISOString(), topic, origin, number, hops, payload };

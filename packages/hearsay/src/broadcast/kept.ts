@@ -3,7 +3,7 @@
  * removed.
  * @module
  */
-import { Fifo } from "./fifo.ts";
+import { Fifo } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import type { PublicationId } from "./publication.ts";
 

@@ -132,6 +132,10 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     return this.#roster.old;
   }
 
+  get hasOthers(): boolean {
+    return this.#roster.size > 0;
+  }
+
   get isComplete(): boolean {
     return this.#own.isComplete;
   }
@@ -235,9 +239,10 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   /** Ends the wave of this node if it can end. The next one begins when the code that runs now has declared all its names. */
   #advance({ now, effects }: DirectoryTurn): void {
     if (this.#hasEcho && !this.#missing.areAwaited) {
+      const wasComplete = this.isComplete;
       this.#hasEcho = false;
       this.#own.endWave();
-      effects.signalDirectory({ type: "settled" });
+      effects.signalDirectory({ type: "settled", isFirst: this.isComplete && !wasComplete });
     }
     if (this.#own.isDue) this.#waveAt = earlier(this.#waveAt, now);
   }

@@ -139,6 +139,8 @@ export type {
   TenantContext,
   TenantEvent,
   TopicEncoding,
+  MissedMessages,
+  SubscribeOptions,
   TopicMessage,
   TopicOptions,
   TopicsOptions,

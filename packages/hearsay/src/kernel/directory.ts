@@ -26,6 +26,8 @@ export interface MemberPlaces {
 export interface DirectoryView extends MemberPlaces {
   /** Living members of hearsay that have no directory, such as those of 9fb040c. */
   readonly oldMembers: ReadonlySet<PeerId>;
+  /** Whether any other living member has a directory. */
+  readonly hasOthers: boolean;
   /** Whether this node has asked all members for their names, and has the answers. It asks at `wake` or `declare`. */
   readonly isComplete: boolean;
   /** The other living members that have this name open. The list is not changed later. */
@@ -63,7 +65,7 @@ export type DirectoryInput =
       readonly names: readonly string[];
       readonly isOpen: boolean;
     }
-  /** `isComplete` or `isSettled` may have become true. */
-  | { readonly type: "settled" }
+  /** `isSettled` may have become true; with `isFirst`, `isComplete` has. */
+  | { readonly type: "settled"; readonly isFirst: boolean }
   /** The zone of a member, or of this node, has changed. */
   | { readonly type: "zonesChanged" };

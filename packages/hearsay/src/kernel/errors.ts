@@ -61,6 +61,8 @@ export type ErrorCode =
   | "ERR_CLOCK"
   /** This node, or its snapshot, was separated from the others for very long, and a counter may have lost additions. Check its value. */
   | "ERR_SEPARATED"
+  /** Messages on a topic are lost for this node: it was too far behind, or their `delivery` repairs nothing. Pass `onMissed` to `subscribe`. */
+  | "ERR_MISSED"
   /** A shared value is open as another kind, such as a map instead of a set. Use another name, or the same kind on every node. */
   | "ERR_KIND"
   /** This node names no owner for a key: it has not joined its cluster yet, or no member may own keys. The message says which. */

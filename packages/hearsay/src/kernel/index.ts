@@ -13,6 +13,7 @@ export * from "./deadlines.ts";
 export * from "./decode-error.ts";
 export * from "./directory.ts";
 export * from "./errors.ts";
+export { Fifo } from "./fifo.ts";
 export { IdTable } from "./id-table.ts";
 export * from "./ids.ts";
 export * from "./living-members.ts";

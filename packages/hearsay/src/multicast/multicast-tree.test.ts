@@ -20,7 +20,8 @@ function world(zones: readonly number[]) {
   const copies = (silent = -1, at = 0, reach = EVERY_ZONE): [number, number][] => {
     return trees[at]!.branches(reach).flatMap((first) => {
       const branch = first.peer === silent ? trees[at]!.substitute(first) : first;
-      return branch ? [[at, branch.peer], ...copies(silent, branch.peer, branch.reach)] : [];
+      if (branch === undefined) return [];
+      return copies(silent, branch.peer, branch.reach).concat([[at, branch.peer]]);
     });
   };
   return { all, trees, copies };

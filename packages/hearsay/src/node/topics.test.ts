@@ -250,19 +250,14 @@ describe("a node", () => {
     expect(b.overlay()).toEqual({ overlay: "randomLinks", neighbours: [], passive: [] });
   });
 
-  test("hears of topics that it has not opened, and counts what comes by", async () => {
+  test("lists the topics of others, and counts what comes by for all nodes", async () => {
     const made = await cluster(3, "opened");
-    await made[0]!.topic("elsewhere").publish({ a: 1 });
+    made[0]!.topic("subscribed");
+    await made[0]!.topic("mailed", { delivery: "mail" }).publish({ a: 1 });
+    const idle = { open: false, published: 0, waiting: 0, subscribers: 0, missed: 0 };
     await vi.waitFor(() => {
-      expect(made[1]!.topics()).toContainEqual({
-        name: "elsewhere",
-        open: false,
-        published: 0,
-        waiting: 0,
-        delivered: 1,
-        subscribers: 0,
-        missed: 0,
-      });
+      expect(made[1]!.topics()).toContainEqual({ name: "subscribed", delivered: 0, ...idle });
+      expect(made[1]!.topics()).toContainEqual({ name: "mailed", delivered: 1, ...idle });
     });
   });
 

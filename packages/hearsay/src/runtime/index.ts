@@ -80,7 +80,7 @@ export { SingleJob } from "./singles/single-job.ts";
 export type { SingleFunction, SingleOptions, SingleRun } from "./singles/single-options.ts";
 export type { TenantContext } from "./lifecycle/tenant-context.ts";
 export { Topic } from "./topics/topic.ts";
-export type { TopicMessage, TopicView } from "./topics/topic.ts";
+export type { MissedMessages, SubscribeOptions, TopicMessage, TopicView } from "./topics/topic.ts";
 export { bytesEncoding, jsonEncoding, textEncoding } from "./topics/topic-encoding.ts";
 export type { TopicEncoding } from "./topics/topic-encoding.ts";
 export type { TopicOptions } from "./topics/topic-options.ts";

@@ -52,6 +52,9 @@ export interface Skipped extends NodeEvent {
   readonly epoch: number;
   readonly from: number;
   readonly to: number;
+  /** The topic, and how many of these numbers were on it. Beside nodes of 9fb040c, both are unknown. */
+  readonly topic?: string;
+  readonly count?: number;
 }
 
 interface SavedOrdered {

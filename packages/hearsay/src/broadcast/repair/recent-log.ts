@@ -9,7 +9,7 @@
  * @module
  */
 import type { Instant } from "../../kernel/index.ts";
-import { Fifo } from "../fifo.ts";
+import { Fifo } from "../../kernel/index.ts";
 import { NumberTable } from "../number-table.ts";
 import type { Publication, PublicationId } from "../publication.ts";
 

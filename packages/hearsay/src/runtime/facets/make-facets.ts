@@ -31,6 +31,8 @@ import { Halts } from "../ownership/halts.ts";
 import type { Readiness } from "../ownership/readiness.ts";
 import type { Rings } from "../ownership/rings.ts";
 import { makeOwnership } from "./make-ownership.ts";
+import { streamPortsOf } from "../topics/stream-ports.ts";
+import type { StreamPorts } from "../topics/stream-ports.ts";
 import { Topics } from "../topics/topics.ts";
 
 export type FacetOptions = Omit<CheckedNodeOptions, "metadataCodec">;
@@ -126,14 +128,23 @@ function noRequests(): never {
 }
 
 function makeTopics(
-  { eventBuffer, topics }: FacetOptions,
+  { name: self, eventBuffer, topics }: FacetOptions,
   { clock, rng }: Ports,
   host: FacetHost,
   undecodable: Undecodable,
   channels: NodeChannels,
 ): Topics {
   const carriers = new Map<Delivery, TopicCarrier>();
+  let streams: StreamPorts | undefined;
   return new Topics({
+    self,
+    streams: () => host.running && (streams ??= streamPortsOf(host.running)),
+    soon: (callback) => {
+      if (clock.soon === undefined) clock.wake(clock.now(), callback);
+      else clock.soon(callback);
+    },
+    trouble: (error) => host.trouble(error),
+    skipped: (event) => host.tell(event),
     carrier: (delivery) => {
       const node = host.need();
       const known = carriers.get(delivery);
@@ -178,9 +189,7 @@ function carrierOf(
 ): TopicCarrier {
   const carrier = (broadcast as BroadcastTenants).carrier(delivery);
   return {
-    get isCongested() {
-      return machine.isCongested && machine.isWaitedFor(clock.now());
-    },
+    isCongested: () => machine.isCongested && machine.isWaitedFor(clock.now()),
     maxPayloadBytes: carrier.maxPayloadBytes,
     isReady: () => carrier.isReady(rng),
     publish: (command) => driver.command(carrier.name, command),

@@ -13,6 +13,7 @@ import type { HearsayError, Incarnation, Tenant } from "../../kernel/index.ts";
 import { areSerfs, Membership } from "../../membership/index.ts";
 import { Messaging } from "../../messaging/index.ts";
 import { Speakers } from "../../overlay/index.ts";
+import { PubSub } from "../../pubsub/index.ts";
 import { Requests } from "../../requests/index.ts";
 import { SerfLayer } from "../../serf/index.ts";
 import { STATE_CHANNEL, ThreeWayExchange } from "../../state/index.ts";
@@ -31,6 +32,7 @@ export interface MadeNode {
   readonly messaging: Messaging;
   readonly directory: Directory;
   readonly broadcast: BroadcastTenants | undefined;
+  readonly pubSub: PubSub | undefined;
   readonly averaging: Averaging | undefined;
   readonly exchange: ThreeWayExchange | undefined;
   readonly antiEntropy: AntiEntropy | undefined;
@@ -112,6 +114,8 @@ export function makeNode(
   const linked = config.maxFrameBytes - PUBLICATION_MARGIN_BYTES;
   const bytes = { datagram: datagramBytes, linked };
   const broadcast = configs.topics && new BroadcastTenants(configs.topics, context, bytes);
+  const pubSub =
+    configs.topics && new PubSub({ name, peers, directory, config: configs.topics.pubSub });
   const averaging =
     configs.aggregates &&
     new Averaging({
@@ -119,6 +123,7 @@ export function makeNode(
       config: configs.aggregates,
     });
   const all: Tenant[] = [membership, messaging, directory, ...(broadcast?.all ?? [])];
+  if (pubSub !== undefined) all.push(pubSub);
   if (serf !== undefined) all.push(serf);
   if (averaging !== undefined) all.push(averaging);
   const antiEntropy = configs.maps && mapMachine(context, configs.maps, datagramBytes);
@@ -168,6 +173,7 @@ export function makeNode(
     membership,
     messaging,
     directory,
+    pubSub,
     channels,
     agreement,
     ...others,

@@ -13,6 +13,7 @@ import { Sfc32 } from "../../kernel/index.ts";
 import type { Address, Rng } from "../../kernel/index.ts";
 import type { Membership, MembershipCommand } from "../../membership/index.ts";
 import type { Messaging } from "../../messaging/index.ts";
+import type { PubSub } from "../../pubsub/index.ts";
 import { Answers, Recorder } from "../../recording/index.ts";
 import type { RecordingOptions } from "../../recording/index.ts";
 import type { Requests } from "../../requests/index.ts";
@@ -32,6 +33,8 @@ import { Seeds } from "./seeds.ts";
 import type { JoinResult } from "./seeds.ts";
 
 export interface RunningNode {
+  /** Seconds since 1970 at boot. */
+  readonly epoch: number;
   readonly driver: Driver;
   readonly machine: NodeMachine;
   /** What takes the machine's inputs: itself, or a recorder in front of it. */
@@ -40,6 +43,7 @@ export interface RunningNode {
   readonly messaging: Messaging;
   readonly directory: Directory;
   readonly broadcast: BroadcastTenants | undefined;
+  readonly pubSub: PubSub | undefined;
   readonly averaging: Averaging | undefined;
   readonly exchange: ThreeWayExchange | undefined;
   readonly antiEntropy: AntiEntropy | undefined;
@@ -146,6 +150,7 @@ export function compose(
     rng: ports.rng,
   });
   return {
+    epoch,
     driver,
     machine,
     handler: handler ?? machine,

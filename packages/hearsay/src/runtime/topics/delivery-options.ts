@@ -24,6 +24,7 @@ import {
   resolveRandomLinksConfig,
 } from "../../overlay/index.ts";
 import type { HyParViewConfig, RandomLinksConfig } from "../../overlay/index.ts";
+import type { PubSubConfig } from "../../pubsub/index.ts";
 
 /** How a topic's publications travel, which decides the guarantees: see docs/topics.md. */
 export type Delivery = "tree" | "flood" | "rumor" | "mail";
@@ -75,18 +76,28 @@ export const PLUMTREE_ON_SOCKETS: Partial<PlumtreeConfig> = {
 export const SWAPPING: Partial<HyParViewConfig> = { swapMs: 60_000 };
 
 /** The checked options of each protocol. */
-export type DeliveryConfigs = Required<Omit<TopicsOptions, "order">>;
+export type DeliveryConfigs = Required<Omit<TopicsOptions, "order">> & {
+  readonly pubSub: PubSubConfig;
+};
+
+/** Messages in the log of streams: four seconds at 4,000 a second. Beside nodes of 9fb040c it has the 4,096 of their logs. */
+const LOGGED_MESSAGES = 16_384;
 
 /** @throws HearsayError `ERR_OPTION` */
 export function deliveryConfigs(options: TopicsOptions, packetBytes: number): DeliveryConfigs {
   const { overlay = RANDOM_LINKS } = options;
   const isHyParView = overlay === HYPARVIEW;
+  const plumtree = resolvePlumtreeConfig({ ...PLUMTREE_ON_SOCKETS, ...options.plumtree });
+  const repair = resolveRepairConfig({ packetBytes, ...options.repair });
+  const { announceEveryMs, graftAfterMs } = plumtree;
+  const maxCount = options.repair?.maxCount ?? LOGGED_MESSAGES;
   return {
+    pubSub: { announceEveryMs, graftAfterMs, maxCount, maxBytes: repair.maxBytes },
     overlay,
     hyparview: isHyParView ? resolveHyParViewConfig({ ...SWAPPING, ...options.hyparview }) : {},
     randomLinks: isHyParView ? {} : resolveRandomLinksConfig(options.randomLinks ?? {}),
-    plumtree: resolvePlumtreeConfig({ ...PLUMTREE_ON_SOCKETS, ...options.plumtree }),
-    repair: resolveRepairConfig({ packetBytes, ...options.repair }),
+    plumtree,
+    repair,
     ordered: resolveOrderOptions({ ...options.ordered }),
     rumor: resolveRumorConfig({ packetBytes, ...options.rumor }),
     mail: resolveMailConfig({ packetBytes, ...options.mail }),

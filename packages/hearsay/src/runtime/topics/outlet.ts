@@ -5,20 +5,21 @@
  *                 waits for its first      waits for one,       waits for room
  *                 attempt                  `LINK_WAIT_MS` at most
  *
- * Where no other live member carries topics, there is nothing to wait for.
+ * Where no other live member carries topics, there is nothing to wait for. A topic that waits for a slow subscriber holds up no other.
  * @module
  */
 import type { PublishCommand } from "../../broadcast/index.ts";
-import { HearsayError } from "../../kernel/index.ts";
+import { HearsayError, Slab } from "../../kernel/index.ts";
 
 /** What carries publications, when the node runs. */
 export interface TopicCarrier {
-  /** Whether the links have taken so much that publishers should wait. */
-  readonly isCongested: boolean;
+  /** Whether the links have taken so much that publishers on this topic should wait. */
+  isCongested(topic: string): boolean;
   /** Largest payload. */
   readonly maxPayloadBytes: number;
   /** Whether it has a link to another node, or needs none. */
   isReady(): boolean;
+  /** The payload is valid only during the call. */
   publish(command: PublishCommand): void;
 }
 
@@ -46,17 +47,27 @@ const MAX_WAITING_PUBLICATIONS = 65_536;
 /** Bytes of the publications that wait for links. More are refused with `ERR_QUEUE_FULL`. */
 const MAX_WAITING_BYTES: number = 64 << 20;
 
+/** Copies of publications: nodes keep the latest for each other. */
+const PAYLOADS = /* @__PURE__ */ new Slab();
+
+/** The same with bytes that the application cannot change. */
+export function ownedCopyOf(command: PublishCommand): PublishCommand {
+  return { ...command, payload: PAYLOADS.copyOf(command.payload) };
+}
+
 export class Outlet {
   readonly #ports: OutletPorts;
   #waiting: Waiting[] = [];
+  /** How many wait, by topic. */
+  readonly #counts = new Map<string, number>();
   #bytes = 0;
   /** The wait for a link has taken too long. */
   #isImpatient = false;
   #cancel: (() => void) | undefined;
   /** Cancels the next look at congested links: some are left behind without an event. */
   #lookAgain: (() => void) | undefined;
-  /** Callbacks for the moment when nothing waits. */
-  readonly #onEmpty: (() => void)[] = [];
+  /** Callbacks for the moment when nothing waits, of one topic or of all. */
+  #onEmpty: { readonly topic: string | undefined; readonly resolve: () => void }[] = [];
   #awaitsJoin = false;
   /** A subscriber that gets a publication may publish, or cause a link to open. */
   #isReleasing = false;
@@ -65,15 +76,10 @@ export class Outlet {
     this.#ports = ports;
   }
 
-  /** Publications that wait. */
-  get size(): number {
-    return this.#waiting.length;
-  }
-
-  /** Resolves when no publication waits. */
-  emptied(): Promise<void> {
-    if (this.#waiting.length === 0) return Promise.resolve();
-    return new Promise((resolve) => this.#onEmpty.push(resolve));
+  /** Resolves when no publication waits, of one topic or of all. */
+  emptied(topic: string | undefined): Promise<void> {
+    if (this.#isEmpty(topic)) return Promise.resolve();
+    return new Promise((resolve) => this.#onEmpty.push({ topic, resolve }));
   }
 
   /**
@@ -82,7 +88,8 @@ export class Outlet {
    */
   publish(command: PublishCommand): Promise<void> | undefined {
     const carrier = this.#ports.carrier();
-    if (this.#waiting.length === 0 && this.#isOpen(carrier)) {
+    const { topic } = command;
+    if (this.#isEmpty(topic) && this.#isOpen(carrier, topic)) {
       carrier.publish(command);
       return undefined;
     }
@@ -92,7 +99,10 @@ export class Outlet {
       return Promise.reject(new HearsayError("ERR_QUEUE_FULL", message));
     }
     this.#bytes = bytes;
-    return new Promise((resolve, reject) => this.#waiting.push({ command, resolve, reject }));
+    this.#counts.set(topic, (this.#counts.get(topic) ?? 0) + 1);
+    return new Promise((resolve, reject) => {
+      this.#waiting.push({ command: ownedCopyOf(command), resolve, reject });
+    });
   }
 
   /** Publishes what waits, as far as it can: a link has come up, or the links have room again. */
@@ -100,17 +110,21 @@ export class Outlet {
     if (this.#waiting.length === 0 || this.#isReleasing) return;
     this.#isReleasing = true;
     const carrier = this.#ports.carrier();
-    let sent = 0;
-    for (const { command, resolve } of this.#waiting) {
-      if (!this.#isOpen(carrier)) break;
-      carrier.publish(command);
-      this.#bytes -= command.payload.length;
-      sent++;
-      resolve();
+    const blocked = new Set<string>();
+    const left: Waiting[] = [];
+    let seen = 0;
+    for (const waiting of this.#waiting) {
+      if (blocked.size === this.#counts.size) break;
+      const { topic } = waiting.command;
+      seen++;
+      if (blocked.has(topic) || !this.#isOpen(carrier, topic)) {
+        blocked.add(topic);
+        left.push(waiting);
+      } else this.#send(carrier, waiting);
     }
-    this.#waiting.splice(0, sent);
+    this.#waiting = left.concat(this.#waiting.slice(seen));
     this.#isReleasing = false;
-    if (this.#waiting.length === 0) for (const resolve of this.#onEmpty.splice(0)) resolve();
+    this.#tellEmpty();
   }
 
   close(error: Error): void {
@@ -118,7 +132,28 @@ export class Outlet {
     this.#lookAgain?.();
     for (const { reject } of this.#waiting.splice(0)) reject(error);
     this.#bytes = 0;
-    for (const resolve of this.#onEmpty.splice(0)) resolve();
+    this.#counts.clear();
+    this.#tellEmpty();
+  }
+
+  #send(carrier: TopicCarrier, { command, resolve }: Waiting): void {
+    const { topic, payload } = command;
+    carrier.publish(command);
+    const count = (this.#counts.get(topic) ?? 0) - 1;
+    if (count > 0) this.#counts.set(topic, count);
+    else this.#counts.delete(topic);
+    this.#bytes -= payload.length;
+    resolve();
+  }
+
+  #isEmpty(topic: string | undefined): boolean {
+    return this.#counts.size === 0 || (topic !== undefined && !this.#counts.has(topic));
+  }
+
+  #tellEmpty(): void {
+    const due = this.#onEmpty.filter(({ topic }) => this.#isEmpty(topic));
+    this.#onEmpty = this.#onEmpty.filter(({ topic }) => !this.#isEmpty(topic));
+    for (const { resolve } of due) resolve();
   }
 
   #isJoining(): boolean {
@@ -129,9 +164,9 @@ export class Outlet {
     return true;
   }
 
-  #isOpen(carrier: TopicCarrier): boolean {
+  #isOpen(carrier: TopicCarrier, topic: string): boolean {
     if (this.#isJoining()) return false;
-    if (carrier.isCongested) {
+    if (carrier.isCongested(topic)) {
       this.#lookAgain ??= this.#ports.after(LOOK_MS, () => {
         this.#lookAgain = undefined;
         this.release();

@@ -1,14 +1,23 @@
 /**
  * A topic: every subscriber gets what any node publishes on it.
  *
- *     publish ── encoding ──▶ tree ──▶ every node ── encoding ──▶ subscribers
+ *     publish ── encoding ──▶ the nodes that want it ── encoding ──▶ subscribers
  *
  * Made by `node.topic`. Typed by an encoding of the user's; JSON if none is given.
  * @module
  */
 import type { Delivered } from "../../broadcast/index.ts";
-import { abortable, HearsayError, NEVER, untilAborted } from "../../kernel/index.ts";
+import {
+  abortable,
+  checkNames,
+  HearsayError,
+  NEVER,
+  optionError,
+  untilAborted,
+} from "../../kernel/index.ts";
 import type { AbortOptions, Instant } from "../../kernel/index.ts";
+import { unpackPayloads } from "../../pubsub/index.ts";
+import type { RunReceived } from "../../pubsub/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
 import { decodeWith } from "./topic-encoding.ts";
@@ -27,22 +36,38 @@ export interface TopicMessage<T> {
   readonly hops: number;
 }
 
+/** Messages of one publisher that a subscriber will not get. */
+export interface MissedMessages extends MissedEvents {
+  readonly topic: string;
+  /** Name of the node that has published them. */
+  readonly origin: string;
+}
+
+/** Options of `topic.subscribe`. */
+export interface SubscribeOptions {
+  /** Called in the place of messages that no node can repair. @default the node reports `trouble` with `ERR_MISSED` */
+  readonly onMissed?: ((missed: MissedMessages) => void) | undefined;
+}
+
 /** What a topic needs of its node. */
 export interface TopicPorts {
-  /** Sends bytes to all at once, or resolves when the links have taken them. */
+  /** Sends bytes at once, or resolves when the links have taken them. */
   publish(
     topic: string,
     payload: Uint8Array,
     options: ResolvedTopicOptions<unknown>,
   ): Promise<void> | undefined;
-  /** Resolves when the node has a link that carries topics. */
-  ready(): Promise<void>;
-  /** The topic is closed here: its place is free. Resolves when the neighbours have its publications. */
+  /** Resolves when the other members know whether this node wants the topic's messages. */
+  ready(topic: string): Promise<void>;
+  /** Asks for a call of `decide`, when the code that runs now has ended. */
+  reconsider(topic: string): void;
+  /** The topic is closed here: its place is free. Resolves when others have its publications. */
   close(topic: string): Promise<void>;
   now(): Instant;
   /** Something was published that the encoding does not read. */
   undecodable(topic: string, origin: string, error: unknown): void;
   onError(error: unknown): void;
+  trouble(error: Error): void;
   readonly buffer: EventBuffer;
 }
 
@@ -59,27 +84,36 @@ export interface TopicView {
   readonly delivered: number;
   /** Handlers and iterators. */
   readonly subscribers: number;
-  /** Messages that iterators were too slow for. */
+  /** Messages that no node could repair, and those that iterators were too slow for. */
   readonly missed: number;
 }
+
+const PUBLISHED = /* @__PURE__ */ Promise.resolve();
 
 export class Topic<T = unknown> {
   readonly name: string;
   /** @internal */
   readonly options: ResolvedTopicOptions<T>;
   readonly #ports: TopicPorts;
-  readonly #emitter: Emitter<TopicMessage<T>>;
+  readonly #emitter: Emitter<TopicMessage<T> | MissedMessages>;
   /** Encoded size of the message that is being delivered. */
   #bytes = 0;
   #published = 0;
   #waiting = 0;
-  /** When it was opened here, or the node started. */
-  #since: Instant = NEVER;
+  /** Earlier messages are not delivered. */
+  #since: number = NEVER;
+  /** Whether the program has published or subscribed: from then on the topic wants messages only for subscribers. */
+  #isUsed = false;
+  /** What `decide` said last. */
+  #wantsMessages = true;
   /** Why nothing can be published any more. */
   #ended: string | undefined;
   #closed: Promise<void> | undefined;
   #delivered = 0;
   #subscribers = 0;
+  /** Handlers without `onMissed`. */
+  #unwarned = 0;
+  #lost = 0;
 
   constructor(name: string, options: ResolvedTopicOptions<T>, ports: TopicPorts) {
     this.name = name;
@@ -89,31 +123,31 @@ export class Topic<T = unknown> {
   }
 
   /**
-   * Publishes a value to all subscribers. Resolves when the links have taken it, so a program that
-   * awaits it publishes no faster than they can send. Own subscribers get it at once, and in the
-   * end all nodes that the overlay connects.
+   * Publishes a value to all subscribers. Resolves when there is room for it, so a program that
+   * awaits it publishes no faster than the subscribers read. Own subscribers get it at once.
    * @param options a `signal` ends the wait; the value may be published all the same, unless the signal was aborted before the call
    * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_OPTION` for what the
    * encoding does not take, `ERR_STATE`
    */
   publish(value: T, options: AbortOptions = {}): Promise<void> {
+    if (options.signal === undefined) return this.#publish(value);
     return abortable(() => this.#publish(value), options);
   }
 
   /**
-   * Resolves when this node has a link to another node that uses topics. From then on its
-   * subscribers get everything that is published.
+   * Resolves when this node has found others, and all members know that it has the topic open. From then on its
+   * subscribers get everything that is published, or are told what they have missed.
    * @throws HearsayError `ERR_STATE` when the node stops first
    */
   ready(options: AbortOptions = {}): Promise<void> {
-    return untilAborted(this.#ports.ready(), options);
+    return untilAborted(this.#ports.ready(this.name), options);
   }
 
   /**
    * Closes the topic at this node, for all users here: iterators end, and handlers are not called
    * any more. It no longer counts among the open topics, and can be opened again with other
    * options. All that happens at once. Publications that wait still go out.
-   * @returns a promise that resolves when the neighbours have all publications, or are gone. It never rejects.
+   * @returns a promise that resolves when the subscribers have all publications, or are gone. It never rejects.
    */
   close(): Promise<void> {
     if (this.#ended === undefined) {
@@ -123,31 +157,37 @@ export class Topic<T = unknown> {
     return this.#closed ?? Promise.resolve();
   }
 
-  /** Calls `handler` for every message from now on, until you call the returned function. */
-  subscribe(handler: (message: TopicMessage<T>) => void): Unsubscribe {
-    this.#subscribers++;
+  /**
+   * Calls `handler` for every message from now on, until you call the returned function.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  subscribe(handler: (message: TopicMessage<T>) => void, options?: SubscribeOptions): Unsubscribe {
+    const onMissed = onMissedOf(options);
+    const unwarned = onMissed === undefined ? 1 : 0;
     const off = this.#emitter.on("message", handler);
+    const offMissed = onMissed && this.#emitter.on("missed", (missed) => onMissed(missed));
     let subscribed = true;
+    this.#unwarned += unwarned;
+    this.#count(1);
     return () => {
       if (!subscribed) return;
       subscribed = false;
-      this.#subscribers--;
+      this.#unwarned -= unwarned;
+      this.#count(-1);
       off();
+      offMissed?.();
     };
   }
 
   /**
    * All messages from now on, for `for await`. If the reader is slower than `buffer` allows, the
-   * oldest are dropped, and an item `missed` has their number.
+   * oldest are dropped, and an item `missed` has their number. Such an item also stands for messages that no node can repair.
    */
   messages(
     buffer: Partial<EventBuffer> = {},
   ): AsyncIterableIterator<TopicMessage<T> | MissedEvents> {
-    this.#subscribers++;
-    const feed = this.#emitter.events({ ...this.#ports.buffer, ...buffer }, () => {
-      this.#subscribers--;
-    });
-    return feed;
+    this.#count(1);
+    return this.#emitter.events({ ...this.#ports.buffer, ...buffer }, () => this.#count(-1));
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<TopicMessage<T> | MissedEvents> {
@@ -163,13 +203,66 @@ export class Topic<T = unknown> {
       waiting: this.#waiting,
       delivered: this.#delivered,
       subscribers: this.#subscribers,
-      missed: this.#emitter.missed,
+      missed: this.#lost + this.#emitter.missed,
     };
   }
 
   /** @internal */
-  deliver({ topic, origin, number, hops, payload, ageMs = 0 }: Delivered): void {
-    if (!this.options.history && this.#ports.now() - ageMs < this.#since) return;
+  deliver({ origin, number, hops, payload, ageMs = 0 }: Delivered): void {
+    if (!this.#isTooOld(ageMs)) this.#emit(payload, origin, number, hops);
+  }
+
+  /** @internal */
+  deliverRun({ origin, number, hops, payloads, ageMs }: RunReceived): void {
+    if (this.#isTooOld(ageMs)) return;
+    const { buffer, byteOffset } = payloads;
+    unpackPayloads(payloads, (start, end, index) => {
+      if (this.#ended !== undefined) return;
+      this.#emit(
+        new Uint8Array(buffer, byteOffset + start, end - start),
+        origin,
+        number + index,
+        hops,
+      );
+    });
+  }
+
+  /** @internal Messages of this publisher will not come. */
+  miss(origin: string, count: number): void {
+    const { name: topic } = this;
+    this.#lost += count;
+    this.#emitter.emit({ type: "missed", count, topic, origin });
+    if (this.#unwarned === 0) return;
+    const message =
+      `${count} messages of ${origin} on topic ${JSON.stringify(topic)} are lost for this node: ` +
+      "it was further behind than topics.repair keeps, or their delivery repairs nothing. " +
+      "Pass onMissed to subscribe() to make up for such losses";
+    this.#ports.trouble(new HearsayError("ERR_MISSED", message));
+  }
+
+  /** @internal From now on messages can come. */
+  begin(): void {
+    this.#since = this.options.history ? -Infinity : this.#ports.now();
+  }
+
+  /** @internal Returns whether others are to send the topic's messages to this node. */
+  decide(): boolean {
+    this.#wantsMessages = this.#subscribers > 0 || !this.#isUsed;
+    return this.#wantsMessages;
+  }
+
+  /** @internal Ends every iterator. Later publications are refused with the first reason. */
+  end(reason: string): void {
+    this.#ended ??= reason;
+    this.#emitter.close();
+  }
+
+  #isTooOld(ageMs: number): boolean {
+    return ageMs > 0 && this.#ports.now() - ageMs < this.#since;
+  }
+
+  #emit(payload: Uint8Array, origin: string, number: number, hops: number): void {
+    const { name: topic } = this;
     this.#delivered++;
     if (this.#subscribers === 0) return;
     let value: T;
@@ -182,27 +275,36 @@ export class Topic<T = unknown> {
     this.#emitter.emit({ type: "message", topic, value, origin, number, hops });
   }
 
-  /** @internal From now on messages can come. */
-  begin(): void {
-    this.#since = this.#ports.now();
+  #count(change: number): void {
+    this.#subscribers += change;
+    this.#isUsed = true;
+    if (this.#ended !== undefined || this.#wantsMessages === this.#subscribers > 0) return;
+    // What was published while nobody here wanted it is not for a later subscriber.
+    if (!this.#wantsMessages) this.#since = this.#ports.now();
+    this.#ports.reconsider(this.name);
   }
 
-  /** @internal Ends every iterator. Later publications are refused with the first reason. */
-  end(reason: string): void {
-    this.#ended ??= reason;
-    this.#emitter.close();
+  /** No async function: most publications wait for nothing, and need no promise of their own. */
+  #publish(value: T): Promise<void> {
+    let sent: Promise<void> | undefined;
+    try {
+      if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
+      sent = this.#ports.publish(this.name, this.#encode(value), this.options);
+    } catch (error) {
+      return Promise.reject(error as Error);
+    }
+    if (!this.#isUsed) this.#count(0);
+    if (sent !== undefined) return this.#await(sent);
+    this.#published++;
+    return PUBLISHED;
   }
 
-  async #publish(value: T): Promise<void> {
-    if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
-    const sent = this.#ports.publish(this.name, this.#encode(value), this.options);
-    if (sent !== undefined) {
-      this.#waiting++;
-      try {
-        await sent;
-      } finally {
-        this.#waiting--;
-      }
+  async #await(sent: Promise<void>): Promise<void> {
+    this.#waiting++;
+    try {
+      await sent;
+    } finally {
+      this.#waiting--;
     }
     this.#published++;
   }
@@ -219,4 +321,14 @@ export class Topic<T = unknown> {
     const message = `the encoding of topic ${this.name} gives ${typeof bytes} instead of bytes`;
     throw new HearsayError("ERR_OPTION", message, { option: "encoding", expected: "a Uint8Array" });
   }
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+function onMissedOf(options: SubscribeOptions | undefined): SubscribeOptions["onMissed"] {
+  // A method that is passed as a callback gets further arguments, such as an index.
+  if (typeof options !== "object") return undefined;
+  checkNames(options, { onMissed: true }, "subscribe");
+  const { onMissed } = options;
+  if (onMissed === undefined || typeof onMissed === "function") return onMissed;
+  throw optionError("onMissed", "a function", onMissed);
 }

@@ -2,91 +2,77 @@
  * The topics of a node: those that its application has opened, and known ones of others.
  * @module
  */
-import { MAX_PAYLOAD_BYTES } from "../../broadcast/index.ts";
-import type { Delivered, OrderCommand } from "../../broadcast/index.ts";
-import { HearsayError, Slab } from "../../kernel/index.ts";
+import type { Delivered, OrderCommand, Skipped } from "../../broadcast/index.ts";
+import { HearsayError } from "../../kernel/index.ts";
 import type { Instant, NodeEvent } from "../../kernel/index.ts";
+import type { MessagesLost, RunReceived } from "../../pubsub/index.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Facet } from "../facets/facet.ts";
-import { checkPayload } from "../methods/payload.ts";
-import type { Delivery } from "./delivery-options.ts";
-import { Outlet } from "./outlet.ts";
-import type { TopicCarrier } from "./outlet.ts";
+import { Publications } from "./publications.ts";
+import type { PublicationsPorts } from "./publications.ts";
 import { Topic } from "./topic.ts";
 import type { TopicPorts, TopicView } from "./topic.ts";
 import { checkSameOptions, checkTopicName, resolveTopicOptions } from "./topic-options.ts";
-import type { ResolvedTopicOptions, TopicOptions } from "./topic-options.ts";
+import type { TopicOptions } from "./topic-options.ts";
 
-export interface TopicsPorts {
-  /** @throws HearsayError `ERR_STATE` */
-  carrier(delivery: Delivery): TopicCarrier;
-  /** A topic has been opened: links are needed. */
+export interface TopicsPorts extends PublicationsPorts {
+  /** A topic has been opened: links of the overlay are needed. */
   wake(): void;
-  /** Resolves when the node's first attempt to join has ended; `undefined` if it is not under way. */
-  firstJoin(): Promise<void> | undefined;
-  /** Whether this node has a link that carries topics. */
+  /** Whether this node has a link of the overlay. */
   hasLink(): boolean;
-  /** Says whether messages on a topic are delivered in order. */
+  /** Says whether messages on a topic that come on the overlay are delivered in order. */
   order(command: OrderCommand): void;
   now(): Instant;
   /** The order of topics that are opened without the option. */
   readonly defaultOrder: "none" | "sender";
-  /** Calls back once after so many ms; returns what cancels it. */
-  after(ms: number, callback: () => void): () => void;
-  /** Calls back at once, or when the machine has caught up after this process stood still. */
-  whenCaughtUp(callback: () => void): void;
-  /** The members to which this node has links that carry topics. */
-  neighbours(): readonly string[];
-  /** Resolves when a member has acknowledged all that was sent to it, or is gone. */
-  flush(member: string): Promise<void>;
   undecodable(topic: string, origin: string, error: unknown): void;
   onError(error: unknown): void;
+  trouble(error: Error): void;
+  skipped(event: Skipped): void;
   readonly buffer: EventBuffer;
 }
 
-/**
- * Open topics, and as many known ones of others. More are refused with `ERR_QUEUE_FULL`; those of
- * others are not listed.
- */
-const MAX_TOPICS = 1024;
+/** Open topics of a node. More are refused with `ERR_QUEUE_FULL`. */
+const MAX_TOPICS = 131_072;
+/** Topics of others that `node.topics()` lists. Further ones are left out. */
+const MAX_LISTED_TOPICS = 1024;
 
-/** Copies of publications: nodes keep the latest for each other. */
-const PAYLOADS = /* @__PURE__ */ new Slab();
-
-/** Waits for a link. */
+/** Waits in `ready`. */
 interface Expectant {
+  readonly topic: string;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
 }
 
 /** A topic, whatever its type. */
-type OpenTopic = Pick<Topic, "name" | "options" | "view" | "deliver" | "begin" | "end">;
+type OpenTopic = Omit<Topic, "publish" | "subscribe" | "messages" | typeof Symbol.asyncIterator>;
 
 export class Topics implements Facet {
   readonly #ports: TopicsPorts;
   readonly #open = new Map<string, OpenTopic>();
+  /** Messages that have come by on topics that are not open here. */
   readonly #heard = new Map<string, number>();
-  readonly #outlets = new Map<Delivery, Outlet>();
+  readonly #publications: Publications;
   readonly #portsOfTopics: TopicPorts;
-  /** Publications that wait for a link. */
   readonly #expectant = new Set<Expectant>();
-  /** Publications since the start, and how many of them the neighbours have confirmed. */
-  #published = 0;
-  #confirmed = 0;
-  /** Neighbours that have not confirmed yet. */
-  readonly #awaited = new Set<string>();
+  /** Topics that may have begun or ceased to want messages in the code that runs now. */
+  readonly #undeclared = new Set<string>();
   /** Why nothing more can be opened: the node was stopped. */
   #ended: Error | undefined;
 
   constructor(ports: TopicsPorts) {
+    const publications = new Publications(ports, (own) => this.#open.get(own.topic)?.deliver(own));
     this.#ports = ports;
+    this.#publications = publications;
     this.#portsOfTopics = {
-      publish: (topic, payload, options) => this.#publish(topic, payload, options),
-      ready: () => this.#ready(),
+      publish: (topic, payload, options) => publications.publish(topic, payload, options),
+      ready: (topic) => this.#ready(topic),
       close: (topic) => this.#close(topic),
+      reconsider: (topic) => this.#reconsider(topic),
       now: () => ports.now(),
       undecodable: (...facts) => ports.undecodable(...facts),
       onError: (error) => ports.onError(error),
+      trouble: (error) => ports.trouble(error),
       buffer: ports.buffer,
     };
   }
@@ -113,25 +99,21 @@ export class Topics implements Facet {
       return topic;
     }
     this.#begin(topic);
-    this.#ports.wake();
+    if (this.#open.size === 1) this.#ports.wake();
     return topic;
   }
 
   /** Open topics, and known ones of others. */
   views(): TopicView[] {
-    const open = [...this.#open.values()].map((topic) => topic.view());
-    const heard = [...this.#heard].map(([name, count]) => {
-      return {
-        name,
-        open: false,
-        published: 0,
-        waiting: 0,
-        delivered: count,
-        subscribers: 0,
-        missed: 0,
-      };
+    const others = new Map(this.#heard);
+    for (const name of this.#ports.streams()?.names() ?? []) {
+      if (others.size >= MAX_LISTED_TOPICS) break;
+      if (!this.#open.has(name) && !others.has(name)) others.set(name, 0);
+    }
+    const known = Array.from(others, ([name, delivered]) => {
+      return { name, open: false, published: 0, waiting: 0, delivered, subscribers: 0, missed: 0 };
     });
-    return [...open, ...heard];
+    return [...Array.from(this.#open.values(), (topic) => topic.view()), ...known];
   }
 
   start(): void {
@@ -141,39 +123,36 @@ export class Topics implements Facet {
 
   deliver(event: NodeEvent): boolean {
     switch (event.type) {
+      case "runReceived":
+        this.#open.get((event as RunReceived).topic)?.deliverRun(event as RunReceived);
+        return true;
       case "delivered":
-        this.#onDelivered(event as Delivered);
+        this.#onBroadcast(event as Delivered);
+        return true;
+      case "messagesLost":
+        this.#onLost(event as MessagesLost);
         return true;
       case "linksDrained":
-        this.#release();
+      case "subscribersFree":
+        this.#publications.release();
+        return true;
+      case "subscriptionsSettled":
+        this.#publications.onSettled();
+        this.#resolveReady();
         return true;
       case "greeted":
-        this.#onLinked();
-        return true;
       case "neighbourUp":
-        this.#onLinked();
-        return false;
+        this.#publications.release();
+        this.#resolveReady();
+        return event.type === "greeted";
       default:
         return false;
     }
   }
 
-  /** Resolves when the neighbours have what this node has published, or are gone. It has no limit of time. */
-  async handOn(): Promise<void> {
-    const published = this.#published;
-    if (published === this.#confirmed) return;
-    const ports = this.#ports;
-    await Promise.all([...this.#outlets.values()].map((outlet) => outlet.emptied()));
-    // The last publications of a burst leave when the machine wakes next.
-    await new Promise<void>((resolve) => ports.after(1, () => ports.whenCaughtUp(resolve)));
-    // The links are reset at the end, and the operating system then drops what it has not sent.
-    const flushes = ports.neighbours().map(async (member) => {
-      this.#awaited.add(member);
-      await ports.flush(member);
-      this.#awaited.delete(member);
-    });
-    await Promise.all(flushes);
-    this.#confirmed = Math.max(this.#confirmed, published);
+  /** Resolves when others have what this node has published, or are gone. It has no limit of time. */
+  handOn(): Promise<void> {
+    return this.#publications.handOn(undefined);
   }
 
   /** What `handOn` still waits for, in words. */
@@ -181,82 +160,96 @@ export class Topics implements Facet {
     const waiting = this.views().filter((view) => view.waiting > 0);
     const words = [
       ...waiting.map(({ name }) => `publications on ${JSON.stringify(name)}`),
-      ...Array.from(this.#awaited, (member) => `messages to ${member}`),
+      ...this.#publications.awaited.map((member) => `messages to ${member}`),
     ];
     return words.length > 0 ? words : ["the latest publications"];
   }
 
   close(error: Error): void {
     this.#ended = error;
-    for (const outlet of this.#outlets.values()) outlet.close(error);
+    this.#publications.close(error);
     for (const { reject } of this.#expectant) reject(error);
     for (const topic of this.#open.values()) topic.end(error.message);
   }
 
-  #onDelivered(event: Delivered): void {
-    const topic = this.#open.get(event.topic);
-    if (topic !== undefined) return topic.deliver(event);
-    const count = this.#heard.get(event.topic);
-    if (count === undefined && this.#heard.size >= MAX_TOPICS) return;
-    this.#heard.set(event.topic, (count ?? 0) + 1);
+  /** A message that goes to all nodes. */
+  #onBroadcast(event: Delivered): void {
+    const { topic: name, origin, epoch, number, hops } = event;
+    const topic = this.#open.get(name);
+    if (topic === undefined) {
+      const count = this.#heard.get(name);
+      if (count === undefined && this.#heard.size >= MAX_LISTED_TOPICS) return;
+      return void this.#heard.set(name, (count ?? 0) + 1);
+    }
+    if (hops === 0 && topic.options.delivery !== "tree") this.#publications.name(event);
+    topic.deliver(event);
+    if (hops === 0) return;
+    this.#ports.streams()?.command({ type: "arrived", topic: name, origin, epoch, number });
   }
 
-  #onLinked(): void {
-    this.#release();
-    if (!this.#ports.hasLink()) return;
-    for (const { resolve } of this.#expectant) resolve();
-    this.#expectant.clear();
-  }
-
-  #release(): void {
-    for (const outlet of this.#outlets.values()) outlet.release();
+  #onLost(event: MessagesLost): void {
+    const { topic, origin, epoch, from, to, count } = event;
+    this.#open.get(topic)?.miss(origin, count);
+    this.#ports.skipped({ type: "skipped", origin, epoch, from, to, topic, count });
   }
 
   /** From here on the topic's messages come. */
   #begin(topic: OpenTopic): void {
     topic.begin();
     this.#order(topic, true);
+    this.#reconsider(topic.name);
   }
 
   #order({ name, options: { order, history } }: OpenTopic, isOrdered: boolean): void {
     if (order === "sender") this.#ports.order({ type: "order", topic: name, isOrdered, history });
   }
 
+  #reconsider(name: string): void {
+    if (this.#ports.streams() === undefined) return;
+    if (this.#undeclared.size === 0) this.#ports.soon(() => this.#declare());
+    this.#undeclared.add(name);
+  }
+
+  /** Not earlier, so that a node which opens a topic and publishes at once never subscribes. */
+  #declare(): void {
+    const names = [...this.#undeclared];
+    const streams = this.#ports.streams();
+    this.#undeclared.clear();
+    streams?.command({ type: "wake" });
+    for (const topic of names) {
+      const isSubscribed = this.#open.get(topic)?.decide() ?? false;
+      streams?.command({ type: "subscribe", topic, isSubscribed });
+    }
+    this.#resolveReady();
+  }
+
   #close(name: string): Promise<void> {
-    const topic = this.#open.get(name);
+    const topic = this.#open.get(name) as OpenTopic;
     this.#open.delete(name);
-    if (topic !== undefined) this.#order(topic, false);
-    return this.handOn();
+    this.#order(topic, false);
+    // At once: if it is opened again, that is a new subscription.
+    this.#ports.streams()?.command({ type: "subscribe", topic: name, isSubscribed: false });
+    const { published, waiting } = topic.view();
+    return published + waiting === 0 ? Promise.resolve() : this.#publications.handOn(name);
   }
 
-  #ready(): Promise<void> {
+  #isReady(topic: string): boolean {
+    const isSettled = this.#ports.streams()?.isSettled(topic) ?? true;
+    return isSettled && !this.#undeclared.has(topic);
+  }
+
+  #ready(topic: string): Promise<void> {
     if (this.#ended !== undefined) return Promise.reject(this.#ended);
-    if (this.#ports.hasLink()) return Promise.resolve();
-    return new Promise((resolve, reject) => this.#expectant.add({ resolve, reject }));
+    if (this.#ports.hasLink() && this.#isReady(topic)) return Promise.resolve();
+    return new Promise((resolve, reject) => this.#expectant.add({ topic, resolve, reject }));
   }
 
-  #publish(
-    topic: string,
-    bytes: Uint8Array,
-    { delivery, askAfterMs }: ResolvedTopicOptions<unknown>,
-  ): Promise<void> | undefined {
-    const { maxPayloadBytes } = this.#ports.carrier(delivery);
-    const limit = Math.min(MAX_PAYLOAD_BYTES, maxPayloadBytes);
-    checkPayload(bytes, limit, "publish it in parts, or publish where it can be fetched");
-    const payload = PAYLOADS.copyOf(bytes);
-    this.#published++;
-    return this.#outlet(delivery).publish({ type: "publish", topic, payload, askAfterMs });
-  }
-
-  #outlet(delivery: Delivery): Outlet {
-    const known = this.#outlets.get(delivery);
-    if (known !== undefined) return known;
-    const outlet = new Outlet({
-      carrier: () => this.#ports.carrier(delivery),
-      firstJoin: () => this.#ports.firstJoin(),
-      after: (ms, callback) => this.#ports.after(ms, callback),
-    });
-    this.#outlets.set(delivery, outlet);
-    return outlet;
+  #resolveReady(): void {
+    if (!this.#ports.hasLink()) return;
+    for (const one of this.#expectant) {
+      if (!this.#isReady(one.topic)) continue;
+      this.#expectant.delete(one);
+      one.resolve();
+    }
   }
 }

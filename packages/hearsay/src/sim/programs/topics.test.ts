@@ -213,11 +213,13 @@ test("a node that stops tells those who wait for its first link", async () => {
   });
 });
 
-test("a neighbour that is paused does not hold up the others, and gets what it has missed", async () => {
+test("a subscriber that is paused does not hold up the others, and gets what it has missed", async () => {
   const cluster = new VirtualCluster({ seed: 6 });
   await cluster.run(async () => {
     const [publisher, paused, other] = await cluster.form(["a", "b", "c", "d"]);
     const heard = listen(cluster, [paused, other], "t");
+    let bulk = 0;
+    for (const node of [paused, other]) node.topic("bulk").subscribe(() => bulk++);
     const topic = publisher.topic<string>("bulk");
     await topic.ready();
     await cluster.sleep("2s");
@@ -227,17 +229,13 @@ test("a neighbour that is paused does not hold up the others, and gets what it h
     const published = Array.from({ length: 80 }, () => topic.publish(text));
     await cluster.sleep(100);
     expect(publisher.topics().find(({ name }) => name === "bulk")?.waiting).toBeGreaterThan(0);
-    const backlogs = publisher
-      .overlay()
-      ?.neighbours.map(({ name, backlogBytes }) => [name, backlogBytes > 0]);
-    expect(Object.fromEntries(backlogs ?? [])).toEqual({ b: true, c: false, d: false });
     await Promise.all(published);
     expect(cluster.now() - began).toBeLessThan(3000);
     await publisher.topic<number>("t").publish(cluster.now());
     await cluster.sleep(200);
     expect(heard.map(({ at }) => at)).toEqual(["c"]);
     cluster.resume(paused);
-    await cluster.until(() => heard.length === 2);
+    await cluster.until(() => heard.length === 2 && bulk === 160);
   });
 });
 

@@ -1,5 +1,5 @@
 /**
- * Topics of a crowd: all that carries topics in a node, without membership, sockets and bytes. A story costs a hundredth of one
+ * Topics of a crowd, as they travel beside nodes of 9fb040c: on the overlay, without membership, sockets and bytes. A story costs a hundredth of one
  * with whole nodes. All nodes know at once who lives.
  */
 import { HearsayError, Sfc32 } from "../../kernel/index.ts";
@@ -113,14 +113,19 @@ export class TopicCrowd implements TopicStage {
     const carrier = (delivery: Delivery) => {
       const { name, maxPayloadBytes, isReady } = tenants.carrier(delivery);
       return {
-        isCongested: false,
+        isCongested: () => false,
         maxPayloadBytes,
         isReady: () => isReady(this.#rng),
         publish: (command: object) => crowd.command(node, name, command as never),
       };
     };
     return new Topics({
+      self: crowd.peers.nameOf(node),
       carrier,
+      streams: () => undefined,
+      soon: (callback) => callback(),
+      trouble: fail,
+      skipped: () => {},
       wake: () => crowd.command(node, tenants.sleeper as string, { type: "wake" }),
       firstJoin: () => undefined,
       neighbours: () => [],

@@ -6,6 +6,8 @@
  * message.
  * @module
  */
+
+/** @internal */
 export class Fifo<T> implements Iterable<T> {
   #items: (T | undefined)[] = [];
   /** Where the first one is. */

@@ -1,0 +1,161 @@
+/**
+ * Plumtree's eager edges: the peers to which this node sends a stream, each from its own position in the log.
+ *
+ * New messages, repairs and history all go this way, as fast as the session takes them. The edges begin as the branches of the
+ * multicast tree, so no first message has to flood. A graft adds one, and a prune removes it.
+ * @module
+ */
+import type { Instant, PeerId } from "../kernel/index.ts";
+import { EVERY_ZONE } from "../multicast/index.ts";
+import type { Branch } from "../multicast/index.ts";
+import type { Lanes } from "./lanes.ts";
+import { runAt } from "./stream.ts";
+import type { KeptRun, StreamFeed, TopicStream } from "./stream.ts";
+import type { TopicStreams } from "./streams.ts";
+import type { PubSubTurn } from "./turn.ts";
+import type { RunMessage } from "./wire.ts";
+
+const MOST_HOPS = 0xffff;
+
+export class Feeds {
+  readonly #streams: TopicStreams;
+  readonly #lanes: Lanes;
+
+  constructor(streams: TopicStreams, lanes: Lanes) {
+    this.#streams = streams;
+    this.#lanes = lanes;
+  }
+
+  /** The receivers of a stream in the multicast tree. */
+  branchesOf(stream: TopicStream): readonly Branch[] {
+    const reach = stream.isOwn ? EVERY_ZONE : Math.max(stream.treeReach, stream.graftReach);
+    return reach === 0 ? [] : this.#streams.treeOf(this.#streams.topicOf(stream)).branches(reach);
+  }
+
+  /** The next in line for the part of each branch. */
+  substitutesOf(stream: TopicStream): Branch[] {
+    const tree = this.#streams.treeOf(this.#streams.topicOf(stream));
+    const relays = this.branchesOf(stream).filter(({ reach }) => reach > 0);
+    return relays.flatMap((branch) => tree.substitute(branch) ?? []);
+  }
+
+  /**
+   * Follows a change of the subscribers or of this node's reach.
+   * @param from where new edges begin
+   * @param isSubscriber whether a grafted edge stays
+   * @returns the edges that are new, or have another reach
+   */
+  reshape(
+    stream: TopicStream,
+    from: number,
+    isSubscriber: (peer: PeerId) => boolean = () => true,
+  ): StreamFeed[] {
+    const changed: StreamFeed[] = [];
+    const feeds = this.branchesOf(stream).map(({ peer, reach }) => {
+      const known = feedOf(stream, peer);
+      if (known?.isTree === true && known.reach === reach) return known;
+      const feed = { peer, next: known?.next ?? from, reach, isTree: true };
+      changed.push(feed);
+      return feed;
+    });
+    for (const feed of stream.feeds) {
+      const stays = !feed.isTree && isSubscriber(feed.peer);
+      if (stays && !feeds.some(({ peer }) => peer === feed.peer)) feeds.push(feed);
+    }
+    stream.feeds = feeds;
+    return changed;
+  }
+
+  /** Sends each peer what it lacks, as far as there is room. Peers that get the same share one encoding. */
+  pump(stream: TopicStream, turn: PubSubTurn, ignoresRoom = false): void {
+    let latest: RunMessage | undefined;
+    for (const feed of stream.feeds) latest = this.#send(stream, feed, turn, ignoresRoom, latest);
+  }
+
+  /** Tells a peer where the stream stands, behind what it is due to get. */
+  tell(stream: TopicStream, peer: PeerId, waitMs: number, turn: PubSubTurn): void {
+    const feed = feedOf(stream, peer);
+    if (feed !== undefined) this.#send(stream, feed, turn, false, undefined);
+    if (stream.head === 0 || !this.#lanes.hasRoom(peer, stream.name.id)) return;
+    const { isTree = false, reach = 0 } = feed ?? {};
+    const { name, head } = stream;
+    const wait = feed === undefined ? waitMs : 0;
+    const have = { type: "have", stream: name, head, waitMs: wait, isTree, reach } as const;
+    this.#lanes.post(peer, have, 0, turn);
+  }
+
+  onGraft(stream: TopicStream, peer: PeerId, position: number, turn: PubSubTurn): void {
+    let feed = feedOf(stream, peer);
+    if (feed === undefined) {
+      const reach = this.substitutesOf(stream).find((one) => one.peer === peer)?.reach ?? 0;
+      feed = { peer, next: position, reach, isTree: false };
+      stream.feeds.push(feed);
+    }
+    feed.next = Math.max(1, position);
+    this.#send(stream, feed, turn, false, undefined);
+  }
+
+  onPrune(stream: TopicStream, peer: PeerId): void {
+    stream.feeds = stream.feeds.filter((feed) => feed.isTree || feed.peer !== peer);
+  }
+
+  /** Returns the last run that it has sent, or else `shared`. */
+  #send(
+    stream: TopicStream,
+    feed: StreamFeed,
+    turn: PubSubTurn,
+    ignoresRoom: boolean,
+    shared: RunMessage | undefined,
+  ): RunMessage | undefined {
+    const lanes = this.#lanes;
+    const { peer, reach, isTree } = feed;
+    let message = shared;
+    while (feed.next <= stream.head) {
+      const mayOverdraw = ignoresRoom && lanes.stateOf(peer) !== "free";
+      if (!lanes.hasRoom(peer, stream.name.id) && !mayOverdraw) break;
+      if (feed.next <= stream.floor) {
+        const { name, floor: position, floorNumber: number } = stream;
+        const ageMs = ageOf(stream.floorAt, turn.now);
+        lanes.post(peer, { type: "gone", stream: name, position, number, ageMs }, 0, turn);
+        feed.next = position + 1;
+        continue;
+      }
+      const run = runAt(stream, feed.next);
+      if (
+        message?.position !== run.position ||
+        message.reach !== reach ||
+        message.isTree !== isTree
+      ) {
+        message = messageOf(stream, run, feed, turn.now);
+      }
+      lanes.post(peer, message, run.payloads?.length ?? 0, turn);
+      feed.next = run.position + run.count;
+    }
+    return message;
+  }
+}
+
+export function feedOf({ feeds }: TopicStream, peer: PeerId): StreamFeed | undefined {
+  return feeds.find((feed) => feed.peer === peer);
+}
+
+function messageOf(stream: TopicStream, run: KeptRun, feed: StreamFeed, now: Instant): RunMessage {
+  return {
+    type: "run",
+    stream: stream.name,
+    position: run.position,
+    count: run.count,
+    number: run.number,
+    ageMs: ageOf(run.publishedAt, now),
+    hops: Math.min(run.hops + 1, MOST_HOPS),
+    askAfterMs: stream.askAfterMs,
+    isTree: feed.isTree,
+    reach: feed.reach,
+    payloads: run.payloads,
+  };
+}
+
+/** Rounded down: a message that was published after a topic was opened must not seem older. */
+function ageOf(publishedAt: number, now: Instant): number {
+  return Math.min(Math.max(0, Math.floor(now - publishedAt)), 0xffff_ffff_ffff);
+}

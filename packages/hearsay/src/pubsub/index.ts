@@ -1,0 +1,8 @@
+/**
+ * Publish and subscribe: messages go to the members that have their topic open.
+ * @module
+ */
+export type * from "./events.ts";
+export { PubSub } from "./pub-sub.ts";
+export type { PubSubConfig } from "./pub-sub.ts";
+export { MAX_RUN_MESSAGES, packedSize, packPayload, unpackPayloads } from "./payloads.ts";

@@ -1,0 +1,58 @@
+/**
+ * Members of 9fb040c and earlier say nothing of their topics, and read no streams. While there are any, this node publishes as
+ * they do: to all nodes, on the overlay.
+ * @module
+ */
+import { HAS_DIRECTORY, later, NEVER, registeredChannel } from "../kernel/index.ts";
+import type { Instant, NodeSignal, PeerId, Peers } from "../kernel/index.ts";
+
+/** How long such a member still counts when it is gone: it may restart, or be behind a partition. */
+const AFTER_LEAVE_MS = 60_000;
+const AFTER_FAILURE_MS = 600_000;
+
+const PLUMTREE = registeredChannel("plumtree");
+
+export type SavedOldSubscribers = readonly [members: readonly PeerId[], deadline: Instant];
+
+export class OldSubscribers {
+  /** Until when those that are gone count. */
+  deadline: Instant = NEVER;
+  readonly #peers: Peers;
+  readonly #members = new Set<PeerId>();
+
+  constructor(peers: Peers) {
+    this.#peers = peers;
+  }
+
+  get mayExist(): boolean {
+    return this.#members.size > 0 || this.deadline !== NEVER;
+  }
+
+  timeout(now: Instant): void {
+    if (now >= this.deadline) this.deadline = NEVER;
+  }
+
+  onSignal(signal: NodeSignal, now: Instant): void {
+    const { type, peer } = signal;
+    if (type !== "peerUp" && type !== "peerDown" && type !== "channelsLearnt") return;
+    const peers = this.#peers;
+    const isOld = (): boolean => {
+      return peers.understands(peer, PLUMTREE) && !peers.understands(peer, HAS_DIRECTORY);
+    };
+    if (type !== "peerDown" && isOld()) this.#members.add(peer);
+    else if (this.#members.delete(peer)) {
+      const hasFailed = signal.type === "peerDown" && signal.reason === "failed";
+      const until = later(now, hasFailed ? AFTER_FAILURE_MS : AFTER_LEAVE_MS);
+      if (this.deadline === NEVER || until > this.deadline) this.deadline = until;
+    }
+  }
+
+  save(): SavedOldSubscribers {
+    return [[...this.#members], this.deadline];
+  }
+
+  restore([members, deadline]: SavedOldSubscribers): void {
+    for (const peer of members) this.#members.add(peer);
+    this.deadline = deadline;
+  }
+}

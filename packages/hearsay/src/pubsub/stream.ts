@@ -1,0 +1,99 @@
+/**
+ * A stream at one node: what one process publishes on one topic.
+ *
+ *     1 ………… floor │ floor + 1 ………… head │ head + 1
+ *     gone         │ in the log          │ the only position that is taken next
+ *
+ * @module
+ */
+import { NO_PEER } from "../kernel/index.ts";
+import type { Instant, PeerId } from "../kernel/index.ts";
+import type { StreamName } from "./wire.ts";
+
+/** Messages that were published together. A run is never split or joined. */
+export interface KeptRun {
+  readonly position: number;
+  readonly count: number;
+  readonly number: number;
+  readonly hops: number;
+  readonly publishedAt: Instant;
+  readonly cameAt: Instant;
+  readonly payloads: Uint8Array | undefined;
+}
+
+/** A peer to which this node sends the stream. */
+export interface StreamFeed {
+  readonly peer: PeerId;
+  /** The position that it gets next. */
+  next: number;
+  reach: number;
+  isTree: boolean;
+}
+
+export interface TopicStream {
+  readonly name: StreamName;
+  readonly isOwn: boolean;
+  head: number;
+  floor: number;
+  /** Of the message at `floor`. */
+  floorNumber: number;
+  floorAt: number;
+  /** The log, from `firstRun` on. */
+  runs: (KeptRun | undefined)[];
+  firstRun: number;
+  /** The publisher's wish; 0 if it has none. */
+  askAfterMs: number;
+  /** How far this node passes the stream on for its parent in the tree, and for the peer that it has grafted. */
+  treeReach: number;
+  graftReach: number;
+  grafted: PeerId;
+  feeds: StreamFeed[];
+}
+
+export function newStream(name: StreamName, isOwn: boolean): TopicStream {
+  return {
+    name,
+    isOwn,
+    head: 0,
+    floor: 0,
+    floorNumber: 0,
+    floorAt: -Infinity,
+    runs: [],
+    firstRun: 0,
+    askAfterMs: 0,
+    treeReach: 0,
+    graftReach: 0,
+    grafted: NO_PEER,
+    feeds: [],
+  };
+}
+
+export function copyOfStream(stream: TopicStream): TopicStream {
+  const feeds = stream.feeds.map(({ peer, next, reach, isTree }) => ({
+    peer,
+    next,
+    reach,
+    isTree,
+  }));
+  return { ...stream, runs: stream.runs.slice(stream.firstRun), firstRun: 0, feeds };
+}
+
+/** The run with this position, which is above `floor` and at most `head`. */
+export function runAt({ runs, firstRun }: TopicStream, position: number): KeptRun {
+  let high = runs.length - 1;
+  const last = runs[high] as KeptRun;
+  if (last.position <= position) return last;
+  for (let low = firstRun; low < high;) {
+    const middle = (low + high + 1) >>> 1;
+    if ((runs[middle] as KeptRun).position <= position) low = middle;
+    else high = middle - 1;
+  }
+  return runs[high] as KeptRun;
+}
+
+/** The publisher's number of the message at `head`. */
+export function headNumber(stream: TopicStream): number {
+  if (stream.floor === stream.head) return stream.floorNumber;
+  const { number, count } = runAt(stream, stream.head);
+  return number + count - 1;
+}

@@ -1,0 +1,233 @@
+/**
+ * The topics and streams of a node, and the one log that they share: the oldest run of any stream goes first.
+ *
+ * A stream whose runs are gone is remembered for longer. Its head keeps a message from coming twice, and tells a subscriber that
+ * returns what it has lost.
+ * @module
+ */
+import { Fifo, NEVER } from "../kernel/index.ts";
+import type { DirectoryView, Instant, PeerId } from "../kernel/index.ts";
+import { MulticastTree } from "../multicast/index.ts";
+import { copyOfStream, newStream } from "./stream.ts";
+import type { KeptRun, TopicStream } from "./stream.ts";
+import type { GoneMessage, StreamName } from "./wire.ts";
+
+/**
+ * Pairs of a topic and a publisher that a node remembers after their messages have left the log. Beyond it, the oldest is
+ * forgotten.
+ */
+const MAX_IDLE_STREAMS = 16_384;
+/** What a run costs in memory beside its payloads, about. */
+const RUN_OVERHEAD_BYTES = 256;
+
+export interface LogLimits {
+  readonly maxCount: number;
+  readonly maxBytes: number;
+}
+
+interface TopicFacts {
+  readonly name: string;
+  isSubscribed: boolean;
+  /** Since when a message that does not come is a loss; `NEVER` until the subscription is settled. */
+  readyAt: Instant;
+  /** Messages that are older may have been delivered, in a stream that is forgotten. */
+  forgottenAt: number;
+  /** The subscriber that was told last of all streams. */
+  successor: PeerId | undefined;
+}
+
+export interface TopicRow extends TopicFacts {
+  streams: Set<TopicStream> | undefined;
+  own: TopicStream | undefined;
+  tree: MulticastTree | undefined;
+}
+
+export interface SavedTopicStreams {
+  readonly topics: readonly TopicFacts[];
+  readonly streams: readonly TopicStream[];
+  readonly log: readonly (readonly [id: number, position: number])[];
+  readonly idle: readonly number[];
+}
+
+interface LogEntry {
+  readonly stream: TopicStream;
+  readonly position: number;
+}
+
+export class TopicStreams {
+  readonly #directory: DirectoryView;
+  readonly #limits: LogLimits;
+  readonly #topics = new Map<string, TopicRow>();
+  readonly #streams = new Map<number, TopicStream>();
+  /** Some entries are of runs that a gap has taken out already. */
+  readonly #log = new Fifo<LogEntry>();
+  /** Streams without runs, the oldest first. */
+  readonly #idle = new Set<TopicStream>();
+  #count = 0;
+  #bytes = 0;
+
+  constructor(directory: DirectoryView, limits: LogLimits) {
+    this.#directory = directory;
+    this.#limits = limits;
+  }
+
+  get topics(): Iterable<TopicRow> {
+    return this.#topics.values();
+  }
+
+  get all(): Iterable<TopicStream> {
+    return this.#streams.values();
+  }
+
+  topic(name: string): TopicRow | undefined {
+    return this.#topics.get(name);
+  }
+
+  topicOf({ name }: TopicStream): TopicRow {
+    return this.#topics.get(name.topic) as TopicRow;
+  }
+
+  get(id: number): TopicStream | undefined {
+    return this.#streams.get(id);
+  }
+
+  /** The tree over the other subscribers. Set `tree` to `undefined` when they change. */
+  treeOf(topic: TopicRow): MulticastTree {
+    const directory = this.#directory;
+    return (topic.tree ??= new MulticastTree(
+      directory.membersWith("topic", topic.name),
+      directory,
+    ));
+  }
+
+  openTopic(name: string): TopicRow {
+    const facts = { isSubscribed: false, readyAt: NEVER, forgottenAt: -Infinity };
+    return this.#topics.get(name) ?? this.#addTopic({ name, ...facts, successor: undefined });
+  }
+
+  /** Forgets a topic of which nothing is left. */
+  tidy({ name, isSubscribed, streams }: TopicRow): void {
+    if (!isSubscribed && (streams?.size ?? 0) === 0) this.#topics.delete(name);
+  }
+
+  add(name: StreamName, isOwn: boolean): TopicStream {
+    const stream = newStream(name, isOwn);
+    this.#insert(stream);
+    this.#idle.add(stream);
+    return stream;
+  }
+
+  append(stream: TopicStream, run: KeptRun): void {
+    if (stream.floor === stream.head) this.#idle.delete(stream);
+    stream.runs.push(run);
+    stream.head += run.count;
+    this.#log.push({ stream, position: run.position });
+    this.#count += run.count;
+    this.#bytes += sizeOf(run);
+  }
+
+  /** Goes on behind a gap. A log has no holes, so what it has before the gap goes too. */
+  skip(stream: TopicStream, { position, number, ageMs }: GoneMessage, now: Instant): void {
+    while (stream.floor < stream.head) this.#dropFirst(stream);
+    stream.head = stream.floor = position;
+    stream.floorNumber = number;
+    stream.floorAt = now - ageMs;
+  }
+
+  /** Keeps the limits. Call it when the latest runs have been sent. */
+  trim(): void {
+    const { maxCount, maxBytes } = this.#limits;
+    for (let entry = this.#log.first; entry !== undefined; entry = this.#log.first) {
+      const { stream, position } = entry;
+      if (position > stream.floor) {
+        const { count } = stream.runs[stream.firstRun] as KeptRun;
+        if (this.#count - count < maxCount && this.#bytes <= maxBytes) break;
+        this.#dropFirst(stream);
+      }
+      this.#log.shift();
+    }
+    if (this.#idle.size <= MAX_IDLE_STREAMS) return;
+    // Many at once: a set is slow to find its first entry after deletions.
+    for (const stream of this.#idle) {
+      if (this.#idle.size <= MAX_IDLE_STREAMS - 256) return;
+      this.#forget(stream);
+    }
+  }
+
+  save(): SavedTopicStreams {
+    const topics = Array.from(this.#topics.values(), (topic) => {
+      const { name, isSubscribed, readyAt, forgottenAt, successor } = topic;
+      return { name, isSubscribed, readyAt, forgottenAt, successor };
+    });
+    const kept = [...this.#log].filter(({ stream, position }) => position > stream.floor);
+    return {
+      topics,
+      streams: Array.from(this.#streams.values(), copyOfStream),
+      log: kept.map(({ stream, position }) => [stream.name.id, position]),
+      idle: Array.from(this.#idle, ({ name }) => name.id),
+    };
+  }
+
+  restore({ topics, streams, log, idle }: SavedTopicStreams): void {
+    const named = (id: number): TopicStream => this.#streams.get(id) as TopicStream;
+    for (const facts of topics) this.#addTopic(facts);
+    for (const stream of streams) {
+      this.#insert(copyOfStream(stream));
+      this.#count += stream.head - stream.floor;
+      for (const run of stream.runs) this.#bytes += sizeOf(run as KeptRun);
+    }
+    for (const [id, position] of log) this.#log.push({ stream: named(id), position });
+    for (const id of idle) this.#idle.add(named(id));
+  }
+
+  #addTopic({ name, isSubscribed, readyAt, forgottenAt, successor }: TopicFacts): TopicRow {
+    const topic: TopicRow = {
+      name,
+      isSubscribed,
+      readyAt,
+      forgottenAt,
+      successor,
+      streams: undefined,
+      own: undefined,
+      tree: undefined,
+    };
+    this.#topics.set(name, topic);
+    return topic;
+  }
+
+  #insert(stream: TopicStream): void {
+    const topic = this.openTopic(stream.name.topic);
+    this.#streams.set(stream.name.id, stream);
+    (topic.streams ??= new Set()).add(stream);
+    if (stream.isOwn) topic.own = stream;
+  }
+
+  #dropFirst(stream: TopicStream): void {
+    const run = stream.runs[stream.firstRun] as KeptRun;
+    stream.runs[stream.firstRun++] = undefined;
+    stream.floor += run.count;
+    stream.floorNumber = run.number + run.count - 1;
+    stream.floorAt = run.publishedAt;
+    this.#count -= run.count;
+    this.#bytes -= sizeOf(run);
+    if (2 * stream.firstRun < stream.runs.length) return;
+    stream.runs = stream.runs.slice(stream.firstRun);
+    stream.firstRun = 0;
+    if (stream.runs.length === 0) this.#idle.add(stream);
+  }
+
+  #forget(stream: TopicStream): void {
+    const topic = this.topicOf(stream);
+    this.#idle.delete(stream);
+    this.#streams.delete(stream.name.id);
+    topic.streams?.delete(stream);
+    if (topic.own === stream) topic.own = undefined;
+    // Its last message seems younger when it comes again, by the time that it travels.
+    if (stream.head > 0) topic.forgottenAt = Math.max(topic.forgottenAt, stream.floorAt + 1000);
+    this.tidy(topic);
+  }
+}
+
+function sizeOf({ payloads }: KeptRun): number {
+  return RUN_OVERHEAD_BYTES + (payloads?.length ?? 0);
+}

@@ -1,0 +1,11 @@
+/**
+ * What the parts of `PubSub` get with each input.
+ * @module
+ */
+import type { DirectoryEffects, Instant } from "../kernel/index.ts";
+import type { PubSubMessage } from "./wire.ts";
+
+export interface PubSubTurn {
+  readonly now: Instant;
+  readonly effects: DirectoryEffects<PubSubMessage>;
+}

@@ -1,0 +1,172 @@
+/**
+ * The way out for the publications of a node: which protocol takes them, and when others have them.
+ *
+ *     `tree`                      a run of the topic's stream, to its subscribers
+ *     `tree` beside old members   the tree on the overlay, to all nodes
+ *     `flood`, `rumor`, `mail`    their protocol, to all nodes; the stream names them, so that a loss is noticed
+ *
+ * @module
+ */
+import { MAX_PAYLOAD_BYTES } from "../../broadcast/index.ts";
+import type { Delivered, PublishCommand } from "../../broadcast/index.ts";
+import { checkPayload } from "../methods/payload.ts";
+import type { Delivery } from "./delivery-options.ts";
+import { Outlet, ownedCopyOf } from "./outlet.ts";
+import type { OutletPorts, TopicCarrier } from "./outlet.ts";
+import { RunBuilder } from "./run-builder.ts";
+import type { StreamPorts } from "./stream-ports.ts";
+import type { ResolvedTopicOptions } from "./topic-options.ts";
+
+export interface PublicationsPorts extends Omit<OutletPorts, "carrier"> {
+  readonly self: string;
+  /** @throws HearsayError `ERR_STATE` */
+  carrier(delivery: Delivery): TopicCarrier;
+  /** `undefined` while the node does not run. */
+  streams(): StreamPorts | undefined;
+  /** Calls back when the code that runs now has ended. */
+  soon(callback: () => void): void;
+  /** Calls back at once, or when the machine has caught up after this process stood still. */
+  whenCaughtUp(callback: () => void): void;
+  /** The members to which this node has links of the overlay. */
+  neighbours(): readonly string[];
+  /** Resolves when a member has acknowledged all that was sent to it, or is gone. */
+  flush(member: string): Promise<void>;
+}
+
+export class Publications {
+  readonly #ports: PublicationsPorts;
+  readonly #deliver: (message: Delivered) => void;
+  readonly #outlets = new Map<Delivery, Outlet>();
+  readonly #runs: RunBuilder;
+  /** Publications in streams. */
+  #number = 0;
+  /** Publications on the overlay and in datagrams, and how many of them the neighbours have confirmed. */
+  #broadcast = 0;
+  #confirmed = 0;
+  /** Members that have not confirmed yet. */
+  readonly #awaited: string[] = [];
+  readonly #onComplete: (() => void)[] = [];
+
+  /** @param deliver gives a message to the subscribers at this node */
+  constructor(ports: PublicationsPorts, deliver: (message: Delivered) => void) {
+    this.#ports = ports;
+    this.#deliver = deliver;
+    this.#runs = new RunBuilder({
+      send: (run, isOneOfMany) => ports.streams()?.command(run, isOneOfMany),
+      soon: (callback) => ports.soon(callback),
+    });
+  }
+
+  /** The members that `handOn` waits for. */
+  get awaited(): readonly string[] {
+    return [...new Set(this.#awaited)];
+  }
+
+  /** Publishes at once, or resolves when there is room. */
+  publish(
+    topic: string,
+    payload: Uint8Array,
+    { delivery, askAfterMs }: ResolvedTopicOptions<unknown>,
+  ): Promise<void> | undefined {
+    const limit = Math.min(MAX_PAYLOAD_BYTES, this.#ports.carrier(delivery).maxPayloadBytes);
+    checkPayload(payload, limit, "publish it in parts, or publish where it can be fetched");
+    return this.#outlet(delivery).publish({ type: "publish", topic, payload, askAfterMs });
+  }
+
+  /** An own message has left by flood, rumor or mail. */
+  name({ topic, epoch, number }: Delivered): void {
+    this.#runs.add({ topic, payload: undefined }, epoch, number);
+  }
+
+  /** There may be a link now, or room. */
+  release(): void {
+    for (const outlet of this.#outlets.values()) outlet.release();
+  }
+
+  onSettled(): void {
+    if (this.#ports.streams()?.isComplete() === false) return;
+    for (const resolve of this.#onComplete.splice(0)) resolve();
+  }
+
+  /** Resolves when others have the publications of a topic, or of all, or are gone. It has no limit of time. */
+  async handOn(topic: string | undefined): Promise<void> {
+    if (this.#outlets.size === 0) return;
+    await Promise.all([...this.#outlets.values()].map((outlet) => outlet.emptied(topic)));
+    await Promise.all([this.#handOnStreams(topic), this.#handOnBroadcasts()]);
+  }
+
+  close(error: Error): void {
+    for (const outlet of this.#outlets.values()) outlet.close(error);
+    for (const resolve of this.#onComplete.splice(0)) resolve();
+  }
+
+  async #handOnStreams(topic: string | undefined): Promise<void> {
+    this.#runs.flush();
+    if (this.#ports.streams()?.isComplete() === false) {
+      await new Promise<void>((resolve) => this.#onComplete.push(resolve));
+    }
+    const streams = this.#ports.streams();
+    streams?.command({ type: "drain", topic });
+    await this.#flush(streams?.unconfirmed(topic) ?? []);
+  }
+
+  async #handOnBroadcasts(): Promise<void> {
+    const published = this.#broadcast;
+    if (published === this.#confirmed) return;
+    const ports = this.#ports;
+    // The last publications of a burst leave when the machine wakes next.
+    await new Promise<void>((resolve) => ports.after(1, () => ports.whenCaughtUp(resolve)));
+    await this.#flush(ports.neighbours());
+    this.#confirmed = Math.max(this.#confirmed, published);
+  }
+
+  /** The links are reset at the end, and the operating system then drops what it has not sent. */
+  async #flush(members: readonly string[]): Promise<void> {
+    const flushes = members.map(async (member) => {
+      this.#awaited.push(member);
+      await this.#ports.flush(member);
+      this.#awaited.splice(this.#awaited.indexOf(member), 1);
+    });
+    await Promise.all(flushes);
+  }
+
+  #outlet(delivery: Delivery): Outlet {
+    const known = this.#outlets.get(delivery);
+    if (known !== undefined) return known;
+    const ports = this.#ports;
+    const carrier = this.#carrierOf(delivery);
+    const outlet = new Outlet({
+      carrier: () => carrier,
+      firstJoin: () => ports.firstJoin(),
+      after: (ms, callback) => ports.after(ms, callback),
+    });
+    this.#outlets.set(delivery, outlet);
+    ports.streams()?.command({ type: "wake" });
+    return outlet;
+  }
+
+  #carrierOf(delivery: Delivery): TopicCarrier {
+    const broadcast = this.#ports.carrier(delivery);
+    const own = delivery === "tree" ? this.#ports.streams() : undefined;
+    const streams = (): StreamPorts | undefined => (own?.hasOldMembers() ? undefined : own);
+    return {
+      maxPayloadBytes: broadcast.maxPayloadBytes,
+      isCongested: (topic) => streams()?.mustWait(topic) ?? broadcast.isCongested(topic),
+      isReady: () => streams() !== undefined || broadcast.isReady(),
+      publish: (command) => {
+        const epoch = streams()?.epoch;
+        if (epoch !== undefined) return this.#stream(command, epoch);
+        this.#broadcast++;
+        broadcast.publish(ownedCopyOf(command));
+      },
+    };
+  }
+
+  #stream(command: PublishCommand, epoch: number): void {
+    const { topic, payload } = command;
+    const number = ++this.#number;
+    this.#runs.add(command, epoch, number);
+    const origin = this.#ports.self;
+    this.#deliver({ type: "delivered", topic, origin, epoch, number, payload, hops: 0 });
+  }
+}
