@@ -11,12 +11,13 @@ export interface AntiEntropyConfig {
    */
   readonly intervalMs: number;
   /**
-   * Peers that get a change at once; `Infinity` for all, 0 to leave changes to comparisons.
+   * Peers that get a change at once, of those that do not say what they hold: members of older versions, or all in a machine
+   * without a directory. `Infinity` for all. With 0, no holder gets it, and changes are left to comparisons.
    * @default 3
    */
   readonly newsFanout: number;
   /**
-   * How often peers pass on a change that is new to them. With 0, only the origin sends it. Range
+   * How often such peers pass on a change that is new to them. With 0, only the origin sends it. Range
    * 0..64. @default 8
    */
   readonly newsHops: number;

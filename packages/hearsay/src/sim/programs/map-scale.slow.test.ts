@@ -117,10 +117,6 @@ describe.each([10, NODES])("among %i holders", (count) => {
 test("opening a map on all nodes, a partition and a deployment cost each node a bounded rate", () =>
   story(NODES, false, async ({ cluster, nodes, meter }) => {
     const opening = await meter.during(() => open(nodes));
-      "open",
-      opening.packets / NODES,
-      Math.max(...nodes.map((node) => node.stats().links)),
-    );
     expect(opening.packets / NODES).toBeLessThan(2 * NODES + 60);
     const links = nodes.reduce((sum, node) => sum + node.stats().links, 0) / NODES;
     expect(links).toBeLessThan(3 * Math.log2(NODES));
