@@ -24,7 +24,10 @@ class Meter {
     };
     for (const way of ["datagram", "segment"] as const) {
       const send = Network.prototype[way];
-      vi.spyOn(Network.prototype, way).mockImplementation(function (this: Network, ...args) {
+      vi.spyOn(Network.prototype, way).mockImplementation(function (
+        this: Network,
+        ...args: [number, number, number, boolean?]
+      ) {
         count(args[0], args[1], args[2]);
         return Reflect.apply(send, this, args);
       });
@@ -198,6 +201,8 @@ describe("with zones", () => {
       await first[0]?.map("m").set("first", value);
       const opening = await meter.during(() => open(nodes));
       const idle = await meter.during(() => open(nodes, "empty"));
+      const crossings = (opening.crossingBytes - idle.crossingBytes) / value.length;
+      expect(crossings / (ZONES - 1)).toBeLessThan(1.2);
       for (const copies of [0, 1, "all"] as const) {
         const { crossingBytes } = await meter.during(async () => {
           for (const node of nodes.slice(0, 5))
