@@ -1,0 +1,25 @@
+/** The whole application of `bench/hundreds.mjs` on ten nodes in virtual time. It needs a build. */
+import { spawnSync } from "node:child_process";
+import { fileURLToPath } from "node:url";
+import { expect, test } from "vitest";
+import { seeds } from "../scripts/gate.mjs";
+
+const BENCH = fileURLToPath(new URL("../bench/hundreds.mjs", import.meta.url));
+
+function run(...args: string[]): { status: number | null; failures: string[] } {
+  const all = [BENCH, "--virtual", "10", ...args];
+  const { status, stdout } = spawnSync(process.execPath, all, { encoding: "utf8" });
+  return { status, failures: stdout.split("\n").filter((line) => line.startsWith("FAILED")) };
+}
+
+test.each(seeds(1, 5))("a deployment and a partition lose and repeat nothing (seed %i)", (seed) => {
+  expect(run("--seed", `${seed}`)).toEqual({ status: 0, failures: [] });
+});
+
+test("the ledger finds planted faults", () => {
+  const { status, failures } = run("--replaced", "1", "--plant", "loss,repeat,write,job");
+  expect(status).toBe(1);
+  for (const kind of ["lost publications", "repeated publications", "lost writes", "two runners"]) {
+    expect(failures.join("\n")).toContain(kind);
+  }
+});
