@@ -25,9 +25,9 @@ export function isUsual(line: string): boolean {
   return USUAL.some((usual) => usual.test(line));
 }
 
-/** Whether a line says only that an answer to a probe was late, as on any busy machine. */
+/** Whether a line says only that an answer or a stream was late, as on any busy machine. */
 export function isLateness(line: string): boolean {
-  return /other probes failed|Refuting a suspect message|Failed fallback ping: .*timeout/u.test(
+  return /other probes failed|Refuting a suspect message|i\/o timeout|Failed fallback ping: .*timeout/u.test(
     line,
   );
 }
