@@ -1,7 +1,7 @@
 /**
  * The offers of one store that wait for copies, and which peers get them next.
  *
- *     offer ──▶ partners ── confirmed by enough ──▶ done
+ *     offer ──▶ holders ─── confirmed by enough ──▶ done
  *                  ├─ declined, or session down ─┐
  *                  └─ slow ──────────────────────┴─▶ as many other members again ──▶ … ──▶ all members
  *
@@ -121,6 +121,11 @@ export class OpenOffers {
     this.#goOnIfShort(moment);
   }
 
+  /** All holders are known now. */
+  settled(moment: Moment): void {
+    this.#goOnIfShort(moment);
+  }
+
   /** The deadline has come. */
   expired(moment: Moment): void {
     for (const { ticket, asked } of this.#offers.values()) {
@@ -161,7 +166,7 @@ export class OpenOffers {
   /** Sends an offer to further members. Returns whether there were any. */
   #goOn(offer: OpenOffer, moment: Moment): boolean {
     const { ticket, copies, asked } = offer;
-    const count = Math.max(copies, this.#pace.growth * asked.size);
+    const count = Math.max(copies, this.#pace.growth * Math.max(1, asked.size));
     const next = new Set<PeerId>();
     for (const peer of this.#store.candidates()) {
       if (!asked.has(peer)) next.add(peer);

@@ -126,7 +126,8 @@ export function makeNode(
   if (pubSub !== undefined) all.push(pubSub);
   if (serf !== undefined) all.push(serf);
   if (averaging !== undefined) all.push(averaging);
-  const antiEntropy = configs.maps && mapMachine(context, configs.maps, datagramBytes);
+  const antiEntropy =
+    configs.maps && mapMachine({ ...context, directory }, configs.maps, datagramBytes);
   if (antiEntropy !== undefined) all.push(antiEntropy);
   const requests =
     blueprint.requests &&
