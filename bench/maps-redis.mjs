@@ -1,14 +1,15 @@
 /**
  * A shared map beside Redis: reads, writes, acknowledged writes, and the time until another process sees a write.
  *
- *     npm run build && npm install --no-save ioredis && node bench/maps-redis.mjs [seconds=2] [--bytes 100] [--rounds 5]
+ *     npm run build && npm install --no-save ioredis && node bench/maps-redis.mjs [seconds=2] [--bytes 100] [--rounds 5] [--only WORD] [--warm 10000]
  *
  * hearsay: three processes, each with the map. Redis: a server with one replica, and two processes with a client each. It starts
  * `redis-server` twice on free ports of 127.0.0.1, without persistence, and stops both at the end. Both run all the time, and take
  * turns with each figure. CPU is that of all processes of a system, until half a second after the calls.
  *
  * One process reads and writes 1,000 keys: one call after the other, and with 100 calls at a time. An acknowledged write has a copy
- * at another node (`copies: 1`), or at the replica (`SET`, then `WAIT 1`). Another process watches the map, or has
+ * at another node (`copies: 1`), or at the replica (`SET`, then `WAIT 1`).
+ * With `copies: "all"` it has two copies, and at Redis still one. Another process watches the map, or has
  * Redis notify it of the key, and reads the value: the time is from the call of `set` to the value there.
  * @module
  */
@@ -33,6 +34,7 @@ const CALLS = [
   [`writes, ${AT_ONCE} at a time`, "set", AT_ONCE],
   ["acknowledged writes, one at a time", "keep", 1],
   [`acknowledged writes, ${AT_ONCE} at a time`, "keep", AT_ONCE],
+  ["writes that all holders acknowledge, one at a time", "share", 1],
 ];
 
 const SEEN = "ms until another process sees a write";
@@ -40,18 +42,21 @@ const SEEN = "ms until another process sees a write";
 async function lead(args) {
   const bytes = Number(option(args, "bytes", 100));
   const rounds = Number(option(args, "rounds", 5));
+  const only = option(args, "only", "");
+  const warm = Number(option(args, "warm", WARM_CALLS));
+  const calls = CALLS.filter(([words]) => words.includes(only));
   const [seconds = 2] = args.map(Number);
   printMachine();
   const systems = [await startNodes(), await startServers()];
   try {
     await sleep(2000);
-    for (const system of systems) await warmUp(system, bytes);
+    for (const system of systems) await warmUp(system, calls, warm, bytes);
     // By the name of each figure: what each system has reached in each round.
     const figures = new Map(
-      [...CALLS.map(([words]) => words), SEEN].map((name) => [name, [[], []]]),
+      [...calls.map(([words]) => words), SEEN].map((name) => [name, [[], []]]),
     );
     for (let i = 0; i < rounds; i++) {
-      for (const [words, act, atOnce] of CALLS) {
+      for (const [words, act, atOnce] of calls) {
         for (const [place, system] of systems.entries()) {
           const figure = await rateOf(system, { act, atOnce, bytes, seconds });
           figures.get(words)[place].push(figure);
@@ -70,7 +75,7 @@ async function lead(args) {
     const heads = ["hearsay", "Redis", "CPU, µs a call: hearsay", "Redis"];
     table(
       ["calls a second", ...heads],
-      CALLS.map(([words]) => row(words, "rate", "cpu")),
+      calls.map(([words]) => row(words, "rate", "cpu")),
     );
     table(["", "p50: hearsay", "Redis", "p99: hearsay", "Redis"], [row(SEEN, "p50", "p99")]);
   } finally {
@@ -79,9 +84,9 @@ async function lead(args) {
 }
 
 /** The engine compiles what runs often: a program that has just started would be measured by that. */
-async function warmUp({ children }, bytes) {
-  for (const [, act, atOnce] of CALLS) {
-    const calls = atOnce === 1 ? WARM_CALLS : 10 * WARM_CALLS;
+async function warmUp({ children }, kinds, warm, bytes) {
+  for (const [, act, atOnce] of kinds) {
+    const calls = atOnce === 1 ? warm : 10 * warm;
     await children[0].ask({ type: "run", act, atOnce, bytes, calls });
   }
 }
@@ -140,6 +145,7 @@ const clients = {
       get: (key) => map.get(key),
       set: (key, value) => map.set(key, value),
       keep: (key, value) => map.set(key, value, { copies: 1 }),
+      share: (key, value) => map.set(key, value, { copies: "all" }),
       watch(onValue) {
         map.watch(({ key, value }) => {
           if (key === "shown") onValue(value);
@@ -159,6 +165,7 @@ const clients = {
       get: (key) => client.getBuffer(key),
       set: (key, value) => client.set(key, value),
       keep,
+      share: keep,
       async watch(onValue) {
         const listener = new Redis({ port, host: "127.0.0.1" });
         listener.on("message", async (channel) => {

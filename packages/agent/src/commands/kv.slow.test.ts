@@ -108,7 +108,8 @@ describe("hearsay kv", () => {
       expect(nodes[1]!.maps().find(({ name }) => name === "watched")?.watchers).toBe(2);
     });
     await kv(0, "set", "watched", "x", "1", "--copies", "1");
-    await kv(0, "set", "watched", "y", "two", "--copies", "1");
+    const shared = await kv(0, "set", "watched", "y", "two", "--copies", "all");
+    expect(shared.stdout).toContain("all holders that answer have it");
     await kv(0, "delete", "watched", "x", "--copies", "1");
     expect(await watched).toEqual(said("x  1\ny  two\nx  is deleted\n"));
     const change = { type: "set", map: "watched", key: "x", value: 1, local: false };

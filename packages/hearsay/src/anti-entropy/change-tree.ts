@@ -7,11 +7,13 @@
  * Nothing waits for an answer. A holder that has failed before passes nothing on, and comparisons repair what a fault has cost.
  * @module
  */
-import { later } from "../kernel/index.ts";
+import { later, NEVER } from "../kernel/index.ts";
 import type { Instant, PeerId, SessionInput } from "../kernel/index.ts";
 import { EVERY_ZONE } from "../multicast/index.ts";
 import type { Branch } from "../multicast/index.ts";
 import type { ChangeSender } from "./change-sender.ts";
+import { HeldChanges } from "./held-changes.ts";
+import type { SavedHeldChanges } from "./held-changes.ts";
 import type { ListedHolders } from "./listed-holders.ts";
 import type { Moment } from "./moment.ts";
 import type { WantedCopies } from "./store.ts";
@@ -27,6 +29,7 @@ interface EarlyChanges {
 }
 
 export interface SavedChangeTree {
+  readonly held: SavedHeldChanges;
   readonly doubted: readonly (readonly [peer: PeerId, until: Instant])[];
   readonly early: readonly (readonly [store: string, changes: readonly EarlyChange[]])[];
 }
@@ -42,10 +45,15 @@ export class ChangeTree {
   /** Holders that have failed and have sent nothing since, each with the time until which it gets no change. */
   readonly #doubted = new Map<PeerId, Instant>();
   readonly #early = new Map<string, EarlyChanges>();
+  readonly #held = new HeldChanges();
 
   constructor(holders: ListedHolders, sender: ChangeSender) {
     this.#holders = holders;
     this.#sender = sender;
+  }
+
+  get deadline(): Instant {
+    return this.#held.deadline;
   }
 
   /** The stores that have kept changes. */
@@ -65,14 +73,26 @@ export class ChangeTree {
   ): Map<PeerId, boolean> {
     const told = new Map<PeerId, boolean>();
     let missing = wanted?.isLast === true ? Infinity : (wanted?.copies ?? 0);
+    const isAwaited = missing > 0 && missing !== Infinity;
+    const mayHold = isAwaited && this.#held.mayHold(delta, moment.now);
+    if (!mayHold) this.release(moment);
     for (const { peer, reach } of this.#branches(store, EVERY_ZONE, moment)) {
       const ticket = missing > 0 && wanted !== undefined ? wanted.ticket : NO_TICKET;
-      if (!this.#sender.post({ type: "change", store, delta, reach, ticket }, peer, moment))
-        continue;
+      const change: Change = { type: "change", store, delta, reach, ticket };
+      if (mayHold && missing <= 0) this.#held.add(peer, change, moment.now);
+      else if (!this.#sender.post(change, peer, moment)) continue;
       told.set(peer, missing > 0);
       if (!this.#doubted.has(peer)) missing--;
     }
     return told;
+  }
+
+  /** Sends the changes that were held. */
+  release(moment: Moment): void {
+    if (this.#held.deadline === NEVER) return;
+    for (const [peer, change] of this.#held.take()) {
+      if (this.#holders.lists(peer)) this.#sender.post(change, peer, moment);
+    }
   }
 
   /** Passes a change on to the holders within its reach. */
@@ -132,10 +152,11 @@ export class ChangeTree {
 
   save(): SavedChangeTree {
     const early = Array.from(this.#early, ([store, { changes }]) => [store, [...changes]] as const);
-    return { doubted: [...this.#doubted], early };
+    return { held: this.#held.save(), doubted: [...this.#doubted], early };
   }
 
-  restore({ doubted, early }: SavedChangeTree): void {
+  restore({ held, doubted, early }: SavedChangeTree): void {
+    this.#held.restore(held);
     for (const [peer, until] of doubted) this.#doubted.set(peer, until);
     for (const [store, changes] of early) {
       const bytes = changes.reduce((sum, [delta]) => sum + delta.length, 0);

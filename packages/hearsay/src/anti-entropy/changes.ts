@@ -78,7 +78,7 @@ export class Changes {
   }
 
   get deadline(): Instant {
-    return earlier(this.#offersAt, this.#waves.deadline);
+    return earlier(earlier(this.#offersAt, this.#tree.deadline), this.#waves.deadline);
   }
 
   opened(store: string, moment: Moment): void {
@@ -266,6 +266,7 @@ export class Changes {
   }
 
   timeout(moment: Moment): void {
+    if (moment.now >= this.#tree.deadline) this.#tree.release(moment);
     this.#waves.timeout(moment);
     this.#waves.resume(moment);
     if (moment.now < this.#offersAt) return;

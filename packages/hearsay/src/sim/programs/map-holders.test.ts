@@ -171,6 +171,16 @@ test("the first write of a node that has just started reaches all holders withou
     expect(nodes.map((node) => node.map("m").get("k"))).toEqual([1, 1, 1]);
   }));
 
+test("writes that are awaited in a row take one round trip each, and reach the other holders together", () =>
+  story(["a", "b", "c"], { maps }, async (cluster, nodes) => {
+    await open(...nodes);
+    const began = cluster.now();
+    for (let i = 0; i < 10; i++) await nodes[0].map("m").set(`${i}`, i, { copies: 1 });
+    expect(cluster.now() - began).toBeCloseTo(20, 0);
+    await cluster.sleep(5);
+    expect(nodes.map((node) => node.map("m").size)).toEqual([10, 10, 10]);
+  }));
+
 test("a script hands a new map to a member with holdAll", () =>
   story(["agent"], { maps: { ...maps, holdAll: true } }, async (cluster, [agent]) => {
     const script = await cluster.launch({ name: "script", seeds: ["agent"] });
