@@ -264,6 +264,7 @@ export class Searches {
   #conclude(store: string, state: SearchState, search: StoreSearch, moment: Moment): void {
     const { holders, sampler } = this.#parts;
     if (state.awaited?.size !== 0 || search.isReceiving(moment.now)) return;
+    if (!this.knowsHolders(store)) return;
     const { length } = sampler.sample(sampler.size, NO_PEER, moment.rng);
     if (!isNotAmongUnlisted(state, search.others(), length)) return;
     const rowsOf = (peer: PeerId): number => state.answers.get(peer)?.rows ?? 0;
