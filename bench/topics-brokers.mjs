@@ -92,7 +92,8 @@ const systems = {
     const seeds = at === undefined ? [] : [at];
     const node = createNode({ name, bind: "127.0.0.1:0", seeds });
     await node.start();
-    const topic = node.topic(TOPIC, { encoding: bytesEncoding });
+    // The clients of both brokers hand out views, too.
+    const topic = node.topic(TOPIC, { encoding: { ...bytesEncoding, takesViews: true } });
     if (onMessage !== undefined) topic.subscribe(({ value }) => onMessage(value));
     return {
       address: node.address,

@@ -2,10 +2,10 @@
  * Frames on a link: `[length u32 be][message]`, the length checked before a byte is kept.
  * @module
  */
-import { DecodeError, Slab } from "../kernel/index.ts";
+import { BURST_SLAB_BYTES, DecodeError, Slab } from "../kernel/index.ts";
 
 export const HEADER_BYTES = 4;
-const FRAMES = /* @__PURE__ */ new Slab();
+const FRAMES = /* @__PURE__ */ new Slab(BURST_SLAB_BYTES);
 
 /** A frame around `size` bytes that `write` puts in place. */
 export function frameOf(

@@ -2,7 +2,7 @@
  * What one tenant sees of its node: `TenantEffects`, bound to the tenant and to the turn.
  * @module
  */
-import { MAIN_FLOW, NO_PEER, Slab } from "../kernel/index.ts";
+import { BURST_SLAB_BYTES, MAIN_FLOW, NO_PEER, Slab } from "../kernel/index.ts";
 import type {
   Address,
   DirectoryEffects,
@@ -39,7 +39,7 @@ export interface DeskParts {
   readonly paced: ReadonlySet<number>;
 }
 
-const POSTED = /* @__PURE__ */ new Slab();
+const POSTED = /* @__PURE__ */ new Slab(BURST_SLAB_BYTES);
 
 export class TenantDesk implements DirectoryEffects {
   readonly #tenant: number;

@@ -8,18 +8,27 @@
  * @module
  */
 const SLAB_BYTES = 16_384;
-/** Larger data gets a buffer of its own. */
-const SMALL_BYTES = 1024;
+/** Data of more than this share of a slab gets a buffer of its own. */
+const PARTS = 16;
+
+/** For slabs that a burst of messages passes through as one. @internal */
+export const BURST_SLAB_BYTES: number = 64 << 10;
 
 export class Slab {
+  readonly #bytes: number;
   #buffer = new ArrayBuffer(0);
   #used = 0;
 
+  /** @param bytes of one buffer @default 16 KiB */
+  constructor(bytes: number = SLAB_BYTES) {
+    this.#bytes = bytes;
+  }
+
   /** An array of `size` bytes, all 0. */
   room(size: number): Uint8Array {
-    if (size > SMALL_BYTES) return new Uint8Array(size);
+    if (size * PARTS > this.#bytes) return new Uint8Array(size);
     if (this.#used + size > this.#buffer.byteLength) {
-      this.#buffer = new ArrayBuffer(SLAB_BYTES);
+      this.#buffer = new ArrayBuffer(this.#bytes);
       this.#used = 0;
     }
     const room = new Uint8Array(this.#buffer, this.#used, size);

@@ -9,8 +9,8 @@ import type { Instant, PeerId, Peers } from "../kernel/index.ts";
 import type { PubSubTurn } from "./turn.ts";
 import type { PubSubMessage } from "./wire.ts";
 
-/** Unacknowledged bytes of topics for one peer, from which on streams wait: the window of a session. */
-export const LANE_BYTES: number = 1 << 20;
+/** Unacknowledged bytes of topics for one peer, from which on streams wait: two of the steps in which a session acknowledges. */
+export const LANE_BYTES: number = 256 << 10;
 /** Publishers wait so long for a subscriber that reads nothing, while others read. */
 const PATIENCE_MS = 1000;
 /** A subscriber whose address refuses connections is tried again after this time, until it is known to be dead. */

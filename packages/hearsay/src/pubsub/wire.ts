@@ -10,7 +10,7 @@
  * @module
  */
 import { bool, bytes, channelMessage, int, record, text, uint16, uint32 } from "../codec/index.ts";
-import { MAX_NAME_BYTES, registeredChannel, Slab } from "../kernel/index.ts";
+import { BURST_SLAB_BYTES, MAX_NAME_BYTES, registeredChannel, Slab } from "../kernel/index.ts";
 import type { MessageType } from "../kernel/index.ts";
 import { WHOLE_RING } from "../multicast/index.ts";
 import type { TopicOrigin } from "./events.ts";
@@ -97,7 +97,7 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
     hops: uint16(),
     askAfterMs: uint32(),
     ...edge,
-    payloads: bytes(RUN_BYTES, /* @__PURE__ */ new Slab()),
+    payloads: bytes(RUN_BYTES, /* @__PURE__ */ new Slab(BURST_SLAB_BYTES)),
   }),
   channelMessage<HaveMessage>(LETTER, 65, "have", {
     stream,

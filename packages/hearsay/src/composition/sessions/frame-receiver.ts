@@ -28,8 +28,8 @@ import {
 } from "./wire.ts";
 import type { Header } from "./wire.ts";
 
-/** An acknowledgement waits so long for an answer that it can ride on, unless so many bytes have come. */
-const ACK_DELAY_MS = 20;
+/** An acknowledgement waits so long for an answer that it can ride on, unless so many bytes have come. A `flush` gets one at once. */
+const ACK_DELAY_MS = 100;
 const ACK_BYTES: number = 128 << 10;
 
 export interface ReceiverParts {

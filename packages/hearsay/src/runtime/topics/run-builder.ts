@@ -4,14 +4,14 @@
  * A run leaves when the code that runs now has ended. That takes no time: sockets send then, too.
  * @module
  */
-import { Slab } from "../../kernel/index.ts";
+import { BURST_SLAB_BYTES, Slab } from "../../kernel/index.ts";
 import { MAX_RUN_MESSAGES, packedSize, packPayload } from "../../pubsub/index.ts";
 import type { PublishRun } from "../../pubsub/index.ts";
 
 /** A longer burst leaves in parts, so that subscribers can begin while this node makes the rest. */
 const RUN_BYTES: number = 32 << 10;
 
-const RUNS = /* @__PURE__ */ new Slab();
+const RUNS = /* @__PURE__ */ new Slab(BURST_SLAB_BYTES);
 
 export interface RunBuilderPorts {
   send(run: PublishRun, isOneOfMany: boolean): void;

@@ -12,6 +12,11 @@ export interface TopicEncoding<T> {
   encode(value: T): Uint8Array;
   /** Returns the value; throws if the bytes are not valid. */
   decode(bytes: Uint8Array): T;
+  /**
+   * With `true`, `decode` gets a view into a larger buffer of the node, which nobody may change. That saves a copy of each
+   * message. @default false: the bytes are the program's own
+   */
+  readonly takesViews?: boolean;
 }
 
 /** The text of a value; `undefined` if JSON has none. */
@@ -38,7 +43,7 @@ export function jsonText(value: unknown): string {
  * Reads a value. Bytes that the value may keep are copied first: they can be part of a larger buffer, which is not the application's.
  */
 export function decodeWith<T>(encoding: TopicEncoding<T>, bytes: Uint8Array): T {
-  return encoding.decode(READERS.has(encoding) ? bytes : copyOf(bytes));
+  return encoding.decode(encoding.takesViews === true || READERS.has(encoding) ? bytes : copyOf(bytes));
 }
 
 /** JSON, its values as `JSON.parse` gives them, unchecked. The default. */
