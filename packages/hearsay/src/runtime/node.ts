@@ -139,7 +139,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
   }
 
   /**
-   * Opens a topic. All nodes that have it open get what any of them publishes. The first topic
+   * Opens a topic. Its subscribers get what any node publishes on it. The first topic
    * makes this node open links to some members.
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` for too many, `ERR_STATE` with the option
    * `topics: false`
@@ -153,7 +153,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
     return this.#life.facets.topics?.views() ?? [];
   }
 
-  /** The links that carry topics, and whether they carry payloads or announcements. */
+  /** The links of the overlay, for floods and older nodes, and whether they carry payloads or announcements. */
   overlay(): OverlayView | undefined {
     const { broadcast, machine } = this.#life.need();
     return broadcast?.view((peer) => machine.linkBacklogOf(peer));

@@ -1,5 +1,5 @@
 /**
- * The protocols that carry topics: an overlay with a tree on its links, and others that need no
+ * The protocols that carry messages to all nodes (`tree` only beside nodes of 9fb040c): an overlay with a tree on its links, and others that need no
  * links.
  *
  *     tree     Ordered( Repaired( Plumtree ))    links of the overlay      all nodes, eventually

@@ -32,7 +32,7 @@ export type Delivery = "tree" | "flood" | "rumor" | "mail";
 /** Options of all topics of a node. */
 export interface TopicsOptions {
   /**
-   * Which links carry topics; the same on every node. `randomLinks`: a few links to random members,
+   * Which links carry floods, and all messages beside nodes of 9fb040c; the same on every node. `randomLinks`: a few links to random members,
    * none while no node uses a topic. `hyparview`: partial views, for thousands of nodes. @default
    * "randomLinks"
    */
@@ -41,17 +41,20 @@ export interface TopicsOptions {
   readonly randomLinks?: Partial<RandomLinksConfig>;
   /** Options of the overlay `hyparview`. */
   readonly hyparview?: Partial<HyParViewConfig>;
-  /** Options of the delivery `tree`. */
+  /** Options of the delivery `tree`. Without nodes of 9fb040c, only `announceEveryMs` and `graftAfterMs` count. */
   readonly plumtree?: Partial<PlumtreeConfig>;
   /**
-   * Default of the option `order` of topics. With `sender`, messages of one node arrive in the
+   * Default of the option `order` of topics, which matters beside nodes of 9fb040c. With `sender`, messages of one node arrive in the
    * order in which it published them. A missing message delays later ones for at most ten seconds;
    * then the event `skipped` reports it. @default "none"
    */
   readonly order?: "none" | "sender";
   /** Options of `order: "sender"`. */
   readonly ordered?: Omit<OrderOptions, "topics">;
-  /** How messages that the tree has missed are found and repaired. */
+  /**
+   * How messages that the tree has missed are found and repaired. Without nodes of 9fb040c, only `maxCount` and `maxBytes` count,
+   * and the default of `maxCount` is 16,384.
+   */
   readonly repair?: Omit<RepairOptions, "sampler" | "overlay">;
   /** Options of the delivery `rumor`. */
   readonly rumor?: Partial<RumorConfig>;

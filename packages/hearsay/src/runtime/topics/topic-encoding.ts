@@ -43,7 +43,9 @@ export function jsonText(value: unknown): string {
  * Reads a value. Bytes that the value may keep are copied first: they can be part of a larger buffer, which is not the application's.
  */
 export function decodeWith<T>(encoding: TopicEncoding<T>, bytes: Uint8Array): T {
-  return encoding.decode(encoding.takesViews === true || READERS.has(encoding) ? bytes : copyOf(bytes));
+  return encoding.decode(
+    encoding.takesViews === true || READERS.has(encoding) ? bytes : copyOf(bytes),
+  );
 }
 
 /** JSON, its values as `JSON.parse` gives them, unchecked. The default. */

@@ -12,7 +12,7 @@ import type { TopicEncoding } from "./topic-encoding.ts";
 
 export interface TopicOptions<T> {
   /**
-   * How messages of this node travel; subscribers need no setting. `tree`: to all nodes, with
+   * How messages of this node travel; subscribers need no setting. `tree`: to the subscribers, with
    * repair. `flood`: to all connected nodes, with a copy on each link. `rumor`: to nearly all, in
    * datagrams. `mail`: one datagram to each member. @default "tree"
    */
@@ -21,12 +21,12 @@ export interface TopicOptions<T> {
   readonly encoding?: TopicEncoding<T>;
   /**
    * `sender`: messages that a node published by the tree arrive here in the order in which it
-   * published them. @default the node's option `topics.order`, which is "none"
+   * published them, also beside nodes of 9fb040c. Without those they always do. @default the node's option `topics.order`, which is "none"
    */
   readonly order?: "none" | "sender";
   /**
    * Whether subscribers also get messages that were published before the topic was opened here, if
-   * neighbours still have them. With `false`, a restarted node does not deliver old messages again.
+   * living publishers or subscribers still have them. With `false`, a restarted node does not deliver old messages again.
    * @default true
    */
   readonly history?: boolean;
