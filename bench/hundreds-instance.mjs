@@ -27,7 +27,7 @@ export class Instance {
   #own = [];
   #calls = new Set();
   #sent = 0;
-  #seconds = 0;
+  #rounds = 0;
 
   /** `faults` are those that are still to be planted. */
   constructor(node, place, { size, ledger, stage, faults }) {
@@ -58,13 +58,13 @@ export class Instance {
     this.isWorking = true;
   }
 
-  /** What each instance does once a second. */
+  /** What each instance does once in a round. */
   work() {
-    const second = this.#seconds++;
-    if (this.#own.length > 0) this.#publish(this.#own[second % this.#own.length]);
-    if (second % 2 === 0) this.#write(this.maps[1]);
+    const round = this.#rounds++;
+    if (this.#own.length > 0) this.#publish(this.#own[round % this.#own.length]);
+    if (round % 2 === 0) this.#write(this.maps[1]);
     this.#call("request", async (id) => {
-      const key = `${this.#place}/${second % REQUEST_KEYS}`;
+      const key = `${this.#place}/${round % REQUEST_KEYS}`;
       this.#ledger.answered(id, await this.node.request("work", key, { id, padding: PADDING }));
     });
   }
@@ -75,7 +75,7 @@ export class Instance {
     this.#write(this.maps[0]);
   }
 
-  /** What the three holders of the settings do once a second. */
+  /** What the three holders of the settings do once in a round. */
   workForFew() {
     if (this.maps.length > 2) this.#write(this.maps[2]);
   }
@@ -111,7 +111,7 @@ export class Instance {
     this.subscriptions.push(subscription);
     const topic = this.node.topic(name);
     topic.subscribe(({ value: { id } }) => {
-      const isPlanted = (fault) => this.#seconds > 1 && this.#faults.delete(fault);
+      const isPlanted = (fault) => this.#rounds > 1 && this.#faults.delete(fault);
       if (isPlanted("loss")) return;
       if (isPlanted("repeat")) this.#ledger.delivered(subscription, id);
       this.#ledger.delivered(subscription, id);

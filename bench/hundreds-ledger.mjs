@@ -111,7 +111,10 @@ export class Ledger {
     const runners = listOf(this.#runners, job);
     this.counts["job runs"]++;
     if (runners.push(name) > 1) {
-      this.violate("two runners", `${job} on ${runners.join(" and ")} at ${secondsOf(this.#now())}`);
+      this.violate(
+        "two runners",
+        `${job} on ${runners.join(" and ")} at ${secondsOf(this.#now())}`,
+      );
     }
     return () => runners.splice(runners.indexOf(name), 1);
   }

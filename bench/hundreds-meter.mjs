@@ -79,7 +79,10 @@ export class Meter {
       rate(packets),
       sockets / samples,
     ];
-    const costs = [rate(user + system) / 1000, (memoryBytes() - this.#emptyBytes) / this.#size / 1e6];
+    const costs = [
+      rate(user + system) / 1000,
+      (memoryBytes() - this.#emptyBytes) / this.#size / 1e6,
+    ];
     this.#begin();
     return [seconds.toFixed(0), ...figures.map(digits), `${mostSockets}`, ...costs.map(digits)];
   }

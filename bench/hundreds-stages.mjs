@@ -8,6 +8,7 @@ import { udpTcp } from "hearsay/node";
 import { VirtualCluster } from "hearsay/sim";
 
 export class VirtualStage {
+  startsAtOnce = 50;
   #cluster;
 
   constructor(seed) {
@@ -46,6 +47,8 @@ export class VirtualStage {
 
 /** A cut loses datagrams. Streams deliver nothing until the repair, and then all that they have held back, as TCP does. */
 export class SocketStage {
+  /** All nodes share one event loop. With more, it would be so late that they suspect each other. */
+  startsAtOnce = 4;
   /** Addresses of one side of the cut. */
   #side = new Set();
   #held = [];

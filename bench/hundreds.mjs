@@ -3,9 +3,10 @@
  * node costs, and ends with 1 if anything was lost or repeated.
  *
  *     npm run build && node bench/hundreds.mjs [--virtual 10,100,500] [--sockets 200] [--seed 1]
- *         [--replaced 50] [--workers 10] [--plant loss,repeat,write,job]
+ *         [--every 5] [--replaced 50] [--workers 10] [--plant loss,repeat,write,job]
  *
- * With only one of `--virtual` and `--sockets`, it runs only these sizes. Each size has a process of its own. `--replaced` nodes
+ * With only one of `--virtual` and `--sockets`, it runs only these sizes. Each size has a process of its own. Each node works
+ * once in `--every` seconds. `--replaced` nodes
  * are deployed anew, and `--workers` nodes take part in the jobs; both can be `all`. `--plant` puts faults into the application,
  * which the ledger must find.
  * @see docs/results/hundreds.md for the application, the phases and the columns
@@ -23,7 +24,7 @@ import { printMachine, table, variantAsked } from "./measure.mjs";
 const FAULTS = ["loss", "repeat", "write", "job"];
 const LEAST_NODES = 10;
 const SEEDS = 3;
-/** Nodes start in so many groups, and are replaced in as many. */
+/** Nodes are replaced in so many groups. */
 const WAVES = 10;
 const WAVE_PAUSE_MS = 2000;
 /** From the last start until calm begins: gossip about the start is over by then. */
@@ -32,7 +33,7 @@ const CALM_MS = 15_000;
 const CUT_MS = 30_000;
 /** What has not happened after this time counts as lost. */
 const PATIENCE_MS = 120_000;
-/** Work is spread over so many moments of a second. */
+/** Work is spread over so many moments of a round. */
 const BEATS = 10;
 
 class Trial {
@@ -42,6 +43,7 @@ class Trial {
   /** Places that the deployment replaces, and those that run jobs. */
   #replaced;
   #workers;
+  #roundMs;
   #ledger;
   #meter;
   /** By place: the latest instance that is ready. */
@@ -49,9 +51,11 @@ class Trial {
   /** Also those that start or close. */
   #running = new Set();
   #names = 0;
+  #hasStarted = false;
   #isOver = false;
 
-  constructor(stage, size, { faults, replaced, workers }) {
+  constructor(stage, size, { faults, replaced, workers, roundMs }) {
+    this.#roundMs = roundMs;
     this.#stage = stage;
     this.#size = size;
     this.#faults = new Set(faults);
@@ -84,7 +88,8 @@ class Trial {
 
   async #work() {
     for (let beat = 0; !this.#isOver; beat++) {
-      await this.#stage.sleep(1000 / BEATS);
+      await this.#stage.sleep(this.#roundMs / BEATS);
+      if (!this.#hasStarted) continue;
       const working = this.#placed.filter(({ isWorking }) => isWorking);
       for (let place = beat % BEATS; place < this.#size; place += BEATS) {
         if (this.#placed[place]?.isWorking) this.#placed[place].work();
@@ -100,12 +105,14 @@ class Trial {
     const first = this.#launch(0, []);
     const [node] = this.#nodes();
     await node.ready();
-    for (const places of wavesOf(scattered("all", this.#size))) {
-      const others = places.filter((place) => place > 0);
-      await Promise.all(others.map((place) => this.#launch(place, [node.address])));
+    const others = scattered("all", this.#size).slice(1);
+    while (others.length > 0) {
+      const places = others.splice(0, this.#stage.startsAtOnce);
+      await Promise.all(places.map((place) => this.#launch(place, [node.address])));
     }
     await first;
     await this.#until("all nodes see each other after the start", () => this.#isWhole());
+    this.#hasStarted = true;
     await this.#stage.sleep(SETTLING_MS);
   }
 
@@ -172,7 +179,8 @@ class Trial {
     // A node that has stopped has no counters.
     do this.#meter.read(node);
     while (!(await Promise.race([closing, this.#stage.sleep(50)])));
-    for (const subscription of subscriptions) this.#ledger.checkSubscription(subscription, closedAt);
+    for (const subscription of subscriptions)
+      this.#ledger.checkSubscription(subscription, closedAt);
     this.#running.delete(instance);
     this.#stage.forget(node);
   }
@@ -219,6 +227,7 @@ const listOf = (name) => option(args, name, undefined)?.split(",");
 const [virtual, sockets, faults = []] = ["virtual", "sockets", "plant"].map(listOf);
 const seed = Number(option(args, "seed", 1));
 const [replaced, workers] = [option(args, "replaced", "50"), option(args, "workers", "10")];
+const roundMs = 1000 * Number(option(args, "every", 5));
 
 if (variantAsked() === undefined) lead();
 else await runVariant(variantAsked());
@@ -226,7 +235,7 @@ else await runVariant(variantAsked());
 async function runVariant(variant) {
   const [size, where] = variant.split(" ");
   const stage = where === "virtual" ? new VirtualStage(seed) : new SocketStage();
-  const trial = new Trial(stage, Number(size), { faults, replaced, workers });
+  const trial = new Trial(stage, Number(size), { faults, replaced, workers, roundMs });
   const outcome = await stage.run(() => trial.run());
   process.stdout.write(JSON.stringify(outcome), () => process.exit(0));
 }
@@ -240,9 +249,9 @@ function lead() {
   const isSize = (variant) => /^\d+ /u.test(variant) && Number.parseInt(variant) >= LEAST_NODES;
   const areCounts = [replaced, workers].every((count) => /^(all|[1-9]\d*)$/u.test(count));
   const areFaults = faults.every((one) => FAULTS.includes(one));
-  if (args.length > 0 || !variants.every(isSize) || !areCounts || !areFaults) {
+  if (args.length > 0 || !variants.every(isSize) || !areCounts || !areFaults || !(roundMs > 0)) {
     console.error(
-      `expected --virtual or --sockets with sizes of at least ${LEAST_NODES}, --replaced or --workers with a number or all, --seed, or --plant with ${FAULTS.join(",")}; got ${process.argv.slice(2).join(" ")}`,
+      `expected --virtual or --sockets with sizes of at least ${LEAST_NODES}, --replaced or --workers with a number or all, --every with seconds, --seed, or --plant with ${FAULTS.join(",")}; got ${process.argv.slice(2).join(" ")}`,
     );
     process.exit(2);
   }
@@ -251,7 +260,7 @@ function lead() {
   const outcomes = variants.map((variant) => {
     const all = [...own, ...process.argv.slice(2), "--variant", variant];
     const output = execFileSync(process.execPath, all, { stdio: ["ignore", "pipe", "inherit"] });
-    return { variant, ...JSON.parse(output) };
+    return Object.assign(JSON.parse(output), { variant });
   });
   const rows = outcomes[0].rows.flatMap(([phase], i) => {
     return outcomes.map(({ variant, rows: phases }) => [phase, variant, ...phases[i].slice(1)]);

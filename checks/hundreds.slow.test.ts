@@ -7,7 +7,7 @@ import { seeds } from "../scripts/gate.mjs";
 const BENCH = fileURLToPath(new URL("../bench/hundreds.mjs", import.meta.url));
 
 function run(...args: string[]): { status: number | null; failures: string[] } {
-  const all = [BENCH, "--virtual", "10", ...args];
+  const all = [BENCH, "--virtual", "10", "--every", "2", ...args];
   const { status, stdout } = spawnSync(process.execPath, all, { encoding: "utf8" });
   return { status, failures: stdout.split("\n").filter((line) => line.startsWith("FAILED")) };
 }
