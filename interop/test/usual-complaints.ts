@@ -25,9 +25,13 @@ export function isUsual(line: string): boolean {
   return USUAL.some((usual) => usual.test(line));
 }
 
+const LATE = [
+  /other probes failed|Refuting a suspect message|Failed fallback ping: .*timeout|i\/o timeout/u,
+  // The agent asks again, and the test waits until it has joined.
+  /agent: (?:error joining|Join failed)/u,
+];
+
 /** Whether a line says only that an answer or a stream was late, as on any busy machine. */
 export function isLateness(line: string): boolean {
-  return /other probes failed|Refuting a suspect message|i\/o timeout|Failed fallback ping: .*timeout/u.test(
-    line,
-  );
+  return LATE.some((late) => late.test(line));
 }

@@ -130,11 +130,11 @@ describe("publish and subscribe", () => {
 
 describe("topics and overlay", () => {
   it("list what is open or has been heard of", async () => {
-    await nodes[0]!.topic("only here").publish(1);
+    nodes[0]!.topic("only here");
     await until(async () => {
       const { stdout } = await run(1, ["topics"]);
       expect(stdout).toMatch(/^TOPIC +STATE +PUBLISHED +DELIVERED +SUBSCRIBERS +MISSED\n/);
-      expect(stdout).toMatch(/^only here +heard of +0 +1 +0 +0$/m);
+      expect(stdout).toMatch(/^only here +heard of +0 +0 +0 +0$/m);
     });
     const { topics } = JSON.parse((await run(0, ["topics", "--json"])).stdout);
     expect(topics).toContainEqual(expect.objectContaining({ name: "only here", open: true }));

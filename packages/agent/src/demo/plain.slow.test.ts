@@ -76,11 +76,14 @@ describe("the demo without a terminal", () => {
       await demo.shows(/in a browser: \S+\n/u);
       const [, url = ""] = /in a browser: (\S+)/u.exec(demo.stdout) ?? [];
       const page = new AbortController();
+      // The garbage collector closes the stream of a response that nothing refers to.
+      let events: Response | undefined;
       await until(async () => {
-        const { status } = await fetch(`${url}v1/events`, { signal: page.signal });
-        expect(status).toBe(200);
+        events = await fetch(`${url}v1/events`, { signal: page.signal });
+        expect(events.status).toBe(200);
       });
       await demo.shows(/That was the story/u);
+      expect(events?.bodyUsed).toBe(false);
       demo.child.kill("SIGINT");
       expect((await demo.ended).status, demo.stderr).toBe(0);
       page.abort();
