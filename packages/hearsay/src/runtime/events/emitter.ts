@@ -2,6 +2,7 @@
  * Typed events: listeners by type, and async iterators with a bounded buffer.
  * @module
  */
+import { optionError } from "../../kernel/index.ts";
 
 /** Takes the listener off again; harmless when called twice. */
 export type Unsubscribe = () => void;
@@ -29,9 +30,26 @@ export interface MissedEvents {
 
 type Listener = (event: never) => void;
 
+const NONE: readonly never[] = [];
+
+/** Events that listeners cause, each by the one before it. Further ones are dropped, and `trouble` reports the circle. */
+const MAX_NESTED_EVENTS = 10_000;
+
+/** An event that a listener has caused. `depth` counts its causes. */
+interface Nested<E> {
+  readonly event: E;
+  readonly bytes: number;
+  readonly depth: number;
+}
+
 export class Emitter<E extends Typed> {
-  /** By type: what is called, for each listener that was given. */
+  /** By type: what is called, for each listener that was given. While an event is handed out, its map is copied and not changed. */
   readonly #listeners = new Map<string, Map<Listener, Listener>>();
+  #called: ReadonlyMap<Listener, Listener> | undefined;
+  /** They wait until all listeners have had the event at hand, so that each sees the same order. */
+  #nested: Nested<E>[] | undefined;
+  /** Of the event at hand; -1 without one. */
+  #depth = -1;
   readonly #feeds = new Set<Feed<E>>();
   readonly #onError: (error: unknown, event: E) => void;
   readonly #bytesOf: (event: E) => number;
@@ -74,7 +92,7 @@ export class Emitter<E extends Typed> {
 
   /** Takes a listener off again; harmless if it is not there. */
   off<T extends E["type"]>(type: T, listener: (event: Extract<E, { type: T }>) => void): void {
-    this.#listeners.get(type)?.delete(listener);
+    this.#toChange(type).delete(listener);
   }
 
   /** Whether there is a listener for events of this type. */
@@ -82,18 +100,58 @@ export class Emitter<E extends Typed> {
     return this.#feeds.size > 0 || (this.#listeners.get(type)?.size ?? 0) > 0;
   }
 
-  /** Gives an event to all listeners and readers. */
+  /** Gives an event to all listeners and readers. One that a listener causes follows the event at hand. */
   emit(event: E): void {
-    for (const listener of this.#listeners.get(event.type)?.values() ?? []) {
+    const bytes = this.#bytesOf(event);
+    if (this.#depth >= 0)
+      return void (this.#nested ??= []).push({ event, bytes, depth: this.#depth + 1 });
+    const wasClosed = this.#isClosed;
+    try {
+      this.#handOut(event, bytes, 0);
+      // An array grows while it is walked.
+      for (const one of this.#nested ?? NONE) {
+        if (this.#isClosed !== wasClosed) break;
+        if (one.depth <= MAX_NESTED_EVENTS) this.#handOut(one.event, one.bytes, one.depth);
+        else return this.#reportCircle(one.event);
+      }
+    } finally {
+      this.#depth = -1;
+      this.#nested = this.#called = undefined;
+    }
+  }
+
+  #handOut(event: E, bytes: number, depth: number): void {
+    const wasClosed = this.#isClosed;
+    const listeners = (this.#called = this.#listeners.get(event.type));
+    this.#depth = depth;
+    if (this.#feeds.size > 0) {
+      for (const feed of this.#feeds) this.#missed += feed.push(event, EVENT_BYTES + bytes);
+    }
+    for (const [given, called] of listeners ?? NONE) {
+      const present = this.#listeners.get(event.type);
+      if (this.#isClosed !== wasClosed) return;
+      if (present !== listeners && present?.get(given) !== called) continue;
       try {
-        (listener as (event: E) => void)(event);
+        (called as (event: E) => void)(event);
       } catch (error) {
         this.#onError(error, event);
       }
     }
-    if (this.#feeds.size === 0) return;
-    const bytes = EVENT_BYTES + this.#bytesOf(event);
-    for (const feed of this.#feeds) this.#missed += feed.push(event, bytes);
+  }
+
+  #reportCircle(event: E): void {
+    this.#depth = -1;
+    this.#nested = undefined;
+    const words = `it causes the next event each time, ${MAX_NESTED_EVENTS} times in a row`;
+    this.#onError(new RangeError(`${words}: let it pass over its own`), event);
+  }
+
+  #toChange(type: string): Map<Listener, Listener> {
+    const known = this.#listeners.get(type);
+    if (known !== undefined && known !== this.#called) return known;
+    const listeners = new Map(known);
+    this.#listeners.set(type, listeners);
+    return listeners;
   }
 
   /** All events from now on; none after `close`. A reader that lags by more than the buffer holds misses the oldest. */
@@ -110,11 +168,10 @@ export class Emitter<E extends Typed> {
   }
 
   #add(type: string, given: Listener, called: Listener): Unsubscribe {
-    const listeners = this.#listeners.get(type) ?? new Map<Listener, Listener>();
-    this.#listeners.set(type, listeners);
-    listeners.set(given, called);
+    if (typeof given !== "function") throw optionError("handler", "a function", given);
+    this.#toChange(type).set(given, called);
     return () => {
-      if (listeners.get(given) === called) listeners.delete(given);
+      if (this.#listeners.get(type)?.get(given) === called) this.#toChange(type).delete(given);
     };
   }
 

@@ -3,7 +3,7 @@
  * @module
  */
 import type { Delivered, OrderCommand, Skipped } from "../../broadcast/index.ts";
-import { HearsayError } from "../../kernel/index.ts";
+import { HearsayError, optionError } from "../../kernel/index.ts";
 import type { Instant, NodeEvent } from "../../kernel/index.ts";
 import type { MessagesLost, RunReceived } from "../../pubsub/index.ts";
 import type { EventBuffer } from "../events/emitter.ts";
@@ -80,6 +80,8 @@ export class Topics implements Facet {
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
   open<T>(name: string, options: TopicOptions<T>): Topic<T> {
     checkTopicName(name);
+    if (typeof options !== "object" || options === null)
+      throw optionError("topic", "options in an object", options);
     // Its type is what the application said when it opened it first.
     const known = this.#open.get(name) as Topic<T> | undefined;
     if (known !== undefined) {

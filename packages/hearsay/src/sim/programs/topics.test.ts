@@ -1,6 +1,6 @@
 /** Topics as programs use them, in virtual time. */
 import { describe, expect, test } from "vitest";
-import type { HearsayNode, Delivery } from "../../runtime/index.ts";
+import type { HearsayNode, Delivery, Topic } from "../../runtime/index.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
 interface Heard {
@@ -251,5 +251,47 @@ test("publish does not wait where no other member carries topics", async () => {
     const then = cluster.now();
     await alone.topic("t").publish(2);
     expect(cluster.now()).toBe(then);
+  });
+});
+
+describe("a handler that", () => {
+  async function twoHandlers(
+    first: (topic: Topic<number>, value: number, off: () => void) => void,
+  ) {
+    const cluster = new VirtualCluster();
+    return cluster.run(async () => {
+      const [node] = await cluster.form(["a"]);
+      const topic = node.topic<number>("t");
+      const second: unknown[] = [];
+      node.on("trouble", ({ error }) => second.push(error.message));
+      const off = topic.subscribe(({ value }) => first(topic, value, off));
+      topic.subscribe(({ value }) => second.push(value));
+      await topic.publish(1);
+      return second;
+    });
+  }
+
+  test("publishes does not change the order for others", async () => {
+    expect(await twoHandlers((topic, n) => void (n < 3 && topic.publish(n + 1)))).toEqual([
+      1, 2, 3,
+    ]);
+  });
+
+  test("publishes without end is stopped, and named", async () => {
+    const heard = await twoHandlers((topic, n) => void topic.publish(n + 1));
+    expect(heard.slice(-2)).toEqual([10_001, expect.stringContaining("causes the next event")]);
+  });
+
+  test("closes the topic is the last one", async () => {
+    expect(await twoHandlers((topic) => void topic.close())).toEqual([]);
+  });
+
+  test("subscribes does not bring the message at hand to the new one", async () => {
+    const again: number[] = [];
+    const heard = await twoHandlers((topic, _, off) => {
+      off();
+      topic.subscribe(({ value }) => again.push(value));
+    });
+    expect([heard, again]).toEqual([[1], []]);
   });
 });
