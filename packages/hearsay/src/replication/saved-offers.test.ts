@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { AntiEntropyCommand } from "../anti-entropy/index.ts";
+import { Directory } from "../directory/index.ts";
 import type { Incarnation } from "../kernel/index.ts";
 import { Membership } from "../membership/index.ts";
 import { World } from "../sim/index.ts";
@@ -11,7 +12,7 @@ const NAMES = ["a", "b", "c", "d", "e", "f", "g", "h"];
 const OPTIONS = { limits: {}, maxDriftMs: 60_000, forgetAfterMs: 86_400_000 };
 
 /** Two of eight nodes hold a map, and three have crashed. Returns the outcomes of a write and of a hand-over, with their times. */
-function outcomes(renews: boolean): unknown[] {
+function outcomes(hasDirectory: boolean, renews: boolean): unknown[] {
   const world = new World({ seed: 3, network: { latencyMs: [1, 10] } });
   for (const name of NAMES) {
     world.add(name, {
@@ -27,7 +28,10 @@ function outcomes(renews: boolean): unknown[] {
           now,
         });
         const { sampler } = membership;
-        return [membership, mapMachine({ name, peers, sampler, epoch }, {}, 1200)];
+        const context = { name, peers, sampler, epoch };
+        if (!hasDirectory) return [membership, mapMachine(context, {}, 1200)];
+        const directory = new Directory({ name, epoch, peers, zoneOf: () => "" });
+        return [membership, directory, mapMachine({ ...context, directory }, {}, 1200)];
       },
     });
   }
@@ -37,8 +41,9 @@ function outcomes(renews: boolean): unknown[] {
   const command = (name: string, what: AntiEntropyCommand): void =>
     world.command(name, "antiEntropy", what);
   const open = (replica: string): void => {
-    const options = { ...OPTIONS, replica };
+    const options = { ...OPTIONS, replica, searches: true };
     command(replica, { type: "open", id: 1, store: "m", kind: LAST_WRITER.name, options });
+    command(replica, { type: "search", id: 3, store: "m" });
   };
   const mutate = (mutation: MapMutation): void => {
     command("a", { type: "mutate", id: 2, store: "m", mutation, wallMs: 1e12 + world.now });
@@ -54,18 +59,26 @@ function outcomes(renews: boolean): unknown[] {
   const value = new Uint8Array(2000);
   mutate({ type: "set", key: "x", value, awaited: { ticket: 7, copies: 1 } });
   mutate({ type: "set", key: "y", value, awaited: undefined });
+  mutate({ type: "set", key: "z", value, awaited: { ticket: 8, copies: 0, isForAll: true } });
   run(500);
   open("h");
-  run(100);
+  run(1000);
   mutate({ type: "handOn", needsHolder: false });
   run(100);
-  return world.events.filter(
-    ({ event }) => event.type === "mapKept" || event.type === "mapHandedOn",
+  return world.events.filter(({ event }) =>
+    ["mapKept", "mapHandedOn", "mapInStep"].includes(event.type),
   );
 }
 
-test("a machine that is written out while its offers wait goes on where it stood", () => {
-  const plain = outcomes(false);
-  expect(plain).toMatchObject([{ event: { ticket: 7 } }, { event: { isComplete: true } }]);
-  expect(outcomes(true)).toEqual(plain);
-});
+test.each([false, true])(
+  "a machine that is written out while its offers, waves and searches wait goes on where it stood; directory: %s",
+  (hasDirectory) => {
+    const plain = outcomes(hasDirectory, false);
+    for (const fields of [{ ticket: 7 }, { ticket: 8 }, { isComplete: true }]) {
+      expect(plain).toContainEqual(
+        expect.objectContaining({ event: expect.objectContaining(fields) }),
+      );
+    }
+    expect(outcomes(hasDirectory, true)).toEqual(plain);
+  },
+);
