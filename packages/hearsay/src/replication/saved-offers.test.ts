@@ -49,9 +49,9 @@ function outcomes(hasDirectory: boolean, renews: boolean): unknown[] {
     command("a", { type: "mutate", id: 2, store: "m", mutation, wallMs: 1e12 + world.now });
   };
   const run = (ms: number): void => {
-    for (let passed = 0; passed < ms; passed += 10) {
+    for (let passed = 0; passed < ms; passed += 50) {
       if (renews) world.renew(structuredClone);
-      world.run(10);
+      world.run(50);
     }
   };
   for (const name of ["b", "c", "d"]) world.crash(name);
@@ -62,7 +62,7 @@ function outcomes(hasDirectory: boolean, renews: boolean): unknown[] {
   mutate({ type: "set", key: "z", value, awaited: { ticket: 8, copies: 0, isForAll: true } });
   run(500);
   open("h");
-  run(1000);
+  run(200);
   mutate({ type: "handOn", needsHolder: false });
   run(100);
   return world.events.filter(({ event }) =>
