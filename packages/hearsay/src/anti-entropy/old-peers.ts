@@ -19,7 +19,6 @@ import type {
   Rng,
 } from "../kernel/index.ts";
 import { SILENT_WITHIN_MS } from "../multicast/index.ts";
-import type { ChangeSender } from "./change-sender.ts";
 import type { Moment } from "./moment.ts";
 import type { SearchState } from "./search-state.ts";
 import type { Speaker } from "./speaker.ts";
@@ -101,6 +100,10 @@ export function answerUnposted(
   else speaker.send(confirmed, peer, effects);
 }
 
+interface OfferSender {
+  offer(offer: Offer, peer: PeerId, isOneOfMany: boolean, moment: Moment): boolean;
+}
+
 interface UnlistedWait {
   readonly store: string;
   readonly ticket: number;
@@ -116,13 +119,13 @@ export interface SavedUnlistedWaits {
 /** Changes that wait for all holders, at unlisted members. One that was silent is not waited for until it shows that it holds the store. */
 export class UnlistedWaits {
   readonly #peers: Peers;
-  readonly #sender: ChangeSender;
+  readonly #sender: OfferSender;
   readonly #done: (id: number, moment: Moment) => void;
   /** The oldest first. */
   readonly #waits = new Map<number, UnlistedWait>();
   readonly #silent = new Map<string, Set<PeerId>>();
 
-  constructor(peers: Peers, sender: ChangeSender, done: (id: number, moment: Moment) => void) {
+  constructor(peers: Peers, sender: OfferSender, done: (id: number, moment: Moment) => void) {
     this.#peers = peers;
     this.#sender = sender;
     this.#done = done;
