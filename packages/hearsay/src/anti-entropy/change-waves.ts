@@ -4,12 +4,13 @@
  *     waits until the holders are known ──▶ wave ── echo ─┬─ all holders are counted ─────────▶ everywhere
  *                                                          └─ some are new or missing ─▶ wave ─▶ everywhere
  *
- * A holder that the second wave misses is not settled yet. So it gets the change from the holder that it compares with.
+ * If the second echo still counts too few, a relay does not know all holders of its part, and this node sends to each itself. A
+ * holder that this node does not know by then is not settled yet, and gets the change from the holder that it compares with.
  * @module
  */
 import { earlier, NO_PEER } from "../kernel/index.ts";
 import type { Instant, PeerId, Peers, SessionInput } from "../kernel/index.ts";
-import { EVERY_ZONE, PROBE_TICKET, Waves } from "../multicast/index.ts";
+import { EACH_MEMBER, EVERY_ZONE, PROBE_TICKET, Waves } from "../multicast/index.ts";
 import type { SavedWaves } from "../multicast/index.ts";
 import type { ChangeSender } from "./change-sender.ts";
 import type { ListedHolders } from "./listed-holders.ts";
@@ -44,6 +45,7 @@ interface OwnWave extends Payload {
   readonly ticket: number;
   /** The holders at the start of the first wave; `undefined` from the second one on. */
   first: readonly PeerId[] | undefined;
+  isDirect: boolean;
   /** Of the listed and the unlisted holders: how many of the two have not answered. */
   awaited: number;
   isRefused: boolean;
@@ -193,6 +195,7 @@ export class ChangeWaves {
       delta,
       ticket,
       first: holders.of(store),
+      isDirect: false,
       awaited,
       isRefused: false,
     });
@@ -200,8 +203,8 @@ export class ChangeWaves {
     this.#send(id, { store, delta }, moment);
   }
 
-  #send(id: number, payload: Payload, moment: Moment): void {
-    const wave = this.#waves.begin({ peer: NO_PEER, id, reach: EVERY_ZONE }, payload, moment);
+  #send(id: number, payload: Payload, moment: Moment, reach: number = EVERY_ZONE): void {
+    const wave = this.#waves.begin({ peer: NO_PEER, id, reach }, payload, moment);
     this.#waves.finish(wave, [], moment);
   }
 
@@ -210,11 +213,11 @@ export class ChangeWaves {
     const { store, delta, first } = wave;
     const present = this.#parts.holders.of(store);
     wave.isRefused = refusals > 0;
-    if (first === undefined || (holders >= present.length && isAmong(present, first))) {
-      return this.#answered(id, moment);
-    }
+    const isAll = holders >= present.length && (first === undefined || isAmong(present, first));
+    if (isAll || wave.isDirect) return this.#answered(id, moment);
+    wave.isDirect = first === undefined;
     wave.first = undefined;
-    this.#send(id, { store, delta }, moment);
+    this.#send(id, { store, delta }, moment, wave.isDirect ? EACH_MEMBER : EVERY_ZONE);
   }
 
   #answered(id: number, moment: Moment): void {

@@ -2,8 +2,8 @@
  * The directory: each node has a row with the open names of each member. `kernel/directory.ts` has its promises.
  *
  * A member sends its changes to all in a wave. The echo names the members that have one of the opened names too, each with the
- * version of its row. When this node has those versions, the change is settled. The first wave of a process has its whole row,
- * and its echo names all members that have any name open.
+ * version of its row. When this node has those versions, the change is settled. The first wave of a process is a survey:
+ * its echo names all members that have any name open.
  * @see docs/protocols/directory.md, docs/decisions/0034-every-node-knows-who-has-a-name-open.md
  * @module
  */
@@ -301,7 +301,8 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     if (origin === own.member) return this.#waves.finish(wave, [], turn);
     if (table.apply(changes, turn)) this.#missing.review(origin);
     else this.#missing.note(changes, from, turn.now);
-    const versions = own.concerns(changes) ? [{ member: own.member, version: own.version }] : [];
+    const needed = own.versionFor(changes);
+    const versions = needed === 0 ? [] : [{ member: own.member, version: needed }];
     // The origin has restarted within a second, or its clock was set back.
     if (table.runOf(origin) !== run && table.versionOf(origin) >= version) {
       versions.push({ member: origin, version: table.versionOf(origin) + 1 });

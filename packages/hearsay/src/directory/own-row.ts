@@ -3,7 +3,8 @@
  *
  *     declared ──▶ waits for a wave ──▶ in the wave ──▶ settled
  *
- * One wave is under way at a time, so changes that come fast travel together.
+ * One wave is under way at a time, so changes that come fast travel together. The first is a survey, and has no keys: others let
+ * a member with a key pass messages on, so it must know the other members with that key before.
  * @module
  */
 import type { Rng } from "../kernel/index.ts";
@@ -24,14 +25,14 @@ export class OwnRow {
   readonly member: string;
   /** 0 until this node has a row. */
   version = 0;
-  /** Whether a wave with the whole row has asked all members for theirs. */
+  /** Whether a survey has asked all members for their rows. */
   isComplete = false;
   readonly #epoch: number;
   readonly #keys = new Set<string>();
   #waiting = new Set<string>();
   #underWay: ReadonlySet<string> | undefined;
   #run = 0;
-  /** The version of the latest wave; 0 if the next one has the whole row. */
+  /** The version of the latest wave; 0 if the next one is a survey. */
   #base = 0;
 
   constructor(member: string, epoch: number) {
@@ -52,9 +53,11 @@ export class OwnRow {
     return this.isComplete && !this.#waiting.has(key) && this.#underWay?.has(key) !== true;
   }
 
-  /** Whether the origin of these changes must know this row before they count as settled. */
-  concerns({ base, keys }: RowChanges): boolean {
-    return base === 0 ? this.#keys.size > 0 : keys.some((key) => this.#keys.has(key));
+  /** The version of this row that the origin of these changes must have before they count as settled; 0 if it needs none. */
+  versionFor({ base, keys }: RowChanges): number {
+    if (base !== 0) return keys.some((key) => this.#keys.has(key)) ? this.version : 0;
+    // Keys that no wave has taken yet will reach the origin in theirs.
+    return this.#keys.size > 0 && this.#base > this.#run ? this.#base : 0;
   }
 
   /** Begins a run, unless the present one has reached this version, which others have. */
@@ -65,10 +68,12 @@ export class OwnRow {
     this.beginAnew();
   }
 
-  /** The next wave has the whole row, and asks all members for theirs. */
+  /** The next wave is a survey, and the one after it has the whole row. */
   beginAnew(): void {
     this.#base = 0;
     this.isComplete = false;
+    for (const key of this.#keys) this.#waiting.add(key);
+    if (this.#waiting.size > 0) this.version++;
   }
 
   declare(key: string, isOpen: boolean): void {
@@ -80,14 +85,19 @@ export class OwnRow {
 
   beginWave(): RowChanges {
     const { member, version } = this;
-    const base = this.#base;
+    const [base, run] = [this.#base, this.#run];
+    if (base === 0) {
+      this.#underWay = new Set();
+      this.#base = run;
+      return { member, version: run, run, keys: [], base, closed: [] };
+    }
     const changed = [...this.#waiting];
-    const keys = base === 0 ? [...this.#keys] : changed.filter((key) => this.#keys.has(key));
-    const closed = base === 0 ? [] : changed.filter((key) => !this.#keys.has(key));
+    const keys = base === run ? [...this.#keys] : changed.filter((key) => this.#keys.has(key));
+    const closed = base === run ? [] : changed.filter((key) => !this.#keys.has(key));
     this.#underWay = this.#waiting;
     this.#waiting = new Set();
     this.#base = version;
-    return { member, version, run: this.#run, keys, base, closed };
+    return { member, version, run, keys, base, closed };
   }
 
   endWave(): void {

@@ -81,7 +81,7 @@ export class DirectoryTable {
     const { member, run, base, version } = changes;
     const row = this.#rows.get(member);
     if (row !== undefined && version <= row.version) return true;
-    if (base === 0) return this.replace(changes, turn);
+    if (base === 0 || base === run) return this.replace(changes, turn);
     if (row?.run !== run || row.version < base) return false;
     row.version = version;
     this.#close(row, changes.closed, turn);

@@ -34,7 +34,7 @@ export interface Row extends RowVersion {
   readonly keys: readonly string[];
 }
 
-/** The keys that have changed between two versions; with the `base` 0, all keys. */
+/** The keys that have changed between two versions; all keys if `base` is `run`. With the `base` 0 it is a survey. */
 export interface RowChanges extends Row {
   readonly base: number;
   readonly closed: readonly string[];

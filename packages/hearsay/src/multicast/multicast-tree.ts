@@ -16,6 +16,9 @@ import { WHOLE_RING } from "./ring-place.ts";
 /** The reach of a message at its origin. */
 export const EVERY_ZONE: number = WHOLE_RING + 1;
 
+/** The reach of a message that its origin sends to each member itself. */
+export const EACH_MEMBER: number = WHOLE_RING + 2;
+
 /** So many members of a zone get a message directly. Fingers would save hardly a connection, and cost a hop. */
 export const MAX_DIRECT = 12;
 
@@ -54,6 +57,7 @@ export class MulticastTree {
   /** The receivers of a message that has come with this reach. Those of `EVERY_ZONE` are the same list each time. */
   branches(reach: number): readonly Branch[] {
     if (reach === 0) return NO_BRANCHES;
+    if (reach === EACH_MEMBER) return this.#ring.map(leafOf);
     if (reach !== EVERY_ZONE) return this.#inZone(reach);
     return (this.#fromOrigin ??= [...this.#gateways(), ...this.#inZone(WHOLE_RING)]);
   }
@@ -86,7 +90,7 @@ export class MulticastTree {
       if (place.zone === this.#zone) within.push(place);
     }
     if (reach === WHOLE_RING && within.length <= MAX_DIRECT) {
-      return within.map(({ peer, zone, distance }) => ({ peer, zone, distance, reach: 0 }));
+      return within.map(leafOf);
     }
     const fingers: Place[] = [];
     let power = 0;
@@ -101,4 +105,8 @@ export class MulticastTree {
     });
     return branches.toReversed();
   }
+}
+
+function leafOf({ peer, zone, distance }: Place): Branch {
+  return { peer, zone, distance, reach: 0 };
 }

@@ -171,7 +171,8 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
   }
 
   /**
-   * All keys, or those with a `prefix`, as this node has them now. Their order differs between nodes.
+   * All keys, or those with a `prefix`, at this node. Their order differs between nodes. As with a `Map`, a loop also sees keys
+   * that are set while it runs.
    * @throws HearsayError `ERR_OPTION`
    */
   keys(options: KeyOptions = {}): IterableIterator<string> {
@@ -179,7 +180,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
   }
 
   /**
-   * The values of all keys, or of those with a `prefix`, as this node has them now.
+   * The values of all keys, or of those with a `prefix`, at this node.
    * @throws HearsayError `ERR_OPTION`
    */
   values(options: KeyOptions = {}): IterableIterator<V> {
@@ -187,7 +188,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
   }
 
   /**
-   * All keys with their values, or those with a `prefix`, as this node has them now. `for (const [key, value] of map)` gives
+   * All keys with their values, or those with a `prefix`, at this node. `for (const [key, value] of map)` gives
    * all of them, too.
    * @throws HearsayError `ERR_OPTION`
    */

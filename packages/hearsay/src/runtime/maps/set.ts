@@ -73,7 +73,7 @@ export class ReplicatedSet extends SharedValue<SetChange> {
   }
 
   /**
-   * All elements, or those with a `prefix`, as this node has them now. `for (const element of set)` gives all of them, too.
+   * All elements, or those with a `prefix`, at this node. `for (const element of set)` gives all of them, too.
    * @throws HearsayError `ERR_OPTION`
    */
   values(options: KeyOptions = {}): IterableIterator<string> {

@@ -24,7 +24,7 @@ class Witness implements Tenant {
   };
 
   handleDirectory(input: DirectoryInput): void {
-    if (input.type === "settled") this.settled++;
+    if (input.type === "settled" && !input.isFirst) this.settled++;
     if (input.type !== "changed") return;
     for (const name of input.names) {
       const fact = `${this.#peers.nameOf(input.peer)} ${name}`;

@@ -226,3 +226,21 @@ describe("with zones", () => {
       expect(near.map("m").get("k")).toBe(3);
     }));
 });
+
+test('copies: "all" holds while new holders join, which pass writes on', async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const nodes = await cluster.form(Array.from({ length: 15 }, (_, i) => `n${i}`));
+    const maps = nodes.map((node) => node.map("m"));
+    await Promise.all(maps.map((map) => map.ready()));
+    for (let j = 0; j < 4; j++) {
+      await cluster.launch({ name: `j${j}`, seeds: [`n${j}`] }, (node) => void node.map("m"));
+      for (let i = 0; i < 10; i++) {
+        await maps[0]?.set(`${j} ${i}`, 1, { copies: "all" });
+        expect(maps.filter((map) => !map.has(`${j} ${i}`))).toHaveLength(0);
+        await cluster.sleep(25);
+      }
+      await cluster.sleep("2s");
+    }
+  });
+});
