@@ -20,8 +20,8 @@ import { OwnRow } from "./own-row.ts";
 import type { SavedOwnRow } from "./own-row.ts";
 import { PacedPosts } from "./paced-posts.ts";
 import type { SavedPacedPosts } from "./paced-posts.ts";
-import { Roster } from "./roster.ts";
-import type { SavedRoster } from "./roster.ts";
+import { MemberRing } from "./member-ring.ts";
+import type { SavedMemberRing } from "./member-ring.ts";
 import { RowRepair } from "./row-repair.ts";
 import type { SavedRowRepair } from "./row-repair.ts";
 import { DirectoryTable } from "./table.ts";
@@ -54,7 +54,7 @@ interface HeldEcho {
 }
 
 interface SavedDirectory {
-  readonly roster: SavedRoster;
+  readonly ring: SavedMemberRing;
   readonly table: SavedDirectoryTable;
   readonly own: SavedOwnRow;
   readonly posts: SavedPacedPosts;
@@ -76,7 +76,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     sessions: { fullBytes: MAX_DIRECTORY_BACKLOG_BYTES, isReadByOldPeers: false },
   };
   readonly #peers: Peers;
-  readonly #roster: Roster;
+  readonly #ring: MemberRing;
   readonly #table: DirectoryTable;
   readonly #own: OwnRow;
   readonly #posts = new PacedPosts();
@@ -96,18 +96,18 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
 
   constructor({ name, epoch, peers, zoneOf }: DirectoryOptions) {
     const posts = this.#posts;
-    const roster = new Roster(name, peers, zoneOf);
-    const table = new DirectoryTable(roster);
+    const ring = new MemberRing(name, peers, zoneOf);
+    const table = new DirectoryTable(ring);
     const own = new OwnRow(name, epoch);
-    const missing = new MissingRows(roster, table, posts);
+    const missing = new MissingRows(ring, table, posts);
     this.#peers = peers;
-    this.#roster = roster;
+    this.#ring = ring;
     this.#table = table;
     this.#own = own;
     this.#missing = missing;
-    this.#repair = new RowRepair({ roster, table, own, missing, posts });
+    this.#repair = new RowRepair({ ring, table, own, missing, posts });
     this.#waves = new Waves(peers, {
-      treeOf: () => roster.tree,
+      treeOf: () => ring.tree,
       send: (peer, id, reach, changes, turn) => {
         if (id !== 0 || !posts.full.has(peer)) {
           posts.add(peer, { type: "changes", id, reach, changes }, turn);
@@ -131,15 +131,15 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   }
 
   get zone(): string {
-    return this.#roster.zone;
+    return this.#ring.zone;
   }
 
   get oldMembers(): ReadonlySet<PeerId> {
-    return this.#roster.old;
+    return this.#ring.old;
   }
 
   get hasOthers(): boolean {
-    return this.#roster.size > 0;
+    return this.#ring.size > 0;
   }
 
   get isComplete(): boolean {
@@ -148,15 +148,15 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
 
   get unheard(): readonly PeerId[] {
     const names = this.#passedOver.filter((name) => this.#table.versionOf(name) === 0);
-    return names.flatMap((name) => this.#roster.named(name) ?? []);
+    return names.flatMap((name) => this.#ring.named(name) ?? []);
   }
 
   zoneOf(peer: PeerId): string {
-    return this.#roster.zoneOf(peer);
+    return this.#ring.zoneOf(peer);
   }
 
   distanceTo(peer: PeerId): number {
-    return this.#roster.distanceTo(peer);
+    return this.#ring.distanceTo(peer);
   }
 
   membersWith(kind: DirectoryKind, name: string): readonly PeerId[] {
@@ -168,7 +168,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   }
 
   member(name: string): PeerId | undefined {
-    return this.#roster.named(name);
+    return this.#ring.named(name);
   }
 
   isSettled(kind: DirectoryKind, name: string): boolean {
@@ -211,7 +211,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
 
   save(): SavedDirectory {
     return {
-      roster: this.#roster.save(),
+      ring: this.#ring.save(),
       table: this.#table.save(),
       own: this.#own.save(),
       posts: this.#posts.save(),
@@ -228,7 +228,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
 
   restore(given: Saved): void {
     const saved = given as SavedDirectory;
-    this.#roster.restore(saved.roster);
+    this.#ring.restore(saved.ring);
     this.#table.restore(saved.table);
     this.#own.restore(saved.own);
     this.#posts.restore(saved.posts);
@@ -281,7 +281,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   }
 
   #renewZones({ effects }: DirectoryTurn): void {
-    if (this.#roster.renewZones()) effects.signalDirectory({ type: "zonesChanged" });
+    if (this.#ring.renewZones()) effects.signalDirectory({ type: "zonesChanged" });
   }
 
   #onMessage(message: DirectoryMessage, peer: PeerId, turn: DirectoryTurn): void {
@@ -307,7 +307,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     if (table.runOf(origin) !== run && table.versionOf(origin) >= version) {
       versions.push({ member: origin, version: table.versionOf(origin) + 1 });
     }
-    if (keys.length === 0 || this.#roster.named(origin) !== undefined) {
+    if (keys.length === 0 || this.#ring.named(origin) !== undefined) {
       return this.#waves.finish(wave, versions, turn);
     }
     this.#held.set(wave, { origin, versions });
@@ -327,7 +327,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
       this.#passedOver = all.filter(({ version }) => version === 0).map(({ member }) => member);
     }
     // One that has just reported has answered, and knows most rows.
-    const source = this.#roster.tree.branches(EVERY_ZONE).find(({ peer }) => {
+    const source = this.#ring.tree.branches(EVERY_ZONE).find(({ peer }) => {
       const name = this.#peers.nameOf(peer);
       return versions.some(({ member }) => member === name);
     });
@@ -345,21 +345,21 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
 
   #onUp(peer: PeerId, turn: DirectoryTurn): void {
     const name = this.#peers.nameOf(peer);
-    const known = this.#roster.named(name);
+    const known = this.#ring.named(name);
     if (known === peer && this.#peers.understands(peer, HAS_DIRECTORY)) return;
     if (known !== undefined) this.#onDown(known, turn);
-    this.#roster.remove(peer);
-    if (name === this.#own.member || !this.#roster.add(peer)) return;
+    this.#ring.remove(peer);
+    if (name === this.#own.member || !this.#ring.add(peer)) return;
     // What was settled while this node was alone is known to nobody.
-    if (this.#roster.size === 1) this.#own.beginAnew();
+    if (this.#ring.size === 1) this.#own.beginAnew();
     this.#table.attach(name, peer, turn);
     for (const [wave, { origin }] of this.#held) if (origin === name) this.#release(wave, turn);
     if (this.#roundAt !== NEVER) this.#repair.lookSoon(turn.now);
   }
 
   #onDown(peer: PeerId, turn: DirectoryTurn): void {
-    const wasListed = this.#roster.has(peer);
-    this.#roster.remove(peer);
+    const wasListed = this.#ring.has(peer);
+    this.#ring.remove(peer);
     if (!wasListed) return;
     const name = this.#peers.nameOf(peer);
     this.#table.detach(name, turn);

@@ -8,7 +8,7 @@
 import { Deadlines, later, NO_PEER } from "../kernel/index.ts";
 import type { Instant, PeerId } from "../kernel/index.ts";
 import type { PacedPosts } from "./paced-posts.ts";
-import type { Roster } from "./roster.ts";
+import type { MemberRing } from "./member-ring.ts";
 import type { DirectoryTable } from "./table.ts";
 import type { DirectoryTurn } from "./turn.ts";
 import type { RowVersion } from "./wire.ts";
@@ -35,15 +35,15 @@ export interface SavedMissingRows {
 }
 
 export class MissingRows {
-  readonly #roster: Roster;
+  readonly #ring: MemberRing;
   readonly #table: DirectoryTable;
   readonly #posts: PacedPosts;
   readonly #rows = new Map<string, MissingRow>();
   readonly #timers = new Deadlines<string>();
   #awaited = 0;
 
-  constructor(roster: Roster, table: DirectoryTable, posts: PacedPosts) {
-    this.#roster = roster;
+  constructor(ring: MemberRing, table: DirectoryTable, posts: PacedPosts) {
+    this.#ring = ring;
     this.#table = table;
     this.#posts = posts;
   }
@@ -63,8 +63,7 @@ export class MissingRows {
 
   /** `source` may have this version. It is asked at `at`, if the row is still behind then. */
   note({ member, version }: RowVersion, source: PeerId, at: Instant, isAwaited = false): void {
-    if (version <= this.#table.versionOf(member) || this.#roster.named(member) === undefined)
-      return;
+    if (version <= this.#table.versionOf(member) || this.#ring.named(member) === undefined) return;
     const known = this.#rows.get(member);
     const row = known ?? { version, source, attempts: 0, asked: NO_PEER, isAwaited: false };
     // A member that changes names all the time is always ahead, so an earlier goal stays.
@@ -81,7 +80,7 @@ export class MissingRows {
   review(member: string): void {
     const row = this.#rows.get(member);
     if (row === undefined) return;
-    const isGone = this.#roster.named(member) === undefined;
+    const isGone = this.#ring.named(member) === undefined;
     if (isGone || this.#table.versionOf(member) >= row.version) this.#delete(member, row);
   }
 
@@ -90,7 +89,7 @@ export class MissingRows {
     for (const [member, row] of this.#rows) {
       if (row.asked !== peer) continue;
       row.asked = NO_PEER;
-      if (isFinal && this.#roster.named(member) === peer) this.#delete(member, row);
+      if (isFinal && this.#ring.named(member) === peer) this.#delete(member, row);
       else this.#timers.set(member, later(now, WAVE_GRACE_MS));
     }
   }
@@ -101,9 +100,9 @@ export class MissingRows {
       const member = this.#timers.takeDue(turn.now);
       if (member === undefined) break;
       const row = this.#rows.get(member) as MissingRow;
-      const owner = this.#roster.named(member) as PeerId;
+      const owner = this.#ring.named(member) as PeerId;
       const hasFailed = row.asked !== NO_PEER || row.attempts++ >= ATTEMPTS_AT_SOURCE;
-      row.asked = hasFailed || !this.#roster.has(row.source) ? owner : row.source;
+      row.asked = hasFailed || !this.#ring.has(row.source) ? owner : row.source;
       if (row.asked !== owner) this.#timers.set(member, later(turn.now, ANSWER_MS));
       const members = wanted.get(row.asked) ?? [];
       members.push(member);

@@ -8,7 +8,7 @@
  * @module
  */
 import type { Rng } from "../kernel/index.ts";
-import type { Row, RowChanges } from "./wire.ts";
+import type { DirectoryRow, RowChanges } from "./wire.ts";
 
 /** Versions for each second since 1970: a process begins above those of the one before it. */
 const VERSIONS_A_SECOND: number = 1 << 20;
@@ -45,7 +45,7 @@ export class OwnRow {
     return this.#underWay === undefined && this.version > this.#base;
   }
 
-  get row(): Row {
+  get row(): DirectoryRow {
     return { member: this.member, version: this.version, run: this.#run, keys: [...this.#keys] };
   }
 

@@ -14,17 +14,17 @@ import { WAVE_GRACE_MS } from "./missing-rows.ts";
 import type { MissingRows } from "./missing-rows.ts";
 import type { OwnRow } from "./own-row.ts";
 import type { PacedPosts } from "./paced-posts.ts";
-import type { Roster } from "./roster.ts";
+import type { MemberRing } from "./member-ring.ts";
 import { sumOfVersions } from "./table.ts";
 import type { DirectoryTable } from "./table.ts";
 import type { DirectoryTurn } from "./turn.ts";
-import type { DirectoryMessage, Row, RowVersion } from "./wire.ts";
+import type { DirectoryMessage, DirectoryRow, RowVersion } from "./wire.ts";
 
 /** Keys after which an answer goes on in another message, so that reading one does not hold up a process. */
 const KEYS_A_MESSAGE = 8192;
 
 export interface RowRepairParts {
-  readonly roster: Roster;
+  readonly ring: MemberRing;
   readonly table: DirectoryTable;
   readonly own: OwnRow;
   readonly missing: MissingRows;
@@ -64,17 +64,17 @@ export class RowRepair {
 
   /** Checks with the next neighbour in turn. */
   round(turn: DirectoryTurn): void {
-    const branches = this.#parts.roster.tree.branches(EVERY_ZONE);
+    const branches = this.#parts.ring.tree.branches(EVERY_ZONE);
     const branch = branches[this.#rounds++ % branches.length];
     if (branch !== undefined) this.#check([branch.peer], turn);
   }
 
   timeout(turn: DirectoryTurn): void {
     if (turn.now < this.deadline) return;
-    const { roster, table, posts } = this.#parts;
+    const { ring, table, posts } = this.#parts;
     const before = this.#neighbours;
     this.deadline = NEVER;
-    this.#neighbours = roster.tree.branches(EVERY_ZONE).map(({ peer }) => peer);
+    this.#neighbours = ring.tree.branches(EVERY_ZONE).map(({ peer }) => peer);
     const added = this.#neighbours.filter((peer) => !before.includes(peer));
     this.#check(added, turn);
     if (this.#fetched.size === 0) return;
@@ -148,7 +148,7 @@ export class RowRepair {
 
   #onWant(members: readonly string[], peer: PeerId, turn: DirectoryTurn): void {
     const { own, table, posts } = this.#parts;
-    let rows: Row[] = [];
+    let rows: DirectoryRow[] = [];
     let keys = 0;
     for (const member of posts.full.has(peer) ? [] : new Set(members)) {
       const row = member === own.member ? own.row : table.rowOf(member);
@@ -162,7 +162,7 @@ export class RowRepair {
     posts.add(peer, { type: "rows", rows, isLast: true }, turn);
   }
 
-  #onRow(row: Row, turn: DirectoryTurn): void {
+  #onRow(row: DirectoryRow, turn: DirectoryTurn): void {
     const { own, table, missing } = this.#parts;
     if (row.member === own.member || !table.replace(row, turn)) return;
     // What a newcomer fetches is no news to its neighbours.

@@ -9,9 +9,9 @@ import { later, NO_PEER } from "../kernel/index.ts";
 import type { Instant, PeerId } from "../kernel/index.ts";
 import { ringPlaceOf } from "../multicast/index.ts";
 import { DIRECTORY_KINDS, namesAmong } from "./keys.ts";
-import type { Roster } from "./roster.ts";
+import type { MemberRing } from "./member-ring.ts";
 import type { DirectoryTurn } from "./turn.ts";
-import type { Row, RowChanges, RowVersion } from "./wire.ts";
+import type { DirectoryRow, RowChanges, RowVersion } from "./wire.ts";
 
 /** Rows of the directory whose members are not known to live. Beyond it, the oldest is forgotten. */
 const MAX_ABSENT_ROWS = 1024;
@@ -29,20 +29,20 @@ interface KeptRow {
 }
 
 export interface SavedDirectoryTable {
-  readonly rows: readonly (Row & { readonly peer: PeerId })[];
+  readonly rows: readonly (DirectoryRow & { readonly peer: PeerId })[];
   readonly index: ReadonlyMap<string, readonly PeerId[]>;
   readonly absent: ReadonlyMap<string, Instant>;
 }
 
 export class DirectoryTable {
-  readonly #roster: Roster;
+  readonly #ring: MemberRing;
   readonly #rows = new Map<string, KeptRow>();
   readonly #index = new Map<string, readonly PeerId[]>();
   /** When each such row is forgotten, the soonest first. */
   readonly #absent = new Map<string, Instant>();
 
-  constructor(roster: Roster) {
-    this.#roster = roster;
+  constructor(ring: MemberRing) {
+    this.#ring = ring;
   }
 
   get keys(): Iterable<string> {
@@ -62,7 +62,7 @@ export class DirectoryTable {
     return this.#rows.get(member)?.run ?? 0;
   }
 
-  rowOf(member: string): Row | undefined {
+  rowOf(member: string): DirectoryRow | undefined {
     const row = this.#rows.get(member);
     return row && { member, version: row.version, run: row.run, keys: [...row.keys] };
   }
@@ -90,7 +90,7 @@ export class DirectoryTable {
   }
 
   /** Returns whether the row is news. */
-  replace({ member, run, version, keys }: Row, turn: DirectoryTurn): boolean {
+  replace({ member, run, version, keys }: DirectoryRow, turn: DirectoryTurn): boolean {
     if (version <= this.versionOf(member)) return false;
     const row = this.#rows.get(member) ?? this.#add(member, turn.now);
     const kept = new Set(keys);
@@ -146,7 +146,7 @@ export class DirectoryTable {
   }
 
   #add(member: string, now: Instant): KeptRow {
-    const peer = this.#roster.named(member) ?? NO_PEER;
+    const peer = this.#ring.named(member) ?? NO_PEER;
     const row: KeptRow = { run: 0, version: 0, keys: new Set(), peer };
     this.#rows.set(member, row);
     if (peer === NO_PEER) this.#setAbsent(member, now);

@@ -28,14 +28,14 @@ export interface RowVersion {
   readonly version: number;
 }
 
-export interface Row extends RowVersion {
+export interface DirectoryRow extends RowVersion {
   /** The first version of the member's process. */
   readonly run: number;
   readonly keys: readonly string[];
 }
 
 /** The keys that have changed between two versions; all keys if `base` is `run`. With the `base` 0 it is a survey. */
-export interface RowChanges extends Row {
+export interface RowChanges extends DirectoryRow {
   readonly base: number;
   readonly closed: readonly string[];
 }
@@ -72,7 +72,7 @@ interface Want {
 
 interface Rows {
   readonly type: "rows";
-  readonly rows: readonly Row[];
+  readonly rows: readonly DirectoryRow[];
   /** Nothing more follows on this `want`. */
   readonly isLast: boolean;
 }
@@ -99,7 +99,7 @@ export const DIRECTORY_MESSAGES: readonly MessageType<DirectoryMessage>[] = [
   channelMessage<Versions>(LETTER, 51, "versions", { versions, isAll: bool() }),
   channelMessage<Want>(LETTER, 52, "want", { members: list(member, MAX_LISTED_MEMBERS) }),
   channelMessage<Rows>(LETTER, 53, "rows", {
-    rows: list(record<Row>(ROW), MAX_LISTED_MEMBERS),
+    rows: list(record<DirectoryRow>(ROW), MAX_LISTED_MEMBERS),
     isLast: bool(),
   }),
 ];

@@ -13,7 +13,7 @@
 import { NO_PEER } from "../kernel/index.ts";
 import type { Instant, PeerId, TenantEffects } from "../kernel/index.ts";
 import type { LayerMessage } from "./multicast-wire.ts";
-import type { MulticastTree } from "./multicast-tree.ts";
+import type { SerfMulticastTree } from "./multicast-tree.ts";
 
 /** Bytes of new events, about half a packet, that are worth a ping. */
 const WORTH_BYTES = 700;
@@ -25,12 +25,12 @@ export interface SavedBacklog {
 }
 
 export class Backlog {
-  readonly #tree: MulticastTree;
+  readonly #tree: SerfMulticastTree;
   /** Of the new events that have come at the moment `#at`. */
   #bytes = 0;
   #at = 0 as Instant;
 
-  constructor(tree: MulticastTree) {
+  constructor(tree: SerfMulticastTree) {
     this.#tree = tree;
   }
 

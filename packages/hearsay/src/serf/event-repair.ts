@@ -13,7 +13,7 @@
  */
 import { later, NEVER, NO_PEER } from "../kernel/index.ts";
 import type { Instant, PeerId, TenantEffects } from "../kernel/index.ts";
-import type { MulticastTree } from "./multicast-tree.ts";
+import type { SerfMulticastTree } from "./multicast-tree.ts";
 import { encodeNews, MAX_DIGEST_TIMES } from "./multicast-wire.ts";
 import type { Digest, LayerMessage } from "./multicast-wire.ts";
 import type { Multicaster } from "./multicaster.ts";
@@ -41,7 +41,7 @@ export interface SavedEventRepair {
 }
 
 export class EventRepair {
-  readonly #tree: MulticastTree;
+  readonly #tree: SerfMulticastTree;
   readonly #seen: SeenBuffer<UserEvent>;
   readonly #multicaster: Multicaster;
   deadline: Instant = NEVER;

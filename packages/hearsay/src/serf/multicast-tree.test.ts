@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { PeerTable } from "../composition/index.ts";
 import { channelBit, parseAddress, Sfc32 } from "../kernel/index.ts";
 import type { PeerId } from "../kernel/index.ts";
-import { MulticastTree } from "./multicast-tree.ts";
+import { SerfMulticastTree } from "./multicast-tree.ts";
 import { SERF_MULTICAST } from "./multicast-wire.ts";
 
 interface Cluster {
@@ -30,7 +30,7 @@ function treeOf(self: string, { names, plain, suspects }: Cluster) {
     describe: () => undefined,
   };
   const sampler = { size: ids.length, sample };
-  return { tree: new MulticastTree({ name: self, peers, sampler, members }), peers };
+  return { tree: new SerfMulticastTree({ name: self, peers, sampler, members }), peers };
 }
 
 type View = ReturnType<typeof treeOf>;

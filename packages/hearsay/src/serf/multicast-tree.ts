@@ -43,7 +43,7 @@ interface Ring {
   readonly hasPlain: boolean;
 }
 
-export class MulticastTree {
+export class SerfMulticastTree {
   readonly #options: Pick<SerfLayerOptions, "name" | "peers" | "sampler" | "members">;
   /** The other living members, from the first message after a change on. */
   #ring: Ring | undefined;

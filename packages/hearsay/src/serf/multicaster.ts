@@ -11,7 +11,7 @@ import { MAX_COMPOUND_PARTS } from "../codec/index.ts";
 import { later, NEVER } from "../kernel/index.ts";
 import type { Instant, PeerId, Rng, TenantEffects } from "../kernel/index.ts";
 import type { SerfLayerOptions } from "./config.ts";
-import type { MulticastTree } from "./multicast-tree.ts";
+import type { SerfMulticastTree } from "./multicast-tree.ts";
 import { encodeNews, pack } from "./multicast-wire.ts";
 import type { LayerMessage, Multicast, SerfNews } from "./multicast-wire.ts";
 import { done } from "./outcomes.ts";
@@ -42,7 +42,7 @@ export interface SavedMulticaster {
 
 export class Multicaster {
   readonly #options: Pick<SerfLayerOptions, "name" | "peers">;
-  readonly #tree: MulticastTree;
+  readonly #tree: SerfMulticastTree;
   readonly #packetBytes: number;
   #waiting: Uint8Array[] = [];
   /** Commands that wait until there is room. */
@@ -52,7 +52,7 @@ export class Multicaster {
 
   constructor(
     options: Pick<SerfLayerOptions, "name" | "peers">,
-    tree: MulticastTree,
+    tree: SerfMulticastTree,
     datagramBytes: number,
   ) {
     this.#options = options;

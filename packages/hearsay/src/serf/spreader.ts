@@ -10,7 +10,7 @@ import { retransmitLimit } from "../kernel/index.ts";
 import type { Instant, PeerId, PeerSampler, Rng, TenantEffects } from "../kernel/index.ts";
 import { SERF_DEFAULTS } from "./config.ts";
 import type { SerfConfig, SerfLayerOptions } from "./config.ts";
-import { MulticastTree } from "./multicast-tree.ts";
+import { SerfMulticastTree } from "./multicast-tree.ts";
 import { encodeNews } from "./multicast-wire.ts";
 import type { LayerMessage, SerfNews } from "./multicast-wire.ts";
 import { Multicaster } from "./multicaster.ts";
@@ -33,13 +33,13 @@ const SPREADING_ROUNDS = 3;
 type Effects = TenantEffects<LayerMessage>;
 
 export class Spreader {
-  readonly tree: MulticastTree;
+  readonly tree: SerfMulticastTree;
   readonly multicaster: Multicaster;
   readonly #config: SerfConfig;
   readonly #sampler: PeerSampler;
 
   constructor(config: SerfConfig, options: SerfLayerOptions) {
-    this.tree = new MulticastTree(options);
+    this.tree = new SerfMulticastTree(options);
     this.multicaster = new Multicaster(options, this.tree, config.datagramBytes);
     this.#config = config;
     this.#sampler = options.sampler;

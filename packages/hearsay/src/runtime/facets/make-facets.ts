@@ -31,8 +31,8 @@ import { Halts } from "../ownership/halts.ts";
 import type { Readiness } from "../ownership/readiness.ts";
 import type { Rings } from "../ownership/rings.ts";
 import { makeOwnership } from "./make-ownership.ts";
-import { streamPortsOf } from "../topics/stream-ports.ts";
-import type { StreamPorts } from "../topics/stream-ports.ts";
+import { pubSubPortsOf } from "../topics/pub-sub-ports.ts";
+import type { PubSubPorts } from "../topics/pub-sub-ports.ts";
 import { Topics } from "../topics/topics.ts";
 
 export type FacetOptions = Omit<CheckedNodeOptions, "metadataCodec">;
@@ -135,10 +135,10 @@ function makeTopics(
   channels: NodeChannels,
 ): Topics {
   const carriers = new Map<Delivery, TopicCarrier>();
-  let streams: StreamPorts | undefined;
+  let streams: PubSubPorts | undefined;
   return new Topics({
     self,
-    streams: () => host.running && (streams ??= streamPortsOf(host.running)),
+    streams: () => host.running && (streams ??= pubSubPortsOf(host.running)),
     soon: (callback) => {
       if (clock.soon === undefined) clock.wake(clock.now(), callback);
       else clock.soon(callback);

@@ -14,7 +14,7 @@ import type { Delivery } from "./delivery-options.ts";
 import { Outlet, ownedCopyOf } from "./outlet.ts";
 import type { OutletPorts, TopicCarrier } from "./outlet.ts";
 import { RunBuilder } from "./run-builder.ts";
-import type { StreamPorts } from "./stream-ports.ts";
+import type { PubSubPorts } from "./pub-sub-ports.ts";
 import type { ResolvedTopicOptions } from "./topic-options.ts";
 
 export interface PublicationsPorts extends Omit<OutletPorts, "carrier"> {
@@ -22,7 +22,7 @@ export interface PublicationsPorts extends Omit<OutletPorts, "carrier"> {
   /** @throws HearsayError `ERR_STATE` */
   carrier(delivery: Delivery): TopicCarrier;
   /** `undefined` while the node does not run. */
-  streams(): StreamPorts | undefined;
+  streams(): PubSubPorts | undefined;
   /** Calls back when the code that runs now has ended. */
   soon(callback: () => void): void;
   /** Calls back at once, or when the machine has caught up after this process stood still. */
@@ -148,7 +148,7 @@ export class Publications {
   #carrierOf(delivery: Delivery): TopicCarrier {
     const broadcast = this.#ports.carrier(delivery);
     const own = delivery === "tree" ? this.#ports.streams() : undefined;
-    const streams = (): StreamPorts | undefined => (own?.hasOldMembers() ? undefined : own);
+    const streams = (): PubSubPorts | undefined => (own?.hasOldMembers() ? undefined : own);
     return {
       maxPayloadBytes: broadcast.maxPayloadBytes,
       isCongested: (topic) => streams()?.mustWait(topic) ?? broadcast.isCongested(topic),

@@ -22,7 +22,9 @@ async function fill(map: ReplicatedMap, prefix = "k"): Promise<number> {
 
 function troublesOf(node: HearsayNode): string[] {
   const troubles: string[] = [];
-  node.on("trouble", ({ error }) => troubles.push(`${error.code} ${error.message}`));
+  node.on("trouble", ({ error }) =>
+    troubles.push(`${(error as { code?: string }).code} ${error.message}`),
+  );
   return troubles;
 }
 

@@ -6,13 +6,13 @@ import { HAS_DIRECTORY } from "../kernel/index.ts";
 import type { MemberPlaces, PeerId, Peers } from "../kernel/index.ts";
 import { MulticastTree, ringPlaceOf, WHOLE_RING } from "../multicast/index.ts";
 
-export interface SavedRoster {
+export interface SavedMemberRing {
   readonly zone: string;
   readonly zones: readonly (readonly [PeerId, string])[];
   readonly old: readonly PeerId[];
 }
 
-export class Roster implements MemberPlaces {
+export class MemberRing implements MemberPlaces {
   zone = "";
   readonly old: Set<PeerId> = new Set();
   readonly #self: string;
@@ -85,12 +85,12 @@ export class Roster implements MemberPlaces {
     return hasChanged;
   }
 
-  save(): SavedRoster {
+  save(): SavedMemberRing {
     const zones = Array.from(this.#members, ([peer, { zone }]) => [peer, zone] as const);
     return { zone: this.zone, zones, old: [...this.old] };
   }
 
-  restore({ zone, zones, old }: SavedRoster): void {
+  restore({ zone, zones, old }: SavedMemberRing): void {
     this.zone = zone;
     for (const [peer, its] of zones) this.#insert(peer, its);
     for (const peer of old) this.old.add(peer);

@@ -5,7 +5,7 @@
 import type { PubSub, PubSubCommand } from "../../pubsub/index.ts";
 import type { RunningNode } from "../lifecycle/running-node.ts";
 
-export interface StreamPorts {
+export interface PubSubPorts {
   /** Seconds since 1970 at the node's boot. */
   readonly epoch: number;
   /** Whether messages must take the way of 9fb040c. */
@@ -23,7 +23,7 @@ export interface StreamPorts {
   command(command: PubSubCommand, isOneOfMany?: boolean): void;
 }
 
-export function streamPortsOf(node: RunningNode): StreamPorts {
+export function pubSubPortsOf(node: RunningNode): PubSubPorts {
   const { driver, machine, directory, epoch } = node;
   const pubSub = node.pubSub as PubSub;
   return {
