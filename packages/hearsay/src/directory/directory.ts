@@ -147,7 +147,9 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   }
 
   get unheard(): readonly PeerId[] {
-    const names = this.#passedOver.filter((name) => this.#table.versionOf(name) === 0);
+    const table = this.#table;
+    // A row that has only its first version comes from a survey, which has no keys.
+    const names = this.#passedOver.filter((name) => table.versionOf(name) === table.runOf(name));
     return names.flatMap((name) => this.#ring.named(name) ?? []);
   }
 

@@ -129,6 +129,7 @@ describe('copies: "all"', () => {
   test("reaches a holder that opens the map meanwhile", () =>
     story(["a", "b", "c", "d"], { maps }, async (cluster, [a, b, c, d]) => {
       await open(a, b, c);
+      await d.map("other").ready();
       cluster.pause(c, 200);
       const written = a.map("m").set("k", 1, all);
       d.map("m");
