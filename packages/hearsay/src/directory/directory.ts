@@ -267,7 +267,8 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     if (now >= this.#waveAt) {
       this.#waveAt = NEVER;
       const source = { peer: NO_PEER, id: 0, reach: EVERY_ZONE };
-      this.#waves.finish(this.#waves.begin(source, this.#own.beginWave(), turn), [], turn);
+      const changes = this.#own.beginWave(this.#ring.hasRelays);
+      this.#waves.finish(this.#waves.begin(source, changes, turn), [], turn);
     }
     if (now >= this.#roundAt) {
       this.#roundAt = later(now, ROUND_MS);
@@ -303,7 +304,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     if (origin === own.member) return this.#waves.finish(wave, [], turn);
     if (table.apply(changes, turn)) this.#missing.review(origin);
     else this.#missing.note(changes, from, turn.now);
-    const needed = own.versionFor(changes);
+    const needed = own.versionFor(changes, this.#ring.hasRelays);
     const versions = needed === 0 ? [] : [{ member: own.member, version: needed }];
     // The origin has restarted within a second, or its clock was set back.
     if (table.runOf(origin) !== run && table.versionOf(origin) >= version) {

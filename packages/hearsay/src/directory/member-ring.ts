@@ -4,7 +4,7 @@
  */
 import { HAS_DIRECTORY } from "../kernel/index.ts";
 import type { MemberPlaces, PeerId, Peers } from "../kernel/index.ts";
-import { MulticastTree, ringPlaceOf, WHOLE_RING } from "../multicast/index.ts";
+import { EVERY_ZONE, MulticastTree, ringPlaceOf, WHOLE_RING } from "../multicast/index.ts";
 
 export interface SavedMemberRing {
   readonly zone: string;
@@ -37,6 +37,11 @@ export class MemberRing implements MemberPlaces {
   /** The tree over all members. */
   get tree(): MulticastTree {
     return (this.#tree ??= new MulticastTree(this.#members.keys(), this));
+  }
+
+  /** Whether members pass messages on: there are many, or several zones. */
+  get hasRelays(): boolean {
+    return this.tree.branches(EVERY_ZONE).some(({ reach }) => reach > 0);
   }
 
   has(peer: PeerId): boolean {

@@ -1,8 +1,8 @@
 /**
  * Rows of which another node has a newer version, and the requests for them.
  *
- * The node that has named the version is asked first, twice if need be, and then the row's own member. So a newcomer gets the whole
- * table on one connection.
+ * The node that has named the version is asked, twice if need be. If a wave of this node waits for the rows, their own members
+ * follow: one at a time, and each for all that are left. So a newcomer gets the whole table on few connections, also among others.
  * @module
  */
 import { Deadlines, later, NO_PEER } from "../kernel/index.ts";
@@ -96,13 +96,24 @@ export class MissingRows {
 
   timeout(turn: DirectoryTurn): void {
     const wanted = new Map<PeerId, string[]>();
+    let firstOwner: PeerId | undefined;
     for (;;) {
       const member = this.#timers.takeDue(turn.now);
       if (member === undefined) break;
       const row = this.#rows.get(member) as MissingRow;
       const owner = this.#ring.named(member) as PeerId;
-      const hasFailed = row.asked !== NO_PEER || row.attempts++ >= ATTEMPTS_AT_SOURCE;
-      row.asked = hasFailed || !this.#ring.has(row.source) ? owner : row.source;
+      const hasFailed = row.asked !== NO_PEER || row.attempts >= ATTEMPTS_AT_SOURCE;
+      if (!hasFailed && this.#ring.has(row.source)) {
+        row.attempts++;
+        row.asked = row.source;
+      } else if (row.isAwaited) {
+        row.attempts = ATTEMPTS_AT_SOURCE;
+        row.asked = firstOwner ??= owner;
+      } else {
+        // A neighbour names it again when it has it.
+        this.#delete(member, row);
+        continue;
+      }
       if (row.asked !== owner) this.#timers.set(member, later(turn.now, ANSWER_MS));
       const members = wanted.get(row.asked) ?? [];
       members.push(member);

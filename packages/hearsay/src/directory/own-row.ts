@@ -3,8 +3,8 @@
  *
  *     declared ──▶ waits for a wave ──▶ in the wave ──▶ settled
  *
- * One wave is under way at a time, so changes that come fast travel together. The first is a survey, and has no keys: others let
- * a member with a key pass messages on, so it must know the other members with that key before.
+ * One wave is under way at a time, so changes that come fast travel together. The first is a survey. Where members pass
+ * messages on, it has no keys: a member must know the others with a key before they rely on it.
  * @module
  */
 import type { Rng } from "../kernel/index.ts";
@@ -54,10 +54,12 @@ export class OwnRow {
   }
 
   /** The version of this row that the origin of these changes must have before they count as settled; 0 if it needs none. */
-  versionFor({ base, keys }: RowChanges): number {
+  versionFor({ base, keys }: RowChanges, hasRelays: boolean): number {
     if (base !== 0) return keys.some((key) => this.#keys.has(key)) ? this.version : 0;
-    // Keys that no wave has taken yet will reach the origin in theirs.
-    return this.#keys.size > 0 && this.#base > this.#run ? this.#base : 0;
+    if (this.#keys.size === 0) return 0;
+    if (!hasRelays) return this.version;
+    // Keys that no wave has taken yet will reach the origin in theirs. Many that start at once would ask each other for them.
+    return this.#base > this.#run ? this.#base : 0;
   }
 
   /** Begins a run, unless the present one has reached this version, which others have. */
@@ -83,17 +85,18 @@ export class OwnRow {
     this.version++;
   }
 
-  beginWave(): RowChanges {
+  beginWave(hasRelays: boolean): RowChanges {
     const { member, version } = this;
     const [base, run] = [this.#base, this.#run];
-    if (base === 0) {
+    if (base === 0 && hasRelays) {
       this.#underWay = new Set();
       this.#base = run;
       return { member, version: run, run, keys: [], base, closed: [] };
     }
     const changed = [...this.#waiting];
-    const keys = base === run ? [...this.#keys] : changed.filter((key) => this.#keys.has(key));
-    const closed = base === run ? [] : changed.filter((key) => !this.#keys.has(key));
+    const isWhole = base === 0 || base === run;
+    const keys = isWhole ? [...this.#keys] : changed.filter((key) => this.#keys.has(key));
+    const closed = isWhole ? [] : changed.filter((key) => !this.#keys.has(key));
     this.#underWay = this.#waiting;
     this.#waiting = new Set();
     this.#base = version;

@@ -7,9 +7,9 @@ import type { Instant, PeerId } from "../kernel/index.ts";
 import type { DirectoryTurn } from "./turn.ts";
 import type { DirectoryMessage } from "./wire.ts";
 
-/** A node sends at most 250 frames a second for the directory, after a first burst of 25. */
+/** A node sends at most 250 frames a second for the directory, after a first burst of 50. */
 const FRAME_MS = 4;
-const BURST_MS = 100;
+const BURST_MS = 200;
 
 export interface SavedPacedPosts {
   readonly waiting: readonly (readonly [PeerId, readonly DirectoryMessage[]])[];

@@ -34,7 +34,7 @@ export interface DirectoryRow extends RowVersion {
   readonly keys: readonly string[];
 }
 
-/** The keys that have changed between two versions; all keys if `base` is `run`. With the `base` 0 it is a survey. */
+/** The keys that have changed between two versions; all keys if `base` is `run`. With the `base` 0 it is a survey, and has all keys of its version. */
 export interface RowChanges extends DirectoryRow {
   readonly base: number;
   readonly closed: readonly string[];

@@ -2,6 +2,8 @@
 import { expect, test } from "vitest";
 import { NEVER } from "../../kernel/index.ts";
 import type { DirectoryInput, Peers, Tenant } from "../../kernel/index.ts";
+import { MAX_DIRECT } from "../../multicast/index.ts";
+import type { TenantContext } from "../../runtime/index.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
 /** Declares what it is told, and keeps what it hears as "member name". */
@@ -12,8 +14,14 @@ class Witness implements Tenant {
   readonly known = new Set<string>();
   settled = 0;
   readonly #peers: Peers;
+  readonly #sampler: TenantContext["sampler"];
 
-  constructor(peers: Peers) {
+  get #isLarge(): boolean {
+    return this.#sampler.size > MAX_DIRECT;
+  }
+
+  constructor({ peers, sampler }: TenantContext) {
+    this.#sampler = sampler;
     this.#peers = peers;
   }
 
@@ -24,7 +32,8 @@ class Witness implements Tenant {
   };
 
   handleDirectory(input: DirectoryInput): void {
-    if (input.type === "settled" && !input.isFirst) this.settled++;
+    // A survey alone settles no name.
+    if (input.type === "settled" && !(input.isFirst && this.#isLarge)) this.settled++;
     if (input.type !== "changed") return;
     for (const name of input.names) {
       const fact = `${this.#peers.nameOf(input.peer)} ${name}`;
@@ -40,7 +49,7 @@ function stage(seed: number) {
   const facts = new Set<string>();
   const witness = (name: string) => witnesses.get(name)!;
   const options = (name: string) => ({
-    tenants: ({ peers }: { peers: Peers }) => [witnesses.set(name, new Witness(peers)).get(name)!],
+    tenants: (context: TenantContext) => [witnesses.set(name, new Witness(context)).get(name)!],
   });
   const declare = (member: string, name: string, isOpen = true) => {
     if (isOpen) facts.add(`${member} ${name}`);
