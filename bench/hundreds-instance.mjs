@@ -8,7 +8,7 @@ const TOPICS = 1000;
 const SUBSCRIBERS = 3;
 const SHARD_HOLDERS = 5;
 /** Keys that one instance asks for. It keeps a link to each owner, so its sockets follow this number. */
-const REQUEST_KEYS = 8;
+const REQUEST_KEYS = 4;
 export const JOBS = Array.from({ length: 50 }, (_, i) => `job-${i}`);
 /** With its id, a value has about 100 bytes. */
 const PADDING = "x".repeat(70);

@@ -96,6 +96,9 @@ export class DirectoryTable {
     const kept = new Set(keys);
     const closed = [...row.keys].filter((key) => !kept.has(key));
     const opened = row.run === run ? keys.filter((key) => !row.keys.has(key)) : keys;
+    if (row.run !== run && row.run !== 0 && row.peer !== NO_PEER) {
+      turn.effects.signalDirectory({ type: "restarted", peer: row.peer });
+    }
     row.run = run;
     row.version = version;
     this.#close(row, closed, turn);

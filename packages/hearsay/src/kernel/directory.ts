@@ -69,5 +69,7 @@ export type DirectoryInput =
     }
   /** `isSettled` may have become true; with `isFirst`, `isComplete` has. */
   | { readonly type: "settled"; readonly isFirst: boolean }
+  /** Another process has the name of this member now. */
+  | { readonly type: "restarted"; readonly peer: PeerId }
   /** The zone of a member, or of this node, has changed. */
   | { readonly type: "zonesChanged" };

@@ -4,12 +4,15 @@
  *     the substitute of each relay      while the stream grows    takes over the part of a relay that stands still
  *     the next subscriber on the ring   when the stream pauses    makes all agree, also if the publisher has crashed while sending
  *
+ * One that gets a stream directly from its publisher tells the next only when the publisher is gone. So the subscribers of a small
+ * topic need no connections among each other.
  * @module
  */
 import { earlier, later, NEVER } from "../kernel/index.ts";
-import type { Instant } from "../kernel/index.ts";
+import type { DirectoryView, Instant, PeerId } from "../kernel/index.ts";
 import type { Feeds } from "./feeds.ts";
 import { feedOf } from "./feeds.ts";
+import { runAt } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
 import type { PubSubTurn } from "./turn.ts";
@@ -31,6 +34,7 @@ export interface SavedLazyPush {
 
 export class LazyPush {
   readonly #streams: TopicStreams;
+  readonly #directory: DirectoryView;
   readonly #feeds: Feeds;
   readonly #config: LazyPushConfig;
   /** Ids of streams that substitutes have not heard of. */
@@ -40,7 +44,13 @@ export class LazyPush {
   #announceAt: Instant = NEVER;
   #lookAt: Instant = NEVER;
 
-  constructor(streams: TopicStreams, feeds: Feeds, config: LazyPushConfig) {
+  constructor(
+    streams: TopicStreams,
+    feeds: Feeds,
+    directory: DirectoryView,
+    config: LazyPushConfig,
+  ) {
+    this.#directory = directory;
     this.#streams = streams;
     this.#feeds = feeds;
     this.#config = config;
@@ -56,7 +66,7 @@ export class LazyPush {
   }
 
   /** The stream has grown, or has other edges. */
-  note(stream: TopicStream, now: Instant): void {
+  note(stream: TopicStream, { now, effects }: PubSubTurn): void {
     const { id } = stream.name;
     if (stream.feeds.some(isRelay)) {
       this.#grown.add(id);
@@ -65,6 +75,9 @@ export class LazyPush {
     if (stream.isOwn || this.#watched.has(id)) return;
     if (this.#streams.topicOf(stream).successor === undefined) return;
     this.#watched.set(id, { head: -1, looks: 0 });
+    // So the end of its process is noticed at once.
+    const publisher = this.#directPublisher(stream);
+    if (publisher !== undefined) effects.expect(publisher, true);
     if (this.#lookAt === NEVER) this.#lookAt = later(now, LOOK_MS);
   }
 
@@ -78,6 +91,13 @@ export class LazyPush {
     const { successor } = this.#streams.topicOf(stream);
     if (successor === undefined || feedOf(stream, successor) !== undefined) return;
     this.#feeds.tell(stream, successor, waitMs, turn);
+  }
+
+  /** A process has ended, and may have sent its last messages only to some. */
+  onPublisherGone(name: string, turn: PubSubTurn): void {
+    for (const stream of this.#streams.all) {
+      if (stream.name.origin === name) this.toSuccessor(stream, 1, turn);
+    }
   }
 
   timeout(turn: PubSubTurn): void {
@@ -105,6 +125,14 @@ export class LazyPush {
     [this.#announceAt, this.#lookAt] = times;
   }
 
+  /** The publisher of a stream, if it lives and sends to all subscribers itself. */
+  #directPublisher(stream: TopicStream): PeerId | undefined {
+    const isDirect = stream.head > stream.floor && runAt(stream, stream.head).hops === 1;
+    return isDirect && stream.treeReach === 0
+      ? this.#directory.member(stream.name.origin)
+      : undefined;
+  }
+
   #look(turn: PubSubTurn): void {
     for (const [id, watched] of this.#watched) {
       const stream = this.#streams.get(id);
@@ -113,6 +141,11 @@ export class LazyPush {
       if (!hasPaused && ++watched.looks < MOST_LOOKS) continue;
       this.#watched.delete(id);
       if (stream === undefined) continue;
+      const publisher = this.#directPublisher(stream);
+      if (publisher !== undefined) {
+        turn.effects.expect(publisher, false);
+        continue;
+      }
       // The pause counts as waiting.
       this.toSuccessor(stream, Math.max(1, this.waitOf(stream) - (hasPaused ? LOOK_MS : 0)), turn);
     }

@@ -69,7 +69,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     const streams = new TopicStreams(directory, config);
     const lanes = new Lanes(peers);
     const feeds = new Feeds(streams, lanes);
-    const lazy = new LazyPush(streams, feeds, config);
+    const lazy = new LazyPush(streams, feeds, directory, config);
     const grafts = new Grafts(streams, peers, directory);
     this.#self = name;
     this.#peers = peers;
@@ -152,12 +152,14 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     }
     this.#lanes.onDown(peer, input.reason === "replaced", affected, now);
     this.#grafts.onSourceLost(peer, now);
+    this.#onProcessGone(peer, turn);
     effects.notify(FREE);
   }
 
   handleDirectory(input: DirectoryInput, now: Instant, _rng: Rng, effects: Effects): void {
     const turn = this.#begin(now, effects);
     this.#subscriptions.onDirectory(input, turn);
+    if (input.type === "restarted") this.#onProcessGone(input.peer, turn);
     // A process that has just subscribed does not refuse connections.
     const hasOpened = input.type === "changed" && input.isOpen;
     if (hasOpened && this.#lanes.stateOf(input.peer) === "down") this.#release(input.peer, turn);
@@ -218,7 +220,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     const run = { position, count, number, hops: 0, publishedAt: now, cameAt: now, payloads };
     streams.append(stream, run);
     this.#feeds.pump(stream, turn);
-    this.#lazy.note(stream, now);
+    this.#lazy.note(stream, turn);
     streams.trim();
   }
 
@@ -244,7 +246,12 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     if (signal.type !== "peerDown") return;
     this.#lanes.forget(signal.peer);
     if (signal.reason !== "left") this.#grafts.onSourceLost(signal.peer, turn.now);
+    this.#onProcessGone(signal.peer, turn);
     turn.effects.notify(FREE);
+  }
+
+  #onProcessGone(peer: PeerId, turn: PubSubTurn): void {
+    if (this.#peers.has(peer)) this.#lazy.onPublisherGone(this.#peers.nameOf(peer), turn);
   }
 
   #onTimeout(turn: PubSubTurn): void {

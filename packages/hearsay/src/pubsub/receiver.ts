@@ -76,7 +76,7 @@ export class StreamReceiver {
     streams.append(stream, { position, count, number, hops, publishedAt, cameAt: now, payloads });
     feeds.pump(stream, turn);
     grafts.onProgress(stream, now);
-    lazy.note(stream, now);
+    lazy.note(stream, turn);
     // No tree has brought it, so the next subscriber may lack it too.
     if (!message.isTree && stream.treeReach + stream.graftReach === 0 && ageMs > 0) {
       lazy.toSuccessor(stream, 0, turn);
@@ -134,7 +134,7 @@ export class StreamReceiver {
     streams.skip(stream, message, turn.now);
     grafts.onProgress(stream, turn.now);
     feeds.pump(stream, turn);
-    lazy.note(stream, turn.now);
+    lazy.note(stream, turn);
   }
 
   /**
@@ -154,6 +154,6 @@ export class StreamReceiver {
     const changed = feeds.reshape(stream, stream.head + 1);
     if (hasRun) return;
     for (const feed of changed) feeds.tell(stream, feed.peer, 0, turn);
-    lazy.note(stream, turn.now);
+    lazy.note(stream, turn);
   }
 }

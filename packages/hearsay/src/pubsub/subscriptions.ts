@@ -145,7 +145,7 @@ export class Subscriptions {
         if (changed.includes(feed) || newcomers.has(feed.peer))
           feeds.tell(stream, feed.peer, 0, turn);
       }
-      if (changed.length > 0) lazy.note(stream, turn.now);
+      if (changed.length > 0) lazy.note(stream, turn);
       if (hasNewSuccessor) lazy.toSuccessor(stream, lazy.waitOf(stream), turn);
     }
     streams.tidy(topic);
