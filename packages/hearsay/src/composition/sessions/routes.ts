@@ -30,6 +30,12 @@ const LONGEST_ROUND_MS = 4000;
 const REDIAL_MS = 20;
 /** Members that are asked in each round, as many as SWIM asks to probe. */
 const RELAYS = 3;
+/**
+ * A node with so many links asks only their members, for about as long as a death takes to be known. In a partition it has many
+ * sessions that search, and would open a link to every member.
+ */
+const AMPLE_LINKS = 9;
+const LINKED_ROUNDS = 10;
 /** Round trips through a relay without one on the direct link, after which that counts as broken. A busy peer needs two for a dial. */
 const BROKEN_LOOKS = 3;
 
@@ -268,7 +274,8 @@ export class Routes {
       return peer !== session.peer && peers.channelsOf(peer) !== 0 && !isOld;
     });
     const linked = others.filter((peer) => links.isUp(peer));
-    const choice = search.round <= 1 && linked.length >= RELAYS ? linked : others;
+    const hasEnough = search.round <= LINKED_ROUNDS && linked.length >= AMPLE_LINKS;
+    const choice = hasEnough || (search.round <= 1 && linked.length >= RELAYS) ? linked : others;
     const relays: PeerId[] = [];
     while (relays.length < RELAYS && choice.length > 0) {
       relays.push(...choice.splice(turn.rng.below(choice.length), 1));
