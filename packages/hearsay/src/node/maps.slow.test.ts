@@ -273,7 +273,7 @@ describe("a map", () => {
     await until(() => expect(troubles).toHaveLength(2));
     expect(troubles).toMatchObject([other, other]);
     expect([carts.all("x"), b!.map("carts").all("x")]).toEqual([[1], [2]]);
-    expect(a!.stats().drops["unknownStore"]).toBeGreaterThan(0);
+    expect(carts.view().holders).toEqual([]);
     expect(b!.maps()).toMatchObject([{ name: "carts", kind: "last-writer-wins", holders: [] }]);
   });
 
