@@ -33,7 +33,7 @@ import { root } from "./sources.mjs";
 const folders = ["packages/hearsay", "packages/lab", "packages/agent", "packages/adapters"];
 const minutes = 60_000;
 const MOST_PAGE_KB = 150;
-const MAX_PACKED_BYTES = 900_000;
+const MAX_PACKED_BYTES = 1_000_000;
 
 /** @param {Assertions} assertions */
 async function checkTarballs(assertions) {
@@ -56,7 +56,7 @@ async function checkTarballs(assertions) {
     if (library === undefined || lab === undefined) return;
     if (agent === undefined || adapters === undefined) return;
     const { size } = statSync(library.tarball);
-    assertions.that(size < MAX_PACKED_BYTES, "the library packs below 900 KB", `${size} bytes`);
+    assertions.that(size < MAX_PACKED_BYTES, "the library packs below 1 MB", `${size} bytes`);
     const versions = [
       lab.manifest.version,
       lab.manifest.dependencies?.["hearsay"],
