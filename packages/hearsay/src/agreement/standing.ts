@@ -53,9 +53,11 @@ export function haltOf(ring: Readonly<RingState>, roster: ClusterRoster, self: s
   const waiting = (short.length === 0 && isStuck ? views : short).flat();
   const seats = new Map(waiting.filter(({ isVoter }) => isVoter).map((one) => [one.seat, one]));
   const voters = [...seats.values()].filter(({ name }) => !roster.isDismissed(name));
-  const missing = [...new Set(voters.filter((one) => !isHere(one)).map(({ name }) => name))];
+  // An earlier process of this node has no vote, but nobody can bring it back or remove it.
+  const isSeen = (one: ViewMember): boolean => one.name === self || isHere(one);
+  const missing = [...new Set(voters.filter((one) => !isSeen(one)).map(({ name }) => name))];
   if (missing.length > 0) {
-    const seen = `${voters.filter(isHere).length} of ${voters.length} agreed members`;
+    const seen = `${voters.filter(isSeen).length} of ${voters.length} agreed members`;
     const words = `this node sees ${seen}, without ${listed(missing)}`;
     return { why: whyOf(rule), words, cure: REMOVE, missing };
   }
