@@ -11,8 +11,12 @@ import type { Instant } from "../../kernel/index.ts";
 import type { Timeline } from "../time/timeline.ts";
 import { HostTurns } from "./host-turns.ts";
 
-/** With more callbacks at one moment, time does not move. */
+/**
+ * With more callbacks at one moment, time does not move. Those that were scheduled before it, and a few that each causes, come on
+ * top: the end of a partition delivers all that hundreds of nodes have sent.
+ */
 const MAX_AT_ONCE = 100_000;
+const CAUSED_BY_EACH = 10;
 
 /** A waiting program. */
 interface Run {
@@ -28,6 +32,7 @@ export class Runs {
   #hasRun = false;
   /** Callbacks at the present moment. */
   #atOnce = 0;
+  #mostAtOnce = MAX_AT_ONCE;
 
   constructor(timeline: Timeline) {
     this.#timeline = timeline;
@@ -85,8 +90,9 @@ export class Runs {
     }
     if (this.#runs.size === 0) return;
     this.#atOnce = nextAt > now ? 0 : this.#atOnce + 1;
-    if (this.#atOnce > MAX_AT_ONCE) {
-      const message = `time stands still at ${now} ms: ${MAX_AT_ONCE} callbacks were due at once; a loop waits for 0 ms`;
+    if (nextAt > now) this.#mostAtOnce = MAX_AT_ONCE + CAUSED_BY_EACH * this.#timeline.pending;
+    if (this.#atOnce > this.#mostAtOnce) {
+      const message = `time stands still at ${now} ms: over ${MAX_AT_ONCE} callbacks were due at once; a loop waits for 0 ms`;
       throw new HearsayError("ERR_STALLED", message);
     }
     this.#timeline.step();
