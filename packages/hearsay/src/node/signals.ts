@@ -17,6 +17,8 @@ const NAMES = Object.keys(SIGNALS) as Signal[];
 const ECHO_MS = 250;
 /** How long a process may take to end by itself after its last node, so that logs are written and `exit` is emitted. */
 const LINGER_MS = 100;
+/** That time passes in steps. Closing takes a few turns of the event loop, and a process that stands still has had none. */
+const LINGER_STEPS = 10;
 
 /** A program may load the library twice, by `import` and by `require`. Each copy would take the other's listener for the program's. */
 const SHARED = Symbol.for("hearsay.signals");
@@ -55,7 +57,12 @@ class Signals {
     const first = this.#first;
     this.#first = undefined;
     this.#unlisten();
-    if (first?.isOurs === true) setTimeout(() => this.#raise(first.signal), LINGER_MS).unref();
+    if (first?.isOurs === true) this.#linger(first.signal, LINGER_STEPS);
+  }
+
+  #linger(signal: Signal, steps: number): void {
+    if (steps === 0) return this.#raise(signal);
+    setTimeout(() => this.#linger(signal, steps - 1), LINGER_MS / LINGER_STEPS).unref();
   }
 
   #raise(signal: Signal): void {
