@@ -58,6 +58,11 @@ const PROCESSES = ["agent/src", "adapters/src", "hearsay/src/node"].map((folder)
 /** Tests in `interop/` that only compute. */
 const COMPUTING = ["browser", "playground", "queue"].map((name) => `interop/${name}.test.ts`);
 
+/** They count the traffic of every simulated network in their process, so each gets a process of its own. */
+const METERED = ["map-scale", "subscribers"].map((name) => {
+  return `packages/hearsay/src/sim/programs/${name}.slow.test.ts`;
+});
+
 /** No clock decides their results, so CI runs them at a low priority beside those that wait. */
 const computing = { testTimeout: 900_000, hookTimeout: 900_000, sequence: { groupOrder: 1 } };
 
@@ -79,13 +84,18 @@ const slow: TestProjectInlineConfiguration[] = [
       ...computing,
       name: "slow",
       include: [`packages/*/src/${SLOW}`, `checks/${SLOW}`],
-      exclude: [...exclude, ...PROCESSES],
+      exclude: [...exclude, ...PROCESSES, ...METERED],
     },
   },
   { extends: true, test: { ...computing, name: "fuzz", include: ["fuzz/**/*.test.ts"], exclude } },
   {
     extends: true,
-    test: { ...computing, name: "interop-busy", include: COMPUTING, isolate: true },
+    test: {
+      ...computing,
+      name: "interop-busy",
+      include: [...COMPUTING, ...METERED],
+      isolate: true,
+    },
   },
   {
     extends: true,

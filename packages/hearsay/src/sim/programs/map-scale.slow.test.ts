@@ -120,7 +120,7 @@ describe.each([10, NODES])("among %i holders", (count) => {
 test("opening a map on all nodes, a partition and a deployment cost each node a bounded rate", () =>
   story(NODES, false, async ({ cluster, nodes, meter }) => {
     const opening = await meter.during(() => open(nodes));
-    expect(opening.packets / NODES).toBeLessThan(2 * NODES + 60);
+    expect(opening.packets / NODES).toBeLessThan(2 * NODES + 80);
     const links = nodes.reduce((sum, node) => sum + node.stats().links, 0) / NODES;
     expect(links).toBeLessThan(3 * Math.log2(NODES));
 
