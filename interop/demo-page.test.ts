@@ -1,19 +1,20 @@
 /**
  * The page of `hearsay demo` in a real browser: its buttons act on real processes.
  */
-import { Command, until } from "@hearsay/terminal/test/processes";
+import { Command, until, watchDemo } from "@hearsay/terminal/test/processes";
 import { describe, expect, it } from "vitest";
 import { lacksChromium, openChromium } from "./test/chromium.ts";
 
 describe.skipIf(lacksChromium)("the page of the demo", () => {
   it("cuts the network, heals it, pauses and kills, and the demo goes on while it is open", async () => {
-    const demo = new Command(["demo", "--nodes", "4"]);
     const browser = await openChromium();
+    const demo = new Command(["demo", "--nodes", "4"]);
     try {
-      await demo.shows(/all 4 agree/);
-      const page = await browser.newPage();
-      await page.goto(/in a browser: (\S+)/.exec(demo.stdout)?.[1] ?? "");
+      // A demo that nobody watches ends with its story, which a browser may take longer than to start.
+      const watcher = await watchDemo(demo);
       await demo.shows(/That was the story/);
+      const page = await browser.newPage();
+      await page.goto(watcher.url);
       const says = (pattern: RegExp): Promise<void> =>
         until(async () => expect(await page.locator("h1").innerText()).toMatch(pattern));
       const press = (name: string): Promise<void> =>
@@ -21,6 +22,7 @@ describe.skipIf(lacksChromium)("the page of the demo", () => {
       await press("Add a node");
       await press("Add a node");
       await until(async () => expect(await page.getByTitle(/: alive/).count()).toBe(4));
+      await watcher.close();
       await press("Cut the network in two");
       await until(async () => expect(await page.getByTitle(/: dead/).count()).toBe(3));
       await press("Heal the network");

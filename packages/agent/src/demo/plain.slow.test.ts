@@ -5,6 +5,7 @@ import {
   PROCESS_TEST_MS,
   toldPids,
   until,
+  watchDemo,
 } from "@hearsay/terminal/test/processes";
 
 async function allGone(pids: readonly number[]): Promise<void> {
@@ -73,20 +74,11 @@ describe("the demo without a terminal", () => {
     { timeout: PROCESS_TEST_MS },
     async () => {
       const demo = new Command(["demo", "--nodes", "2"]);
-      await demo.shows(/in a browser: \S+\n/u);
-      const [, url = ""] = /in a browser: (\S+)/u.exec(demo.stdout) ?? [];
-      const page = new AbortController();
-      // The garbage collector closes the stream of a response that nothing refers to.
-      let events: Response | undefined;
-      await until(async () => {
-        events = await fetch(`${url}v1/events`, { signal: page.signal });
-        expect(events.status).toBe(200);
-      });
+      const watcher = await watchDemo(demo);
       await demo.shows(/That was the story/u);
-      expect(events?.bodyUsed).toBe(false);
       demo.child.kill("SIGINT");
       expect((await demo.ended).status, demo.stderr).toBe(0);
-      page.abort();
+      await watcher.close();
     },
   );
 

@@ -65,6 +65,19 @@ export async function until(check: () => void | Promise<void>, boundMs = 30_000)
   }
 }
 
+/** Follows the events of a demo as its page does, from its first agent on. */
+export async function watchDemo(demo: Command): Promise<{ url: string; close(): Promise<void> }> {
+  await demo.shows(/in a browser: \S+\n/u);
+  const [, url = ""] = /in a browser: (\S+)/u.exec(demo.stdout) ?? [];
+  let events: Response | undefined;
+  await until(async () => {
+    events = await fetch(`${url}v1/events`);
+    if (!events.ok) throw new Error(`the demo's events: ${await events.text()}`);
+  }, 60_000);
+  // It refers to the response, whose stream the garbage collector would close otherwise.
+  return { url, close: async () => events?.body?.cancel().catch(() => {}) };
+}
+
 /** Whether a process is there; one that has ended and was not yet asked for is not. */
 export function isRunning(pid: number): boolean {
   try {
