@@ -3,6 +3,7 @@
  * cause the faults, and the command finds them.
  */
 import { afterEach, expect, test } from "vitest";
+import { LOOPBACK } from "../scripts/gate.mjs";
 import { HearsayCommand } from "./test/hearsay-command.ts";
 import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
 import { TellingProcess } from "./test/telling-process.ts";
@@ -95,7 +96,9 @@ async function pair(): Promise<{ ward: Ward; agent: HearsayCommand; b: TellingPr
   ward = new Ward(3);
   // With `local` it forgets a silent member after 20 s, and the doctor no longer tries the path.
   const agent = await ward.agent("--preset", "lan");
-  const b = await ward.node("b", 1);
+  // The doctor tells a cut of one way by the probes of `b`, which must go on however late it starts.
+  const probing = { suspicionMult: 64, awarenessMaxMultiplier: 1, probeIntervalMs: 1000 };
+  const b = await ward.node("b", 1, { membership: { ...LOOPBACK.membership, ...probing } });
   await until("b sees a", 10_000, async () => (await b.look()).about === "a b");
   return { ward, agent, b };
 }

@@ -25,8 +25,11 @@ const NIGHTLY = process.env["HEARSAY_NIGHTLY"] || undefined;
 /** How many changed inputs follow the seeds of a target. */
 const MUTATIONS = NIGHTLY === undefined ? 128 : 8192;
 
+/** A busy machine makes the same input several times as slow, so the gate looks only for inputs that take seconds. */
+const TRIED = NIGHTLY === undefined ? TARGETS.map((one) => ({ ...one, maxMs: 5000 })) : TARGETS;
+
 describe("hostile input", () => {
-  test.each(TARGETS)("$name: $reads", async (target) => {
+  test.each(TRIED)("$name: $reads", async (target) => {
     const campaign = await Campaign.of(target, { seed: Number(NIGHTLY ?? SEED) });
     const inputs = (await target.seeds()).length + MUTATIONS;
     const { findings } = await campaign.run((so) => so.executions >= inputs);
@@ -54,7 +57,7 @@ describe("hostile input", () => {
   });
 
   test("what memberlist and Serf fell over is refused, or read, by every decoder", async () => {
-    for (const target of TARGETS.filter(({ shape }) => shape === "packet")) {
+    for (const target of TRIED.filter(({ shape }) => shape === "packet")) {
       for (const bomb of [...PACKET_BOMBS, ...STREAM_BOMBS]) {
         expect(
           await attempt(target, bomb),

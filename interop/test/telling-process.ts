@@ -54,6 +54,7 @@ export interface TellingOptions {
   readonly tcpOnly?: boolean;
   readonly label?: string;
   readonly encryption?: { readonly keys: readonly string[] };
+  readonly membership?: Readonly<Record<string, number>>;
 }
 
 export class TellingProcess {
