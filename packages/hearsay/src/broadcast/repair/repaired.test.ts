@@ -12,6 +12,7 @@ const OTHER = 1 as PeerId;
 
 class Side {
   readonly delivered: number[] = [];
+  readonly ages: (number | undefined)[] = [];
   /** Messages to the other side. */
   readonly sent: Message[] = [];
   /** What its node would answer next. */
@@ -27,7 +28,9 @@ class Side {
     this.#machine = (isOrdered ? new Ordered(repaired) : repaired) as never;
     const send = (_peer: PeerId, message: Message): void => void this.sent.push(message);
     const onEvent = (event: { type: string }): void => {
-      if (event.type === "delivered") this.delivered.push((event as Delivered).number);
+      if (event.type !== "delivered") return;
+      this.delivered.push((event as Delivered).number);
+      this.ages.push((event as Delivered).ageMs);
     };
     this.#effects = Object.assign(new DivertedEffects(onEvent), {
       send,
@@ -116,4 +119,12 @@ test("without a link, small publications come in packets", () => {
   ann.publish(500, 10);
   bob.compareWith(ann);
   expect(bob.delivered).toEqual(upTo(501).slice(1));
+});
+
+test("a publication that comes without its age is taken for as young as c5a98ea hands any over", () => {
+  const side = new Side("new");
+  const id = { topic: "t", origin: "old", epoch: 1, number: 1 };
+  const publications = [{ ...id, payload: new Uint8Array(1), hops: 0 }];
+  side.receive({ type: "delta", more: false, publications });
+  expect(side.ages).toEqual([2000]);
 });

@@ -63,8 +63,11 @@ const MAX_DIGESTS = 16;
 const LINKED_DIGEST_BYTES: number = 16 << 10;
 /** How long the first neighbour's digest is waited for, ms: versions before 0.1.0 send none to a new neighbour. */
 const GREETING_MS = 100;
-/** Versions before 0.1.0 do not say how old a publication is. */
-const UNKNOWN_AGE_MS = 10_000;
+/**
+ * c5a98ea does not say how old a publication is, and hands over none that is younger than this. A higher guess would make a topic
+ * without history drop what was published after it was opened.
+ */
+const UNKNOWN_AGE_MS = 2000;
 
 export class Repaired<M extends Message> implements Broadcaster<M | RepairMessage> {
   readonly name: string;
