@@ -137,7 +137,9 @@ export class Changes {
     this.#mergeListed(store, delta, moment);
     if (ticket === NO_TICKET) return;
     const answer = this.#answerTo(change, moment);
-    moment.effects.post(from, answer.type === "confirmed" ? { ...answer, holder: "" } : answer);
+    // The session says who confirms.
+    const isConfirmed = answer.type === "confirmed";
+    moment.effects.post(from, isConfirmed ? { type: "confirmed", store, ticket, holder: "" } : answer);
   }
 
   onWave(wave: ChangeWave, from: PeerId, moment: Moment): void {

@@ -101,6 +101,7 @@ export class OpenOffers {
 
   /** A peer may confirm now. It gets the offers that lack copies, if it has not got them, or if they are in one of the states `again`. */
   appeared(peer: PeerId, again: readonly OfferState[], moment: Moment): void {
+    if (this.#offers.size === 0) return;
     const slowBefore = moment.now - this.#pace.patienceMs();
     for (const offer of this.#offers.values()) {
       const state = offer.asked.get(peer);

@@ -35,7 +35,7 @@ import {
   uint32,
 } from "../codec/index.ts";
 import type { Reader, WireMessage } from "../codec/index.ts";
-import { DecodeError, encode, registeredChannel } from "../kernel/index.ts";
+import { DecodeError, encode, registeredChannel, Slab } from "../kernel/index.ts";
 import type { Channel, Message, MessageType } from "../kernel/index.ts";
 import { WHOLE_RING } from "../multicast/index.ts";
 
@@ -226,7 +226,7 @@ const DECLINED: WireMessage<Declined> = channelMessage<Declined>(
 );
 
 const COUNT = int(0, Number.MAX_SAFE_INTEGER);
-const SPREAD = { store: NAME, delta: bytes(MAX_BYTES), reach: int(0, WHOLE_RING) };
+const SPREAD = { store: NAME, delta: bytes(MAX_BYTES, /* @__PURE__ */ new Slab()), reach: int(0, WHOLE_RING) };
 
 /** By kind − 1. */
 const TYPES = [

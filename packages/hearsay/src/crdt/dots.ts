@@ -34,6 +34,19 @@ export function runsOf(dot: Dot, other?: Dot): DotRuns {
   return [[dot.replica, last - first < 2 ? [first, last] : [first, first, last, last]]];
 }
 
+/** Whether the runs of one replica have this number. @internal */
+export function isInRuns(runs: readonly number[], number: number): boolean {
+  // The last run that begins at or below the number.
+  let low = 0;
+  let high = runs.length / 2;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (at(runs, 2 * middle) <= number) low = middle + 1;
+    else high = middle;
+  }
+  return low > 0 && number <= at(runs, 2 * low - 1);
+}
+
 /** As many as there are in a packet. */
 const FEW_DOTS = 16;
 
@@ -94,16 +107,7 @@ export class DotSet {
   /** Whether the set has this dot. */
   has(replica: string, number: number): boolean {
     const runs = this.#runs.get(replica);
-    if (runs === undefined) return false;
-    // The last run that begins at or below the number.
-    let low = 0;
-    let high = runs.length / 2;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (at(runs, 2 * middle) <= number) low = middle + 1;
-      else high = middle;
-    }
-    return low > 0 && number <= at(runs, 2 * low - 1);
+    return runs !== undefined && isInRuns(runs, number);
   }
 
   /** Whether it holds every dot of the other. */

@@ -14,7 +14,7 @@ import { int, list, optional, record, text } from "../codec/index.ts";
 import type { Field, Reader, Writer } from "../codec/index.ts";
 import { DecodeError } from "../kernel/index.ts";
 import type { Delta, Row } from "./delta-crdt.ts";
-import { DotSet } from "./dots.ts";
+import { isInRuns } from "./dots.ts";
 import type { DotRuns } from "./dots.ts";
 import type { CrdtLimits } from "./limits.ts";
 import { RowField } from "./row-field.ts";
@@ -63,17 +63,17 @@ export function deltaField<V>(value: ValueField<V>, limits: CrdtLimits): Field<D
 }
 
 function toWire<V>({ context, floor, rows }: Delta<V>): WireDelta<V> {
-  const places = new Map(context.map(([replica], place) => [replica, place]));
-  const wireRows = rows.map((row) => wireRowOf(row, places.get(row.replica) ?? 0));
+  const places =
+    context.length === 1 ? undefined : new Map(context.map(([replica], place) => [replica, place]));
+  const wireRows = rows.map((row) => wireRowOf(row, places?.get(row.replica) ?? 0));
   return { context, floor, rows: wireRows };
 }
 
 function fromWire<V>({ context, floor, rows }: WireDelta<V>): Delta<V> {
-  const dots = DotSet.from(context);
   const dotted = rows.map((row): Row<V> => {
     const { writer, number } = row;
-    const replica = context[writer]?.[0] ?? "";
-    if (!dots.has(replica, number)) {
+    const [replica, runs] = context[writer] ?? ["", []];
+    if (!isInRuns(runs, number)) {
       throw new DecodeError("malformed", `row ${number} of ${replica} is not in its context`);
     }
     return rowOf(row, replica);

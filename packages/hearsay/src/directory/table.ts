@@ -184,9 +184,11 @@ export class DirectoryTable {
 
   #unlist(peer: PeerId, keys: readonly string[], turn: DirectoryTurn): void {
     for (const key of keys) {
-      const others = this.membersWith(key).filter((other) => other !== peer);
-      if (others.length === 0) this.#index.delete(key);
-      else this.#index.set(key, others);
+      const members = this.membersWith(key);
+      const at = members.indexOf(peer);
+      if (at < 0) continue;
+      if (members.length === 1) this.#index.delete(key);
+      else this.#index.set(key, members.toSpliced(at, 1));
     }
     report(peer, keys, false, turn);
   }

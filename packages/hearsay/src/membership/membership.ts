@@ -191,6 +191,16 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     return members.filter(({ name }) => gone.size === 0 || !gone.isPruned(name)).map(viewOf);
   }
 
+  /** How many of `members()` are in each state. @internal */
+  countByState(): Record<MemberState, number> {
+    const { gone } = this.#parts;
+    const counts = { alive: 0, suspect: 0, dead: 0, left: 0 };
+    for (const { name, state } of this.#table.all()) {
+      if (gone.size === 0 || !gone.isPruned(name)) counts[state]++;
+    }
+    return counts;
+  }
+
   /**
    * Members that died or left in the last `goneMs`, also those that the table has forgotten:
    * copies, ordered by name. `now` is the host's time.

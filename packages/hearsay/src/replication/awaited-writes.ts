@@ -11,18 +11,15 @@ import type { Dot, DotRuns } from "../crdt/index.ts";
 import { HearsayError } from "../kernel/index.ts";
 import type { AwaitedCopies as Awaited } from "./map-events.ts";
 
-interface AwaitedRow extends Awaited {
+interface Waiting extends Awaited {
   /** Neither of the two, if the holder only has to confirm that it holds the map. */
   readonly key: string | undefined;
   readonly dot: Dot | undefined;
-}
-
-interface Waiting extends AwaitedRow {
-  readonly holders: Set<string>;
+  readonly holders: string[];
 }
 
 export interface SavedAwaitedWrites {
-  readonly waiting: readonly (Omit<Waiting, "holders"> & { readonly holders: readonly string[] })[];
+  readonly waiting: readonly Waiting[];
   readonly groups: readonly (readonly [number: number, tickets: readonly number[]])[];
 }
 
@@ -51,8 +48,9 @@ export class AwaitedWrites {
     );
   }
 
-  add({ ticket, copies, isForAll = false, key, dot }: AwaitedRow): void {
-    this.#waiting.set(ticket, { ticket, copies, isForAll, key, dot, holders: new Set() });
+  add({ ticket, copies, isForAll = false }: Awaited, key?: string, row?: Dot): void {
+    const dot = row && { replica: row.replica, number: row.number };
+    this.#waiting.set(ticket, { ticket, copies, isForAll, key, dot, holders: [] });
   }
 
   /** Whether this write waits, or one of this group. */
@@ -74,7 +72,7 @@ export class AwaitedWrites {
 
   delete(ticket: number): void {
     this.#waiting.delete(ticket);
-    if (this.#waiting.size === 0) this.#groups.clear();
+    if (this.#waiting.size === 0 && this.#groups.size > 0) this.#groups.clear();
   }
 
   /** These writes are sent together. Returns what their receivers must do; `undefined` if none waits any more. */
@@ -92,19 +90,20 @@ export class AwaitedWrites {
 
   /** A holder has confirmed a write, or a group of them. Returns the tickets that have enough copies now. */
   confirmed(number: number, holder: string): number[] {
-    const waiting = this.ticketsOf(number).flatMap((ticket) => {
-      return this.#waiting.get(ticket) ?? [];
-    });
-    const done = waiting.filter((one) => this.#confirm(one, holder));
-    if (done.length === waiting.length) this.#groups.delete(number);
-    return done.map(({ ticket }) => ticket);
+    const done: number[] = [];
+    for (const ticket of this.ticketsOf(number)) {
+      const waiting = this.#waiting.get(ticket);
+      if (waiting !== undefined && this.#confirm(waiting, holder)) done.push(ticket);
+    }
+    if (this.#groups.size > 0 && !this.has(number)) this.#groups.delete(number);
+    return done;
   }
 
   /** So many further holders have a write, or a group. Returns the tickets that have enough copies with them. */
   settle(number: number, further: number): number[] {
     const done = this.ticketsOf(number).filter((ticket) => {
       const waiting = this.#waiting.get(ticket);
-      return waiting?.isForAll === false && waiting.holders.size + further >= waiting.copies;
+      return waiting?.isForAll === false && waiting.holders.length + further >= waiting.copies;
     });
     for (const ticket of done) this.delete(ticket);
     return done;
@@ -132,8 +131,8 @@ export class AwaitedWrites {
   }
 
   #confirm({ ticket, copies, isForAll, holders }: Waiting, holder: string): boolean {
-    holders.add(holder);
-    if (isForAll === true || holders.size < copies) return false;
+    if (!holders.includes(holder)) holders.push(holder);
+    if (isForAll === true || holders.length < copies) return false;
     this.delete(ticket);
     return true;
   }
@@ -153,7 +152,7 @@ export class AwaitedWrites {
 
   restore({ waiting, groups }: SavedAwaitedWrites): void {
     for (const { holders, ...one } of waiting) {
-      this.#waiting.set(one.ticket, { ...one, holders: new Set(holders) });
+      this.#waiting.set(one.ticket, { ...one, holders: [...holders] });
     }
     for (const [number, tickets] of groups) this.#groups.set(number, tickets);
   }

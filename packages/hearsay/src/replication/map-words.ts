@@ -12,6 +12,7 @@ import type { Field } from "../codec/index.ts";
 import type { StoreTurn } from "../anti-entropy/index.ts";
 import { contextField, deltaField, rowsField } from "../crdt/index.ts";
 import type { CrdtLimits, Delta, DotRuns, Row, ValueField } from "../crdt/index.ts";
+import { Slab } from "../kernel/index.ts";
 import { MAX_NAME_BYTES } from "../membership/index.ts";
 import { SUM_NAME_BYTES } from "./counter/sum-names.ts";
 
@@ -88,6 +89,7 @@ export const ROW_OVERHEAD_BYTES = 48;
 
 /** More than a packet has. */
 const LATEST_BYTES = 2048;
+const DELTAS = /* @__PURE__ */ new Slab();
 
 /** Encodes and decodes messages and deltas. */
 export class MapCodec<V> {
@@ -157,7 +159,7 @@ export class MapCodec<V> {
   }
 
   writeDelta(delta: Delta<V>): Uint8Array {
-    return written(this.#delta, delta);
+    return written(this.#delta, delta, DELTAS);
   }
 
   /** @throws DecodeError */
@@ -173,8 +175,9 @@ export class MapCodec<V> {
   }
 }
 
-function written<T>(field: Field<T>, value: T): Uint8Array {
-  const writer = new Writer(new Uint8Array(field.sizeOf(value)));
+function written<T>(field: Field<T>, value: T, slab?: Slab): Uint8Array {
+  const size = field.sizeOf(value);
+  const writer = new Writer(slab?.room(size) ?? new Uint8Array(size));
   field.write(writer, value);
   return writer.bytes;
 }

@@ -186,11 +186,10 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
       return undefined;
     }
     if (asked.type === "add") this.#store.folding?.added(asked.amount);
-    const { key, replica, number } = row;
+    const { key } = row;
     // An addition may be in another sum of this node by the time it is offered again.
     const offered = asked.type === "add" ? OWN_SUMS : key;
-    if (awaited !== undefined)
-      this.#awaited.add({ ...awaited, key: offered, dot: { replica, number } });
+    if (awaited !== undefined) this.#awaited.add(awaited, offered, row);
     (awaited === undefined ? this.last.written : this.last.copied).add(offered, turn.now);
     this.#store.changed([key], turn);
     if (asked.pace === "gathered") {
@@ -242,7 +241,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     const [row] = this.#store.map.rowsAt(key);
     if (row === undefined) return this.#tellKept(awaited.ticket, turn);
     this.#awaited.checkRoom();
-    this.#awaited.add({ ...awaited, key, dot: { replica: row.replica, number: row.number } });
+    this.#awaited.add(awaited, key, row);
   }
 
   #handOn(needsHolder: boolean, turn: StoreTurn): void {
@@ -251,15 +250,11 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     const { map } = this.#store;
     const keys = this.last.begin((key) => map.rowsAt(key).length > 0, turn);
     for (const [key, ticket] of keys) {
-      const [row] = map.rowsAt(key);
-      const dot = row && { replica: row.replica, number: row.number };
-      this.#awaited.add({ ticket, copies: 1, key, dot });
+      this.#awaited.add({ ticket, copies: 1 }, key, map.rowsAt(key)[0]);
       this.#gathered.add(key, ticket);
     }
     const probe = needsHolder ? this.last.add(false) : undefined;
-    if (probe !== undefined) {
-      this.#awaited.add({ ticket: probe, copies: 1, key: undefined, dot: undefined });
-    }
+    if (probe !== undefined) this.#awaited.add({ ticket: probe, copies: 1 });
     if (!this.last.isWaiting) return this.#endHandOn(turn);
     this.#spread(turn, keys.size >= MANY_WRITES, true);
     if (probe === undefined || !this.last.has(probe)) return;

@@ -375,8 +375,7 @@ export class ClusterMember<Metadata> {
    */
   stats(): HearsayStats {
     const { machine, driver, membership } = this.#life.need();
-    const members = { alive: 0, suspect: 0, dead: 0, left: 0 };
-    for (const { state } of membership.members()) members[state]++;
+    const members = membership.countByState();
     const gone = { dead: 0, left: 0 };
     for (const { state } of membership.gone(this.#clock.now()))
       gone[state === "dead" ? state : "left"]++;

@@ -23,6 +23,8 @@ import {
 } from "./wire.ts";
 
 const NO_FRAME = new Uint8Array(0);
+/** Dials under way for other members. In a partition they hang, and without a limit each node would dial every member behind it. */
+const MAX_RELAY_DIALS = 8;
 
 export type SavedForwarder = readonly (readonly [
   PeerId,
@@ -51,7 +53,8 @@ export class Forwarder {
     const answered = this.#senders.get(from);
     if (answered?.has(to) === true) answered.set(to, undefined);
     const isPing = frame[1] === SESSION_PING && frame.length === SESSION_HEADER_BYTES;
-    if (!isPing && !this.#links.isUp(to)) return this.#send(from, DROPPED, name);
+    const isReachable = this.#links.isUp(to) || (isPing && this.#mayDial(to));
+    if (!isReachable) return this.#send(from, DROPPED, name);
     const senders = this.#senders.get(to) ?? new Map<PeerId, Uint8Array | undefined>();
     this.#senders.set(to, senders.set(from, isPing ? frame.slice() : senders.get(from)));
     if (this.#links.isUp(to)) this.#pass(from, to, frame);
@@ -95,6 +98,13 @@ export class Forwarder {
 
   restore(saved: SavedForwarder): void {
     for (const [to, senders] of saved) this.#senders.set(to, new Map(senders));
+  }
+
+  #mayDial(to: PeerId): boolean {
+    if (this.#senders.has(to)) return true;
+    let dials = 0;
+    for (const peer of this.#senders.keys()) if (!this.#links.isUp(peer)) dials++;
+    return dials < MAX_RELAY_DIALS;
   }
 
   #pass(from: PeerId, to: PeerId, frame: Uint8Array): void {

@@ -79,10 +79,14 @@ export class MapWrites {
   write(store: string, asked: AskedWrite, options: CheckedWriteOptions): Promise<void> | undefined {
     const { copies } = options;
     const pace = this.#paceOf(store);
+    const isOnlyOne = pace !== "gathered" && this.#inTurn + this.#awaited.size === 0;
     const isDone =
       copies === 0
         ? this.#command(writeOf(this.#host, store, asked, undefined, pace))
         : this.#keep(store, options, (awaited) => writeOf(this.#host, store, asked, awaited, pace));
+    // Its caller waits for the network, so the event loop goes on anyway.
+    if (isOnlyOne && this.#awaited.size > 0) return isDone;
+    if (this.#inTurn++ === 0) this.#host.nextTurn(this.#onTurn);
     if (this.#inTurn < WRITES_IN_TURN) return isDone;
     this.#turn ??= new Promise((resolve) => (this.#endTurn = resolve));
     return isDone === undefined ? this.#turn : both(isDone, this.#turn);
@@ -101,10 +105,8 @@ export class MapWrites {
     const now = this.#host.now();
     const isLone = this.#lastAt === undefined || now - this.#lastAt > LONE_MS;
     this.#lastAt = now;
-    const isFirst = this.#inTurn++ === 0;
-    if (isFirst) this.#host.nextTurn(this.#onTurn);
     if (isLone) return undefined;
-    if (isFirst && this.#inLastTurn < 2) return "frequent";
+    if (this.#inTurn === 0 && this.#inLastTurn < 2) return "frequent";
     this.#gathered.add(store);
     return "gathered";
   }
