@@ -12,9 +12,10 @@ import { hearAnnounce, hearCoordinator, tellRecords } from "./follower.ts";
 import { winElection } from "./office.ts";
 import { addClaim, releaseClaim, reviewClaims, tellWish } from "./own-claims.ts";
 import type { Election, RingState, RingStep } from "./ring-state.ts";
-import { becomeOrphan, staggerOf } from "./roles.ts";
+import { isLeased } from "./quorums.ts";
+import { becomeOrphan, disclaimOffice, staggerOf } from "./roles.ts";
 import { announceTo } from "./statements.ts";
-import type { RingMessage, RingWish } from "./wire.ts";
+import type { RingMessage, RingStatus, RingWish } from "./wire.ts";
 
 export function deadlineOf({ campaignAt, leaseUntil = NEVER, lead }: RingState): Instant {
   const own = earlier(campaignAt, leaseUntil);
@@ -77,6 +78,7 @@ export function hear(step: RingStep, from: string, message: RingMessage): void {
     case "status":
       hearStatus(step, from, message);
       if (lead !== undefined && from !== step.self) hearOutsider(step, lead, from, message);
+      else if (isDisclaimer(step, from, message)) becomeOrphan(step);
       return;
     case "announce":
       if (isAlike) hearAnnounce(step, from, message);
@@ -89,6 +91,7 @@ export function hear(step: RingStep, from: string, message: RingMessage): void {
     case "release":
     case "accepted":
       if (lead !== undefined && message.term === ring.term) hearFollower(step, lead, from, message);
+      else if (lead === undefined && message.type === "enrol") disclaimOffice(step, from);
       return;
     default:
       return hearCoordinator(step, from, message);
@@ -122,6 +125,12 @@ export function advance(step: RingStep): void {
   if (mandate !== undefined) winElection(step, ring.election as Election, mandate);
   if (step.now >= ring.campaignAt) campaign(step);
   if (ring.lead !== undefined) coordinate(step, ring.lead);
+}
+
+/** An announcement can arrive after its sender has joined another ring. */
+function isDisclaimer({ ring, self }: RingStep, from: string, status: RingStatus): boolean {
+  const isOfCoordinator = from === ring.coordinator && from !== self;
+  return isOfCoordinator && status.coordinator !== from && !isLeased(ring.rule);
 }
 
 function want(step: RingStep, wanted: RingWish): void {

@@ -8,6 +8,7 @@ import { reviewClaims } from "./own-claims.ts";
 import { isLeased } from "./quorums.ts";
 import { drawId, persist } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
+import { sendStatus } from "./statements.ts";
 
 /** Places in the line of founders that are told apart. */
 const MOST_RANKS = 64;
@@ -62,10 +63,17 @@ export function endLedger(step: RingStep): void {
 /** Leaves its history for that of a ring which was founded apart. */
 export function defect(step: RingStep, winner: string): void {
   const hasActed = step.ring.committed !== undefined && isLeased(step.ring.rule);
+  const followers = [...(step.ring.lead?.followers.keys() ?? [])];
   forgetLedger(step);
+  for (const name of followers) disclaimOffice(step, name);
   if (hasActed) step.ring.strangersFloor = step.ring.floor;
   reviewClaims(step);
   if (hasActed) step.tell({ type: "ringMemoryLost", cause: "foundedApart", names: [winner] });
+}
+
+/** Tells a node that follows this one that it is no coordinator. With a policy, the missing beats say so. */
+export function disclaimOffice(step: RingStep, follower: string): void {
+  if (!isLeased(step.ring.rule) && follower !== step.self) sendStatus(step, follower);
 }
 
 /** Whether it may give up its ledger for that of a younger ring: its own has had no coordinator for a whole lease. */
