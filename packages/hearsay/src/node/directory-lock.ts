@@ -11,8 +11,8 @@
  */
 import type { FileHandle } from "node:fs/promises";
 import type { Server } from "node:net";
-import { join } from "node:path";
-import { crypto, disk, net, timers } from "./builtins.ts";
+import { join, resolve as resolvePath } from "node:path";
+import { crypto, disk, fs, net, os, timers } from "./builtins.ts";
 
 /** `unguarded`: sockets do not work in this directory, so nothing keeps other processes out. */
 export type LockOutcome = "held" | "taken" | "unguarded";
@@ -33,9 +33,13 @@ export class DirectoryLock {
   #server: Server | undefined;
   /** Keeps a short path to a directory with a long one. */
   #handle: FileHandle | undefined;
+  /** The same where there is no `/proc`: a link in the temporary folder. */
+  #link: string | undefined;
+  readonly #hasProc: boolean;
   #state: State = "choosing";
 
-  constructor(directory: string) {
+  constructor(directory: string, hasProc: boolean = process.platform === "linux") {
+    this.#hasProc = hasProc;
     this.#directory = directory;
   }
 
@@ -65,11 +69,17 @@ export class DirectoryLock {
     this.#server = undefined;
     this.#handle?.close().catch(() => {});
     this.#handle = undefined;
+    if (this.#link !== undefined) fs().rmSync(this.#link, { force: true });
+    this.#link = undefined;
   }
 
   async #listen(): Promise<void> {
     if (Buffer.byteLength(join(this.#directory, this.#name)) > MAX_PATH_BYTES) {
-      this.#handle = await disk().open(this.#directory, "r");
+      if (this.#hasProc) this.#handle = await disk().open(this.#directory, "r");
+      else {
+        this.#link = join(os().tmpdir(), `hearsay${this.#name}`);
+        await disk().symlink(resolvePath(this.#directory), this.#link);
+      }
     }
     const server = net().createServer((socket) => {
       socket.on("error", () => {});
@@ -125,7 +135,7 @@ export class DirectoryLock {
   }
 
   #path(name: string): string {
-    if (this.#handle === undefined) return join(this.#directory, name);
+    if (this.#handle === undefined) return join(this.#link ?? this.#directory, name);
     return `/proc/self/fd/${this.#handle.fd}/${name}`;
   }
 }

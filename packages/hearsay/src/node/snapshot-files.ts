@@ -30,13 +30,21 @@ const WRITE_BYTES = 1 << 18;
 export class SnapshotFiles implements SnapshotStore {
   readonly directory: string;
   readonly #lock: DirectoryLock | PipeLock;
+  readonly #foldsCase: boolean;
   #drafts = 0;
   /** While the directory is this process's. */
   #isReady = false;
   #preparing: Promise<void> | undefined;
 
-  /** @throws HearsayError `ERR_OPTION` */
-  constructor(directory: string) {
+  /**
+   * @param foldsCase whether the file system may take `Flags` and `flags` for one name @default on macOS and Windows
+   * @throws HearsayError `ERR_OPTION`
+   */
+  constructor(
+    directory: string,
+    foldsCase: boolean = /^(?:darwin|win32)$/u.test(process.platform),
+  ) {
+    this.#foldsCase = foldsCase;
     if (typeof directory !== "string" || directory === "") {
       throw optionError("snapshots", "the path of a directory", directory);
     }
@@ -139,7 +147,16 @@ export class SnapshotFiles implements SnapshotStore {
       const path = join(this.directory, file);
       if (DRAFT.test(file) && (await disk().stat(path)).mtimeMs < oldest)
         await disk().rm(path, { force: true });
+      else if (this.#foldsCase) await this.#migrate(file);
     }
+  }
+
+  /** Earlier versions, and other systems, write capitals as they are. */
+  async #migrate(file: string): Promise<void> {
+    const [map] = /\.map(?:\.previous)?$/u.test(file) ? nameOf(file.replace(PREVIOUS, ENDING)) : [];
+    if (map === undefined) return;
+    const path = PREVIOUS.test(file) ? previousOf(this.#path(map)) : this.#path(map);
+    if (path !== join(this.directory, file)) await disk().rename(join(this.directory, file), path);
   }
 
   #release(): void {
@@ -148,7 +165,7 @@ export class SnapshotFiles implements SnapshotStore {
   }
 
   #path(map: string): string {
-    return join(this.directory, `${fileNameOf(map)}${ENDING}`);
+    return join(this.directory, `${fileNameOf(map, this.#foldsCase)}${ENDING}`);
   }
 
   /** Otherwise a power cut could take back the renaming. Not every file system can do that, and none needs it to be whole. */
@@ -194,9 +211,11 @@ async function writeAll(file: FileHandle, pieces: Iterable<Uint8Array>): Promise
 }
 
 /** Letters, digits, `-` and `_` as they are, all else as `%` and its bytes: no name leads out of the directory. */
-function fileNameOf(map: string): string {
-  const text = encodeURIComponent(map);
-  return text.replace(/[.!'()*~]/gu, (one) => `%${one.charCodeAt(0).toString(16).toUpperCase()}`);
+function fileNameOf(map: string, escapesCapitals: boolean): string {
+  const escaped = escapesCapitals ? /%..|[.!'()*~A-Z]/gu : /[.!'()*~]/gu;
+  return encodeURIComponent(map).replace(escaped, (one) => {
+    return one.length > 1 ? one : `%${one.charCodeAt(0).toString(16).toUpperCase()}`;
+  });
 }
 
 function nameOf(file: string): string[] {
