@@ -45,6 +45,7 @@ export const library = {
     ["codec", "multicast"],
     [
       "membership",
+      "discovery",
       "directory",
       "pubsub",
       "messaging",
@@ -183,14 +184,14 @@ export const agent = {
     ["http", "serf"],
     ["answers", "page"],
     ["output"],
-    ["agent", "client", "decode"],
+    ["agent", "client", "decode", "handler"],
     ["demo", "doctor", "completion"],
     ["commands"],
     ["cli.ts"],
     ["bin.ts"],
   ],
-  // The second is a process of its own.
-  entries: /^(?:bin|demo\/reaper)\.ts$/u,
+  // The second is a process of its own, and programs import the third.
+  entries: /^(?:bin|demo\/reaper|handler\/handler)\.ts$/u,
   node: /./u,
   dependencies: true,
   // The help declares all commands, and is to be there at once.

@@ -139,7 +139,10 @@ export class Changes {
     const answer = this.#answerTo(change, moment);
     // The session says who confirms.
     const isConfirmed = answer.type === "confirmed";
-    moment.effects.post(from, isConfirmed ? { type: "confirmed", store, ticket, holder: "" } : answer);
+    moment.effects.post(
+      from,
+      isConfirmed ? { type: "confirmed", store, ticket, holder: "" } : answer,
+    );
   }
 
   onWave(wave: ChangeWave, from: PeerId, moment: Moment): void {

@@ -226,7 +226,11 @@ const DECLINED: WireMessage<Declined> = channelMessage<Declined>(
 );
 
 const COUNT = int(0, Number.MAX_SAFE_INTEGER);
-const SPREAD = { store: NAME, delta: bytes(MAX_BYTES, /* @__PURE__ */ new Slab()), reach: int(0, WHOLE_RING) };
+const SPREAD = {
+  store: NAME,
+  delta: bytes(MAX_BYTES, /* @__PURE__ */ new Slab()),
+  reach: int(0, WHOLE_RING),
+};
 
 /** By kind − 1. */
 const TYPES = [

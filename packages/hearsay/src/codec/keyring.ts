@@ -37,6 +37,8 @@ export class Keyring {
   /** The primary first. */
   #rows: readonly Row[] = [];
   #keys: readonly AeadKey[] = [];
+  /** Keys that become the primary when another node uses them, the newest first. */
+  #successors: readonly Row[] = [];
 
   /**
    * The first key is the primary. A key that comes twice counts once.
@@ -47,6 +49,26 @@ export class Keyring {
     if (keys.length === 0) throw keyError("a keyring needs a key", "at least one key", "none");
     for (const key of keys) this.install(key);
   }
+
+  /**
+   * A keyring that encrypts with the oldest key until a newer one is seen in use. So a key changes in two deployments.
+   * @param keys the newest first
+   * @internal
+   */
+  static ofSuccession(aead: Aead, keys: readonly KeyInput[]): Keyring {
+    const keyring = new Keyring(aead, keys.toReversed());
+    keyring.#successors = keyring.#rows.slice(1).toReversed();
+    return keyring;
+  }
+
+  /** Another node has encrypted with this key. @internal */
+  readonly noteUse = (key: AeadKey): void => {
+    if (this.#successors.length === 0) return;
+    const place = this.#successors.findIndex((row) => row.key === key);
+    if (place < 0) return;
+    this.use((this.#successors[place] as Row).bytes);
+    this.#successors = this.#successors.slice(0, place);
+  };
 
   /** The key that we encrypt with. */
   get primary(): AeadKey {

@@ -60,7 +60,7 @@ export class SealedEnvelope implements Envelope {
     const { keyring, verifyIncoming } = this.#sealing;
     let plain: Uint8Array;
     try {
-      plain = openPayload(datagram, 0, datagram.length, keyring.keys, this.#label);
+      plain = openPayload(datagram, 0, datagram.length, keyring.keys, this.#label, keyring.noteUse);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       if (!verifyIncoming) return this.#inner.open(datagram);

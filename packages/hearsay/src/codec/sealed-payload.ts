@@ -65,6 +65,7 @@ export function openPayload(
   end: number,
   keys: readonly AeadKey[],
   aad: Uint8Array,
+  noteUse?: (key: AeadKey) => void,
 ): Uint8Array {
   const size = end - start;
   if (size === 0) throw new DecodeError("empty", "an encrypted payload of no bytes");
@@ -77,7 +78,9 @@ export function openPayload(
   const from = start + PAYLOAD_HEAD_BYTES;
   for (const key of keys) {
     const plain = key.open(bytes, from, end - TAG_BYTES, aad);
-    if (plain !== undefined) return version === 0 ? unpadded(plain) : plain;
+    if (plain === undefined) continue;
+    noteUse?.(key);
+    return version === 0 ? unpadded(plain) : plain;
   }
   throw new DecodeError("undecryptable", "No installed keys could decrypt the message");
 }

@@ -241,7 +241,8 @@ export class StreamOpener {
     const payload = this.#waiting.take(readLength(this.#header as Uint8Array));
     if (payload === undefined) return undefined;
     this.#header = undefined;
-    return openPayload(payload, 0, payload.length, (this.#sealing as Sealing).keyring.keys, aad);
+    const { keys, noteUse } = (this.#sealing as Sealing).keyring;
+    return openPayload(payload, 0, payload.length, keys, aad, noteUse);
   }
 }
 

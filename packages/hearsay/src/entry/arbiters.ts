@@ -5,7 +5,7 @@
  */
 export type { Arbiter, ArbiterRecord } from "../kernel/index.ts";
 export { kubernetesArbiter } from "../node/arbiters/kubernetes.ts";
-export type { KubernetesArbiterOptions } from "../node/arbiters/kubernetes-options.ts";
+export type { KubernetesArbiterOptions } from "../node/services/kubernetes-options.ts";
 export { postgresArbiter } from "../node/arbiters/postgres.ts";
-export type { PostgresQuery } from "../node/arbiters/postgres-database.ts";
-export type { PostgresArbiterOptions } from "../node/arbiters/postgres-options.ts";
+export type { PostgresQuery } from "../node/services/postgres-database.ts";
+export type { PostgresArbiterOptions } from "../node/services/postgres-options.ts";

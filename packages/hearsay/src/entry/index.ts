@@ -5,15 +5,15 @@
  * ```ts
  * import { createNode } from "hearsay";
  *
- * const node = createNode({ name: "a", bind: "127.0.0.1:0" });
- * await node.start();
+ * const node = createNode();
  * node.on("join", ({ member }) => console.log(`${member.name} is here`));
- * await node.join("127.0.0.1:7946");
+ * await node.start();
  * ```
  * @primaryExport The reference shows here what other subpaths export, too.
  * @module
  */
-import { nodePorts } from "../node/index.ts";
+import { makeProcessNode, sharedProcessNode } from "../node/process-nodes.ts";
+import type { Construct } from "../node/process-nodes.ts";
 import { HearsayNode, resolveNodeOptions } from "../runtime/index.ts";
 import type { NodeOptions } from "../runtime/index.ts";
 
@@ -38,7 +38,7 @@ export type {
 } from "../diagnosis/index.ts";
 export { HearsayError } from "../kernel/index.ts";
 export type { AbortOptions, AbortSignalLike, Address, ErrorCode } from "../kernel/index.ts";
-export type { Arbiter, ArbiterRecord } from "../kernel/index.ts";
+export type { Arbiter, ArbiterRecord, Discovery, DiscoveryQuery } from "../kernel/index.ts";
 export { explainInWords } from "../membership/index.ts";
 export type {
   ApplicationVersions,
@@ -66,6 +66,9 @@ export type { DeltaOrder, StateLoss } from "../state/index.ts";
 export {
   Aggregate,
   bytesEncoding,
+  defineMap,
+  defineRequest,
+  defineTopic,
   HearsayNode,
   NodeSerf,
   NodeState,
@@ -147,6 +150,12 @@ export type {
   TopicView,
   TroubleEvent,
   SetOptions,
+  DiscoveryOption,
+  RequestDefinition,
+  RequestSchemas,
+  Schema,
+  Tracing,
+  ValueDefinition,
   UpdateOptions,
   WriteOptions,
   StateChange,
@@ -156,12 +165,26 @@ export type {
   StateWatchOptions,
 } from "../runtime/index.ts";
 
+const construct: Construct = (options, ports) =>
+  new HearsayNode(resolveNodeOptions(options), ports);
+
 /**
- * A node on UDP and TCP. Checks its options at once; opens nothing before `start`.
+ * A node on UDP and TCP. Without a `name`, it chooses name and address, and finds the other instances of the program: see
+ * docs/discovery.md. Checks its options at once; opens nothing before `start`.
  * @throws HearsayError `ERR_OPTION`, `ERR_KEY`, `ERR_ADDRESS` or `ERR_META_TOO_LARGE`
  */
 export function createNode<Metadata = unknown>(
-  options: NodeOptions<Metadata>,
+  options: Partial<NodeOptions<Metadata>> = {},
 ): HearsayNode<Metadata> {
-  return new HearsayNode<Metadata>(resolveNodeOptions(options), nodePorts());
+  return makeProcessNode(options, construct);
+}
+
+/**
+ * The node of this process, which adapters use unless they are given another. It is the first node with `discovery` that the program
+ * has created. If there is none, it is made by `createNode({ closeOnSignals: true })`, and started.
+ * @param nameIfNew its name, if it is made now
+ * @throws HearsayError as `createNode`
+ */
+export function sharedNode(nameIfNew?: string): HearsayNode {
+  return sharedProcessNode(nameIfNew, construct);
 }

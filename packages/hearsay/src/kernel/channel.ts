@@ -15,6 +15,9 @@ const CAPITALS = 5;
 /** The capability of nodes that have a directory. @internal */
 export const HAS_DIRECTORY = "A" as Channel;
 
+/** Shown by a node with discovery until it knows its cluster. @internal */
+export const IS_FORMING = "B" as Channel;
+
 /** The place of a letter in a set; -1 for any other character. */
 function bitOf(code: number): number {
   if (code >= FIRST) return code < FIRST + COUNT ? code - FIRST : -1;

@@ -12,6 +12,8 @@
 export type ErrorCode =
   /** An option or argument breaks a rule. Fields: `option`, `expected`, `received`. Correct the call. */
   | "ERR_OPTION"
+  /** A value breaks the schema of its definition. `option` has its path, such as `value.items[2].price`. Correct the sender, or the schema. */
+  | "ERR_INVALID"
   /** A key cannot be used as asked. The message says what to do; docs/encryption.md lists the cases. */
   | "ERR_KEY"
   /**
@@ -29,6 +31,8 @@ export type ErrorCode =
   | "ERR_RESOLVE"
   /** None of the given members answered. The message has a reason for each; `hearsay doctor` finds blocked ports and wrong keys. */
   | "ERR_JOIN"
+  /** The provider of `discovery` fails, hangs or gives nonsense, or instances cannot find each other here. The message has the cure. */
+  | "ERR_DISCOVERY"
   /** Tags and metadata together exceed 512 bytes. Shorten them, or put the data into `node.state`. */
   | "ERR_META_TOO_LARGE"
   /** A payload exceeds the limit of its way. Split it, or send it reliably or on a topic. */
@@ -79,6 +83,8 @@ export type ErrorCode =
   | "ERR_STALLED"
   /** In the simulator: a trial of a campaign has failed. `cause` has the error of the program. */
   | "ERR_TRIAL"
+  /** A bug of hearsay, or an error of a transport of your own, which is `cause`. The node continues. */
+  | "ERR_INTERNAL"
   /** Deprecated: no error has this code any more. */
   | "ERR_FAULT"
   /** A handler of your program threw an error, which is `cause`. The node continues. */

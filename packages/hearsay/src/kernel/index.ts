@@ -12,6 +12,7 @@ export * from "./cidr.ts";
 export * from "./deadlines.ts";
 export * from "./decode-error.ts";
 export * from "./directory.ts";
+export type { Discovery, DiscoveryQuery } from "./discovery.ts";
 export * from "./errors.ts";
 export { Fifo } from "./fifo.ts";
 export { IdTable } from "./id-table.ts";

@@ -31,6 +31,8 @@ import type { PingSender } from "./probing/ping-sender.ts";
 import type { Pings } from "./probing/pings.ts";
 import type { Prober } from "./probing/prober.ts";
 import type { Responder } from "./probing/responder.ts";
+import type { MembershipInit } from "./membership-init.ts";
+import { FORMING } from "./tags.ts";
 import type { Tags } from "./tags.ts";
 
 /**
@@ -82,13 +84,18 @@ export class Commands {
   /** @throws HearsayError `ERR_OPTION`, `ERR_META_TOO_LARGE` */
   constructor(
     config: CommandsConfig,
-    { tags, cluster }: { readonly tags: Tags; readonly cluster: string | undefined },
+    {
+      tags = new Map(),
+      cluster,
+      isForming,
+    }: Pick<MembershipInit, "tags" | "cluster" | "isForming">,
     needs: CommandsNeeds,
   ) {
     this.#config = config;
     this.#cluster = cluster;
     this.#needs = needs;
     this.#tags = tags;
+    if (isForming === true) this.#channels = FORMING;
     needs.local.setMeta(ownMeta(tags, this.#channels, this.#cluster));
   }
 
@@ -107,8 +114,8 @@ export class Commands {
    * @throws HearsayError `ERR_META_TOO_LARGE` when the tags leave no room for it
    */
   setChannels(channels: ChannelSet): void {
-    this.#channels = channels;
-    this.#needs.local.setMeta(ownMeta(this.#tags, channels, this.#cluster));
+    this.#channels = (channels | (this.#channels & FORMING)) as ChannelSet;
+    this.#needs.local.setMeta(ownMeta(this.#tags, this.#channels, this.#cluster));
   }
 
   handle(command: MembershipCommand, now: Instant, rng: Rng): void {
@@ -130,6 +137,8 @@ export class Commands {
           return this.#needs.responder.setAckPayload(command.payload);
         case "setTags":
           return this.#setTags(command.id, command.tags, now);
+        case "formed":
+          return this.#formed(now);
         default:
           assertNever(command);
       }
@@ -287,6 +296,13 @@ export class Commands {
     }
     this.#tags = tags;
     this.#update.await(id, this.#config.updateTimeoutMs, now);
+  }
+
+  #formed(now: Instant): void {
+    const { local, transitions, news } = this.#needs;
+    if (local.isLeaving || (this.#channels & FORMING) === 0) return;
+    this.#channels = (this.#channels & ~FORMING) as ChannelSet;
+    transitions.updateSelf(ownMeta(this.#tags, this.#channels, this.#cluster), now, news);
   }
 
   #refuseAfterLeave(command: string): void {

@@ -96,6 +96,8 @@ export type MembershipCommand =
    * is a counted drop and changes nothing. The bytes are the tenant's from here on. No outcome.
    */
   | { readonly type: "setAckPayload"; readonly payload: Uint8Array | undefined }
+  /** This node knows its cluster now. No outcome. @internal */
+  | { readonly type: "formed" }
   /** Replaces our own tags. Outcome: `tagsSet`. */
   | { readonly type: "setTags"; readonly id: number; readonly tags: Tags };
 

@@ -34,6 +34,8 @@ export interface MembershipInit extends MembershipHooks {
   readonly packetBytes?: number | undefined;
   /** Whether the host answers `seedsWanted` with `askSeeds`. @default false */
   readonly hasSeeds?: boolean;
+  /** Whether the node tells others that it does not know its cluster, until the command `formed`. @default false @internal */
+  readonly isForming?: boolean | undefined;
   /** What the application puts into each state that we send: Serf's clocks and recent events. @default nothing */
   readonly applicationState?: (() => Uint8Array | undefined) | undefined;
   /** What acks to members carry while `setAckPayload` has set nothing: Serf's coordinates. @default nothing */

@@ -151,8 +151,7 @@ export function makeParts(
   const excusing = [prober, relay, suspicions, takeovers, pings, pathTrials, pushPull];
   const selfDistrust = new SelfDistrust(config, health, excusing);
   const gossiper = new Gossiper(config, table);
-  const own = { tags: init.tags ?? new Map<string, string>(), cluster: init.cluster };
-  const commands = new Commands(config, own, {
+  const commands = new Commands(config, init, {
     table,
     local,
     forgotten,

@@ -59,6 +59,7 @@ import { restoreParts, saveParts } from "./saved-membership.ts";
 import type { SavedParts } from "./saved-membership.ts";
 import { MEMBERSHIP_MESSAGES, MEMBERSHIP_STREAMS } from "./wire.ts";
 import type { Dead, MembershipMessage, Suspect } from "./wire.ts";
+import { channelsIn, FORMING } from "./tags.ts";
 
 const FIRST_SEQS = 32;
 /** Numbers begin again here: more bytes would travel with every probe, and so many are never under way. */
@@ -189,6 +190,15 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     const { gone } = this.#parts;
     const members = this.#table.sorted();
     return members.filter(({ name }) => gone.size === 0 || !gone.isPruned(name)).map(viewOf);
+  }
+
+  /** The other living members, for discovery. @internal */
+  acquaintances(): { readonly address: Address; readonly isForming: boolean }[] {
+    const self = this.#parts.local.member;
+    return this.#table
+      .all()
+      .filter((one) => one !== self && (one.state === "alive" || one.state === "suspect"))
+      .map(({ address, meta }) => ({ address, isForming: (channelsIn(meta) & FORMING) !== 0 }));
   }
 
   /** How many of `members()` are in each state. @internal */

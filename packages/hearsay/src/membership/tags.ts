@@ -11,7 +11,14 @@
  */
 import { decodeUtf8, Reader, textMap, Writer } from "../codec/index.ts";
 import type { Field } from "../codec/index.ts";
-import { DecodeError, HearsayError, NO_CHANNELS, parseChannels } from "../kernel/index.ts";
+import {
+  channelBit,
+  IS_FORMING,
+  DecodeError,
+  HearsayError,
+  NO_CHANNELS,
+  parseChannels,
+} from "../kernel/index.ts";
 import type { ChannelSet } from "../kernel/index.ts";
 import { MAX_META_RECEIVED_BYTES } from "./wire.ts";
 
@@ -26,6 +33,9 @@ export const MAX_META_BYTES = 512;
 
 /** Key of the tag that says which channels a node reads. */
 export const CAPABILITY_TAG = "hs";
+
+/** The capability of a node that does not know its cluster yet. */
+export const FORMING: ChannelSet = /* @__PURE__ */ channelBit(IS_FORMING);
 
 /** Key of the tag that names the member's cluster. */
 export const CLUSTER_TAG = "hc";

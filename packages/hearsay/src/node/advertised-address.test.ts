@@ -30,7 +30,8 @@ describe("the address to tell others", () => {
       [info("fe80::1%eth0"), info("2001:db8::1")],
       "[2001:db8::1]:1",
     ],
-    ["IPv6 loopback", "[::]:1", [info("10.0.0.1")], "[::1]:1"],
+    ["IPv4 where there is no IPv6", "[::]:1", [info("10.0.0.1")], "10.0.0.1:1"],
+    ["IPv6 loopback", "[::]:1", [], "[::1]:1"],
   ])("%s", (_name, bound, eth0, expected) => {
     expect(chooseAddress(parseAddress(bound), { lo, eth0 }, undefined).address).toBe(expected);
   });

@@ -24,7 +24,7 @@ export interface AdvertisedAddress {
 
 /** Networks inside of a machine, for its containers and virtual machines: each machine may have the same address there. */
 const INNER =
-  /^(?:docker|br-|virbr|veth|lxc|lxd|podman|cni|flannel|cali|cilium|weave|kube|nodelocaldns|vmnet|vboxnet)/u;
+  /^(?:docker|br-|virbr|veth|lxc|lxd|podman|cni|flannel|cali|cilium|weave|kube|nodelocaldns|vmnet|vboxnet|vEthernet \((?:WSL|Default Switch|nat))/u;
 
 interface Candidate {
   readonly address: Address;
@@ -66,6 +66,11 @@ export function chooseAddress(
     .filter((candidate) => candidate !== undefined)
     .toSorted((a, b) => a.rank - b.rank);
   const [first, ...others] = candidates;
+  if (first === undefined && family === 6) {
+    // `[::]` serves IPv4 too.
+    const other = chooseAddress(`0.0.0.0:${port}` as Address, interfaces);
+    if (!other.address.startsWith("127.")) return other;
+  }
   const loopback = toAddress(family === 4 ? "127.0.0.1" : "::1", port) as Address;
   return { address: first?.address ?? loopback, others: others.map(({ address }) => address) };
 }

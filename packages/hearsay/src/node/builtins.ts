@@ -24,6 +24,7 @@ export const crypto: () => Crypto = builtin("node:crypto");
 export const dgram: () => Dgram = builtin("node:dgram");
 export const disk: () => Disk = builtin("node:fs/promises");
 export const dns: () => Dns = builtin("node:dns/promises");
+export const dnsFlags: () => { readonly ADDRCONFIG: number } = builtin("node:dns");
 export const fs: () => Fs = builtin("node:fs");
 export const https: () => Https = builtin("node:https");
 export const net: () => Net = builtin("node:net");

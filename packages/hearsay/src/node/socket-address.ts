@@ -41,6 +41,12 @@ function learnHost(host: string): string | undefined {
 }
 
 /** The host of `to` as a socket of this family takes it, or `undefined` if it cannot. */
-export function socketHost(to: Address, family: Family): string | undefined {
-  return familyOf(to) === family ? addressHost(to) : undefined;
+export function socketHost(to: Address, family: Family, isDual = false): string | undefined {
+  if (familyOf(to) === family) return addressHost(to);
+  return isDual ? `::ffff:${addressHost(to)}` : undefined;
+}
+
+/** Whether a socket that is bound to this address serves both families. */
+export function isDualStack(bound: Address, { ipv6Only }: { ipv6Only?: boolean }): boolean {
+  return bound.startsWith("[::]:") && ipv6Only !== true;
 }

@@ -20,7 +20,7 @@ import type {
   TransportStream,
 } from "../runtime/index.ts";
 import { net } from "./builtins.ts";
-import { familyOf, toAddress } from "./socket-address.ts";
+import { familyOf, isDualStack, toAddress } from "./socket-address.ts";
 import { bindError, stateError, systemCode } from "./socket-error.ts";
 import { TcpStream } from "./tcp-stream.ts";
 import type { TcpStreamOwner } from "./tcp-stream.ts";
@@ -28,8 +28,10 @@ import { SocketTroubles } from "./troubles.ts";
 
 /** Options of `TcpStreams`. */
 export interface TcpOptions {
-  /** `ip:port`; port 0 takes a free one. IPv6 takes IPv6 alone, `[::]` too. */
+  /** `ip:port`; port 0 takes a free one. `[::]` takes both IPv4 and IPv6. */
   readonly bind: string;
+  /** Leaves IPv4 to another socket when `bind` is `[::]`. @default false */
+  readonly ipv6Only?: boolean;
   /**
    * Accepted streams at a time; beyond, they are reset and counted as `acceptedStreams`.
    * @default 4096
@@ -52,6 +54,7 @@ const BACKLOG = 511;
 
 export class TcpStreams implements StreamTransport {
   readonly #at: Address;
+  readonly #isDual: boolean;
   readonly #maxAccepted: number;
   readonly #owner: TcpStreamOwner;
   readonly #troubles = new SocketTroubles((error) => this.#acceptor?.trouble(error));
@@ -66,6 +69,7 @@ export class TcpStreams implements StreamTransport {
   /** @throws HearsayError `ERR_ADDRESS` or `ERR_OPTION` */
   constructor(options: TcpOptions) {
     this.#at = parseAddress(options.bind);
+    this.#isDual = isDualStack(this.#at, options);
     this.#maxAccepted = options.maxAcceptedStreams ?? DEFAULT_ACCEPTED_STREAMS;
     const maxUnsentBytes = options.maxUnsentBytes ?? DEFAULT_UNSENT_BYTES;
     const lingerMs = options.lingerMs ?? DEFAULT_LINGER_MS;
@@ -94,7 +98,7 @@ export class TcpStreams implements StreamTransport {
     const server = net().createServer({ allowHalfOpen: true, noDelay: true });
     this.#server = server;
     try {
-      await listening(server, this.#at);
+      await listening(server, this.#at, this.#isDual);
     } catch (error) {
       if (this.#isClosed()) throw stateError("closed");
       await this.close();
@@ -180,7 +184,7 @@ export class TcpStreams implements StreamTransport {
   }
 }
 
-function listening(server: Server, at: Address): Promise<void> {
+function listening(server: Server, at: Address, isDual: boolean): Promise<void> {
   return new Promise((resolve, reject) => {
     // Stays for good: after the first settling it does nothing, and no error is left unheard.
     server.on("error", reject);
@@ -190,7 +194,7 @@ function listening(server: Server, at: Address): Promise<void> {
         host: addressHost(at),
         port: addressPort(at),
         backlog: BACKLOG,
-        ipv6Only: familyOf(at) === 6,
+        ipv6Only: familyOf(at) === 6 && !isDual,
         // In a cluster's workers a node would else share its port with its siblings.
         exclusive: true,
       },

@@ -6,6 +6,8 @@ import { addressPort, parseAddress } from "../kernel/index.ts";
 import type { Address } from "../kernel/index.ts";
 import { pairTransports } from "../runtime/index.ts";
 import type { DatagramTransport, Transport } from "../runtime/index.ts";
+import { ifTaken } from "./if-taken.ts";
+import { isDualStack } from "./socket-address.ts";
 import { TcpStreams } from "./tcp.ts";
 import type { TcpOptions } from "./tcp.ts";
 import { UdpDatagrams } from "./udp.ts";
@@ -27,12 +29,13 @@ export const PORT_ATTEMPTS = 16;
  * @throws HearsayError `ERR_ADDRESS`
  */
 export function udpTcp(options: UdpTcpOptions): Transport {
-  const wanted = parseAddress(options.bind);
-  return pairTransports({
-    attempts: addressPort(wanted) === 0 ? PORT_ATTEMPTS : 1,
-    streams: () => new TcpStreams(options),
-    datagrams: (at) => new UdpDatagrams({ ...options, bind: at }),
-  });
+  return onFreeFamilies(options, (chosen) =>
+    pairTransports({
+      attempts: addressPort(parseAddress(options.bind)) === 0 ? PORT_ATTEMPTS : 1,
+      streams: () => new TcpStreams(chosen),
+      datagrams: (at) => new UdpDatagrams({ ...chosen, bind: at }),
+    }),
+  );
 }
 
 /**
@@ -41,11 +44,22 @@ export function udpTcp(options: UdpTcpOptions): Transport {
  * @throws HearsayError `ERR_ADDRESS`
  */
 export function tcpAlone(options: TcpOptions): Transport {
-  parseAddress(options.bind);
   const datagrams = (at: Address): DatagramTransport => ({
     bind: () => Promise.resolve(at),
     send() {},
     close: () => Promise.resolve(),
   });
-  return pairTransports({ streams: () => new TcpStreams(options), datagrams });
+  return onFreeFamilies(options, (chosen) =>
+    pairTransports({ streams: () => new TcpStreams(chosen), datagrams }),
+  );
+}
+
+/** Two nodes may have one port number, the first at `0.0.0.0` and the second at `[::]`. */
+function onFreeFamilies<Options extends TcpOptions>(
+  options: Options,
+  make: (options: Options) => Transport,
+): Transport {
+  const wanted = parseAddress(options.bind);
+  if (!isDualStack(wanted, options) || addressPort(wanted) === 0) return make(options);
+  return ifTaken(make(options), () => make({ ...options, ipv6Only: true }));
 }

@@ -19,15 +19,17 @@ import { addressHost, addressPort, checkInteger, parseAddress } from "../kernel/
 import type { Address } from "../kernel/index.ts";
 import type { DatagramListener, DatagramTransport } from "../runtime/index.ts";
 import { dgram } from "./builtins.ts";
-import { familyOf, socketHost, toAddress } from "./socket-address.ts";
+import { familyOf, isDualStack, socketHost, toAddress } from "./socket-address.ts";
 import type { Family } from "./socket-address.ts";
 import { bindError, stateError, systemCode } from "./socket-error.ts";
 import { SocketTroubles } from "./troubles.ts";
 
 /** Options of `UdpDatagrams`. */
 export interface UdpOptions {
-  /** `ip:port`; port 0 takes a free one. IPv6 takes IPv6 alone, `[::]` too. */
+  /** `ip:port`; port 0 takes a free one. `[::]` takes both IPv4 and IPv6. */
   readonly bind: string;
+  /** Leaves IPv4 to another socket when `bind` is `[::]`. @default false */
+  readonly ipv6Only?: boolean;
   /**
    * Datagrams handed to the system and not yet taken by it; beyond, they are lost and counted as
    * `sendsInFlight`. @default 1024
@@ -49,6 +51,7 @@ const SLOT_BYTES = 2_048;
 export class UdpDatagrams implements DatagramTransport {
   readonly #at: Address;
   readonly #family: Family;
+  readonly #isDual: boolean;
   readonly #maxSends: number;
   readonly #wantedBuffer: number;
   readonly #troubles = new SocketTroubles((error) => this.#listener?.trouble(error));
@@ -65,6 +68,7 @@ export class UdpDatagrams implements DatagramTransport {
   constructor(options: UdpOptions) {
     this.#at = parseAddress(options.bind);
     this.#family = familyOf(this.#at);
+    this.#isDual = isDualStack(this.#at, options);
     this.#maxSends = options.maxSendsInFlight ?? DEFAULT_SENDS_IN_FLIGHT;
     this.#wantedBuffer = options.receiveBufferBytes ?? DEFAULT_RECEIVE_BUFFER;
     checkInteger("maxSendsInFlight", this.#maxSends, 1, 1 << 20);
@@ -89,7 +93,7 @@ export class UdpDatagrams implements DatagramTransport {
     this.#state = "binding";
     const socket = dgram().createSocket({
       type: this.#family === 4 ? "udp4" : "udp6",
-      ipv6Only: this.#family === 6,
+      ipv6Only: this.#family === 6 && !this.#isDual,
       // Addresses are IPs already; asking the system's resolver would cost a fifth of each send.
       lookup: (host, _options, callback) => callback(null, host, this.#family),
     });
@@ -117,7 +121,7 @@ export class UdpDatagrams implements DatagramTransport {
   send(to: Address, bytes: Uint8Array): void {
     const socket = this.#socket;
     if (socket === undefined || this.#state !== "bound") return;
-    const host = socketHost(to, this.#family);
+    const host = socketHost(to, this.#family, this.#isDual);
     if (host === undefined) {
       const rule = `the socket is IPv${this.#family}`;
       this.#troubles.note("wrongFamily", "ERR_SEND", () => `a datagram to ${to}: ${rule}`);

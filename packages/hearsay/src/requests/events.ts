@@ -22,6 +22,8 @@ export interface RequestCommand extends EncodedValue {
   readonly handler: string;
   readonly key: string | undefined;
   readonly isStream: boolean;
+  /** The headers of the caller's trace. */
+  readonly trace?: string | undefined;
   readonly isRetry: boolean;
   /** Ms that the answer may take, with all attempts. For an answer in parts: ms for each part. */
   readonly timeoutMs: number;
@@ -79,6 +81,8 @@ export interface RequestReceived extends EncodedValue {
   readonly handler: string;
   readonly key: string | undefined;
   readonly isStream: boolean;
+  /** The headers of the caller's trace. */
+  readonly trace?: string | undefined;
   readonly isRetry: boolean;
   /** Whether the caller has passed over the owner of the key. */
   readonly isPassedOn: boolean;

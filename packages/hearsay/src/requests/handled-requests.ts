@@ -46,7 +46,7 @@ export class HandledRequests {
 
   receive(peer: PeerId, message: RequestMessage, now: Instant, effects: Effects): void {
     const { name, peers, partners, config } = this.#parts;
-    const { id, handler, key, payload, isJson, isStream, isRetry } = message;
+    const { id, handler, key, payload, isJson, isStream, isRetry, trace } = message;
     const running = this.#running.get(handler) ?? 0;
     if (running >= config.maxHandled || this.#rows.size >= SHARES * config.maxHandled) {
       effects.drop("tooManyHandled");
@@ -61,7 +61,7 @@ export class HandledRequests {
     const type = "requestReceived";
     const isPassedOn = message.isPassedOn === true;
     tell(
-      { type, handling, from, handler, key, payload, isJson, isStream, isRetry, isPassedOn },
+      { type, handling, from, handler, key, payload, isJson, isStream, isRetry, isPassedOn, trace },
       effects,
     );
   }

@@ -282,7 +282,7 @@ export class OwnRequests {
       const [code, message] = refusal ?? unknownMember(to);
       return this.#failAttempt(call, { code, message, mayHaveRun: false }, now, effects);
     }
-    const { handler, key, payload, isJson, isStream } = call.command;
+    const { handler, key, payload, isJson, isStream, trace } = call.command;
     const attempt = this.nextAttempt();
     call.peer = peer;
     call.attempt = attempt;
@@ -301,6 +301,7 @@ export class OwnRequests {
       isStream,
       isRetry,
       isPassedOn: call.line === undefined ? undefined : true,
+      trace,
     } as const;
     if (peer === SELF) this.#parts.toSelf(message, now, effects);
     else effects.post(peer, message, MAIN_FLOW, attempt);

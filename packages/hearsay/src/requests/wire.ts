@@ -31,6 +31,8 @@ export const MAX_HANDLER_BYTES = 128;
 export const MAX_REQUEST_KEY_BYTES = 1024;
 /** Bytes of a request or an answer, with 2 KiB for names and numbers. Larger ones are refused with `ERR_MESSAGE_TOO_LARGE`. */
 export const MAX_REQUEST_BYTES: number = 1 << 20;
+/** Bytes of the headers of a trace that go with a request. Beyond them, only `traceparent` goes. @internal */
+export const MAX_TRACE_BYTES = 512;
 /** Bytes of a handler's error message that the asking member gets. The rest is cut off. */
 export const MAX_WORDS_BYTES = 4096;
 /** Bytes of the name and of the code of a handler's error. The rest is cut off. */
@@ -64,6 +66,8 @@ export interface RequestMessage extends EncodedValue {
   readonly isPassedOn?: boolean | undefined;
   /** Whether it only asks if the receiver has the handler. Nodes of 9fb040c do not read it. */
   readonly isQuestion?: boolean | undefined;
+  /** The headers of the caller's trace, as JSON. Nodes of 9fb040c do not read it. */
+  readonly trace?: string | undefined;
 }
 
 /** Whether the sender has a handler. */
@@ -159,6 +163,7 @@ const REQUEST: WireMessage<RequestMessage> = channelMessage<RequestMessage>(
     isRetry: bool(),
     isPassedOn: optional(bool()),
     isQuestion: optional(bool()),
+    trace: optional(text(MAX_TRACE_BYTES)),
   },
 );
 

@@ -10,18 +10,14 @@
  *
  * @module
  */
-import type { NodeStats } from "../composition/index.ts";
 import type { Judgement } from "../detection/index.ts";
 import type { NodeReport, ReportedHalt } from "../diagnosis/index.ts";
 import { optionError, abortable } from "../kernel/index.ts";
 import type { AbortOptions, Address, Command } from "../kernel/index.ts";
 import type { Explanation, MemberView } from "../membership/index.ts";
 import type { Ports } from "./host/clock.ts";
-import type { DriverStats } from "./host/driver.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "./events/emitter.ts";
 import type { Lifecycle } from "./lifecycle/lifecycle.ts";
-import type { SnapshotStats } from "./maps/index.ts";
-import { NO_SNAPSHOTS } from "./maps/index.ts";
 import type { HearsayEvent, ReadyBy } from "./events/node-events.ts";
 import { NodeKeys } from "./methods/node-keys.ts";
 import { NodeMembers } from "./methods/node-members.ts";
@@ -30,26 +26,9 @@ import { NodeMessages } from "./methods/node-messages.ts";
 import type { SendOptions } from "./methods/node-messages.ts";
 import { checkCloseTimeout, checkEventBuffer } from "./options/resolve-options.ts";
 import type { CheckedNodeOptions } from "./options/resolve-options.ts";
-import type { JobStats } from "./singles/singles.ts";
+import { statsOf } from "./methods/node-stats.ts";
+import type { HearsayStats } from "./methods/node-stats.ts";
 import type { JoinResult } from "./lifecycle/seeds.ts";
-
-/** Counters of a node since its start. */
-export interface HearsayStats extends NodeStats, DriverStats {
-  /** Members by state, this node included. */
-  readonly members: Readonly<Record<MemberView["state"], number>>;
-  /** Members that are no longer among those, and have died or left in the last 24 hours: see `members({ gone: true })`. */
-  readonly gone: Readonly<Record<"dead" | "left", number>>;
-  /** Events that readers of `events()` were too slow for. */
-  readonly missedEvents: number;
-  /** Messages on topics that their encoding did not read. */
-  readonly undecodable: number;
-  /** Snapshots of maps. */
-  readonly snapshots: SnapshotStats;
-  /** Rings that this node has open, and those of them whose halt it has reported as a `trouble`. */
-  readonly rings: Readonly<Record<"open" | "halted", number>>;
-  /** Jobs of `node.single`. */
-  readonly jobs: JobStats;
-}
 
 /** What `HearsayNode` can do without the data that members share. */
 export class ClusterMember<Metadata> {
@@ -78,6 +57,16 @@ export class ClusterMember<Metadata> {
   /** The address at which others reach this node. */
   get address(): Address {
     return this.#life.need().machine.address;
+  }
+
+  /** What `ready()` would resolve with now; `undefined` if it would wait. */
+  get readyBy(): ReadyBy | undefined {
+    return this.#life.facets.readiness.by;
+  }
+
+  /** One sentence: this node's name and address, whether it encrypts, how it finds others, and why. */
+  describe(): string {
+    return this.#life.describe();
   }
 
   /** This node as the others see it. */
@@ -157,7 +146,7 @@ export class ClusterMember<Metadata> {
   /**
    * All known members with this node: alive, suspect, and for half a minute dead and left ones.
    * With `gone`, members that died or left are listed for 24 hours (the option
-   * `membership.goneMs`). Ordered by name.
+   * `membership.goneMs`). Ordered by name. Empty while the node does not run.
    */
   members({ gone = false }: { readonly gone?: boolean } = {}): MemberView[] {
     return this.#members.all(gone);
@@ -344,11 +333,16 @@ export class ClusterMember<Metadata> {
    * All events from now on, for `for await`. Ends with `stop`. If the reader is slower than
    * `buffer` allows, the oldest are dropped, and an event `missed` has their number, which also
    * counts in `stats().missedEvents`.
+   * @param options a reader that `isPassive` only observes: troubles still become warnings of the process
    * @param buffer what differs from the option `eventBuffer`
    * @throws HearsayError `ERR_OPTION`
    */
-  events(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<HearsayEvent | MissedEvents> {
-    return this.#life.emitter.events(checkEventBuffer({ ...this.#options.eventBuffer, ...buffer }));
+  events(
+    buffer: Partial<EventBuffer> = {},
+    { isPassive = false }: { readonly isPassive?: boolean } = {},
+  ): AsyncIterableIterator<HearsayEvent | MissedEvents> {
+    const limits = checkEventBuffer({ ...this.#options.eventBuffer, ...buffer });
+    return isPassive ? this.#life.emitter.observe(limits) : this.#life.emitter.events(limits);
   }
 
   /**
@@ -371,21 +365,9 @@ export class ClusterMember<Metadata> {
 
   /**
    * Counters since `start`. `totalBytesSent` and `totalBytesReceived` have all traffic; `bytesSent` has only packets, and
-   * `streamBytesSent` only links and other streams.
+   * `streamBytesSent` only links and other streams. Traffic and members are 0 while the node does not run.
    */
   stats(): HearsayStats {
-    const { machine, driver, membership } = this.#life.need();
-    const members = membership.countByState();
-    const gone = { dead: 0, left: 0 };
-    for (const { state } of membership.gone(this.#clock.now()))
-      gone[state === "dead" ? state : "left"]++;
-    const missedEvents = this.#life.emitter.missed;
-    const { undecodable, maps } = this.#life.facets;
-    const snapshots = maps?.snapshots?.stats ?? NO_SNAPSHOTS;
-    const open = this.#life.facets.need("rings");
-    const rings = { open: open.size, halted: open.halts().length };
-    const jobs = this.#life.facets.need("singles").stats;
-    const own = { members, gone, missedEvents, undecodable, snapshots, rings, jobs };
-    return { ...machine.stats(), ...driver.stats(), ...own };
+    return statsOf(this.#life, this.#clock.now());
   }
 }

@@ -20,6 +20,9 @@ export type {
 } from "./aggregates/aggregates.ts";
 export * from "./host/clock.ts";
 export * from "./host/driver.ts";
+export * from "./definitions/definitions.ts";
+export type { Schema } from "./definitions/schema.ts";
+export type { Tracing } from "./requests/tracing.ts";
 export * from "./options/metadata.ts";
 export { NodeState } from "./methods/node-state.ts";
 export type {
@@ -33,7 +36,7 @@ export type { EncryptionOptions, WireOptions } from "./options/encryption-option
 export { Emitter } from "./events/emitter.ts";
 export type { EventBuffer, MissedEvents, Unsubscribe } from "./events/emitter.ts";
 export * from "./host/memory-network.ts";
-export type { HearsayStats } from "./cluster-member.ts";
+export type { HearsayStats } from "./methods/node-stats.ts";
 export * from "./node.ts";
 export type {
   HearsayEvent,
@@ -46,7 +49,9 @@ export type {
 export type { NodeKeys } from "./methods/node-keys.ts";
 export type { PingResult } from "./methods/node-members.ts";
 export type { SendOptions } from "./methods/node-messages.ts";
+export * from "./options/discovery-options.ts";
 export * from "./options/node-options.ts";
+export * from "./options/secret.ts";
 export * from "./options/resolve-options.ts";
 export type { Blueprint } from "./lifecycle/blueprint.ts";
 export * from "./lifecycle/engine.ts";

@@ -37,6 +37,13 @@ import type { SingleFunction, SingleOptions, SingleRun } from "./singles/single-
 import type { Topic, TopicView } from "./topics/topic.ts";
 import type { TopicOptions } from "./topics/topic-options.ts";
 import { ClusterMember } from "./cluster-member.ts";
+import {
+  checkedRequest,
+  checkedStream,
+  nameAndHandler,
+  nameAndOptions,
+} from "./definitions/defined-calls.ts";
+import type { RequestDefinition, ValueDefinition } from "./definitions/definitions.ts";
 
 /** `Metadata` is the type of the application's own value about each node; see `NodeOptions.metadata`. */
 export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
@@ -57,10 +64,10 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    * option `requests: false`
    */
   handle<Value = unknown, Answer = unknown>(
-    name: string,
+    name: string | RequestDefinition<Value, Answer>,
     fn: RequestHandler<Value, Answer>,
   ): Unsubscribe {
-    return this.#life.facets.need("requests").handle(name, fn as RequestHandler);
+    return this.#life.facets.need("requests").handle(...nameAndHandler(name, fn));
   }
 
   /**
@@ -70,14 +77,14 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    * @throws RequestError as `requestTo`; `ERR_NO_HANDLER` if no member can serve the key; `ERR_TIMEOUT` also if no owner can be reached in time
    * @throws HearsayError `ERR_NO_OWNER` if this node may name no owner, `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
    */
-  request<Answer = unknown>(
-    name: string,
+  request<Answer = unknown, Value = unknown>(
+    name: string | RequestDefinition<Value, Answer>,
     key: string,
-    value?: unknown,
+    value?: NoInfer<Value>,
     options: RequestOptions = {},
   ): Promise<Answer> {
     const requests = this.#life.facets.need("requests");
-    return requests.request(name, key, value, options) as Promise<Answer>;
+    return checkedRequest(name, value, (text) => requests.request(text, key, value, options));
   }
 
   /**
@@ -86,14 +93,14 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    * @throws RequestError as `request`, from the loop
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
    */
-  stream<Part = unknown>(
-    name: string,
+  stream<Part = unknown, Value = unknown>(
+    name: string | RequestDefinition<Value, Part>,
     key: string,
-    value?: unknown,
+    value?: NoInfer<Value>,
     options: RequestOptions = {},
   ): AsyncIterableIterator<Part> {
     const requests = this.#life.facets.need("requests");
-    return requests.stream(name, key, value, options) as AsyncIterableIterator<Part>;
+    return checkedStream(name, value, (text) => requests.stream(text, key, value, options));
   }
 
   /**
@@ -103,14 +110,14 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    *   `ERR_SEND`, `ERR_UNANSWERED`, `ERR_TIMEOUT`, `ERR_QUEUE_FULL`
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
    */
-  requestTo<Answer = unknown>(
+  requestTo<Answer = unknown, Value = unknown>(
     member: string,
-    name: string,
-    value?: unknown,
+    name: string | RequestDefinition<Value, Answer>,
+    value?: NoInfer<Value>,
     options: RequestOptions = {},
   ): Promise<Answer> {
     const requests = this.#life.facets.need("requests");
-    return requests.requestTo(member, name, value, options) as Promise<Answer>;
+    return checkedRequest(name, value, (text) => requests.requestTo(member, text, value, options));
   }
 
   /**
@@ -119,14 +126,14 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    * @throws RequestError as `requestTo`, from the loop
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
    */
-  streamFrom<Part = unknown>(
+  streamFrom<Part = unknown, Value = unknown>(
     member: string,
-    name: string,
-    value?: unknown,
+    name: string | RequestDefinition<Value, Part>,
+    value?: NoInfer<Value>,
     options: RequestOptions = {},
   ): AsyncIterableIterator<Part> {
     const requests = this.#life.facets.need("requests");
-    return requests.streamFrom(member, name, value, options) as AsyncIterableIterator<Part>;
+    return checkedStream(name, value, (text) => requests.streamFrom(member, text, value, options));
   }
 
   /**
@@ -144,8 +151,11 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` for too many, `ERR_STATE` with the option
    * `topics: false`
    */
-  topic<T = unknown>(name: string, options: TopicOptions<T> = {}): Topic<T> {
-    return this.#life.facets.need("topics").open(name, options);
+  topic<T = unknown>(
+    name: string | ValueDefinition<"topic", T>,
+    options: TopicOptions<T> = {},
+  ): Topic<T> {
+    return this.#life.facets.need("topics").open(...nameAndOptions("topic", name, options));
   }
 
   /** The topics that this node has opened or knows of, with their counters. */
@@ -181,8 +191,11 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    * @throws HearsayError `ERR_OPTION`; `ERR_KIND` for a name that is open as something else;
    * `ERR_QUEUE_FULL` for too many, `ERR_STATE` with the option `maps: false`
    */
-  map<V = unknown>(name: string, options: MapOptions<V> = {}): ReplicatedMap<V> {
-    return this.#life.facets.need("maps").map(name, options);
+  map<V = unknown>(
+    name: string | ValueDefinition<"map", V>,
+    options: MapOptions<V> = {},
+  ): ReplicatedMap<V> {
+    return this.#life.facets.need("maps").map(...nameAndOptions("map", name, options));
   }
 
   /**

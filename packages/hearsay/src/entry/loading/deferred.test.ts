@@ -7,7 +7,8 @@ import * as whole from "./whole.ts";
 const bind = "127.0.0.1:0";
 
 test("Node and bundlers get the same exports", () => {
-  expect({ ...deferred, createNode: whole.createNode }).toEqual({ ...whole });
+  const { createNode, sharedNode } = whole;
+  expect({ ...deferred, createNode, sharedNode }).toEqual({ ...whole });
 });
 
 test("nodes that start together share a map that was opened before", async () => {

@@ -3,19 +3,28 @@
  * @see docs/decisions/0020-bundled-entry-points.md
  * @module
  */
-import { nodePorts } from "../../node/index.ts";
+import { makeProcessNode, sharedProcessNode } from "../../node/process-nodes.ts";
+import type { Construct } from "../../node/process-nodes.ts";
 import { checkNodeOptions, HearsayNode } from "../../runtime/index.ts";
 import type { Engine, NodeOptions } from "../../runtime/index.ts";
 
 export * from "../index.ts";
-export { createDeferredNode as createNode };
+export { createDeferredNode as createNode, sharedDeferredNode as sharedNode };
 
 async function engine(): Promise<Engine> {
   return (await import("./engine.ts")).ENGINE;
 }
 
+const construct: Construct = (options, ports) => {
+  return new HearsayNode({ ...checkNodeOptions(options), engine }, ports);
+};
+
 function createDeferredNode<Metadata = unknown>(
-  options: NodeOptions<Metadata>,
+  options: Partial<NodeOptions<Metadata>> = {},
 ): HearsayNode<Metadata> {
-  return new HearsayNode<Metadata>({ ...checkNodeOptions(options), engine }, nodePorts());
+  return makeProcessNode(options, construct);
+}
+
+function sharedDeferredNode(nameIfNew?: string): HearsayNode {
+  return sharedProcessNode(nameIfNew, construct);
 }

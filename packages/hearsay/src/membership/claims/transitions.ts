@@ -20,7 +20,7 @@ import type { GoneMembers } from "../members/gone-members.ts";
 import type { History } from "../members/history.ts";
 import type { LocalMember } from "../members/local-member.ts";
 import type { LostMembers } from "../members/lost-members.ts";
-import { equalBytes, NO_META, viewOf } from "../members/member.ts";
+import { equalBytes, hasOnlyFormed, NO_META, viewOf } from "../members/member.ts";
 import type { Member } from "../members/member.ts";
 import type { MemberTable } from "../members/member-table.ts";
 import type { Informant, Reason } from "../reasons.ts";
@@ -122,7 +122,7 @@ export class Transitions {
     const from = this.informant(teller);
     const said = this.#table.wordsOf(claim, member.peer);
     const meta = said.meta ?? NO_META;
-    const hasNewTags = !equalBytes(meta, member.meta);
+    const hasNewTags = !equalBytes(meta, member.meta) && !hasOnlyFormed(member.meta, meta);
     const hasNewChannels = hasNewTags && channelsIn(meta) !== channelsIn(member.meta);
     this.#suspicions.cancel(member);
     member.say(said);
@@ -236,10 +236,11 @@ export class Transitions {
   updateSelf(meta: Uint8Array, now: Instant, effects: TransitionsEffects): boolean {
     const self = this.#local.member;
     if (!this.#local.raiseAbove(0)) return false;
+    const isNews = !hasOnlyFormed(self.meta, meta);
     this.#local.setMeta(meta);
     this.#learnFeatures(self);
     effects.spread(self.said);
-    this.#tell("update", self, { type: "tagsSet" }, now, effects);
+    if (isNews) this.#tell("update", self, { type: "tagsSet" }, now, effects);
     return true;
   }
 

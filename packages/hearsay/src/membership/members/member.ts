@@ -8,7 +8,7 @@
 import { DecodeError } from "../../kernel/index.ts";
 import type { Address, ChannelSet, Incarnation, Instant, PeerId } from "../../kernel/index.ts";
 import type { Reason } from "../reasons.ts";
-import { CAPABILITY_TAG, CLUSTER_TAG, channelsIn, decodeTags } from "../tags.ts";
+import { FORMING, CAPABILITY_TAG, CLUSTER_TAG, channelsIn, decodeTags } from "../tags.ts";
 import type { Tags } from "../tags.ts";
 import type { Alive } from "../wire.ts";
 
@@ -130,6 +130,13 @@ export function equalBytes(a: Uint8Array | undefined, b: Uint8Array): boolean {
     if (a[i] !== b[i]) return false;
   }
   return true;
+}
+
+/** Whether two pieces of metadata differ only in that their member has come to know its cluster, which is no news for programs. */
+export function hasOnlyFormed(before: Uint8Array | undefined, after: Uint8Array): boolean {
+  if (before === undefined || (channelsIn(before) ^ channelsIn(after)) !== FORMING) return false;
+  const [old, present] = [tagsOf(before), tagsOf(after)];
+  return old.size === present.size && [...old].every(([key, value]) => present.get(key) === value);
 }
 
 const NO_TAGS: Tags = /* @__PURE__ */ new Map<string, string>();

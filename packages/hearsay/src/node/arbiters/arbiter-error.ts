@@ -3,18 +3,25 @@
  * @module
  */
 import { HearsayError } from "../../kernel/index.ts";
+import type { Arbiter } from "../../kernel/index.ts";
+import { ServiceFailure } from "../services/service-failure.ts";
 
-export interface ArbiterFailure {
-  readonly expected: string;
-  readonly received: string;
-  readonly cure: string;
-  readonly cause?: unknown;
-}
-
-export function arbiterError(
+/** Makes an arbiter whose failures are `ERR_ARBITER`. */
+export function withArbiterErrors(
   store: "PostgreSQL" | "Kubernetes",
-  { expected, received, cure, cause }: ArbiterFailure,
-): HearsayError {
-  const message = `${store} arbiter: expected ${expected}, got ${received}; ${cure}`;
-  return new HearsayError("ERR_ARBITER", message, { expected, received, cause });
+  make: () => Arbiter,
+): Arbiter {
+  const fail = (error: unknown): never => {
+    if (!(error instanceof ServiceFailure)) throw error;
+    throw new HearsayError("ERR_ARBITER", `${store} arbiter: ${error.message}`, error);
+  };
+  try {
+    const arbiter = make();
+    return {
+      read: (...args) => arbiter.read(...args).catch(fail),
+      swap: (...args) => arbiter.swap(...args).catch(fail),
+    };
+  } catch (error) {
+    return fail(error);
+  }
 }

@@ -1,6 +1,7 @@
 /** What needs no API server. `interop/kubernetes-arbiter.test.ts` has the rest. */
 import fc from "fast-check";
 import { afterEach, expect, test, vi } from "vitest";
+import { ServiceFailure } from "../services/service-failure.ts";
 import { kubernetesArbiter } from "./kubernetes.ts";
 import { failureReasonOf, recordOf } from "./lease-answers.ts";
 import { leaseName } from "./lease-name.ts";
@@ -61,7 +62,5 @@ test.each([
   [200, '{ "metadata": { "uid": "u", "resourceVersion": "1" } }'],
 ])("status %d with %s is neither a record nor its absence", (status, text) => {
   expect(failureReasonOf({ status, text })).toBeUndefined();
-  expect(() => recordOf({ status, text }, "shop", "a")).toThrow(
-    expect.objectContaining({ code: "ERR_ARBITER" }),
-  );
+  expect(() => recordOf({ status, text }, "shop", "a")).toThrow(ServiceFailure);
 });

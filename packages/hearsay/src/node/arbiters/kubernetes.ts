@@ -4,11 +4,12 @@
  */
 import type { Arbiter } from "../../kernel/index.ts";
 import { crypto } from "../builtins.ts";
-import { escapeText } from "./escaping.ts";
-import { KubernetesApi } from "./kubernetes-api.ts";
-import type { ApiRequest } from "./kubernetes-api.ts";
-import { resolveKubernetesOptions } from "./kubernetes-options.ts";
-import type { KubernetesArbiterOptions } from "./kubernetes-options.ts";
+import { escapeText } from "../services/escaping.ts";
+import { KubernetesApi } from "../services/kubernetes-api.ts";
+import type { ApiRequest } from "../services/kubernetes-api.ts";
+import { resolveKubernetesOptions } from "../services/kubernetes-options.ts";
+import type { KubernetesArbiterOptions } from "../services/kubernetes-options.ts";
+import { withArbiterErrors } from "./arbiter-error.ts";
 import { preconditionsOf, failureReasonOf, recordOf, VALUE_ANNOTATION } from "./lease-answers.ts";
 import { leaseName } from "./lease-name.ts";
 
@@ -25,6 +26,10 @@ const API_VERSION = "coordination.k8s.io/v1";
  * @throws HearsayError `ERR_OPTION`; `ERR_ARBITER` outside of a pod, unless the options name a server and a service account
  */
 export function kubernetesArbiter(options: KubernetesArbiterOptions = {}): Arbiter {
+  return withArbiterErrors("Kubernetes", () => arbiterIn(options));
+}
+
+function arbiterIn(options: KubernetesArbiterOptions): Arbiter {
   const place = resolveKubernetesOptions(options);
   const { cluster, namespace } = place;
   const api = new KubernetesApi(place);

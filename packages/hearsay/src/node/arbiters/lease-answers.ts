@@ -4,8 +4,8 @@
  */
 import { cutText } from "../../kernel/index.ts";
 import type { ArbiterRecord } from "../../kernel/index.ts";
-import { arbiterError } from "./arbiter-error.ts";
-import type { ApiAnswer } from "./kubernetes-api.ts";
+import { ServiceFailure } from "../services/service-failure.ts";
+import type { ApiAnswer } from "../services/kubernetes-api.ts";
 
 export const VALUE_ANNOTATION = "hearsay/value";
 
@@ -38,12 +38,12 @@ export function recordOf(answer: ApiAnswer, namespace: string, lease: string): A
   if (!isSuccess || typeof uid !== "string" || typeof resourceVersion !== "string") {
     const words = cutText(typeof message === "string" ? message : answer.text, 500);
     const received = `status ${answer.status} (${words})`;
-    throw arbiterError("Kubernetes", { expected, received, cure: cureOf(answer, namespace) });
+    throw new ServiceFailure({ expected, received, cure: cureOf(answer, namespace) });
   }
   if (typeof value !== "string") {
     const received = `one without the annotation ${VALUE_ANNOTATION}`;
     const cure = "delete this Lease; the arbiter creates its own";
-    throw arbiterError("Kubernetes", { expected, received, cure });
+    throw new ServiceFailure({ expected, received, cure });
   }
   return { version: `${uid}/${resourceVersion}`, value };
 }

@@ -1,7 +1,7 @@
 /** What needs no database. `interop/postgres-arbiter.test.ts` has the rest. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { escapeText, unescapeText } from "./escaping.ts";
+import { escapeText, unescapeText } from "../services/escaping.ts";
 import { postgresArbiter } from "./postgres.ts";
 
 const noRows = async (): Promise<unknown> => [];

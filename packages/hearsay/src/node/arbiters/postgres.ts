@@ -4,12 +4,13 @@
  */
 import type { Arbiter } from "../../kernel/index.ts";
 import { crypto } from "../builtins.ts";
-import { escapeText, unescapeText } from "./escaping.ts";
-import { PostgresDatabase } from "./postgres-database.ts";
-import type { PostgresQuery } from "./postgres-database.ts";
-import { resultError, standbyError } from "./postgres-errors.ts";
-import { resolvePostgresOptions } from "./postgres-options.ts";
-import type { PostgresArbiterOptions } from "./postgres-options.ts";
+import { escapeText, unescapeText } from "../services/escaping.ts";
+import { PostgresDatabase } from "../services/postgres-database.ts";
+import type { PostgresQuery } from "../services/postgres-database.ts";
+import { resultError, standbyError } from "../services/postgres-errors.ts";
+import { resolvePostgresOptions } from "../services/postgres-options.ts";
+import type { PostgresArbiterOptions } from "../services/postgres-options.ts";
+import { withArbiterErrors } from "./arbiter-error.ts";
 import { postgresStatements } from "./postgres-statements.ts";
 
 /**
@@ -27,6 +28,13 @@ import { postgresStatements } from "./postgres-statements.ts";
 export function postgresArbiter(
   database: PostgresQuery | { readonly query: PostgresQuery },
   options: PostgresArbiterOptions = {},
+): Arbiter {
+  return withArbiterErrors("PostgreSQL", () => arbiterIn(database, options));
+}
+
+function arbiterIn(
+  database: PostgresQuery | { readonly query: PostgresQuery },
+  options: PostgresArbiterOptions,
 ): Arbiter {
   const { cluster, table } = resolvePostgresOptions(options);
   const { create, read, insert, update } = postgresStatements(table);

@@ -35,11 +35,22 @@ const LISTENER: Readonly<Record<keyof ChannelListener, true>> = {
   down: true,
 };
 
+/** Channels of the program and of adapters, and their values since the start. */
+export interface ChannelStats {
+  readonly open: number;
+  /** A value for all members counts once. */
+  readonly sent: number;
+  readonly received: number;
+  /** Sent to a member that was gone before it had confirmed them. */
+  readonly lost: number;
+}
+
 export class NodeChannels implements Facet {
   readonly #ports: NodeChannelsPorts;
   readonly #open = new Map<string, ReliableChannel<never>>();
   readonly #flushes = new Map<number, (isAcknowledged: boolean) => void>();
   readonly #reported = new Throttle(REPORT_MS, REPORTED_LINKS);
+  readonly #stats = { sent: 0, received: 0, lost: 0 };
   #count = 0;
   #error: Error | undefined;
 
@@ -66,7 +77,10 @@ export class NodeChannels implements Facet {
     const channel = new ReliableChannel<T>(name, listener, {
       self: () => host.running?.machine.name,
       machine: () => host.running?.channels,
-      command: (command) => this.#command(command),
+      command: (command) => {
+        if (command.type === "send") this.#stats.sent++;
+        this.#command(command);
+      },
       isReady: () => readiness.by !== undefined,
       after: (ms, callback) => clock.wake(later(clock.now(), ms), callback),
       threw: (what, error) => host.threw(what, error),
@@ -76,6 +90,10 @@ export class NodeChannels implements Facet {
     this.#open.set(name, channel as ReliableChannel<never>);
     this.#command({ type: "open", name });
     return channel;
+  }
+
+  get stats(): ChannelStats {
+    return { open: this.#open.size, ...this.#stats };
   }
 
   /** Resolves when all members have handled what was sent on the channels so far, or are gone. */
@@ -115,6 +133,8 @@ export class NodeChannels implements Facet {
 
   deliver(event: NodeEvent): boolean {
     const told = event as ChannelsEvent | LinkBrokenEvent;
+    if (told.type === "channelValue") this.#stats.received++;
+    if (told.type === "channelDown") this.#stats.lost += told.lost;
     switch (told.type) {
       case "channelValue":
       case "channelUp":

@@ -54,6 +54,7 @@ export class Emitter<E extends Typed> {
   readonly #onError: (error: unknown, event: E) => void;
   readonly #bytesOf: (event: E) => number;
   #missed = 0;
+  #observers = 0;
   #isClosed = false;
 
   /** `onError` gets exceptions of listeners, so that one listener cannot stop the others. */
@@ -97,7 +98,7 @@ export class Emitter<E extends Typed> {
 
   /** Whether there is a listener for events of this type. */
   hears(type: E["type"]): boolean {
-    return this.#feeds.size > 0 || (this.#listeners.get(type)?.size ?? 0) > 0;
+    return this.#feeds.size > this.#observers || (this.#listeners.get(type)?.size ?? 0) > 0;
   }
 
   /** Gives an event to all listeners and readers. One that a listener causes follows the event at hand. */
@@ -165,6 +166,12 @@ export class Emitter<E extends Typed> {
     this.#feeds.add(feed);
     if (this.#isClosed) void feed.return();
     return feed;
+  }
+
+  /** As `events`, for a reader that does not count as a listener. */
+  observe(buffer: EventBuffer): AsyncIterableIterator<E | MissedEvents> {
+    this.#observers++;
+    return this.events(buffer, () => this.#observers--);
   }
 
   #add(type: string, given: Listener, called: Listener): Unsubscribe {

@@ -4,7 +4,7 @@
  */
 import type { Skipped } from "../../broadcast/index.ts";
 import type { DetectionEvent, JudgementEvent } from "../../detection/index.ts";
-import type { NodeEvent } from "../../kernel/index.ts";
+import type { HearsayError, NodeEvent } from "../../kernel/index.ts";
 import type {
   MembershipEvent,
   ProbedEvent,
@@ -17,7 +17,7 @@ import type { NeighbourEvent } from "../../overlay/index.ts";
 /** A problem that belongs to no call, such as a socket error or a seed that does not answer. */
 export interface TroubleEvent {
   readonly type: "trouble";
-  readonly error: Error;
+  readonly error: HearsayError;
 }
 
 /** A shared map, set or counter is ready: the first comparison with another node is over. */

@@ -99,6 +99,6 @@ test("seeds that do not answer and strangers are told, with the cure, once a min
     expect.stringMatching(
       /^ERR_STRANGER: refused what \S+ sends: none of its keys opens it\. Compare/u,
     ),
-    expect.stringMatching(/^ERR_JOIN: no seed answered \(10\.9\.9\.9:7946: .*check the seeds/u),
+    expect.stringMatching(/^ERR_JOIN: no seed answered \(10\.9\.9\.9:7946: .*check the addresses/u),
   ]);
 });

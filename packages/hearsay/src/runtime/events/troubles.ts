@@ -3,7 +3,7 @@
  *
  *     a handler of the application throws ─┐            ┌─▶ event `trouble`
  *     no seed answers, a foreign node ─────┼─▶ Troubles ┼─▶ logger
- *     a socket, a disk, a bug in hearsay ──┘            └─▶ the host, if a handler threw and the others have no listener
+ *     a socket, a disk, a bug in hearsay ──┘            └─▶ the host, if neither hears it and it must not be missed
  *
  * Reports repeated troubles once a minute.
  * @module
@@ -19,25 +19,45 @@ const REPEAT_MS = 60_000;
 /** Kinds of `trouble` reported in one minute. Others are not reported. */
 const MAX_KINDS = 64;
 
+type TroublePorts = Pick<Ports, "clock" | "unheard" | "warn">;
+
 export class Troubles {
   readonly #emitter: Pick<Emitter<HearsayEvent>, "emit" | "hears">;
   readonly #logger: Logger;
-  readonly #ports: Pick<Ports, "clock" | "unheard">;
+  readonly #ports: TroublePorts;
+  readonly #warnsOfAll: boolean;
   readonly #seldom = new Throttle(REPEAT_MS, MAX_KINDS);
 
+  /** `warnsOfAll`: the host gets every trouble that nobody hears. */
   constructor(
     emitter: Pick<Emitter<HearsayEvent>, "emit" | "hears">,
     logger: Logger,
-    ports: Pick<Ports, "clock" | "unheard">,
+    ports: TroublePorts,
+    warnsOfAll = false,
   ) {
+    this.#warnsOfAll = warnsOfAll;
     this.#emitter = emitter;
     this.#logger = logger;
     this.#ports = ports;
   }
 
-  tell(error: Error): void {
-    this.#logger.warn({ err: error }, error.message);
+  get #isHeard(): boolean {
+    return this.#logger !== SILENT || this.#emitter.hears("trouble");
+  }
+
+  tell(cause: Error): void {
+    const { message } = cause;
+    const error =
+      cause instanceof HearsayError ? cause : new HearsayError("ERR_INTERNAL", message, { cause });
+    if (this.#warnsOfAll) this.warnIfUnheard(() => error, error.code);
+    this.#logger.warn({ err: cause }, message);
     this.#emitter.emit({ type: "trouble", error });
+  }
+
+  /** For a program that neither listens nor has a logger. `key` identifies the trouble. */
+  warnIfUnheard(describe: () => HearsayError, key: string): void {
+    if (this.#isHeard || !this.#seldom.passes(`warning ${key}`, this.#ports.clock.now())) return;
+    this.#ports.warn?.(describe());
   }
 
   /** The same for a trouble that goes on; `key` identifies it. */
@@ -50,7 +70,7 @@ export class Troubles {
     this.#logger.error({ err: error }, `${what} threw`);
     const said = describeThrown(error).message;
     const wrapped = new HearsayError("ERR_HANDLER", `${what} threw: ${said}`, { cause: error });
-    const isHeard = this.#logger !== SILENT || this.#emitter.hears("trouble");
+    const isHeard = this.#isHeard;
     this.#emitter.emit({ type: "trouble", error: wrapped });
     if (!isHeard) this.#giveToHost(wrapped);
   }

@@ -13,7 +13,7 @@
  *
  * @module
  */
-import { HearsayError } from "../../kernel/index.ts";
+import { HearsayError, Throttle } from "../../kernel/index.ts";
 import type { NodeEvent } from "../../kernel/index.ts";
 import type { Aggregates } from "../aggregates/aggregates.ts";
 import type { Ports } from "../host/clock.ts";
@@ -25,15 +25,24 @@ import type { Maps } from "../maps/index.ts";
 import type { Readiness } from "../ownership/readiness.ts";
 import type { Topics } from "../topics/topics.ts";
 
+/** A value that breaks a schema in the same way is reported once in this time. */
+const REPEAT_MS = 60_000;
+/** Ways of breaking a schema that are reported in a minute; values that break it in further ways are only counted. */
+const MAX_KINDS = 16;
+
 export class Facets {
   readonly #made: MadeFacets;
   readonly #all: readonly Facet[];
   #undecodable = 0;
 
   constructor(options: FacetOptions, ports: Ports, host: FacetHost) {
+    const invalid = new Throttle(REPEAT_MS, MAX_KINDS);
     this.#made = makeFacets(options, ports, host, (what, words) => {
-      options.logger.warn(what, words);
+      const { err } = what;
       this.#undecodable++;
+      if (!(err instanceof HearsayError) || err.code !== "ERR_INVALID") {
+        options.logger.warn(what, words);
+      } else if (invalid.passes(err.message, ports.clock.now())) host.trouble(err);
     });
     const facets: readonly (Facet | undefined)[] = Object.values(this.#made);
     this.#all = facets.filter((facet) => facet !== undefined);

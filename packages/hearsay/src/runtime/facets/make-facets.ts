@@ -55,7 +55,7 @@ export interface MadeFacets {
 }
 
 /** Reports a message or a value that its encoding did not read. */
-type Undecodable = (what: object, words: string) => void;
+type Undecodable = (what: Readonly<Record<string, unknown>>, words: string) => void;
 
 export function makeFacets(
   options: FacetOptions,
@@ -211,10 +211,15 @@ function makeAggregates(
   });
 }
 
-function makeRequests({ name: self }: FacetOptions, host: FacetHost, rings: Rings): NodeRequests {
+function makeRequests(
+  { name: self, tracing }: FacetOptions,
+  host: FacetHost,
+  rings: Rings,
+): NodeRequests {
   const machine = (): Requests => host.need().requests as Requests;
   return new NodeRequests({
     self,
+    tracing,
     isRunning: () => host.running !== undefined,
     checksOwner: (name) => name === UPDATE_REQUESTS,
     endsLine: (name, member, rank) => machine().endsLine(name, member, rank),
@@ -249,14 +254,14 @@ function makeState(
 }
 
 function makeMaps(
-  { eventBuffer, seeds }: FacetOptions,
+  { eventBuffer, seeds, discovery }: FacetOptions,
   options: ResolvedMaps,
   store: SnapshotStore | undefined,
   ports: Ports,
   host: FacetHost,
   undecodable: Undecodable,
 ): Maps {
-  const mapHost = new NodeMapHost(host, ports, seeds.length > 0, store);
+  const mapHost = new NodeMapHost(host, ports, seeds.length > 0 || !!discovery, store);
   return new Maps({
     options: withinHeap(options, ports.heapBytes),
     host: mapHost,

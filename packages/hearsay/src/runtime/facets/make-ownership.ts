@@ -16,11 +16,11 @@ import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 
 type Options = Pick<
   CheckedNodeOptions,
-  "name" | "seeds" | "aloneAfterMs" | "eventBuffer" | "membership"
+  "name" | "seeds" | "discovery" | "aloneAfterMs" | "eventBuffer" | "membership"
 >;
 
 export function makeOwnership(
-  { name, seeds, aloneAfterMs, eventBuffer, membership: asked }: Options,
+  { name, seeds, discovery, aloneAfterMs, eventBuffer, membership: asked }: Options,
   { clock }: Ports,
   host: FacetHost,
   store: SnapshotStore | undefined,
@@ -31,6 +31,7 @@ export function makeOwnership(
   const readiness = new Readiness({
     clock,
     hasSeeds: seeds.length > 0,
+    hasDiscovery: discovery !== undefined,
     aloneAfterMs,
     tell: (event) => host.tell(event),
     changed: () => {

@@ -69,6 +69,8 @@ export interface Ports {
    * it. @default it is dropped
    */
   readonly unheard?: (error: HearsayError) => void;
+  /** The same for a node that fails to join, and for each trouble of a node with `discovery`. @default it is dropped */
+  readonly warn?: (error: HearsayError) => void;
   /** Calls back when the process is asked to end, until the returned function is called. @default it never is */
   readonly onSignal?: (close: () => void) => () => void;
   /** @default a table in JavaScript */
@@ -78,4 +80,8 @@ export interface Ports {
   /** What encryption stands on. Without both there is none. */
   readonly aead?: Aead;
   readonly nonces?: NonceSource;
+  /** 32 bytes for a secret. Without it, the option `secret` is refused. */
+  readonly keyOfSecret?: (secret: string) => Uint8Array;
+  /** Why the host has chosen the node's `discovery`, and the trouble if that cannot find all instances. @internal */
+  readonly choice?: { readonly reason: string; readonly doubt?: HearsayError | undefined };
 }

@@ -51,6 +51,8 @@ export interface Blueprint {
   readonly applicationVersions: ApplicationVersions | undefined;
   readonly serf: Partial<SerfConfig>;
   readonly hasSeeds: boolean;
+  /** Only for a node with `discovery`. */
+  readonly isForming?: boolean;
   /** What label, encryption and checksum add to each datagram. */
   readonly envelopeBytes: number;
   /** What the application is asked. */
@@ -88,7 +90,8 @@ export function blueprintOf(
     detection: options.detection,
     applicationVersions: options.applicationVersions,
     serf: options.serf.config,
-    hasSeeds: options.seeds.length > 0,
+    hasSeeds: options.seeds.length > 0 || options.discovery !== undefined,
+    ...(options.discovery && { isForming: true }),
     envelopeBytes: wire.envelope.overheadBytes,
     asks: {
       admit: options.admit !== undefined,

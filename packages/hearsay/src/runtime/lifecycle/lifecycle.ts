@@ -26,13 +26,17 @@ import { settle } from "../events/outcomes.ts";
 import type { Outcome } from "../events/outcomes.ts";
 import { blueprintOf } from "./blueprint.ts";
 import { configsOf } from "./configs.ts";
+import { describeNode } from "./description.ts";
 import type { Engine, ResolvedNodeOptions } from "./engine.ts";
-import type { RunningNode } from "./running-node.ts";
+import type { NodeHost, RunningNode } from "./running-node.ts";
 import { noSeedAnswered } from "./seeds.ts";
 import type { JoinResult } from "./seeds.ts";
 import { Troubles } from "../events/troubles.ts";
 import { stopped, WayOut } from "./way-out.ts";
 import type { EndingNode } from "./way-out.ts";
+
+/** Nodes that start together miss each other at first. A node that has not joined after this time says so, also without a listener. */
+const QUIET_START_MS = 3000;
 
 type State = "new" | "starting" | "running" | "stopped";
 
@@ -64,7 +68,7 @@ export class Lifecycle implements EndingNode {
       if (type === "trouble") this.#troubles.listenerThrew(error);
       else this.threw(`a listener of ${type}`, error);
     }, payloadBytes);
-    this.#troubles = new Troubles(this.emitter, options.logger, ports);
+    this.#troubles = new Troubles(this.emitter, options.logger, ports, !!options.discovery);
     this.facets = new Facets(options, ports, this);
     this.wayOut = new WayOut(this, ports.clock);
   }
@@ -132,21 +136,24 @@ export class Lifecycle implements EndingNode {
     this.#commands.ask((id) => driver.command(tenant, command(id)), done);
   }
 
-  /** Exchanges state with the nodes at these addresses. */
+  /** Joins the nodes at these addresses, for the program. */
   async joinAddresses(addresses: readonly Address[]): Promise<JoinResult> {
-    if (addresses.length === 0) return { contacted: [], failed: [] };
-    const command = { type: "join", addresses } as const;
-    const result = await this.request<JoinResult>("membership", (id) => ({ ...command, id }));
-    if (result.contacted.length > 0 && this.#hasOthers()) this.facets.readiness.joined();
+    const result = await this.#exchange(addresses);
+    const running = this.#running;
+    if (result.contacted.length > 0 && running?.membership.acquaintances().length) {
+      running.seeds.joinedByHand?.();
+      this.facets.readiness.become("joined");
+    }
     return result;
   }
 
-  #hasOthers(): boolean {
-    const { name } = this.#options;
-    const members = this.#running?.membership.members() ?? [];
-    return members.some((member) => {
-      return member.name !== name && (member.state === "alive" || member.state === "suspect");
-    });
+  async #exchange(addresses: readonly Address[]): Promise<JoinResult> {
+    if (addresses.length === 0) return { contacted: [], failed: [] };
+    return this.request<JoinResult>("membership", (id) => ({ type: "join", addresses, id }));
+  }
+
+  describe(): string {
+    return describeNode(this.#options, this.#running?.machine.address, this.#ports.choice?.reason);
   }
 
   firstJoin(): Promise<void> | undefined {
@@ -174,19 +181,7 @@ export class Lifecycle implements EndingNode {
       const driver = this.#driver;
       const bound = await driver.bind();
       if (this.#isStopped()) throw stopped();
-      const join = (addresses: readonly Address[]): Promise<JoinResult> => {
-        return this.joinAddresses(addresses);
-      };
-      const host = {
-        join,
-        hasOthers: () => this.#hasOthers(),
-        isFirst: () => this.facets.readiness.first(),
-        unanswered: (failed: JoinResult["failed"], retryMs: number) => {
-          this.facets.readiness.tried();
-          this.#troubles.tellSeldom("seeds", () => noSeedAnswered(failed, retryMs));
-        },
-        threw: (what: string, error: unknown) => this.threw(what, error),
-      };
+      const host = this.#asHost();
       this.#running = engine.compose(this.#options, this.#ports, this.wire, driver, bound, host);
       this.#state = "running";
       this.#begin(this.#running, bound);
@@ -200,12 +195,37 @@ export class Lifecycle implements EndingNode {
     }
   }
 
+  #asHost(): NodeHost {
+    const { readiness } = this.facets;
+    const { clock } = this.#ports;
+    const startedAt = clock.now();
+    return {
+      exchange: (addresses) => this.#exchange(addresses),
+      tried: () => readiness.tried(),
+      ready: (by) => readiness.become(by),
+      unanswered: (failed, retryMs) => {
+        const describe = (): HearsayError => noSeedAnswered(failed, retryMs);
+        readiness.tried();
+        this.#troubles.tellSeldom("seeds", describe);
+        const isLost = readiness.by !== "joined" && clock.now() - startedAt >= QUIET_START_MS;
+        if (isLost) this.#troubles.warnIfUnheard(describe, "seeds");
+      },
+      trouble: (key, error) => this.#troubles.tellSeldom(key, () => error),
+      threw: (what, error) => this.threw(what, error),
+    };
+  }
+
   #begin({ driver, machine, handler, seeds, warnings }: RunningNode, bound: Address): void {
     driver.start(machine, handler);
     const { name, address } = machine;
     this.#options.logger.info({ name, bound, address }, "node started");
     this.#tellChoice(bound, address);
+    if (this.#options.discovery !== undefined) this.#options.logger.info({}, this.describe());
     for (const warning of warnings) this.trouble(warning);
+    const doubt = this.#ports.choice?.doubt;
+    if (doubt !== undefined) this.trouble(doubt);
+    const { withdraw } = seeds;
+    if (withdraw !== undefined) this.wayOut.onClose("discovery", () => withdraw.call(seeds));
     seeds.start();
     this.facets.start();
     this.#hasRun = true;

@@ -78,6 +78,7 @@ export function makeNode(
     admit,
     admitMerge,
     hasSeeds,
+    isForming: blueprint.isForming,
     allows,
     applicationState: () => serf?.sharedState(),
     ackPayload: () => serf?.ackPayload(),

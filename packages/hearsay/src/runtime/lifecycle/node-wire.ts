@@ -25,7 +25,7 @@ export interface NodeWire {
 /** @throws HearsayError `ERR_OPTION` where the platform has no cipher */
 export function composeWire(
   options: ResolvedWireOptions,
-  ports: Pick<Ports, "aead" | "nonces" | "crc32">,
+  ports: Pick<Ports, "aead" | "nonces" | "keyOfSecret" | "crc32">,
 ): NodeWire {
   const { label } = options;
   const sealing = sealingOf(options, ports);
@@ -38,16 +38,18 @@ export function composeWire(
 
 function sealingOf(
   { encryption }: ResolvedWireOptions,
-  { aead, nonces }: Pick<Ports, "aead" | "nonces">,
+  { aead, nonces, keyOfSecret }: Pick<Ports, "aead" | "nonces" | "keyOfSecret">,
 ): Sealing | undefined {
   if (encryption === undefined) return undefined;
-  if (aead === undefined || nonces === undefined) {
+  const { keys, secrets, verifyIncoming, verifyOutgoing, version } = encryption;
+  const derived = keyOfSecret && secrets?.map((secret) => keyOfSecret(secret));
+  if (aead === undefined || nonces === undefined || (secrets && !derived)) {
     const expected = "a platform with a cipher (ports aead and nonces)";
     throw new HearsayError("ERR_OPTION", `encryption: expected ${expected}, got none`, {
       option: "encryption",
       expected,
     });
   }
-  const { keys, verifyIncoming, verifyOutgoing, version } = encryption;
-  return { keyring: new Keyring(aead, keys), nonces, verifyIncoming, verifyOutgoing, version };
+  const keyring = derived ? Keyring.ofSuccession(aead, derived) : new Keyring(aead, keys);
+  return { keyring, nonces, verifyIncoming, verifyOutgoing, version };
 }

@@ -11,14 +11,14 @@ import type { HeartbeatDetection } from "../../detection/index.ts";
 import type { Directory } from "../../directory/index.ts";
 import { Sfc32 } from "../../kernel/index.ts";
 import type { Address, Rng } from "../../kernel/index.ts";
-import type { Membership, MembershipCommand } from "../../membership/index.ts";
+import type { Membership } from "../../membership/index.ts";
 import type { Messaging } from "../../messaging/index.ts";
 import type { PubSub } from "../../pubsub/index.ts";
 import { Answers, Recorder } from "../../recording/index.ts";
 import type { RecordingOptions } from "../../recording/index.ts";
 import type { Requests } from "../../requests/index.ts";
 import type { SerfLayer } from "../../serf/index.ts";
-import type { StateCommand, ThreeWayExchange } from "../../state/index.ts";
+import type { ThreeWayExchange } from "../../state/index.ts";
 import { makeNode } from "./make-node.ts";
 import type { MadeNode } from "./make-node.ts";
 import { blueprintOf } from "./blueprint.ts";
@@ -29,8 +29,9 @@ import type { Driver, InputHandler } from "../host/driver.ts";
 import type { NodeWire } from "./node-wire.ts";
 import { advertisedAddress } from "../options/resolve-options.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
-import { Seeds } from "./seeds.ts";
-import type { JoinResult } from "./seeds.ts";
+import { seedSourceOf } from "./seed-source.ts";
+import type { JoiningHost } from "./seed-source.ts";
+import type { SeedSource } from "./seeds.ts";
 
 export interface RunningNode {
   /** Seconds since 1970 at boot. */
@@ -52,7 +53,7 @@ export interface RunningNode {
   readonly agreement: AgreementProtocol;
   readonly detection: HeartbeatDetection | undefined;
   readonly serf: SerfLayer | undefined;
-  readonly seeds: Seeds;
+  readonly seeds: SeedSource;
   /** Names of the application's own tenants. */
   readonly ownTenants: readonly string[];
   /** To be reported as trouble when it starts. */
@@ -60,14 +61,7 @@ export interface RunningNode {
 }
 
 /** What a running node asks of the one that holds it. */
-export interface NodeHost {
-  join(addresses: readonly Address[]): Promise<JoinResult>;
-  /** Whether this node knows another living member. */
-  hasOthers(): boolean;
-  /** The only seed is this node itself. */
-  isFirst(): void;
-  /** No seed has answered; they are tried again after `retryMs`. */
-  unanswered(failed: JoinResult["failed"], retryMs: number): void;
+export interface NodeHost extends JoiningHost {
   threw(what: string, error: unknown): void;
 }
 
@@ -110,7 +104,7 @@ export function compose(
   bound: Address,
   host: NodeHost,
 ): RunningNode {
-  const { clock, resolver } = ports;
+  const { clock } = ports;
   const address = advertisedAddress(options.advertise, bound, ports.advertisable);
   const judgement = judgementOf(options, host);
   const epoch = Math.min(Math.max(1, clock.epochSeconds()), LAST_EPOCH);
@@ -122,33 +116,7 @@ export function compose(
       ? { made: makeNode(blueprint, judgement, tenants), handler: undefined }
       : recordedNode(blueprint, judgement, tenants, recording, ports.rng);
   const { machine, membership, messaging, ...others } = made;
-  const { exchange } = others;
-  // State is gossiped to seeds as well, at times.
-  const tellState = (addresses: readonly Address[]): void => {
-    const command: StateCommand = { type: "seeds", addresses };
-    if (exchange !== undefined) driver.command(exchange.name, command);
-  };
-  const seeds = new Seeds({
-    seeds: options.seeds,
-    retryMs: options.seedRetryMs,
-    clock,
-    resolver,
-    logger: options.logger,
-    unanswered: (failed, retryMs) => host.unanswered(failed, retryMs),
-    hasOthers: () => host.hasOthers(),
-    isFirst: () => host.isFirst(),
-    self: address,
-    join: (addresses) => {
-      tellState(addresses);
-      return host.join(addresses);
-    },
-    ask: (addresses) => {
-      tellState(addresses);
-      const command: MembershipCommand = { type: "askSeeds", addresses };
-      driver.command(membership.name, command);
-    },
-    rng: ports.rng,
-  });
+  const seeds = seedSourceOf(options, ports, { ...made, address, driver }, host);
   return {
     epoch,
     driver,

@@ -22,6 +22,19 @@ export interface JoinResult {
   }[];
 }
 
+/** Where a node finds others: its seeds, or its `discovery`. */
+export interface SeedSource {
+  /** Returns at once. */
+  start(): void;
+  /** Membership would ask the seeds for members that it has lost or does not know. */
+  wanted(): unknown;
+  /** The program has joined a member. */
+  joinedByHand?(): void;
+  /** Stops, and ends what others could find of this node. */
+  withdraw?(): Promise<void>;
+  stop(): void;
+}
+
 export interface SeedsOptions {
   readonly seeds: readonly string[];
   readonly retryMs: number;
@@ -45,7 +58,7 @@ export interface SeedsOptions {
 /** How often the wait between two attempts to reach a seed doubles. */
 const MAX_DOUBLINGS = 5;
 
-export class Seeds {
+export class Seeds implements SeedSource {
   readonly #options: SeedsOptions;
   #cancel: (() => void) | undefined;
   #stopped = false;
@@ -57,12 +70,10 @@ export class Seeds {
     this.#options = options;
   }
 
-  /** Starts trying; returns at once. */
   start(): void {
     if (this.#options.seeds.length > 0) void this.#try();
   }
 
-  /** Membership would ask the seeds for members that it has lost or does not know. */
   async wanted(): Promise<void> {
     if (this.#busy || this.#stopped) return;
     this.#busy = true;
@@ -111,11 +122,15 @@ export class Seeds {
 }
 
 /** Lists each seed with its result, and what to do. */
-export function noSeedAnswered(failed: JoinResult["failed"], retryMs: number): HearsayError {
+export function noSeedAnswered(
+  failed: JoinResult["failed"],
+  retryMs: number,
+  seed = "seed",
+): HearsayError {
   const reasons = failed.map(failureWords).join("; ");
   const seconds = Math.ceil(retryMs / 1000);
-  const cure = `Trying again in ${seconds} s and on. If it stays so, check the seeds' addresses, the firewall, label and keys`;
-  return new HearsayError("ERR_JOIN", `no seed answered (${reasons}). ${cure}`, {
+  const cure = `Trying again in ${seconds} s and on. If it stays so, check the addresses, the firewall, label, and secret or keys`;
+  return new HearsayError("ERR_JOIN", `no ${seed} answered (${reasons}). ${cure}`, {
     expected: "an address of a running member",
     received: failed.map(({ address }) => address),
   });

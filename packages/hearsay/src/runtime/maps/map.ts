@@ -39,6 +39,8 @@ export type MapChange<V> =
       readonly type: "delete";
       readonly map: string;
       readonly key: string;
+      readonly value?: undefined;
+      readonly values?: undefined;
       readonly isLocal: boolean;
     };
 
@@ -269,6 +271,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
     try {
       bytes = this.#encoding.encode(value);
     } catch (error) {
+      if (error instanceof HearsayError && error.code === "ERR_INVALID") throw error;
       const why = error instanceof Error ? `: ${error.message}` : "";
       const message = `the encoding of map ${this.name} does not take this value${why}`;
       throw new HearsayError("ERR_OPTION", message, { option: "value", cause: error });

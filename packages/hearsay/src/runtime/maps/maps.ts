@@ -170,6 +170,11 @@ export class Maps implements Facet {
     return this.#ports.snapshots;
   }
 
+  get stats(): Readonly<Record<"open" | "loading", number>> {
+    const loading = [...this.#open.keys()].filter((store) => !this.#hosted.isReady(store));
+    return { open: this.#open.size, loading: loading.length };
+  }
+
   views(): MapView[] {
     return [...this.#open.values()].map(({ shared }) => shared.view());
   }

@@ -48,7 +48,8 @@ export class NodeMembers<Metadata> {
 
   /** By name; with `gone` also members that the member table has forgotten. */
   all(gone: boolean): MemberView[] {
-    const { membership } = this.#life.need();
+    const membership = this.#life.running?.membership;
+    if (membership === undefined) return [];
     const members = membership.members();
     if (!gone) return members;
     members.push(...membership.gone(this.#ports.clock.now()));

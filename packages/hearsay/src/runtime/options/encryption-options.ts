@@ -13,6 +13,7 @@ import {
   parseCidr,
 } from "../../kernel/index.ts";
 import type { Address, AddressRange } from "../../kernel/index.ts";
+import { secretsIn } from "./secret.ts";
 
 export interface EncryptionOptions {
   /**
@@ -36,6 +37,12 @@ export interface EncryptionOptions {
 
 /** Options of what travels between nodes: encryption, label, addresses, compression. */
 export interface WireOptions {
+  /**
+   * A text of at least 24 characters that all nodes share; `new,old` while it changes. It encrypts all traffic, and keeps other
+   * processes out. `false` lets a node with `discovery` listen on the network without one. @default with `discovery`,
+   * `HEARSAY_SECRET`; else none
+   */
+  readonly secret?: string | false | undefined;
   /**
    * Keys that all nodes share. Without a key, a process can neither read nor join. @default no
    * encryption
@@ -62,6 +69,8 @@ export interface ResolvedWireOptions {
   readonly encryption:
     | {
         readonly keys: readonly Uint8Array[];
+        /** In place of keys, the newest first. */
+        readonly secrets?: readonly string[];
         readonly verifyIncoming: boolean;
         readonly verifyOutgoing: boolean;
         readonly version: PayloadVersion;
@@ -75,7 +84,7 @@ export interface ResolvedWireOptions {
 
 /** @throws HearsayError `ERR_OPTION` or `ERR_KEY` */
 export function resolveWireOptions(options: WireOptions): ResolvedWireOptions {
-  const { encryption, label, allow } = options;
+  const { label, allow } = options;
   const skipInboundCheck = checkBoolean(
     "skipInboundLabelCheck",
     options.skipInboundLabelCheck,
@@ -85,11 +94,20 @@ export function resolveWireOptions(options: WireOptions): ResolvedWireOptions {
     throw optionError("skipInboundLabelCheck", "a label to go with it", label);
   }
   return {
-    encryption: encryption === undefined ? undefined : resolveEncryption(encryption),
+    encryption: encryptionOf(options),
     label: label === undefined ? NO_LABEL : { label: labelBytes(label), skipInboundCheck },
     compression: checkBoolean("compression", options.compression, false),
     allows: allow === undefined ? undefined : allowance(allow),
   };
+}
+
+function encryptionOf({ secret, encryption }: WireOptions): ResolvedWireOptions["encryption"] {
+  if (secret === undefined || secret === false) {
+    return encryption === undefined ? undefined : resolveEncryption(encryption);
+  }
+  if (encryption !== undefined) throw keysError("encryption", "none beside a secret", encryption);
+  const secrets = secretsIn(secret);
+  return { keys: [], secrets, verifyIncoming: true, verifyOutgoing: true, version: 1 };
 }
 
 function resolveEncryption(

@@ -15,10 +15,12 @@ import type { MessagingConfig } from "../../messaging/index.ts";
 import type { RequestsConfig } from "../../requests/index.ts";
 import type { RecordingOptions } from "../../recording/index.ts";
 import type { AggregatesOptions } from "../aggregates/aggregates.ts";
+import type { Tracing } from "../requests/tracing.ts";
 import type { SerfOptions } from "../serf/serf-options.ts";
 import type { TopicsOptions } from "../topics/delivery-options.ts";
 import type { Logger } from "../host/clock.ts";
 import type { EventBuffer } from "../events/emitter.ts";
+import type { DiscoveryOption } from "./discovery-options.ts";
 import type { WireOptions } from "./encryption-options.ts";
 import type { MapsOptions } from "../maps/map-options.ts";
 import type { MetadataCodec } from "./metadata.ts";
@@ -32,11 +34,19 @@ export const DEFAULT_PORT = 7946;
 /** Below the 10 seconds after which Docker kills a container. */
 export const DEFAULT_CLOSE_TIMEOUT_MS = 8000;
 
-/** Options of `createNode`. Only `name` is required. */
+/** Options of `createNode`. Without a `name`, `discovery` is `"auto"`. */
 export interface NodeOptions<Metadata = unknown> extends WireOptions, MembershipHooks {
-  /** Name of the node, unique in the cluster; 1 to 128 bytes. */
+  /** Name of the node, unique in the cluster; 1 to 128 bytes. @default the name of the machine and a random suffix */
   readonly name: string;
-  /** `host:port` for UDP and TCP. Port 0 takes a free one. @default "0.0.0.0:7946" */
+  /**
+   * How the node finds the others, for as long as it runs: see docs/discovery.md. With it, the node also reads `HEARSAY_*` variables,
+   * and chooses name, port and address. @default "auto" without a `name`; else none
+   */
+  readonly discovery?: DiscoveryOption | undefined;
+  /**
+   * `ip:port` for UDP and TCP. Port 0 takes a free one, and `[::]` both IPv4 and IPv6. @default port 7946 of `0.0.0.0`, or of `[::]`
+   * where IPv6 is needed; with `discovery`, what the platform needs
+   */
   readonly bind?: string;
   /**
    * `ip:port` at which others reach this node, if that is not `bind`; port 0 stands for the bound
@@ -132,6 +142,8 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
   readonly transport?: Transport;
   /** Receives the log. A pino instance fits. @default silent */
   readonly logger?: Logger;
+  /** The module `@opentelemetry/api`. The handler of a request then runs in the trace of its caller. @default none */
+  readonly tracing?: Tracing;
   /**
    * Limits of the events that wait for a slow reader of `events()`. Beyond them, the oldest are
    * dropped and an event `missed` counts them. @default 1024 events, 16 MiB

@@ -17,7 +17,7 @@ import {
   addressPort,
   splitHostPort,
 } from "../../kernel/index.ts";
-import type { Address, Tenant } from "../../kernel/index.ts";
+import type { Address, Discovery, Tenant } from "../../kernel/index.ts";
 import {
   CAPABILITY_TAG,
   CLUSTER_TAG,
@@ -42,6 +42,7 @@ import type { TopicsOptions } from "../topics/delivery-options.ts";
 import { SILENT } from "../host/clock.ts";
 import type { Logger } from "../host/clock.ts";
 import type { EventBuffer } from "../events/emitter.ts";
+import { providerOf } from "./discovery-options.ts";
 import { resolveWireOptions } from "./encryption-options.ts";
 import type { ResolvedWireOptions } from "./encryption-options.ts";
 import { resolveMaps } from "../maps/map-options.ts";
@@ -53,6 +54,8 @@ import type { NodeOptions } from "./node-options.ts";
 import { checkOptionNames } from "./option-names.ts";
 import { checkStateOptions } from "../methods/node-state.ts";
 import type { StateOptions } from "../methods/node-state.ts";
+import { checkTracing } from "../requests/tracing.ts";
+import type { Tracing } from "../requests/tracing.ts";
 import { resolveSerfOptions } from "../serf/serf-options.ts";
 import type { ResolvedSerfOptions } from "../serf/serf-options.ts";
 import type { TenantContext } from "../lifecycle/tenant-context.ts";
@@ -70,6 +73,7 @@ export interface CheckedNodeOptions<Metadata = unknown> {
   readonly bind: { readonly host: string; readonly port: number };
   readonly advertise: Address | undefined;
   readonly seeds: readonly string[];
+  readonly discovery: Discovery | undefined;
   readonly cluster: string | undefined;
   readonly tags: ReadonlyMap<string, string>;
   readonly metadataCodec: MetadataCodec<Metadata>;
@@ -90,6 +94,7 @@ export interface CheckedNodeOptions<Metadata = unknown> {
   readonly tcpOnly: boolean;
   readonly transport: Transport | undefined;
   readonly logger: Logger;
+  readonly tracing: Tracing | undefined;
   readonly admit: MembershipHooks["admit"];
   readonly admitMerge: MembershipHooks["admitMerge"];
   readonly eventBuffer: EventBuffer;
@@ -133,6 +138,7 @@ export function checkNodeOptions<Metadata = unknown>(
     bind: checkBind(options.bind ?? `0.0.0.0:${DEFAULT_PORT}`, options.transport === undefined),
     advertise: options.advertise === undefined ? undefined : checkAdvertise(options.advertise),
     seeds: checkSeeds(options.seeds ?? []),
+    discovery: checkDiscovery(options),
     cluster,
     tags: checkTags({ ...options.tags, ...metadata }, cluster),
     metadataCodec: codec,
@@ -152,6 +158,7 @@ export function checkNodeOptions<Metadata = unknown>(
     tcpOnly,
     transport: checkTransport(options.transport),
     logger: checkLogger(options.logger ?? SILENT),
+    tracing: checkTracing(options.tracing),
     admit: checkHook("admit", options.admit),
     admitMerge: checkHook("admitMerge", options.admitMerge),
     eventBuffer: checkEventBuffer({ ...DEFAULT_EVENT_BUFFER, ...options.eventBuffer }),
@@ -297,6 +304,12 @@ function checkSeeds(seeds: readonly string[]): readonly string[] {
     if (port === 0) throw optionError(`seeds[${i}]`, "a port other than 0", seed);
   }
   return [...seeds];
+}
+
+function checkDiscovery({ discovery, seeds = [] }: NodeOptions): Discovery | undefined {
+  if (discovery === undefined) return undefined;
+  if (seeds.length > 0) throw optionError("seeds", "none beside `discovery`", seeds);
+  return providerOf(discovery);
 }
 
 function checkHook<T>(option: string, hook: T): T {

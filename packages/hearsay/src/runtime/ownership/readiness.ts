@@ -3,7 +3,7 @@
  *
  *     start ──▶ waiting ──state of another member──▶ ready by "joined"
  *                 ├── no seeds, or none but this node ──▶ ready by "first"
- *                 └── seeds are silent for aloneAfterMs ──▶ ready by "alone" ──▶ by "joined", in the end
+ *                 └── seeds are silent for aloneAfterMs ──▶ ready by "alone" ──▶ by "joined" or "first", in the end
  *
  * @module
  */
@@ -18,6 +18,8 @@ import { Gate } from "./gate.ts";
 export interface ReadinessPorts {
   readonly clock: Clock;
   readonly hasSeeds: boolean;
+  /** Discovery decides when the node is ready. */
+  readonly hasDiscovery: boolean;
   readonly aloneAfterMs: number;
   readonly tell: (event: ReadyEvent) => void;
   /** The node is ready, or is no longer alone. */
@@ -51,12 +53,12 @@ export class Readiness implements Facet {
   }
 
   start(): void {
-    const { clock, hasSeeds, aloneAfterMs } = this.#ports;
-    if (!hasSeeds) return this.first();
+    const { clock, hasSeeds, hasDiscovery, aloneAfterMs } = this.#ports;
+    if (!hasSeeds && !hasDiscovery) return this.become("first");
     if (this.#by === undefined) this.#firstJoin = new Gate();
-    if (aloneAfterMs === Infinity) return;
+    if (hasDiscovery || aloneAfterMs === Infinity) return;
     const at = later(clock.now(), aloneAfterMs);
-    this.#cancel = clock.wake(at, () => this.#become("alone"));
+    this.#cancel = clock.wake(at, () => this.become("alone"));
   }
 
   /**
@@ -77,18 +79,9 @@ export class Readiness implements Facet {
     this.#firstJoin = undefined;
   }
 
-  /** There is no other seed that could know more. */
-  first(): void {
-    this.#become("first");
-  }
-
-  /** The state of another member is here, and all members with it. */
-  joined(): void {
-    this.#become("joined");
-  }
-
   deliver(event: NodeEvent): boolean {
-    if (event.type === "join" && isFromState(event as MemberEvent)) this.joined();
+    const isJoined = event.type === "join" && isFromState(event as MemberEvent);
+    if (isJoined && !this.#ports.hasDiscovery) this.become("joined");
     return false;
   }
 
@@ -98,9 +91,10 @@ export class Readiness implements Facet {
     this.#gate.close(error);
   }
 
-  #become(by: ReadyBy): void {
+  /** Only `alone` can be followed by another. */
+  become(by: ReadyBy): void {
     const before = this.#by;
-    if (before !== undefined && (before !== "alone" || by !== "joined")) return;
+    if (before !== undefined && (before !== "alone" || by === "alone")) return;
     this.#by = by;
     this.#cancel();
     this.tried();

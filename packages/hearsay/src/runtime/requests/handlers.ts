@@ -18,8 +18,11 @@ import { Work } from "../lifecycle/work.ts";
 import { checkShortText } from "./request-options.ts";
 import type { ReceivedRequest, RequestHandler } from "./request-options.ts";
 import { decodeValue, encodeValue } from "./request-value.ts";
+import { withinTrace } from "./tracing.ts";
+import type { Tracing } from "./tracing.ts";
 
 export interface HandlerPorts {
+  readonly tracing?: Tracing | undefined;
   /** Calls back when what has come behind the request at hand has been read. */
   whenRead(callback: () => void): void;
   command(command: RequestsCommand): void;
@@ -176,8 +179,9 @@ export class Handlers {
       if (running.isCancelled) return;
     }
     try {
-      const answer = handler(decodeValue(event), running);
-      if (isStream(answer)) await this.#sendParts(event, answer, running);
+      const answer = this.#traced(event, () => handler(decodeValue(event), running));
+      if (isStream(answer))
+        await this.#traced(event, () => this.#sendParts(event, answer, running));
       else this.#answer(event, await answer);
     } catch (error) {
       if (HandlerRefusal.is(error)) {
@@ -186,6 +190,11 @@ export class Handlers {
       const { message, ...thrown } = describeThrown(error);
       this.#refuse(handling, "ERR_HANDLER", message, true, thrown);
     }
+  }
+
+  #traced<T>({ trace }: RequestReceived, fn: () => T): T {
+    const { tracing } = this.#ports;
+    return tracing === undefined ? fn() : withinTrace(tracing, trace, fn);
   }
 
   #answer({ handling }: RequestReceived, answer: unknown): void {

@@ -25,6 +25,19 @@ import { RequestError } from "./request-error.ts";
 import { checkShortText, resolveRequestOptions } from "./request-options.ts";
 import type { RequestHandler, RequestOptions } from "./request-options.ts";
 import { decodeValue, encodeArgument } from "./request-value.ts";
+import { activeTrace } from "./tracing.ts";
+
+/** Requests since the start, also those that maps and adapters make. */
+export interface RequestStats {
+  /** Made by this node. */
+  readonly made: number;
+  /** Those of them that have ended in an error of the other member or of the way there. */
+  readonly failed: number;
+  /** Those that wait for their answer now. */
+  readonly open: number;
+  /** Of any node, received here. */
+  readonly received: number;
+}
 
 export interface NodeRequestsPorts extends Omit<HandlerPorts, "isMine" | "before" | "changed"> {
   /** The name of this node. */
@@ -73,6 +86,7 @@ export class NodeRequests implements Facet {
   readonly #ports: NodeRequestsPorts;
   readonly #open = new IdTable<OpenRequest>();
   readonly #onDrained: (() => void)[] = [];
+  readonly #stats = { made: 0, failed: 0, open: 0, received: 0 };
   #count = 0;
 
   constructor(ports: NodeRequestsPorts) {
@@ -85,6 +99,10 @@ export class NodeRequests implements Facet {
         if (ports.isRunning()) ports.command({ type: "handler", handler, isPresent });
       },
     });
+  }
+
+  get stats(): RequestStats {
+    return { ...this.#stats };
   }
 
   handle(name: string, handler: RequestHandler): Unsubscribe {
@@ -158,6 +176,7 @@ export class NodeRequests implements Facet {
     const told = event as RequestsEvent;
     switch (told.type) {
       case "requestReceived":
+        this.#stats.received++;
         this.handlers.receive(told);
         break;
       case "requestCancelled":
@@ -177,6 +196,7 @@ export class NodeRequests implements Facet {
         streamOf(this.#end(told.id))?.end();
         break;
       case "requestFailed":
+        this.#stats.failed++;
         this.#end(told.id)?.fail(errorOf(told));
         break;
       case "requestOwnerWanted":
@@ -225,6 +245,7 @@ export class NodeRequests implements Facet {
       noOwner: undefined,
       passesOn: false,
       line: undefined,
+      trace: this.#ports.tracing && activeTrace(this.#ports.tracing),
     };
     return { command, signal };
   }
@@ -247,6 +268,8 @@ export class NodeRequests implements Facet {
   ): void {
     const { id } = command;
     if (signal?.aborted === true) return fail(signal.reason);
+    this.#stats.made++;
+    this.#stats.open++;
     this.#open.set(id, {
       command,
       answer,
@@ -328,6 +351,7 @@ export class NodeRequests implements Facet {
 
   #end(id: number): OpenRequest | undefined {
     const open = this.#open.get(id);
+    if (open !== undefined) this.#stats.open--;
     this.#open.delete(id);
     open?.release?.();
     return open;

@@ -314,6 +314,7 @@ export class Topic<T = unknown> {
     try {
       bytes = this.options.encoding.encode(value);
     } catch (error) {
+      if (error instanceof HearsayError && error.code === "ERR_INVALID") throw error;
       const message = `the encoding of topic ${this.name} does not take this value`;
       throw new HearsayError("ERR_OPTION", message, { option: "value", cause: error });
     }

@@ -26,7 +26,18 @@ export function virtualPorts(
     snapshots: (directory) => machine.disk.directory(directory, loop),
     aead: virtualAead,
     nonces: new CountedNonces(run),
+    keyOfSecret,
   };
+}
+
+/** Different for different secrets, and no more than that. */
+function keyOfSecret(secret: string): Uint8Array {
+  const key = new Uint8Array(32);
+  for (let i = 0, sum = 0; i < Math.max(secret.length, key.length); i++) {
+    sum = (sum * 31 + secret.charCodeAt(i % secret.length)) % 65_521;
+    key[i % key.length] = (key[i % key.length] as number) + sum;
+  }
+  return key;
 }
 
 /** Machines have the names of their nodes. */

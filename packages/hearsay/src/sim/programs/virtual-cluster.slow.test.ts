@@ -404,7 +404,8 @@ describe("time", () => {
     const refusal = write.catch((error: unknown) => error);
     await cluster.kill(a);
     expect(await refusal).toMatchObject({ code: "ERR_STATE" });
-    expect(() => a.members()).toThrow(/stopped/u);
+    expect(a.members()).toEqual([]);
+    expect(() => a.broadcast(new Uint8Array(1))).toThrow(/stopped/u);
     await expect(cluster.run(() => a.ping("b"))).rejects.toMatchObject({ code: "ERR_STATE" });
   });
 

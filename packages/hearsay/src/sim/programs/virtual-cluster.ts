@@ -17,6 +17,7 @@
  * @module
  */
 import { HearsayError, optionError, Sfc32 } from "../../kernel/index.ts";
+import type { Discovery } from "../../kernel/index.ts";
 import { HearsayNode, resolveNodeOptions } from "../../runtime/index.ts";
 import type { NodeOptions, Ports } from "../../runtime/index.ts";
 import { HostClock } from "../world/host-clock.ts";
@@ -95,6 +96,12 @@ export class VirtualCluster {
   readonly #test: VirtualPlatform;
   readonly #makeNode: MakeNode | undefined;
   #processes = 0;
+  /** Stands for every `discovery` that is given as text. */
+  readonly #all: Discovery = {
+    name: "the virtual cluster",
+    isRegistry: true,
+    find: () => [...this.#machines.all].filter(({ alive }) => alive).map(({ address }) => address),
+  };
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(options: VirtualClusterOptions = {}) {
@@ -123,11 +130,15 @@ export class VirtualCluster {
 
   /**
    * Creates a node on a virtual machine that has the node's name. `start` opens virtual sockets. After `stop` or `kill`,
-   * the next node of this name gets the same machine, with its address, clocks and disk. Seeds may be names of nodes.
+   * the next node of this name gets the same machine, with its address, clocks and disk. Seeds may be names of nodes. A
+   * `discovery` that is a text, such as `"auto"`, finds all nodes that run.
    * @throws HearsayError `ERR_STATE` while a node of this name runs, and whatever `createNode` throws
    */
   createNode<Metadata = unknown>(options: NodeOptions<Metadata>): HearsayNode<Metadata> {
-    const resolved = resolveNodeOptions(options);
+    const isPlatforms = typeof options?.discovery === "string";
+    const resolved = resolveNodeOptions(
+      isPlatforms ? { ...options, discovery: this.#all } : options,
+    );
     const { name } = resolved;
     if (resolved.transport !== undefined) {
       throw optionError("transport", "none: a virtual cluster brings its own", resolved.transport);
@@ -175,7 +186,10 @@ export class VirtualCluster {
     return this.run(async () => {
       const starts = names.map((name) => {
         const own = typeof options === "function" ? options(name) : options;
-        return this.launch({ seeds, ...own, name }, program);
+        return this.launch(
+          { ...(own.discovery === undefined && { seeds }), ...own, name },
+          program,
+        );
       });
       const nodes = await Promise.all(starts);
       await this.until(() => nodes.every((node) => aliveTo(node) >= names.length));

@@ -49,7 +49,7 @@ describe("close", () => {
       await cluster.sleep("10s");
       expect(await msOf(a.close())).toBeLessThan(1000);
       expect([b, c].map((node) => node.member("a")?.state)).toEqual(["left", "left"]);
-      expect(() => a.members()).toThrow("it was stopped");
+      expect(a.members()).toEqual([]);
       expect(troubles).toEqual([]);
     }));
 

@@ -4,7 +4,7 @@
  */
 import { abortable, describeThrown, optionError } from "../../kernel/index.ts";
 import type { AbortOptions } from "../../kernel/index.ts";
-import { arbiterError } from "./arbiter-error.ts";
+import { ServiceFailure } from "./service-failure.ts";
 import { creationError, resultError, SQLSTATE, statementError } from "./postgres-errors.ts";
 
 /**
@@ -15,10 +15,10 @@ export type PostgresQuery = (text: string, values: string[]) => PromiseLike<unkn
 
 export type PostgresRow = Readonly<Record<string, unknown>>;
 
-/** Statements of one PostgreSQL arbiter that still run although their callers have given up. Further calls fail at once. */
+/** Statements of one arbiter or provider in PostgreSQL that still run although their callers have given up. Further calls fail at once. */
 const MAX_ABANDONED_STATEMENTS = 64;
 
-/** How often the PostgreSQL arbiter runs a statement that fails with a serialization failure. */
+/** How often hearsay runs a statement that fails with a serialization failure. */
 const MAX_STATEMENT_ATTEMPTS = 20;
 
 export class PostgresDatabase {
@@ -39,7 +39,7 @@ export class PostgresDatabase {
     this.#create = create;
   }
 
-  /** @throws HearsayError `ERR_ARBITER`; the reason of the signal */
+  /** @throws ServiceFailure; the reason of the signal */
   async rows(text: string, values: string[], options: AbortOptions): Promise<PostgresRow[]> {
     let running: Promise<unknown> | undefined;
     try {
@@ -105,7 +105,7 @@ function rowsOf(result: unknown): PostgresRow[] {
 }
 
 function backlogError(): Error {
-  return arbiterError("PostgreSQL", {
+  return new ServiceFailure({
     expected: "answers to earlier statements",
     received: `none to ${MAX_ABANDONED_STATEMENTS} of them`,
     cure: "check the database, and give the pool a query_timeout and a connectionTimeoutMillis",

@@ -5,11 +5,11 @@
 import { join } from "node:path";
 import { describeThrown } from "../../kernel/index.ts";
 import { fs } from "../builtins.ts";
-import { arbiterError } from "./arbiter-error.ts";
+import { ServiceFailure } from "./service-failure.ts";
 
 /**
  * Synchronous: the files are small and in memory, and a renewal must not wait behind the program's work in Node's thread pool.
- * @throws HearsayError `ERR_ARBITER`
+ * @throws ServiceFailure
  */
 export function readAccountFile(directory: string, name: "token" | "ca.crt" | "namespace"): string {
   const path = join(directory, name);
@@ -22,9 +22,9 @@ export function readAccountFile(directory: string, name: "token" | "ca.crt" | "n
     text = fs().readFileSync(path, "utf8").trim();
   } catch (cause) {
     const received = `"${describeThrown(cause).message}"`;
-    throw arbiterError("Kubernetes", { ...failure, received, cause });
+    throw new ServiceFailure({ ...failure, received, cause });
   }
   // Without a `ca`, Node would trust the public authorities.
-  if (text === "") throw arbiterError("Kubernetes", { ...failure, received: "an empty file" });
+  if (text === "") throw new ServiceFailure({ ...failure, received: "an empty file" });
   return text;
 }

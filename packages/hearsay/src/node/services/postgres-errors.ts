@@ -3,8 +3,7 @@
  * @module
  */
 import { describeThrown } from "../../kernel/index.ts";
-import type { HearsayError } from "../../kernel/index.ts";
-import { arbiterError } from "./arbiter-error.ts";
+import { ServiceFailure } from "./service-failure.ts";
 
 /** From the appendix "PostgreSQL Error Codes" of the manual. */
 export const SQLSTATE = {
@@ -18,8 +17,8 @@ export const SQLSTATE = {
 
 const USE_THE_PRIMARY = "connect to the primary server, with transactions that may write";
 
-export function statementError(cause: unknown, table: string): HearsayError {
-  return arbiterError("PostgreSQL", {
+export function statementError(cause: unknown, table: string): ServiceFailure {
+  return new ServiceFailure({
     expected: `an answer from the table ${table}`,
     received: inWords(cause),
     cure: cureOf(describeThrown(cause).code, table),
@@ -27,8 +26,8 @@ export function statementError(cause: unknown, table: string): HearsayError {
   });
 }
 
-export function creationError(cause: unknown, table: string, create: string): HearsayError {
-  return arbiterError("PostgreSQL", {
+export function creationError(cause: unknown, table: string, create: string): ServiceFailure {
+  return new ServiceFailure({
     expected: `the table ${table}, or the right to create it`,
     received: inWords(cause),
     cure: `check the schema, and let an administrator run: ${create}; ${grantOn(table)}`,
@@ -36,16 +35,16 @@ export function creationError(cause: unknown, table: string, create: string): He
   });
 }
 
-export function standbyError(): HearsayError {
-  return arbiterError("PostgreSQL", {
+export function standbyError(): ServiceFailure {
+  return new ServiceFailure({
     expected: "the primary server",
     received: "a standby, whose records may be old",
     cure: USE_THE_PRIMARY,
   });
 }
 
-export function resultError(received: string): HearsayError {
-  return arbiterError("PostgreSQL", {
+export function resultError(received: string): ServiceFailure {
+  return new ServiceFailure({
     expected: "the rows of the statement as objects",
     received,
     cure: "let the query function return { rows } or an array of rows",
@@ -59,7 +58,7 @@ function cureOf(code: unknown, table: string): string {
     case SQLSTATE.readOnlyTransaction:
       return USE_THE_PRIMARY;
     case SQLSTATE.inFailedTransaction:
-      return "give the arbiter a pool, or a client that runs no transactions";
+      return "give hearsay a pool, or a client that runs no transactions";
     case SQLSTATE.undefinedColumn:
       return "this table has other columns; choose another with the option table";
     default:
@@ -68,7 +67,7 @@ function cureOf(code: unknown, table: string): string {
 }
 
 function grantOn(table: string): string {
-  return `GRANT SELECT, INSERT, UPDATE ON ${table} TO <your role>`;
+  return `GRANT SELECT, INSERT, UPDATE, DELETE ON ${table} TO <your role>`;
 }
 
 function inWords(cause: unknown): string {

@@ -7,7 +7,7 @@ import type { Agent } from "node:https";
 import { abortable, describeThrown } from "../../kernel/index.ts";
 import type { AbortOptions } from "../../kernel/index.ts";
 import { https } from "../builtins.ts";
-import { arbiterError } from "./arbiter-error.ts";
+import { ServiceFailure } from "./service-failure.ts";
 import type { KubernetesPlace } from "./kubernetes-options.ts";
 import { readAccountFile } from "./service-account.ts";
 
@@ -22,10 +22,10 @@ export interface ApiAnswer {
   readonly text: string;
 }
 
-/** Bytes in an answer to the Kubernetes arbiter. A longer answer is an error. */
+/** Bytes in an answer of the API server of Kubernetes. A longer answer is an error. */
 const MAX_API_ANSWER_BYTES = 2 * 1024 * 1024;
 
-/** Load balancers forget idle connections without a word, so the arbiter closes them first. */
+/** Load balancers forget idle connections without a word, so hearsay closes them first. */
 const IDLE_MS = 30_000;
 
 export class KubernetesApi {
@@ -37,7 +37,7 @@ export class KubernetesApi {
     this.#place = place;
   }
 
-  /** @throws HearsayError `ERR_ARBITER` if no answer comes; the reason of the signal */
+  /** @throws ServiceFailure if no answer comes; the reason of the signal */
   send(request: ApiRequest, options: AbortOptions): Promise<ApiAnswer> {
     return abortable(() => this.#exchange(request, options), options);
   }
@@ -104,5 +104,5 @@ function connectionError(cause: unknown, server: string): Error {
     ? "check that ca.crt of the service account belongs to this server"
     : "check that the API server runs, and that no NetworkPolicy keeps the pod from it";
   const received = code === undefined ? `"${message}"` : `"${message}" (${code})`;
-  return arbiterError("Kubernetes", { expected: `an answer of ${server}`, received, cure, cause });
+  return new ServiceFailure({ expected: `an answer of ${server}`, received, cure, cause });
 }

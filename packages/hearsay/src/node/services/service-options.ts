@@ -1,5 +1,5 @@
 /**
- * Rules for the options of both arbiters.
+ * Rules for the options of arbiters and providers that use a service.
  * @module
  */
 import { checkNames, optionError } from "../../kernel/index.ts";
@@ -11,7 +11,7 @@ const MAX_CLUSTER_LENGTH = 128;
  * @param known has a property for each option that exists
  * @throws HearsayError `ERR_OPTION`
  */
-export function checkArbiterOptions(
+export function checkServiceOptions(
   options: { readonly cluster?: string | undefined },
   known: object,
 ): void {

@@ -3,7 +3,7 @@
  * @module
  */
 import { optionError } from "../../kernel/index.ts";
-import { checkArbiterOptions } from "./arbiter-options.ts";
+import { checkServiceOptions } from "./service-options.ts";
 
 /** Options of `postgresArbiter`. They must be the same on every node. */
 export interface PostgresArbiterOptions {
@@ -26,7 +26,7 @@ const IDENTIFIER_BYTES = 63;
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolvePostgresOptions(options: PostgresArbiterOptions): PostgresPlace {
-  checkArbiterOptions(options, { cluster: true, table: true, schema: true });
+  checkServiceOptions(options, { cluster: true, table: true, schema: true });
   const { cluster = "", table = "hearsay_arbiter", schema } = options;
   const prefix = schema === undefined ? "" : `${quoteIdentifier("schema", schema)}.`;
   return { cluster, table: prefix + quoteIdentifier("table", table) };

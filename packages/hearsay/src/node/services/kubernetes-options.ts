@@ -3,8 +3,8 @@
  * @module
  */
 import { checkInteger, optionError } from "../../kernel/index.ts";
-import { arbiterError } from "./arbiter-error.ts";
-import { checkArbiterOptions } from "./arbiter-options.ts";
+import { ServiceFailure } from "./service-failure.ts";
+import { checkServiceOptions } from "./service-options.ts";
 import { readAccountFile } from "./service-account.ts";
 
 /** Options of `kubernetesArbiter`. In a pod, all have a default. */
@@ -38,9 +38,9 @@ const KNOWN: Record<keyof KubernetesArbiterOptions, true> = {
   timeoutMs: true,
 };
 
-/** @throws HearsayError `ERR_OPTION`; `ERR_ARBITER` if a default is needed outside of a pod */
+/** @throws HearsayError `ERR_OPTION`; ServiceFailure if a default is needed outside of a pod */
 export function resolveKubernetesOptions(options: KubernetesArbiterOptions): KubernetesPlace {
-  checkArbiterOptions(options, KNOWN);
+  checkServiceOptions(options, KNOWN);
   const {
     cluster = "",
     serviceAccountDirectory = "/var/run/secrets/kubernetes.io/serviceaccount",
@@ -62,7 +62,7 @@ function serverOfPod(): string {
   const host = process.env["KUBERNETES_SERVICE_HOST"] ?? "";
   const port = process.env["KUBERNETES_SERVICE_PORT"] ?? "443";
   if (host !== "") return `https://${host.includes(":") ? `[${host}]` : host}:${port}`;
-  throw arbiterError("Kubernetes", {
+  throw new ServiceFailure({
     expected: "the variable KUBERNETES_SERVICE_HOST",
     received: "none",
     cure: "run the program in a pod, or give the options server and serviceAccountDirectory",

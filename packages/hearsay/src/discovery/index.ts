@@ -1,0 +1,7 @@
+/**
+ * Forming one cluster from the answers of a provider.
+ * @module
+ */
+export { Bootstrap, ANSWER_MS } from "./bootstrap.ts";
+export type { BootstrapEffects, BootstrapInput } from "./bootstrap.ts";
+export type { Acquaintance } from "./candidates.ts";

@@ -1,0 +1,38 @@
+/**
+ * The contract of a provider: whatever can list the instances of a program.
+ * @see docs/discovery.md
+ * @module
+ */
+import type { AbortSignalLike } from "./abort.ts";
+
+/** The node that asks a provider. */
+export interface DiscoveryQuery {
+  /** The name of the node. */
+  readonly name: string;
+  /** `ip:port` at which others reach it. */
+  readonly address: string;
+  /** Its option `cluster`. */
+  readonly cluster: string | undefined;
+  /** How long a registry must list the node. The node asks again well before. */
+  readonly ttlMs: number;
+  /** Aborts when the node no longer waits for the answer. */
+  readonly signal: AbortSignalLike;
+}
+
+/** A provider of addresses. A node asks it twice a second while it starts, and every few seconds from then on. */
+export interface Discovery {
+  /** Names it in messages, such as `the DNS name app.internal`. */
+  readonly name: string;
+  /**
+   * Whether `find` enters the asker before it lists. Of two instances that start at once, one then finds the other, so a node that
+   * finds only itself need not wait. @default false
+   */
+  readonly isRegistry?: boolean;
+  /**
+   * `host[:port]` of the instances, with or without the asker. An empty list means that there are none. If the provider cannot know,
+   * it rejects with an error that says what to do.
+   */
+  find(query: DiscoveryQuery): readonly string[] | PromiseLike<readonly string[]>;
+  /** The node ends: a registry removes its entry. */
+  withdraw?(query: DiscoveryQuery): void | PromiseLike<void>;
+}

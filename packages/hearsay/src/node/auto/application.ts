@@ -1,0 +1,46 @@
+/**
+ * Which processes of a machine belong together.
+ * @module
+ */
+import { basename, dirname, join, resolve, sep } from "node:path";
+import { fs } from "../builtins.ts";
+import type { Variables } from "./platforms.ts";
+
+/** What the process knows of itself. */
+export interface Launch {
+  readonly env: Variables;
+  readonly script: string | undefined;
+  readonly cwd: string;
+}
+
+/**
+ * The nearest folder with a `package.json` above the main script, or else the script's own folder. A script in `node_modules` is a
+ * tool such as `next`, and then the working directory counts.
+ */
+export function applicationFolder({ env, script, cwd }: Launch): string {
+  // PM2 starts its own script, which loads the program's.
+  const main = env["pm_exec_path"] || script;
+  const isOwn = main !== undefined && !main.split(sep).includes("node_modules") && isScript(main);
+  const start = isOwn ? dirname(resolve(cwd, main)) : cwd;
+  for (let folder = start; folder !== dirname(folder); folder = dirname(folder)) {
+    if (fs().existsSync(join(folder, "package.json"))) return folder;
+  }
+  return start;
+}
+
+/** Names the worker of a test runner, whose nodes stay among themselves; empty outside of tests. Its child processes get the same. */
+export function testRunOf({ env, script = "" }: Launch): string {
+  const worker = env["VITEST_POOL_ID"] ?? env["JEST_WORKER_ID"];
+  if (worker !== undefined) return `test worker ${worker}`;
+  if (env["NODE_TEST_CONTEXT"] && /[.-](?:test|spec)\./u.test(basename(script))) {
+    return `test file ${script}`;
+  }
+  const isTest =
+    env["NODE_ENV"] === "test" || env["NODE_TEST_CONTEXT"] || /\bmocha\b/u.test(script);
+  return isTest ? "test" : "";
+}
+
+/** `pm2 start npm` names a program, and `node -e CODE ARGUMENT` no file at all. */
+function isScript(path: string): boolean {
+  return !/^(?:npm|npx|pnpm|yarn|bash|sh)$/u.test(basename(path)) && /[\\/]/u.test(path);
+}

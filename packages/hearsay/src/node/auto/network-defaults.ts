@@ -1,0 +1,49 @@
+/**
+ * The defaults of every node that depend on the machine's network.
+ * @module
+ */
+import { resolveCompositionConfig } from "../../composition/index.ts";
+import { parseIp, splitHostPort } from "../../kernel/index.ts";
+import { DEFAULT_PORT } from "../../runtime/index.ts";
+import type { NodeOptions } from "../../runtime/index.ts";
+import { chooseAddress } from "../advertised-address.ts";
+import { toAddress } from "../socket-address.ts";
+import { datagramRoom, isLoopback, outerAddress } from "./network.ts";
+
+/** Every IPv4 host takes 576 bytes with headers. A smaller MTU is left to fragments. */
+const LEAST_ROOM = 548;
+
+/** Leaves wrong options as they are, for their own checks. */
+export function withNetworkDefaults<Metadata>(
+  options: NodeOptions<Metadata>,
+): NodeOptions<Metadata> {
+  if (options.transport !== undefined) return options;
+  const { bind = needsIpv6(options) ? `[::]:${DEFAULT_PORT}` : `0.0.0.0:${DEFAULT_PORT}` } =
+    options;
+  const { composition } = options;
+  const packetBytes = composition?.packetBytes ?? fittingPacketBytes(bind, options.advertise);
+  const isDefault = packetBytes === undefined || typeof (composition ?? {}) !== "object";
+  return { ...options, bind, ...(!isDefault && { composition: { ...composition, packetBytes } }) };
+}
+
+/** A program that has not asked for IPv6 listens on it only if it could not work otherwise. */
+function needsIpv6({ seeds, advertise }: Pick<NodeOptions, "seeds" | "advertise">): boolean {
+  if (advertise !== undefined) return ipOf(advertise)?.length === 16;
+  const ips = Array.isArray(seeds) ? seeds.map(ipOf) : [];
+  const isNeeded = ips.length > 0 && ips.every((ip) => ip?.length === 16);
+  return (isNeeded || outerAddress(4) === undefined) && outerAddress(6) !== undefined;
+}
+
+function fittingPacketBytes(bind: string, advertise: string | undefined): number | undefined {
+  if (ipOf(bind) === undefined || isLoopback(bind)) return undefined;
+  const rooms = [advertise, bind].map((text) => {
+    const address = ipOf(text) && toAddress(splitHostPort(text as string)?.host as string, 0);
+    return address && datagramRoom(chooseAddress(address).address);
+  });
+  const room = rooms.find((one) => one !== undefined) ?? Infinity;
+  return room < resolveCompositionConfig().packetBytes ? Math.max(room, LEAST_ROOM) : undefined;
+}
+
+function ipOf(text: unknown): Uint8Array | undefined {
+  return typeof text === "string" ? parseIp(splitHostPort(text)?.host ?? "") : undefined;
+}

@@ -1,0 +1,97 @@
+/**
+ * Recognises the platform of this process by its variables.
+ * @see docs/deploy/platforms.md has the source of each
+ * @module
+ */
+
+export type Variables = Readonly<Record<string, string | undefined>>;
+
+export interface Platform {
+  /** Such as `this is Fly.io (FLY_APP_NAME)`. */
+  readonly reason: string;
+  /** As in `HEARSAY_DISCOVERY`. */
+  readonly discovery: string;
+  /** The first part of the node's name. @default the name of the machine */
+  readonly instance?: string | undefined;
+  /** The address of this instance in the private network. */
+  readonly ip?: string | undefined;
+  readonly prefersIpv6?: boolean;
+  readonly region?: string | undefined;
+  /** Why the instances may not find each other, and the cure. */
+  readonly doubt?: string;
+}
+
+const ISOLATED =
+  "its instances cannot reach each other, so each is a cluster of its own, and runs every job. Run one instance, or use a platform with a private network; HEARSAY_DISCOVERY=local ends this warning";
+const UNLISTED =
+  "it does not say where the other instances are, so each is a cluster of its own, and runs every job. Set HEARSAY_DISCOVERY, such as to dns:NAME, or give the option `discovery`; HEARSAY_DISCOVERY=local ends this warning";
+
+type Traits = Omit<Platform, "reason" | "discovery"> & { readonly discovery?: string };
+
+/** By the variable that shows it. The first that fits counts: Knative has the variable of Cloud Run, and Heroku's spaces have `DYNO`. */
+const PLATFORMS: readonly (readonly [
+  variable: string,
+  name: string,
+  traits: (value: string, env: Variables) => Traits,
+])[] = [
+  [
+    "FLY_APP_NAME",
+    "Fly.io",
+    (app, env) => ({
+      discovery: `dns:${app}.internal`,
+      instance: env["FLY_MACHINE_ID"],
+      ip: env["FLY_PRIVATE_IP"],
+      prefersIpv6: true,
+      region: env["FLY_REGION"],
+    }),
+  ],
+  [
+    "RENDER_DISCOVERY_SERVICE",
+    "Render",
+    (name, env) => ({ discovery: `dns:${name}`, instance: env["RENDER_INSTANCE_ID"] }),
+  ],
+  ["RENDER_SERVICE_ID", "a service of Render without a private name", () => ({ doubt: ISOLATED })],
+  [
+    "RAILWAY_PRIVATE_DOMAIN",
+    "Railway",
+    (name, env) => ({
+      discovery: `dns:${name}`,
+      instance: env["RAILWAY_REPLICA_ID"],
+      prefersIpv6: true,
+    }),
+  ],
+  [
+    "HEROKU_DNS_FORMATION_NAME",
+    "a private space of Heroku",
+    (name, env) => ({ discovery: `dns:${name}`, ip: env["HEROKU_PRIVATE_IP"] }),
+  ],
+  [
+    "KUBERNETES_SERVICE_HOST",
+    "Kubernetes",
+    (host, env) => ({
+      discovery: "kubernetes",
+      ip: env["POD_IP"],
+      prefersIpv6: host.includes(":"),
+    }),
+  ],
+  ["ECS_CONTAINER_METADATA_URI_V4", "Amazon ECS", () => ({ doubt: UNLISTED })],
+  ["NOMAD_ALLOC_ID", "Nomad", () => ({ doubt: UNLISTED })],
+  ["AWS_LAMBDA_FUNCTION_NAME", "AWS Lambda", () => ({ doubt: ISOLATED })],
+  ["VERCEL", "Vercel", () => ({ doubt: ISOLATED })],
+  ["K_SERVICE", "Cloud Run", () => ({ doubt: ISOLATED })],
+  ["DYNO", "Heroku's common runtime", () => ({ doubt: ISOLATED })],
+];
+
+/** @param isContainer whether the process runs in a container */
+export function platformOf(env: Variables, isContainer: () => boolean): Platform {
+  for (const [variable, name, traits] of PLATFORMS) {
+    const value = env[variable];
+    if (!value) continue;
+    return { reason: `this is ${name} (${variable})`, discovery: "local", ...traits(value, env) };
+  }
+  // A container for development needs no warning.
+  if (env["NODE_ENV"] === "production" && isContainer()) {
+    return { reason: "this is a container", discovery: "local", doubt: UNLISTED };
+  }
+  return { reason: "no variable names a platform", discovery: "local" };
+}

@@ -1,0 +1,148 @@
+/**
+ * A provider that lists pods at the API server of Kubernetes, also those that are not ready.
+ * @module
+ */
+import { checkInteger, checkNames, cutText, optionError } from "../../kernel/index.ts";
+import type { AbortOptions, Discovery } from "../../kernel/index.ts";
+import { os } from "../builtins.ts";
+import { KubernetesApi } from "../services/kubernetes-api.ts";
+import { resolveKubernetesOptions } from "../services/kubernetes-options.ts";
+import type { KubernetesArbiterOptions } from "../services/kubernetes-options.ts";
+import { ServiceFailure } from "../services/service-failure.ts";
+
+/** Options of `kubernetesDiscovery`. In a pod, all have a default. */
+export interface KubernetesDiscoveryOptions extends Pick<
+  KubernetesArbiterOptions,
+  "server" | "serviceAccountDirectory"
+> {
+  /** A label selector, such as `app=shop`. @default the labels of this pod that name its application */
+  readonly selector?: string | undefined;
+  /** The namespace of the pods. @default that of the service account */
+  readonly namespace?: string | undefined;
+  /** The port of the nodes. @default that of this node's `bind`, or 7946 */
+  readonly port?: number | undefined;
+}
+
+/** The fields that are read of a Pod, a PodList and a Status. */
+interface ApiObject {
+  readonly metadata?: { readonly labels?: Record<string, string>; readonly continue?: string };
+  readonly status?: { readonly phase?: string; readonly podIP?: string };
+  readonly items?: readonly ApiObject[];
+  readonly message?: string;
+}
+
+const KNOWN: Record<keyof KubernetesDiscoveryOptions, true> = {
+  selector: true,
+  namespace: true,
+  port: true,
+  server: true,
+  serviceAccountDirectory: true,
+};
+
+/** Pods in one answer. Each has up to some ten kilobytes. */
+const PAGE_PODS = 50;
+/** The first is recommended by Kubernetes, the second is older. Those after them tell the parts of an application apart. */
+const NAME_LABELS = ["app.kubernetes.io/name", "app"];
+const PART_LABELS = ["app.kubernetes.io/instance", "app.kubernetes.io/component"];
+/** Labels that differ between the pods of one workload, or between its revisions. */
+const PASSING_LABELS =
+  /hash$|generation$|pod-name$|pod-index$|version$|^topology\.|controller-uid$/u;
+
+/**
+ * Finds the pods of an application. The pod's service account needs the verbs `get` and `list` on `pods`.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): Discovery {
+  checkNames(options, KNOWN);
+  const { selector: given, port, ...place } = options;
+  if (given !== undefined && (typeof given !== "string" || given.trim() === "")) {
+    throw optionError("selector", "a label selector, such as app=shop", given);
+  }
+  if (port !== undefined) checkInteger("port", port, 1, 65_535);
+  let pods: Pods | undefined;
+  let selector = given;
+  return {
+    name: `the Kubernetes API (${given ?? "pods with this pod's labels"})`,
+    async find({ signal }) {
+      pods ??= new Pods(place);
+      selector ??= selectorOf(await pods.get(`/${encodeURIComponent(podName())}`, { signal }));
+      const ips = await pods.ips(selector, { signal });
+      return ips.map((ip) => (ip.includes(":") ? `[${ip}]` : ip) + (port ? `:${port}` : ""));
+    },
+  };
+}
+
+class Pods {
+  readonly #api: KubernetesApi;
+  readonly #namespace: string;
+
+  constructor(options: KubernetesArbiterOptions) {
+    const place = resolveKubernetesOptions(options);
+    this.#api = new KubernetesApi(place);
+    this.#namespace = place.namespace;
+  }
+
+  /** A pod that has ended keeps its address in the list, and another pod may have it by now. */
+  async ips(labelSelector: string, abort: AbortOptions): Promise<string[]> {
+    const ips: string[] = [];
+    const query = new URLSearchParams({ labelSelector, limit: `${PAGE_PODS}` });
+    for (;;) {
+      const { items, metadata } = await this.get(`?${query}`, abort);
+      if (!Array.isArray(items)) throw this.#failure(200, "no list");
+      for (const { status: { phase, podIP } = {} } of items as readonly ApiObject[]) {
+        if (podIP && phase !== "Succeeded" && phase !== "Failed") ips.push(podIP);
+      }
+      if (!metadata?.continue) return ips;
+      query.set("continue", metadata.continue);
+    }
+  }
+
+  async get(rest: string, abort: AbortOptions): Promise<ApiObject> {
+    const path = `/api/v1/namespaces/${this.#namespace}/pods${rest}`;
+    const { status, text } = await this.#api.send({ method: "GET", path }, abort);
+    const answer = parse(text);
+    if (status === 200 && answer !== undefined) return answer;
+    throw this.#failure(status, String(answer?.message ?? text));
+  }
+
+  #failure(status: number, words: string): ServiceFailure {
+    const cures: Record<number, string> = {
+      400: "check the selector",
+      401: "check that the service account exists, and that its token has not expired",
+      403: `bind a Role in the namespace ${this.#namespace} to the service account, with the verbs get and list on pods; or set HEARSAY_DISCOVERY=dns:NAME for a headless service`,
+      404: "set POD_NAME to the name of this pod, or HEARSAY_DISCOVERY=kubernetes:SELECTOR",
+    };
+    return new ServiceFailure({
+      expected: `pods of the namespace ${this.#namespace}`,
+      received: `status ${status} (${cutText(words, 300)})`,
+      cure: cures[status] ?? "check the health of the API server",
+    });
+  }
+}
+
+/** Not `HOSTNAME`: the usual Dockerfile of Next.js sets that to 0.0.0.0. */
+function podName(): string {
+  return process.env["POD_NAME"] || os().hostname();
+}
+
+function selectorOf({ metadata }: ApiObject): string {
+  const labels = Object.entries(metadata?.labels ?? {});
+  const isNamed = labels.some(([key]) => NAME_LABELS.includes(key));
+  const chosen = labels.filter(([key]) => {
+    return isNamed ? [...NAME_LABELS, ...PART_LABELS].includes(key) : !PASSING_LABELS.test(key);
+  });
+  if (chosen.length > 0) return chosen.map(([key, value]) => `${key}=${value}`).join(",");
+  throw new ServiceFailure({
+    expected: "a label that names this pod's application",
+    received: "none",
+    cure: "give the pod the label app, or set HEARSAY_DISCOVERY=kubernetes:SELECTOR",
+  });
+}
+
+function parse(text: string): ApiObject | undefined {
+  try {
+    return (JSON.parse(text) as ApiObject | null) ?? undefined;
+  } catch {
+    return undefined;
+  }
+}

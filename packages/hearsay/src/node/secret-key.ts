@@ -1,0 +1,10 @@
+/**
+ * The key that a secret stands for. All versions of hearsay must derive the same.
+ * @see RFC 5869; docs/encryption.md
+ * @module
+ */
+import { crypto } from "./builtins.ts";
+
+export function keyOfSecret(secret: string): Uint8Array {
+  return new Uint8Array(crypto().hkdfSync("sha256", secret, "hearsay", "gossip key", 32));
+}

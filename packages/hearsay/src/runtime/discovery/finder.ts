@@ -1,0 +1,158 @@
+/**
+ * Runs the machine `Bootstrap` for a node: its questions go to the provider, its joins to membership.
+ * @module
+ */
+import { Bootstrap } from "../../discovery/index.ts";
+import type { Acquaintance, BootstrapEffects, BootstrapInput } from "../../discovery/index.ts";
+import { later, NEVER } from "../../kernel/index.ts";
+import type { Address, Discovery, DiscoveryQuery, HearsayError } from "../../kernel/index.ts";
+import type { ReadyBy } from "../events/node-events.ts";
+import type { Ports } from "../host/clock.ts";
+import { noSeedAnswered } from "../lifecycle/seeds.ts";
+import type { JoinResult, SeedSource } from "../lifecycle/seeds.ts";
+import { askProvider, providerFailed, providerHangs, providerListsNothing } from "./listing.ts";
+import type { Listing } from "./listing.ts";
+
+export interface FinderOptions extends Pick<Ports, "clock" | "rng" | "resolver"> {
+  readonly provider: Discovery;
+  readonly self: Pick<DiscoveryQuery, "name" | "cluster"> & { readonly address: Address };
+  /** For entries without a port. */
+  readonly defaultPort: number;
+  readonly aloneAfterMs: number;
+  members(): readonly Acquaintance[];
+  join(addresses: readonly Address[]): Promise<JoinResult>;
+  /** Gives membership the listed addresses. */
+  ask(addresses: readonly Address[]): void;
+  tried(): void;
+  ready(by: ReadyBy): void;
+  /** A trouble that may go on; `key` identifies it. */
+  trouble(key: string, error: HearsayError): void;
+}
+
+/** How long a node that ends waits for its provider. An entry that stays expires by itself. */
+const WITHDRAW_MS = 500;
+/** Addresses that a trouble names. */
+const NAMED_FAILURES = 5;
+
+export class Finder implements SeedSource {
+  readonly #options: FinderOptions;
+  readonly #machine: Bootstrap;
+  /** Of the open question. */
+  #question: AbortController | undefined;
+  /** Settles when the provider has answered the latest question. */
+  #answered: Promise<void> = Promise.resolve();
+  #listed: readonly Address[] = [];
+  readonly #failures = new Map<string, JoinResult["failed"][number]>();
+  #cancel: () => void = () => {};
+  #isStopped = false;
+
+  constructor(options: FinderOptions) {
+    const { self, provider, aloneAfterMs, members } = options;
+    const isRegistry = provider.isRegistry === true;
+    this.#options = options;
+    this.#machine = new Bootstrap({ self: self.address, isRegistry, aloneAfterMs, members });
+  }
+
+  start(): void {
+    this.#handle({ type: "start" });
+  }
+
+  wanted(): void {
+    if (!this.#isStopped) this.#options.ask(this.#listed);
+  }
+
+  joinedByHand(): void {
+    this.#handle({ type: "joinedByHand" });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancel();
+    this.#question?.abort();
+  }
+
+  async withdraw(): Promise<void> {
+    if (this.#isStopped) return;
+    const { provider, self, clock, trouble } = this.#options;
+    this.stop();
+    if (provider.withdraw === undefined) return;
+    const call = new AbortController();
+    const late = new Promise<void>((resolve) => {
+      this.#cancel = clock.wake(later(clock.now(), WITHDRAW_MS), resolve);
+    });
+    // An open question may still enter this node.
+    const done = this.#answered
+      .then(() => provider.withdraw?.({ ...self, ttlMs: 0, signal: call.signal }))
+      .catch((cause: unknown) => trouble("withdraw", providerFailed(provider, cause)));
+    await Promise.race([done, late]);
+    this.#cancel();
+    call.abort();
+  }
+
+  #handle(input: BootstrapInput): void {
+    if (this.#isStopped) return;
+    const { clock, rng } = this.#options;
+    this.#machine.handle(input, clock.now(), rng, this.#effects);
+    const { deadline } = this.#machine;
+    // A listener of `ready` or `trouble` may have ended the node.
+    if (this.#isStopped || deadline === NEVER) return;
+    this.#cancel();
+    // After a pause of the process, an answer that has come goes first.
+    const onTimeout = (): void => clock.afterIo(() => this.#handle({ type: "timeout" }));
+    this.#cancel = clock.wake(deadline, onTimeout);
+  }
+
+  readonly #effects: BootstrapEffects = {
+    ask: (ttlMs) => void (this.#answered = this.#ask(ttlMs)),
+    giveUp: () => {
+      const error = providerHangs(this.#options.provider);
+      this.#question?.abort(error);
+      this.#options.trouble("hangs", error);
+    },
+    join: (address) => void this.#join(address),
+    tried: () => this.#options.tried(),
+    ready: (by) => this.#options.ready(by),
+    unanswered: (addresses, retryMs) => {
+      const failed = addresses.flatMap((address) => this.#failures.get(address) ?? []);
+      const by = `instance listed by ${this.#options.provider.name}`;
+      this.#options.trouble("join", noSeedAnswered(failed.slice(0, NAMED_FAILURES), retryMs, by));
+    },
+    unknown: () => this.#options.trouble("nothing", providerListsNothing(this.#options.provider)),
+  };
+
+  async #ask(ttlMs: number): Promise<void> {
+    const { provider, self, resolver, defaultPort, trouble } = this.#options;
+    const { signal } = (this.#question = new AbortController());
+    try {
+      const listing = await askProvider(
+        provider,
+        { ...self, ttlMs, signal },
+        resolver,
+        defaultPort,
+      );
+      if (!signal.aborted) this.#onListing(listing);
+    } catch (error) {
+      if (signal.aborted) return;
+      trouble("fails", error as HearsayError);
+      this.#handle({ type: "unlisted" });
+    }
+  }
+
+  #onListing({ addresses, nonsense, unresolved }: Listing): void {
+    const { members, trouble } = this.#options;
+    this.#listed = addresses;
+    for (const address of this.#failures.keys()) {
+      if (!addresses.includes(address as Address)) this.#failures.delete(address);
+    }
+    if (nonsense !== undefined) trouble("nonsense", nonsense);
+    if (unresolved !== undefined && members().length === 0) trouble("unresolved", unresolved);
+    this.#handle({ type: "listed", addresses, isWhole: (nonsense ?? unresolved) === undefined });
+  }
+
+  async #join(address: Address): Promise<void> {
+    // It rejects only if the node ends.
+    const result = await this.#options.join([address]).catch(() => undefined);
+    for (const failure of result?.failed ?? []) this.#failures.set(address, failure);
+    this.#handle({ type: "joinEnded", address, hasAnswered: result?.contacted.length === 1 });
+  }
+}
