@@ -7,7 +7,7 @@
  * import { BentoCache, bentostore } from "bentocache";
  * import { memoryDriver } from "bentocache/drivers/memory";
  *
- * const bus = hearsayBus({ name: "web-1", seeds: ["web-2.example"] });
+ * const bus = hearsayBus();
  * const stores = { main: bentostore().useL1Layer(memoryDriver({})).useBus(bus) };
  * const cache = new BentoCache({ default: "main", stores });
  * ```
@@ -78,10 +78,10 @@ export class HearsayTransport {
 
 /**
  * Makes the value for `useBus` of a store. Each store needs a `name` of its own.
- * @param node a node that your program has made, or options of one that the bus makes
+ * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the bus makes
  */
 export function hearsayBus(
-  node: NodeOrOptions,
+  node?: NodeOrOptions,
   options: ChannelsOptions = {},
 ): { options: object; factory: () => HearsayTransport } {
   return { options: {}, factory: () => new HearsayTransport(node, options) };

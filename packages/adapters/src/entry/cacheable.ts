@@ -6,7 +6,7 @@
  * import { createProvider } from "@hearsay/adapters/cacheable";
  * import { Cacheable } from "cacheable";
  *
- * const qified = createProvider({ name: "web-1", seeds: ["web-2.example"] });
+ * const qified = createProvider();
  * const cache = new Cacheable({ sync: { qified } });
  * ```
  * @module
@@ -97,10 +97,10 @@ function* dropping(
 
 /**
  * Makes the value for the option `sync.qified` of a cache.
- * @param node a node that your program has made, or options of one that the provider makes
+ * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the provider makes
  */
 export function createProvider(
-  node: NodeOrOptions,
+  node?: NodeOrOptions,
   options: ChannelsOptions = {},
 ): HearsayProvider {
   return new HearsayProvider(node, options);

@@ -7,7 +7,7 @@
  * import { Effect, Layer } from "effect";
  * import { RunnerHealth } from "effect/cluster";
  *
- * const runners = createRunners({ name: "web-1", seeds: ["web-2.example"] }, { host: "web-1.example", port: 34431 });
+ * const runners = createRunners({ host: "web-1.example", port: 34431 });
  * const isAlive = (runner) => Effect.sync(() => runners.isAlive(runner));
  * const RunnerHealthLive = Layer.succeed(RunnerHealth.RunnerHealth, { isAlive });
  * ```
@@ -24,9 +24,13 @@ export type { NodeOrOptions } from "../node/program-node.ts";
 
 /**
  * Says which runners are alive, for the service `RunnerHealth`. Every runner needs it.
- * @param node a node that your program has started, or options of one that is made and started here
+ * @param node by default `sharedNode()`; or a node that your program has started, or options of one that is made and started here
  * @param runner the address at which other runners reach this one
  */
-export function createRunners(node: NodeOrOptions, runner: RunnerPlace): Runners {
+export function createRunners(node: NodeOrOptions, runner: RunnerPlace): Runners;
+/** The same on `sharedNode()`. */
+export function createRunners(runner: RunnerPlace): Runners;
+export function createRunners(...args: [NodeOrOptions, RunnerPlace] | [RunnerPlace]): Runners {
+  const [node, runner] = args.length === 1 ? [undefined, ...args] : args;
   return new Runners(programNode(node), runner);
 }

@@ -6,7 +6,7 @@
  * import { createExpressStore } from "@hearsay/adapters/express-rate-limit";
  * import { rateLimit } from "express-rate-limit";
  *
- * app.use(rateLimit({ limit: 100, store: createExpressStore({ name: "web-1", seeds: ["web-2.example"] }) }));
+ * app.use(rateLimit({ limit: 100, store: createExpressStore() }));
  * ```
  * @module
  */
@@ -90,8 +90,8 @@ function clientHits(totalHits: number, leftMs: number): ClientHits {
 
 /**
  * Makes a store for one limiter.
- * @param node a node that your program has made, or options of one that the store makes
+ * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the store makes
  */
-export function createExpressStore(node: NodeOrOptions, options: StoreOptions = {}): HearsayStore {
+export function createExpressStore(node?: NodeOrOptions, options: StoreOptions = {}): HearsayStore {
   return new HearsayStore(sharedHits(node, options));
 }

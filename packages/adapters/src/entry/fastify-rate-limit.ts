@@ -6,7 +6,7 @@
  * import rateLimit from "@fastify/rate-limit";
  * import { createFastifyStore } from "@hearsay/adapters/fastify-rate-limit";
  *
- * await app.register(rateLimit, { max: 100, store: createFastifyStore({ name: "web-1", seeds: ["web-2.example"] }) });
+ * await app.register(rateLimit, { max: 100, store: createFastifyStore() });
  * ```
  * @module
  */
@@ -53,10 +53,10 @@ export interface FastifyStore {
 
 /**
  * Makes the value for the option `store` of @fastify/rate-limit, which is a class.
- * @param node a node that your program has made, or options of one that the store makes; `close` ends that
+ * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the store makes; `close` ends that
  */
 export function createFastifyStore(
-  node: NodeOrOptions,
+  node?: NodeOrOptions,
   options: StoreOptions = {},
 ): (new (options?: LimitOptions) => FastifyStore) & { close(): Promise<void> } {
   const hits = sharedHits(node, options);

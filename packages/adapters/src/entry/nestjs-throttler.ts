@@ -8,7 +8,7 @@
  *
  * ThrottlerModule.forRoot({
  *   throttlers: [{ ttl: 60_000, limit: 100 }],
- *   storage: createStorage({ name: "web-1", seeds: ["web-2.example"] }),
+ *   storage: createStorage(),
  * });
  * ```
  * @module
@@ -95,8 +95,8 @@ function blockedClient(limit: number, leftMs: number): ThrottledClient {
 
 /**
  * Makes the storage for a module.
- * @param node a node that your program has made, or options of one that the storage makes
+ * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the storage makes
  */
-export function createStorage(node: NodeOrOptions, options: StoreOptions = {}): HearsayStorage {
+export function createStorage(node?: NodeOrOptions, options: StoreOptions = {}): HearsayStorage {
   return new HearsayStorage(sharedHits(node, options));
 }

@@ -6,7 +6,7 @@
  * // cache-handler.mjs, which next.config.js names in `cacheHandlers`
  * import { createCacheHandler } from "@hearsay/adapters/next";
  *
- * export default await createCacheHandler({ name: "web-1", seeds: ["web-2.example"] });
+ * export default await createCacheHandler();
  * ```
  * @module
  */
@@ -38,10 +38,10 @@ const DEFAULT_MEMORY_BYTES: number = 50 << 20;
 /**
  * A value for the option `cacheHandlers` of Next.js: its own cache in memory, which hears what other instances revalidate.
  * Resolves when it knows what they have revalidated before. It starts no node in `next build` and `next dev`.
- * @param node a node that your program has started, or options of one that the handler makes and starts; `close()` ends that
+ * @param node by default `sharedNode()`; or a node that your program has started, or options of one that the handler makes and starts; `close()` ends that
  */
 export async function createCacheHandler(
-  node: NodeOrOptions,
+  node?: NodeOrOptions,
   { key = "next", maxMemoryBytes = DEFAULT_MEMORY_BYTES }: CacheHandlerOptions = {},
 ): Promise<CacheHandler & { close(): Promise<void> }> {
   const own = next.createDefaultCacheHandler(maxMemoryBytes);

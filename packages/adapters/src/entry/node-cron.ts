@@ -6,7 +6,7 @@
  * import { createCoordinator } from "@hearsay/adapters/node-cron";
  * import cron from "node-cron";
  *
- * cron.setRunCoordinator(createCoordinator({ name: "web-1", seeds: ["web-2.example"] }));
+ * cron.setRunCoordinator(createCoordinator());
  * cron.schedule("0 3 * * *", sendReport, { name: "report", distributed: true });
  * ```
  * @module
@@ -22,11 +22,11 @@ export type { CoordinatorOptions } from "../node-cron/coordinator.ts";
 
 /**
  * The value for `setRunCoordinator` of node-cron, or for the option `runCoordinator` of a task.
- * @param node a node that your program has made, or options of one that the adapter makes and starts; `close()` stops that
+ * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the adapter makes and starts; `close()` stops that
  * @throws HearsayError `ERR_OPTION`, also for a second coordinator with the same key on one node
  */
 export function createCoordinator(
-  node: NodeOrOptions,
+  node?: NodeOrOptions,
   options: CoordinatorOptions = {},
 ): Coordinator {
   return new Coordinator(programNode(node), options);

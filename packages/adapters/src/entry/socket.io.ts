@@ -6,7 +6,7 @@
  * import { createAdapter } from "@hearsay/adapters/socket.io";
  * import { Server } from "socket.io";
  *
- * const adapter = createAdapter({ name: "web-1", seeds: ["web-2.example"] });
+ * const adapter = createAdapter();
  * const io = new Server(3000, { adapter });
  * ```
  * @module
@@ -32,10 +32,10 @@ export interface AdapterOptions {
 
 /**
  * The value for the option `adapter` of a socket.io server.
- * @param node a node that your program has made, or options of one that the adapter makes, starts, and stops with the server
+ * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the adapter makes, starts, and stops with the server
  */
 export function createAdapter(
-  node: NodeOrOptions,
+  node?: NodeOrOptions,
   { key = "socket.io" }: AdapterOptions = {},
 ): (namespace: Namespace) => HearsayAdapter {
   const cluster = new Cluster(programNode(node), key);

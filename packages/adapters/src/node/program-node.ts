@@ -1,14 +1,14 @@
 /**
- * The node that an adapter uses: the program's own, or one that the adapter makes from options and ends with itself.
+ * The node that an adapter uses: that of the process, one of the program, or one that the adapter makes from options and ends with itself.
  * @module
  */
-import { createNode, HearsayNode } from "hearsay";
+import { createNode, HearsayNode, sharedNode } from "hearsay";
 import type { NodeOptions } from "hearsay";
 import { PROCESS } from "./platform.ts";
 import type { Platform } from "./platform.ts";
 
-/** A node of the program, started by it; or options, from which the adapter makes and starts one. */
-export type NodeOrOptions = HearsayNode | NodeOptions;
+/** A node of the program, started by it; or options, from which the adapter makes and starts one. `undefined` is `sharedNode()`. */
+export type NodeOrOptions = HearsayNode | Partial<NodeOptions> | undefined;
 
 export interface ProgramNode {
   readonly node: HearsayNode;
@@ -21,9 +21,19 @@ export interface ProgramNode {
 
 /** A node that does not start rejects unhandled, which ends the process as any server does that cannot start. */
 export function programNode(given: NodeOrOptions): ProgramNode {
+  if (given === undefined) return sharedProgramNode(sharedNode());
   const isOwn = !isNode(given);
   const node = isOwn ? createNode(given) : given;
   return { node, platform: PROCESS, isOwn, started: isOwn ? node.start() : Promise.resolve() };
+}
+
+function sharedProgramNode(node: HearsayNode): ProgramNode {
+  const started = new Promise<void>((resolve) => {
+    // A node that starts reports its own join.
+    if (node.members().length > 0) resolve();
+    else node.once("join", () => resolve());
+  });
+  return { node, platform: PROCESS, isOwn: false, started };
 }
 
 /**
