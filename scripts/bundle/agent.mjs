@@ -2,6 +2,9 @@
  * The command `hearsay` and all it needs but the laboratory.
  * @module
  */
+import { copyFileSync } from "node:fs";
+import { join } from "node:path";
+import { root } from "../bootstrap.mjs";
 import { bundleProgram } from "./program.mjs";
 
 /**
@@ -45,7 +48,7 @@ export async function bundleAgent({ plugins = [], ...changes } = {}) {
     folder: "packages/agent",
     // Node needs 10 ms to prepare for its first ES module, and more for each file.
     format: "cjs",
-    entries: { hearsay: "bin.js", reaper: "demo/reaper.js" },
+    entries: { hearsay: "bin.js", reaper: "demo/reaper.js", handler: "handler/handler.js" },
     plugins: [withoutUnused, ...plugins],
     // Each file costs a command as much time as some 20 KB of code.
     groups: [
@@ -53,4 +56,11 @@ export async function bundleAgent({ plugins = [], ...changes } = {}) {
       { name: "client", test: /agent.build.client.client-of\.js$/u },
     ],
   });
+  const agent = join(root, "packages", "agent");
+  for (const file of ["handler.d.ts", "metric-bridges.d.ts"]) {
+    copyFileSync(
+      join(agent, "build", "handler", file),
+      join(changes.dist ?? join(agent, "dist"), file),
+    );
+  }
 }

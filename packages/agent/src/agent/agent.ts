@@ -8,7 +8,7 @@
  * @module
  */
 import { createNode, HearsayError } from "hearsay";
-import type { HearsayNode, KeyChanges, Logger } from "hearsay";
+import type { HearsayNode, KeyChanges, Logger, NodeOptions } from "hearsay";
 import { areSerfs } from "hearsay/membership";
 import type { Transport } from "hearsay/runtime";
 import type { RecordingOptions, RecordingSink } from "hearsay/recording";
@@ -17,6 +17,7 @@ import { createApi } from "../http/api.ts";
 import type { Access } from "../http/guard.ts";
 import { MemberViews } from "../http/member-views.ts";
 import type { HttpServer } from "../http/server.ts";
+import { readinessOf } from "../http/node-readiness.ts";
 import { pageRoutes } from "../page/page-routes.ts";
 import { readToken } from "../secrets/token.ts";
 import { AgentKeys } from "../http/agent-keys.ts";
@@ -140,6 +141,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     logger,
     access: accessOf(settings, token),
     readyMembers: settings.readyMembers,
+    whyNotReady: settings.discovery === undefined ? undefined : readinessOf(node),
     views,
     routes: pageRoutes(),
   });
@@ -210,7 +212,9 @@ function readSecrets(
 ): { keys: readonly string[]; token: string | undefined } {
   const { keys, warnings } = readKeys(settings);
   const { token, warnings: ofToken } = readToken(settings);
-  const hasSecrets = ["encrypt", "httpToken"].some((key) => file?.values[key] !== undefined);
+  const hasSecrets = ["encrypt", "secret", "httpToken"].some(
+    (key) => file?.values[key] !== undefined,
+  );
   const ofFile = file === undefined || !hasSecrets ? [] : exposure(file.path, "secrets", file);
   for (const warning of [...warnings, ...ofToken, ...ofFile]) logger.warn(warning);
   return { keys, token };
@@ -291,7 +295,7 @@ function nodeOptions(
   keys: readonly string[],
   file: AgentConfig | undefined,
   savedTags: Readonly<Record<string, string>> | undefined,
-): Parameters<typeof createNode>[0] {
+): NodeOptions {
   const { name, bind, advertise, join, tag, preset, cluster, label, allow, compress, tcpOnly } =
     settings;
   const { applicationVersions, verifyIncoming = true, verifyOutgoing = true } = settings;
@@ -300,6 +304,8 @@ function nodeOptions(
     bind: formatHostPort(bind),
     ...(advertise !== undefined && { advertise }),
     seeds: join,
+    discovery: settings.discovery,
+    secret: settings.secret === "false" ? false : settings.secret,
     tags: savedTags ?? tag,
     preset,
     compression: compress,

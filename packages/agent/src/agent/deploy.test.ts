@@ -38,7 +38,7 @@ describe("the Kubernetes manifest", () => {
     const env = { ...Object.fromEntries(values), HEARSAY_HTTP_TOKEN: "0123456789abcdef" };
     expect(agentSettings({}, env)).toMatchObject({
       bind: { host: "10.0.0.7", port: 7946 },
-      join: ["hearsay:7946"],
+      discovery: "dns:hearsay",
       httpOpenMetrics: true,
     });
   });
@@ -53,12 +53,13 @@ describe("the Kubernetes manifest", () => {
 describe("the container file", () => {
   const text = read("container/Containerfile");
 
-  it("starts the agent that npm installs, as the process that gets the signals", () => {
+  it("starts the agent that npm installs, by its name on the PATH", () => {
     const manifest = JSON.parse(
       readFileSync(new URL("../packages/agent/package.json", DEPLOY), "utf8"),
     ) as { name: string; bin: { hearsay: string } };
-    const program = `/opt/hearsay/node_modules/${manifest.name}/${manifest.bin.hearsay}`;
-    expect(text).toContain(`ENTRYPOINT ["node", "${program}", "agent"]`);
+    expect(Object.keys(manifest.bin)).toEqual(["hearsay"]);
+    expect(text).toContain("ENV PATH=/opt/hearsay/node_modules/.bin:");
+    expect(text).toContain('ENTRYPOINT ["tini", "--", "hearsay", "agent"]');
     expect(text).toContain(`http://${DEFAULT_HTTP}/health`);
   });
 });
@@ -78,7 +79,7 @@ describe("the systemd unit", () => {
     const [, json = ""] = /```json\n(.*?)```/su.exec(docs) ?? [];
     const config = join(mkdtempSync(join(tmpdir(), "hearsay-unit-")), "hearsay.json");
     writeFileSync(config, json);
-    const set = [...text.matchAll(/^#?Environment=(\w+)=%d\/(\S+)$/gmu)];
+    const set = [...text.matchAll(/^#?Environment=(\w+)=\/run\/credentials\/%n\/(\S+)$/gmu)];
     expect(set.map(([, variable]) => variable)).toHaveLength(2);
     for (const [, , file] of set) expect(text).toContain(`LoadCredential=${file}:/etc/hearsay/`);
     const env = Object.fromEntries(set.map(([, variable, file]) => [variable, `/run/x/${file}`]));

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it } from "vitest";
+import { HearsayError } from "hearsay";
 import type { HearsayEvent } from "hearsay";
 import type { Instant } from "hearsay/kernel";
 import { AgentClient } from "../client/agent-client.ts";
@@ -42,7 +43,10 @@ describe("monitor", () => {
     const { terminal, ended, stop } = monitor(server.address);
     await until(() => expect(terminal.stdout.text).toContain("members"));
     node.emitter.emit(join("b"));
-    node.emitter.emit({ type: "trouble", error: new Error("no \u001B[2J route") });
+    node.emitter.emit({
+      type: "trouble",
+      error: new HearsayError("ERR_SEND", "no \u001B[2J route"),
+    });
     await until(() => expect(terminal.stdout.text).toContain("route"));
     stop();
     await ended;

@@ -59,6 +59,13 @@ export const AGENT_OPTIONS = [
     list: true,
   },
   {
+    key: "discovery",
+    flags: "--discovery <provider>",
+    variable: "HEARSAY_DISCOVERY",
+    description:
+      "find the members, for as long as the agent runs: auto, dns:NAME[:PORT], srv:NAME, file:PATH, kubernetes[:SELECTOR] or list:HOST[:PORT],…",
+  },
+  {
     key: "tag",
     flags: "--tag <key=value>",
     variable: "HEARSAY_TAG",
@@ -86,6 +93,14 @@ export const AGENT_OPTIONS = [
     variable: "HEARSAY_APPLICATION_VERSIONS",
     description:
       "versions of the applications' protocol: 0,0,0 beside programs that use plain memberlist (default: 2,5,4, as Serf)",
+  },
+  {
+    key: "secret",
+    flags: "--secret <text>",
+    variable: "HEARSAY_SECRET",
+    description:
+      "a long text in place of keys, as programs have it; new,old while it changes; false for none with --discovery. Prefer the variable",
+    secret: true,
   },
   {
     key: "encrypt",

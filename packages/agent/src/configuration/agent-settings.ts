@@ -6,7 +6,8 @@ import { hostname } from "node:os";
 import { HearsayError } from "hearsay";
 import { splitHostPort } from "hearsay/kernel";
 import { areSerfs } from "hearsay/membership";
-import type { Environment, UsageError } from "@hearsay/terminal";
+import { UsageError } from "@hearsay/terminal";
+import type { Environment } from "@hearsay/terminal";
 import { API_ADDRESS, TOKEN_FIELDS, USUAL_API } from "./api-rules.ts";
 import { isLoopback } from "./host-port.ts";
 import { readConfigFile } from "./config-file.ts";
@@ -78,10 +79,12 @@ const AGENT_FIELDS = {
   bind: one(hostPort("0.0.0.0:7946", 7946), { host: "0.0.0.0", port: 7946 }),
   advertise: atMostOne(ANY_TEXT),
   join: several(SEED),
+  discovery: atMostOne(ANY_TEXT),
   tag: tags,
   tagsFile: atMostOne(textThat("the path of a file", NOT_EMPTY)),
   preset: one(choice(PRESETS), "lan"),
   applicationVersions: atMostOne(VERSIONS),
+  secret: atMostOne(ANY_TEXT),
   encrypt: keyTexts,
   encryptFile: atMostOne(ANY_TEXT),
   keyring: atMostOne(ANY_TEXT),
@@ -267,6 +270,8 @@ export function optionMessage(error: unknown, sources: OptionSources): UsageErro
   const own = OWN_KEYS[key] ?? key;
   const option = AGENT_OPTIONS.find((spelling) => spelling.key === own);
   if (option === undefined) return undefined;
+  // Its message has the cure, and never the secret.
+  if (own === "secret") return new UsageError(error.message);
   const rule = error.expected ?? error.message;
   return complaint(option, sources, rule, error.received);
 }

@@ -29,6 +29,7 @@ export interface AgentRouteOptions {
   readonly requests: ReadonlyMap<number, number>;
   /** Members, this one included, that must have been alive at one time before the agent is ready. */
   readonly readyMembers: number;
+  readonly whyNotReady?: (() => string | undefined) | undefined;
 }
 
 export const healthSchema = z.object({
@@ -48,7 +49,7 @@ export function agentRoutes(node: AgentNode, options: AgentRouteOptions): readon
   const { ring, slots, requests } = options;
   const halts = latestHalts(node);
   return [
-    ...healthRoutes(node, options.readyMembers),
+    ...healthRoutes(node, options),
     textRoute({
       method: "GET",
       path: "/metrics",
@@ -89,7 +90,10 @@ export function agentRoutes(node: AgentNode, options: AgentRouteOptions): readon
   ];
 }
 
-function healthRoutes(node: AgentNode, readyMembers: number): readonly Route[] {
+function healthRoutes(
+  node: AgentNode,
+  { readyMembers, whyNotReady }: AgentRouteOptions,
+): readonly Route[] {
   // Once it was ready it stays so: a partition is no reason to be taken out of service, too.
   let wasReady = false;
   return [
@@ -115,6 +119,8 @@ function healthRoutes(node: AgentNode, readyMembers: number): readonly Route[] {
       answer: readySchema,
       errors: ["ERR_STATE", "ERR_NOT_READY"],
       handle: () => {
+        const why = whyNotReady?.();
+        if (why !== undefined) throw new ApiError("ERR_NOT_READY", `${node.name} ${why}`);
         const { name, state } = node.local;
         if (state !== "alive") throw new ApiError("ERR_NOT_READY", `${name} is ${state}`);
         const members = node.members().filter((member) => member.state === "alive").length;

@@ -357,7 +357,7 @@ describe("events", () => {
     node.emitter.emit(join("b"));
     const reason = { type: "started", text: "started here" };
     expect(await events.next()).toMatchObject({ type: "join", member: { name: "b" }, reason });
-    node.emitter.emit({ type: "trouble", error: new Error("no route") });
+    node.emitter.emit({ type: "trouble", error: new HearsayError("ERR_SEND", "no route") });
     expect(await events.next()).toMatchObject({ type: "trouble", message: "no route" });
   });
 

@@ -67,6 +67,8 @@ export interface ApiOptions {
   readonly access?: Access;
   /** Members that must have been alive at one time before `/ready` says so. @default 1, the node itself */
   readonly readyMembers?: number;
+  /** A further condition of `/ready`. @default none */
+  readonly whyNotReady?: (() => string | undefined) | undefined;
   /** The node has its hook `admitMerge`. @default one that the node does not have, so that no member can be asked */
   readonly views?: MemberViews;
   /** Further routes, which are no part of the API and its document: the dashboard's. */
@@ -91,9 +93,9 @@ export function createApi(node: ApiNode, options: ApiOptions = {}): Api {
   void ring.fill(node.events({ maxEvents: EVENT_RING }));
   const history = new DayHistory(node.name, performance.now());
   void history.fill(node.events({ maxEvents: EVENT_RING }));
-  const { readyMembers = 1 } = options;
+  const { readyMembers = 1, whyNotReady } = options;
   const routes: Route[] = [
-    ...agentRoutes(node, { ring, slots, requests, readyMembers }),
+    ...agentRoutes(node, { ring, slots, requests, readyMembers, whyNotReady }),
     ...memberRoutes(node, () => options.onLeft?.(), options.logger),
     ...historyRoutes(history),
     ...viewRoutes(node, options.views ?? new MemberViews()),

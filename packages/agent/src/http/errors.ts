@@ -82,11 +82,16 @@ export function statusOf(code: EdgeCode | ErrorCode): Status {
 }
 
 export function errorAnswer(error: unknown): { status: Status; body: ErrorJson } {
-  if (error instanceof ApiError || error instanceof HearsayError) {
+  if (error instanceof ApiError || isHearsayError(error)) {
     return { status: statusOf(error.code), body: errorJson(error.code, error.message) };
   }
   const message = "the agent has made a mistake; its log says which";
   return { status: 500, body: errorJson("ERR_INTERNAL", message) };
+}
+
+/** Not by class: the node of a program's handler is of another copy of the library. */
+function isHearsayError(error: unknown): error is HearsayError {
+  return error instanceof HearsayError || (error instanceof Error && error.name === "HearsayError");
 }
 
 function errorJson(code: string, message: string): ErrorJson {

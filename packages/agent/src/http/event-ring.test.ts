@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { HearsayError } from "hearsay";
 import type { HearsayEvent } from "hearsay";
 import type { EventJson } from "./event-json.ts";
 import { eventSchema } from "./event-json.ts";
@@ -22,7 +23,12 @@ function setUp(options: EventRingOptions = {}) {
   return {
     ring,
     async happen(...messages: string[]) {
-      queue.push(...messages.map((text) => ({ type: "trouble" as const, error: new Error(text) })));
+      queue.push(
+        ...messages.map((text) => ({
+          type: "trouble" as const,
+          error: new HearsayError("ERR_SEND", text),
+        })),
+      );
       wake();
       await settled();
     },

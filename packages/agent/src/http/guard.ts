@@ -34,6 +34,8 @@ export interface Access {
   readonly isPublic?: boolean;
   /** Whether `/metrics` is answered without the token. @default false */
   readonly openMetrics?: boolean;
+  /** Whether a program's own server and authentication stand in front, so that only the rate is checked. @default false */
+  readonly isGuarded?: boolean;
   /** @default 20000 */
   readonly requestsPerSecond?: number;
 }
@@ -43,6 +45,7 @@ export class Guard {
   readonly #hosts: ReadonlySet<string>;
   readonly #isPublic: boolean;
   readonly #openMetrics: boolean;
+  readonly #isGuarded: boolean;
   readonly #rate: RateBound;
 
   constructor(access: Access = {}) {
@@ -50,6 +53,7 @@ export class Guard {
     this.#token = token === undefined ? undefined : digest(token);
     this.#hosts = new Set(hosts.map((host) => host.toLowerCase()));
     this.#isPublic = isPublic;
+    this.#isGuarded = access.isGuarded === true;
     this.#openMetrics = openMetrics;
     this.#rate = new RateBound(requestsPerSecond ?? DEFAULT_HTTP_RATE);
   }
@@ -59,13 +63,13 @@ export class Guard {
    * @throws ApiError `ERR_HOST`, `ERR_TOO_MANY_REQUESTS`, `ERR_TOKEN`, `ERR_ORIGIN`
    */
   check(request: ApiRequest, route: Pick<Route, "isOpen" | "path"> | undefined): void {
-    if (this.#token === undefined) this.#checkHost(request);
+    if (this.#token === undefined && !this.#isGuarded) this.#checkHost(request);
     if (route?.isOpen === true) return;
     if (!this.#rate.take(performance.now())) {
       const message = `more than ${this.#rate.perSecond} requests a second; try again in a second`;
       throw new ApiError("ERR_TOO_MANY_REQUESTS", message);
     }
-    if (this.#openMetrics && route?.path === "/metrics") return;
+    if (this.#isGuarded || (this.#openMetrics && route?.path === "/metrics")) return;
     if (this.#token === undefined) checkSite(request, `http://${hostOf(request)}`);
     else checkToken(request, this.#token);
   }

@@ -68,12 +68,21 @@ const tagChangesBody = z.strictObject({
   delete: z.array(z.string().min(1)).default([]),
 });
 
+/**
+ * A client must not take a node that does not run for an empty cluster.
+ * @throws HearsayError `ERR_STATE`
+ */
+function running<Node extends Pick<MemberNode, "local">>(node: Node): Node {
+  void node.local;
+  return node;
+}
+
 /** By name; with `gone`, members that died or left in the last 24 hours are included. */
 export function membersJson(
-  node: Pick<MemberNode, "members">,
+  node: Pick<MemberNode, "local" | "members">,
   gone = false,
 ): ReturnType<typeof memberJson>[] {
-  const members = node.members({ gone }).map(memberJson);
+  const members = running(node).members({ gone }).map(memberJson);
   return members.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
@@ -102,7 +111,7 @@ function readingRoutes(node: MemberNode): readonly Route[] {
       operation: "getStats",
       summary: "counters since the start",
       answer: statsSchema,
-      handle: () => ({ ...node.stats() }),
+      handle: () => ({ ...running(node).stats() }),
     }),
     readingRoute({
       method: "GET",

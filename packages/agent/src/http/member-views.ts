@@ -7,7 +7,7 @@
  * not know, as regular ones do.
  * @module
  */
-import type { HearsayNode } from "hearsay";
+import type { HearsayNode, NodeOptions } from "hearsay";
 import * as z from "zod";
 import { ApiError } from "./errors.ts";
 import { actionRoute } from "./route.ts";
@@ -21,7 +21,7 @@ export const viewSchema = z.object({
 
 export type ViewJson = z.output<typeof viewSchema>;
 
-type AdmitMerge = NonNullable<Parameters<typeof import("hearsay").createNode>[0]["admitMerge"]>;
+type AdmitMerge = NonNullable<NodeOptions["admitMerge"]>;
 
 export class MemberViews {
   /** By address, of members that are being asked. */

@@ -52,7 +52,7 @@ const NO_ENVELOPE_DROPS = zeros(
   "badChecksum",
 );
 
-interface Family {
+export interface Family {
   readonly name: string;
   readonly type: "counter" | "gauge";
   readonly help: string;
@@ -64,17 +64,51 @@ interface Sample {
   readonly value: number;
 }
 
+type NodeFigures = Pick<AgentFigures, "stats" | "localHealth" | "name" | "events">;
+
+/** All that `nodeFamilies` uses. */
+export const LABEL_NAMES: readonly string[] = ["name", "reason", "state", "tenant", "type"];
+
 export function metricsText(figures: AgentFigures): string {
-  const families = [
-    ...trafficOf(figures),
-    ...membershipOf(figures),
-    ...haltsOf(figures),
-    ...processOf(figures),
-  ];
+  const families = [...nodeFamilies(figures), ...haltsOf(figures), ...processOf(figures)];
   return families.map(familyText).join("");
 }
 
-function trafficOf({ stats }: AgentFigures): readonly Family[] {
+/** What a node knows by itself. */
+export function nodeFamilies(figures: NodeFigures): readonly Family[] {
+  return [...trafficOf(figures), ...membershipOf(figures), ...workOf(figures)];
+}
+
+function workOf({ stats: { requests, jobs, leases, channels } }: NodeFigures): readonly Family[] {
+  const byState = (values: object): Sample[] =>
+    Object.entries(values).map(([state, value]) => ({ labels: { state }, value }));
+  return [
+    counter("hearsay_requests_made_total", "Requests that this node has made.", requests.made),
+    counter(
+      "hearsay_requests_failed_total",
+      "Requests of this node that have failed.",
+      requests.failed,
+    ),
+    gauge("hearsay_requests_open", "Requests that wait for an answer.", requests.open),
+    counter(
+      "hearsay_requests_received_total",
+      "Requests that this node has received.",
+      requests.received,
+    ),
+    gauge("hearsay_jobs", "Jobs that are open, running here, or halted.", byState(jobs)),
+    gauge("hearsay_leases", "Rings with a policy, by whether this node may act.", byState(leases)),
+    gauge("hearsay_channels", "Open channels.", channels.open),
+    counter("hearsay_channel_sent_total", "Values sent on channels.", channels.sent),
+    counter("hearsay_channel_received_total", "Values received on channels.", channels.received),
+    counter(
+      "hearsay_channel_lost_total",
+      "Values that a member did not confirm before it was gone.",
+      channels.lost,
+    ),
+  ];
+}
+
+function trafficOf({ stats }: NodeFigures): readonly Family[] {
   const queues = Object.entries(stats.queues);
   const ofQueues = (field: "messages" | "bytes" | "dropped"): Sample[] => {
     return queues.map(([tenant, queue]) => ({ labels: { tenant }, value: queue[field] }));
@@ -128,7 +162,7 @@ function trafficOf({ stats }: AgentFigures): readonly Family[] {
   ];
 }
 
-function membershipOf({ stats, localHealth, name, events }: AgentFigures): readonly Family[] {
+function membershipOf({ stats, localHealth, name, events }: NodeFigures): readonly Family[] {
   const { alive, suspect, dead, left } = stats.members;
   const byState = { alive, suspect, dead: dead + stats.gone.dead, left: left + stats.gone.left };
   const members = Object.entries(byState).map(([state, value]) => ({ labels: { state }, value }));

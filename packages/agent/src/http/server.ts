@@ -51,7 +51,7 @@ export async function serveHttp(api: Pick<Api, "handle">, at: HostPort): Promise
   };
 }
 
-async function respond(
+export async function respond(
   api: Pick<Api, "handle">,
   incoming: IncomingMessage,
   outgoing: ServerResponse,

@@ -76,6 +76,10 @@ export const FAKE_STATS: HearsayStats = {
   undecodable: 0,
   rings: { open: 0, halted: 0 },
   jobs: { open: 0, running: 0, halted: 0 },
+  leases: { held: 0, missing: 0 },
+  maps: { open: 0, loading: 0 },
+  requests: { made: 0, failed: 0, open: 0, received: 0 },
+  channels: { open: 0, sent: 0, received: 0, lost: 0 },
   snapshots: { written: 7, failures: 1, damaged: 0, failing: 1 },
 };
 

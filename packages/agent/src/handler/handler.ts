@@ -1,0 +1,70 @@
+/**
+ * `@hearsay/agent/handler`: readiness, metrics and the dashboard of a program's own node, to mount in its HTTP server.
+ * @see docs/guides/health.md
+ * @module
+ */
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { HearsayNode } from "hearsay";
+import { fromFetch, toResponse } from "../http/exchange.ts";
+import type { Answer, ApiRequest } from "../http/exchange.ts";
+import { respond } from "../http/server.ts";
+import { readOnlyApi } from "./read-only-api.ts";
+
+export { observeMetrics, registerMetrics } from "./metric-bridges.ts";
+
+/** Options of `createHandler`. */
+export interface HandlerOptions {
+  /** The path at which it is mounted, such as `/hearsay`. Express needs none. @default "" */
+  readonly base?: string;
+  /** Whether it shows the values of maps, and the payloads of `send` and `broadcast`. @default false */
+  readonly showValues?: boolean;
+}
+
+/** A listener for `node:http`, Express and Fastify. */
+export interface Handler {
+  /** @param request an `IncomingMessage` @param response its `ServerResponse` */
+  (request: object, response: object): void;
+  /** The same for Hono, Next.js, Bun and Deno. */
+  fetch(request: Request): Promise<Response>;
+}
+
+/**
+ * Serves `/ready`, `/health`, `/metrics`, and the dashboard at `/`. It changes nothing, and asks for no password: put your own
+ * authentication in front of it. Make it before the node starts, so that the dashboard has the whole history.
+ * @throws TypeError for a wrong node or option
+ */
+export function createHandler(node: HearsayNode, options: HandlerOptions = {}): Handler {
+  const { base = "", showValues = false, ...others } = options;
+  if (typeof node?.stats !== "function")
+    throw new TypeError("node: expected a node, such as sharedNode()");
+  if (
+    Object.keys(others).length > 0 ||
+    typeof showValues !== "boolean" ||
+    !/^(?:\/[^?#]*)?$/u.test(base)
+  ) {
+    throw new TypeError(
+      'options: expected `base`, such as "/hearsay", and `showValues`, true or false',
+    );
+  }
+  const serve = readOnlyApi(node, showValues);
+  const prefix = base.replace(/\/$/u, "");
+  const handle = (request: ApiRequest, wholeUrl = request.url): Promise<Answer> | Answer => {
+    const url = request.url.replace(/^https?:\/\/[^/]*/u, "");
+    const isBelow = url.startsWith(prefix) && /^(?:[/?]|$)/u.test(url.slice(prefix.length));
+    const inner = isBelow ? url.slice(prefix.length) : url;
+    const [, folder] = /\/([^/]+)$/u.exec(wholeUrl.replace(/^https?:\/\/[^/]*|\?.*$/gu, "")) ?? [];
+    // The page's addresses are relative, so its own must end with a slash.
+    if (/^\/?(?:\?|$)/u.test(inner) && folder !== undefined) {
+      return { status: 308, headers: { location: `./${folder}/` }, body: "" };
+    }
+    return serve({ ...request, url: inner });
+  };
+  const listener = (request: object, response: object): void => {
+    const { originalUrl } = request as { originalUrl?: string };
+    const api = { handle: (one: ApiRequest) => handle(one, originalUrl) };
+    void respond(api, request as IncomingMessage, response as ServerResponse);
+  };
+  const fetch = async (request: Request): Promise<Response> =>
+    toResponse(await handle(fromFetch(request)));
+  return Object.assign(listener, { fetch });
+}

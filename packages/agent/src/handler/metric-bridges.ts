@@ -1,0 +1,86 @@
+/**
+ * Gives a node's metrics to the program's own `prom-client` or OpenTelemetry. They are read when those collect.
+ * @module
+ */
+import type { HearsayNode } from "hearsay";
+import { LABEL_NAMES, nodeFamilies } from "../http/metrics.ts";
+import type { Family } from "../http/metrics.ts";
+
+type Labels = Record<string, string>;
+
+interface PromMetric {
+  reset(): void;
+  inc(labels: Labels, value: number): void;
+}
+
+/** What is used of the module `prom-client`. */
+export interface PromClient {
+  readonly Counter: new (options: never) => object;
+  readonly Gauge: new (options: never) => object;
+}
+
+interface Observable {
+  addCallback(callback: (result: { observe(value: number, labels: Labels): void }) => void): void;
+}
+
+/** What is used of a `Meter` of OpenTelemetry. */
+export interface Meter {
+  createObservableCounter(name: string, options: { description: string }): Observable;
+  createObservableGauge(name: string, options: { description: string }): Observable;
+}
+
+/**
+ * Registers the node's metrics with `prom-client`.
+ * @example registerMetrics(node, promClient);
+ * @param registry @default its global one
+ */
+export function registerMetrics(node: HearsayNode, client: PromClient, registry?: object): void {
+  const read = readerOf(node);
+  for (const { name, type, help } of read().values()) {
+    function collect(this: PromMetric): void {
+      this.reset();
+      for (const { labels = {}, value } of read().get(name)?.samples ?? []) this.inc(labels, value);
+    }
+    const registers = registry && { registers: [registry] };
+    const options = { name, help, labelNames: LABEL_NAMES, collect, ...registers };
+    void new (type === "counter" ? client.Counter : client.Gauge)(options as never);
+  }
+}
+
+/**
+ * Makes an instrument of OpenTelemetry for each of the node's metrics. Counters lose `_total`, which exporters to Prometheus add.
+ * @example observeMetrics(node, metrics.getMeter("hearsay"));
+ */
+export function observeMetrics(node: HearsayNode, meter: Meter): void {
+  const read = readerOf(node);
+  for (const { name, type, help: description } of read().values()) {
+    const instrument =
+      type === "counter"
+        ? meter.createObservableCounter(name.replace(/_total$/u, ""), { description })
+        : meter.createObservableGauge(name, { description });
+    instrument.addCallback((result) => {
+      for (const { labels = {}, value } of read().get(name)?.samples ?? []) {
+        result.observe(value, labels);
+      }
+    });
+  }
+}
+
+/** One collection reads the node once. */
+function readerOf(node: HearsayNode): () => ReadonlyMap<string, Family> {
+  const events = new Map<string, number>();
+  void (async () => {
+    for await (const { type } of node.events({}, { isPassive: true })) {
+      events.set(type, (events.get(type) ?? 0) + 1);
+    }
+  })();
+  let families: ReadonlyMap<string, Family> | undefined;
+  return () => {
+    if (families !== undefined) return families;
+    const [stats, name] = [node.stats(), node.name];
+    const localHealth = stats.members.alive === 0 ? 0 : (node.explain(name)?.localHealth ?? 0);
+    const all = nodeFamilies({ stats, name, events, localHealth });
+    process.nextTick(() => (families = undefined));
+    return (families = new Map(all.map((family) => [family.name, family])));
+  };
+}

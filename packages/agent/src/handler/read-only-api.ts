@@ -1,0 +1,73 @@
+/**
+ * The part of the agent's API that changes nothing, for a node that belongs to a program.
+ * @module
+ */
+import type { HearsayNode } from "hearsay";
+import { createApi } from "../http/api.ts";
+import type { ApiNode } from "../http/api.ts";
+import { ApiError, errorAnswer } from "../http/errors.ts";
+import { jsonAnswer } from "../http/exchange.ts";
+import type { Answer, ApiRequest } from "../http/exchange.ts";
+import { readinessOf } from "../http/node-readiness.ts";
+import { pageRoutes } from "../page/page-routes.ts";
+
+/** The agent's other routes write, or open the map or topic that they name. An examination only pings. */
+const READING =
+  /^(?:(?:GET|HEAD) \/(?:page\/[^/]+|health|ready|metrics|v1\/(?:self|stats|history|events|maps|topics|members(?:\/[^/]+(?:\/explain)?)?))?|POST \/v1\/examination)$/u;
+/** Entries of a map that the handler shows. */
+const MAX_SHOWN_ENTRIES = 1000;
+
+export function readOnlyApi(
+  node: HearsayNode,
+  showValues: boolean,
+): (request: ApiRequest) => Promise<Answer> {
+  const api = createApi(observed(node, showValues), {
+    access: { isGuarded: true },
+    whyNotReady: readinessOf(node),
+    routes: pageRoutes(),
+  });
+  return async (request) => {
+    const [path = ""] = request.url.split("?");
+    const asked = `${request.method} ${path}`;
+    const [, map] = /^GET \/v1\/maps\/([^/]+)$/u.exec(asked) ?? [];
+    try {
+      if (READING.test(asked)) return await api.handle(request);
+      if (map !== undefined && showValues) return jsonAnswer(entriesOf(node, map));
+      const why = map === undefined ? "it is read-only" : "values are hidden without `showValues`";
+      throw new ApiError("ERR_NOT_FOUND", `no route ${asked} in a program's handler: ${why}`);
+    } catch (error) {
+      const { status, body } = errorAnswer(error);
+      return jsonAnswer(body, status);
+    }
+  };
+}
+
+/** The node, whose events the API reads without taking the place of the program's listeners. */
+function observed(node: HearsayNode, showValues: boolean): ApiNode {
+  async function* shown(
+    events: ReturnType<HearsayNode["events"]>,
+  ): ReturnType<HearsayNode["events"]> {
+    for await (const event of events) {
+      if (showValues || !("payload" in event)) yield event;
+    }
+  }
+  const events: HearsayNode["events"] = (buffer) => shown(node.events(buffer, { isPassive: true }));
+  return new Proxy(node, {
+    get(_, key) {
+      const value: unknown = key === "events" ? events : Reflect.get(node, key);
+      return typeof value === "function" ? value.bind(node) : value;
+    },
+  });
+}
+
+function entriesOf(node: HearsayNode, encodedName: string): object {
+  const view = node.maps().find(({ name }) => encodeURIComponent(name) === encodedName);
+  if (view === undefined) throw new ApiError("ERR_NOT_FOUND", `no map ${encodedName} is open here`);
+  const { name, kind } = view;
+  if (kind === "counter") return { name, kind, value: node.counter(name).value };
+  const entries: unknown[] = [];
+  for (const entry of kind === "set" ? node.set(name) : node.map(name)) {
+    if (entries.push(entry) === MAX_SHOWN_ENTRIES) break;
+  }
+  return { name, kind, keys: view.keys, entries };
+}

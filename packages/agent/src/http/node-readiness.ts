@@ -1,0 +1,19 @@
+/**
+ * Whether a node has joined its cluster and has loaded its maps.
+ * @module
+ */
+import type { HearsayNode } from "hearsay";
+
+/** Says why the node is not ready. Once it was, it stays so until it closes: a partition is no reason to be taken out of service, too. */
+export function readinessOf(node: HearsayNode): () => string | undefined {
+  let [wasReady, isClosing] = [false, false];
+  node.onClose("readiness", () => (isClosing = true));
+  return () => {
+    if (isClosing || node.members().length === 0) return "does not run";
+    if (wasReady) return undefined;
+    if ((node.readyBy ?? "alone") === "alone") return "has not joined its cluster";
+    const { loading } = node.stats().maps;
+    wasReady = loading === 0;
+    return wasReady ? undefined : `has not loaded ${loading} of its maps`;
+  };
+}
