@@ -1,7 +1,7 @@
-# A cluster of agents whose seeds are a headless service: its name has an address for each pod, and an agent asks for it
-# until somebody answers.
+# A cluster of agents that find each other by a headless service, whose name has an address for each pod. Pods keep nothing on
+# a disk, so change the secret by two deployments, and not by `hearsay keys`: see docs/guides/security.md.
 #   kubectl create secret generic hearsay \
-#     --from-literal=HEARSAY_ENCRYPT="$(hearsay keygen)" --from-literal=HEARSAY_HTTP_TOKEN="$(hearsay keygen)"
+#     --from-literal=HEARSAY_SECRET="$(hearsay keygen)" --from-literal=HEARSAY_HTTP_TOKEN="$(hearsay keygen)"
 #   kubectl apply -f deploy/kubernetes/hearsay.yaml
 apiVersion: v1
 kind: Service
@@ -56,7 +56,7 @@ spec:
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
             # An IPv6 cluster wants brackets: "[$(POD_IP)]:7946".
             - { name: HEARSAY_BIND, value: "$(POD_IP):7946" }
-            - { name: HEARSAY_JOIN, value: "hearsay:7946" }
+            - { name: HEARSAY_DISCOVERY, value: "dns:hearsay" }
             - { name: HEARSAY_HTTP, value: "0.0.0.0:7980" }
             # Prometheus finds the pods by their annotations, and has no token for them.
             - { name: HEARSAY_HTTP_OPEN_METRICS, value: "true" }

@@ -183,3 +183,20 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"}) * 0 + 1
         eval_time: 5m
         exp_samples: []
+  - name: two clusters under one job, and one that never forms
+    interval: 15s
+    input_series:
+      - series: 'hearsay_members{job="hearsay", cluster="one", instance="a", state="alive"}'
+        values: "2+0x29"
+      - series: 'hearsay_members{job="hearsay", cluster="one", instance="b", state="alive"}'
+        values: "2+0x29"
+      - series: 'hearsay_members{job="hearsay", cluster="two", instance="c", state="alive"}'
+        values: "1+0x29"
+      - series: 'hearsay_members{job="hearsay", cluster="two", instance="d", state="alive"}'
+        values: "1+0x29"
+    promql_expr_test:
+      - expr: count by (alertname, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - labels: '{alertname="HearsayClusterNotFormed", cluster="two"}'
+            value: 1

@@ -1,11 +1,12 @@
 # Alerts on the metrics of hearsay agents. Add this file to `rule_files` in prometheus.yml.
+# Agents count as one cluster if their targets have the same labels job, namespace and cluster, as far as they have them.
 # hearsay-alerts.test.yaml plays what should fire, and what should not: promtool test rules hearsay-alerts.test.yaml
 groups:
   - name: hearsay
     rules:
       - alert: HearsayMemberDead
         # For an hour after each death, so that an old one does not hide the next.
-        expr: max by (job) (hearsay_members{state="dead"} - min_over_time(hearsay_members{state="dead"}[1h])) > 0
+        expr: max by (job, namespace, cluster) (hearsay_members{state="dead"} - min_over_time(hearsay_members{state="dead"}[1h])) > 0
         for: 30s
         labels:
           severity: warning
@@ -13,13 +14,21 @@ groups:
           summary: "{{ $value }} member(s) died without leaving in the last hour"
           description: "See who and why: hearsay doctor. The alert ends when they are back, after hearsay force-leave NAME, or after an hour."
       - alert: HearsayClusterSplit
-        expr: max by (job) (hearsay_members{state="alive"}) != min by (job) (hearsay_members{state="alive"})
+        expr: max by (job, namespace, cluster) (hearsay_members{state="alive"}) != min by (job, namespace, cluster) (hearsay_members{state="alive"})
         for: 2m
         labels:
           severity: critical
         annotations:
           summary: "Agents disagree about who is alive"
           description: "The network between them may be cut. Compare hearsay members on two machines, then run hearsay doctor."
+      - alert: HearsayClusterNotFormed
+        expr: count by (job, namespace, cluster) (hearsay_members{state="alive"} == 1) > 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} agents are each a cluster of their own"
+          description: "Check their --discovery or --join, their secret, and the firewall. Their logs say who does not answer."
       - alert: HearsayAgentAlone
         expr: hearsay_members{state="alive"} == 1 and ignoring (state) hearsay_members{state="dead"} > 0
         for: 30s
@@ -29,7 +38,7 @@ groups:
           summary: "{{ $labels.instance }} reaches no other member"
           description: "Check its network and firewall: hearsay doctor on that machine names blocked ports."
       - alert: HearsayHalted
-        expr: max by (job, kind, name, reason) (hearsay_halt_seconds) > 0
+        expr: max by (job, namespace, cluster, kind, name, reason) (hearsay_halt_seconds) > 0
         for: 30s
         labels:
           severity: critical
