@@ -8,7 +8,7 @@ export function writeCertificate(directory: string, name: string): { cert: strin
   const line = [
     ["req", "-x509", "-nodes", "-days", "2", "-subj", `/CN=${name}`],
     ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1"],
-    ["-addext", "subjectAltName=IP:127.0.0.1,IP:::1", "-out", cert, "-keyout", key],
+    ["-addext", "subjectAltName=IP:127.0.0.1,IP:::1,IP:10.77.0.1", "-out", cert, "-keyout", key],
   ];
   execFileSync("openssl", line.flat(), { stdio: "pipe" });
   return { cert, key };

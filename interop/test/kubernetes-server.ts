@@ -44,14 +44,15 @@ export class KubernetesServer {
   readonly etcd: ServerProcess;
   /** Runs a program in the server's namespace. */
   readonly within: Within;
-  readonly #network = new Namespaces(1);
+  /** The server is in the first namespace. The others are for pods. */
+  readonly network: Namespaces;
   readonly #directory = mkdtempSync(join(tmpdir(), "hearsay-kubernetes-"));
   readonly #tls = writeCertificate(this.#directory, "server");
   readonly #adminToken = randomUUID();
   #relay: Relay | undefined;
 
-  static async create(): Promise<KubernetesServer> {
-    const server = new KubernetesServer();
+  static async create(pods = 0): Promise<KubernetesServer> {
+    const server = new KubernetesServer(pods);
     try {
       server.#relay = await relayTo(server.within, API_PORT);
       await server.etcd.start();
@@ -63,8 +64,9 @@ export class KubernetesServer {
     }
   }
 
-  private constructor() {
-    this.within = this.#network.within(0);
+  private constructor(pods: number) {
+    this.network = new Namespaces(1 + pods);
+    this.within = this.network.within(0);
     const etcd = this.within(
       "etcd",
       `--data-dir=${join(this.#directory, "etcd")}`,
@@ -105,8 +107,13 @@ export class KubernetesServer {
     for (const manifest of manifests.split(/^---$/mu)) {
       const version = /^apiVersion: (?<it>\S+)/mu.exec(manifest)?.[1];
       const kind = /^kind: (?<it>\S+)/mu.exec(manifest)?.[1]?.toLowerCase();
+      if (kind === undefined) continue;
       const group = version === "v1" ? "/api/v1" : `/apis/${version}`;
-      await this.call("POST", `${group}/namespaces/${namespace}/${kind}s`, manifest);
+      await this.call(
+        "POST",
+        `${group}/namespaces/${namespace}/${kind}s?fieldValidation=Strict`,
+        manifest,
+      );
     }
   }
 
@@ -129,7 +136,7 @@ export class KubernetesServer {
   async remove(): Promise<void> {
     this.#relay?.close();
     await Promise.all([this.apiServer.kill(), this.etcd.kill()]);
-    this.#network.remove();
+    this.network.remove();
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
@@ -143,7 +150,7 @@ export class KubernetesServer {
       "--bind-address=::",
       `--secure-port=${API_PORT}`,
       // It refuses to advertise loopback.
-      `--advertise-address=${this.#network.address(0)}`,
+      `--advertise-address=${this.network.address(0)}`,
       "--service-cluster-ip-range=10.78.0.0/24",
       `--tls-cert-file=${this.#tls.cert}`,
       `--tls-private-key-file=${this.#tls.key}`,

@@ -1,0 +1,59 @@
+// A chat with rooms, a rate limit, a cron task and a flag. The same file runs on a laptop and in production: see docs/deploy.
+import { createServer } from "node:http";
+import { createExpressStore } from "@hearsay/adapters/express-rate-limit";
+import { createCoordinator } from "@hearsay/adapters/node-cron";
+import { createAdapter } from "@hearsay/adapters/socket.io";
+import express from "express";
+import { rateLimit } from "express-rate-limit";
+import { createNode } from "hearsay";
+import { postgresDiscovery } from "hearsay/discovery";
+import cron from "node-cron";
+import { Pool } from "pg";
+import { Server } from "socket.io";
+
+const { DATABASE_URL, PORT = 3000, SCHEDULE = "* * * * *", LIMIT = 1000 } = process.env;
+
+// Without a database, the node asks the platform.
+const pool =
+  DATABASE_URL && new Pool({ connectionString: DATABASE_URL }).on("error", console.error);
+const node = createNode({ discovery: pool ? postgresDiscovery(pool) : "auto" });
+const flags = node.map("flags");
+await Promise.all([node.start(), node.ready(), flags.ready()]);
+
+const app = express();
+app.get("/ready", (_request, response) => response.send("ok"));
+app.use(
+  rateLimit({ limit: Number(LIMIT), keyGenerator: () => "all", store: createExpressStore() }),
+);
+app.get("/muted", (_request, response) => response.json(flags.get("muted") ?? false));
+// oxlint-disable-next-line no-async-endpoint-handlers -- Express 5 takes the rejection.
+app.put("/muted", express.json({ strict: false }), async (request, response) => {
+  await flags.set("muted", request.body === true, { copies: "all" });
+  response.sendStatus(204);
+});
+
+const server = createServer(app);
+const io = new Server(server, { adapter: createAdapter() });
+io.on("connection", (socket) => {
+  const room = String(socket.handshake.query.room ?? "lobby");
+  void socket.join(room);
+  socket.on("say", (text) => {
+    if (!flags.get("muted")) io.to(room).emit("said", String(text));
+  });
+});
+
+cron.setRunCoordinator(createCoordinator(undefined, { policy: "majority" }));
+const task = cron.schedule(SCHEDULE, ({ date }) => console.log(`tick ${date.toISOString()}`), {
+  name: "tick",
+  distributed: true,
+});
+
+server.listen(PORT, () => console.log(`listening: ${node.describe()}`));
+
+async function end() {
+  await task.stop();
+  await io.close();
+  await node.close();
+  process.exit(0);
+}
+process.once("SIGINT", end).once("SIGTERM", end);

@@ -1,0 +1,143 @@
+/** Processes of one machine that are told nothing about each other. */
+import { spawn } from "node:child_process";
+import { appendFileSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createNode } from "hearsay";
+import { expect, onTestFinished, test } from "vitest";
+import { LOOPBACK } from "../scripts/gate.mjs";
+import { HearsayCommand } from "./test/hearsay-command.ts";
+import { removeFolder } from "./test/remove-folder.ts";
+import { until } from "./test/until.ts";
+
+const START_MS = 20_000;
+
+/** Says how many live members it has, whenever that may have changed. */
+const MEMBER = `
+import { createNode } from "hearsay";
+const node = createNode({ closeOnSignals: true });
+const alive = () => node.members().filter(({ state }) => state === "alive").length;
+node.on("join", ({ member }) => console.log(node.name, "met", member.name, "of", alive()));
+await node.start();
+`;
+
+const WORKERS = `
+import cluster from "node:cluster";
+if (cluster.isPrimary) for (let i = 0; i < 3; i++) cluster.fork();
+else await import("./member.mjs");
+`;
+
+/** Moleculer comes first, because the node must have the name of its broker. Next.js is not installed. */
+const ADAPTERS = `
+import { createRequire } from "node:module";
+import { hearsayBus } from "@hearsay/adapters/bentocache";
+import { createProvider } from "@hearsay/adapters/cacheable";
+import { createRunners } from "@hearsay/adapters/effect-cluster";
+import { createExpressStore } from "@hearsay/adapters/express-rate-limit";
+import { createFastifyStore } from "@hearsay/adapters/fastify-rate-limit";
+import { createTransporter } from "@hearsay/adapters/moleculer";
+import { createStorage } from "@hearsay/adapters/nestjs-throttler";
+import { createCoordinator } from "@hearsay/adapters/node-cron";
+import { createAdapter } from "@hearsay/adapters/socket.io";
+import { sharedNode } from "hearsay";
+
+const { ServiceBroker } = createRequire(import.meta.resolve("@hearsay/adapters/moleculer"))("moleculer");
+await new ServiceBroker({ logger: false, transporter: createTransporter() }).start();
+hearsayBus().factory();
+for (const make of [createProvider, createExpressStore, createFastifyStore, createStorage]) {
+  make(undefined, { name: make.name });
+}
+createCoordinator();
+createAdapter();
+createRunners({ host: "127.0.0.1", port: 1 });
+await sharedNode().ready();
+const sockets = process.getActiveResourcesInfo().filter((kind) => kind === "UDPWrap");
+console.log("nodes:", sockets.length, "members:", sharedNode().members().length);
+`;
+
+function newFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), "hearsay-machine-"));
+  onTestFinished(() => removeFolder(folder));
+  return folder;
+}
+
+function application(): string {
+  const folder = newFolder();
+  symlinkSync(join(import.meta.dirname, "../node_modules"), join(folder, "node_modules"));
+  writeFileSync(join(folder, "package.json"), "{}");
+  const files = { member: MEMBER, workers: WORKERS, adapters: ADAPTERS };
+  for (const [name, code] of Object.entries(files))
+    writeFileSync(join(folder, `${name}.mjs`), code);
+  return folder;
+}
+
+/** Starts Node with its children in a group of their own. `machine` is their folder for temporary files. */
+function start(machine: string, cwd: string, ...line: string[]): { output: string } {
+  const child = spawn(process.execPath, line, { cwd, env: { TMPDIR: machine }, detached: true });
+  const running = { output: "" };
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.setEncoding("utf8").on("data", (text) => (running.output += text));
+  }
+  onTestFinished(() => {
+    if (child.exitCode === null) process.kill(-(child.pid as number), "SIGKILL");
+  });
+  return running;
+}
+
+function prints(running: { output: string }, pattern: RegExp, count = 1): Promise<number> {
+  const found = () => running.output.match(new RegExp(pattern, "gmu"))?.length ?? 0;
+  return until(
+    () => `${pattern} in ${running.output}`,
+    START_MS,
+    () => found() >= count,
+  );
+}
+
+test("workers of node:cluster and a second terminal are one cluster, without another application", async () => {
+  const [machine, shop, other] = [newFolder(), application(), application()];
+  const stranger = start(machine, other, "member.mjs");
+  await prints(stranger, / of 1$/u);
+  await prints(start(machine, shop, "workers.mjs"), / of 3$/u, 3);
+  const terminal = start(machine, shop, "member.mjs");
+  await prints(terminal, / of 4$/u);
+  expect(terminal.output).not.toContain(stranger.output.split(" ")[0]);
+  expect(stranger.output.match(/ met /gu)).toHaveLength(1);
+});
+
+test("a process in watch mode comes back to its cluster", async () => {
+  const [machine, shop] = [newFolder(), application()];
+  const terminal = start(machine, shop, "member.mjs");
+  const watched = start(machine, shop, "--watch", "member.mjs");
+  await prints(watched, / of 2$/u);
+  await prints(terminal, / of 2$/u);
+  appendFileSync(join(shop, "member.mjs"), 'console.log("changed");');
+  await prints(watched, /^changed$/u);
+  await prints(terminal, / met /u, 3);
+  const met = new Set(terminal.output.match(/(?<= met )\S+/gu));
+  expect(met.size).toBeGreaterThanOrEqual(3);
+});
+
+test("adapters without a first argument share one node", async () => {
+  const running = start(newFolder(), application(), "adapters.mjs");
+  await prints(running, /^nodes:/u);
+  expect(running.output).toContain("nodes: 1 members: 1\n");
+});
+
+test("an agent finds a node by a file, with the same secret", async () => {
+  const secret = "a secret for an agent and a node";
+  const node = createNode({ ...LOOPBACK, name: "node", secret });
+  onTestFinished(() => node.stop());
+  await node.start();
+  const file = join(newFolder(), "members.txt");
+  writeFileSync(file, `${node.address}\n`);
+  const ports = ["--bind", "127.0.0.1:0", "--http", "127.0.0.1:0"];
+  const finding = ["--discovery", `file:${file}`, "--secret", secret];
+  const agent = new HearsayCommand((...line) => line, "agent", "--name", "a", ...ports, ...finding);
+  onTestFinished(() => agent.kill());
+  await until(
+    () => agent.stderr,
+    START_MS,
+    () => node.member("a") !== undefined,
+  );
+  expect(node.member("a")?.state).toBe("alive");
+});

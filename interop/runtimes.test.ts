@@ -1,0 +1,62 @@
+/** One encrypted cluster of this Node, Node 22, 24 and 26, Bun and Deno, which find each other by `createNode()`. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readdirSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { lacks } from "../scripts/gate.mjs";
+import { HEARSAY_SECRET, START_MS } from "./test/chat.ts";
+import { removeFolder } from "./test/remove-folder.ts";
+import { until } from "./test/until.ts";
+
+const PROGRAM = join(import.meta.dirname, "test", "any-runtime.mjs");
+/** `.ci/run` installs them, each in a folder such as `nodejs-22.22.3`. */
+const TOP = process.env["HEARSAY_RUNTIMES"] ?? "";
+const OTHERS = [
+  ["nodejs-22", "node"],
+  ["nodejs-24", "node"],
+  ["nodejs-26", "node"],
+  ["bun", "bun"],
+  ["deno", "deno", "run", "--allow-all", "--no-config", "--node-modules-dir=manual"],
+] as const;
+
+const lines = OTHERS.map(([name, program, ...flags]) => {
+  const folder = (existsSync(TOP) ? readdirSync(TOP) : []).find((one) => one.startsWith(name));
+  return folder === undefined ? [] : [join(TOP, folder, "bin", program)].concat(flags);
+});
+const isMissing = lines.some(({ length }) => length === 0);
+
+test.skipIf(lacks(isMissing ? "HEARSAY_RUNTIMES lacks a runtime: see .ci/run" : undefined))(
+  "each runtime asks all, hears all, and reads what all have written",
+  async () => {
+    const TMPDIR = mkdtempSync(join(tmpdir(), "hearsay-runtimes-"));
+    const env = {
+      HEARSAY_SECRET,
+      TMPDIR,
+      HOME: TMPDIR,
+      DENO_NO_UPDATE_CHECK: "1",
+      DO_NOT_TRACK: "1",
+    };
+    const all = [[process.execPath], ...lines].map(([program = "", ...flags]) => {
+      const child = spawn(program, [...flags, PROGRAM, "6"], { env });
+      const one = { child, output: "", ended: once(child, "close") };
+      for (const stream of [child.stdout, child.stderr]) {
+        stream.on("data", (chunk: Buffer) => (one.output += chunk.toString()));
+      }
+      return one;
+    });
+    try {
+      const said = () => all.map(({ output }) => output).join("\n--\n");
+      await until(said, 2 * START_MS, () => all.every(({ output }) => output.includes("all done")));
+      for (const { output } of all) expect(output).toContain(", encrypts, ");
+      for (const { child } of all) child.kill("SIGTERM");
+      await Promise.all(all.map(({ ended }) => ended));
+      expect(readdirSync(join(TMPDIR, `hearsay-${process.getuid?.()}`))).toEqual([]);
+    } finally {
+      for (const { child } of all) child.kill("SIGKILL");
+      await Promise.all(all.map(({ ended }) => ended));
+      removeFolder(TMPDIR);
+    }
+  },
+);

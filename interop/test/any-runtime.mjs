@@ -1,0 +1,23 @@
+// One node of runtimes.test.ts. It says "all done" when requests, topics and maps have worked with so many members.
+import process from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
+import { createNode } from "hearsay";
+
+const count = Number(process.argv[2]);
+const node = createNode({ closeOnSignals: true });
+const [answered, heard] = [new Set(), new Set()];
+node.handle("name", () => node.name);
+await node.start();
+console.log(node.describe());
+const [topic, map] = [node.topic("names"), node.map("names")];
+topic.subscribe(({ value }) => void heard.add(value));
+await map.set(node.name, "x".repeat(5000));
+while (Math.min(answered.size, heard.size, map.size) < count) {
+  await topic.publish(node.name);
+  for (const { name } of node.members()) {
+    await node.requestTo(name, "name").then((answer) => answered.add(answer), console.log);
+  }
+  await sleep(500);
+}
+await topic.publish(node.name);
+console.log("all done");
