@@ -59,6 +59,7 @@ const computing = [
       command: [tool("knip"), "--no-progress", "--no-config-hints"],
       counts: false,
     },
+    check("typed examples", "checks/typed-examples.mjs"),
     check("documentation", "checks/documented.mjs"),
     check("layers", "checks/layers.mjs"),
     check("names", "checks/names.mjs"),
