@@ -10,7 +10,7 @@ import { NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
 import { type } from "arktype";
 import express from "express";
 import Fastify from "fastify";
-import { createNode, defineRequest } from "hearsay";
+import { createNode, defineMap, defineRequest } from "hearsay";
 import type { HearsayNode, NodeOptions } from "hearsay";
 import { Hono } from "hono";
 import * as prom from "prom-client";
@@ -116,6 +116,28 @@ describe("the handler", () => {
     expect(shown).toMatchObject({ entries: [["ann", "hunter2"]] });
     expect((await showing("/v1/maps/other")).status).toBe(404);
     expect(node.maps().map(({ name }) => name)).toEqual(["sessions"]);
+  });
+
+  test("hides a value that a schema quotes", async () => {
+    const [node, peer] = [await running(), make()];
+    const [hiding, showing] = [direct(node), direct(node, true)];
+    node.on("trouble", () => {});
+    node.map(defineMap("flags", v.boolean())).watch(() => {});
+    await peer.start();
+    await peer.join(node.address);
+    await peer.map("flags").set("a", "hunter2");
+    const history = async (ask: Ask) => (await ask("/v1/history")).text();
+    await expect.poll(() => history(showing)).toContain("hunter2");
+    await expect.poll(() => history(hiding)).toContain("breaks its schema");
+    expect(await history(hiding)).not.toContain("hunter2");
+  });
+
+  test("refuses wrong arguments with a code", async () => {
+    const node = await running();
+    for (const options of [null, { base: "hearsay" }, { showValues: 1 }, { values: true }]) {
+      const refusal = expect.objectContaining({ code: "ERR_OPTION" });
+      expect(() => createHandler(node, options as never)).toThrow(refusal);
+    }
   });
 
   test.skipIf(lacksChromium)("shows the members in a browser", async () => {

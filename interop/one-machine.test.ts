@@ -123,6 +123,18 @@ test("adapters without a first argument share one node", async () => {
   expect(running.output).toContain("nodes: 1 members: 1\n");
 });
 
+test("the shared node may be closed at once, and one that never starts is named", async () => {
+  const program = `
+    import { createNode, sharedNode } from "hearsay";
+    await sharedNode().close();
+    createNode();
+    sharedNode();
+    setInterval(() => {}, 1000);`;
+  const running = start(newFolder(), application(), "--input-type=module", "--eval", program);
+  await prints(running, /ERR_STATE/u);
+  expect(running.output).toContain("does not run, so adapters do nothing");
+});
+
 test("an agent finds a node by a file, with the same secret", async () => {
   const secret = "a secret for an agent and a node";
   const node = createNode({ ...LOOPBACK, name: "node", secret });
@@ -131,7 +143,8 @@ test("an agent finds a node by a file, with the same secret", async () => {
   const file = join(newFolder(), "members.txt");
   writeFileSync(file, `${node.address}\n`);
   const ports = ["--bind", "127.0.0.1:0", "--http", "127.0.0.1:0"];
-  const finding = ["--discovery", `file:${file}`, "--secret", secret];
+  writeFileSync(`${file}.secret`, `${secret}\n`);
+  const finding = ["--discovery", `file:${file}`, "--secret-file", `${file}.secret`];
   const agent = new HearsayCommand((...line) => line, "agent", "--name", "a", ...ports, ...finding);
   onTestFinished(() => agent.kill());
   await until(

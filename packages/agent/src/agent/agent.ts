@@ -19,6 +19,8 @@ import { MemberViews } from "../http/member-views.ts";
 import type { HttpServer } from "../http/server.ts";
 import { readinessOf } from "../http/node-readiness.ts";
 import { pageRoutes } from "../page/page-routes.ts";
+import { readSecret } from "../secrets/secret.ts";
+import type { SecretSource } from "../secrets/secret.ts";
 import { readToken } from "../secrets/token.ts";
 import { AgentKeys } from "../http/agent-keys.ts";
 import { fingerprintOf } from "../secrets/key-text.ts";
@@ -92,7 +94,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   const shown = { level: settings.logLevel };
   const logger = createLogger(settings.name, shown, terminal, logs);
   const handlers = settings.eventHandler.map(parseEventHandler);
-  const { keys, token } = readSecrets(settings, file, logger);
+  const { keys, secret, token } = readSecrets(settings, file, logger);
   for (const notice of file?.notices ?? []) logger.warn(notice);
   const takeover = new Takeover(settings, logger);
   const tape = openRecording(settings, logger);
@@ -104,6 +106,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     const { admitMerge } = views;
     const options = {
       ...nodeOptions(settings, keys, file, takeover.tags),
+      secret,
       ...recording,
       ...transport,
     };
@@ -209,15 +212,16 @@ function readSecrets(
   settings: AgentSettings,
   file: ConfigFile | undefined,
   logger: { warn(message: string): void },
-): { keys: readonly string[]; token: string | undefined } {
+): { keys: readonly string[]; secret: SecretSource["secret"]; token: string | undefined } {
   const { keys, warnings } = readKeys(settings);
+  const { secret, warnings: ofSecret } = readSecret(settings);
   const { token, warnings: ofToken } = readToken(settings);
   const hasSecrets = ["encrypt", "secret", "httpToken"].some(
     (key) => file?.values[key] !== undefined,
   );
   const ofFile = file === undefined || !hasSecrets ? [] : exposure(file.path, "secrets", file);
-  for (const warning of [...warnings, ...ofToken, ...ofFile]) logger.warn(warning);
-  return { keys, token };
+  for (const warning of [...warnings, ...ofSecret, ...ofToken, ...ofFile]) logger.warn(warning);
+  return { keys, secret, token };
 }
 
 /** Changes by `serf keys`, from any member, reach the keyring file too. */
@@ -305,7 +309,6 @@ function nodeOptions(
     ...(advertise !== undefined && { advertise }),
     seeds: join,
     discovery: settings.discovery,
-    secret: settings.secret === "false" ? false : settings.secret,
     tags: savedTags ?? tag,
     preset,
     compression: compress,

@@ -103,6 +103,12 @@ export const AGENT_OPTIONS = [
     secret: true,
   },
   {
+    key: "secretFile",
+    flags: "--secret-file <file>",
+    variable: "HEARSAY_SECRET_FILE",
+    description: "read the secret from this file",
+  },
+  {
     key: "encrypt",
     flags: "--encrypt <key>",
     variable: "HEARSAY_ENCRYPT",

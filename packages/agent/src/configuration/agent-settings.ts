@@ -85,6 +85,7 @@ const AGENT_FIELDS = {
   preset: one(choice(PRESETS), "lan"),
   applicationVersions: atMostOne(VERSIONS),
   secret: atMostOne(ANY_TEXT),
+  secretFile: atMostOne(ANY_TEXT),
   encrypt: keyTexts,
   encryptFile: atMostOne(ANY_TEXT),
   keyring: atMostOne(ANY_TEXT),

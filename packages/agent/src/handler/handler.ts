@@ -8,6 +8,7 @@ import type { HearsayNode } from "hearsay";
 import { fromFetch, toResponse } from "../http/exchange.ts";
 import type { Answer, ApiRequest } from "../http/exchange.ts";
 import { respond } from "../http/server.ts";
+import { checkArgument, checkNode } from "./arguments.ts";
 import { readOnlyApi } from "./read-only-api.ts";
 
 export { observeMetrics, registerMetrics } from "./metric-bridges.ts";
@@ -31,21 +32,18 @@ export interface Handler {
 /**
  * Serves `/ready`, `/health`, `/metrics`, and the dashboard at `/`. It changes nothing, and asks for no password: put your own
  * authentication in front of it. Make it before the node starts, so that the dashboard has the whole history.
- * @throws TypeError for a wrong node or option
+ * @throws HearsayError `ERR_OPTION`
  */
 export function createHandler(node: HearsayNode, options: HandlerOptions = {}): Handler {
+  checkNode(node);
+  const known = "an object with `base` and `showValues` at most";
+  checkArgument(typeof options === "object" && options !== null, "options", known, options);
   const { base = "", showValues = false, ...others } = options;
-  if (typeof node?.stats !== "function")
-    throw new TypeError("node: expected a node, such as sharedNode()");
-  if (
-    Object.keys(others).length > 0 ||
-    typeof showValues !== "boolean" ||
-    !/^(?:\/[^?#]*)?$/u.test(base)
-  ) {
-    throw new TypeError(
-      'options: expected `base`, such as "/hearsay", and `showValues`, true or false',
-    );
-  }
+  const [other] = Object.keys(others);
+  checkArgument(other === undefined, "options", known, other);
+  checkArgument(typeof showValues === "boolean", "showValues", "true or false", showValues);
+  const isPath = typeof base === "string" && /^(?:\/[^?#]*)?$/u.test(base);
+  checkArgument(isPath, "base", 'a path such as "/hearsay"', base);
   const serve = readOnlyApi(node, showValues);
   const prefix = base.replace(/\/$/u, "");
   const handle = (request: ApiRequest, wholeUrl = request.url): Promise<Answer> | Answer => {

@@ -5,6 +5,7 @@
 import type { HearsayNode } from "hearsay";
 import { LABEL_NAMES, nodeFamilies } from "../http/metrics.ts";
 import type { Family } from "../http/metrics.ts";
+import { checkArgument, checkNode } from "./arguments.ts";
 
 type Labels = Record<string, string>;
 
@@ -35,6 +36,7 @@ export interface Meter {
  * @param registry @default its global one
  */
 export function registerMetrics(node: HearsayNode, client: PromClient, registry?: object): void {
+  checkArgument(typeof client?.Counter === "function", "client", "the module prom-client", client);
   const read = readerOf(node);
   for (const { name, type, help } of read().values()) {
     function collect(this: PromMetric): void {
@@ -52,6 +54,8 @@ export function registerMetrics(node: HearsayNode, client: PromClient, registry?
  * @example observeMetrics(node, metrics.getMeter("hearsay"));
  */
 export function observeMetrics(node: HearsayNode, meter: Meter): void {
+  const isMeter = typeof meter?.createObservableGauge === "function";
+  checkArgument(isMeter, "meter", "what metrics.getMeter() returns", meter);
   const read = readerOf(node);
   for (const { name, type, help: description } of read().values()) {
     const instrument =
@@ -68,6 +72,7 @@ export function observeMetrics(node: HearsayNode, meter: Meter): void {
 
 /** One collection reads the node once. */
 function readerOf(node: HearsayNode): () => ReadonlyMap<string, Family> {
+  checkNode(node);
   const events = new Map<string, number>();
   void (async () => {
     for await (const { type } of node.events({}, { isPassive: true })) {

@@ -2,6 +2,7 @@
  * The part of the agent's API that changes nothing, for a node that belongs to a program.
  * @module
  */
+import { HearsayError } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import { createApi } from "../http/api.ts";
 import type { ApiNode } from "../http/api.ts";
@@ -14,6 +15,8 @@ import { pageRoutes } from "../page/page-routes.ts";
 /** The agent's other routes write, or open the map or topic that they name. An examination only pings. */
 const READING =
   /^(?:(?:GET|HEAD) \/(?:page\/[^/]+|health|ready|metrics|v1\/(?:self|stats|history|events|maps|topics|members(?:\/[^/]+(?:\/explain)?)?))?|POST \/v1\/examination)$/u;
+/** Schemas quote the values that they refuse. */
+const UNQUOTED = "a value breaks its schema; the program's own trouble says where";
 /** Entries of a map that the handler shows. */
 const MAX_SHOWN_ENTRIES = 1000;
 
@@ -48,7 +51,10 @@ function observed(node: HearsayNode, showValues: boolean): ApiNode {
     events: ReturnType<HearsayNode["events"]>,
   ): ReturnType<HearsayNode["events"]> {
     for await (const event of events) {
-      if (showValues || !("payload" in event)) yield event;
+      const isQuoting = event.type === "trouble" && event.error.code === "ERR_INVALID";
+      if (showValues) yield event;
+      else if (isQuoting) yield { ...event, error: new HearsayError("ERR_INVALID", UNQUOTED) };
+      else if (!("payload" in event)) yield event;
     }
   }
   const events: HearsayNode["events"] = (buffer) => shown(node.events(buffer, { isPassive: true }));

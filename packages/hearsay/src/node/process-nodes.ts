@@ -2,6 +2,7 @@
  * Makes the nodes of this process, and keeps the one that its adapters share.
  * @module
  */
+import { HearsayError } from "../kernel/index.ts";
 import type { HearsayNode, NodeOptions, Ports } from "../runtime/index.ts";
 import { choose } from "./auto/choose.ts";
 import { withNetworkDefaults } from "./auto/network-defaults.ts";
@@ -17,6 +18,9 @@ export type Construct = <Metadata>(
 /** A program may load the library twice, and a development server loads it anew after each change. */
 const SHARED = Symbol.for("hearsay.node");
 const holder = globalThis as { [SHARED]?: HearsayNode | undefined };
+/** How long a program may take to start the node that it shares, before it is warned. */
+const START_MS = 5000;
+const expected = new WeakSet<HearsayNode>();
 
 /** @internal */
 export function makeProcessNode<Metadata>(
@@ -43,13 +47,31 @@ export function makeProcessNode<Metadata>(
 /** A node that does not start rejects unhandled, which ends the process as any server does that cannot start. @internal */
 export function sharedProcessNode(name: string | undefined, construct: Construct): HearsayNode {
   const known = holder[SHARED];
-  if (known !== undefined) return known;
+  if (known !== undefined) {
+    expectStart(known);
+    return known;
+  }
   const node = makeProcessNode(
     { ...(name && { name }), discovery: "auto", closeOnSignals: true },
     construct,
   );
-  void node.start();
+  void node.start().catch((error: unknown) => {
+    // Unless the program has closed it meanwhile.
+    if (!(error instanceof HearsayError) || error.code !== "ERR_STATE") throw error;
+  });
   return node;
+}
+
+/** Adapters wait for the program to start its node, and would do nothing for ever. */
+function expectStart(node: HearsayNode): void {
+  if (expected.has(node)) return;
+  expected.add(node);
+  const warn = (): void => {
+    if (holder[SHARED] !== node || node.members().length > 0) return;
+    const message = `the shared node ${node.name} does not run, so adapters do nothing: call start() on the node that createNode() has returned`;
+    process.emitWarning(message, { type: "HearsayWarning", code: "ERR_STATE" });
+  };
+  setTimeout(warn, START_MS).unref();
 }
 
 function share(node: HearsayNode): void {

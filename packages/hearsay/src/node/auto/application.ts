@@ -21,20 +21,24 @@ export function applicationFolder({ env, script, cwd }: Launch): string {
   // PM2 starts its own script, which loads the program's.
   const main = env["pm_exec_path"] || script;
   const isOwn = main !== undefined && !main.split(sep).includes("node_modules") && isScript(main);
-  const start = isOwn ? dirname(resolve(cwd, main)) : cwd;
+  const start = isOwn ? folderOf(resolve(cwd, main)) : cwd;
   for (let folder = start; folder !== dirname(folder); folder = dirname(folder)) {
     if (fs().existsSync(join(folder, "package.json"))) return folder;
   }
   return start;
 }
 
+/** `node .` names a folder. Links stay as they are: the releases behind a link `current` are one application. */
+function folderOf(main: string): string {
+  return fs().existsSync(join(main, "package.json")) ? main : dirname(main);
+}
+
 /** Names the worker of a test runner, whose nodes stay among themselves; empty outside of tests. Its child processes get the same. */
 export function testRunOf({ env, script = "" }: Launch): string {
   const worker = env["VITEST_POOL_ID"] ?? env["JEST_WORKER_ID"];
   if (worker !== undefined) return `test worker ${worker}`;
-  if (env["NODE_TEST_CONTEXT"] && /[.-](?:test|spec)\./u.test(basename(script))) {
-    return `test file ${script}`;
-  }
+  const testFile = env["NODE_TEST_CONTEXT"] ? /[.-](?:test|spec)\./u : /\.(?:test|spec)\./u;
+  if (testFile.test(basename(script))) return `test file ${script}`;
   const isTest =
     env["NODE_ENV"] === "test" || env["NODE_TEST_CONTEXT"] || /\bmocha\b/u.test(script);
   return isTest ? "test" : "";

@@ -110,6 +110,7 @@ test("an application is the package of its script, or of the place where a tool 
   writeFileSync(join(app, "package.json"), "{}");
   const [script, tool] = [join(app, "src", "main.js"), join(top, "node_modules", "next", "bin")];
   expect(applicationFolder({ env: {}, script, cwd: top })).toBe(app);
+  expect(applicationFolder({ env: {}, script: app, cwd: top })).toBe(app);
   expect(applicationFolder({ env: {}, script: tool, cwd: app })).toBe(app);
   expect(applicationFolder({ env: { pm_exec_path: script }, script: tool, cwd: top })).toBe(app);
 });
@@ -118,4 +119,5 @@ test("workers of test runners stay apart", () => {
   const launches = [{}, { NODE_ENV: "test" }, { VITEST_POOL_ID: "1" }, { JEST_WORKER_ID: "2" }];
   const runs = launches.map((env) => testRunOf({ env, script: "main.js", cwd: top }));
   expect(new Set(runs).size).toBe(4);
+  expect(testRunOf({ env: {}, script: "a.test.mjs", cwd: top })).not.toBe("");
 });

@@ -43,7 +43,8 @@ export function choose<Metadata>(
   const discovery = isLocal ? localOf(given, launch) : providerIn(source, option);
   const { name = nameOf(platform) } = given;
   const place = isLocal ? { bind: given.bind ?? "127.0.0.1:0" } : placeOf(given, platform);
-  checkSecrecy({ ...given, ...place }, discovery, reason);
+  const way = given.bind === undefined ? "HEARSAY_DISCOVERY=local" : "bind 127.0.0.1";
+  checkSecrecy({ ...given, ...place }, discovery, reason, way);
   const { region } = platform;
   const tags = region && !isLocal ? { tags: { region, ...given.tags } } : {};
   const seeds = option === "seeds" ? { seeds: [] } : {};
@@ -113,13 +114,14 @@ function placeOf(
   return { bind: `${isDual ? "[::]" : "0.0.0.0"}:${DEFAULT_PORT}`, ...(own && { advertise: own }) };
 }
 
-function checkSecrecy(options: Given, discovery: Discovery, reason: string): void {
+/** @param way keeps the node on this machine */
+function checkSecrecy(options: Given, discovery: Discovery, reason: string, way: string): void {
   const { bind, secret, encryption, transport } = options;
   if ((secret ?? encryption ?? transport) !== undefined) return;
   if (typeof bind !== "string" || isLoopback(bind)) return;
   const expected = "a secret, for a node that listens on the network";
   const why = `It would find others by ${discovery.name}, because ${reason}`;
-  const cure = `${MAKE_SECRET}, and give it to all instances as HEARSAY_SECRET. On a network that you trust, say \`secret: false\`; for this machine alone, HEARSAY_DISCOVERY=local`;
+  const cure = `${MAKE_SECRET}, and give it to all instances as HEARSAY_SECRET. On a network that you trust, say \`secret: false\`; for this machine alone, ${way}`;
   const message = `secret: expected ${expected}, got none. ${why}. ${cure}`;
   throw new HearsayError("ERR_KEY", message, { option: "secret", expected });
 }

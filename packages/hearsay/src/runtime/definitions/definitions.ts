@@ -85,8 +85,10 @@ function encodingOf<T>(schema: Schema<T> | undefined, of: string): TopicEncoding
   const [check, json] = [checkOf(schema, "value", of), jsonEncoding<unknown>()];
   return {
     encode(value) {
-      check(value);
-      return json.encode(value);
+      const bytes = json.encode(value);
+      // As the receivers will see it: JSON makes a text of a date.
+      check(json.decode(bytes));
+      return bytes;
     },
     decode: (bytes) => check(json.decode(bytes)),
     takesViews: true,

@@ -43,17 +43,26 @@ export function checkOf<T>(schema: Schema<T> | undefined, root: string, of: stri
     );
   }
   return (value) => {
-    const result = standard.validate(value);
-    if (result instanceof Promise) {
-      result.catch(() => {});
-      throw optionError(`the schema of ${of}`, "one that answers at once", "a promise");
-    }
+    const result = resultOf(standard, value);
     if (result.issues === undefined) return result.value;
     const issues = Array.from(result.issues).slice(0, NAMED_ISSUES);
     const words = issues.map((issue) => `${pathOf(root, issue)}: ${cutText(issue.message, 200)}`);
     const option = pathOf(root, issues[0] ?? { message: "" });
     throw new HearsayError("ERR_INVALID", `${of}: ${words.join("; ")}`, { option });
   };
+}
+
+/** A schema that throws refuses the value. zod answers with a promise then, which cannot be told from an asynchronous schema. */
+function resultOf<T>(standard: Schema<T>["~standard"], value: unknown): SchemaResult<T> {
+  try {
+    const result = standard.validate(value);
+    if (!(result instanceof Promise)) return result;
+    result.catch(() => {});
+    const message = "the schema throws, or is asynchronous; expected one that answers at once";
+    return { issues: [{ message }] };
+  } catch (error) {
+    return { issues: [{ message: `the schema throws ${String(error)}` }] };
+  }
 }
 
 /** `value.items[2].price`. */

@@ -118,7 +118,7 @@ export function checkNodeOptions<Metadata = unknown>(
   options: NodeOptions<Metadata>,
 ): CheckedNodeOptions<Metadata> {
   if (typeof options !== "object" || options === null) {
-    throw optionError("options", "an object with at least a name", options);
+    throw optionError("options", "an object", options);
   }
   checkOptionNames(options);
   const membership = { ...options.membership, ...(options.preset && { preset: options.preset }) };

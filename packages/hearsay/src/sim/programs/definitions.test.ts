@@ -98,3 +98,25 @@ test("what is no schema, or answers later, is refused", () => {
   const late = defineRequest("a", { value: z.string().refine(async () => true) });
   expect(() => late.checkValue("text")).toThrow("one that answers at once");
 });
+
+test("a schema that throws refuses the value, with a trouble", () =>
+  withPair(async (a, b) => {
+    const troubles: string[] = [];
+    a.on("trouble", ({ error }) => troubles.push(error.code));
+    const links = a.map(
+      defineMap(
+        "links",
+        z.string().refine((text) => new URL(text)),
+      ),
+    );
+    await Promise.all([links.ready(), b.map("links").ready()]);
+    await b.map("links").set("k", "nonsense", { copies: 1 });
+    expect([links.get("k"), troubles]).toEqual([undefined, ["ERR_INVALID"]]);
+  }));
+
+test("a value that its schema would refuse after JSON is not written", () =>
+  withPair(async (a) => {
+    const dates = a.map(defineMap("dates", z.date()));
+    const refusal = { code: "ERR_INVALID" };
+    await expect(async () => dates.set("k", new Date(0))).rejects.toMatchObject(refusal);
+  }));

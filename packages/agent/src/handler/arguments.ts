@@ -1,0 +1,25 @@
+/**
+ * Refuses wrong arguments of the handler's functions.
+ * @module
+ */
+import { HearsayError } from "hearsay";
+import type { HearsayNode } from "hearsay";
+
+/** @throws HearsayError `ERR_OPTION` */
+export function checkArgument(
+  isRight: boolean,
+  option: string,
+  expected: string,
+  received: unknown,
+): void {
+  if (isRight) return;
+  const isNamed = typeof received === "string" || received === null;
+  const got = isNamed ? JSON.stringify(received) : `another ${typeof received}`;
+  const message = `${option}: expected ${expected}, got ${got}`;
+  throw new HearsayError("ERR_OPTION", message, { option, expected, received });
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+export function checkNode(node: HearsayNode): void {
+  checkArgument(typeof node?.stats === "function", "node", "a node, such as sharedNode()", node);
+}

@@ -1,0 +1,27 @@
+/**
+ * The text that gives a cluster its key, as programs have it.
+ * @module
+ */
+import { UsageError } from "@hearsay/terminal";
+import { exposure, readSmallFile } from "../files/small-file.ts";
+
+export interface SecretSettings {
+  readonly secret?: string | undefined;
+  readonly secretFile?: string | undefined;
+}
+
+export interface SecretSource {
+  readonly secret: string | false | undefined;
+  /** A warning for the operator; never contains a secret. */
+  readonly warnings: readonly string[];
+}
+
+/** The text goes before the file, as in a program. @throws UsageError */
+export function readSecret({ secret, secretFile }: SecretSettings): SecretSource {
+  if (secret !== undefined || secretFile === undefined) {
+    return { secret: secret === "false" ? false : secret, warnings: [] };
+  }
+  const content = readSmallFile("--secret-file", secretFile);
+  if (content === undefined) throw new UsageError(`--secret-file: there is no ${secretFile}`);
+  return { secret: content.text, warnings: exposure(secretFile, "the secret", content) };
+}
