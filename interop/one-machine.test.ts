@@ -27,7 +27,7 @@ if (cluster.isPrimary) for (let i = 0; i < 3; i++) cluster.fork();
 else await import("./member.mjs");
 `;
 
-/** Moleculer comes first, because the node must have the name of its broker. Next.js is not installed. */
+/** All but that of Next.js, which is not installed. */
 const ADAPTERS = `
 import { createRequire } from "node:module";
 import { hearsayBus } from "@hearsay/adapters/bentocache";
@@ -42,7 +42,6 @@ import { createAdapter } from "@hearsay/adapters/socket.io";
 import { sharedNode } from "hearsay";
 
 const { ServiceBroker } = createRequire(import.meta.resolve("@hearsay/adapters/moleculer"))("moleculer");
-await new ServiceBroker({ logger: false, transporter: createTransporter() }).start();
 hearsayBus().factory();
 for (const make of [createProvider, createExpressStore, createFastifyStore, createStorage]) {
   make(undefined, { name: make.name });
@@ -50,6 +49,7 @@ for (const make of [createProvider, createExpressStore, createFastifyStore, crea
 createCoordinator();
 createAdapter();
 createRunners({ host: "127.0.0.1", port: 1 });
+await new ServiceBroker({ logger: false, transporter: createTransporter() }).start();
 await sharedNode().ready();
 const sockets = process.getActiveResourcesInfo().filter((kind) => kind === "UDPWrap");
 console.log("nodes:", sockets.length, "members:", sharedNode().members().length);

@@ -10,7 +10,6 @@
  * ```
  * @module
  */
-import { sharedNode } from "hearsay";
 import type { HearsayNode, NodeOptions } from "hearsay";
 import { HearsayTransporter } from "../moleculer/transporter.ts";
 import { isNode } from "../node/program-node.ts";
@@ -25,22 +24,13 @@ export interface TransporterOptions {
 
 /**
  * The value for the option `transporter` of a broker. Each broker needs its own.
- * @param node a node that your program has started, and whose name is the broker's `nodeID`; or options of one that the transporter
- *   makes, starts and stops with the broker, and names after it. By default `sharedNode()`; if that is there already under another
- *   name, a second node with `discovery: "auto"`
+ * @param node by default `sharedNode()`; or a node that your program has started; or options of one that the transporter makes, starts
+ *   and stops with the broker, and names after it
  */
 export function createTransporter(
   node?: HearsayNode | Omit<NodeOptions, "name">,
   { key = "moleculer" }: TransporterOptions = {},
 ): HearsayTransporter {
-  return new HearsayTransporter((nodeID) => {
-    if (node === undefined) {
-      return sharedNode(nodeID).name === nodeID ? undefined : { name: nodeID, discovery: "auto" };
-    }
-    if (!isNode(node)) return { ...node, name: nodeID };
-    if (node.name === nodeID) return node;
-    throw new Error(
-      `the broker's nodeID is ${nodeID}, and that of its node ${node.name}: give both the same name`,
-    );
-  }, key);
+  const nodeFor = (name: string) => (node === undefined || isNode(node) ? node : { ...node, name });
+  return new HearsayTransporter(nodeFor, key);
 }

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { HearsayNode } from "hearsay";
 import { createTransporter } from "../entry/moleculer.ts";
 import { startOnLoopback } from "../test/cluster.ts";
+import { BrokerNames } from "./broker-names.ts";
 
 const nodes: HearsayNode[] = [];
 const brokers: ServiceBroker[] = [];
@@ -13,7 +14,11 @@ const brokers: ServiceBroker[] = [];
 const heard: string[] = [];
 
 async function start(nodeID: string, namespace = ""): Promise<ServiceBroker> {
-  const node = await startOnLoopback(nodeID, nodes);
+  // Only one node has the name of its broker.
+  const node = await startOnLoopback(
+    nodeID === "two" ? nodeID : `node ${nodes.length} ${nodeID}`,
+    nodes,
+  );
   const transporter = createTransporter(node);
   const broker = new ServiceBroker({ nodeID, namespace, transporter, logger: false });
   broker.createService({
@@ -90,13 +95,10 @@ test("calls to a broker that dies fail at once, and others take over", async () 
   }
 });
 
-test("a broker whose node has another name is refused", async () => {
-  const [node] = nodes as [HearsayNode];
-  const broker = new ServiceBroker({
-    nodeID: "four",
-    transporter: createTransporter(node),
-    logger: false,
-    transit: { disableReconnect: true },
-  });
-  await expect(broker.transit?.tx.connect()).rejects.toThrow("give both the same name");
+test("a broker that has come back at another member stays when its first one is found dead", () => {
+  const names = new BrokerNames();
+  names.learn("old", "four");
+  names.learn("new", "four");
+  expect([names.forget("old"), names.memberOf("four")]).toEqual([undefined, "new"]);
+  expect([names.forget("new"), names.forget("two")]).toEqual(["four", "two"]);
 });

@@ -16,10 +16,13 @@ import { meetWithin } from "../node/meeting.ts";
 import { endWithNode, programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { reportLoss, unsentReporter } from "../node/troubles.ts";
+import { BrokerNames } from "./broker-names.ts";
 
 /** How long a broker waits for others when it starts, ms. Those that come later are found, too. */
 const MEET_MS = 3000;
 const LENGTH_BYTES = 2;
+/** The topic on which a broker says its `nodeID`, if that is not the name of its node. */
+const INTRODUCTION = "";
 
 /** What moleculer hands over beside the bytes. */
 interface SentPacket {
@@ -52,6 +55,7 @@ export class HearsayTransporter extends Transporters.Base {
   readonly #makeNode: (name: string) => NodeOrOptions;
   readonly #key: string;
   readonly #topics = new Set<string>();
+  readonly #names = new BrokerNames();
   #connection: Connection | undefined;
 
   /** `makeNode` gets the broker's `nodeID`. */
@@ -77,18 +81,22 @@ export class HearsayTransporter extends Transporters.Base {
     const program = programNode(this.#makeNode(this.nodeID));
     await program.started;
     const name = `moleculer ${this.#key}`;
+    const unsent = unsentReporter(program, name);
+    const introduce = (member: string): void => {
+      if (program.node.name === this.nodeID) return;
+      const message = framed(INTRODUCTION, Buffer.from(this.nodeID));
+      this.#connection?.channel.send(member, message).catch(unsent);
+    };
     const channel = program.node.channel<Uint8Array>(name, {
-      up: (nodeID) => {
-        if (!this.connected) return;
-        void this.transit.discoverNode(nodeID);
-        // It may have asked while it could not be reached: a restarted broker has the name of the one before.
-        void this.#registry.discoverer.sendLocalNodeInfo(nodeID);
+      up: (member) => {
+        introduce(member);
+        this.#greet(member);
       },
-      down: (nodeID, lost) => {
-        this.#registry.nodes.disconnected(nodeID, true);
-        reportLoss(program, name, nodeID, lost);
+      down: (member, lost) => {
+        this.#lose(member, true);
+        reportLoss(program, name, member, lost);
       },
-      message: (bytes) => this.#take(bytes),
+      message: (bytes, member) => this.#take(bytes, member),
     });
     const stopReporting = reportOldInstances(program, name);
     let isEnded = false;
@@ -99,9 +107,10 @@ export class HearsayTransporter extends Transporters.Base {
       isEnded = true;
       stopReporting();
       await channel.close();
-      for (const nodeID of others) this.#registry.nodes.disconnected(nodeID, false);
+      for (const member of others) this.#lose(member, false);
     });
-    this.#connection = { channel, close, unsent: unsentReporter(program, name) };
+    this.#connection = { channel, close, unsent };
+    for (const member of channel.members()) introduce(member);
     await meetWithin(channel, MEET_MS, program.platform);
     if (isEnded)
       throw new HearsayError("ERR_STATE", `node ${this.nodeID} closed while its broker connected`);
@@ -131,13 +140,29 @@ export class HearsayTransporter extends Transporters.Base {
     if (target === undefined || target === null) {
       // These packets describe the broker, and `up` repeats them. They must not make its start or end wait for the cluster.
       if (channel.members().length > 0) channel.publish(message).catch(unsent);
-    } else if (target === this.nodeID) setImmediate(() => this.#take(message));
-    else await channel.send(target, message);
+    } else if (target === this.nodeID) setImmediate(() => this.#take(message, target));
+    else await channel.send(this.#names.memberOf(target), message);
+  }
+
+  #greet(nodeID: string): void {
+    if (!this.connected) return;
+    void this.transit.discoverNode(nodeID);
+    // It may have asked while it could not be reached: a restarted broker has the name of the one before.
+    void this.#registry.discoverer.sendLocalNodeInfo(nodeID);
+  }
+
+  #lose(member: string, isUnexpected: boolean): void {
+    const nodeID = this.#names.forget(member);
+    if (nodeID !== undefined) this.#registry.nodes.disconnected(nodeID, isUnexpected);
   }
 
   /** Takes a message if this broker listens to its topic. Brokers of another namespace have other topics. */
-  #take(message: Uint8Array): void {
+  #take(message: Uint8Array, member: string): void {
     const [topic, data] = unframed(message);
+    if (topic === INTRODUCTION) {
+      this.#names.learn(member, data.toString());
+      return this.#greet(data.toString());
+    }
     if (!this.#topics.has(topic)) return;
     const [cmd = ""] = topic.slice(this.prefix.length + 1).split(".", 1);
     void this.receive(cmd, data);

@@ -182,9 +182,8 @@ export function createNode<Metadata = unknown>(
 /**
  * The node of this process, which adapters use unless they are given another. It is the first node with `discovery` that the program
  * has created. If there is none, it is made by `createNode({ closeOnSignals: true })`, and started.
- * @param nameIfNew its name, if it is made now
  * @throws HearsayError as `createNode`
  */
-export function sharedNode(nameIfNew?: string): HearsayNode {
-  return sharedProcessNode(nameIfNew, construct);
+export function sharedNode(): HearsayNode {
+  return sharedProcessNode(construct);
 }

@@ -45,16 +45,13 @@ export function makeProcessNode<Metadata>(
 }
 
 /** A node that does not start rejects unhandled, which ends the process as any server does that cannot start. @internal */
-export function sharedProcessNode(name: string | undefined, construct: Construct): HearsayNode {
+export function sharedProcessNode(construct: Construct): HearsayNode {
   const known = holder[SHARED];
   if (known !== undefined) {
     expectStart(known);
     return known;
   }
-  const node = makeProcessNode(
-    { ...(name && { name }), discovery: "auto", closeOnSignals: true },
-    construct,
-  );
+  const node = makeProcessNode({ discovery: "auto", closeOnSignals: true }, construct);
   void node.start().catch((error: unknown) => {
     // Unless the program has closed it meanwhile.
     if (!(error instanceof HearsayError) || error.code !== "ERR_STATE") throw error;

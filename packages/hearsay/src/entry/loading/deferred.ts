@@ -25,6 +25,6 @@ function createDeferredNode<Metadata = unknown>(
   return makeProcessNode(options, construct);
 }
 
-function sharedDeferredNode(nameIfNew?: string): HearsayNode {
-  return sharedProcessNode(nameIfNew, construct);
+function sharedDeferredNode(): HearsayNode {
+  return sharedProcessNode(construct);
 }
