@@ -18,7 +18,7 @@ const PM2 = createRequire(import.meta.url).resolve("pm2/bin/pm2");
 
 test("the chat needs at most 12 lines to set hearsay up and to end it", () => {
   const lines = fileOfChat("chat.mjs").split("\n");
-  const ofHearsay = /hearsay|\bnode\.(?!describe)|create(?:Node|Adapter|ExpressStore|Coordinator)/u;
+  const ofHearsay = /hearsay|\bnode\.|create(?:Node|Adapter|ExpressStore|Coordinator)/u;
   expect(lines.filter((line) => !line.startsWith("//") && ofHearsay.test(line))).toHaveLength(12);
 });
 

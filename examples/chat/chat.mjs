@@ -48,7 +48,7 @@ const task = cron.schedule(SCHEDULE, ({ date }) => console.log(`tick ${date.toIS
   distributed: true,
 });
 
-server.listen(PORT, () => console.log(`listening: ${node.describe()}`));
+server.listen(PORT, () => console.log(`listening at ${PORT}`));
 
 async function end() {
   await task.stop();

@@ -17,6 +17,7 @@ import { until } from "./until.ts";
 import type { CommandLine } from "./within.ts";
 
 export const CHAT: string = fileURLToPath(new URL("../../examples/chat/chat.mjs", import.meta.url));
+const DESCRIBED_CHAT = join(import.meta.dirname, "described-chat.mjs");
 export const CHAT_ENV = { SCHEDULE: "* * * * * *", LIMIT: "1000000" } as const;
 export const HEARSAY_SECRET = "a secret for the tests of the chat";
 /** A process takes long to start on a busy machine. */
@@ -58,7 +59,7 @@ class Instance {
   readonly ended: Promise<unknown[]>;
 
   constructor(platform: Platform, place: number, socketPath: string) {
-    const { line, env } = platform.at(place, [process.execPath, CHAT]);
+    const { line, env } = platform.at(place, [process.execPath, DESCRIBED_CHAT]);
     const [program, ...more] = line;
     const all = {
       PATH: process.env["PATH"],
@@ -76,7 +77,8 @@ class Instance {
   }
 
   async listens(): Promise<void> {
-    const isOver = (): boolean => this.output.includes("listening") || this.child.exitCode !== null;
+    const hasSaid = (): boolean => ["listening", " is at "].every((s) => this.output.includes(s));
+    const isOver = (): boolean => hasSaid() || this.child.exitCode !== null;
     await until(() => `it listens: ${this.output}`, START_MS, isOver);
   }
 }
