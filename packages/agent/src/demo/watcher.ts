@@ -51,12 +51,10 @@ export class Watcher {
   constructor(http: string, listener: WatcherListener) {
     this.#http = http;
     this.#listener = listener;
-    void this.#follow("events", (data) => this.#takeEvent(data));
     void this.#follow(`topics/${DEMO_TOPIC}/messages`, (data) => this.#takeMessage(data));
     void this.#follow("aggregates/rss/results", (data) => this.#takeResult(data));
     void this.#follow(`maps/${DEMO_MAP}/changes`, (data) => this.#takeChange(data));
     void this.#follow(`state/changes?key=${DEMO_KEY}`, (data) => this.#takeState(data));
-    this.#timer = setTimeout(() => void this.#list(), LIST_INTERVAL_MS);
   }
 
   stop(): void {
@@ -87,7 +85,15 @@ export class Watcher {
     if (change !== undefined) this.#listener.told(change);
   }
 
+  /** Not before the topic is open: the demo publishes as soon as all agree on the members. */
+  #followMembers(): void {
+    if (this.#timer !== undefined || this.#stop.signal.aborted) return;
+    void this.#follow("events", (data) => this.#takeEvent(data));
+    this.#timer = setTimeout(() => void this.#list(), LIST_INTERVAL_MS);
+  }
+
   #takeMessage(data: string): void {
+    this.#followMembers();
     const message = parsed(data, isTopicMessage);
     if (message?.type !== "message") return;
     this.#listener.greeting(Buffer.from(message.payload, "base64").toString());
