@@ -10,7 +10,7 @@ describe.skipIf(lacksChromium)("the page of the demo", () => {
     const browser = await openChromium();
     const demo = new Command(["demo", "--nodes", "4"]);
     try {
-      // A demo that nobody watches ends with its story, which a browser may take longer than to start.
+      // Without a watcher the demo ends after its story, which can be before the browser has loaded the page.
       const watcher = await watchDemo(demo);
       await demo.shows(/That was the story/);
       const page = await browser.newPage();

@@ -44,7 +44,7 @@ export function makeProcessNode<Metadata>(
   return node;
 }
 
-/** A node that does not start rejects unhandled, which ends the process as any server does that cannot start. @internal */
+/** If the new node cannot start, the rejection is left unhandled on purpose: it ends the process. @internal */
 export function sharedProcessNode(construct: Construct): HearsayNode {
   const known = holder[SHARED];
   if (known !== undefined) {

@@ -4,7 +4,7 @@
  */
 import { HearsayError } from "../../kernel/index.ts";
 
-/** Characters of a secret, at least. Whoever records one packet can try secrets at leisure. */
+/** The shortest secret, in characters. An attacker who records one packet can guess it offline. */
 const MIN_SECRET_LENGTH = 24;
 /** Secrets in the option `secret`, separated by commas. */
 const MAX_SECRETS = 4;
