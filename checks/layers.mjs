@@ -212,7 +212,19 @@ const adapters = {
   sources: "packages/adapters/src",
   layers: [
     ["node"],
-    ["effect-cluster", "moleculer", "socket.io", "rate-limit", "channels", "node-cron", "next"],
+    [
+      "effect-cluster",
+      "moleculer",
+      "socket.io",
+      "rate-limit",
+      "channels",
+      "stores",
+      "sessions",
+      "graphql",
+      "hocuspocus",
+      "node-cron",
+      "next",
+    ],
     ["entry"],
   ],
   // The compiler finds declarations of a framework by itself.

@@ -1,0 +1,141 @@
+/**
+ * One program with a framework's Redis adapter and with ours, on three processes, of which one is paused, one killed and one deployed.
+ *
+ *     npm run build && node bench/adapter-trials.mjs [TRIAL…] [--rate 100] [--seconds 5] [--rounds 3]
+ *
+ * A trial is a file in `trials/`, which exports:
+ *
+ * - `open({ node, redisPort, name })`, in each instance. It gets one of `node` and `redisPort`, and returns functions by name, and
+ *   perhaps `close`.
+ * - `exchange(from, to, number)`, in the leader. It does something at one instance, looks at another one, and returns `"ok"` or a word
+ *   for what it saw. An instance is a function that calls one of the instance's: `from("set", "key", 1)`.
+ * - `verify(instances, numbers)`, if wanted, at the end. It gets the exchanges that were `"ok"`, and returns how many are lost.
+ *
+ * Latency is that of an exchange in the calm. CPU is the time of the instances and of redis-server, for each exchange. Exchanges go
+ * on during each fault, among the other instances.
+ * @module
+ */
+import { readdirSync, rmSync } from "node:fs";
+import { basename, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
+import { makeProject } from "../checks/frameworks/sets.mjs";
+import { startRedis } from "./beside-redis.mjs";
+import { milliseconds, option } from "./children.mjs";
+import { printMachine, quantile, spread, table } from "./measure.mjs";
+import { Fleet } from "./trial-fleet.mjs";
+
+const FOLDER = join(import.meta.dirname, "trials");
+const PAUSE_MS = 3000;
+/** Long enough for the others to declare an instance dead. */
+const ABSENCE_MS = 12_000;
+
+const args = process.argv.slice(2);
+const rate = Number(option(args, "rate", 100));
+const seconds = Number(option(args, "seconds", 5));
+const rounds = Number(option(args, "rounds", 3));
+const all = readdirSync(FOLDER).map((file) => basename(file, ".mjs"));
+
+/** Each takes the oldest instance, which is the likeliest to have a duty. */
+const FAULTS = {
+  async paused(fleet) {
+    await fleet.pause(PAUSE_MS);
+    await sleep(1000);
+  },
+  async killed(fleet) {
+    fleet.kill();
+    await sleep(ABSENCE_MS);
+    await fleet.add();
+  },
+  async deployed(fleet) {
+    await fleet.add();
+    await fleet.retire();
+    await sleep(1000);
+  },
+};
+
+class Traffic {
+  /** The numbers of the exchanges that went well. */
+  good = [];
+  #count = 0;
+
+  constructor(trial, fleet) {
+    this.trial = trial;
+    this.fleet = fleet;
+  }
+
+  /** Exchanges at a steady rate until `work` is done. */
+  async during(work) {
+    const seen = { outcomes: {}, times: [] };
+    const running = [];
+    const timer = setInterval(() => running.push(this.#exchange(seen)), 1000 / rate);
+    await work.finally(() => clearInterval(timer));
+    await Promise.all(running);
+    return seen;
+  }
+
+  async #exchange({ outcomes, times }) {
+    const number = this.#count++;
+    const started = milliseconds();
+    const outcome = await this.fleet
+      .withPair(number, (from, to) => this.trial.exchange(from, to, number))
+      .catch((error) => error.code ?? error.message);
+    times.push(milliseconds() - started);
+    outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
+    if (outcome === "ok") this.good.push(number);
+  }
+}
+
+function summary({ outcomes, times }) {
+  const counts = Object.entries(outcomes).map(([outcome, count]) => `${count} ${outcome}`);
+  return `${counts.join(", ")}; slowest ${Math.round(Math.max(...times))} ms`;
+}
+
+async function measure(file, side, hasFaults) {
+  const trial = await import(pathToFileURL(file).href);
+  const redis = side === "Redis" ? await startRedis() : undefined;
+  const fleet = new Fleet(file, redis?.port);
+  try {
+    for (let count = 0; count < 3; count++) await fleet.add();
+    const traffic = new Traffic(trial, fleet);
+    await traffic.during(sleep(2000));
+    const cpu = async () => (await fleet.cpu()) + (redis?.cpu() ?? 0);
+    const before = await cpu();
+    const calm = await traffic.during(sleep(seconds * 1000));
+    const figures = {
+      p50: quantile(calm.times, 0.5),
+      p99: quantile(calm.times, 0.99),
+      cpu: ((await cpu()) - before) / 1000 / calm.times.length,
+      results: [summary(calm)],
+    };
+    if (!hasFaults) return figures;
+    for (const fault of Object.values(FAULTS)) {
+      figures.results.push(summary(await traffic.during(fault(fleet))));
+    }
+    figures.results.push((await trial.verify?.(fleet.instances(), traffic.good)) ?? "");
+    return figures;
+  } finally {
+    fleet.end();
+    await redis?.end();
+  }
+}
+
+printMachine();
+const project = await makeProject("common", FOLDER);
+try {
+  for (const name of args.length > 0 ? args : all) {
+    const sides = { hearsay: [], Redis: [] };
+    for (let round = 0; round < rounds; round++) {
+      for (const [side, figures] of Object.entries(sides)) {
+        figures.push(await measure(join(project, `${name}.mjs`), side, round === 0));
+      }
+    }
+    const rows = Object.entries(sides).map(([side, figures]) => {
+      const numbers = ["p50", "p99", "cpu"].map((key) => spread(figures.map((one) => one[key])));
+      return [side].concat(numbers, figures[0].results);
+    });
+    table([name, "p50, ms", "p99, ms", "CPU, ms", "calm", ...Object.keys(FAULTS), "lost"], rows);
+  }
+} finally {
+  rmSync(project, { recursive: true, force: true });
+}
