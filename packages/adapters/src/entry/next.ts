@@ -10,11 +10,15 @@
  * ```
  * @module
  */
-import next from "next/dist/server/lib/cache-handlers/default.js";
+import { checkNames, optionError } from "hearsay/kernel";
 import type { CacheHandler } from "../next/cache-handler.ts";
+import { earlyRevalidations } from "../next/early-revalidations.ts";
+import { startServerNode } from "../next/server-node.ts";
 import { SharedTags } from "../next/shared-tags.ts";
+import { installedVersion } from "../node/installed-version.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
+import { requireVersion } from "../node/versions.ts";
 
 export type { CacheEntry, CacheHandler, TagDurations } from "../next/cache-handler.ts";
 export type { NodeOrOptions } from "../node/program-node.ts";
@@ -35,23 +39,48 @@ export interface CacheHandlerOptions {
 
 const DEFAULT_MEMORY_BYTES: number = 50 << 20;
 
+requireVersion("next", installedVersion("next"), "16.0.0");
+
 /**
  * A value for the option `cacheHandlers` of Next.js: its own cache in memory, which hears what other instances revalidate.
  * Resolves when it knows what they have revalidated before. It starts no node in `next build` and `next dev`.
  * @param node by default `sharedNode()`; or a node that your program has started, or options of one that the handler makes and starts; `close()` ends that
+ * @throws HearsayError `ERR_OPTION`, and the error of a node that does not start
  */
 export async function createCacheHandler(
   node?: NodeOrOptions,
-  { key = "next", maxMemoryBytes = DEFAULT_MEMORY_BYTES }: CacheHandlerOptions = {},
+  options: CacheHandlerOptions = {},
 ): Promise<CacheHandler & { close(): Promise<void> }> {
-  const own = next.createDefaultCacheHandler(maxMemoryBytes);
+  const { key, maxMemoryBytes } = checkHandlerOptions(options);
+  // Not imported above: older versions lack these files, and Node would say so before the version is checked.
+  const [{ createDefaultCacheHandler }, { tagsManifest }] = await Promise.all([
+    import("next/dist/server/lib/cache-handlers/default.js"),
+    import("next/dist/server/lib/incremental-cache/tags-manifest.external.js"),
+  ]);
+  const own = createDefaultCacheHandler(maxMemoryBytes);
   // A build ends, and who develops has one instance.
   const { NEXT_PHASE, NODE_ENV } = process.env;
   if (NEXT_PHASE === "phase-production-build" || NODE_ENV === "development")
     return { ...own, close: async () => {} };
+  if (node === undefined) await startServerNode();
   const program = programNode(node);
-  const tags = new SharedTags(program, key, own);
+  // A cache of 0 bytes ignores revalidations, but pages and `fetch` need them.
+  const manifest = createDefaultCacheHandler(1);
+  const tags = new SharedTags(program, key, manifest, () => earlyRevalidations(tagsManifest));
   await program.started;
   await tags.ready();
   return { ...own, updateTags: (all, durations) => tags.update(all, durations), close: tags.close };
+}
+
+function checkHandlerOptions(options: CacheHandlerOptions): Required<CacheHandlerOptions> {
+  if (typeof options !== "object" || options === null) {
+    throw optionError("options", "an object", options);
+  }
+  checkNames(options, { key: true, maxMemoryBytes: true });
+  const { key = "next", maxMemoryBytes = DEFAULT_MEMORY_BYTES } = options;
+  if (typeof key !== "string") throw optionError("key", "text", key);
+  if (typeof maxMemoryBytes !== "number" || !(maxMemoryBytes >= 0)) {
+    throw optionError("maxMemoryBytes", "a number of bytes, 0 or more", maxMemoryBytes);
+  }
+  return { key, maxMemoryBytes };
 }

@@ -18,6 +18,14 @@ export interface TagDurations {
   expire?: number;
 }
 
+/** What Next.js keeps of a revalidated tag, in ms since 1970. Each revalidation replaces the times that it sets. */
+export interface TagTimes {
+  /** Older entries are made anew while they are served. */
+  readonly stale?: number;
+  /** From then on, older entries are not served. */
+  readonly expired?: number;
+}
+
 export interface CacheHandler {
   get(cacheKey: string, softTags: string[]): Promise<CacheEntry | undefined>;
   set(cacheKey: string, pendingEntry: Promise<CacheEntry>): Promise<void>;

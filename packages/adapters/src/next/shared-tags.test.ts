@@ -1,45 +1,155 @@
-/** Several instances share what they revalidate. Each notes what its cache receives. */
+/** Several instances share what they revalidate. Each has a cache that treats tags as that of Next.js does. */
+import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
 import type { HearsayNode } from "hearsay";
 import type { VirtualCluster } from "hearsay/sim";
 import { programNode } from "../node/program-node.ts";
 import { inVirtualTime } from "../test/cluster.ts";
-import type { TagDurations } from "./cache-handler.ts";
+import type { TagDurations, TagTimes } from "./cache-handler.ts";
+import { earlyRevalidations } from "./early-revalidations.ts";
 import { SharedTags } from "./shared-tags.ts";
 
-interface Instance {
+/** The profile "max" of Next.js. */
+const MAX = { expire: 365 * 86_400 };
+
+class Instance {
   readonly node: HearsayNode;
   readonly shared: SharedTags;
   /** Such as `price`, or `price: 60 s more`. */
-  readonly told: string[];
+  readonly told: string[] = [];
+  readonly #cluster: VirtualCluster;
+  readonly #manifest: Map<string, TagTimes>;
+
+  constructor(cluster: VirtualCluster, node: HearsayNode, manifest = new Map<string, TagTimes>()) {
+    this.#cluster = cluster;
+    this.#manifest = manifest;
+    this.node = node;
+    this.shared = new SharedTags(programNode(node), "next", this, () => {
+      return earlyRevalidations(manifest);
+    });
+  }
+
+  async updateTags(tags: string[], durations?: TagDurations): Promise<void> {
+    const now = this.#cluster.wallMs();
+    const expire = durations === undefined ? 0 : durations.expire;
+    for (const tag of tags) {
+      this.told.push(durations === undefined ? tag : `${tag}: ${expire} s more`);
+      this.#manifest.set(tag, {
+        ...this.#manifest.get(tag),
+        ...(durations && { stale: now }),
+        ...(expire !== undefined && { expired: now + 1000 * expire }),
+      });
+    }
+  }
+
+  /** What has become of a page of the build that has this tag. */
+  page(tag: string): "fresh" | "stale" | "expired" {
+    const { stale, expired = Infinity } = this.#manifest.get(tag) ?? {};
+    if (expired <= this.#cluster.wallMs()) return "expired";
+    return stale === undefined ? "fresh" : "stale";
+  }
 }
 
-async function open(cluster: VirtualCluster, name: string): Promise<Instance> {
-  const node = cluster.createNode({ name, seeds: ["one"] });
-  const told: string[] = [];
-  const updateTags = async (tags: string[], durations?: TagDurations) => {
-    const kind = durations === undefined ? "" : `: ${durations.expire} s more`;
-    told.push(...tags.map((tag) => tag + kind));
-  };
-  const shared = new SharedTags(programNode(node), "next", { updateTags });
-  await node.start();
-  await shared.ready();
-  return { node, shared, told };
+async function open(
+  cluster: VirtualCluster,
+  name: string,
+  manifest?: Map<string, TagTimes>,
+): Promise<Instance> {
+  const instance = new Instance(cluster, cluster.createNode({ name, seeds: ["one"] }), manifest);
+  await instance.node.start();
+  await instance.shared.ready();
+  return instance;
 }
 
 test("all instances know when a revalidation is done, and count it once", async () => {
   await inVirtualTime(async (cluster) => {
     const [one, two] = [await open(cluster, "one"), await open(cluster, "two")];
-    await one.shared.update(["price", "stock"]);
-    expect(two.told.toSorted()).toEqual(["price", "stock"]);
+    await one.shared.update(["stock"]);
+    expect(two.told).toEqual(["stock"]);
     await two.shared.update(["price"], { expire: 60 });
-    expect(one.told).toEqual(["price", "stock", "price: 60 s more"]);
+    expect(one.told).toEqual(["stock", "price: 60 s more"]);
     await two.shared.update(["price"], { expire: Infinity });
-    const all = ["price", "price: 60 s more", "price: undefined s more", "stock"];
-    // By now the map has brought everything again.
+    await cluster.sleep("10s");
+    const all = ["stock", "price: 60 s more", "price: undefined s more"];
+    expect([one.told, two.told]).toEqual([all, all]);
     const late = await open(cluster, "late");
-    expect(late.told.toSorted()).toEqual(["price", "price: undefined s more", "stock"]);
-    expect([one.told.toSorted(), two.told.toSorted()]).toEqual([all, all]);
+    expect(late.told.toSorted()).toEqual(["price: undefined s more", "stock"]);
+  });
+});
+
+test.each([
+  ["stale, then expired", MAX, undefined],
+  ["expired, then stale", undefined, MAX],
+  ["expired, then stale for a minute", undefined, { expire: 60 }],
+  ["expired by a profile, then stale", { expire: 0 }, MAX],
+])("%s: no instance serves the page, however late it learns that", async (_, first, second) => {
+  await inVirtualTime(async (cluster) => {
+    const one = await open(cluster, "one");
+    const [near, cut] = [await open(cluster, "near"), await open(cluster, "cut")];
+    const tags = Array.from({ length: 40 }, (_tag, i) => `tag ${i}`);
+    cluster.partition(["one", "near"], ["cut"]);
+    await one.shared.update(tags, first);
+    await one.shared.update(tags, second);
+    expect(cut.told).toEqual([]);
+    cluster.repair();
+    const late = await open(cluster, "late");
+    await cluster.until(() => cut.node.map("next tags").size === 80);
+    for (const instance of [near, cut, late]) {
+      expect(tags.filter((tag) => instance.page(tag) !== "expired")).toEqual([]);
+    }
+  });
+});
+
+test("an instance that starts gives a stale page no new deadline", async () => {
+  await inVirtualTime(async (cluster) => {
+    const one = await open(cluster, "one");
+    await one.shared.update(["soon"], { expire: 5 });
+    await one.shared.update(["some day"], MAX);
+    expect(one.page("soon")).toBe("stale");
+    await cluster.sleep("6s");
+    const late = await open(cluster, "late");
+    const pages = ["soon", "some day", "never"].map((tag) => late.page(tag));
+    expect(pages).toEqual(["expired", "stale", "fresh"]);
+  });
+});
+
+test("a process that revalidates and ends before it has met the others is heard", async () => {
+  await inVirtualTime(async (cluster) => {
+    const one = await open(cluster, "one");
+    const script = new Instance(cluster, await cluster.launch({ name: "script", seeds: ["one"] }));
+    expect(script.node.members()).toHaveLength(1);
+    await Promise.all([script.shared.update(["price"]), script.node.close()]);
+    expect(one.page("price")).toBe("expired");
+  });
+});
+
+test("what Next.js has revalidated before it had the handler reaches the others, once", async () => {
+  await inVirtualTime(async (cluster) => {
+    const one = await open(cluster, "one");
+    await one.shared.update(["known"]);
+    const now = cluster.wallMs();
+    const manifest = new Map<string, TagTimes>([
+      ["price", { expired: now }],
+      ["stock", { stale: now }],
+    ]);
+    await open(cluster, "two", manifest);
+    await open(cluster, "second handler", manifest);
+    await cluster.sleep("5s");
+    expect(one.told.toSorted()).toEqual(["known", "price", "stock: undefined s more"]);
+  });
+});
+
+test("an instance of 9fb040c gets the answer that it waits for, and finds its entries in the map", async () => {
+  await inVirtualTime(async (cluster) => {
+    const one = await open(cluster, "one");
+    const old = await cluster.launch({ name: "old", seeds: ["one"] });
+    const map = old.map("next tags");
+    await map.ready();
+    await old.requestTo("one", "next tags", { id: "1", tags: ["tea"], durations: { expire: 0 } });
+    expect(one.page("tea")).toBe("expired");
+    await one.shared.update(["price"], MAX);
+    const key = createHash("sha256").update("stale price").digest("base64url");
+    expect([...map]).toEqual([[key, { id: expect.any(String), tag: "price", durations: MAX }]]);
   });
 });
 

@@ -1,0 +1,23 @@
+/**
+ * Revalidations that Next.js has made without the adapter.
+ *
+ * Early versions of Next.js 16 answer requests while they load the cache handler. They note the revalidations of that time only in
+ * their own list of tags.
+ * @module
+ */
+import { PROCESS } from "../node/platform.ts";
+import type { TagTimes } from "./cache-handler.ts";
+import type { Revalidation } from "./shared-tags.ts";
+
+/** After the first handler has started, a list also has the revalidations of other instances. */
+const taken = new WeakSet<object>();
+
+/** Returns the tags of Next.js's list, to the first caller only. */
+export function earlyRevalidations(manifest: ReadonlyMap<string, TagTimes>): Revalidation[] {
+  if (taken.has(manifest)) return [];
+  taken.add(manifest);
+  const now = PROCESS.wallMs();
+  return Array.from(manifest, ([tag, { expired = Infinity }]) => {
+    return { tags: [tag], durations: { expire: (expired - now) / 1000 } };
+  });
+}
