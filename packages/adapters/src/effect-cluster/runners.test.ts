@@ -69,3 +69,9 @@ test("sharding learns that a runner is dead, and that it is back", async () => {
   await expect.poll(healthy).toEqual([1, 2, 3]);
   await Effect.runPromise(Fiber.interrupt(fiber));
 });
+
+test("an address that is none is refused", () => {
+  const refusal = expect.objectContaining({ code: "ERR_OPTION" });
+  expect(() => createRunners({ name: "web-1" } as never)).toThrow(refusal);
+  expect(() => createRunners({ host: "web-1", port: Number.NaN })).toThrow(refusal);
+});

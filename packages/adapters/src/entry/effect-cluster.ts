@@ -13,6 +13,7 @@
  * ```
  * @module
  */
+import { checkInteger, optionError } from "hearsay/kernel";
 import { Runners } from "../effect-cluster/runners.ts";
 import type { RunnerPlace } from "../effect-cluster/runners.ts";
 import { programNode } from "../node/program-node.ts";
@@ -26,11 +27,17 @@ export type { NodeOrOptions } from "../node/program-node.ts";
  * Says which runners are alive, for the service `RunnerHealth`. Every runner needs it.
  * @param node by default `sharedNode()`; or a node that your program has started, or options of one that is made and started here
  * @param runner the address at which other runners reach this one
+ * @throws HearsayError `ERR_OPTION`
  */
 export function createRunners(node: NodeOrOptions, runner: RunnerPlace): Runners;
 /** The same on `sharedNode()`. */
 export function createRunners(runner: RunnerPlace): Runners;
 export function createRunners(...args: [NodeOrOptions, RunnerPlace] | [RunnerPlace]): Runners {
   const [node, runner] = args.length === 1 ? [undefined, ...args] : args;
+  // The others would take a runner with a wrong address for dead.
+  if (typeof runner?.host !== "string") {
+    throw optionError("runner.host", "the host of this runner's RunnerAddress", runner?.host);
+  }
+  checkInteger("runner.port", runner.port, 0, 65_535);
   return new Runners(programNode(node), runner);
 }

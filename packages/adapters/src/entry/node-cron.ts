@@ -11,14 +11,20 @@
  * ```
  * @module
  */
+import { checkNames, optionError } from "hearsay/kernel";
+import { installedVersion } from "../node/installed-version.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
+import { requireVersion } from "../node/versions.ts";
 import { Coordinator } from "../node-cron/coordinator.ts";
 import type { CoordinatorOptions } from "../node-cron/coordinator.ts";
 
 export type { NodeOrOptions } from "../node/program-node.ts";
 export { Coordinator } from "../node-cron/coordinator.ts";
 export type { CoordinatorOptions } from "../node-cron/coordinator.ts";
+
+// Older versions ignore the options `distributed` and `runCoordinator`, so every instance would run every task.
+requireVersion("node-cron", installedVersion("node-cron"), "4.4.0");
 
 /**
  * The value for `setRunCoordinator` of node-cron, or for the option `runCoordinator` of a task.
@@ -29,5 +35,11 @@ export function createCoordinator(
   node?: NodeOrOptions,
   options: CoordinatorOptions = {},
 ): Coordinator {
+  if (typeof options !== "object" || options === null) {
+    throw optionError("options", "an object", options);
+  }
+  checkNames(options, { key: true, tags: true, policy: true });
+  const { key = "" } = options;
+  if (typeof key !== "string") throw optionError("key", "text", key);
   return new Coordinator(programNode(node), options);
 }

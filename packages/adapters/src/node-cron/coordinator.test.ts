@@ -70,3 +70,8 @@ test("node-cron runs a distributed task when the coordinator lets it", async () 
   await coordinator.close();
   expect(shouldRun.mock.calls[0]?.[0]).toMatch(/^tick:\d{4}-.*Z$/u);
 });
+
+test.each([{ keys: "shop" }, { key: 7 }, null])("the options %j are refused", (options) => {
+  const refusal = expect.objectContaining({ code: "ERR_OPTION" });
+  expect(() => createCoordinator(undefined, options as never)).toThrow(refusal);
+});
