@@ -5,9 +5,10 @@
  * @module
  */
 import type { ReliableChannel } from "hearsay";
+import { checkNames, optionError } from "hearsay/kernel";
 import { reportOldInstances } from "../node/instances-of-9fb040c.ts";
-import { endWithNode, programNode } from "../node/program-node.ts";
-import type { NodeOrOptions } from "../node/program-node.ts";
+import { endWithNode } from "../node/program-node.ts";
+import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
 import { RecentChanges } from "./recent-changes.ts";
 
@@ -28,6 +29,27 @@ export interface ChannelsUser {
   dropping(channel: string, message: unknown): Iterable<readonly [key: string, notice: Envelope]>;
   /** An instance is back that was lost. */
   returned?(): void;
+  /** The adapter or its node closes. */
+  closed(): void;
+}
+
+/**
+ * The name in the options.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function channelsName(options: ChannelsOptions): string {
+  if (typeof options !== "object" || options === null) {
+    throw optionError("options", "an object", options);
+  }
+  checkNames(options, { name: true });
+  const { name = "cache" } = options;
+  if (typeof name !== "string") throw optionError("name", "text", name);
+  return name;
+}
+
+/** An exception is an unhandled rejection of the process, as with Redis, and costs no other call. */
+export function callSubscriber<T>(subscriber: (message: T) => unknown, message: T): void {
+  void (async () => subscriber(message))();
 }
 
 export class Channels {
@@ -37,10 +59,11 @@ export class Channels {
   readonly #user: ChannelsUser;
   readonly #changes: RecentChanges<Envelope>;
   readonly #unsent: (error: unknown) => void;
+  /** Whether the channel itself brings an instance all that was published so far. */
+  #getsAll: (instance: string) => boolean = () => true;
   #isClosing = false;
 
-  constructor(node: NodeOrOptions, { name = "cache" }: ChannelsOptions, user: ChannelsUser) {
-    const program = programNode(node);
+  constructor(program: ProgramNode, name: string, user: ChannelsUser) {
     const adapter = `channels ${name}`;
     this.#user = user;
     this.#changes = new RecentChanges<Envelope>(() => program.platform.now());
@@ -54,8 +77,11 @@ export class Channels {
     this.close = endWithNode(program, adapter, () => {
       this.#isClosing = true;
       stopReporting();
+      user.closed();
       return this.#channel.close();
     });
+    // Both waits reject only at the end of the channel.
+    this.#followFirstMeetings(program).catch(() => {});
   }
 
   /** To all other instances. A write never waits for them. */
@@ -69,10 +95,21 @@ export class Channels {
     });
   }
 
+  /** The members at the start get the first values. Notices on top would make them drop what this instance has just filled. */
+  async #followFirstMeetings({ node }: ProgramNode): Promise<void> {
+    await node.ready();
+    const living = node.members().filter(({ state }) => state === "alive");
+    const names = new Set(living.map(({ name }) => name));
+    this.#getsAll = (instance) => names.has(instance);
+    await this.#channel.ready();
+    this.#getsAll = () => false;
+  }
+
   #meet(instance: string): void {
     // A closing channel takes no more. It still delivers what was published before the meeting.
     if (this.#isClosing) return;
     const wasLost = this.#changes.isLost(instance);
+    if (!wasLost && this.#getsAll(instance)) return;
     for (const notice of this.#changes.meet(instance)) {
       this.#channel.send(instance, notice).catch(this.#unsent);
     }

@@ -1,24 +1,34 @@
 /**
- * `@hearsay/adapters/bentocache`: a bus for bentocache, without Redis.
+ * `@hearsay/adapters/bentocache`: a second layer and a bus for bentocache, without Redis.
  *
  * @example
  * ```ts
- * import { hearsayBus } from "@hearsay/adapters/bentocache";
+ * import { hearsayBus, hearsayDriver } from "@hearsay/adapters/bentocache";
  * import { BentoCache, bentostore } from "bentocache";
  * import { memoryDriver } from "bentocache/drivers/memory";
  *
- * const bus = hearsayBus();
- * const stores = { main: bentostore().useL1Layer(memoryDriver({})).useBus(bus) };
- * const cache = new BentoCache({ default: "main", stores });
+ * const main = bentostore().useL1Layer(memoryDriver({})).useL2Layer(hearsayDriver()).useBus(hearsayBus());
+ * const cache = new BentoCache({ default: "main", stores: { main } });
  * ```
  * @module
  */
-import { Channels } from "../channels/channels.ts";
+import { callSubscriber, Channels, channelsName } from "../channels/channels.ts";
 import type { ChannelsOptions } from "../channels/channels.ts";
-import type { NodeOrOptions } from "../node/program-node.ts";
+import { programNode } from "../node/program-node.ts";
+import type { NodeOrOptions, ProgramNode } from "../node/program-node.ts";
+import { unsentReporter } from "../node/troubles.ts";
+import { secondLayer } from "../stores/bentocache-layer.ts";
+import type { SecondLayer } from "../stores/bentocache-layer.ts";
+import { prefixOf, splitKey } from "../stores/namespaces.ts";
+import { OpenStore } from "../stores/open-store.ts";
+import { resolveStoreOptions } from "../stores/store-options.ts";
+import type { StoreOptions } from "../stores/store-options.ts";
+import type { StoreChange } from "../stores/store-rows.ts";
+import { watchStore } from "../stores/store-watchers.ts";
 
 export type { ChannelsOptions } from "../channels/channels.ts";
 export type { NodeOrOptions } from "../node/program-node.ts";
+export type { StoreOptions } from "../stores/store-options.ts";
 
 /** Receives the messages of a channel. */
 // oxlint-disable-next-line typescript/no-explicit-any -- as bentocache declares it
@@ -31,17 +41,21 @@ export class HearsayTransport {
   readonly #channels: Channels;
 
   /** @internal */
-  constructor(node: NodeOrOptions, options: ChannelsOptions) {
-    this.#channels = new Channels(node, options, {
-      receive: (channel, payload) => {
-        for (const handler of this.#handlers.get(channel) ?? []) void handler(payload);
-      },
+  constructor(node: NodeOrOptions, options: ChannelsOptions, made?: ProgramNode) {
+    const name = channelsName(options);
+    const program = made ?? programNode(node);
+    this.#channels = new Channels(program, name, {
+      receive: (channel, payload) => this.#deliver(channel, payload),
       // bentocache only reports which copies are old, so its messages may arrive again at any time.
       dropping: (channel, payload) => [[JSON.stringify(payload), [channel, payload]]],
       returned: () => {
-        for (const callback of this.#returned) callback();
+        for (const callback of this.#returned) callSubscriber(callback, undefined);
       },
+      closed: () => unwatch(),
     });
+    const unwatch = watchStore(program.node, `bentocache ${name}`, (change) =>
+      this.#follow(change),
+    );
   }
 
   /** bentocache names its bus. Messages never come back to their sender here, so the name is not needed. */
@@ -70,19 +84,100 @@ export class HearsayTransport {
   }
 
   /** Ends the transport, and its node if it is the transport's own. */
-  async disconnect(): Promise<void> {
+  async close(): Promise<void> {
     this.#handlers.clear();
     await this.#channels.close();
   }
+
+  /** The same as `close`. */
+  disconnect(): Promise<void> {
+    return this.close();
+  }
+
+  #deliver(channel: string, payload: unknown): void {
+    for (const handler of this.#handlers.get(channel) ?? []) callSubscriber(handler, payload);
+  }
+
+  /**
+   * Gives notice of a change in the second layer at the moment when it arrives. The writer's notice can come before it: at `clear`,
+   * and after a fault. A read in between would put the old value into the first layer for good.
+   */
+  #follow({ type, key: stored, isLocal }: StoreChange): void {
+    if (isLocal && type === "set") return;
+    const [namespace, key] = splitKey(stored);
+    for (const channel of this.#handlers.keys())
+      this.#deliver(channel, { type, namespace, keys: [key] });
+  }
+}
+
+/** The value for `useBus`. */
+export interface HearsayBus {
+  /** For bentocache. */
+  options: object;
+  /** bentocache calls this at the first use of the store. */
+  factory: () => HearsayTransport;
+  /** Ends the bus, and its node if it is the bus's own. */
+  close: () => Promise<void>;
+}
+
+/** The value for `useL2Layer`. */
+export interface HearsaySecondLayer {
+  /** For bentocache. */
+  options: object;
+  /** bentocache calls this at the first use of the store. */
+  factory: (config?: { readonly prefix?: string }) => SecondLayer;
+  /** Resolves when this instance has what the others have. Reads and writes wait for that by themselves. */
+  ready: () => Promise<void>;
+  /** Waits for the writes that were begun, and ends the layer, and its node if it is the layer's own. The others keep the values. */
+  close: () => Promise<void>;
 }
 
 /**
  * Makes the value for `useBus` of a store. Each store needs a `name` of its own.
  * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the bus makes
+ * @throws HearsayError `ERR_OPTION`
  */
-export function hearsayBus(
+export function hearsayBus(node?: NodeOrOptions, options: ChannelsOptions = {}): HearsayBus {
+  channelsName(options);
+  // At once: bentocache calls the factory late, and an idle instance must meet the others too.
+  const program = programNode(node);
+  const transports: HearsayTransport[] = [];
+  return {
+    options: {},
+    factory() {
+      // An earlier transport may have closed the bus's own node.
+      const made = transports.length === 0 ? program : undefined;
+      const transport = new HearsayTransport(node, options, made);
+      transports.push(transport);
+      return transport;
+    },
+    async close() {
+      await Promise.all(transports.map((transport) => transport.close()));
+      if (program.isOwn) await program.started.then(() => program.node.close());
+    },
+  };
+}
+
+/**
+ * Makes the value for `useL2Layer` of a store: all instances share its values. Give it the node and the `name` of the store's bus.
+ * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the layer makes
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function hearsayDriver(
   node?: NodeOrOptions,
-  options: ChannelsOptions = {},
-): { options: object; factory: () => HearsayTransport } {
-  return { options: {}, factory: () => new HearsayTransport(node, options) };
+  options: StoreOptions = {},
+): HearsaySecondLayer {
+  const resolved = resolveStoreOptions(options);
+  const program = programNode(node);
+  // At once: an idle instance keeps a copy, too.
+  const open = new OpenStore(program, "bentocache", resolved);
+  const refused = unsentReporter(program, `bentocache ${resolved.name}`);
+  return {
+    options: {},
+    // Notices name the prefix without its last colons.
+    factory: ({ prefix = "" } = {}) =>
+      secondLayer(open, prefixOf(prefix.replace(/:+$/u, "")), refused),
+    ready: async () => open.store.ready(),
+    close: open.close,
+  };
 }

@@ -4,17 +4,22 @@
  * @example
  * ```ts
  * import { createProvider } from "@hearsay/adapters/cacheable";
+ * import { createKeyvStore } from "@hearsay/adapters/keyv";
  * import { Cacheable } from "cacheable";
  *
- * const qified = createProvider();
- * const cache = new Cacheable({ sync: { qified } });
+ * const cache = new Cacheable({ secondary: createKeyvStore(), sync: { qified: createProvider() } });
  * ```
  * @module
  */
 import { randomUUID } from "node:crypto";
-import { Channels } from "../channels/channels.ts";
+import { callSubscriber, Channels, channelsName } from "../channels/channels.ts";
 import type { ChannelsOptions, Envelope } from "../channels/channels.ts";
+import { LatestWrites } from "../channels/latest-writes.ts";
+import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
+import { splitKey } from "../stores/namespaces.ts";
+import type { StoreChange } from "../stores/store-rows.ts";
+import { watchStore } from "../stores/store-watchers.ts";
 
 export type { ChannelsOptions } from "../channels/channels.ts";
 export type { NodeOrOptions } from "../node/program-node.ts";
@@ -42,19 +47,29 @@ export class HearsayProvider {
   /** Handlers by topic. */
   subscriptions: Map<string, QifiedHandler[]> = new Map();
   readonly #channels: Channels;
+  readonly #writes = new LatestWrites();
+  readonly #now: () => number;
 
   /** @internal */
   constructor(node: NodeOrOptions, options: ChannelsOptions) {
-    this.#channels = new Channels(node, options, {
-      receive: (topic, message) => this.#deliver(topic, message as QifiedMessage),
+    const name = channelsName(options);
+    const program = programNode(node);
+    this.#now = () => program.platform.wallMs();
+    this.#channels = new Channels(program, name, {
+      receive: (topic, message) => this.#receive(topic, message as QifiedMessage),
       dropping,
+      closed: () => unwatch(),
     });
+    const unwatch = watchStore(program.node, `keyv ${name}`, (change) => this.#follow(change));
   }
 
   /** Sends a message to the subscribers of all instances, this one included. */
   async publish(topic: string, message: Omit<QifiedMessage, "providerId">): Promise<void> {
     const sent = { ...message, providerId: this.id };
-    this.#channels.publish(topic, sent);
+    const timestamp = this.#now();
+    const keys = Array.from(dropping(topic, sent), ([key]) => key);
+    for (const key of keys) this.#writes.add(key, timestamp, this.id);
+    this.#channels.publish(topic, keys.length === 0 ? sent : { ...sent, timestamp });
     this.#deliver(topic, sent);
   }
 
@@ -73,13 +88,45 @@ export class HearsayProvider {
   }
 
   /** Ends the provider, and its node if it is the provider's own. */
-  async disconnect(): Promise<void> {
+  async close(): Promise<void> {
     this.subscriptions.clear();
     await this.#channels.close();
   }
 
+  /** The same as `close`. */
+  disconnect(): Promise<void> {
+    return this.close();
+  }
+
+  /**
+   * Drops the primary copy of what has changed in the secondary store. cacheable sends nothing for `clear`, and after a fault a
+   * notice can come before the store has the change.
+   */
+  #follow({ type, key: stored, isLocal }: StoreChange): void {
+    const [namespace, prefixed] = splitKey(stored);
+    const named = `${namespace}::cache:delete`;
+    // Keyv has this namespace by default.
+    const isUnnamed = (namespace === "keyv" || namespace === "") && !this.subscriptions.has(named);
+    const topic = isUnnamed ? "cache:delete" : named;
+    if (!this.subscriptions.has(topic)) return;
+    const key = prefixed.slice(prefixed.startsWith(`${namespace}:`) ? namespace.length + 1 : 0);
+    // The message for a value of another instance follows.
+    if (isLocal || type === "delete") this.#writes.add(`${topic} ${key}`, this.#now(), this.id);
+    if (isLocal && type === "set") return;
+    this.#deliver(topic, { id: "secondary", providerId: this.id, data: { key } });
+  }
+
+  #receive(topic: string, message: QifiedMessage): void {
+    const { timestamp = this.#now(), providerId } = message;
+    for (const [key, [deletion, notice]] of dropping(topic, message)) {
+      const isLate = this.#writes.add(key, timestamp, providerId);
+      if (isLate) return this.#deliver(deletion, notice as QifiedMessage);
+    }
+    this.#deliver(topic, message);
+  }
+
   #deliver(topic: string, message: QifiedMessage): void {
-    for (const { handler } of this.subscriptions.get(topic) ?? []) void handler(message);
+    for (const { handler } of this.subscriptions.get(topic) ?? []) callSubscriber(handler, message);
   }
 }
 
@@ -98,6 +145,7 @@ function* dropping(
 /**
  * Makes the value for the option `sync.qified` of a cache.
  * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the provider makes
+ * @throws HearsayError `ERR_OPTION`
  */
 export function createProvider(
   node?: NodeOrOptions,

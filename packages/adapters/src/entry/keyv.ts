@@ -1,0 +1,150 @@
+/**
+ * `@hearsay/adapters/keyv`: a store for Keyv that all instances share, without Redis.
+ *
+ * @example
+ * ```ts
+ * import { createKeyvStore } from "@hearsay/adapters/keyv";
+ * import Keyv from "keyv";
+ *
+ * const keyv = new Keyv({ store: createKeyvStore() });
+ * await keyv.set("price", 12, 60_000);
+ * ```
+ * @module
+ */
+import { programNode } from "../node/program-node.ts";
+import type { NodeOrOptions } from "../node/program-node.ts";
+import { inBatches } from "../stores/batches.ts";
+import { prefixOf } from "../stores/namespaces.ts";
+import { OpenStore } from "../stores/open-store.ts";
+import { resolveStoreOptions } from "../stores/store-options.ts";
+import type { StoreOptions } from "../stores/store-options.ts";
+
+export type { NodeOrOptions } from "../node/program-node.ts";
+export type { StoreOptions } from "../stores/store-options.ts";
+
+/* oxlint-disable typescript/no-explicit-any -- Keyv 5 and 6 declare different results */
+
+/** A storage adapter for Keyv 5 and 6. Give each Keyv its own: Keyv writes its namespace into it. */
+export class HearsayKeyvStore {
+  /** Set by Keyv. */
+  namespace: string | undefined = undefined;
+  /** Asks Keyv 6 for times of expiry instead of times to live. */
+  readonly capabilities: any = { expires: true };
+  readonly #open: OpenStore;
+  /** Keyv 5 iterates only over stores whose address names one of some databases. */
+  readonly #opts = { dialect: "hearsay", url: "hearsay, in the place of redis" };
+  #isKeyv5 = false;
+
+  /** @internal */
+  constructor(node: NodeOrOptions, options: StoreOptions) {
+    const resolved = resolveStoreOptions(options);
+    this.#open = new OpenStore(programNode(node), "keyv", resolved);
+  }
+
+  /** Keyv 5 reads this when it takes a store, and Keyv 6 never does. That is how the store knows which of them calls it. */
+  get opts(): any {
+    this.#isKeyv5 = true;
+    return this.#opts;
+  }
+
+  /** Resolves when this instance has what the others have. All other methods wait for that by themselves. */
+  async ready(): Promise<void> {
+    await this.#open.store.ready();
+  }
+
+  /** The value as it was set, or `undefined`. */
+  async get(key: string): Promise<any> {
+    return this.#open.store.get(this.#prefix + key);
+  }
+
+  /** The values in the order of the keys. */
+  async getMany(keys: string[]): Promise<any[]> {
+    return Promise.all(keys.map((key) => this.get(key)));
+  }
+
+  /** Whether the key has a value. */
+  async has(key: string): Promise<boolean> {
+    return this.#open.store.has(this.#prefix + key);
+  }
+
+  /** The answers in the order of the keys. */
+  async hasMany(keys: string[]): Promise<boolean[]> {
+    return Promise.all(keys.map((key) => this.has(key)));
+  }
+
+  /**
+   * Resolves when the other instances have the value.
+   * @param time from Keyv 5, ms to live; from Keyv 6, ms since 1970
+   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_TIMEOUT`, `ERR_STATE`
+   */
+  async set(key: string, value: unknown, time?: number): Promise<boolean> {
+    const isExpiry = !this.#isKeyv5 && typeof time === "number";
+    await this.#open.store.set(this.#prefix + key, value, isExpiry ? time - Date.now() : time);
+    return true;
+  }
+
+  /** Sets each entry as `set` does. After an error, some may be set. */
+  async setMany(
+    entries: { key: string; value: unknown; ttl?: number; expires?: number }[],
+  ): Promise<any> {
+    return inBatches(entries, ({ key, value, ttl, expires }) => {
+      return this.set(key, value, this.#isKeyv5 ? ttl : expires);
+    });
+  }
+
+  /** Resolves when the value is gone at all instances, with whether there was one. */
+  async delete(key: string): Promise<boolean> {
+    return this.#open.store.delete(this.#prefix + key);
+  }
+
+  /** Resolves with a result for each key; for Keyv 5, with whether one of them had a value. */
+  async deleteMany(keys: string[]): Promise<any> {
+    const results = await inBatches(keys, (key) => this.delete(key));
+    return this.#isKeyv5 ? results.includes(true) : results;
+  }
+
+  /** Deletes the values of this namespace at all instances. */
+  async clear(): Promise<void> {
+    await this.#open.store.clear(this.#prefix);
+  }
+
+  /** The keys that this namespace has now, with their values. */
+  async *iterator(): AsyncGenerator<any[], void> {
+    const prefix = this.#prefix;
+    for (const key of await this.#open.store.keys(prefix)) {
+      const value = await this.#open.store.get(key);
+      if (value !== undefined) yield [key.slice(prefix.length), value];
+    }
+  }
+
+  /** Keyv listens for errors. The store has no events: each error rejects its call. */
+  on(_event: string, _listener: (...values: any[]) => void): this {
+    return this;
+  }
+
+  /** Waits for the writes that were begun, and ends the store, and its node if it is the store's own. The others keep the values. */
+  close(): Promise<void> {
+    return this.#open.close();
+  }
+
+  /** The same as `close`. */
+  async disconnect(): Promise<void> {
+    await this.close();
+  }
+
+  get #prefix(): string {
+    return prefixOf(this.namespace ?? "");
+  }
+}
+
+/**
+ * Makes the value for the option `store` of Keyv, or `secondary` of cacheable.
+ * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the store makes
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function createKeyvStore(
+  node?: NodeOrOptions,
+  options: StoreOptions = {},
+): HearsayKeyvStore {
+  return new HearsayKeyvStore(node, options);
+}

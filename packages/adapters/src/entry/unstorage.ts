@@ -1,0 +1,126 @@
+/**
+ * `@hearsay/adapters/unstorage`: a driver for unstorage that all instances share, without Redis.
+ *
+ * @example
+ * ```ts
+ * import { createDriver } from "@hearsay/adapters/unstorage";
+ * import { createStorage } from "unstorage";
+ *
+ * const storage = createStorage({ driver: createDriver() });
+ * await storage.setItem("prices:tea", 12, { ttl: 60 });
+ * ```
+ * @module
+ */
+import { optionError } from "hearsay/kernel";
+import { programNode } from "../node/program-node.ts";
+import type { NodeOrOptions } from "../node/program-node.ts";
+import { inBatches } from "../stores/batches.ts";
+import { OpenStore } from "../stores/open-store.ts";
+import { resolveStoreOptions } from "../stores/store-options.ts";
+import type { StoreOptions } from "../stores/store-options.ts";
+
+export type { NodeOrOptions } from "../node/program-node.ts";
+
+/** Options of the driver. */
+export interface DriverOptions extends StoreOptions, ItemOptions {}
+
+/** Options of a write. */
+export interface ItemOptions {
+  /** Seconds after which an item is gone, as in the other drivers of unstorage; 0 for never. @default that of the driver, or 0 */
+  readonly ttl?: number | undefined;
+}
+
+/** A driver of unstorage. Writes resolve when the other instances have them. */
+export interface HearsayDriver {
+  /** "hearsay" */
+  readonly name: string;
+  /** The driver lets items expire by itself. */
+  readonly flags: { ttl: boolean };
+  /** Resolves when this instance has what the others have. All other functions wait for that by themselves. */
+  ready(): Promise<void>;
+  /** Whether the key has an item. */
+  hasItem(key: string): Promise<boolean>;
+  /** The item as text. */
+  getItem(key: string): Promise<string | null>;
+  /** Text if text was set, or else a `Buffer`. */
+  getItemRaw(key: string): Promise<string | Uint8Array | null>;
+  /** When the item was written, its bytes, and the seconds that it has left. */
+  getMeta(key: string): Promise<{ mtime: Date; size: number; ttl?: number } | null>;
+  /** The keys below a base. */
+  getKeys(base?: string): Promise<string[]>;
+  /** @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_TIMEOUT`, `ERR_STATE` */
+  setItem(key: string, value: string, options?: ItemOptions): Promise<void>;
+  /** Takes text, an `ArrayBuffer`, or a view of one. */
+  setItemRaw(key: string, value: unknown, options?: ItemOptions): Promise<void>;
+  /** Sets each item as `setItem` does. After an error, some may be set. */
+  setItems(
+    items: { key: string; value: string; options?: ItemOptions }[],
+    options?: ItemOptions,
+  ): Promise<void>;
+  /** Removes an item. */
+  removeItem(key: string): Promise<void>;
+  /** Removes the items below a base. */
+  clear(base?: string): Promise<void>;
+  /** Reports the changes of all instances, also expiry and eviction, until the returned function is called. */
+  watch(callback: (event: "update" | "remove", key: string) => unknown): () => void;
+  /** Waits for the writes that were begun, and ends the driver, and its node if it is the driver's own. The others keep the items. */
+  close(): Promise<void>;
+  /** The same as `close`. */
+  dispose(): Promise<void>;
+}
+
+/**
+ * Makes the value for the option `driver` of `createStorage`, or for `mount`.
+ * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the driver makes
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function createDriver(node?: NodeOrOptions, options: DriverOptions = {}): HearsayDriver {
+  const resolved = resolveStoreOptions(options, { ttl: true });
+  const usualMs = ttlMsOf(options.ttl ?? 0);
+  const open = new OpenStore(programNode(node), "unstorage", resolved);
+  const set = async (key: string, value: unknown, { ttl }: ItemOptions = {}): Promise<void> => {
+    await open.store.set(key, bytesOrText(value), ttl === undefined ? usualMs : ttlMsOf(ttl));
+  };
+  // unstorage calls these without `this`.
+  return {
+    name: "hearsay",
+    flags: { ttl: true },
+    ready: async () => open.store.ready(),
+    hasItem: async (key) => open.store.has(key),
+    getItem: async (key) => (await open.store.get(key))?.toString() ?? null,
+    getItemRaw: async (key) => (await open.store.get(key)) ?? null,
+    async getMeta(key) {
+      const facts = await open.store.facts(key);
+      if (facts === undefined) return null;
+      const ttl = facts.ttlMs === Infinity ? {} : { ttl: Math.ceil(facts.ttlMs / 1000) };
+      return { mtime: new Date(facts.writtenAt), size: facts.bytes, ...ttl };
+    },
+    getKeys: async (base) => open.store.keys(prefixOfBase(base)),
+    setItem: set,
+    setItemRaw: set,
+    async setItems(items, common) {
+      await inBatches(items, (item) => set(item.key, item.value, item.options ?? common));
+    },
+    removeItem: async (key) => void (await open.store.delete(key)),
+    clear: async (base) => open.store.clear(prefixOfBase(base)),
+    watch: (callback) =>
+      open.watch(({ type, key }) => callback(type === "set" ? "update" : "remove", key)),
+    close: open.close,
+    dispose: open.close,
+  };
+}
+
+function ttlMsOf(ttl: number): number {
+  if (typeof ttl !== "number" || !(ttl >= 0)) throw optionError("ttl", "0 or more seconds", ttl);
+  return ttl === 0 ? Infinity : ttl * 1000;
+}
+
+function prefixOfBase(base = ""): string {
+  return base === "" || base.endsWith(":") ? base : `${base}:`;
+}
+
+function bytesOrText(value: unknown): unknown {
+  if (value instanceof ArrayBuffer) return new Uint8Array(value);
+  if (!ArrayBuffer.isView(value)) return value;
+  return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+}

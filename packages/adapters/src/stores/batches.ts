@@ -1,0 +1,19 @@
+/**
+ * Many writes, some at a time: a map lets only so many wait for their copies.
+ * @module
+ */
+
+const WRITES_AT_ONCE = 1000;
+
+/** Resolves with the results in the order of the items. */
+export async function inBatches<T, R>(
+  items: readonly T[],
+  work: (item: T) => Promise<R>,
+  size: number = WRITES_AT_ONCE,
+): Promise<R[]> {
+  const results: R[] = [];
+  for (let first = 0; first < items.length; first += size) {
+    results.push(...(await Promise.all(items.slice(first, first + size).map(work))));
+  }
+  return results;
+}

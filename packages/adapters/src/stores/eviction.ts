@@ -1,0 +1,85 @@
+/**
+ * Keeps a store within its bytes.
+ *
+ *     0 ──────────── maxBytes ──────────────────────────────── a quarter more ─────────────
+ *                      │ the first holder by name evicts;        │ each instance evicts
+ *                      │ the others in turn, if it does not      │ for its own writes
+ *
+ * If each instance evicted for itself, each would send a deletion of the same row. Where two evict all the same, they choose the same
+ * rows, so no more is gone than has to be. An eviction is a deletion in the map: it also covers all older values of its key.
+ * @module
+ */
+import type { Platform } from "../node/platform.ts";
+import { isSameWrite } from "./rows.ts";
+import type { Weighed, WriteOrder } from "./write-order.ts";
+
+export interface EvictionPorts {
+  readonly platform: Platform;
+  /** How many other holders come before this one. */
+  rank(): number;
+  /** Deletes a row from the map, and from the order at once. */
+  evict(row: Weighed): void;
+}
+
+const OWN_WRITES_UP_TO = 1.25;
+/** For each holder before it, an instance waits this long. That one may hang, or be an agent that only keeps a copy. */
+const TURN_MS = 200;
+
+export class Eviction {
+  readonly #order: WriteOrder;
+  readonly #maxBytes: number;
+  readonly #ports: EvictionPorts;
+  #cancelTurn: (() => void) | undefined;
+  #isDue = false;
+  #isClosed = false;
+
+  constructor(order: WriteOrder, maxBytes: number, ports: EvictionPorts) {
+    this.#order = order;
+    this.#maxBytes = maxBytes;
+    this.#ports = ports;
+  }
+
+  /** This instance has written a row. */
+  written(): void {
+    this.#evictTo(this.#maxBytes * OWN_WRITES_UP_TO);
+  }
+
+  /** The store has grown. The same message may bring deletions too, so it looks afterwards. */
+  grown(): void {
+    if (this.#isDue || this.#order.bytes <= this.#maxBytes) return;
+    this.#isDue = true;
+    void Promise.resolve().then(() => {
+      this.#isDue = false;
+      this.#look();
+    });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelTurn?.();
+  }
+
+  #look(): void {
+    if (this.#isClosed || this.#order.bytes <= this.#maxBytes) return;
+    const rank = this.#ports.rank();
+    if (rank === 0) return this.#evictTo(this.#maxBytes);
+    if (this.#cancelTurn !== undefined) return;
+    const oldest = this.#order.oldest();
+    this.#cancelTurn = this.#ports.platform.setTimeout(() => {
+      this.#cancelTurn = undefined;
+      if (this.#order.oldest() === oldest) this.#evictTo(this.#maxBytes);
+      else this.#look();
+    }, rank * TURN_MS);
+  }
+
+  #evictTo(bytes: number): void {
+    if (this.#order.bytes <= bytes) return;
+    let last: Weighed | undefined;
+    for (let row = this.#order.oldest(); row !== undefined; row = this.#order.oldest()) {
+      // The pieces of a value go together.
+      if (this.#order.bytes <= bytes && !isSameWrite(row, last)) return;
+      this.#ports.evict(row);
+      last = row;
+    }
+  }
+}

@@ -1,0 +1,14 @@
+/**
+ * Keys of a store with a namespace: `4:keyvprice`. With its length first, no namespace is the beginning of another.
+ * @module
+ */
+
+export function prefixOf(namespace: string): string {
+  return `${namespace.length}:${namespace}`;
+}
+
+export function splitKey(stored: string): [namespace: string, key: string] {
+  const start = stored.indexOf(":") + 1;
+  const end = start + Number.parseInt(stored, 10);
+  return [stored.slice(start, end), stored.slice(end)];
+}

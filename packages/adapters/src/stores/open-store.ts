@@ -1,0 +1,76 @@
+/**
+ * The store of an adapter. Adapters with the same name on one node share it, and the last one closes it.
+ * @module
+ */
+import { HearsayError } from "hearsay";
+import type { HearsayNode } from "hearsay";
+import { optionError } from "hearsay/kernel";
+import { endWithNode } from "../node/program-node.ts";
+import type { ProgramNode } from "../node/program-node.ts";
+import { SharedStore } from "./shared-store.ts";
+import { notifyWatchers, ofNode, watchStore } from "./store-watchers.ts";
+import type { StoreWatcher } from "./store-watchers.ts";
+import type { ResolvedStoreOptions } from "./store-options.ts";
+
+interface Used {
+  readonly store: SharedStore;
+  users: number;
+}
+
+export class OpenStore {
+  /** Waits for the writes that were begun, and closes the node if it is the adapter's own. */
+  readonly close: () => Promise<void>;
+  readonly #node: HearsayNode;
+  readonly #name: string;
+  readonly #store: SharedStore;
+  readonly #unwatchers = new Set<() => void>();
+  #isClosed = false;
+
+  /** @throws HearsayError `ERR_OPTION` if the store is open with another size; the errors of `node.map` */
+  constructor(program: ProgramNode, kind: string, options: ResolvedStoreOptions) {
+    const { node } = program;
+    const { maxBytes } = options;
+    const name = `${kind} ${options.name}`;
+    const open = ofNode<Used>(node, "stores");
+    const used = open.get(name) ?? {
+      store: new SharedStore(program, name, maxBytes, (change) =>
+        notifyWatchers(node, name, change),
+      ),
+      users: 0,
+    };
+    const { store } = used;
+    if (store.maxBytes !== maxBytes) {
+      const expected = `${store.maxBytes}, as in the open store "${options.name}", or another name`;
+      throw optionError("maxBytes", expected, maxBytes);
+    }
+    open.set(name, used);
+    used.users++;
+    this.#node = node;
+    this.#name = name;
+    this.#store = store;
+    this.close = endWithNode(program, name, async () => {
+      this.#isClosed = true;
+      await store.settled();
+      for (const unwatch of this.#unwatchers) unwatch();
+      if (--used.users > 0) return;
+      open.delete(name);
+      await store.close();
+    });
+  }
+
+  /** @throws HearsayError `ERR_STATE`: a closed store would seem empty */
+  get store(): SharedStore {
+    if (!this.#isClosed) return this.#store;
+    throw new HearsayError("ERR_STATE", `the store "${this.#name}" is closed: create a new one`);
+  }
+
+  /** Until the returned function is called, or the adapter closes. */
+  watch(watcher: StoreWatcher): () => void {
+    const unwatch = watchStore(this.#node, this.#name, watcher);
+    this.#unwatchers.add(unwatch);
+    return () => {
+      this.#unwatchers.delete(unwatch);
+      unwatch();
+    };
+  }
+}

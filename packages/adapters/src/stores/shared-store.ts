@@ -1,0 +1,229 @@
+/**
+ * Texts and bytes by key, with a time to live, of which each instance has a full copy.
+ *
+ *     set, delete ──▶ the first copy is here ──▶ this instance ──▶ all others have it: resolves
+ *     get         ──▶ the first copy is here ──▶ this instance
+ *
+ * The pieces of a large value reach all instances before its first row does. So readers get the old value or the new one.
+ * @module
+ */
+import { randomInt } from "node:crypto";
+import { HearsayError } from "hearsay";
+import { optionError } from "hearsay/kernel";
+import type { Platform } from "../node/platform.ts";
+import type { ProgramNode } from "../node/program-node.ts";
+import { inBatches } from "./batches.ts";
+import { encodeRows, isSameWrite, pieceKeysOf, rowKeyOf, weightOfValue } from "./rows.ts";
+import type { Header, Row } from "./rows.ts";
+import { StoreRows } from "./store-rows.ts";
+import type { StoreChange } from "./store-rows.ts";
+
+export interface StoredFacts {
+  readonly bytes: number;
+  /** Ms since 1970. */
+  readonly writtenAt: number;
+  /** What is left of the time to live, or `Infinity`. */
+  readonly ttlMs: number;
+}
+
+/** Characters of a key in a store, with its namespace. Longer ones are refused with `ERR_OPTION`. */
+const MAX_STORE_KEY_LENGTH = 16_384;
+/** Bytes of a value in a store, however large its `maxBytes` is. More are refused with `ERR_MESSAGE_TOO_LARGE`. */
+const MAX_STORE_VALUE_BYTES: number = 64 << 20;
+const PIECES_AT_ONCE = 16;
+
+export class SharedStore {
+  readonly maxBytes: number;
+  readonly #name: string;
+  readonly #platform: Platform;
+  readonly #rows: StoreRows;
+  readonly #writer = randomInt(2 ** 32);
+  readonly #writes = new Set<Promise<unknown>>();
+  /** By key, while pieces are under way. Later writes of the key wait, or they would be overwritten. */
+  readonly #largeWrites = new Map<string, Promise<void>>();
+
+  constructor(
+    program: ProgramNode,
+    name: string,
+    maxBytes: number,
+    onChange: (change: StoreChange) => void,
+  ) {
+    this.maxBytes = maxBytes;
+    this.#name = name;
+    this.#platform = program.platform;
+    this.#rows = new StoreRows(program, name, maxBytes, onChange);
+  }
+
+  ready(): Promise<void> {
+    return this.#rows.ready;
+  }
+
+  /** Text if text was set, or else a copy of the bytes. */
+  async get(key: string): Promise<string | Buffer | undefined> {
+    await this.#rows.ready;
+    const rows = this.#rowsOf(key);
+    if (rows === undefined) return undefined;
+    const [{ isText, part }] = rows;
+    if (isText && rows.length === 1) return part.toString();
+    const bytes = Buffer.concat(rows.map((row) => row.part));
+    return isText ? bytes.toString() : bytes;
+  }
+
+  async facts(key: string): Promise<StoredFacts | undefined> {
+    await this.#rows.ready;
+    const rows = this.#rowsOf(key);
+    if (rows === undefined) return undefined;
+    const [{ stamp, expiresAt }] = rows;
+    const bytes = rows.reduce((sum, { part }) => sum + part.length, 0);
+    return { bytes, writtenAt: stamp / 1000, ttlMs: expiresAt - this.#platform.wallMs() };
+  }
+
+  async has(key: string): Promise<boolean> {
+    await this.#rows.ready;
+    return this.#rowsOf(key) !== undefined;
+  }
+
+  async keys(prefix: string): Promise<string[]> {
+    await this.#rows.ready;
+    const keys = this.#rows.withPrefix(prefix).map(({ key }) => key);
+    return keys.filter((key) => this.#rowsOf(key) !== undefined);
+  }
+
+  /**
+   * A value whose time is over already deletes the key.
+   * @throws HearsayError `ERR_OPTION` and `ERR_MESSAGE_TOO_LARGE` at once; the errors of a map's `set`
+   */
+  async set(key: string, value: unknown, ttlMs: number = Infinity): Promise<void> {
+    checkKey(key);
+    if (typeof ttlMs !== "number" || Number.isNaN(ttlMs)) {
+      throw optionError("ttl", "a number", ttlMs);
+    }
+    if (ttlMs <= 0) return void (await this.delete(key));
+    const isText = typeof value === "string";
+    if (!isText && !(value instanceof Uint8Array)) {
+      throw optionError("value", "text or bytes: serialize it first", typeof value);
+    }
+    // A copy: the caller may change its bytes while the write waits.
+    const bytes = typeof value === "string" ? Buffer.from(value) : new Uint8Array(value);
+    const wholeMs = Math.ceil(ttlMs);
+    this.#checkSize(key, bytes, wholeMs);
+    await this.#inTurn(key, () => this.#write(key, bytes, isText, wholeMs));
+  }
+
+  /** Resolves with whether the key had a value here. The deletion goes out in any case: a value may be on its way. */
+  async delete(key: string): Promise<boolean> {
+    return this.#inTurn(key, async () => {
+      const had = this.#rowsOf(key) !== undefined;
+      await this.#delete(rowKeyOf(key));
+      return had;
+    });
+  }
+
+  /** Deletes the values that are here now, but for those that are written again before their turn. */
+  clear(prefix: string): Promise<void> {
+    const clear = async (): Promise<void> => {
+      await this.#rows.ready;
+      const arriving = [...this.#largeWrites.keys()].filter((key) => key.startsWith(prefix));
+      const present = inBatches(this.#rows.withPrefix(prefix), async (row) => {
+        if (isSameWrite(row, this.#rows.get(row.rowKey))) await this.#delete(row.rowKey);
+      });
+      await Promise.all([present, ...arriving.map((key) => this.delete(key))]);
+    };
+    return this.#counted(clear());
+  }
+
+  /** Resolves when the writes that were begun have ended. */
+  async settled(): Promise<void> {
+    await Promise.allSettled(this.#writes);
+  }
+
+  close(): Promise<void> {
+    return this.#rows.close();
+  }
+
+  /** All rows of a value that is whole and has not expired. The map removes it up to a second later. */
+  #rowsOf(key: string): [Row, ...Row[]] | undefined {
+    const first = this.#rows.get(rowKeyOf(key));
+    if (first === undefined || first.expiresAt <= this.#platform.wallMs()) return undefined;
+    if (first.pieces === 0) return [first];
+    const pieces = pieceKeysOf(first).flatMap((rowKey) => this.#rows.get(rowKey) ?? []);
+    return pieces.length === first.pieces ? [first, ...pieces] : undefined;
+  }
+
+  #checkSize(key: string, value: Uint8Array, ttlMs: number): void {
+    const weight = weightOfValue(key, value.length, ttlMs !== Infinity);
+    if (weight <= this.maxBytes && value.length <= MAX_STORE_VALUE_BYTES) return;
+    const isAbsolute = value.length > MAX_STORE_VALUE_BYTES;
+    const expected = isAbsolute ? MAX_STORE_VALUE_BYTES : this.maxBytes;
+    const received = isAbsolute ? value.length : weight;
+    const advice = isAbsolute ? "keep it elsewhere" : "raise maxBytes, or keep it elsewhere";
+    const words = `the store "${this.#name}" takes a value of at most ${expected} bytes, but this one needs ${received}: ${advice}`;
+    throw new HearsayError("ERR_MESSAGE_TOO_LARGE", words, {
+      option: "maxBytes",
+      expected: `at most ${expected} bytes`,
+      received,
+    });
+  }
+
+  /** Writes of one key begin in the order of their calls. */
+  #inTurn<T>(key: string, write: () => Promise<T>): Promise<T> {
+    const inTurn = async (): Promise<T> => {
+      await this.#rows.ready;
+      while (this.#largeWrites.has(key)) await this.#largeWrites.get(key);
+      return write();
+    };
+    return this.#counted(inTurn());
+  }
+
+  #counted<T>(write: Promise<T>): Promise<T> {
+    this.#writes.add(write);
+    return write.finally(() => this.#writes.delete(write));
+  }
+
+  async #write(key: string, value: Uint8Array, isText: boolean, ttlMs: number): Promise<void> {
+    const rows = this.#rows;
+    const now = this.#platform.wallMs();
+    const stamp = (rows.latestStamp = Math.max(Math.floor(now * 1000), rows.latestStamp + 1));
+    const write = { stamp, writer: this.#writer, isText, expiresAt: now + ttlMs };
+    const { header, first, pieces } = encodeRows(key, value, write);
+    const [rowKey] = first;
+    let replaced: Header | undefined;
+    try {
+      if (pieces.length > 0) {
+        const sent = inBatches(pieces, (piece) => rows.set(piece, ttlMs), PIECES_AT_ONCE);
+        // Those that wait go on after this write does, because they wait for a later promise.
+        const forget = (): void => void this.#largeWrites.delete(key);
+        this.#largeWrites.set(key, sent.then(forget, forget));
+        await sent;
+      }
+      replaced = rows.get(rowKey);
+      await rows.set(first, ttlMs);
+    } finally {
+      this.#discardPieces(rowKey, replaced);
+      this.#discardPieces(rowKey, header);
+    }
+  }
+
+  async #delete(rowKey: string): Promise<void> {
+    const deleted = this.#rows.get(rowKey);
+    try {
+      await this.#rows.delete(rowKey);
+    } finally {
+      this.#discardPieces(rowKey, deleted);
+    }
+  }
+
+  /** Unless the key still has this write. Pieces that no instance discards, as after a crash, are evicted in their turn. */
+  #discardPieces(rowKey: string, write: Header | undefined): void {
+    if (write === undefined || write.pieces === 0) return;
+    if (isSameWrite(write, this.#rows.get(rowKey))) return;
+    for (const pieceKey of pieceKeysOf(write)) {
+      if (this.#rows.get(pieceKey) !== undefined) this.#rows.discard(pieceKey);
+    }
+  }
+}
+
+function checkKey(key: string): void {
+  if (key.length <= MAX_STORE_KEY_LENGTH) return;
+  throw optionError("key", `at most ${MAX_STORE_KEY_LENGTH} characters`, key.length);
+}

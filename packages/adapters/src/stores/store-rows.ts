@@ -1,0 +1,124 @@
+/**
+ * The map of a store at one instance: its rows, their weight, and their eviction.
+ * @module
+ */
+import type { ReplicatedMap, TopicEncoding } from "hearsay";
+import type { ProgramNode } from "../node/program-node.ts";
+import { unsentReporter } from "../node/troubles.ts";
+import { Eviction } from "./eviction.ts";
+import { decodeRow, weightOf } from "./rows.ts";
+import type { EncodedRow, Row } from "./rows.ts";
+import { WriteOrder } from "./write-order.ts";
+import type { Weighed } from "./write-order.ts";
+
+/** A key has a new value, or was deleted, has expired or was evicted. */
+export interface StoreChange {
+  readonly type: "set" | "delete";
+  readonly key: string;
+  /** Whether this instance has made the change. */
+  readonly isLocal: boolean;
+}
+
+/** Without a copy at each read: no row leaves the store. */
+const AS_THEY_ARE: TopicEncoding<Uint8Array> = { encode: (row) => row, decode: (row) => row };
+const EVERYWHERE = { copies: "all" } as const;
+/** The longest time to live that a map takes. A value that lives longer is hidden after its time, and evicted in its turn. */
+const YEAR_MS = 31_536_000_000;
+
+export class StoreRows {
+  /** Resolves when this instance has what the others have. */
+  readonly ready: Promise<void>;
+  /** The greatest stamp that this instance has seen. */
+  latestStamp = 0;
+  readonly #map: ReplicatedMap<Uint8Array>;
+  readonly #order = new WriteOrder();
+  readonly #eviction: Eviction;
+  readonly #onChange: (change: StoreChange) => void;
+  readonly #unsent: (error: unknown) => void;
+  /** With a part of the rows, an instance does not know which are the oldest. And the first copy is no change. */
+  #isReady = false;
+
+  constructor(
+    program: ProgramNode,
+    name: string,
+    maxBytes: number,
+    onChange: (change: StoreChange) => void,
+  ) {
+    const { node, platform } = program;
+    const map = node.map(name, { encoding: AS_THEY_ARE });
+    this.#map = map;
+    this.#onChange = onChange;
+    this.#unsent = unsentReporter(program, name);
+    this.#eviction = new Eviction(this.#order, maxBytes, {
+      platform,
+      rank: () => map.view().holders.filter((holder) => holder < node.name).length,
+      evict: ({ rowKey }) => {
+        this.#note(rowKey, undefined, true);
+        this.discard(rowKey);
+      },
+    });
+    // A node with `holdAll` has had the map before.
+    for (const [rowKey, bytes] of map) this.#note(rowKey, bytes, false);
+    map.watch(({ key, value, isLocal }) => this.#note(key, value, isLocal));
+    this.ready = map.ready().then(() => {
+      this.#isReady = true;
+      this.#eviction.grown();
+    });
+    // Each call of the program gets the error.
+    this.ready.catch(() => {});
+  }
+
+  get(rowKey: string): Row | undefined {
+    const bytes = this.#map.get(rowKey);
+    return bytes && decodeRow(rowKey, bytes);
+  }
+
+  /** The first rows of the values whose keys begin with a prefix. */
+  withPrefix(prefix: string): (Weighed & { readonly key: string })[] {
+    return [...this.#order.rows()].filter((row): row is Weighed & { key: string } => {
+      return row.key?.startsWith(prefix) === true;
+    });
+  }
+
+  /** Sets a row here at once. Resolves when the other instances have it. */
+  set([rowKey, bytes]: EncodedRow, ttlMs: number): Promise<void> {
+    const options = ttlMs > YEAR_MS ? EVERYWHERE : { ...EVERYWHERE, ttlMs };
+    const isEverywhere = this.#map.set(rowKey, bytes, options);
+    this.#eviction.written();
+    return isEverywhere;
+  }
+
+  delete(rowKey: string): Promise<void> {
+    return this.#map.delete(rowKey, EVERYWHERE);
+  }
+
+  /** Deletes a row for which no caller waits. */
+  discard(rowKey: string): void {
+    this.#map.delete(rowKey).catch((error: { readonly code?: string }) => {
+      // After the end of this node, the others evict the row.
+      if (error.code !== "ERR_STATE") this.#unsent(error);
+    });
+  }
+
+  close(): Promise<void> {
+    this.#eviction.close();
+    return this.#map.close({ keepSnapshot: true });
+  }
+
+  #note(rowKey: string, bytes: Uint8Array | undefined, isLocal: boolean): void {
+    let key = this.#order.get(rowKey)?.key;
+    if (bytes === undefined) this.#order.delete(rowKey);
+    else {
+      // A foreign row takes room too, and goes first.
+      const row = decodeRow(rowKey, bytes);
+      const { stamp = 0, writer = 0, expiresAt = Infinity } = row ?? {};
+      key = row?.key;
+      const weight = weightOf(rowKey.length, bytes.length, expiresAt !== Infinity);
+      this.#order.add({ rowKey, key, stamp, writer, weight });
+      this.latestStamp = Math.max(this.latestStamp, stamp);
+      if (this.#isReady) this.#eviction.grown();
+    }
+    if (key === undefined || !this.#isReady) return;
+    this.#onChange({ type: bytes === undefined ? "delete" : "set", key, isLocal });
+  }
+}

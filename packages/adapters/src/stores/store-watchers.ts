@@ -1,0 +1,35 @@
+/**
+ * Watchers of the stores of a node, by name. A watcher may come before its store, and the store may never come.
+ * @module
+ */
+import type { HearsayNode } from "hearsay";
+import type { StoreChange } from "./store-rows.ts";
+
+export type StoreWatcher = (change: StoreChange) => unknown;
+
+/** What a node has by the name of a store. Bundlers such as that of Next.js load this module several times in a process. */
+export function ofNode<T>(node: HearsayNode, what: "stores" | "watchers"): Map<string, T> {
+  const global = globalThis as Record<symbol, WeakMap<HearsayNode, Map<string, T>> | undefined>;
+  const byNode = (global[Symbol.for(`@hearsay/adapters ${what} 1`)] ??= new WeakMap());
+  const byName = byNode.get(node) ?? new Map<string, T>();
+  byNode.set(node, byName);
+  return byName;
+}
+
+/** Until the returned function is called. */
+export function watchStore(node: HearsayNode, name: string, watcher: StoreWatcher): () => void {
+  const all = ofNode<readonly StoreWatcher[]>(node, "watchers");
+  all.set(name, [...(all.get(name) ?? []), watcher]);
+  return () => {
+    const left = all.get(name)?.filter((one) => one !== watcher) ?? [];
+    if (left.length === 0) all.delete(name);
+    else all.set(name, left);
+  };
+}
+
+/** An exception is an unhandled rejection of the process, and costs no other call. */
+export function notifyWatchers(node: HearsayNode, name: string, change: StoreChange): void {
+  for (const watcher of ofNode<readonly StoreWatcher[]>(node, "watchers").get(name) ?? []) {
+    void (async () => watcher(change))();
+  }
+}
