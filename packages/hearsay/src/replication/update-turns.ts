@@ -55,7 +55,7 @@ export class UpdateTurns<Call extends UpdateCall> {
       line = { holder: undefined, waiting: new Set(), first: undefined };
       this.#lines.set(asked.key, line);
     }
-    const endsTurn = line.holder === from && "before" in asked;
+    const endsTurn = line.holder === from && "before" in asked && asked.turn !== "none";
     if (endsTurn && asked.turn === undefined) line.first = call;
     else line.waiting.add(call);
     if (endsTurn || line.holder === undefined) this.#release(asked.key, line);

@@ -17,8 +17,8 @@ export interface ValueExchange extends OfKey {
   readonly before: readonly string[];
   /** `undefined` deletes the key. */
   readonly after?: string | undefined;
-  /** It only asks for the values and the turn, or gives the turn back. Nodes of 9fb040c delete a key that has no value. */
-  readonly turn?: "take" | "pass" | undefined;
+  /** It only asks for the values, with the turn or without, or gives the turn back. Nodes of 9fb040c delete a key that has no value. */
+  readonly turn?: "take" | "none" | "pass" | undefined;
   /** The caller has lost a turn already. */
   readonly isSlow?: boolean | undefined;
 }
@@ -59,7 +59,7 @@ export function decideUpdate(asked: AskedUpdate, known: readonly Uint8Array[]): 
   const values = known.map((value) => encodeBase64(value));
   const isSame = values.length === before.length && values.every((text, i) => text === before[i]);
   if (turn !== undefined || !isSame) {
-    return { answer: { isDone: false, values }, isWrite: false, value: undefined };
+    return { answer: { isDone: turn === "none", values }, isWrite: false, value: undefined };
   }
   const answer = { isDone: true, values: after === undefined ? [] : [after] };
   const value = after === undefined ? undefined : updatedBytes(after);

@@ -7,7 +7,7 @@ export type { MapsOptions, ResolvedMaps } from "./map-options.ts";
 export { resolveMaps, withinHeap } from "./map-options.ts";
 export { ReplicatedCounter } from "./counter.ts";
 export type { CounterChange } from "./counter.ts";
-export type { UpdateOptions } from "./update-options.ts";
+export type { ReadOptions, UpdateOptions } from "./update-options.ts";
 export type { SetOptions, WriteOptions } from "./write-options.ts";
 export { ReplicatedMap } from "./map.ts";
 export type { MapChange, MergeValues } from "./map.ts";

@@ -2,7 +2,8 @@
  * The holders of one map, as a group of agreement. Its coordinator owns all keys of the map.
  *
  * The group has the policy and the tags of the ring "hearsay.maps", and begins with the first update on any holder. With a policy,
- * it begins only where that ring may act, so no cut makes two of it.
+ * it begins only where that ring may act, so no cut makes two of it. A map with a policy of its own needs no such guard: its
+ * group begins when it is opened, as any ring does.
  *
  * Members of 9fb040c know no groups. While one lives, keys have their owners in that ring, with a timed gap between two owners.
  * @module
@@ -33,17 +34,29 @@ export class MapGroup {
   readonly rule: string;
   readonly #node: UpdatingNode;
   readonly #name: string;
+  /** Whether its options are those of the ring "hearsay.maps". */
+  readonly #followsRing: boolean;
   readonly #watch: HaltWatch;
   /** Whether members of 9fb040c live, once that is known, and when it has last changed. */
   #hasElders: boolean | undefined;
   #eldersChangedAt = -Infinity;
   #asked = 0;
 
-  constructor(map: UpdatedMap, options: ResolvedRingOptions, node: UpdatingNode) {
+  constructor(
+    map: UpdatedMap,
+    options: ResolvedRingOptions,
+    followsRing: boolean,
+    node: UpdatingNode,
+  ) {
     this.#node = node;
+    this.#followsRing = followsRing;
     this.#name = JSON.stringify(shownName(map.store));
     this.rule = String(options.rule);
-    this.group = node.groups.open(GROUP_PREFIX + map.store, options, true);
+    this.group = node.groups.open(
+      GROUP_PREFIX + map.store,
+      options,
+      followsRing || !this.hasPolicy,
+    );
     this.records = new MapRecords(map, this.group);
     this.#watch = new HaltWatch(node.clock, node.rings.haltMs, (forMs) => this.#report(forMs));
     this.group.watch(() => this.#review());
@@ -91,7 +104,7 @@ export class MapGroup {
     if (rule !== (this.followsElders ? undefined : this.rule)) {
       return rule === undefined || rule === this.rule
         ? "the holders do not agree yet on whether an older version of hearsay runs"
-        : `${self} has the policy ${this.rule} for ring ${UPDATE_REQUESTS}, and the caller ${rule}`;
+        : `${self} has the policy ${this.rule} for ${this.#followsRing ? `ring ${UPDATE_REQUESTS}` : `map ${this.#name}`}, and the caller ${rule}`;
     }
     if (clock.now() < this.#eldersChangedAt + rings.gapMs) {
       return "a member with an older version of hearsay has just come or gone";
@@ -105,7 +118,7 @@ export class MapGroup {
   /** Begins to agree with the other holders. Returns why the policy forbids updates here. */
   wake(): Refused<NoOwnerReason> | undefined {
     const { rings } = this.#node;
-    const isGuarded = this.hasPolicy && !this.group.isClosed;
+    const isGuarded = this.#followsRing && this.hasPolicy && !this.group.isClosed;
     const refusal = isGuarded ? rings.followed(UPDATE_REQUESTS).refusal : undefined;
     if (refusal === undefined) this.group.wake();
     return refusal;
@@ -145,7 +158,8 @@ export class MapGroup {
 
   #report(forMs: number): void {
     // That ring reports a halt of its own.
-    if (this.#node.rings.find(UPDATE_REQUESTS)?.group.isHalted !== false) return;
+    const ring = this.#node.rings.find(UPDATE_REQUESTS);
+    if (this.#followsRing && ring?.group.isHalted !== false) return;
     const { why, words, cure } = this.group.halt;
     const since = `have halted here for ${Math.round(forMs / 1000)} s`;
     const message = `updates of map ${this.#name} ${since}: ${words}. ${cure}`;

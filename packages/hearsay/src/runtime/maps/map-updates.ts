@@ -6,6 +6,7 @@
  * A map gets its group with its first update here, when another holder asks for the group, or when the program sets a policy.
  * @module
  */
+import { optionError } from "../../kernel/index.ts";
 import type { AskedUpdate } from "../../replication/index.ts";
 import { resolveRingOptions } from "../ownership/ring-options.ts";
 import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
@@ -19,6 +20,8 @@ import type { UpdatedMap, UpdatingNode } from "./update-ports.ts";
 /** One open map. */
 interface Entry {
   readonly map: UpdatedMap;
+  /** The policy of this map, in place of that of the ring "hearsay.maps". */
+  policy: ResolvedRingOptions | undefined;
   own?: OwnUpdates;
   joined?: Joined;
 }
@@ -43,16 +46,31 @@ export class MapUpdates {
     });
     node.rings.watchOpen(UPDATE_REQUESTS, () => this.#readOptions());
     node.groups.watchAsked((ring, rule) => {
-      if (!ring.startsWith(GROUP_PREFIX) || rule !== String(this.#options.rule)) return;
+      if (!ring.startsWith(GROUP_PREFIX)) return;
       const entry = this.#entries.get(ring.slice(GROUP_PREFIX.length));
-      if (entry !== undefined) this.#join(entry);
+      if (entry !== undefined && rule === String(this.#optionsOf(entry).rule)) this.#join(entry);
     });
   }
 
-  opened(map: UpdatedMap): void {
-    const entry = { map };
+  opened(map: UpdatedMap, policy: ResolvedRingOptions | undefined): void {
+    const entry = { map, policy };
     this.#entries.set(map.store, entry);
     this.#joinIfUsed(entry);
+  }
+
+  /**
+   * For a map that is open: `holdAll` opens maps without their policy.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  setPolicy(store: string, policy: ResolvedRingOptions): void {
+    const entry = this.#entries.get(store) as Entry;
+    if (entry.policy?.fingerprint === policy.fingerprint) return;
+    if (entry.policy !== undefined) {
+      const expected = `${entry.policy.rule}, with which the map was opened`;
+      throw optionError("policy", expected, policy.rule);
+    }
+    entry.policy = policy;
+    this.#rejoin(entry);
   }
 
   /** A map has become ready. */
@@ -98,22 +116,28 @@ export class MapUpdates {
     );
     if (options.fingerprint === this.#options.fingerprint) return;
     this.#options = options;
-    for (const entry of this.#entries.values()) {
-      entry.joined?.holders.group.close();
-      delete entry.joined;
-      this.#joinIfUsed(entry);
-    }
+    for (const entry of this.#entries.values()) if (entry.policy === undefined) this.#rejoin(entry);
+  }
+
+  #optionsOf(entry: Entry): ResolvedRingOptions {
+    return entry.policy ?? this.#options;
+  }
+
+  #rejoin(entry: Entry): void {
+    entry.joined?.holders.group.close();
+    delete entry.joined;
+    this.#joinIfUsed(entry);
   }
 
   /** With a policy, the disk may have votes and updates of an earlier process. */
   #joinIfUsed(entry: Entry): void {
     const isUsed = this.#node.groups.announcedRule(GROUP_PREFIX + entry.map.store) === "all";
-    if (isUsed || this.#options.rule !== "all") this.#join(entry);
+    if (isUsed || this.#optionsOf(entry).rule !== "all") this.#join(entry);
   }
 
   #join(entry: Entry): Joined {
     if (entry.joined !== undefined) return entry.joined;
-    const holders = new MapGroup(entry.map, this.#options, this.#node);
+    const holders = new MapGroup(entry.map, this.#optionsOf(entry), !entry.policy, this.#node);
     return (entry.joined = { holders, owner: new UpdateOwner(entry.map, holders, this.#node) });
   }
 }

@@ -8,14 +8,14 @@
  * Made by `node.map`. Of two concurrent writes of a key the later one wins, or the map keeps both values: see docs/maps.md.
  * @module
  */
-import { checkInteger, HearsayError, optionError } from "../../kernel/index.ts";
+import { checkInteger, checkNames, HearsayError, optionError } from "../../kernel/index.ts";
 import type { MapRowChange } from "../../replication/index.ts";
 import { jsonEncoding } from "../topics/topic-encoding.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
 import type { ClearOptions, KeyOptions } from "./key-options.ts";
 import { checkUpdateOptions } from "./update-options.ts";
 import type { ChangeValues } from "./own-updates.ts";
-import type { UpdateOptions } from "./update-options.ts";
+import type { ReadOptions, UpdateOptions } from "./update-options.ts";
 import { checkSetOptions, checkWriteOptions } from "./write-options.ts";
 import type { SetOptions, WriteOptions } from "./write-options.ts";
 import { copyOf } from "../methods/payload.ts";
@@ -82,6 +82,18 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
    */
   all(key: string): V[] {
     return this.#decodeAll(key, this.store?.values(key) ?? []);
+  }
+
+  /**
+   * The value that the map's owner has. With a policy, it is never older than an update that has resolved on any node.
+   * @throws HearsayError `ERR_OPTION`, `ERR_STATE`, `ERR_TIMEOUT`; `ERR_NO_OWNER` if the policy forbids it here
+   */
+  async latest(key: string, options: ReadOptions = {}): Promise<V | undefined> {
+    checkText("key", key);
+    checkNames(options, { timeoutMs: true, signal: true }, "options");
+    checkUpdateOptions(options);
+    this.checkOpen();
+    return this.#settled(this.#decodeAll(key, await this.ports.read(key, options)), key);
   }
 
   /** Whether the key has a value on this node. */

@@ -18,6 +18,8 @@ import {
 import type { MapEvent, KindNames } from "../../replication/index.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Facet } from "../facets/facet.ts";
+import { resolveRingOptions } from "../ownership/ring-options.ts";
+import type { ResolvedRingOptions, RingPolicy } from "../ownership/ring-options.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
 import { ClockReports } from "./clock-reports.ts";
 import { ReplicatedCounter } from "./counter.ts";
@@ -57,6 +59,11 @@ export interface MapOptions<V> {
    * @default the latest value
    */
   readonly merge?: MergeValues<V>;
+  /**
+   * Which side of a cut answers `update`, `add` and `latest`; the same on every node. The holders vote from the moment when they open
+   * the map. @default that of the ring "hearsay.maps"
+   */
+  readonly policy?: RingPolicy;
 }
 
 export interface MapsPorts extends LastWritesPorts {
@@ -83,6 +90,7 @@ const MAP_OPTIONS: Readonly<Record<keyof MapOptions<unknown>, true>> = {
   encoding: true,
   conflict: true,
   merge: true,
+  policy: true,
 };
 const TWO_32 = 0x1_0000_0000;
 
@@ -131,20 +139,24 @@ export class Maps implements Facet {
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
   map<V>(name: string, options: MapOptions<V>): ReplicatedMap<V> {
     checkNames(options, MAP_OPTIONS, "map");
-    const { encoding, conflict, merge } = options;
+    const { encoding, conflict, merge, policy } = options;
     const kind = KIND_NAMES[checkConflict(conflict, merge)];
     checkStoreName(kind, name);
     if (encoding !== undefined) checkEncoding(encoding);
+    const own = policy === undefined ? undefined : resolveRingOptions({ policy });
+    if (own !== undefined) this.#needUpdates();
     const known = this.#used(name);
     const isOfKind = conflict === undefined || conflict === known?.kind.label;
     if (known?.shared instanceof ReplicatedMap && isOfKind) {
       const map = known.shared as ReplicatedMap<V>;
       map.form({ encoding, merge });
+      if (own !== undefined) this.#updates?.setPolicy(known.store, own);
       return map;
     }
-    return this.#opened(kind, name, (ports) => {
+    const make = (ports: SharedPorts): ReplicatedMap<V> => {
       return new ReplicatedMap<V>(name, { encoding, merge }, ports);
-    });
+    };
+    return this.#opened(kind, name, make, own);
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
@@ -325,7 +337,12 @@ export class Maps implements Facet {
     return open;
   }
 
-  #opened<S extends AnyShared>(kind: KindNames, name: string, make: (ports: SharedPorts) => S): S {
+  #opened<S extends AnyShared>(
+    kind: KindNames,
+    name: string,
+    make: (ports: SharedPorts) => S,
+    policy?: ResolvedRingOptions,
+  ): S {
     const known = this.#named(name);
     if (known !== undefined) {
       const message = `${JSON.stringify(name)} is open already, as ${wordsOf(known.kind)}, and cannot be ${wordsOf(kind)}`;
@@ -340,7 +357,9 @@ export class Maps implements Facet {
     }
     const open = new OpenMap(name, kind, (one) => make(this.#portsOf(one, name)));
     this.#open.set(open.store, open);
-    if (open.shared instanceof ReplicatedMap) this.#updates?.opened(this.#updated(open.store));
+    if (open.shared instanceof ReplicatedMap) {
+      this.#updates?.opened(this.#updated(open.store), policy);
+    }
     if (this.#ended !== undefined) {
       open.close(this.#ended);
       return open.shared;
@@ -410,6 +429,7 @@ export class Maps implements Facet {
       update: async (key, change, options) => {
         await this.#needUpdates().of(open.store).update(key, change, options);
       },
+      read: (key, options) => this.#needUpdates().of(open.store).read(key, options),
       add: (key, amount, options) => this.#needUpdates().of(open.store).add(key, amount, options),
       store: () => this.#ports.host.store(open.store),
       holders: () => this.#ports.host.holdersOf(open.store),

@@ -14,7 +14,7 @@ import type { RequestOptions } from "../requests/request-options.ts";
 import { ownedKey } from "./map-group.ts";
 import type { MapGroup } from "./map-group.ts";
 import { UPDATE_TIMEOUT_MS } from "./update-options.ts";
-import type { UpdateOptions } from "./update-options.ts";
+import type { ReadOptions, UpdateOptions } from "./update-options.ts";
 import { UPDATE_REQUESTS } from "./update-ports.ts";
 import type { UpdatingNode } from "./update-ports.ts";
 
@@ -45,6 +45,14 @@ export class OwnUpdates {
     const { timeoutMs = UPDATE_TIMEOUT_MS, signal, ttlMs } = options;
     const addition = { store: this.#store, key, amount, ttlMs };
     return this.#ask(addition, { timeoutMs, signal }) as Promise<number>;
+  }
+
+  /** The values that the owner has. */
+  async read(key: string, options: ReadOptions): Promise<Uint8Array[]> {
+    const { timeoutMs = UPDATE_TIMEOUT_MS, signal } = options;
+    const read = { store: this.#store, key, before: [], turn: "none" } as const;
+    const verdict = await this.#ask(read, { timeoutMs, signal, retry: true });
+    return (verdict as ExchangeVerdict).values.map(updatedBytes);
   }
 
   /** Settles when the owner has taken what `change` makes of its value. */

@@ -61,6 +61,8 @@ export interface SharedPorts {
    * @throws HearsayError if the machine refuses the write
    */
   write(asked: AskedWrite, options: CheckedWriteOptions): Promise<void> | undefined;
+  /** The values that the owner of a key has. */
+  read(key: string, options: UpdateOptions): Promise<readonly Uint8Array[]>;
   /** Has the owner of a key take what `change` makes of its value. */
   update(key: string, change: ChangeValues, options: UpdateOptions): Promise<void>;
   /** Has the owner of a key add to its number. */

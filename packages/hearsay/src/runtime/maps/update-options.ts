@@ -16,6 +16,9 @@ export interface UpdateOptions {
   readonly ttlMs?: number;
 }
 
+/** Options of `latest`. */
+export type ReadOptions = Omit<UpdateOptions, "ttlMs">;
+
 export const UPDATE_TIMEOUT_MS = 10_000;
 
 const NAMES: Readonly<Record<keyof UpdateOptions, true>> = {
