@@ -15,6 +15,7 @@ import { root } from "./sources.mjs";
 const pages = [
   "README.md",
   "docs/arbiters.md",
+  "docs/presence.md",
   "docs/testing.md",
   "packages/hearsay/README.md",
   "packages/agent/README.md",

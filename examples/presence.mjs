@@ -1,51 +1,22 @@
-// Who is online, and where. Each node writes only its own key, so there are no conflicts. Keys of
-// dead nodes do not count.
+// Who is online, and where. A user with two tabs is listed once, and the entries of a node end with it.
 import { createNode } from "hearsay";
 
-const options = { bind: "127.0.0.1:0", preset: "local" };
-const [a, b, c] = ["a", "b", "c"].map((name) => createNode({ ...options, name }));
+const [a, b, c] = ["a", "b", "c"].map((name) => createNode({ name, bind: "127.0.0.1:0" }));
 for (const node of [a, b, c]) await node.start();
 for (const node of [b, c]) await node.join(a.address);
 
-/** Sets the users at this node. Resolves when another node has them, too. */
-const announce = (node, users) => node.map("presence").set(node.name, users, { copies: 1 });
+b.presence("lobby").track("ann", "at b");
+c.presence("lobby").track("ann", "at c");
+c.presence("lobby").track("bob", "at c");
 
-/** The users that are online, as far as this node knows. */
-function online(node) {
-  const alive = new Set(
-    node.members().flatMap(({ name, state }) => (state === "alive" ? name : [])),
-  );
-  const entries = [...node.map("presence").entries()].filter(([name]) => alive.has(name));
-  return entries.flatMap(([name, users]) => users.map((user) => `${user} at ${name}`)).toSorted();
-}
+const lobby = a.presence("lobby");
+const show = () => console.log(lobby.list().map(({ key, metas }) => `${key} ${metas.join(", ")}`));
+await lobby.ready();
+show();
 
-/** Looks again when the map or the members change. */
-function until(node, expected) {
-  return new Promise((resolve) => {
-    const offs = [];
-    const look = () => {
-      if (online(node).length !== expected) return;
-      for (const off of offs) off();
-      resolve(console.log(`${node.name} sees`, online(node).join(", ")));
-    };
-    const types = ["join", "alive", "suspect", "fail", "leave"];
-    offs.push(node.map("presence").watch(look), ...types.map((type) => node.on(type, look)));
-    look();
-  });
-}
+const left = new Promise((resolve) => lobby.watch(resolve));
+await c.close();
+console.log(`${(await left).leaves[0].key} has left`);
+show();
 
-for (const node of [a, b, c]) node.map("presence");
-await announce(a, ["ann"]);
-await announce(b, ["bob", "bea"]);
-await announce(c, ["cee"]);
-await until(a, 4);
-
-await announce(a, []);
-await until(c, 3);
-
-// The users of a node that crashes are offline as soon as the others suspect it.
-const gone = until(a, 1);
-await b.stop();
-await gone;
-
-await Promise.all([a, c].map((node) => node.stop()));
+await Promise.all([a.close(), b.close()]);

@@ -35,6 +35,11 @@ const GROUPS: readonly Group[] = [
     from: [["runtime/channels/reliable-channel.ts", "ReliableChannel"]],
   },
   {
+    title: "Presence",
+    intro: "`node.presence(room)`. See [presence](presence.md).",
+    from: [["runtime/presence/presence.ts", "Presence"]],
+  },
+  {
     title: "Topic",
     intro: "`node.topic(name)`. See [topics](topics.md).",
     from: [["runtime/topics/topic.ts", "Topic"]],

@@ -92,4 +92,6 @@ export type { TopicOptions } from "./topics/topic-options.ts";
 export * from "./host/transport.ts";
 export * from "./host/transport-pair.ts";
 export type { ChannelListener } from "./channels/listener-calls.ts";
+export { Presence } from "./presence/presence.ts";
+export type { PresenceDiff, Present, Tracked } from "./presence/presence.ts";
 export { ReliableChannel } from "./channels/reliable-channel.ts";

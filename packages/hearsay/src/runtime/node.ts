@@ -28,6 +28,7 @@ import type { NodeState } from "./methods/node-state.ts";
 import type { ResolvedNodeOptions } from "./lifecycle/engine.ts";
 import type { Ring } from "./ownership/ring.ts";
 import type { RingOptions } from "./ownership/ring-options.ts";
+import { Presence } from "./presence/presence.ts";
 import type { RequestHandler, RequestOptions } from "./requests/request-options.ts";
 import type { NodeSerf } from "./serf/node-serf.ts";
 import type { RingView } from "./ownership/ring-view.ts";
@@ -143,6 +144,14 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    */
   channel<T = unknown>(name: string, listener: ChannelListener<T> = {}): ReliableChannel<T> {
     return this.#life.facets.need("channels").open(name, listener);
+  }
+
+  /**
+   * Who is in a room, on all members that use presence. A room costs nothing while it is empty, and needs no `close`.
+   * @throws HearsayError `ERR_OPTION`; `ERR_STATE` for a first room after `stop`
+   */
+  presence<Meta = unknown>(room: string): Presence<Meta> {
+    return new Presence(room, this.#life.facets.need("presence"));
   }
 
   /**

@@ -23,6 +23,7 @@ import { NodeMapHost } from "./node-map-host.ts";
 import { NodeState } from "../methods/node-state.ts";
 import type { StateOptions } from "../methods/node-state.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import { NodePresence } from "../presence/node-presence.ts";
 import { NodeRequests } from "../requests/node-requests.ts";
 import { Locks } from "../singles/locks.ts";
 import { Singles } from "../singles/singles.ts";
@@ -45,6 +46,7 @@ export interface MadeFacets {
   readonly maps: Maps | undefined;
   readonly requests: NodeRequests | undefined;
   readonly channels: NodeChannels;
+  readonly presence: NodePresence;
   readonly serf: NodeSerf | undefined;
   readonly readiness: Readiness;
   readonly groups: Groups;
@@ -115,6 +117,7 @@ export function makeFacets(
     maps: sharedMaps,
     requests: nodeRequests,
     channels,
+    presence: new NodePresence(options.name, host, channels),
     serf: areSerfs(options.applicationVersions)
       ? new NodeSerf(host, options.wire.encryption, options.serf.matchPattern)
       : undefined,

@@ -1,0 +1,132 @@
+/**
+ * Who is present in which room, by the member that tracks each entry. A member is the only writer of its entries, so nothing conflicts.
+ * @module
+ */
+
+/** One appearance of a key in a room, such as one tab of a user. */
+export interface Entry {
+  readonly member: string;
+  /** The member never gives a number twice. */
+  readonly ref: number;
+  readonly room: string;
+  readonly key: string;
+  /** JSON; empty if there is none. */
+  readonly meta: string;
+}
+
+/** The entries of a key before and after some changes. */
+export interface KeyChange {
+  readonly key: string;
+  readonly before: readonly Entry[];
+  readonly after: readonly Entry[];
+}
+
+interface Share {
+  readonly entries: Map<number, Entry>;
+  bytes: number;
+}
+
+/** Memory of an entry beside its texts. */
+const ENTRY_BYTES = 300;
+
+export class PresenceTable {
+  readonly #isWatched: (room: string) => boolean;
+  readonly #members = new Map<string, Share>();
+  /** By room and key. */
+  readonly #rooms = new Map<string, Map<string, Set<Entry>>>();
+  /** In watched rooms: the keys that were touched since `takeChanges`, as they were then. */
+  readonly #before = new Map<string, Map<string, readonly Entry[]>>();
+
+  constructor(isWatched: (room: string) => boolean) {
+    this.#isWatched = isWatched;
+  }
+
+  entry(member: string, ref: number): Entry | undefined {
+    return this.#members.get(member)?.entries.get(ref);
+  }
+
+  refsOf(member: string): number[] {
+    return [...(this.#members.get(member)?.entries.keys() ?? [])];
+  }
+
+  /** The memory that the entries of its member would take with this one. */
+  bytesWith(entry: Entry): number {
+    const replaced = this.entry(entry.member, entry.ref);
+    const bytes = this.#members.get(entry.member)?.bytes ?? 0;
+    return bytes + bytesOf(entry) - (replaced === undefined ? 0 : bytesOf(replaced));
+  }
+
+  /** Sorted. */
+  keys(room: string): string[] {
+    return [...(this.#rooms.get(room)?.keys() ?? [])].sort();
+  }
+
+  /** In the same order on all nodes. */
+  entries(room: string, key: string): Entry[] {
+    return [...(this.#rooms.get(room)?.get(key) ?? [])].sort((a, b) => {
+      if (a.member === b.member) return a.ref - b.ref;
+      return a.member < b.member ? -1 : 1;
+    });
+  }
+
+  /** Adds an entry, or replaces the one with its member and number. */
+  put(entry: Entry): void {
+    this.remove(entry.member, entry.ref);
+    this.#touch(entry);
+    const share = valueOf(this.#members, entry.member, () => ({ entries: new Map(), bytes: 0 }));
+    share.entries.set(entry.ref, entry);
+    share.bytes += bytesOf(entry);
+    const keys = valueOf(this.#rooms, entry.room, () => new Map<string, Set<Entry>>());
+    valueOf(keys, entry.key, () => new Set<Entry>()).add(entry);
+  }
+
+  remove(member: string, ref: number): void {
+    const share = this.#members.get(member);
+    const entry = share?.entries.get(ref);
+    if (share === undefined || entry === undefined) return;
+    this.#touch(entry);
+    share.entries.delete(ref);
+    share.bytes -= bytesOf(entry);
+    if (share.entries.size === 0) this.#members.delete(member);
+    const keys = this.#rooms.get(entry.room) as Map<string, Set<Entry>>;
+    const entries = keys.get(entry.key) as Set<Entry>;
+    entries.delete(entry);
+    if (entries.size === 0) keys.delete(entry.key);
+    if (keys.size === 0) this.#rooms.delete(entry.room);
+  }
+
+  /** By watched room: the keys whose metas differ from those at the last call. */
+  takeChanges(): Map<string, KeyChange[]> {
+    const changes = new Map<string, KeyChange[]>();
+    for (const [room, keys] of this.#before) {
+      for (const [key, before] of keys) {
+        const after = this.entries(room, key);
+        const isSame =
+          before.length === after.length && before.every(({ meta }, i) => meta === after[i]?.meta);
+        if (!isSame) valueOf(changes, room, (): KeyChange[] => []).push({ key, before, after });
+      }
+    }
+    this.#before.clear();
+    return changes;
+  }
+
+  clear(): void {
+    for (const map of [this.#members, this.#rooms, this.#before]) map.clear();
+  }
+
+  #touch({ room, key }: Entry): void {
+    if (!this.#isWatched(room)) return;
+    const keys = valueOf(this.#before, room, () => new Map<string, readonly Entry[]>());
+    if (!keys.has(key)) keys.set(key, this.entries(room, key));
+  }
+}
+
+export function bytesOf({ room, key, meta }: Entry): number {
+  return ENTRY_BYTES + 2 * (room.length + key.length + meta.length);
+}
+
+function valueOf<Value>(map: Map<string, Value>, key: string, make: () => Value): Value {
+  let value = map.get(key);
+  if (value === undefined) map.set(key, (value = make()));
+  return value;
+}
