@@ -1,0 +1,102 @@
+/** Logins with express-session and @fastify/session, on three instances. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import fastifyCookie from "@fastify/cookie";
+import fastifySession from "@fastify/session";
+import { createSessionStore as createExpressStore } from "@hearsay/adapters/express-session";
+import { createSessionStore as createFastifyStore } from "@hearsay/adapters/fastify-session";
+import express from "express";
+import expressSession from "express-session";
+import fastify from "fastify";
+import { createNode } from "hearsay";
+
+const secret = "a secret that has more than thirty-two characters";
+const cookie = { maxAge: 36_000_000, secure: false };
+const timeoutMs = 120_000;
+
+/** A request that has read its session, and changes it when the test says so. */
+const slow = { begun() {}, held: undefined };
+
+async function changeSlowly(session) {
+  slow.begun();
+  await slow.held;
+  session.changed = true;
+}
+
+const FRAMEWORKS = {
+  async express(node) {
+    const store = createExpressStore(node, { name: "express", timeoutMs });
+    const app = express();
+    app.use(expressSession({ secret, store, cookie, resave: false, saveUninitialized: false }));
+    app.get("/login", (request, response) => response.send((request.session.user = "ann")));
+    app.get("/me", (request, response) => response.send(request.session.user ?? "nobody"));
+    app.get("/slow", (request, response) => {
+      void changeSlowly(request.session).then(() => response.send("changed"));
+    });
+    app.get("/logout", (request, response) => request.session.destroy(() => response.send("bye")));
+    const server = app.listen(0, "127.0.0.1");
+    await once(server, "listening");
+    return { store, server };
+  },
+  async fastify(node) {
+    const store = createFastifyStore(node, { name: "fastify", timeoutMs });
+    const app = fastify();
+    app.register(fastifyCookie);
+    app.register(fastifySession, { secret, store, cookie, saveUninitialized: false });
+    app.get("/login", (request, reply) => void reply.send((request.session.user = "ann")));
+    app.get("/me", (request, reply) => void reply.send(request.session.user ?? "nobody"));
+    app.get("/slow", (request) => changeSlowly(request.session).then(() => "changed"));
+    app.get("/logout", (request, reply) => void request.session.destroy(() => reply.send("bye")));
+    await app.listen({ port: 0, host: "127.0.0.1" });
+    return { store, server: app.server };
+  },
+};
+
+const nodes = [];
+for (const name of ["a", "b", "c"]) {
+  const seeds = nodes.map(({ address }) => address);
+  nodes.push(createNode({ name, bind: "127.0.0.1:0", seeds }));
+  await nodes.at(-1).start();
+}
+
+for (const [name, serve] of Object.entries(FRAMEWORKS)) {
+  const instances = await Promise.all(nodes.map(serve));
+  await Promise.all(instances.map(({ store }) => store.ready()));
+  let jar = "";
+  const get = async (index, path) => {
+    const url = `http://127.0.0.1:${instances[index].server.address().port}${path}`;
+    const response = await fetch(url, { headers: { cookie: jar } });
+    if (path === "/login") jar = response.headers.get("set-cookie").split(";")[0];
+    return response.text();
+  };
+  await get(0, "/login");
+  assert.equal(await get(1, "/me"), "ann", name);
+
+  const map = nodes[0].map(`hearsay.sessions ${name}`);
+  const stored = () => Promise.all([...map.keys()].map((key) => map.latest(key, { timeoutMs })));
+  // Fastify completes the cookie at the first request.
+  for (const index of [0, 1, 2]) await get(index, "/me");
+  const before = await stored();
+  for (let i = 0; i < 12; i++) assert.equal(await get(i % 3, "/me"), "ann", name);
+  assert.equal(before.length, 1, name);
+  assert.deepEqual(await stored(), before, `${name}: requests write nothing`);
+  const id = decodeURIComponent(jar.split("=")[1]).replace(/^s:/u, "").split(".")[0];
+  assert.ok(id.length > 20 && !JSON.stringify([...map]).includes(id), `${name}: the id is hidden`);
+
+  let release;
+  slow.held = new Promise((resolve) => (release = resolve));
+  const begun = new Promise((resolve) => (slow.begun = resolve));
+  const changed = get(2, "/slow");
+  await begun;
+  assert.equal(await get(1, "/logout"), "bye", name);
+  assert.equal(await get(0, "/me"), "nobody", name);
+  release();
+  await changed;
+  assert.equal(await get(0, "/me"), "nobody", `${name}: a slow request does not undo the logout`);
+
+  for (const { server, store } of instances) {
+    server.close().closeAllConnections();
+    await store.close();
+  }
+}
+await Promise.all(nodes.map((node) => node.close()));

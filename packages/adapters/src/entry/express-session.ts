@@ -1,0 +1,93 @@
+/**
+ * `@hearsay/adapters/express-session`: sessions that all instances share, without Redis.
+ *
+ * @example
+ * ```ts
+ * import { createSessionStore } from "@hearsay/adapters/express-session";
+ * import session from "express-session";
+ *
+ * app.use(session({ secret, resave: false, saveUninitialized: false, store: createSessionStore() }));
+ * ```
+ * @module
+ */
+import session from "express-session";
+import type { SessionData } from "express-session";
+import { programNode } from "../node/program-node.ts";
+import type { NodeOrOptions } from "../node/program-node.ts";
+import { callBack } from "../sessions/callbacks.ts";
+import type { Callback } from "../sessions/callbacks.ts";
+import { checkSessionOptions, Sessions } from "../sessions/sessions.ts";
+import type { SessionOptions } from "../sessions/sessions.ts";
+
+export type { NodeOrOptions } from "../node/program-node.ts";
+export type { SessionOptions } from "../sessions/sessions.ts";
+
+/** A store of express-session, with all its optional methods. `all` gives a list, because the store keeps no ids. */
+export interface ExpressSessionStore
+  extends Omit<session.Store, Optional>, Required<Pick<session.Store, Optional>> {
+  /** Resolves when this instance has a copy of all sessions, and gets answers. */
+  ready(): Promise<void>;
+  /** Hands the sessions on to the other instances, and closes the node if it is the store's own. */
+  close(): Promise<void>;
+}
+
+type Optional = "all" | "length" | "clear" | "touch";
+
+class Store extends session.Store {
+  readonly #sessions: Sessions;
+
+  constructor(sessions: Sessions) {
+    super();
+    this.#sessions = sessions;
+  }
+
+  get(id: string, callback: Callback<SessionData | null>): void {
+    callBack(this.#sessions.get(id) as Promise<SessionData | null>, callback);
+  }
+
+  set(id: string, data: SessionData, callback?: Callback): void {
+    callBack(this.#sessions.set(id, data), callback);
+  }
+
+  override touch(id: string, data: SessionData, callback?: Callback): void {
+    callBack(this.#sessions.touch(id, data), callback);
+  }
+
+  destroy(id: string, callback?: Callback): void {
+    callBack(this.#sessions.destroy(id), callback);
+  }
+
+  override all(callback: Callback<SessionData[]>): void {
+    callBack(this.#sessions.all() as Promise<unknown> as Promise<SessionData[]>, callback);
+  }
+
+  override length(callback: Callback<number>): void {
+    const count = this.#sessions.all().then(({ length }) => length);
+    callBack(count, callback);
+  }
+
+  override clear(callback?: Callback): void {
+    callBack(this.#sessions.clear(), callback);
+  }
+
+  ready(): Promise<void> {
+    return this.#sessions.ready();
+  }
+
+  close(): Promise<void> {
+    return this.#sessions.close();
+  }
+}
+
+/**
+ * The value for the option `store` of express-session.
+ * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the store makes and starts
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function createSessionStore(
+  node?: NodeOrOptions,
+  options: SessionOptions = {},
+): ExpressSessionStore {
+  const checked = checkSessionOptions(options);
+  return new Store(new Sessions(programNode(node), checked));
+}

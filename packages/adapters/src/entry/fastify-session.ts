@@ -1,0 +1,54 @@
+/**
+ * `@hearsay/adapters/fastify-session`: sessions that all instances share, without Redis.
+ *
+ * @example
+ * ```ts
+ * import session from "@fastify/session";
+ * import { createSessionStore } from "@hearsay/adapters/fastify-session";
+ *
+ * await app.register(session, { secret, saveUninitialized: false, store: createSessionStore() });
+ * ```
+ * @module
+ */
+import { programNode } from "../node/program-node.ts";
+import type { NodeOrOptions } from "../node/program-node.ts";
+import { callBack } from "../sessions/callbacks.ts";
+import { checkSessionOptions, Sessions } from "../sessions/sessions.ts";
+import type { SessionOptions } from "../sessions/sessions.ts";
+
+export type { NodeOrOptions } from "../node/program-node.ts";
+export type { SessionOptions } from "../sessions/sessions.ts";
+
+/** A store of `@fastify/session`. */
+export interface FastifySessionStore {
+  /** Calls back with the session, or with `null`. Its type is the one that your program declares to Fastify. */
+  get(id: string, callback: (error: unknown, session?: any) => void): void;
+  /** Calls back when every instance can read the session. */
+  set(id: string, session: object, callback: (error?: unknown) => void): void;
+  /** Calls back when no instance accepts the session any more. */
+  destroy(id: string, callback: (error?: unknown) => void): void;
+  /** Resolves when this instance has a copy of all sessions, and gets answers. */
+  ready(): Promise<void>;
+  /** Hands the sessions on to the other instances, and closes the node if it is the store's own. */
+  close(): Promise<void>;
+}
+
+/**
+ * The value for the option `store` of `@fastify/session`.
+ * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the store makes and starts
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function createSessionStore(
+  node?: NodeOrOptions,
+  options: SessionOptions = {},
+): FastifySessionStore {
+  const checked = checkSessionOptions(options);
+  const sessions = new Sessions(programNode(node), checked);
+  return {
+    get: (id, callback) => callBack(sessions.get(id), callback),
+    set: (id, session, callback) => callBack(sessions.set(id, session), callback),
+    destroy: (id, callback) => callBack(sessions.destroy(id), callback),
+    ready: () => sessions.ready(),
+    close: () => sessions.close(),
+  };
+}

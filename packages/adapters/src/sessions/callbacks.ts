@@ -1,0 +1,17 @@
+/**
+ * Promises as the callbacks that both frameworks take.
+ * @module
+ */
+
+/** Gets an error, or `null` and the result. */
+export type Callback<Result = void> = (error: unknown, result?: Result) => void;
+
+/** The callback runs outside the promise: what it throws is an exception of the application, and does not call it again. */
+export function callBack<Result>(result: Promise<Result>, callback?: Callback<Result>): void {
+  if (callback === undefined)
+    return void result.catch((error: Error) => process.emitWarning(error));
+  result.then(
+    (value) => process.nextTick(callback, null, value),
+    (error: unknown) => process.nextTick(callback, error),
+  );
+}

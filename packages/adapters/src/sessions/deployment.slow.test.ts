@@ -1,0 +1,112 @@
+/** Users log in and out while all instances are replaced, one is killed, and others are paused. */
+import { VirtualCluster } from "hearsay/sim";
+import { expect, test } from "vitest";
+import { seeds, sized } from "../../../../scripts/gate.mjs";
+import { virtualProgram } from "../test/cluster.ts";
+import { checkSessionOptions, Sessions } from "./sessions.ts";
+
+async function deploy(seed: number, size: number, policy: "majority" | "all") {
+  const cluster = new VirtualCluster({ seed, network: { latencyMs: 1 } });
+  /** The instances that get traffic, the oldest first. */
+  const serving = new Map<string, Sessions>();
+  const seen = { reads: 0, wrong: [] as string[], errors: [] as string[] };
+  /** By id: whether it is logged in. A session whose last call has failed is left out. */
+  const users = new Map<string, boolean>();
+  const busy = new Map<string, number>();
+  const pick = <T>(items: Iterable<T>): T => {
+    const all = [...items];
+    return all[Math.floor(cluster.random() * all.length)]!;
+  };
+  let count = 0;
+  const add = async () => {
+    const name = `web-${count++}`;
+    let store!: Sessions;
+    await cluster.launch({ name, seeds: [...serving.keys()].slice(-3) }, (node, platform) => {
+      store = new Sessions(virtualProgram(node, platform), checkSessionOptions({ policy }));
+    });
+    await store.ready();
+    serving.set(name, store);
+  };
+  /** `undefined` if the call has failed. */
+  const call = async <T>(work: (store: Sessions) => Promise<T>) => {
+    const [name, store] = pick(serving);
+    busy.set(name, (busy.get(name) ?? 0) + 1);
+    try {
+      return { value: await work(store) };
+    } catch (error) {
+      if (serving.has(name)) seen.errors.push(`${cluster.now()} ${name}: ${String(error)}`);
+      return undefined;
+    } finally {
+      busy.set(name, busy.get(name)! - 1);
+    }
+  };
+  const check = async (id: string) => {
+    const read = await call((store) => store.get(id));
+    if (read === undefined || !users.has(id)) return;
+    seen.reads++;
+    if ((read.value !== null) !== users.get(id)) seen.wrong.push(`${cluster.now()} ${id}`);
+  };
+  let isOver = false;
+  let paceMs = 200;
+  const browse = async (user: number) => {
+    for (let i = 0; ; i++) {
+      await cluster.sleep(paceMs * cluster.random());
+      if (isOver) return;
+      const id = `${user} ${i}`;
+      if (!(await call((store) => store.set(id, { user })))) continue;
+      users.set(id, true);
+      await check(id);
+      if (i % 2 === 0) continue;
+      users.delete(id);
+      if (await call((store) => store.destroy(id))) users.set(id, false);
+      await check(id);
+    }
+  };
+  await cluster.run(async () => {
+    for (let i = 0; i < size; i++) await add();
+    const browsing = [0, 1, 2].map(browse);
+    const killed = Math.floor(cluster.random() * size);
+    for (const [i, old] of [...serving.keys()].entries()) {
+      await add();
+      serving.delete(old);
+      if (i === killed) await cluster.kill(old);
+      else {
+        await cluster.until(() => !busy.get(old));
+        await cluster.node(old).close();
+      }
+      await cluster.sleep(1000 * cluster.random());
+    }
+    paceMs = 3000;
+    for (const [name, store] of [...serving].slice(0, 3)) {
+      serving.delete(name);
+      cluster.pause(name, "12s");
+      await cluster.sleep("12s");
+      serving.set(name, store);
+      await cluster.sleep("3s");
+    }
+    const lone = pick(serving.keys());
+    const errors = seen.errors.length;
+    cluster.partition(
+      [lone],
+      [...serving.keys()].filter((name) => name !== lone),
+    );
+    await cluster.sleep("30s");
+    cluster.repair();
+    await cluster.sleep("20s");
+    isOver = true;
+    await Promise.all(browsing);
+    seen.errors = seen.errors.filter((error, i) => i < errors || !error.includes(`${lone}:`));
+    await Promise.all([...users.keys()].map(check));
+  });
+  return seen;
+}
+
+test.each(seeds(2, 100))("no session is lost or comes back, seed %i", async (seed) => {
+  const { reads, wrong, errors } = await deploy(seed, seed % 2 ? 3 : sized(5, 8), "majority");
+  expect({ wrong, errors }).toEqual({ wrong: [], errors: [] });
+  expect(reads).toBeGreaterThan(100);
+});
+
+test("the same check finds wrong answers without a policy", async () => {
+  expect((await deploy(1, 3, "all")).wrong).not.toEqual([]);
+});

@@ -1,0 +1,153 @@
+import type { HearsayNode } from "hearsay";
+import type { VirtualCluster } from "hearsay/sim";
+import { expect, test } from "vitest";
+import { programNode } from "../node/program-node.ts";
+import { inVirtualTime, withThreeNodes } from "../test/cluster.ts";
+import { checkSessionOptions, Sessions } from "./sessions.ts";
+import type { SessionOptions } from "./sessions.ts";
+
+const MAP = "hearsay.sessions sessions";
+
+/** As the frameworks hand it over. */
+class Session {
+  readonly user: string;
+  readonly cookie: object;
+
+  constructor(cluster: VirtualCluster, user: string, maxAge = 100_000) {
+    this.user = user;
+    this.cookie = { path: "/", expires: new Date(cluster.wallMs() + maxAge) };
+  }
+}
+
+function open(node: HearsayNode, options: SessionOptions = {}): Sessions {
+  return new Sessions(programNode(node), checkSessionOptions(options));
+}
+
+function withThreeStores(
+  program: (stores: [Sessions, Sessions, Sessions], cluster: VirtualCluster) => Promise<void>,
+) {
+  return withThreeNodes(async ([a, b, c], cluster) => {
+    const stores: [Sessions, Sessions, Sessions] = [open(a), open(b), open(c)];
+    await Promise.all(stores.map((store) => store.ready()));
+    await cluster.sleep("2s");
+    await program(stores, cluster);
+  });
+}
+
+test("a login is known and a logout holds at every instance at once", () =>
+  withThreeStores(async (stores, cluster) => {
+    cluster.links.cut({ kind: "way", from: ["a"], to: ["b"], both: true });
+    for (let i = 0; i < 9; i++) {
+      const [from, to] = [stores[i % 3]!, stores[Math.floor(i / 3)]!];
+      await from.set(`id ${i}`, new Session(cluster, "ann"));
+      expect(await to.get(`id ${i}`)).toMatchObject({ user: "ann" });
+      await to.destroy(`id ${i}`);
+      expect(await from.get(`id ${i}`)).toBeNull();
+    }
+  }));
+
+test("a request that began before a logout does not log in again", () =>
+  withThreeStores(async ([a, b], cluster) => {
+    await a.set("id", new Session(cluster, "ann"));
+    await b.destroy("id");
+    await a.touch("id", new Session(cluster, "ann", 500_000));
+    await a.set("id", new Session(cluster, "ann, changed"));
+    expect(await b.get("id")).toBeNull();
+    await a.set("id", { user: "written by the program" });
+    expect(await b.get("id")).toEqual({ user: "written by the program" });
+  }));
+
+test.each([0, 1, 2])("instance %i says so when it is cut off, and is right after a pause", (i) =>
+  withThreeStores(async (stores, cluster) => {
+    const names = ["a", "b", "c"];
+    const [lone, other] = [stores[i]!, stores[(i + 1) % 3]!];
+    for (const id of ["cut", "paused"]) await lone.set(id, new Session(cluster, "ann"));
+    cluster.partition([names[i]!], names.toSpliced(i, 1));
+    await other.destroy("cut");
+    for (const wait of ["0s", "1m"]) {
+      await cluster.sleep(wait);
+      await expect(lone.get("cut")).rejects.toThrow("cannot confirm the session");
+      await expect(lone.destroy("paused")).rejects.toThrow("cannot confirm the session");
+    }
+    cluster.repair();
+    await cluster.sleep("30s");
+    expect(await lone.get("cut")).toBeNull();
+    await lone.set("late", new Session(cluster, "bob"));
+    cluster.pause(names[i]!);
+    await other.destroy("late");
+    cluster.resume(names[i]!);
+    expect(await lone.get("late")).toBeNull();
+  }),
+);
+
+test("a request costs no write, and a session lives while it is used", () =>
+  withThreeStores(async ([a, b, c], cluster) => {
+    let writes = 0;
+    cluster
+      .node("c")
+      .map(MAP)
+      .watch(() => void writes++);
+    await a.set("touched", new Session(cluster, "ann"));
+    await a.set("saved", new Session(cluster, "bob"));
+    for (let second = 0; second < 150; second++) {
+      await cluster.sleep("1s");
+      await b.touch("touched", new Session(cluster, "ann"));
+      await b.set("saved", new Session(cluster, "bob"));
+    }
+    expect(writes).toBeLessThanOrEqual(2 + 2 * 15);
+    await cluster.sleep("89s");
+    expect(await c.all()).toHaveLength(2);
+    await cluster.sleep("11s");
+    expect(await c.get("touched")).toBeNull();
+    await cluster.sleep("5s");
+    expect(cluster.node("c").map(MAP).size).toBe(0);
+  }));
+
+test("a save that undoes a change is written, also if the copy here is behind", () =>
+  withThreeStores(async (stores, cluster) => {
+    for (const [i, store] of stores.entries()) {
+      const other = stores[(i + 1) % 3]!;
+      await store.set("id", new Session(cluster, "first"));
+      await cluster.sleep(100);
+      await other.set("id", new Session(cluster, "second"));
+      await store.set("id", new Session(cluster, "first"));
+      expect(await other.get("id")).toMatchObject({ user: "first" });
+    }
+  }));
+
+test("the map and errors show no id, and clear ends all sessions", () =>
+  withThreeStores(async ([a, b], cluster) => {
+    await a.set("secret-id", new Session(cluster, "ann"));
+    await cluster.sleep(100);
+    const shown = JSON.stringify([...cluster.node("b").map(MAP)]);
+    expect(shown).toContain("ann");
+    expect(shown).not.toContain("secret-id");
+    const error = await a.set("secret-id", { big: "x".repeat(2 << 20) }).catch(String);
+    expect(error).toMatch(/bytes/u);
+    expect(error).not.toContain("secret-id");
+    await b.clear();
+    expect(await a.get("secret-id")).toBeNull();
+  }));
+
+test("a lone instance works, and leaves the policy of other maps alone", () =>
+  inVirtualTime(async (cluster) => {
+    const node = await cluster.launch({ name: "a" });
+    const store = open(node, { ttlMs: 5000 });
+    await store.set("id", { user: "ann" });
+    expect(await store.get("id")).toEqual({ user: "ann" });
+    await cluster.sleep("5s");
+    expect(await store.get("id")).toBeNull();
+    const other = await cluster.launch({ name: "b", seeds: ["a"] });
+    await other.map<number>("views").add("page");
+    expect(await node.map<number>("views").add("page")).toBe(2);
+    await node.close();
+    await expect(store.get("id")).rejects.toMatchObject({ code: "ERR_STATE" });
+  }));
+
+test("wrong options are refused", () => {
+  for (const options of [{ ttl: 5 }, { ttlMs: 0 }, { name: "" }, { timeoutMs: "1" }]) {
+    expect(() => checkSessionOptions(options as SessionOptions)).toThrow(
+      expect.objectContaining({ code: "ERR_OPTION" }),
+    );
+  }
+});

@@ -1,0 +1,166 @@
+/**
+ * Sessions in a map with a policy. Each call goes to the map's owner, which answers when a quorum of the instances has confirmed it.
+ *
+ * So no instance answers from a copy that may be old, and there is nothing to repair after a pause or a cut.
+ * @see docs/adapters/sessions.md
+ * @module
+ */
+import { HearsayError } from "hearsay";
+import type { ReplicatedMap, RequestError, RingPolicy } from "hearsay";
+import { checkInteger, checkNames, optionError } from "hearsay/kernel";
+import { endWithNode } from "../node/program-node.ts";
+import type { ProgramNode } from "../node/program-node.ts";
+import { endsAlike, isAlike, keyOf, sessionOf, storedOf } from "./stored-session.ts";
+import type { SessionJson, StoredSession } from "./stored-session.ts";
+
+/** Options of a store for sessions. */
+export interface SessionOptions {
+  /** Instances with the same name share their sessions. Give each application its own if several share a cluster. @default "sessions" */
+  readonly name?: string;
+  /** Which side of a cut goes on. With two instances, give an arbiter. @default "majority" */
+  readonly policy?: RingPolicy;
+  /** Ms for which an unused session stays if its cookie has no `maxAge`. Range 1..31,536,000,000. @default 86400000, a day */
+  readonly ttlMs?: number;
+  /** Ms after which a call fails that no quorum has answered. Range 1..3,600,000. @default 10000 */
+  readonly timeoutMs?: number;
+}
+
+type Change = (stored: StoredSession | undefined) => StoredSession | undefined;
+
+const OPTIONS: Readonly<Record<keyof SessionOptions, true>> = {
+  name: true,
+  policy: true,
+  ttlMs: true,
+  timeoutMs: true,
+};
+
+const HOUR_MS = 3_600_000;
+const DAY_MS: number = 24 * HOUR_MS;
+/** The longest time to live of a map's value. */
+const YEAR_MS: number = 365 * DAY_MS;
+/** A logout is remembered for longer than a request takes that has read the session before. */
+const LOGOUT_MS: number = HOUR_MS;
+/** Sessions that `clear` ends at a time. */
+const CLEARED_AT_ONCE = 256;
+
+/** @throws HearsayError `ERR_OPTION` */
+export function checkSessionOptions(options: SessionOptions): Required<SessionOptions> {
+  checkNames(options, OPTIONS, "options");
+  const { name = "sessions", policy = "majority", ttlMs = DAY_MS, timeoutMs = 10_000 } = options;
+  if (typeof name !== "string" || name === "") throw optionError("name", "text", name);
+  checkInteger("ttlMs", ttlMs, 1, YEAR_MS);
+  checkInteger("timeoutMs", timeoutMs, 1, HOUR_MS);
+  return { name, policy, ttlMs, timeoutMs };
+}
+
+export class Sessions {
+  /** Hands the sessions on, and closes the node if it is the adapter's own. */
+  readonly close: () => Promise<void>;
+  readonly #program: ProgramNode;
+  readonly #map: ReplicatedMap<StoredSession>;
+  readonly #ttlMs: number;
+  readonly #timeoutMs: number;
+
+  constructor(program: ProgramNode, { name, policy, ttlMs, timeoutMs }: Required<SessionOptions>) {
+    const store = `hearsay.sessions ${name}`;
+    this.#program = program;
+    this.#map = program.node.map(store, { policy });
+    this.#ttlMs = ttlMs;
+    this.#timeoutMs = timeoutMs;
+    this.close = endWithNode(program, store, () => this.#map.close({ keepSnapshot: true }));
+  }
+
+  /** Resolves when this instance has a copy of all sessions, and gets answers. */
+  async ready(): Promise<void> {
+    await this.#map.ready();
+    await this.#latest("", HOUR_MS);
+  }
+
+  async get(id: string): Promise<SessionJson | null> {
+    return sessionOf(await this.#latest(keyOf(id)), this.#nowMs);
+  }
+
+  async set(id: string, session: object): Promise<void> {
+    const key = keyOf(id);
+    const next = storedOf(session, this.#nowMs, this.#ttlMs);
+    if (next.until <= this.#nowMs) return this.#end(key);
+    // The copy here may be behind, so it only says whether the question is worth asking.
+    const isNeedless = (stored?: StoredSession): boolean => isAlike(stored, next, this.#nowMs);
+    if (isNeedless(this.#map.get(key)) && isNeedless(await this.#latest(key))) return;
+    // A framework saves objects of its own class, also at the end of a request that began before a logout.
+    const isDeliberate = Object.getPrototypeOf(session) === Object.prototype;
+    await this.#update(key, next.until, (stored) => {
+      return isDeliberate || stored === undefined || stored.session !== undefined ? next : stored;
+    });
+  }
+
+  /** Moves the end of a session that exists. */
+  async touch(id: string, { cookie }: { readonly cookie?: unknown }): Promise<void> {
+    const key = keyOf(id);
+    const next = storedOf({ cookie }, this.#nowMs, this.#ttlMs);
+    if (next.until <= this.#nowMs) return this.#end(key);
+    if (endsAlike(this.#map.get(key), next, this.#nowMs)) return;
+    await this.#update(key, next.until, (stored) => {
+      if (stored?.session === undefined) return stored;
+      return { session: { ...stored.session, ...next.session }, until: next.until };
+    });
+  }
+
+  async destroy(id: string): Promise<void> {
+    await this.#end(keyOf(id));
+  }
+
+  /** From the copy of this instance, which can lack the last milliseconds. */
+  async all(): Promise<SessionJson[]> {
+    await this.#catchUp();
+    return [...this.#map.values()].flatMap((stored) => sessionOf(stored, this.#nowMs) ?? []);
+  }
+
+  async clear(): Promise<void> {
+    await this.#catchUp();
+    const keys = [...this.#map].flatMap(([key, { session }]) => (session ? key : []));
+    while (keys.length > 0) {
+      await Promise.all(keys.splice(-CLEARED_AT_ONCE).map((key) => this.#end(key)));
+    }
+  }
+
+  get #nowMs(): number {
+    return this.#program.platform.wallMs();
+  }
+
+  #end(key: string): Promise<void> {
+    const until = this.#nowMs + LOGOUT_MS;
+    return this.#update(key, until, (stored) => stored && { until });
+  }
+
+  async #catchUp(): Promise<void> {
+    await this.#latest("");
+    await this.#map.ready();
+  }
+
+  async #latest(key: string, timeoutMs = this.#timeoutMs): Promise<StoredSession | undefined> {
+    await this.#program.started;
+    return this.#map.latest(key, { timeoutMs }).catch(unconfirmed);
+  }
+
+  async #update(key: string, until: number, change: Change): Promise<void> {
+    await this.#program.started;
+    const ttlMs = Math.min(Math.max(1, Math.ceil(until - this.#nowMs)), YEAR_MS);
+    const update = (): Promise<unknown> => {
+      return this.#map.update(key, change, { ttlMs, timeoutMs: this.#timeoutMs });
+    };
+    // If the owner is lost on the way, the next one is asked. Each change may be made twice.
+    await update()
+      .catch((error: RequestError) => (isOwnerLost(error) ? update() : Promise.reject(error)))
+      .catch(unconfirmed);
+  }
+}
+
+function isOwnerLost({ code, mayHaveRun }: RequestError): boolean {
+  return mayHaveRun && code !== "ERR_TIMEOUT" && code !== "ERR_HANDLER";
+}
+
+function unconfirmed(cause: HearsayError): never {
+  const message = `this instance cannot confirm the session: ${cause.message}`;
+  throw new HearsayError(cause.code, message, { cause });
+}

@@ -1,0 +1,69 @@
+/**
+ * A session as the map keeps it, and when a save is worth a write.
+ * @module
+ */
+import { createHash } from "node:crypto";
+
+/** A session as JSON. Both frameworks keep its end in its cookie. */
+export interface SessionJson {
+  readonly cookie?: Readonly<Record<string, unknown>>;
+}
+
+export interface StoredSession {
+  /** Missing after a logout. */
+  readonly session?: SessionJson;
+  /** Ms since 1970 at which it ends. */
+  readonly until: number;
+}
+
+/** A later end is written once it differs by this share of the lifetime. So a session ends so much too early at most. */
+const SLACK = 0.1;
+
+/** Fields of a cookie that change with each request. */
+const MOVING = { expires: null, originalExpires: null, originalMaxAge: null };
+
+/** Whoever has an id is logged in, so the map, its messages and errors have only a hash. */
+export function keyOf(id: string): string {
+  return createHash("sha256").update(id).digest("base64url");
+}
+
+/** @param ttlMs for a cookie without an end */
+export function storedOf(given: object, nowMs: number, ttlMs: number): Required<StoredSession> {
+  const session = JSON.parse(JSON.stringify(given)) as SessionJson;
+  const expires = session.cookie?.["expires"];
+  const until = typeof expires === "string" ? Date.parse(expires) : Number.NaN;
+  return { session, until: Number.isNaN(until) ? nowMs + ttlMs : until };
+}
+
+export function sessionOf(stored: StoredSession | undefined, nowMs: number): SessionJson | null {
+  return stored !== undefined && stored.until > nowMs ? (stored.session ?? null) : null;
+}
+
+/** Whether the stored session ends at about the same time as the next one. */
+export function endsAlike(
+  stored: StoredSession | undefined,
+  next: StoredSession,
+  nowMs: number,
+): boolean {
+  if (stored?.session === undefined) return false;
+  return Math.abs(next.until - stored.until) < SLACK * (next.until - nowMs);
+}
+
+/** Whether they differ only by a little in their ends. */
+export function isAlike(
+  stored: StoredSession | undefined,
+  next: StoredSession,
+  nowMs: number,
+): boolean {
+  return endsAlike(stored, next, nowMs) && contentsOf(stored) === contentsOf(next);
+}
+
+/** The frameworks write the fields of a session in another order after they have read it. */
+function contentsOf(stored: StoredSession | undefined): string {
+  const { cookie, ...fields } = stored?.session ?? {};
+  return JSON.stringify([fields, { ...cookie, ...MOVING }].map(sortedFields));
+}
+
+function sortedFields(fields: object): [string, unknown][] {
+  return Object.entries(fields).sort(([a], [b]) => (a < b ? -1 : 1));
+}
