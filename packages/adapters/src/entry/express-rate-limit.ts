@@ -12,6 +12,7 @@
  */
 import { PROCESS } from "../node/platform.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
+import { requireVersion } from "../node/versions.ts";
 import type { SharedHits } from "../rate-limit/shared-hits.ts";
 import { sharedHits } from "../rate-limit/store-options.ts";
 import type { StoreOptions } from "../rate-limit/store-options.ts";
@@ -28,7 +29,7 @@ export interface ClientHits {
 /** What the store needs of the limiter's options. */
 export interface LimiterOptions {
   readonly windowMs: number;
-  /** A number, or a function that gives one for each request. */
+  /** Not used: the limiter compares the hits with it. */
   readonly limit?: unknown;
 }
 
@@ -36,19 +37,20 @@ export interface LimiterOptions {
 export class HearsayStore {
   /** Keys are counted by all instances. */
   readonly localKeys = false;
+  /** Tells express-rate-limit that the stores of two limiters have different counts. */
+  readonly prefix: string;
   readonly #hits: SharedHits;
   #windowMs = 60_000;
-  #limit: number | undefined;
 
   /** @internal */
   constructor(hits: SharedHits) {
     this.#hits = hits;
+    this.prefix = `${JSON.stringify(hits.name)}:`;
   }
 
   /** Called by express-rate-limit with the options of the limiter. */
-  init({ windowMs, limit }: LimiterOptions): void {
+  init({ windowMs }: LimiterOptions): void {
     this.#windowMs = windowMs;
-    this.#limit = typeof limit === "number" ? limit : undefined;
   }
 
   /** The hits of a client, without a new one. */
@@ -59,28 +61,38 @@ export class HearsayStore {
 
   /** Counts a hit. */
   async increment(key: string): Promise<ClientHits> {
-    const { total, leftMs } = await this.#hits.add(key, this.#windowMs, { limit: this.#limit });
+    const { total, leftMs } = await this.#hits.add(key, this.#windowMs);
     return clientHits(total, leftMs);
   }
 
-  /** Takes a hit back. */
+  /** Takes a hit back, whichever instance has counted it. */
   async decrement(key: string): Promise<void> {
-    await this.#hits.add(key, this.#windowMs, { change: -1 });
+    await this.#hits.refund(key);
   }
 
-  /** Forgets the hits of a client. */
-  resetKey(key: string): void {
-    this.#hits.reset(key);
+  /** Forgets the hits of a client. When it resolves, that holds at all instances. */
+  resetKey(key: string): Promise<void> {
+    return this.#hits.reset(key);
   }
 
-  /** Forgets all hits. */
-  resetAll(): void {
-    this.#hits.resetAll();
+  /** Forgets all hits. Resolves when all instances have done so, or after a second. */
+  resetAll(): Promise<void> {
+    return this.#hits.resetAll();
   }
 
   /** Ends the store, and its node if it is the store's own. */
-  shutdown(): Promise<void> {
+  close(): Promise<void> {
     return this.#hits.close();
+  }
+
+  /** The same as `close`, by the name that express-rate-limit uses. */
+  shutdown(): Promise<void> {
+    return this.close();
+  }
+
+  /** @internal Only versions before 6 call it. */
+  incr(): void {
+    requireVersion("express-rate-limit", "5 or earlier", "6.0.0");
   }
 }
 
@@ -91,6 +103,7 @@ function clientHits(totalHits: number, leftMs: number): ClientHits {
 /**
  * Makes a store for one limiter.
  * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the store makes
+ * @throws HearsayError `ERR_OPTION`
  */
 export function createExpressStore(node?: NodeOrOptions, options: StoreOptions = {}): HearsayStore {
   return new HearsayStore(sharedHits(node, options));

@@ -11,10 +11,10 @@
  * @module
  */
 import type { NodeOrOptions } from "../node/program-node.ts";
-import type { Hits } from "../rate-limit/hit-counts.ts";
+import { windowAndLimit } from "../rate-limit/fastify-arguments.ts";
+import type { Hits } from "../rate-limit/hit-window.ts";
 import { sharedHits } from "../rate-limit/store-options.ts";
 import type { StoreOptions } from "../rate-limit/store-options.ts";
-import type { Growth } from "../rate-limit/window-growth.ts";
 
 export type { NodeOrOptions } from "../node/program-node.ts";
 export type { StoreOptions } from "../rate-limit/store-options.ts";
@@ -27,6 +27,10 @@ export type HitsCallback = (
 
 /** What the store needs of the options of @fastify/rate-limit. */
 export interface LimitOptions {
+  /** The window in ms, or a function that gives it for each request. */
+  readonly timeWindow?: unknown;
+  /** The limit, or a function that gives it for each request. */
+  readonly max?: unknown;
   /** Whether each hit beyond the limit begins the window again. Goes before `exponentialBackoff`. */
   readonly continueExceeding?: boolean;
   /** Whether each hit beyond the limit doubles the window, from the second one on. */
@@ -41,19 +45,20 @@ export interface RouteOptions extends LimitOptions {
 
 /** A store, as @fastify/rate-limit uses it. */
 export interface FastifyStore {
-  /** Counts a hit. */
-  incr(key: string, callback: HitsCallback, timeWindow: number, max: number): void;
+  /** Counts a hit. Version 9 passes other numbers, and has the window in its options. */
+  incr(key: string, callback: HitsCallback, timeWindow?: number, max?: number): void;
   /** Reports the hits without a new one, for `{ increment: false }`. */
   read(key: string, callback: HitsCallback): void;
   /** Takes a hit back, for `{ refund: true }`. */
-  decr(key: string, callback: HitsCallback, timeWindow: number): void;
-  /** The store of a route with a limit of its own. */
-  child(options: RouteOptions): FastifyStore;
+  decr(key: string, callback: HitsCallback, timeWindow?: number): void;
+  /** The store of a route with a limit of its own. The plugin's types declare the route itself here. */
+  child(options: RouteOptions | { readonly url: string }): FastifyStore;
 }
 
 /**
  * Makes the value for the option `store` of @fastify/rate-limit, which is a class.
  * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the store makes; `close` ends that
+ * @throws HearsayError `ERR_OPTION`
  */
 export function createFastifyStore(
   node?: NodeOrOptions,
@@ -63,43 +68,51 @@ export function createFastifyStore(
   return class Store implements FastifyStore {
     /** Of a route. */
     #prefix = "";
-    readonly #growth: Growth | undefined;
+    readonly #options: LimitOptions;
 
     constructor(limit: LimitOptions = {}) {
-      this.#growth = growthOf(limit);
+      this.#options = limit;
     }
 
     static close(): Promise<void> {
       return hits.close();
     }
 
-    incr(key: string, callback: HitsCallback, timeWindow: number, max: number): void {
-      const hit = { limit: max, growth: this.#growth };
-      void hits.add(`${this.#prefix}${key}`, timeWindow, hit).then(answering(callback));
+    incr(key: string, callback: HitsCallback, third?: number, fourth?: number): void {
+      const [windowMs, limit] = windowAndLimit(this.#options, third, fourth);
+      const type = penaltyOf(this.#options);
+      answer(hits.add(`${this.#prefix}${key}`, windowMs, type && { type, limit }), callback);
     }
 
     read(key: string, callback: HitsCallback): void {
-      void hits.get(`${this.#prefix}${key}`).then(answering(callback));
+      answer(hits.get(`${this.#prefix}${key}`), callback);
     }
 
-    decr(key: string, callback: HitsCallback, timeWindow: number): void {
-      void hits.add(`${this.#prefix}${key}`, timeWindow, { change: -1 }).then(answering(callback));
+    decr(key: string, callback: HitsCallback): void {
+      answer(hits.refund(`${this.#prefix}${key}`), callback);
     }
 
     child(limit: RouteOptions): FastifyStore {
       const store = new Store(limit);
-      const { method = "", url = "" } = limit.routeInfo;
-      store.#prefix = `${this.#prefix}${String(method)} ${url} `;
+      store.#prefix = `${this.#prefix}${nameOf(limit)} `;
       return store;
     }
   };
 }
 
-function answering(callback: HitsCallback): (hits: Hits | undefined) => void {
-  return (hits) => callback(null, { current: hits?.total ?? 0, ttl: hits?.leftMs ?? 0 });
+function answer(counted: Promise<Hits | undefined>, callback: HitsCallback): void {
+  counted.then((hits) => {
+    return callback(null, { current: hits?.total ?? 0, ttl: hits?.leftMs ?? 0 });
+  }, callback);
 }
 
-function growthOf({ continueExceeding, exponentialBackoff }: LimitOptions): Growth | undefined {
-  if (continueExceeding === true) return "renew";
-  return exponentialBackoff === true ? "double" : undefined;
+/** A limiter without a route is known by its numbers, not by its order: a program may make it anew for each request. */
+function nameOf({ routeInfo: { method, url }, max, timeWindow }: RouteOptions): string {
+  if (url !== undefined) return `${String(method)} ${url}`;
+  return [max, timeWindow].map((value) => (typeof value === "number" ? value : "*")).join(" in ");
+}
+
+function penaltyOf(limit: LimitOptions): "renew" | "double" | undefined {
+  if (limit.continueExceeding === true) return "renew";
+  return limit.exponentialBackoff === true ? "double" : undefined;
 }

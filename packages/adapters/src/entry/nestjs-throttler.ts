@@ -14,10 +14,12 @@
  * @module
  */
 import type { NodeOrOptions } from "../node/program-node.ts";
-import { BESIDE } from "../rate-limit/counting-instances.ts";
+import { requireVersion } from "../node/versions.ts";
+import { LONGEST_MS } from "../rate-limit/hit-window.ts";
 import type { SharedHits } from "../rate-limit/shared-hits.ts";
 import { sharedHits } from "../rate-limit/store-options.ts";
 import type { StoreOptions } from "../rate-limit/store-options.ts";
+import { throttlerVersion } from "../rate-limit/throttler-version.ts";
 
 export type { NodeOrOptions } from "../node/program-node.ts";
 export type { StoreOptions } from "../rate-limit/store-options.ts";
@@ -33,69 +35,65 @@ export interface ThrottledClient {
 /** The value for the option `storage` of `ThrottlerModule`. */
 export class HearsayStorage {
   readonly #hits: SharedHits;
+  #isVersionChecked = false;
 
   /** @internal */
   constructor(hits: SharedHits) {
     this.#hits = hits;
   }
 
-  /** Counts a hit. A blocked client stays blocked for `blockMs` at all instances, and its hits do not prolong that. */
+  /**
+   * Counts a hit. A client beyond the limit is blocked for `blockMs` at all instances, and its hits do not prolong that. With 0, it is
+   * blocked until its window ends. Version 5 of the throttler passes only the first two arguments, and compares by itself.
+   * @throws HearsayError `ERR_OPTION` with a version before 5
+   */
   async increment(
     key: string,
     ttlMs: number,
-    limit: number,
-    blockMs: number,
-    throttler: string,
+    limit?: number,
+    blockMs: number = 0,
+    throttler: string = "default",
   ): Promise<ThrottledClient> {
-    const counted = `${throttler} ${key}`;
-    const blocked = `${counted}${BESIDE}blocked`;
-    const known = this.#hits.known(blocked);
-    if (known !== undefined) return blockedClient(limit, known.leftMs);
-    const [block, { total, leftMs }] = await Promise.all([
-      this.#hits.get(blocked),
-      this.#hits.add(counted, ttlMs),
-    ]);
-    if (block !== undefined) {
-      void this.#hits.add(counted, ttlMs, { change: -1 });
-      return blockedClient(limit, block.leftMs);
+    if (limit === undefined && !this.#isVersionChecked) {
+      requireVersion("@nestjs/throttler", throttlerVersion(), "5.0.0");
+      this.#isVersionChecked = true;
     }
-    const isBlocked = total > limit;
-    const blockLeftMs = isBlocked ? await this.#block(counted, blocked, blockMs) : 0;
+    const block = {
+      type: "block",
+      limit: limit ?? Infinity,
+      blockMs: Math.min(LONGEST_MS, Math.ceil(blockMs)),
+    } as const;
+    const { total, leftMs } = await this.#hits.add(`${throttler} ${key}`, ttlMs, block);
+    const isBlocked = total > block.limit;
+    const seconds = Math.max(1, Math.ceil(leftMs / 1000));
     return {
       totalHits: total,
-      timeToExpire: Math.ceil(leftMs / 1000),
+      timeToExpire: seconds,
       isBlocked,
-      timeToBlockExpire: Math.ceil(blockLeftMs / 1000),
+      timeToBlockExpire: isBlocked ? seconds : 0,
     };
   }
 
-  /** Called by Nest when the application ends. */
-  onApplicationShutdown(): Promise<void> {
+  /** Ends the storage, and its node if it is the storage's own. */
+  close(): Promise<void> {
     return this.#hits.close();
   }
 
-  /** The client counts anew when it is let in again. */
-  async #block(counted: string, blocked: string, blockMs: number): Promise<number> {
-    if (blockMs <= 0) return 0;
-    const { leftMs } = await this.#hits.add(blocked, blockMs);
-    this.#hits.reset(counted);
-    return leftMs;
+  /** The same as `close`. Called by Nest when the application ends. */
+  onApplicationShutdown(): Promise<void> {
+    return this.close();
   }
-}
 
-function blockedClient(limit: number, leftMs: number): ThrottledClient {
-  const seconds = Math.ceil(leftMs / 1000);
-  return {
-    totalHits: limit + 1,
-    timeToExpire: seconds,
-    isBlocked: true,
-    timeToBlockExpire: seconds,
-  };
+  /** @internal Only versions before 4 call it. */
+  getRecord(): void {
+    requireVersion("@nestjs/throttler", "3 or earlier", "5.0.0");
+  }
 }
 
 /**
  * Makes the storage for a module.
  * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the storage makes
+ * @throws HearsayError `ERR_OPTION`
  */
 export function createStorage(node?: NodeOrOptions, options: StoreOptions = {}): HearsayStorage {
   return new HearsayStorage(sharedHits(node, options));

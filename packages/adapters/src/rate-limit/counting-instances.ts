@@ -4,12 +4,9 @@
  * @module
  */
 
-/** Keys that differ only after this character are counted by the same instances. */
-export const BESIDE = "\0";
-
 /** The instance whose count decides, and the one that takes over from it. Of a lone instance, only itself. */
 export function countingInstances(key: string, instances: readonly string[]): string[] {
-  const hashOfKey = hashOf(key.split(BESIDE, 1)[0] as string);
+  const hashOfKey = hashOf(key);
   let [first, second] = ["", ""];
   let [most, next] = [-1, -1];
   for (const instance of instances) {

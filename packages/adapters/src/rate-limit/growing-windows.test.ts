@@ -1,12 +1,9 @@
 /** Windows that hits beyond the limit make longer, for all instances together: in the simulator. */
 import { expect, test } from "vitest";
-import type { HearsayNode } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
 import { virtualProgram } from "../test/cluster.ts";
-import { countingInstances } from "./counting-instances.ts";
+import { LONGEST_MS } from "./hit-window.ts";
 import { SharedHits } from "./shared-hits.ts";
-import type { Growth } from "./window-growth.ts";
-import { LONGEST_MS } from "./window-growth.ts";
 
 const LIMIT = 3;
 const WINDOW_MS = 10_000;
@@ -19,20 +16,18 @@ interface Setting {
 }
 
 async function withInstances(
-  growth: Growth,
+  type: "renew" | "double",
   program: (setting: Setting) => Promise<void>,
-  prepare: (node: HearsayNode) => void = () => {},
 ): Promise<void> {
   const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: 1 } });
   const instances: SharedHits[] = [];
   await cluster.run(async () => {
     await cluster.form(["a", "b", "c", "d"], {}, (node, platform) => {
-      prepare(node);
       instances.push(new SharedHits(virtualProgram(node, platform), "api"));
     });
     await cluster.sleep("5s");
     const hit = async (instance: number, key = "client") => {
-      const hits = instances[instance % 4]?.add(key, WINDOW_MS, { limit: LIMIT, growth });
+      const hits = instances[instance % 4]?.add(key, WINDOW_MS, { type, limit: LIMIT });
       return (await hits) ?? { total: 0, leftMs: 0 };
     };
     await program({ cluster, instances, hit });
@@ -98,39 +93,3 @@ test("a window that has grown outlasts the instances that count it", async () =>
     }
   });
 });
-
-test("instances that do not know of growing windows give the plain limit", async () => {
-  const forgetGrowth = (node: HearsayNode): void => {
-    const handle = node.handle.bind(node) as (name: string, handler: unknown) => () => void;
-    const handleOld = (name: string, handler: (request: object) => unknown) => {
-      if (!name.endsWith("reports")) return handle(name, handler);
-      return handle(name, ({ reports, ...rest }: { reports: unknown[][] }) => {
-        return handler({ ...rest, reports: reports.map((report) => report.slice(0, 3)) });
-      });
-    };
-    Object.assign(node, { handle: handleOld });
-  };
-  const program = async ({ cluster, hit }: Setting): Promise<void> => {
-    // The instance that is asked knows growing windows. It counts the first key beside an old one, and not the second.
-    for (const counting of ["b a", "b c"]) {
-      const key = keyCountedBy(counting);
-      for (let round = 0; round < 3; round++) {
-        const totals: number[] = [];
-        for (let i = 0; i < 8; i++) totals.push((await hit(0, key)).total);
-        expect(totals).toEqual([1, 2, 3, 4, 5, 6, 7, 8]);
-        await cluster.sleep(WINDOW_MS / 2);
-        expect((await hit(0, key)).leftMs).toBeLessThanOrEqual(WINDOW_MS / 2);
-        await cluster.sleep(WINDOW_MS / 2 + 100);
-      }
-    }
-  };
-  await withInstances("renew", program, forgetGrowth);
-  await withInstances("double", program, forgetGrowth);
-});
-
-function keyCountedBy(counting: string): string {
-  for (let i = 0; ; i++) {
-    if (countingInstances(`key ${i}`, ["a", "b", "c", "d"]).join(" ") === counting)
-      return `key ${i}`;
-  }
-}

@@ -10,7 +10,7 @@ import { createStorage } from "../entry/nestjs-throttler.ts";
 import { withThreeNodes } from "../test/cluster.ts";
 
 test("a store of express-rate-limit counts the hits of all instances", async () => {
-  await withThreeNodes(async (nodes, cluster) => {
+  await withThreeNodes(async (nodes) => {
     const stores = nodes.map((node) => createExpressStore(node));
     for (const store of stores) store.init({ windowMs: 60_000 });
     for (let i = 0; i < 30; i++) await stores[i % 3]?.increment("client");
@@ -23,8 +23,7 @@ test("a store of express-rate-limit counts the hits of all instances", async () 
     await stores[1]?.increment("refunded");
     await stores[1]?.decrement("refunded");
     expect((await stores[1]?.get("refunded"))?.totalHits).toBe(0);
-    stores[2]?.resetKey("client");
-    await cluster.sleep(50);
+    await stores[2]?.resetKey("client");
     for (const store of stores) expect(await store.get("client")).toBeUndefined();
     for (const store of stores) await store.shutdown();
   });
@@ -69,7 +68,7 @@ test("a limiter of Fastify does, too, and routes have counts of their own", asyn
     const apps = await Promise.all(
       stores.map(async (store) => {
         const app = fastify();
-        await app.register(fastifyRateLimit, { max: 4, timeWindow: 60_000, store: store as never });
+        await app.register(fastifyRateLimit, { max: 4, timeWindow: 60_000, store });
         app.get("/", () => "ok");
         app.get("/own", { config: { rateLimit: { max: 1 } } }, () => "ok");
         return app;
@@ -103,7 +102,7 @@ test("limiters of Fastify prolong the window of a client that goes on, as the op
       stores.map(async (store) => {
         const app = fastify();
         const options = { max: 1, timeWindow: 20_000, exponentialBackoff: true };
-        await app.register(fastifyRateLimit, { ...options, store: store as never });
+        await app.register(fastifyRateLimit, { ...options, store });
         app.get("/", () => "ok");
         app.get("/renewed", { config: { rateLimit: { continueExceeding: true } } }, () => "ok");
         return app;

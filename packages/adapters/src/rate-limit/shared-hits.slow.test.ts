@@ -1,8 +1,10 @@
 /** How much more than a limit instances let through together, whatever happens to them: in the simulator, with one client. */
 import { expect, test } from "vitest";
+import type { HearsayError } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
 import type { NetworkOptions } from "hearsay/sim";
 import { virtualProgram } from "../test/cluster.ts";
+import { countingInstances } from "./counting-instances.ts";
 import { SharedHits } from "./shared-hits.ts";
 
 const LIMIT = 100;
@@ -59,18 +61,16 @@ test("instances that get no answers in time let through three times the limit at
   expect(through).toBeLessThanOrEqual(3 * LIMIT);
 });
 
-test("a client beyond the limit is refused without waiting for others, and the count goes on", async () => {
-  const network = { latencyMs: 100 };
-  await withInstances(4, network, async (instances, cluster) => {
+test("hits at all instances at once get their numbers in one round trip, also beyond a limit", async () => {
+  await withInstances(4, { latencyMs: 100 }, async (instances, cluster) => {
     const all = [...instances.values()];
-    const ask = () => Promise.all(all.map((hits) => hits.add("client", WINDOW_MS, { limit: 4 })));
-    expect((await ask()).map(({ total }) => total).toSorted()).toEqual([1, 2, 3, 4]);
-    for (const { total } of await ask()) expect(total).toBeGreaterThan(4);
-    const before = cluster.now();
-    for (const { total } of await ask()) expect(total).toBeGreaterThan(4);
-    expect(cluster.now()).toBe(before);
-    await cluster.sleep("1s");
-    expect((await all[0]?.get("client"))?.total).toBe(12);
+    for (const last of [4, 8, 12]) {
+      const before = cluster.now();
+      const hits = await Promise.all(all.map((one) => one.add("client", WINDOW_MS)));
+      const totals = hits.map(({ total }) => total).toSorted((a, b) => a - b);
+      expect(totals).toEqual([last - 3, last - 2, last - 1, last]);
+      expect(cluster.now() - before).toBeLessThan(210);
+    }
   });
 });
 
@@ -106,6 +106,110 @@ test("20 clients get their limit and hardly more, whichever instance dies, stand
     for (const client of clients) {
       expect(client.passed).toBeGreaterThanOrEqual(limit);
       expect(client.passed).toBeLessThanOrEqual(1.02 * limit);
+    }
+  });
+});
+
+/** The two that count "client", and then the others. */
+function inLine(instances: Instances): [string, string, string, string] {
+  const counting = countingInstances("client", [...instances.keys()]);
+  const others = [...instances.keys()].filter((name) => !counting.includes(name));
+  return [...counting, ...others] as [string, string, string, string];
+}
+
+async function hit(instances: Instances, name: string, times = 1): Promise<number | undefined> {
+  let total: number | undefined;
+  for (let i = 0; i < times; i++) {
+    total = (await instances.get(name)?.add("client", WINDOW_MS))?.total;
+  }
+  return total;
+}
+
+test("only the first request waits for an instance that stands still, and that one catches up", async () => {
+  await withInstances(4, { latencyMs: 1 }, async (instances, cluster) => {
+    const [first, , asker, other] = inLine(instances);
+    await hit(instances, asker, 5);
+    cluster.pause(first, "3s");
+    const before = cluster.now();
+    expect(await hit(instances, asker, 10)).toBe(15);
+    expect(cluster.now() - before).toBeLessThan(1100);
+    await cluster.sleep("3s");
+    expect(await hit(instances, first)).toBe(16);
+    expect(await hit(instances, other)).toBe(17);
+  });
+});
+
+test("if both that count stand still, a request waits two seconds, and there is one trouble", async () => {
+  await withInstances(4, { latencyMs: 1 }, async (instances, cluster) => {
+    const [first, second, asker] = inLine(instances);
+    const codes: unknown[] = [];
+    cluster.node(asker).on("trouble", ({ error }) => void codes.push((error as HearsayError).code));
+    for (const name of [first, second]) cluster.pause(name, "3s");
+    const before = cluster.now();
+    expect(await hit(instances, asker, 5)).toBe(5 * 4);
+    expect(cluster.now() - before).toBeLessThan(2100);
+    expect(codes).toEqual(["ERR_TIMEOUT"]);
+    await cluster.sleep("3s");
+    expect(await hit(instances, first)).toBe(6);
+  });
+});
+
+test("the count outlasts both instances that count it", async () => {
+  await withInstances(5, { latencyMs: 1 }, async (instances, cluster) => {
+    const [first, second, asker, other] = inLine(instances);
+    await hit(instances, first, 3);
+    await hit(instances, asker, 5);
+    await hit(instances, second, 2);
+    await Promise.all([cluster.kill(first), cluster.kill(second)]);
+    await cluster.sleep("15s");
+    // Only the two had seen the last two hits.
+    expect(await hit(instances, other)).toBe(9);
+  });
+});
+
+test("each side of a cut counts alone; afterwards hits add up, and a reset holds on both", async () => {
+  await withInstances(4, { latencyMs: 1 }, async (instances, cluster) => {
+    const [a, b, c, d] = inLine(instances);
+    const add = async (name: string, key: string) => {
+      return (await instances.get(name)?.add(key, 600_000))?.total;
+    };
+    for (const name of [a, b, c, d]) for (const key of ["client", "reset"]) await add(name, key);
+    cluster.partition([a, b], [c, d]);
+    await cluster.sleep("40s");
+    expect([await add(a, "client"), await add(d, "client"), await add(d, "reset")]).toEqual([
+      5, 5, 5,
+    ]);
+    await instances.get(a)?.reset("reset");
+    cluster.repair();
+    await cluster.sleep("90s");
+    expect([await add(c, "client"), await add(c, "reset")]).toEqual([7, 1]);
+  });
+});
+
+test("an instance that stands still beyond the end of a window brings none of its hits back", async () => {
+  await withInstances(4, { latencyMs: 1 }, async (instances, cluster) => {
+    const [first, , asker] = inLine(instances);
+    await hit(instances, asker, 20);
+    await cluster.sleep(WINDOW_MS - 2000);
+    cluster.pause(first, "4s");
+    expect(await hit(instances, asker, 3)).toBe(23);
+    await cluster.sleep(1500);
+    expect(await hit(instances, asker, 2)).toBe(2);
+    await cluster.sleep(2000);
+    expect(await hit(instances, first)).toBe(3);
+  });
+});
+
+test("clocks that differ by minutes change no count while the first instance answers", async () => {
+  await withInstances(4, { latencyMs: 1 }, async (instances, cluster) => {
+    const names = inLine(instances);
+    for (const [i, name] of names.entries()) cluster.stepClock(name, [0, 3e5, -3e5, 3e4][i] ?? 0);
+    for (let round = 0; round < 3; round++) {
+      const totals: unknown[] = [];
+      for (const name of [...names, ...names]) totals.push(await hit(instances, name));
+      expect(totals).toEqual([1, 2, 3, 4, 5, 6, 7, 8]);
+      if (round === 0) await cluster.sleep(WINDOW_MS);
+      else await instances.get(names[2])?.reset("client");
     }
   });
 });

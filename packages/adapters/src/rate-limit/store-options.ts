@@ -2,16 +2,70 @@
  * What all stores of rate limits take.
  * @module
  */
+import { HearsayError } from "hearsay";
+import type { HearsayNode } from "hearsay";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
-import { SharedHits } from "./shared-hits.ts";
+import { handlerOf, SharedHits } from "./shared-hits.ts";
 
 /** Options of a store. */
 export interface StoreOptions {
-  /** Stores with the same name count together. Give each limiter of a program its own. @default "default" */
+  /**
+   * Stores with the same name count together, so each limiter of a node needs its own. Stores without one are numbered in the order
+   * in which the program makes them: `"default"`, `"default #2"` and so on. At most 108 bytes.
+   */
   readonly name?: string;
 }
 
-export function sharedHits(node: NodeOrOptions, { name = "default" }: StoreOptions): SharedHits {
-  return new SharedHits(programNode(node), name);
+/** Bytes of a rate limit's name. Longer ones are refused with `ERR_OPTION`. */
+const MAX_NAME_BYTES = 108;
+/** Rate limits without a name on one node. More are refused with `ERR_OPTION`. */
+const MAX_UNNAMED = 100;
+
+/** @throws HearsayError `ERR_OPTION` */
+export function sharedHits(node: NodeOrOptions, options: StoreOptions): SharedHits {
+  const name = checkedName(options);
+  const program = programNode(node);
+  if (name === undefined) return new SharedHits(program, freeName(program.node));
+  if (isFree(program.node, name)) return new SharedHits(program, name);
+  throw refusal("name", "one that no other rate limit of this node has", name);
+}
+
+function checkedName(options: StoreOptions): string | undefined {
+  if (typeof options !== "object" || options === null) {
+    throw refusal("options", "an object", options);
+  }
+  const unknown = Object.keys(options).find((option) => option !== "name");
+  if (unknown !== undefined) throw refusal("options", "only the option name", unknown);
+  const { name } = options;
+  if (name === undefined) return undefined;
+  if (typeof name === "string" && Buffer.byteLength(name) <= MAX_NAME_BYTES) return name;
+  throw refusal("name", `text of at most ${MAX_NAME_BYTES} bytes`, name);
+}
+
+function freeName(node: HearsayNode): string {
+  for (let number = 1; number <= MAX_UNNAMED; number++) {
+    const name = number === 1 ? "default" : `default #${number}`;
+    if (isFree(node, name)) return name;
+  }
+  const expected = `a name, because the node has ${MAX_UNNAMED} stores without one (make each store once, not for each request)`;
+  throw refusal("name", expected, undefined);
+}
+
+/** Asks the node, not a list of this module: a program may load the adapters once by `import` and once by `require`. */
+function isFree(node: HearsayNode, name: string): boolean {
+  const handler = handlerOf(name);
+  try {
+    node.handle(handler, () => {})();
+    return true;
+  } catch (error) {
+    if ((error as HearsayError).received === handler) return false;
+    throw error;
+  }
+}
+
+function refusal(option: string, expected: string, received: unknown): HearsayError {
+  const shown = typeof received === "string" ? JSON.stringify(received) : String(received);
+  const words = `${option} of a rate limit's store: expected ${expected}, got ${shown}`;
+  return new HearsayError("ERR_OPTION", words, { option, expected, received });
 }

@@ -1,0 +1,170 @@
+/**
+ * Keeps the window of each client at the two instances that count it. A channel names the instances, and carries the copies.
+ * @module
+ */
+import type { HearsayError, ReliableChannel } from "hearsay";
+import { meetWithin } from "../node/meeting.ts";
+import type { ProgramNode } from "../node/program-node.ts";
+import { unsentReporter } from "../node/troubles.ts";
+import { countingInstances } from "./counting-instances.ts";
+import { cleared } from "./hit-window.ts";
+import type { HitWindow } from "./hit-window.ts";
+import type { WindowTable } from "./window-table.ts";
+
+type Copy = readonly [key: string, window: HitWindow];
+type Notice = readonly Copy[] | "reset all";
+
+/** How long a request waits for another instance. */
+export const PATIENCE_MS = 1000;
+/** Windows in one value of the channel. */
+const COPIES_AT_ONCE = 500;
+
+export class WindowCopies {
+  /** Resolves when the others have handed over what this instance counts, or after a second. */
+  readonly met: Promise<void>;
+  readonly #program: ProgramNode;
+  readonly #table: WindowTable;
+  readonly #channel: ReliableChannel<Notice>;
+  readonly #unsent: (error: unknown) => void;
+  readonly #silent = new Set<string>();
+  /** This one and all others. */
+  #instances: readonly string[];
+  #knowsAll = false;
+  #isClosed = false;
+
+  constructor(program: ProgramNode, name: string, table: WindowTable) {
+    this.#program = program;
+    this.#table = table;
+    this.#instances = [program.node.name];
+    const report = unsentReporter(program, name);
+    this.#unsent = (error) => {
+      // The instance has just gone, and the next in line gets the windows.
+      if ((error as HearsayError).code !== "ERR_UNKNOWN_MEMBER") report(error);
+    };
+    this.#channel = program.node.channel<Notice>(name, {
+      up: () => this.#rearrange(),
+      down: () => this.#rearrange(),
+      message: (notice) => {
+        if (notice === "reset all") this.#clear();
+        else for (const [key, window] of notice) table.merge(key, window);
+      },
+    });
+    this.met = this.#within(async () => {
+      await this.#channel.ready();
+      this.#knowsAll = true;
+      // Each of the others has begun its handover when it confirms this.
+      await this.#channel.publish([]);
+      await this.#channel.flush();
+    });
+  }
+
+  /** How many instances count together. */
+  get size(): number {
+    return this.#instances.length;
+  }
+
+  /** The instances that count a key and answer, in the order in which to ask them. */
+  answering(key: string): string[] {
+    return countingInstances(key, this.#instances).filter((name) => !this.#silent.has(name));
+  }
+
+  /** Leaves out an instance until it has caught up with the channel, so that further requests do not wait for it. */
+  async passOver(instance: string): Promise<void> {
+    if (this.#silent.has(instance)) return;
+    this.#silent.add(instance);
+    try {
+      await this.#channel.send(instance, []);
+      await this.#channel.flush(instance);
+    } catch {
+      // It is gone, and the channel reports that with `down`.
+    } finally {
+      this.#silent.delete(instance);
+    }
+  }
+
+  /** Sends the window of a key to those that count it, except for one that has it. */
+  share(key: string, except: string): void {
+    for (const instance of countingInstances(key, this.#instances)) {
+      if (instance === except || instance === this.#program.node.name) continue;
+      this.#channel.send(instance, this.#copiesOf([key])).catch(this.#unsent);
+    }
+  }
+
+  /** Sends the window of a key to all instances. */
+  publish(key: string): void {
+    this.#channel.publish(this.#copiesOf([key])).catch(this.#unsent);
+  }
+
+  /** Resolves when all instances have reset all windows, or after a second. A slower one does so later. */
+  resetAll(): Promise<void> {
+    this.#clear();
+    this.#channel.publish("reset all").catch(this.#unsent);
+    return this.#within(() => this.#channel.flush());
+  }
+
+  /** Hands the windows to those that count them next. From now on, this instance counts alone. */
+  async close(): Promise<void> {
+    const before = this.#instances;
+    this.#isClosed = true;
+    this.#instances = [this.#program.node.name];
+    // The channel keeps what is published until the node knows its cluster.
+    if (this.#knowsAll) await this.#handOver(before, this.#channel.members());
+    else await this.#send(undefined, this.#table.keys());
+    await this.#channel.close();
+  }
+
+  #rearrange(): void {
+    if (this.#isClosed) return;
+    const before = this.#instances;
+    this.#instances = [this.#program.node.name, ...this.#channel.members()];
+    void this.#handOver(before, this.#instances);
+  }
+
+  /** Each instance that has a window sends it, so that it outlasts both that have counted it. */
+  async #handOver(before: readonly string[], now: readonly string[]): Promise<void> {
+    const { name } = this.#program.node;
+    const keysFor = new Map<string, string[]>();
+    for (const instance of now) if (instance !== name) keysFor.set(instance, []);
+    if (keysFor.size === 0) return;
+    for (const key of this.#table.keys()) {
+      const old = countingInstances(key, before);
+      for (const instance of countingInstances(key, now)) {
+        if (!old.includes(instance)) keysFor.get(instance)?.push(key);
+      }
+    }
+    await Promise.all(Array.from(keysFor, ([instance, keys]) => this.#send(instance, keys)));
+  }
+
+  /** To one instance, or to all. */
+  async #send(instance: string | undefined, keys: readonly string[]): Promise<void> {
+    try {
+      for (let i = 0; i < keys.length; i += COPIES_AT_ONCE) {
+        const copies = this.#copiesOf(keys.slice(i, i + COPIES_AT_ONCE));
+        if (instance === undefined) await this.#channel.publish(copies);
+        else await this.#channel.send(instance, copies);
+      }
+    } catch (error) {
+      this.#unsent(error);
+    }
+  }
+
+  #copiesOf(keys: readonly string[]): Copy[] {
+    return keys.flatMap((key): Copy[] => {
+      const window = this.#table.get(key);
+      return window === undefined ? [] : [[key, window]];
+    });
+  }
+
+  /** Replaces exactly the windows that are here: another instance may have begun the next one already. */
+  #clear(): void {
+    const now = this.#program.platform.wallMs();
+    for (const key of this.#table.keys()) {
+      const window = this.#table.get(key);
+      if (window?.shares.length) this.#table.set(key, cleared(window, 0, now));
+    }
+  }
+
+  #within(ready: () => Promise<void>): Promise<void> {
+    return meetWithin({ ready }, PATIENCE_MS, this.#program.platform);
+  }
+}

@@ -1,0 +1,62 @@
+/**
+ * The windows that an instance has, by key: those that it counts, and the latest copy of those that it has asked for.
+ * @module
+ */
+import { merged } from "./hit-window.ts";
+import type { HitWindow } from "./hit-window.ts";
+
+/** Clients of one rate limit that an instance remembers. For each further one it forgets another, and reports a `trouble`. */
+export const MAX_CLIENTS = 1_000_000;
+
+export class WindowTable {
+  readonly #windows = new Map<string, HitWindow>();
+  readonly #now: () => number;
+  readonly #onFull: () => void;
+  readonly #most: number;
+  /** Goes round the table. Each write moves it on, so old windows go without a timer. */
+  #sweep: Iterator<[string, HitWindow], undefined> = this.#windows.entries();
+
+  constructor(now: () => number, onFull: () => void, most: number = MAX_CLIENTS) {
+    this.#now = now;
+    this.#onFull = onFull;
+    this.#most = most;
+  }
+
+  /** Also some whose windows are over. */
+  keys(): string[] {
+    return [...this.#windows.keys()];
+  }
+
+  get(key: string): HitWindow | undefined {
+    const window = this.#windows.get(key);
+    return window !== undefined && window.keepUntil > this.#now() ? window : undefined;
+  }
+
+  set(key: string, window: HitWindow): void {
+    const now = this.#now();
+    // More than the one key that a write can add.
+    for (let i = 0; i < 3; i++) {
+      const next = this.#next();
+      if (next !== undefined && next[1].keepUntil <= now) this.#windows.delete(next[0]);
+    }
+    if (this.#windows.size >= this.#most && !this.#windows.has(key)) {
+      this.#windows.delete(this.#next()?.[0] ?? key);
+      this.#onFull();
+    }
+    this.#windows.set(key, window);
+  }
+
+  /** Takes the copy of another instance. */
+  merge(key: string, copy: HitWindow | undefined): void {
+    if (copy === undefined || copy.keepUntil <= this.#now()) return;
+    const own = this.get(key);
+    this.set(key, own === undefined ? copy : merged(own, copy));
+  }
+
+  #next(): [string, HitWindow] | undefined {
+    const { value } = this.#sweep.next();
+    if (value !== undefined) return value;
+    this.#sweep = this.#windows.entries();
+    return this.#sweep.next().value;
+  }
+}
