@@ -1,0 +1,69 @@
+/**
+ * What the programs for rate limits share: three nodes on loopback, and requests to their servers.
+ * @module
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { createNode } from "hearsay";
+
+/** No window ends while a program runs. */
+export const HOUR_MS = 3_600_000;
+
+/** Three nodes that know each other. */
+export async function startNodes() {
+  const nodes = [];
+  for (const name of ["a", "b", "c"]) {
+    const seeds = nodes.map(({ address }) => address);
+    const node = createNode({ name, bind: "127.0.0.1:0", seeds });
+    await node.start();
+    await node.ready();
+    nodes.push(node);
+  }
+  return nodes;
+}
+
+/** Waits until a condition holds. The runner's time limit ends a wait in vain. */
+export async function until(condition) {
+  while (!(await condition())) await sleep(20);
+}
+
+/**
+ * Waits until the instances count together: on a busy machine, that can take longer than first hits wait.
+ * `hit` counts a key at an instance, and resolves with its number.
+ */
+export async function untilShared(hit) {
+  let round = 0;
+  await until(async () => {
+    round++;
+    for (let key = 0; key < 12; key++) {
+      for (const instance of [0, 1, 2]) {
+        if ((await hit(instance, `probe ${round} ${key}`)) !== instance + 1) return false;
+      }
+    }
+    return true;
+  });
+}
+
+/** Asks the servers in turn, and resolves with the status and the `Retry-After` of each answer. */
+export async function askInTurn(servers, path, times) {
+  const statuses = [];
+  const waits = [];
+  for (let i = 0; i < times; i++) {
+    const { port } = servers[i % servers.length].address();
+    const headers = { connection: "close" };
+    const response = await fetch(`http://127.0.0.1:${port}${path}`, { headers });
+    await response.arrayBuffer();
+    statuses.push(response.status);
+    waits.push(Number(response.headers.get("retry-after")));
+  }
+  return { statuses, waits };
+}
+
+/** The statuses of so many requests within a limit, and so many beyond it. */
+export function passedThenRefused(passed, refused) {
+  return [...Array(passed).fill(200), ...Array(refused).fill(429)];
+}
+
+/** Whether a `Retry-After` is that many hours, less the time that a program may take. */
+export function isHours(seconds, hours) {
+  return seconds <= hours * 3600 && seconds > hours * 3600 - 900;
+}
