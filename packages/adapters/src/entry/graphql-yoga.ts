@@ -1,0 +1,30 @@
+/**
+ * `@hearsay/adapters/graphql-yoga`: events reach the subscriptions of all instances of GraphQL Yoga, without Redis.
+ *
+ * @example
+ * ```ts
+ * import { createEventTarget } from "@hearsay/adapters/graphql-yoga";
+ * import { createPubSub } from "graphql-yoga";
+ *
+ * const pubSub = createPubSub({ eventTarget: createEventTarget() });
+ * ```
+ * @module
+ */
+import { HearsayEventTarget } from "../graphql/event-target.ts";
+import type { EventTargetOptions } from "../graphql/event-target.ts";
+import type { NodeOrOptions } from "../node/program-node.ts";
+
+export type { EventTargetOptions, HearsayEventTarget } from "../graphql/event-target.ts";
+export type { NodeOrOptions } from "../node/program-node.ts";
+
+/**
+ * Makes the value for the option `eventTarget` of Yoga's `createPubSub`.
+ * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the adapter makes and starts; `close()` stops that
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function createEventTarget(
+  node?: NodeOrOptions,
+  options: EventTargetOptions = {},
+): HearsayEventTarget {
+  return new HearsayEventTarget(node, options);
+}

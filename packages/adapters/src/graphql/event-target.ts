@@ -1,0 +1,116 @@
+/**
+ * The event target for `createPubSub` of GraphQL Yoga.
+ *
+ * Yoga's listener pushes `event.detail` into the iterator of a subscription, which throws if that is a rejected promise. An event
+ * target has no other way to tell a subscriber of a loss.
+ * @module
+ */
+import { programNode } from "../node/program-node.ts";
+import type { NodeOrOptions } from "../node/program-node.ts";
+import { unsentReporter } from "../node/troubles.ts";
+import { checkTriggerOptions } from "./options.ts";
+import type { TriggerOptions, TriggerRule } from "./options.ts";
+import { Triggers } from "./triggers.ts";
+import type { TriggerListener } from "./triggers.ts";
+
+/* oxlint-disable typescript/no-explicit-any -- Yoga gives payloads their types */
+
+/** Options of `createEventTarget`. Give all instances the same. */
+export interface EventTargetOptions extends TriggerOptions {
+  /** Two functions between a payload and its text, such as those of superjson. @default JSON */
+  readonly serializer?: { stringify(payload: any): string; parse(text: string): unknown };
+}
+
+/** Gets events whose `detail` is the payload. */
+export type YogaListener = ((event: any) => void) | { handleEvent(event: any): void };
+
+const RULES: Record<string, TriggerRule> = {
+  serializer: [
+    "an object with the functions stringify and parse",
+    (value: any) => typeof value?.stringify === "function" && typeof value.parse === "function",
+  ],
+};
+
+/** Sends events to the listeners of all instances. */
+export class HearsayEventTarget {
+  readonly #triggers: Triggers;
+  readonly #unsent: (error: unknown) => void;
+  readonly #listeners = new Map<string, Map<YogaListener, TriggerListener>>();
+
+  /** @internal */
+  constructor(node: NodeOrOptions, options: EventTargetOptions) {
+    checkTriggerOptions(options, RULES);
+    const { key = "graphql", serializer = JSON } = options;
+    const program = programNode(node);
+    this.#unsent = unsentReporter(program, key);
+    this.#triggers = new Triggers(program, key, {
+      stringify: (payload) => serializer.stringify(payload),
+      parse: (text) => serializer.parse(text),
+    });
+  }
+
+  /**
+   * Calls the listener for each event of this type from now on.
+   * @throws HearsayError `ERR_QUEUE_FULL`, `ERR_STATE`
+   */
+  addEventListener(type: string, callback: YogaListener | null): void {
+    const listeners = this.#listeners.get(type) ?? new Map<YogaListener, TriggerListener>();
+    if (!callback || listeners.has(callback)) return;
+    const listener = this.#listenerFor(type, callback);
+    this.#triggers.subscribe(type, listener);
+    this.#listeners.set(type, listeners.set(callback, listener));
+  }
+
+  /** Removes a listener. */
+  removeEventListener(type: string, callback: YogaListener | null): void {
+    const listeners = this.#listeners.get(type);
+    const listener = callback && listeners?.get(callback);
+    if (!callback || !listeners || !listener) return;
+    listeners.delete(callback);
+    if (listeners.size === 0) this.#listeners.delete(type);
+    this.#triggers.unsubscribe(type, listener);
+  }
+
+  /**
+   * Sends an event to the listeners of its type on all instances. One that cannot be sent is a `trouble`.
+   * @throws what the serializer throws
+   */
+  dispatchEvent(event: { readonly type: string; readonly detail?: unknown }): boolean {
+    this.#triggers.publish(event.type, event.detail ?? null).catch(this.#unsent);
+    return true;
+  }
+
+  /** Removes all listeners, sends the last events, and closes the node if the adapter has made it. */
+  close(): Promise<void> {
+    this.#listeners.clear();
+    return this.#triggers.close();
+  }
+
+  #listenerFor(type: string, callback: YogaListener): TriggerListener {
+    /** Until the iterator has room for it. */
+    let failure: Promise<never> | undefined;
+    const fail = (error: Error): void => {
+      failure ??= Promise.reject(error);
+      failure.catch(() => {});
+    };
+    const push = (value: unknown): void => {
+      const event = Object.assign(new Event(type), { detail: failure ?? value });
+      try {
+        if (typeof callback === "function") callback(event);
+        else callback.handleEvent(event);
+        failure = undefined;
+      } catch (error) {
+        // A slow client is no mistake of the application, and must not end its process.
+        if ((error as Error | undefined)?.name !== "RepeaterOverflowError") throw error;
+        if (failure === undefined) fail(this.#triggers.reportSlowReader(type));
+      }
+    };
+    return {
+      event: push,
+      missed: (error) => {
+        fail(error);
+        push(undefined);
+      },
+    };
+  }
+}

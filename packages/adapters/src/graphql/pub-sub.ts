@@ -1,0 +1,138 @@
+/**
+ * The `PubSubEngine` of graphql-subscriptions 2 and 3.
+ * @module
+ */
+import { programNode } from "../node/program-node.ts";
+import type { NodeOrOptions } from "../node/program-node.ts";
+import { EventIterator } from "./event-iterator.ts";
+import { A_FUNCTION, checkTriggerOptions, refusedArgument } from "./options.ts";
+import type { TriggerOptions, TriggerRule } from "./options.ts";
+import { Triggers } from "./triggers.ts";
+import type { TriggerListener } from "./triggers.ts";
+
+/* oxlint-disable typescript/no-explicit-any -- payloads have no type in graphql-subscriptions */
+
+/** Options of `createPubSub`. Give all instances the same. */
+export interface PubSubOptions extends TriggerOptions {
+  /** Makes the text of a payload. @default JSON.stringify */
+  readonly serializer?: (payload: any) => string;
+  /** Makes the payload of a text. `channel` is the trigger. @default JSON.parse */
+  readonly deserializer?: (text: string, context: { channel: string }) => unknown;
+  /** The second argument of `JSON.parse`, to restore dates, for example. Not together with `deserializer`. */
+  readonly reviver?: (key: string, value: any) => unknown;
+  /** Bytes of events that can wait for the reader of one iterator. With more, it ends with `ERR_MISSED`. @default 16 MiB */
+  readonly maxQueuedBytes?: number;
+}
+
+const RULES: Record<string, TriggerRule> = {
+  serializer: A_FUNCTION,
+  deserializer: A_FUNCTION,
+  reviver: A_FUNCTION,
+  maxQueuedBytes: [
+    "a whole number above 0",
+    (value) => Number.isSafeInteger(value) && (value as number) > 0,
+  ],
+};
+
+/** Sends events to the subscribers of all instances. */
+export class HearsayPubSub {
+  readonly #triggers: Triggers;
+  readonly #maxQueuedBytes: number;
+  readonly #subscriptions = new Map<number, readonly [string, TriggerListener]>();
+  #lastId = 0;
+
+  /** @internal */
+  constructor(node: NodeOrOptions, options: PubSubOptions) {
+    checkTriggerOptions(options, RULES);
+    const { key = "graphql", serializer, deserializer, reviver } = options;
+    if (deserializer !== undefined && reviver !== undefined) {
+      throw refusedArgument("reviver", "none beside a deserializer", "both");
+    }
+    this.#maxQueuedBytes = options.maxQueuedBytes ?? 16 << 20;
+    this.#triggers = new Triggers(programNode(node), key, {
+      stringify: serializer ?? ((payload) => JSON.stringify(payload) ?? "null"),
+      parse: (text, channel) =>
+        deserializer === undefined ? JSON.parse(text, reviver) : deserializer(text, { channel }),
+    });
+  }
+
+  /**
+   * Sends an event to the subscribers of its trigger on all instances. Resolves when there is room for the next one.
+   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_OPTION`, `ERR_STATE`; what the serializer throws
+   */
+  async publish(trigger: string, payload: unknown): Promise<void> {
+    return this.#triggers.publish(nameOf(trigger), payload);
+  }
+
+  /**
+   * Calls `onMessage` for each event from now on. Resolves with a number for `unsubscribe`, when the other instances know of it.
+   * @throws HearsayError `ERR_OPTION`, also for the option `pattern`; `ERR_QUEUE_FULL`, `ERR_STATE`
+   */
+  async subscribe(
+    trigger: string,
+    onMessage: ((payload: any) => unknown) | Function,
+    options?: object,
+  ): Promise<number> {
+    const name = nameOf(trigger);
+    if (typeof onMessage !== "function") {
+      throw refusedArgument("onMessage", "a function", onMessage);
+    }
+    refusePatterns(options);
+    const listener = { event: (value: unknown) => void onMessage(value) };
+    const id = ++this.#lastId;
+    this.#triggers.subscribe(name, listener);
+    this.#subscriptions.set(id, [name, listener]);
+    await this.#triggers.known(name);
+    return id;
+  }
+
+  /** Ends a subscription. A second call does nothing. */
+  unsubscribe(id: number): void {
+    const subscription = this.#subscriptions.get(id);
+    this.#subscriptions.delete(id);
+    if (subscription !== undefined) this.#triggers.unsubscribe(...subscription);
+  }
+
+  /**
+   * The events of one trigger or several, from the first `next()` on. After a loss, it throws `ERR_MISSED`.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  asyncIterableIterator<T>(
+    triggers: string | readonly string[],
+    options?: object,
+  ): AsyncIterableIterator<T>;
+  /** For the type `PubSubEngine`, which asks for a class with private members. */
+  asyncIterableIterator(triggers: string | readonly string[]): any;
+  asyncIterableIterator(triggers: string | readonly string[], options?: object): unknown {
+    refusePatterns(options);
+    const names = [triggers].flat().map((trigger) => nameOf(trigger));
+    return new EventIterator(this.#triggers, names, this.#maxQueuedBytes);
+  }
+
+  /** The name of `asyncIterableIterator` in graphql-subscriptions 2. */
+  asyncIterator<T>(
+    triggers: string | readonly string[],
+    options?: object,
+  ): AsyncIterableIterator<T> {
+    return this.asyncIterableIterator<T>(triggers, options);
+  }
+
+  /** Ends all subscriptions, sends the last events, and closes the node if the adapter has made it. */
+  close(): Promise<void> {
+    this.#subscriptions.clear();
+    return this.#triggers.close();
+  }
+}
+
+/** Programs also use numbers, such as ids and enums. */
+function nameOf(trigger: unknown): string {
+  if (typeof trigger === "string" || typeof trigger === "number") return `${trigger}`;
+  throw refusedArgument("trigger", "a text", trigger);
+}
+
+/** A program that comes from Redis would wait for events that never come. */
+function refusePatterns(options: { readonly pattern?: unknown } | undefined): void {
+  if (!options?.pattern) return;
+  const expected = "none: list the triggers, or use one trigger and withFilter";
+  throw refusedArgument("pattern", expected, options.pattern);
+}

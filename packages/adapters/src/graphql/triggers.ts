@@ -1,0 +1,180 @@
+/**
+ * Events by the name of their trigger, for both adapters for GraphQL. Each trigger is a topic, which is open while it is used.
+ * @see docs/adapters/graphql.md
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { HearsayError } from "hearsay";
+import type { Topic } from "hearsay";
+import { meetWithin } from "../node/meeting.ts";
+import { endWithNode } from "../node/program-node.ts";
+import type { ProgramNode } from "../node/program-node.ts";
+import { reportTrouble } from "../node/troubles.ts";
+import { refusedArgument } from "./options.ts";
+import { EventPublisher, openTriggerTopic, TRIGGER_MEETING_MS } from "./publisher.ts";
+
+export interface EventFormat {
+  stringify(value: unknown): unknown;
+  parse(text: string, trigger: string): unknown;
+}
+
+export interface TriggerListener {
+  /** @param size the length of the event's text */
+  event(value: unknown, size: number): void;
+  /** Events will not come. Later ones do. */
+  missed?(error: HearsayError): void;
+  /** The adapter has closed. */
+  closed?(): void;
+}
+
+interface Subscribed {
+  readonly listeners: Set<TriggerListener>;
+  readonly topic: Topic<string>;
+  readonly unsubscribe: () => void;
+}
+
+/** The longest name of a topic. */
+const TOPIC_BYTES = 128;
+/** Losses are reported at most once in this time. */
+const REPEAT_MS = 60_000;
+
+export class Triggers {
+  /** Sends the last events, and closes the node if it is the adapter's own. */
+  readonly close: () => Promise<void>;
+  readonly #program: ProgramNode;
+  readonly #key: string;
+  readonly #format: EventFormat;
+  readonly #publisher: EventPublisher;
+  readonly #subscribed = new Map<string, Subscribed>();
+  #reportedAt = -Infinity;
+  #isClosed = false;
+
+  constructor(program: ProgramNode, key: string, format: EventFormat) {
+    this.#program = program;
+    this.#key = key;
+    this.#format = format;
+    this.#publisher = new EventPublisher(program);
+    this.close = endWithNode(program, `GraphQL events ${key}`, () => this.#end());
+  }
+
+  /**
+   * Subscribers here get the value through its text, as all others do.
+   * @throws what the serializer throws; HearsayError `ERR_OPTION`
+   */
+  publish(trigger: string, value: unknown): Promise<void> {
+    if (this.#isClosed) return Promise.reject(this.#closed());
+    const text = this.#format.stringify(value);
+    if (typeof text !== "string") throw refusedArgument("serializer", "a text as its result", text);
+    return this.#publisher.publish(this.#topicName(trigger), text);
+  }
+
+  /** @throws HearsayError `ERR_STATE`, `ERR_QUEUE_FULL` */
+  subscribe(trigger: string, listener: TriggerListener): void {
+    if (this.#isClosed) throw this.#closed();
+    (this.#subscribed.get(trigger) ?? this.#open(trigger)).listeners.add(listener);
+  }
+
+  unsubscribe(trigger: string, listener: TriggerListener): void {
+    const subscribed = this.#subscribed.get(trigger);
+    if (subscribed?.listeners.delete(listener) !== true || subscribed.listeners.size > 0) return;
+    this.#subscribed.delete(trigger);
+    subscribed.unsubscribe();
+    this.#publisher.retire([subscribed.topic]);
+  }
+
+  /** Resolves when the other instances know that this one subscribes. */
+  known(trigger: string): Promise<void> {
+    const { node, platform } = this.#program;
+    const ready = async (): Promise<void> => {
+      await node.ready();
+      // A topic is never ready on a lone node. Members without channels are not of hearsay.
+      const isAlone = node.members().every((one) => one.name === node.name || one.channels === 0);
+      if (!isAlone) await this.#subscribed.get(trigger)?.topic.ready();
+    };
+    return meetWithin({ ready }, TRIGGER_MEETING_MS, platform);
+  }
+
+  /** Reports that a subscriber has not read its events, and returns the error for it. */
+  reportSlowReader(trigger: string): HearsayError {
+    const error = missedEvents(trigger, "the subscriber reads too slowly");
+    this.#report(error);
+    return error;
+  }
+
+  #open(trigger: string): Subscribed {
+    const topic = openTriggerTopic(this.#program.node, this.#topicName(trigger));
+    const listeners = new Set<TriggerListener>();
+    const unsubscribe = topic.subscribe(({ value }) => this.#deliver(trigger, value, listeners), {
+      onMissed: ({ count }) => {
+        const why = `its server was cut off or too slow for ${count} of them`;
+        this.#lose(missedEvents(trigger, why), listeners);
+      },
+    });
+    const subscribed = { listeners, topic, unsubscribe };
+    this.#subscribed.set(trigger, subscribed);
+    return subscribed;
+  }
+
+  #deliver(trigger: string, text: string, listeners: Set<TriggerListener>): void {
+    let value: unknown;
+    try {
+      value = this.#format.parse(text, trigger);
+    } catch (cause) {
+      return this.#lose(missedEvents(trigger, "its server cannot parse one", cause), listeners);
+    }
+    callEach(listeners, (listener) => listener.event(value, text.length));
+  }
+
+  #lose(error: HearsayError, listeners: Set<TriggerListener>): void {
+    this.#report(error);
+    callEach(listeners, (listener) => listener.missed?.(error));
+  }
+
+  #report(error: HearsayError): void {
+    const now = this.#program.platform.now();
+    if (now - this.#reportedAt < REPEAT_MS) return;
+    this.#reportedAt = now;
+    reportTrouble(this.#program, error);
+  }
+
+  #topicName(trigger: string): string {
+    const name = `${this.#key} ${trigger}`;
+    if (Buffer.byteLength(name) <= TOPIC_BYTES) return name;
+    return `${this.#key}#${createHash("sha256").update(trigger).digest("base64url")}`;
+  }
+
+  #end(): Promise<void> {
+    this.#isClosed = true;
+    for (const [trigger, { listeners }] of this.#subscribed) {
+      callEach(listeners, (listener) => {
+        this.unsubscribe(trigger, listener);
+        listener.closed?.();
+      });
+    }
+    return this.#publisher.close();
+  }
+
+  #closed(): HearsayError {
+    const message = `the adapter for GraphQL "${this.#key}" was closed: stop the server before it`;
+    return new HearsayError("ERR_STATE", message);
+  }
+}
+
+/** A client may see the message, so it names neither the trigger nor a member. */
+function missedEvents(trigger: string, why: string, cause?: unknown): HearsayError {
+  const message = `a subscription has missed events, because ${why}: subscribe again, and load the current data`;
+  return new HearsayError("ERR_MISSED", message, { received: trigger, cause });
+}
+
+/** A listener that is added meanwhile is not called. An exception is uncaught, as with Redis, but only after all calls. */
+function callEach(listeners: Set<TriggerListener>, call: (one: TriggerListener) => void): void {
+  for (const listener of Array.from(listeners)) {
+    try {
+      if (listeners.has(listener)) call(listener);
+    } catch (error) {
+      queueMicrotask(() => {
+        throw error;
+      });
+    }
+  }
+}
