@@ -1,0 +1,116 @@
+/**
+ * Three servers of Hocuspocus with real clients and one storage: edits, awareness, stateless messages, and one store.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createExtension } from "@hearsay/adapters/hocuspocus";
+import { HocuspocusProvider, HocuspocusProviderWebsocket } from "@hocuspocus/provider";
+import { Hocuspocus, Server } from "@hocuspocus/server";
+import { WebSocket } from "ws";
+import * as Y from "yjs";
+import { startNodes, until } from "./support/limited.mjs";
+
+const complaints = [];
+console.error = (...words) => complaints.push(words);
+process.on("warning", (warning) => warning.name.startsWith("Hearsay") && complaints.push(warning));
+
+let saved;
+const stores = [];
+
+async function startServer(node) {
+  const configuration = {
+    quiet: true,
+    stopOnSignals: false,
+    // Only the end of a connection starts a store.
+    debounce: 3_600_000,
+    maxDebounce: 3_600_000,
+    extensions: [createExtension(node)],
+    async onLoadDocument({ document }) {
+      if (saved !== undefined) Y.applyUpdate(document, saved);
+    },
+    async onStoreDocument({ document }) {
+      saved = Y.encodeStateAsUpdate(document);
+      stores.push(document.getText().toString());
+    },
+    async onStateless({ document, payload }) {
+      document.broadcastStateless(payload);
+    },
+  };
+  if (typeof Server !== "function") {
+    const server = new Hocuspocus({ ...configuration, address: "127.0.0.1", port: 0 });
+    await server.listen();
+    return { server, instance: server, port: server.address.port };
+  }
+  const server = new Server(configuration);
+  await once(server.httpServer.listen(0, "127.0.0.1"), "listening");
+  return { server, instance: server.hocuspocus, port: server.address.port };
+}
+
+/** Resolves when the client is synced. */
+async function connect({ port }, user) {
+  const url = `ws://127.0.0.1:${port}`;
+  const socket = new HocuspocusProviderWebsocket({ url, WebSocketPolyfill: WebSocket });
+  const document = new Y.Doc();
+  const text = document.getText();
+  const client = { text, heard: [], synced: undefined };
+  const provider = new HocuspocusProvider({
+    websocketProvider: socket,
+    name: "notes",
+    document,
+    // Clients of version 2 would reach each other inside the process.
+    broadcast: false,
+    onSynced: () => (client.synced ??= text.toString()),
+    onStateless: ({ payload }) => client.heard.push(payload),
+  });
+  provider.attach?.();
+  provider.setAwarenessField("user", user);
+  await until(() => client.synced !== undefined);
+  return Object.assign(client, {
+    provider,
+    users: () => Array.from(provider.awareness.getStates().values(), (state) => state.user).sort(),
+    end() {
+      provider.destroy();
+      socket.destroy();
+      document.destroy();
+    },
+  });
+}
+
+const nodes = await startNodes();
+const [a, b, c] = await Promise.all(nodes.map((node) => startServer(node)));
+const textAt = ({ instance }) => instance.documents.get("notes")?.getText().toString();
+
+const ann = await connect(a, "ann");
+ann.text.insert(0, "tea");
+await until(() => textAt(a) === "tea");
+const bob = await connect(b, "bob");
+assert.equal(bob.synced, "tea");
+assert.deepEqual(stores, []);
+
+bob.text.insert(3, " for two");
+await until(() => ann.text.toString() === "tea for two");
+await until(() => [ann, bob].every((client) => client.users().join() === "ann,bob"));
+
+ann.provider.sendStateless("grüß dich");
+await until(() => bob.heard.length > 0 && ann.heard.length > 0);
+assert.equal(c.instance.getDocumentsCount(), 0);
+
+// A deployment: the first server stores, and the second has nothing left to store.
+ann.end();
+await a.server.destroy();
+await nodes[0].close();
+await until(() => bob.users().join() === "bob");
+assert.deepEqual(bob.heard, ["grüß dich"]);
+bob.end();
+await until(() => b.instance.getDocumentsCount() === 0);
+assert.deepEqual(stores, ["tea for two"]);
+
+const direct = await c.instance.openDirectConnection("notes");
+await direct.transact((document) => document.getText().delete(0, 8));
+await direct.disconnect();
+assert.deepEqual(stores, ["tea for two", "two"]);
+
+await Promise.all([b, c].map(({ server }) => server.destroy()));
+await Promise.all(nodes.map((node) => node.close()));
+assert.deepEqual(complaints, []);

@@ -1,0 +1,80 @@
+/**
+ * `@hearsay/adapters/hocuspocus`: clients of several Hocuspocus servers edit the same Yjs documents, without Redis.
+ *
+ * @example
+ * ```ts
+ * import { createExtension } from "@hearsay/adapters/hocuspocus";
+ * import { Server } from "@hocuspocus/server";
+ *
+ * await new Server({ port: 1234, extensions: [createExtension()] }).listen();
+ * ```
+ * @module
+ */
+import { HearsayError } from "hearsay";
+import type { RingOptions } from "hearsay";
+import { SharedDocuments } from "../hocuspocus/documents.ts";
+import type { DocumentPayload, HocuspocusInstance } from "../hocuspocus/framework.ts";
+import { programNode } from "../node/program-node.ts";
+import type { NodeOrOptions } from "../node/program-node.ts";
+
+export type { NodeOrOptions } from "../node/program-node.ts";
+
+/** Options of `createExtension`. Give all instances the same. */
+export interface ExtensionOptions {
+  /**
+   * Instances with the same key share their documents. Give each application its own if several share a cluster. Up to 64 letters,
+   * digits, and `_.:/-`.
+   * @default "hocuspocus"
+   */
+  readonly key?: string;
+  /** Which side of a cut network stores documents. Clients edit on all sides. @default "all" */
+  readonly policy?: RingOptions["policy"];
+}
+
+/** An extension of Hocuspocus. */
+export interface HearsayExtension {
+  /** Its name in the start screen of Hocuspocus. */
+  readonly extensionName: string;
+  /** Above that of other extensions, so that it loads a document first. */
+  readonly priority: number;
+  /** Stores what is not stored yet, ends the extension, and closes the node if the extension has made it. `server.destroy()` calls it. */
+  close(): Promise<void>;
+}
+
+/**
+ * Makes an extension for Hocuspocus 2.15.3, 3 or 4.
+ * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the adapter makes and starts; `close()` stops that
+ * @throws HearsayError `ERR_OPTION`, also for a second extension with the same key on one node
+ */
+export function createExtension(
+  node?: NodeOrOptions,
+  options: ExtensionOptions = {},
+): HearsayExtension {
+  checkOptions(options);
+  const { key = "hocuspocus", policy = "all" } = options;
+  const documents = new SharedDocuments(programNode(node), key, { policy });
+  const hooks = {
+    onConfigure: ({ instance, version }: { instance: HocuspocusInstance; version: string }) =>
+      documents.configure(instance, version),
+    onLoadDocument: (payload: DocumentPayload) => documents.load(payload),
+    beforeUnloadDocument: ({ documentName }: DocumentPayload) => documents.unload(documentName),
+    beforeBroadcastStateless: (hook: { documentName: string; payload: string }) =>
+      documents.broadcast(hook.documentName, hook.payload),
+    onDestroy: documents.close,
+  };
+  return { extensionName: "hearsay", priority: 1000, close: documents.close, ...hooks };
+}
+
+function checkOptions(options: ExtensionOptions): void {
+  const refuse = (option: string, expected: string, received: unknown): never => {
+    const message = `${option}: expected ${expected}, got ${String(received)}`;
+    throw new HearsayError("ERR_OPTION", message, { option, expected, received });
+  };
+  if (typeof options !== "object" || options === null) refuse("options", "an object", options);
+  const unknown = Object.keys(options).find((name) => name !== "key" && name !== "policy");
+  if (unknown !== undefined) refuse("options", "only key, policy", unknown);
+  const { key = "hocuspocus" } = options;
+  if (typeof key !== "string" || !/^[\w.:/-]{1,64}$/u.test(key)) {
+    refuse("key", "1 to 64 letters, digits, and _.:/-", key);
+  }
+}

@@ -1,0 +1,176 @@
+/**
+ * Decides whether one document is stored here, and runs the hooks that do it.
+ *
+ *     a change ──▶ Hocuspocus's debounce ──▶ a turn ──▶ ask the holders ──▶ stored already? ──▶ hooks ──▶ tell the holders
+ *
+ * A store begins where the change was made, so its hooks get the context of that change. Other holders store the change only if
+ * that instance goes, or if they unload the document first.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import * as Y from "yjs";
+import type { DocumentPayload, HocuspocusDocument, RunHooks } from "./framework.ts";
+import { storePayloadOf } from "./framework.ts";
+import type { DocumentHolders } from "./holders.ts";
+import type { StorageFacts } from "./messages.ts";
+import type { IsExclusive, StoreTurns } from "./store-turns.ts";
+
+/** What all documents of an extension share. */
+export interface DocumentPorts {
+  readonly holders: DocumentHolders;
+  readonly turns: StoreTurns;
+  readonly remoteOrigin: unknown;
+  /** The hooks of Hocuspocus, without the extension's part in them. */
+  readonly runHooks: RunHooks;
+  /** A hook that no call of Hocuspocus waits for has thrown. */
+  failed(hook: string, document: string, error: unknown): void;
+}
+
+/** Documents into which the storage is read for a comparison. They are not shared. */
+export const STORED_COPIES: WeakSet<object> = new WeakSet();
+
+export class DocumentStorage {
+  /** Whether the document has changed since the first holder loaded it. */
+  isEdited = false;
+  readonly #load: DocumentPayload;
+  readonly #ports: DocumentPorts;
+  readonly #share: (update: Uint8Array) => void;
+  /** The fingerprint of the latest state in the storage, if that is known. */
+  #stored: string | undefined;
+  /** Counts what has made `#stored` old. */
+  #news = 0;
+  /** `holders.changes` when the storage was read last. */
+  #readAt: number;
+  #queue: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
+
+  /** @param share applies edits from the storage, and sends the new ones to the holders */
+  constructor(load: DocumentPayload, ports: DocumentPorts, share: (update: Uint8Array) => void) {
+    this.#share = share;
+    this.#load = load;
+    this.#ports = ports;
+    this.#readAt = ports.holders.changes;
+  }
+
+  get facts(): StorageFacts {
+    return { isEdited: this.isEdited, stored: this.#stored };
+  }
+
+  /** Another instance has stored this state. `undefined` if it may have stored any. */
+  noteStored(fingerprint: string | undefined): void {
+    this.#stored = fingerprint;
+    this.#news++;
+  }
+
+  /** The document is unloaded. Returns whether its edits are stored for sure: a store without a turn may have replaced a newer one. */
+  close(): boolean {
+    this.#isClosed = true;
+    if (!this.isEdited) return true;
+    return !this.#ports.turns.isOver && this.#stored === fingerprintOf(this.#load.document);
+  }
+
+  /** Runs the hooks `onStoreDocument`, unless the storage has the present state. Resolves with whether they have run. */
+  store(payload: DocumentPayload): Promise<boolean> {
+    const { document } = this.#load;
+    const done = this.#queue.then(() => {
+      const isSure = this.#readAt === this.#ports.holders.changes;
+      if (isSure && this.#stored === fingerprintOf(document)) return false;
+      return this.#ports.turns.take(document.name, (turn) => this.#storeInTurn(payload, turn));
+    });
+    this.#queue = done.catch(() => {});
+    return done;
+  }
+
+  /** Stores edits for which Hocuspocus starts no store here. It never rejects. */
+  async rescue(): Promise<void> {
+    const { document } = this.#load;
+    const { remoteOrigin, runHooks, failed } = this.#ports;
+    await this.#queue;
+    // A document that is loading may lack what the storage has.
+    if (!this.isEdited || document.isLoading) return;
+    const payload = storePayloadOf(this.#load, remoteOrigin);
+    try {
+      if (await this.store(payload)) await runHooks("afterStoreDocument", payload);
+    } catch (error) {
+      // An error without a message is how a hook skips the later ones.
+      const { message, name } = (error ?? {}) as Partial<Error>;
+      if (message && name !== "SkipFurtherHooksError") failed("storing", document.name, error);
+    }
+  }
+
+  /** Resolves when no store is under way or waits. */
+  async idle(): Promise<void> {
+    for (let awaited; awaited !== this.#queue;) await (awaited = this.#queue);
+  }
+
+  async #storeInTurn(payload: DocumentPayload, isExclusive: IsExclusive): Promise<boolean> {
+    const { document } = this.#load;
+    const { name } = document;
+    const { holders, turns, runHooks } = this.#ports;
+    // The holders would take an instance that asks for one of them.
+    if (this.#isClosed) return false;
+    // The store before this one may have had edits that are still on their way here.
+    await holders.ask(turns.isOver ? [] : holders.of(name), name, Y.encodeStateVector(document));
+    if (this.#readAt !== holders.changes || !isExclusive()) await this.#mergeStorage();
+    const fingerprint = fingerprintOf(document);
+    if (this.#stored === fingerprint) return false;
+    const news = this.#news;
+    await runHooks("onStoreDocument", payload);
+    // If two stores have overlapped, either can have been the later one.
+    this.#stored = news === this.#news ? fingerprint : undefined;
+    holders.send(holders.of(name), { type: "stored", name, fingerprint });
+    return true;
+  }
+
+  /** An instance that this one could not hear may have stored edits, and closed the document. A store must not erase them. */
+  async #mergeStorage(): Promise<void> {
+    const { document } = this.#load;
+    const { holders, failed } = this.#ports;
+    const { changes } = holders;
+    try {
+      const { update, writers, fingerprint } = await this.#read();
+      const known = new Set(writersOf(document));
+      // A hook that makes new content at each call, such as a template, would double it. Its writers differ each time.
+      const isSaved =
+        writers.every((writer) => known.has(writer)) ||
+        (await this.#read()).writers.some((writer) => writers.includes(writer));
+      if (isSaved && writers.length > 0) {
+        this.#stored = fingerprint;
+        this.#share(update);
+      }
+      this.#readAt = changes;
+    } catch (error) {
+      failed("loading", document.name, error);
+    }
+  }
+
+  async #read(): Promise<{ update: Uint8Array; writers: number[]; fingerprint: string }> {
+    const { document } = this.#load;
+    const Document = document.constructor as new (name: string) => HocuspocusDocument;
+    const copy = new Document(document.name);
+    STORED_COPIES.add(copy);
+    try {
+      await this.#ports.runHooks("onLoadDocument", { ...this.#load, document: copy }, (result) => {
+        if (result instanceof Uint8Array) Y.applyUpdate(copy, result);
+        else if (result instanceof Y.Doc && result !== copy) {
+          Y.applyUpdate(copy, Y.encodeStateAsUpdate(result));
+        }
+      });
+      const update = Y.encodeStateAsUpdate(copy);
+      return { update, writers: writersOf(copy), fingerprint: fingerprintOf(copy) };
+    } finally {
+      copy.destroy();
+    }
+  }
+}
+
+/** The same on all instances that have the same edits. The state vector alone would miss deletions. */
+function fingerprintOf(document: Y.Doc): string {
+  return createHash("sha256")
+    .update(Y.encodeSnapshot(Y.snapshot(document)))
+    .digest("base64url");
+}
+
+function writersOf(document: Y.Doc): number[] {
+  return [...Y.decodeStateVector(Y.encodeStateVector(document)).keys()];
+}

@@ -1,0 +1,157 @@
+/**
+ * The open documents of one Hocuspocus, and the hooks by which it reports them.
+ * @see docs/adapters/hocuspocus.md
+ * @module
+ */
+import { HearsayError } from "hearsay";
+import type { RingOptions } from "hearsay";
+import { Doc } from "yjs";
+import { endWithNode } from "../node/program-node.ts";
+import type { ProgramNode } from "../node/program-node.ts";
+import { reportTrouble, unsentReporter } from "../node/troubles.ts";
+import { requireVersion } from "../node/versions.ts";
+import { STORED_COPIES } from "./document-storage.ts";
+import type { DocumentPorts } from "./document-storage.ts";
+import { remoteOriginOf } from "./framework.ts";
+import type { DocumentPayload, HocuspocusInstance, RunHooks } from "./framework.ts";
+import { DocumentHolders, MAX_OPEN_DOCUMENTS } from "./holders.ts";
+import type { DocumentHead } from "./messages.ts";
+import { SharedDocument } from "./shared-document.ts";
+import { StoreTurns } from "./store-turns.ts";
+
+export class SharedDocuments {
+  /** Stores what is not stored yet, and closes the node if it is the extension's own. */
+  readonly close: () => Promise<void>;
+  readonly #program: ProgramNode;
+  readonly #holders: DocumentHolders;
+  readonly #turns: StoreTurns;
+  readonly #unsent: (error: unknown) => void;
+  readonly #documents = new Map<string, SharedDocument>();
+  #instance: HocuspocusInstance | undefined;
+  #ports: DocumentPorts | undefined;
+  #isClosed = false;
+
+  constructor(program: ProgramNode, key: string, options: Pick<RingOptions, "policy">) {
+    const name = `hocuspocus/${key}`;
+    this.#program = program;
+    this.#unsent = unsentReporter(program, name);
+    this.#turns = new StoreTurns(program.node, name, options);
+    this.#holders = new DocumentHolders(program, name, {
+      met: (member) => {
+        for (const shared of this.#documents.values()) shared.meet(member);
+      },
+      lost: (document, member) => this.#documents.get(document)?.lose(member),
+      message: (head, body, member) => this.#receive(head, body, member),
+    });
+    this.close = endWithNode(program, name, () => this.#end());
+  }
+
+  /** @throws HearsayError `ERR_OPTION` for a version that cannot work, or a second Hocuspocus */
+  configure(instance: HocuspocusInstance, version: string): void {
+    if (this.#instance === instance) return;
+    if (this.#instance !== undefined) {
+      const message = "the extension belongs to another Hocuspocus: create one for each";
+      throw new HearsayError("ERR_OPTION", message);
+    }
+    requireVersion("@hocuspocus/server", version, "2.15.3");
+    const runHooks = instance.hooks.bind(instance);
+    this.#instance = instance;
+    this.#ports = {
+      holders: this.#holders,
+      turns: this.#turns,
+      remoteOrigin: remoteOriginOf(version),
+      runHooks,
+      failed: (what, document, cause) => {
+        const message = `a hook threw while ${what} the document ${JSON.stringify(document)}: ${String(cause)}`;
+        reportTrouble(this.#program, new HearsayError("ERR_HANDLER", message, { cause }));
+      },
+    };
+    instance.hooks = this.#guarded(runHooks);
+  }
+
+  /**
+   * Gets the edits of the holders. That must come before the storage is read: a holder could store and close in between.
+   * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_MESSAGE_TOO_LARGE`
+   */
+  async load(payload: DocumentPayload): Promise<void> {
+    const { instance, document, documentName: name } = payload;
+    if (STORED_COPIES.has(document)) return;
+    if (!((document as unknown) instanceof Doc)) throw twoCopiesOfYjs();
+    await this.#holders.ready();
+    if (this.#ports === undefined || instance !== this.#instance) {
+      const message =
+        "the extension is not set up: pass it in the option extensions of one Hocuspocus";
+      throw new HearsayError("ERR_STATE", message);
+    }
+    if (this.#isClosed) {
+      const message = "it was closed, and shares no document any more: stop the server before it";
+      this.#unsent(new HearsayError("ERR_STATE", message));
+    }
+    if (this.#documents.size >= MAX_OPEN_DOCUMENTS) {
+      const message = `${MAX_OPEN_DOCUMENTS} documents are open already: add an instance`;
+      throw new HearsayError("ERR_QUEUE_FULL", message);
+    }
+    const shared = new SharedDocument(payload, this.#ports);
+    const forget = (): void => {
+      if (this.#documents.get(name) !== shared) return;
+      this.#documents.delete(name);
+      shared.close();
+    };
+    this.#documents.set(name, shared);
+    document.on("destroy", forget);
+    // Version 3 does not destroy a document whose loading has failed.
+    instance.loadingDocuments.get(name)?.then(() => shared.loaded(), forget);
+    await shared.open();
+  }
+
+  /** The instance that has made an edit may be killed before it stores, so no holder drops an edit that is not stored. */
+  async unload(name: string): Promise<void> {
+    const storage = this.#documents.get(name)?.storage;
+    await storage?.rescue();
+    await storage?.idle();
+  }
+
+  broadcast(name: string, payload: string): void {
+    this.#documents.get(name)?.broadcast(payload);
+  }
+
+  /**
+   * A hook of the extension could not do this. It never learns that a later hook has thrown, so it could not end its turn. And it
+   * can skip later hooks only by throwing, which versions 2 and 3 log as an error, and after which version 2 never unloads.
+   */
+  #guarded(runHooks: RunHooks): RunHooks {
+    const skipped = new WeakSet<object>();
+    const store = async (payload: DocumentPayload): Promise<unknown> => {
+      const shared = this.#documents.get(payload.documentName);
+      if (shared?.document !== payload.document) return runHooks("onStoreDocument", payload);
+      return (await shared.storage.store(payload)) || skipped.add(payload);
+    };
+    return (name, payload, callback) => {
+      if (name === "onStoreDocument") return store(payload as DocumentPayload);
+      if (name === "afterStoreDocument" && skipped.delete(payload)) return Promise.resolve();
+      return runHooks(name, payload, callback);
+    };
+  }
+
+  #receive(head: DocumentHead, body: Uint8Array, member: string): void {
+    const shared = this.#documents.get(head.name);
+    if (shared !== undefined) return shared.receive(head, body, member);
+    if (head.type !== "ask" || head.id === undefined) return;
+    this.#holders.send([member], { type: "answer", name: head.name, id: head.id });
+  }
+
+  async #end(): Promise<void> {
+    this.#turns.giveUp();
+    await Promise.all(Array.from(this.#documents.keys(), (name) => this.unload(name)));
+    this.#isClosed = true;
+    this.#turns.close();
+    await this.#holders.close();
+  }
+}
+
+function twoCopiesOfYjs(): HearsayError {
+  const message =
+    "Hocuspocus uses another copy of yjs than @hearsay/adapters, which would damage documents: " +
+    "install one version of yjs, and load both packages by import or both by require";
+  return new HearsayError("ERR_OPTION", message, { expected: "one copy of yjs" });
+}

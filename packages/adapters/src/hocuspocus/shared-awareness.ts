@@ -1,0 +1,55 @@
+/**
+ * The awareness of one document across instances. Each instance speaks only for its own clients.
+ * @module
+ */
+import {
+  applyAwarenessUpdate,
+  encodeAwarenessUpdate,
+  removeAwarenessStates,
+} from "y-protocols/awareness";
+import type { Awareness } from "y-protocols/awareness";
+
+type Changes = Readonly<Record<"added" | "updated" | "removed", number[]>>;
+
+export class SharedAwareness {
+  readonly #awareness: Awareness;
+  readonly #origin: unknown;
+  /** The instance of each client that is connected elsewhere. */
+  readonly #homes = new Map<number, string>();
+  /** The instance whose update is being applied. */
+  #sender = "";
+
+  /** @param send gets the changes of this instance's clients */
+  constructor(awareness: Awareness, remoteOrigin: unknown, send: (update: Uint8Array) => void) {
+    this.#awareness = awareness;
+    this.#origin = remoteOrigin;
+    awareness.on("update", ({ added, updated, removed }: Changes, origin: unknown) => {
+      const present = [...added, ...updated];
+      // A removal of another instance's client is a timeout here, or the end of a connection that the client has replaced.
+      const gone = removed.filter((client) => !this.#homes.delete(client));
+      if (origin === remoteOrigin) {
+        for (const client of present) this.#homes.set(client, this.#sender);
+        return;
+      }
+      for (const client of present) this.#homes.delete(client);
+      const own = [...present, ...gone];
+      if (own.length > 0) send(encodeAwarenessUpdate(awareness, own));
+    });
+  }
+
+  /** The states of this instance's clients; `undefined` if there are none. */
+  own(): Uint8Array | undefined {
+    const clients = [...this.#awareness.getStates().keys()].filter((id) => !this.#homes.has(id));
+    return clients.length > 0 ? encodeAwarenessUpdate(this.#awareness, clients) : undefined;
+  }
+
+  apply(update: Uint8Array, member: string): void {
+    this.#sender = member;
+    applyAwarenessUpdate(this.#awareness, update, this.#origin);
+  }
+
+  removeClientsOf(member: string): void {
+    const clients = [...this.#homes].filter(([, home]) => home === member).map(([id]) => id);
+    removeAwarenessStates(this.#awareness, clients, this.#origin);
+  }
+}

@@ -1,0 +1,148 @@
+/**
+ * One document that is open at this instance: it sends its changes to the other holders, and applies theirs.
+ * @module
+ */
+import * as Y from "yjs";
+import { DocumentStorage } from "./document-storage.ts";
+import type { DocumentPorts } from "./document-storage.ts";
+import type { DocumentPayload, HocuspocusDocument } from "./framework.ts";
+import type { DocumentHolders } from "./holders.ts";
+import type { DocumentHead } from "./messages.ts";
+import { SharedAwareness } from "./shared-awareness.ts";
+
+type Answer = Extract<DocumentHead, { type: "answer" }>;
+
+export class SharedDocument {
+  readonly document: HocuspocusDocument;
+  readonly storage: DocumentStorage;
+  readonly #name: string;
+  readonly #ports: DocumentPorts;
+  readonly #holders: DocumentHolders;
+  readonly #awareness: SharedAwareness;
+  /** Whether the update that is being applied comes from the storage, so that other holders lack it. */
+  #isFromStorage = false;
+  /** Whether a holder has gone while the document was loading. */
+  #isRescueDue = false;
+  #isClosed = false;
+
+  constructor(load: DocumentPayload, ports: DocumentPorts) {
+    const { document, documentName: name } = load;
+    this.document = document;
+    this.storage = new DocumentStorage(load, ports, (update) => this.#applyStored(update));
+    this.#name = name;
+    this.#ports = ports;
+    this.#holders = ports.holders;
+    this.#awareness = new SharedAwareness(document.awareness, ports.remoteOrigin, (update) =>
+      this.#tell({ type: "awareness", name }, update),
+    );
+    document.on("update", (update, origin) => this.#onUpdate(update, origin));
+  }
+
+  /** Tells all instances that the document is open here. Resolves when it has the edits of the holders. */
+  open(): Promise<void> {
+    return this.#ask(this.#holders.all());
+  }
+
+  loaded(): void {
+    if (this.#isRescueDue) this.#rescue();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    const isStored = this.storage.close();
+    this.#holders.send(this.#holders.all(), { type: "close", name: this.#name, isStored });
+  }
+
+  /** Both sides ask, so each gets what the other has done meanwhile. */
+  meet(member: string): void {
+    const stateVector = Y.encodeStateVector(this.document);
+    this.#holders.send([member], { type: "ask", name: this.#name }, stateVector);
+  }
+
+  /** A holder is gone without closing the document. */
+  lose(member: string): void {
+    this.#awareness.removeClientsOf(member);
+    // Its last edits may have reached only some of the holders.
+    this.#ask(this.#holders.of(this.#name)).catch(() => {});
+    this.#rescue();
+  }
+
+  broadcast(payload: string): void {
+    this.#tell({ type: "stateless", name: this.#name }, Buffer.from(payload));
+  }
+
+  receive(head: DocumentHead, body: Uint8Array, member: string): void {
+    switch (head.type) {
+      case "update":
+        this.storage.isEdited ||= head.isEdited;
+        return Y.applyUpdate(this.document, body, this.#ports.remoteOrigin);
+      case "awareness":
+        return this.#awareness.apply(body, member);
+      case "ask":
+        return this.#answer(head.id, body, member);
+      case "answer":
+        return this.#onAnswer(head, body);
+      case "stored":
+        return this.storage.noteStored(head.fingerprint);
+      case "close":
+        this.#awareness.removeClientsOf(member);
+        return head.isStored ? undefined : this.#rescue();
+      case "stateless": {
+        const payload = Buffer.from(body).toString();
+        for (const connection of this.document.getConnections()) connection.sendStateless(payload);
+        return;
+      }
+      default:
+    }
+  }
+
+  #onUpdate(update: Uint8Array, origin: unknown): void {
+    if (origin === this.#ports.remoteOrigin && !this.#isFromStorage) return;
+    const skipsStore = (origin as { skipStoreHooks?: unknown } | null)?.skipStoreHooks === true;
+    const isEdited = !this.document.isLoading && !skipsStore;
+    this.storage.isEdited ||= isEdited;
+    this.#tell({ type: "update", name: this.#name, isEdited }, update);
+  }
+
+  #applyStored(update: Uint8Array): void {
+    this.#isFromStorage = true;
+    try {
+      Y.applyUpdate(this.document, update, this.#ports.remoteOrigin);
+    } finally {
+      this.#isFromStorage = false;
+    }
+  }
+
+  #answer(id: number | undefined, stateVector: Uint8Array, member: string): void {
+    const name = this.#name;
+    const states = this.#awareness.own();
+    if (states !== undefined) this.#holders.send([member], { type: "awareness", name }, states);
+    const update = Y.encodeStateAsUpdate(this.document, stateVector);
+    this.#holders.send([member], { type: "answer", name, id, facts: this.storage.facts }, update);
+  }
+
+  #onAnswer({ id, facts }: Answer, update: Uint8Array): void {
+    if (facts === undefined) return;
+    const { storage, document } = this;
+    storage.isEdited ||= facts.isEdited;
+    if (id === undefined) {
+      // The two were apart, so each may have overwritten what the other had stored.
+      storage.noteStored(undefined);
+      this.#rescue();
+    } else if (document.isLoading) storage.noteStored(facts.stored);
+    Y.applyUpdate(document, update, this.#ports.remoteOrigin);
+  }
+
+  #rescue(): void {
+    if (this.document.isLoading) this.#isRescueDue = true;
+    else void this.storage.rescue();
+  }
+
+  #ask(members: readonly string[]): Promise<void> {
+    return this.#holders.ask(members, this.#name, Y.encodeStateVector(this.document));
+  }
+
+  #tell(head: DocumentHead, body: Uint8Array): void {
+    if (!this.#isClosed) this.#holders.send(this.#holders.of(this.#name), head, body);
+  }
+}
