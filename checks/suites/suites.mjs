@@ -233,6 +233,49 @@ run();
     },
     command: ["tsx", "run.ts"],
   },
+  keyv: {
+    // The suite for Keyv 6, which is not on npm. It needs Node 22.
+    repository: "jaredwray/keyv",
+    tests: ["core/test-suite/src"],
+    type: "module",
+    packages: "vitest@4 keyv@6 @faker-js/faker@10 bignumber.js@11 json-bigint@1",
+    files: {
+      "node.ts": NODE,
+      "run.test.ts": `import { createKeyvStore } from "@hearsay/adapters/keyv";
+import Keyv from "keyv";
+import { it } from "vitest";
+import { keyvIteratorTests, keyvTestSuite, storageTestSuite } from "./core/test-suite/src/index.js";
+import { startNode } from "./node.js";
+const nodes = [await startNode(), await startNode()];
+await Promise.all(nodes.map((node) => createKeyvStore(node).ready()));
+let count = 0;
+const store = () => createKeyvStore(nodes[count++ % 2]);
+keyvTestSuite(it, Keyv, store);
+keyvIteratorTests(it, Keyv, store);
+storageTestSuite(it, store);
+`,
+    },
+    command: ["vitest", "run"],
+  },
+  unstorage: {
+    // Its branch v1.
+    repository: "unjs/unstorage",
+    tests: ["test/drivers/utils.ts"],
+    type: "module",
+    packages: "vitest@4 unstorage@1",
+    files: {
+      "src/index.ts": `export * from "unstorage";\n`,
+      "node.ts": NODE,
+      "run.test.ts": `import { createDriver } from "@hearsay/adapters/unstorage";
+import { startNode } from "./node.js";
+import { testDriver } from "./test/drivers/utils.js";
+const drivers = [createDriver(await startNode()), createDriver(await startNode())];
+await Promise.all(drivers.map((driver) => driver.ready()));
+testDriver({ driver: drivers[0] });
+`,
+    },
+    command: ["vitest", "run"],
+  },
   moleculer: {
     repository: "moleculerjs/moleculer",
     tests: ["test/e2e"],

@@ -47,9 +47,16 @@ export function channelsName(options: ChannelsOptions): string {
   return name;
 }
 
-/** An exception is an unhandled rejection of the process, as with Redis, and costs no other call. */
-export function callSubscriber<T>(subscriber: (message: T) => unknown, message: T): void {
-  void (async () => subscriber(message))();
+/** Resolves when the call has ended. An exception is an unhandled rejection of the process, as with Redis, and costs no other call. */
+export async function callSubscriber<T>(
+  subscriber: (message: T) => unknown,
+  message: T,
+): Promise<void> {
+  try {
+    await subscriber(message);
+  } catch (error) {
+    void Promise.reject(error as Error);
+  }
 }
 
 export class Channels {

@@ -159,6 +159,20 @@ test("cacheable: two writes of a key at the same time leave no copies that diffe
   });
 });
 
+test("cacheable: a deletion that arrives together with the value before it wins", async () => {
+  await withThreeNodes(async ([a, b], cluster) => {
+    const cacheOn = (node: HearsayNode) =>
+      new Cacheable({ sync: { qified: createProvider(node) } });
+    const [writer, reader] = [cacheOn(a), cacheOn(b)];
+    await cluster.sleep(100);
+    cluster.pause(b, 200);
+    for (const key of ["kept", "price"]) await writer.set(key, 1);
+    await writer.delete("price");
+    await cluster.sleep("1s");
+    expect(await reader.getMany(["kept", "price"])).toEqual([1, undefined]);
+  });
+});
+
 test("bentocache: a bus and a layer close before their first use, and the cache after them", async () => {
   await withThreeNodes(async ([node]) => {
     const [bus, layer] = [hearsayBus(node), hearsayDriver(node)];

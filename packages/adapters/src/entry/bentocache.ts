@@ -49,7 +49,7 @@ export class HearsayTransport {
       // bentocache only reports which copies are old, so its messages may arrive again at any time.
       dropping: (channel, payload) => [[JSON.stringify(payload), [channel, payload]]],
       returned: () => {
-        for (const callback of this.#returned) callSubscriber(callback, undefined);
+        for (const callback of this.#returned) void callSubscriber(callback, undefined);
       },
       closed: () => unwatch(),
     });
@@ -95,7 +95,7 @@ export class HearsayTransport {
   }
 
   #deliver(channel: string, payload: unknown): void {
-    for (const handler of this.#handlers.get(channel) ?? []) callSubscriber(handler, payload);
+    for (const handler of this.#handlers.get(channel) ?? []) void callSubscriber(handler, payload);
   }
 
   /**

@@ -48,6 +48,8 @@ export class HearsayProvider {
   subscriptions: Map<string, QifiedHandler[]> = new Map();
   readonly #channels: Channels;
   readonly #writes = new LatestWrites();
+  /** By key: the last change, until its handlers have ended. */
+  readonly #turns = new Map<string, Promise<unknown>>();
   readonly #now: () => number;
 
   /** @internal */
@@ -125,8 +127,17 @@ export class HearsayProvider {
     this.#deliver(topic, message);
   }
 
+  /** Changes of one key take turns: Keyv deletes at once and sets later, so a deletion would overtake the value before it. */
   #deliver(topic: string, message: QifiedMessage): void {
-    for (const { handler } of this.subscriptions.get(topic) ?? []) callSubscriber(handler, message);
+    const call = (): Promise<unknown> => {
+      const handlers = this.subscriptions.get(topic) ?? [];
+      return Promise.all(handlers.map(({ handler }) => callSubscriber(handler, message)));
+    };
+    const [[key] = []] = dropping(topic, message);
+    if (key === undefined) return void call();
+    const turn = this.#turns.get(key)?.then(call) ?? call();
+    this.#turns.set(key, turn);
+    void turn.then(() => this.#turns.get(key) === turn && this.#turns.delete(key));
   }
 }
 

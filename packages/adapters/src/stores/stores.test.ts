@@ -1,5 +1,5 @@
 /** What Keyv and unstorage get from a store, without faults. */
-import Keyv from "keyv";
+import { Keyv } from "keyv";
 import { createStorage } from "unstorage";
 import { expect, test } from "vitest";
 import { createKeyvStore } from "../entry/keyv.ts";

@@ -1,0 +1,20 @@
+/**
+ * unstorage beside its driver for Redis, with the exchanges of Keyv.
+ * @module
+ */
+export { exchange, verify } from "./keyv.mjs";
+
+export async function open({ node, redisPort }) {
+  const { createStorage } = await import("unstorage");
+  const driver = node
+    ? (await import("@hearsay/adapters/unstorage")).createDriver(node)
+    : (await import("unstorage/drivers/redis")).default({ host: "127.0.0.1", port: redisPort });
+  const storage = createStorage({ driver });
+  await storage.getItem("ready");
+  return {
+    set: (key, value) => storage.setItem(key, value, { ttl: 3600 }),
+    get: (key) => storage.getItem(key),
+    delete: (key) => storage.removeItem(key),
+    close: () => storage.dispose(),
+  };
+}

@@ -1,0 +1,28 @@
+/**
+ * The suite that bentocache publishes for drivers. Its drivers take turns on two nodes.
+ * @module
+ */
+import { hearsayDriver } from "@hearsay/adapters/bentocache";
+import { assert } from "@japa/assert";
+import { configure, run, test } from "@japa/runner";
+import { registerCacheDriverTestSuite } from "bentocache/test_suite";
+import { closeAll, startPair } from "./stored.mjs";
+
+const nodes = await startPair();
+await Promise.all(nodes.map((node) => hearsayDriver(node).ready()));
+let count = 0;
+const createDriver = (config) => hearsayDriver(nodes[count++ % 2]).factory(config);
+
+configure({
+  files: () => [new URL(import.meta.url)],
+  plugins: [assert()],
+  importer() {
+    test.group("hearsayDriver", (group) => {
+      // One test reads a value within its 1.5 s to live.
+      group.tap((one) => one.retry(3));
+      registerCacheDriverTestSuite({ test, group, createDriver });
+    });
+  },
+});
+await run();
+await closeAll(nodes);

@@ -1,0 +1,18 @@
+/**
+ * The suite that Keyv publishes for storage adapters. Its stores take turns on two nodes.
+ * @module
+ */
+import { createKeyvStore } from "@hearsay/adapters/keyv";
+import keyvTestSuite, { keyvIteratorTests } from "@keyv/test-suite";
+import { Keyv } from "keyv";
+import * as vitest from "vitest";
+import { closeAll, startPair } from "./stored.mjs";
+
+const nodes = await startPair();
+let count = 0;
+const store = () => createKeyvStore(nodes[count++ % 2]);
+
+await Promise.all([store().ready(), store().ready()]);
+vitest.afterAll(() => closeAll(nodes));
+keyvTestSuite(vitest, Keyv, store);
+keyvIteratorTests(vitest, Keyv, store);

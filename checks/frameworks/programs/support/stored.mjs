@@ -1,0 +1,50 @@
+/**
+ * What the programs for stores and caches share.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
+import { createNode } from "hearsay";
+
+/** Two nodes on loopback that know each other. */
+export async function startPair() {
+  const nodes = [];
+  for (const name of ["a", "b"]) {
+    const seeds = nodes.map(({ address }) => address);
+    const node = createNode({ name, bind: "127.0.0.1:0", seeds });
+    await node.start();
+    await node.ready();
+    nodes.push(node);
+  }
+  return nodes;
+}
+
+export function closeAll(nodes) {
+  return Promise.all(nodes.map((node) => node.close()));
+}
+
+/**
+ * Waits until `read` gives a value. On a busy machine, a write can pass over a silent node; tests in virtual time show that it is
+ * there at once otherwise.
+ */
+export async function shows(read, expected) {
+  const end = performance.now() + 60_000;
+  while (!isDeepStrictEqual(await read(), expected) && performance.now() < end) await sleep(20);
+  assert.deepEqual(await read(), expected);
+}
+
+/** Resolves with the reason of the next unhandled rejection. */
+export async function nextRejection() {
+  const [reason] = await once(process, "unhandledRejection");
+  return reason;
+}
+
+/** Runs a suite that a framework publishes. Only the set `common` has their test runners. */
+export function runSuite(...line) {
+  const { status, stdout, stderr } = spawnSync(process.execPath, line, { encoding: "utf8" });
+  assert.equal(status, 0, stdout + stderr);
+  process.stdout.write(stdout);
+}
