@@ -1,0 +1,56 @@
+/**
+ * Promise: node-cron runs each time of a distributed task on one of three instances, and goes on when one of them has ended.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
+import { createCoordinator } from "@hearsay/adapters/node-cron";
+import { createNode } from "hearsay";
+import cron from "node-cron";
+
+/** For each time of the task: the instances that have run it, and those that have left it to another. */
+const times = new Map();
+
+function note(date, list, name) {
+  if (!times.has(+date)) times.set(+date, { ran: [], skipped: [] });
+  times.get(+date)[list].push(name);
+}
+
+/** Waits for two times after now that so many instances have all decided. A busy machine lets node-cron miss some. */
+async function untilDecidedBy(count) {
+  const now = Date.now();
+  const isDecided = ([at, { ran, skipped }]) => at > now && ran.length + skipped.length === count;
+  while ([...times].filter(isDecided).length < 2) await sleep(50);
+  for (const [, { ran }] of [...times].filter(isDecided)) assert.equal(ran.length, 1);
+}
+
+const nodes = [];
+const coordinators = [];
+for (const name of ["a", "b", "c"]) {
+  const seeds = nodes.map(({ address }) => address);
+  const node = createNode({ name, bind: "127.0.0.1:0", seeds });
+  await node.start();
+  await node.ready();
+  nodes.push(node);
+  coordinators.push(createCoordinator(node));
+}
+
+// One process has one global coordinator, so the others are options of their tasks.
+cron.setRunCoordinator(coordinators[0]);
+const tasks = nodes.map(({ name }, i) => {
+  const options = { name: "report", distributed: true, suppressMissedWarning: true };
+  if (i > 0) options.runCoordinator = coordinators[i];
+  const task = cron.schedule("* * * * * *", ({ date }) => note(date, "ran", name), options);
+  task.on("execution:skipped", ({ date }) => note(date, "skipped", name));
+  return task;
+});
+
+await untilDecidedBy(3);
+await tasks[0].destroy();
+await nodes[0].close();
+await untilDecidedBy(2);
+for (const { ran } of times.values()) assert.ok(ran.length <= 1, `${ran} have run one time`);
+
+for (const task of tasks.slice(1)) await task.destroy();
+for (const coordinator of coordinators) await coordinator.close();
+await Promise.all(nodes.map((node) => node.close()));
