@@ -11,11 +11,13 @@
  * ```
  * @module
  */
+import { checkNames, optionError } from "hearsay/kernel";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { HearsayAdapter } from "../socket.io/adapter.ts";
 import type { Namespace } from "../socket.io/adapter.ts";
 import { Cluster } from "../socket.io/cluster.ts";
+import { closeAdaptersWithServer } from "../socket.io/server-end.ts";
 
 export type { NodeOrOptions } from "../node/program-node.ts";
 export { HearsayAdapter } from "../socket.io/adapter.ts";
@@ -30,17 +32,33 @@ export interface AdapterOptions {
   readonly key?: string;
 }
 
+/** What `createAdapter` returns. socket.io calls it for each namespace. */
+export interface AdapterFactory {
+  (namespace: Namespace): HearsayAdapter;
+  /**
+   * Hands on the last events, and ends the connection to the other servers. It also closes a node that the adapter has made.
+   * `io.close()` does the same.
+   */
+  close(): Promise<void>;
+}
+
 /**
  * The value for the option `adapter` of a socket.io server.
  * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the adapter makes, starts, and stops with the server
+ * @throws HearsayError `ERR_OPTION`
  */
-export function createAdapter(
-  node?: NodeOrOptions,
-  { key = "socket.io" }: AdapterOptions = {},
-): (namespace: Namespace) => HearsayAdapter {
+export function createAdapter(node?: NodeOrOptions, options: AdapterOptions = {}): AdapterFactory {
+  if (typeof options !== "object" || options === null) {
+    throw optionError("options", "an object", options);
+  }
+  checkNames(options, { key: true });
+  const { key = "socket.io" } = options;
+  if (typeof key !== "string") throw optionError("key", "a text", key);
   const cluster = new Cluster(programNode(node), key);
   // socket.io calls it with `new`, which an arrow function does not allow.
-  return function adapter(namespace: Namespace): HearsayAdapter {
+  function adapter(namespace: Namespace): HearsayAdapter {
+    closeAdaptersWithServer(namespace);
     return new HearsayAdapter(namespace, cluster);
-  };
+  }
+  return Object.assign(adapter, { close: cluster.close });
 }

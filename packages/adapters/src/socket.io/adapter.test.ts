@@ -1,5 +1,6 @@
 /** Three socket.io servers, each with a client and a node, as one cluster. */
 import { createServer } from "node:http";
+import { createRequire } from "node:module";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
 import type { HearsayNode } from "hearsay";
@@ -10,6 +11,9 @@ import type { Socket } from "socket.io-client";
 import { promptly } from "../../../../scripts/gate.mjs";
 import { createAdapter } from "../entry/socket.io.ts";
 import { startOnLoopback } from "../test/cluster.ts";
+
+/** It has no types. */
+const parser: unknown = createRequire(import.meta.url)("socket.io-msgpack-parser");
 
 interface Place {
   readonly node: HearsayNode;
@@ -93,13 +97,25 @@ test("events come once, and in the order in which their server has sent them", a
   }
 });
 
-test("a server that opens a namespace later knows the others that have it", async () => {
-  const [one, two] = places as [Place, Place];
-  const early = one.io.of("/shop-17").adapter;
-  await received("nothing", () => {});
-  const late = two.io.of("/shop-17").adapter;
-  const counts = () => Promise.all([early.serverCount(), late.serverCount()]);
-  await expect.poll(counts).toEqual([2, 2]);
+test("with a msgpack parser, clients of both servers get a date, and so does the server from their acks", async () => {
+  const ends = await Promise.all(
+    nodes.slice(0, 2).map(async (node) => {
+      const http = createServer();
+      const io = new Server(http, { adapter: createAdapter(node, { key: "msgpack" }), parser });
+      await new Promise<void>((resolve) => http.listen(0, "127.0.0.1", resolve));
+      const { port } = http.address() as AddressInfo;
+      const client = connect(`http://127.0.0.1:${port}`, { transports: ["websocket"], parser });
+      client.on("echo", (value: unknown, answer: (value: unknown) => void) => answer(value));
+      await new Promise<void>((resolve) => client.once("connect", resolve));
+      return { io, client };
+    }),
+  );
+  const value = { at: new Date(1234), ratio: Infinity, bytes: Buffer.from([7]) };
+  expect(await ends[0]?.io.timeout(600_000).emitWithAck("echo", value)).toEqual([value, value]);
+  for (const { io, client } of ends) {
+    client.close();
+    await io.close();
+  }
 });
 
 test("rooms, exceptions and local events", async () => {

@@ -1,67 +1,188 @@
 /**
- * The adapter of one namespace: socket.io's own `ClusterAdapterWithHeartbeat`, with the cluster's members in place of heartbeats.
+ * The adapter of one namespace: it does each call of socket.io here, and orders the other servers to do the same.
  * @module
  */
-import { ClusterAdapterWithHeartbeat, MessageType } from "socket.io-adapter";
-import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
-import type { Cluster, ServerMessage } from "./cluster.ts";
+import type { BroadcastOptions } from "socket.io-adapter";
+import { BaseAdapter } from "./base-adapter.ts";
+import type { Cluster, ClusterNamespace, Order, Selection } from "./cluster.ts";
 
-/** The base class counts a server as gone when it was silent for so long. Here the cluster detects that. */
-const NEVER_MS: number = 2 ** 31 - 1;
+/** How long socket.io's own adapters wait for the answers of servers, ms. */
+const ANSWER_MS = 5000;
 
 /** A namespace as socket.io hands it over. */
 export interface Namespace {
   readonly name: string;
 }
 
-export class HearsayAdapter extends ClusterAdapterWithHeartbeat {
-  /** The server's name in the cluster, in place of a random one. */
-  declare protected readonly uid: string;
-  readonly #cluster: Cluster;
-  readonly #namespace: string;
+/** What the adapter reads of a socket. */
+interface LocalSocket {
+  readonly id: string;
+  readonly handshake: object;
+  readonly rooms: Set<string>;
+  readonly data: unknown;
+}
 
+/** The adapter of one namespace. socket.io makes it, with the function that `createAdapter` returns. */
+export class HearsayAdapter extends BaseAdapter {
+  readonly #cluster: Cluster;
+  readonly #namespace: ClusterNamespace;
+  /** What `serverCount` returns next: socket.io calls it right after `broadcastWithAck`, and waits for so many counts of clients. */
+  #counts: number | undefined;
+
+  /** It registers here, because socket.io before 4.8.2 never calls `init`. */
   constructor(namespace: Namespace, cluster: Cluster) {
-    super(namespace, { heartbeatInterval: NEVER_MS, heartbeatTimeout: Infinity });
-    this.uid = cluster.server;
+    super(namespace);
+    const { name } = namespace;
     this.#cluster = cluster;
-    this.#namespace = namespace.name;
+    this.#namespace = {
+      name,
+      hasSocket: (id) => this.rooms.get(id)?.has(id) === true,
+      obey: (order, answer) => this.#obey(order, answer),
+    };
+    cluster.add(namespace, this.#namespace);
+    this.on("join-room", (room: string, id: string) => cluster.joined(name, room, id));
+    this.on("leave-room", (room: string, id: string) => cluster.left(name, room, id));
   }
 
-  override init(): void {
-    this.#cluster.open(this.#namespace, {
-      greet: (server) => this.#cluster.send(server, this.#greeting()),
-      lose: (server) => {
-        const nsp = this.#namespace;
-        this.onMessage({ type: MessageType.ADAPTER_CLOSE, uid: server, nsp });
-      },
-      receive: (message) => this.#receive(message),
+  /** Does nothing: the adapter works from its construction on. */
+  override init(): void {}
+
+  /** Ends this namespace. The last one also ends the connection to the other servers. */
+  override close(): Promise<void> {
+    return this.#cluster.remove(this.nsp as object, this.#namespace);
+  }
+
+  /** The number of servers with the same `key`, as soon as they are known. */
+  override serverCount(): Promise<number> {
+    const counts = this.#counts;
+    this.#counts = undefined;
+    return counts === undefined ? this.#cluster.countServers() : Promise.resolve(counts);
+  }
+
+  /** Sends an event to the selected clients of all servers. */
+  override broadcast(packet: unknown, options: BroadcastOptions): void {
+    this.#tell(options, { type: "emit", to: selectionOf(options), packet });
+    super.broadcast(packet, options);
+  }
+
+  /** The same, for an event that clients acknowledge. The other servers report their clients as one count. */
+  override broadcastWithAck(
+    packet: unknown,
+    options: BroadcastOptions,
+    countClients: (count: number) => void,
+    ack: (value: unknown) => void,
+  ): void {
+    const isLocal = options.flags?.local === true;
+    if (!isLocal) {
+      const order: Order = { type: "emitWithAck", to: selectionOf(options), packet };
+      this.#cluster.ask(this.#namespace, order, options.flags?.timeout ?? ANSWER_MS, {
+        value: ack,
+        // Without the count, socket.io reports its own timeout.
+        end: (error, count) => void (error === undefined && countClients(count)),
+      });
+    }
+    super.broadcastWithAck(packet, options, countClients, ack);
+    this.#counts = isLocal ? 1 : 2;
+  }
+
+  /** Lets the selected sockets of all servers join rooms. */
+  override addSockets(options: BroadcastOptions, rooms: string[]): void {
+    this.#tell(options, { type: "join", to: selectionOf(options), rooms });
+    super.addSockets(options, rooms);
+  }
+
+  /** Lets the selected sockets of all servers leave rooms. */
+  override delSockets(options: BroadcastOptions, rooms: string[]): void {
+    this.#tell(options, { type: "leave", to: selectionOf(options), rooms });
+    super.delSockets(options, rooms);
+  }
+
+  /** Disconnects the selected sockets of all servers. */
+  override disconnectSockets(options: BroadcastOptions, close: boolean): void {
+    this.#tell(options, { type: "disconnect", to: selectionOf(options), close });
+    super.disconnectSockets(options, close);
+  }
+
+  /** The selected sockets of all servers. */
+  override async fetchSockets(options: BroadcastOptions): Promise<unknown[]> {
+    const own = super.fetchSockets(options);
+    if (options.flags?.local === true) return own;
+    const others = await new Promise<unknown[]>((resolve, reject) => {
+      const lists: unknown[] = [];
+      const order: Order = { type: "fetch", to: selectionOf(options) };
+      this.#cluster.ask(this.#namespace, order, options.flags?.timeout || ANSWER_MS, {
+        value: (list) => void lists.push(list),
+        end: (error) => (error === undefined ? resolve(lists.flat()) : reject(error)),
+      });
+    });
+    return [...(await own), ...others];
+  }
+
+  /** Emits an event at the other servers that have this namespace. A function at the end of `packet` gets their answers. */
+  override serverSideEmit(packet: unknown[]): void {
+    const ack = packet.at(-1);
+    if (typeof ack !== "function") {
+      return this.#cluster.tell(this.#namespace, { type: "serverEmit", args: packet });
+    }
+    const answers: unknown[] = [];
+    const order: Order = { type: "serverEmitWithAck", args: packet.slice(0, -1) };
+    this.#cluster.ask(this.#namespace, order, ANSWER_MS, {
+      value: (answer) => void answers.push(answer),
+      end: (error) => void ack(error ?? null, answers),
     });
   }
 
-  override async close(): Promise<void> {
-    super.close();
-    await this.#cluster.close(this.#namespace);
+  #tell({ flags }: BroadcastOptions, order: Order): void {
+    if (flags?.local !== true) this.#cluster.tell(this.#namespace, order);
   }
 
-  protected override async doPublish(message: ClusterMessage): Promise<string> {
-    this.#cluster.publish(message);
-    return "";
+  #obey(order: Order, answer: (value: unknown) => void): number {
+    let count = 0;
+    switch (order.type) {
+      case "emit":
+        super.broadcast(order.packet, optionsOf(order.to));
+        break;
+      case "emitWithAck":
+        super.broadcastWithAck(order.packet, optionsOf(order.to), (n) => (count = n), answer);
+        break;
+      case "join":
+        super.addSockets(optionsOf(order.to), order.rooms);
+        break;
+      case "leave":
+        super.delSockets(optionsOf(order.to), order.rooms);
+        break;
+      case "disconnect":
+        super.disconnectSockets(optionsOf(order.to), order.close);
+        break;
+      case "fetch":
+        void super.fetchSockets(optionsOf(order.to)).then((all) => answer(all.map(detailsOf)));
+        return 1;
+      case "serverEmit":
+        this.#emitAtServer(order.args);
+        break;
+      case "serverEmitWithAck":
+        this.#emitAtServer([...order.args, (value: unknown) => count++ === 0 && answer(value)]);
+        return 1;
+      default:
+    }
+    return count;
   }
 
-  protected override async doPublishResponse(
-    server: string,
-    response: ClusterResponse,
-  ): Promise<void> {
-    this.#cluster.send(server, response);
+  #emitAtServer(args: unknown[]): void {
+    // oxlint-disable-next-line no-underscore-dangle -- socket.io has this method for its adapters.
+    this.nsp._onServerSideEmit(args);
   }
+}
 
-  /** A server that has the namespace answers it. Its own greeting may have come before this one had the namespace. */
-  #greeting(): ClusterMessage {
-    return { type: MessageType.INITIAL_HEARTBEAT, uid: this.uid, nsp: this.#namespace };
-  }
+function selectionOf({ rooms, except = new Set(), flags = {} }: BroadcastOptions): Selection {
+  return { rooms: [...rooms], except: [...except], flags };
+}
 
-  /** Responses come the same way as messages; the base class distinguishes them. */
-  #receive(message: ServerMessage): void {
-    this.onMessage(message as ClusterMessage);
-  }
+function optionsOf({ rooms, except, flags }: Selection): BroadcastOptions {
+  return { rooms: new Set(rooms), except: new Set(except), flags };
+}
+
+function detailsOf({ id, handshake, rooms, data }: LocalSocket): object {
+  // express-session puts its store there, which may have circles.
+  return { id, handshake: { ...handshake, sessionStore: undefined }, rooms: [...rooms], data };
 }

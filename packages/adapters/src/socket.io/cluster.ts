@@ -1,104 +1,223 @@
 /**
- * What the namespaces of one socket.io server share: the channel to the other servers.
+ * What the namespaces of a socket.io server share: the channel to the other servers, and the questions to them.
  *
  *     namespace "/"      ─┐                     ┌─▶ server b: namespaces "/", "/admin"
  *     namespace "/admin" ─┴─▶ Cluster ─ channel ┴─▶ server c: …
  *
  * @module
  */
-import type { ReliableChannel } from "hearsay";
-import { MessageType } from "socket.io-adapter";
-import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
+import type { BroadcastFlags } from "socket.io-adapter";
 import { reportOldInstances } from "../node/instances-of-9fb040c.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
-import { reportLoss, unsentReporter } from "../node/troubles.ts";
 import { decodeMessage, encodeMessage } from "./message-encoding.ts";
+import { roomKey } from "./own-rooms.ts";
+import { Questions } from "./questions.ts";
+import type { Answer, Asker } from "./questions.ts";
+import { RoomChannel } from "./room-channel.ts";
 
-/** What servers say to each other. */
-export type ServerMessage = ClusterMessage | ClusterResponse;
+/** How long a closing server waits for rooms that others have just announced, ms. `node.stop()` allows two seconds in all. */
+const LAST_ROOMS_MS = 1000;
+
+/** The ids that socket.io makes. Nearly all have a capital letter, and few names of rooms with this length have one. */
+const SOCKET_ID = /^(?=.*[A-Z])[\w-]{20}$/u;
+
+/** Which sockets of a namespace are meant. */
+export interface Selection {
+  readonly rooms: readonly string[];
+  readonly except: readonly string[];
+  readonly flags: BroadcastFlags;
+}
+
+/** What a namespace asks of the same namespace at other servers. */
+export type Order =
+  | { readonly type: "emit" | "emitWithAck"; readonly to: Selection; readonly packet: unknown }
+  | { readonly type: "join" | "leave"; readonly to: Selection; readonly rooms: string[] }
+  | { readonly type: "disconnect"; readonly to: Selection; readonly close: boolean }
+  | { readonly type: "fetch"; readonly to: Selection }
+  | { readonly type: "serverEmit" | "serverEmitWithAck"; readonly args: unknown[] };
 
 /** A namespace, as the cluster sees it. */
 export interface ClusterNamespace {
-  /** Another server is there: it has to learn that this one has the namespace. */
-  greet(server: string): void;
-  /** Another server is gone. */
-  lose(server: string): void;
-  receive(message: ServerMessage): void;
+  readonly name: string;
+  hasSocket(id: string): boolean;
+  /** Returns how often it will call `answer`. */
+  obey(order: Order, answer: (value: unknown) => void): number;
 }
 
+/** An order with an `id` is a question. A `ping` is answered with the count 0. */
+type Message =
+  | { readonly type: "order"; readonly nsp: string; readonly order: Order; readonly id?: number }
+  | { readonly type: "ping"; readonly id: number }
+  | Answer;
+
+/** Stands for this process, if several of its servers share the adapter. No member has this name. */
+const HERE = "";
+
 export class Cluster {
-  /** The name of this server. */
-  readonly server: string;
-  readonly #channel: ReliableChannel<Uint8Array>;
-  readonly #namespaces = new Map<string, ClusterNamespace>();
-  readonly #unsent: (error: unknown) => void;
-  readonly #close: () => Promise<void>;
-  /** Whether other servers may count this one. */
-  #isKnown = false;
-  #isClosing = false;
+  /** Closes the channel, and the node if it is the adapter's own. */
+  readonly close: () => Promise<void>;
+  readonly #channel: RoomChannel;
+  readonly #questions: Questions;
+  /** By name, and by socket.io's object: `io.adapter()` replaces the adapter of a namespace without closing it. */
+  readonly #namespaces = new Map<string, Map<object, ClusterNamespace>>();
+  readonly #program: ProgramNode;
 
   constructor(program: ProgramNode, key: string) {
     const name = `sockets ${key}`;
-    this.server = program.node.name;
-    this.#unsent = unsentReporter(program, name);
-    this.#channel = program.node.channel<Uint8Array>(name, {
+    this.#program = program;
+    this.#questions = new Questions(program.platform, () => this.#channel.meet());
+    this.#channel = new RoomChannel(program, name, {
       up: (server) => {
-        for (const namespace of this.#namespaces.values()) namespace.greet(server);
+        // If it has got the question, its count comes before that of the ping.
+        for (const id of this.#questions.include(server)) this.#send(server, { type: "ping", id });
       },
-      down: (server, lost) => {
-        this.#lose(server);
-        reportLoss(program, name, server, lost);
-      },
-      message: (bytes) => {
-        const message = decodeMessage(bytes) as ServerMessage;
-        this.#namespaces.get(message.nsp)?.receive(message);
-      },
+      down: (server) => this.#questions.lose(server),
+      message: (bytes, server) => this.#receive(bytes, server),
     });
     const stopReporting = reportOldInstances(program, key);
-    this.#close = endWithNode(program, name, async () => {
+    this.close = endWithNode(program, name, async () => {
       stopReporting();
-      this.#isClosing = true;
-      const servers = this.#channel.members();
+      this.#channel.stopWithholding();
+      if (this.#channel.mayOweMessages) await this.#pingAll();
       await this.#channel.close();
-      // The server may outlive its node, and must not wait for answers of the others then.
-      for (const server of servers) this.#lose(server);
     });
   }
 
-  open(name: string, namespace: ClusterNamespace): void {
-    this.#namespaces.set(name, namespace);
-    for (const server of this.#channel.members()) namespace.greet(server);
+  add(owner: object, namespace: ClusterNamespace): void {
+    const all = this.#namespaces.get(namespace.name) ?? new Map<object, ClusterNamespace>();
+    this.#namespaces.set(namespace.name, all.set(owner, namespace));
   }
 
-  /** The last namespace closes the channel, and the node if it is the adapter's own. */
-  async close(name: string): Promise<void> {
-    if (this.#namespaces.delete(name) && this.#namespaces.size === 0) await this.#close();
+  /** The last namespace closes the cluster. */
+  async remove(owner: object, namespace: ClusterNamespace): Promise<void> {
+    const all = this.#namespaces.get(namespace.name);
+    if (all?.get(owner) === namespace) all.delete(owner);
+    if (all?.size === 0) this.#namespaces.delete(namespace.name);
+    if (this.#namespaces.size === 0) await this.close();
   }
 
-  /** Does not wait for room: socket.io would hold back the event from the clients of this server meanwhile. */
-  publish(message: ServerMessage): void {
-    if (this.#isNeedless(message)) return;
-    this.#isKnown = true;
-    this.#channel.publish(encodeMessage(message)).catch(this.#unsent);
+  /** This server included. */
+  async countServers(): Promise<number> {
+    await this.#channel.meet();
+    return 1 + this.#channel.servers.length;
   }
 
-  send(server: string, message: ServerMessage): void {
-    if (this.#isNeedless(message)) return;
-    this.#isKnown = true;
-    this.#channel.send(server, encodeMessage(message)).catch(this.#unsent);
+  /** The own room of a socket is not announced, so a connection costs the other servers nothing. */
+  joined(namespace: string, room: string, id: string): void {
+    if (room !== id || !SOCKET_ID.test(id)) this.#channel.join(roomKey(namespace, room));
   }
 
-  /** The end of the channel says goodbye, too. A server that has sent nothing needs no goodbye, and must not wait for its cluster. */
-  #isNeedless({ type }: ServerMessage): boolean {
-    if (type === MessageType.ADAPTER_CLOSE) {
-      return this.#isClosing || !this.#isKnown || this.#namespaces.size === 1;
+  left(namespace: string, room: string, id: string): void {
+    if (room !== id || !SOCKET_ID.test(id)) this.#channel.leave(roomKey(namespace, room));
+    else this.#channel.dropSocket(id);
+  }
+
+  /** @throws TypeError for a value that JSON cannot write */
+  tell(from: ClusterNamespace, order: Order): void {
+    const bytes = encodeMessage({ type: "order", nsp: from.name, order }, isForClients(order));
+    const rooms = "to" in order ? order.to.rooms : [];
+    if (rooms.length === 0) this.#channel.publish(bytes);
+    else {
+      const keys = rooms.map((room) => roomKey(from.name, room));
+      const ids = rooms.filter((room) => SOCKET_ID.test(room) && !from.hasSocket(room));
+      this.#channel.sendToRooms(keys, ids, bytes);
     }
-    const isGreeting = type === MessageType.INITIAL_HEARTBEAT || type === MessageType.HEARTBEAT;
-    return isGreeting && this.#isClosing;
+    if (this.#hasSiblings(from)) this.#receive(bytes, HERE, from);
   }
 
-  #lose(server: string): void {
-    for (const namespace of this.#namespaces.values()) namespace.lose(server);
+  /**
+   * Asks every server, because only an answer proves that it has no such client.
+   * @throws TypeError for a value that JSON cannot write
+   */
+  ask(from: ClusterNamespace, order: Order, timeoutMs: number, asker: Asker): void {
+    const id = this.#questions.nextId();
+    const bytes = encodeMessage({ type: "order", nsp: from.name, order, id }, isForClients(order));
+    const here = this.#hasSiblings(from) ? [HERE] : [];
+    const guarded: Asker = {
+      value: (value) => callApplication(() => asker.value(value)),
+      end: (error, count) => callApplication(() => asker.end(error, count)),
+    };
+    if (!this.#questions.open(id, [...this.#channel.servers, ...here], timeoutMs, guarded)) return;
+    this.#channel.publish(bytes);
+    if (here.length > 0) this.#receive(bytes, HERE, from);
+  }
+
+  #hasSiblings(namespace: ClusterNamespace): boolean {
+    const all = this.#namespaces.get(namespace.name)?.values() ?? [];
+    for (const other of all) if (other !== namespace) return true;
+    return false;
+  }
+
+  /** A server announces its new rooms before it answers. */
+  #pingAll(): Promise<void> {
+    return new Promise((resolve) => {
+      const id = this.#questions.nextId();
+      const asker = { value() {}, end: () => resolve() };
+      this.#questions.open(id, this.#channel.servers, LAST_ROOMS_MS, asker);
+      this.#channel.publish(encodeMessage({ type: "ping", id }, false));
+    });
+  }
+
+  #send(server: string, message: Message, keepsTypes = false): void {
+    const bytes = encodeMessage(message, keepsTypes);
+    if (server === HERE) this.#receive(bytes, HERE);
+    else this.#channel.send(server, bytes);
+  }
+
+  #receive(bytes: Uint8Array, server: string, sender?: ClusterNamespace): void {
+    try {
+      const message = decodeMessage(bytes) as Message;
+      if (message.type === "order") this.#obey(message, server, sender);
+      else if (message.type !== "ping") this.#questions.take(message, server);
+      else this.#send(server, { type: "count", id: message.id, count: 0 });
+    } catch (error) {
+      // Not of the application, and the messages that wait behind this one must go on.
+      this.#program.node.dispatchEvent({ type: "trouble", error: error as Error });
+    }
+  }
+
+  #obey(
+    { nsp, order, id }: Extract<Message, { type: "order" }>,
+    server: string,
+    sender: ClusterNamespace | undefined,
+  ): void {
+    const answer = (value: unknown): void => {
+      if (id === undefined) return;
+      try {
+        this.#send(server, { type: "value", id, value }, isForClients(order));
+      } catch (error) {
+        this.#send(server, { type: "failure", id, words: String(error) });
+      }
+    };
+    const rooms = "to" in order && id === undefined && server !== HERE ? order.to.rooms : [];
+    let count = 0;
+    for (const namespace of Array.from(this.#namespaces.get(nsp)?.values() ?? [])) {
+      if (namespace === sender) continue;
+      for (const room of rooms) {
+        if (SOCKET_ID.test(room) && namespace.hasSocket(room)) {
+          this.#channel.claimSocket(room, server);
+        }
+      }
+      // Encoding a packet for the clients changes it. A listener that has thrown still owes its answer.
+      const own = "packet" in order ? { ...order, packet: { ...(order.packet as object) } } : order;
+      count += callApplication(() => namespace.obey(own, answer)) ?? 1;
+    }
+    if (id !== undefined) this.#send(server, { type: "count", id, count });
+  }
+}
+
+/** What clients get and answer keeps the types that their parser may have. Between servers values are JSON, as with Redis. */
+function isForClients({ type }: Order): boolean {
+  return type === "emit" || type === "emitWithAck";
+}
+
+/** An exception becomes an unhandled rejection, as with socket.io's Redis adapter. */
+function callApplication<T>(call: () => T): T | undefined {
+  try {
+    return call();
+  } catch (error) {
+    void Promise.reject(error as Error);
+    return undefined;
   }
 }

@@ -1,28 +1,38 @@
 /**
  * Messages between socket.io servers as bytes: JSON, with binary data beside it.
  *
- * socket.io writes packets for clients in the same way. So a client gets the same, whichever server it is connected to.
+ * A client must get the same, whichever server it is connected to. So a packet keeps what a parser such as msgpack can write, and
+ * JSON cannot. Such a value becomes a text that begins with a zero and a letter:
  *
- *     [count u32]([length u32][bytes])…[JSON, with {"\u0000binary": 0} in the place of the first bytes]
+ *     [count u32]([length u32][bytes])…[JSON]
+ *     "\0b0" the first bytes     "\0d1700000000000" a date     "\0nNaN" a number     "\0t\0…" a text that begins with a zero
  *
  * @module
  */
 
-const PLACE = "\u0000binary";
+const MARK = "\u0000";
+const MARK_IN_JSON = '"\\u0000';
 const COUNT_BYTES = 4;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-export function encodeMessage(message: unknown): Uint8Array {
+/**
+ * Binary data is always kept; with `keepsTypes`, also dates and numbers that are not finite.
+ * @throws TypeError for circles and `BigInt`
+ */
+export function encodeMessage(message: unknown, keepsTypes: boolean): Uint8Array {
   const binaries: Uint8Array[] = [];
   const json = encoder.encode(
     JSON.stringify(message, function replace(this: Record<string, unknown>, key, value: unknown) {
       // A Buffer has become an array of numbers by now.
-      const binary = bytesOf(this[key]);
-      if (binary === undefined) return value;
-      binaries.push(binary);
-      return { [PLACE]: binaries.length - 1 };
+      const given = this[key];
+      const binary = bytesOf(given) ?? bytesOf(value);
+      if (binary !== undefined) return `${MARK}b${binaries.push(binary) - 1}`;
+      if (typeof value === "string" && value.startsWith(MARK)) return `${MARK}t${value}`;
+      if (!keepsTypes) return value;
+      if (isPlainDate(given)) return `${MARK}d${given.getTime()}`;
+      return typeof value === "number" && !Number.isFinite(value) ? `${MARK}n${value}` : value;
     }),
   );
   const size = binaries.reduce((sum, { length }) => sum + COUNT_BYTES + length, COUNT_BYTES);
@@ -50,11 +60,19 @@ export function decodeMessage(bytes: Uint8Array): unknown {
     at = end;
   }
   const json = decoder.decode(bytes.subarray(at));
-  if (binaries.length === 0) return JSON.parse(json);
+  if (!json.includes(MARK_IN_JSON)) return JSON.parse(json);
   return JSON.parse(json, (_, value: unknown) => {
-    if (typeof value !== "object" || value === null || !(PLACE in value)) return value;
-    return binaries[Number(value[PLACE])];
+    if (typeof value !== "string" || !value.startsWith(MARK)) return value;
+    const [letter, text] = [value[1], value.slice(2)];
+    if (letter === "b") return binaries[Number(text)];
+    if (letter === "d") return new Date(Number(text));
+    return letter === "n" ? Number(text) : text;
   });
+}
+
+/** A date with a `toJSON` of its own travels as what that returns. */
+function isPlainDate(value: unknown): value is Date {
+  return value instanceof Date && value.toJSON === Date.prototype.toJSON;
 }
 
 function bytesOf(value: unknown): Uint8Array | undefined {

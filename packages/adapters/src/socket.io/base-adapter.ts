@@ -1,0 +1,21 @@
+/**
+ * socket.io's own adapter for one server, which keeps the rooms and writes to the clients.
+ * @module
+ */
+import { HearsayError } from "hearsay";
+import * as adapters from "socket.io-adapter";
+
+/** The import of this module throws `ERR_OPTION` if the program's socket.io-adapter is too old. */
+export const BaseAdapter: typeof adapters.Adapter = usableAdapter(adapters);
+
+/** The package does not export its version. `restoreSession` came with 2.5. */
+export function usableAdapter({ Adapter }: Partial<typeof adapters>): typeof adapters.Adapter {
+  if (Adapter !== undefined && "restoreSession" in Adapter.prototype) return Adapter;
+  const words =
+    "@hearsay/adapters needs socket.io-adapter 2.5.2 or later, but the program has one before 2.5: " +
+    "update socket.io to 4.7 or later, and socket.io-adapter with it";
+  throw new HearsayError("ERR_OPTION", words, {
+    expected: "socket.io-adapter 2.5.2 or later",
+    received: "a version before 2.5",
+  });
+}

@@ -1,0 +1,253 @@
+/**
+ * A channel that sends a message for rooms only to the servers that have a client in one of them.
+ *
+ *     server b                                  server a
+ *     a client joins "tea" ── rooms ──┐         emits 7 to "tea": withheld from b
+ *     holds 8 back         ◀──────────┼──────── emits 8 to all
+ *                                     └───────▶ learns of the room
+ *     delivers 7 and 8     ◀── 7, confirmed ───
+ *
+ * @see docs/decisions/0041-rooms-are-announced.md
+ * @module
+ */
+import { HearsayError } from "hearsay";
+import type { ReliableChannel } from "hearsay";
+import type { ProgramNode } from "../node/program-node.ts";
+import { reportLoss, unsentReporter } from "../node/troubles.ts";
+import { readFrame, withAge, writeFrame } from "./frames.ts";
+import type { Frame } from "./frames.ts";
+import { Inbox } from "./inbox.ts";
+import { OwnRooms } from "./own-rooms.ts";
+import type { Announcement, Value } from "./room-values.ts";
+import { WithheldMessages } from "./withheld-messages.ts";
+
+export interface RoomListener {
+  up(server: string): void;
+  down(server: string): void;
+  message(message: Uint8Array, server: string): void;
+}
+
+interface Peer {
+  readonly inbox: Inbox;
+  /** `undefined` until it has announced them. It gets all messages meanwhile. */
+  rooms: Set<number> | undefined;
+  /** The version that it has announced last. */
+  version: number;
+  /** Those of its sockets that this server has addressed. */
+  readonly sockets: Set<string>;
+  isGivenUp: boolean;
+}
+
+export class RoomChannel {
+  readonly #program: ProgramNode;
+  readonly #name: string;
+  readonly #listener: RoomListener;
+  readonly #channel: ReliableChannel<Value>;
+  readonly #unsent: (error: unknown) => void;
+  readonly #peers = new Map<string, Peer>();
+  readonly #rooms = new OwnRooms();
+  readonly #withheld = new WithheldMessages();
+  /** By the id of a socket of this server: the servers that know where it is. */
+  readonly #addressers = new Map<string, Set<string>>();
+  #count = 0;
+  /** While the listener has a message. */
+  #delivery: { readonly server: string; hasJoined: boolean } | undefined;
+  /** Messages are withheld only while it is `open`. */
+  #state: "meeting" | "open" | "closing" | "closed" = "meeting";
+
+  constructor(program: ProgramNode, name: string, listener: RoomListener) {
+    this.#program = program;
+    this.#name = name;
+    this.#listener = listener;
+    this.#unsent = unsentReporter(program, name);
+    this.#channel = program.node.channel<Value>(name, {
+      up: (server) => this.#onUp(server),
+      down: (server, lost) => this.#onDown(server, lost),
+      message: (value, server) => this.#onValue(value, server),
+    });
+    void this.meet().then(() => this.#state === "meeting" && (this.#state = "open"));
+  }
+
+  /** The other servers. */
+  get servers(): string[] {
+    return [...this.#peers.keys()];
+  }
+
+  /** Whether a server may still announce a room for which it has missed a message. */
+  get mayOweMessages(): boolean {
+    return this.#withheld.hasRecent(this.#program.platform.now());
+  }
+
+  /** Resolves when `servers` is complete, or the channel has closed. */
+  meet(): Promise<void> {
+    return this.#channel.ready().catch(() => {});
+  }
+
+  join(key: number): void {
+    this.#announceSoon();
+    this.#rooms.join(key, this.#program.platform.now(), this.#delivery?.server);
+    if (this.#delivery !== undefined) this.#delivery.hasJoined = true;
+  }
+
+  leave(key: number): void {
+    this.#announceSoon();
+    this.#rooms.leave(key);
+  }
+
+  /** A server has addressed a socket of this one by its id. Its next messages for that id need not go to all. */
+  claimSocket(id: string, server: string): void {
+    const servers = this.#addressers.get(id) ?? new Set();
+    if (servers.has(server)) return;
+    this.#addressers.set(id, servers.add(server));
+    this.#tell(server, { type: "socket", id, isHere: true });
+  }
+
+  dropSocket(id: string): void {
+    for (const server of this.#addressers.get(id) ?? []) {
+      this.#tell(server, { type: "socket", id, isHere: false });
+    }
+    this.#addressers.delete(id);
+  }
+
+  /** Nothing here waits for room: socket.io has no way to make the program wait. */
+  publish(message: Uint8Array): void {
+    this.#announce();
+    this.#channel.publish(writeFrame(++this.#count, [], message)).catch(this.#unsent);
+  }
+
+  send(server: string, message: Uint8Array): void {
+    this.#announce();
+    this.#tell(server, writeFrame(++this.#count, [], message));
+  }
+
+  /** `ids` are those of the rooms that may be the own room of a socket at another server. */
+  sendToRooms(keys: readonly number[], ids: readonly string[], message: Uint8Array): void {
+    const receivers = this.#state === "open" ? this.#receiversOf(keys, ids) : undefined;
+    if (receivers === undefined || receivers.length === this.#peers.size) {
+      return this.publish(message);
+    }
+    this.#announce();
+    const number = ++this.#count;
+    const frame = writeFrame(number, keys, message);
+    for (const server of receivers) this.#tell(server, frame);
+    this.#withheld.keep(keys, { number, atMs: this.#program.platform.now(), frame, receivers });
+  }
+
+  /** From now on nothing is withheld, because this server will not be there to send it later. */
+  stopWithholding(): void {
+    this.#state = "closing";
+  }
+
+  async close(): Promise<void> {
+    this.#state = "closed";
+    await this.#channel.close();
+    // The server may outlive its node, and must not wait for answers of the others then.
+    for (const server of this.servers) this.#onDown(server, 0);
+  }
+
+  /** `undefined` stands for all. */
+  #receiversOf(keys: readonly number[], ids: readonly string[]): string[] | undefined {
+    const receivers: string[] = [];
+    const unplaced = new Set(ids);
+    for (const [server, { rooms, sockets }] of this.#peers) {
+      const own = ids.filter((id) => sockets.has(id));
+      for (const id of own) unplaced.delete(id);
+      const isWanted = own.length > 0 || rooms === undefined || keys.some((key) => rooms.has(key));
+      if (isWanted) receivers.push(server);
+    }
+    return unplaced.size === 0 ? receivers : undefined;
+  }
+
+  #announceSoon(): void {
+    if (!this.#rooms.hasChanges) queueMicrotask(() => this.#announce());
+  }
+
+  #announce(): void {
+    if (!this.#rooms.hasChanges) return;
+    const { version } = this.#rooms;
+    const announcement: Announcement = { type: "rooms", version, ...this.#rooms.takeChanges() };
+    for (const server of this.#peers.keys()) this.#tell(server, announcement);
+  }
+
+  #tell(server: string, value: Value): void {
+    const peer = this.#peers.get(server);
+    if (peer === undefined || peer.isGivenUp || this.#state === "closed") return;
+    this.#channel.send(server, value).catch((error: HearsayError) => {
+      if (peer.isGivenUp) return;
+      this.#unsent(error);
+      if (error.code !== "ERR_QUEUE_FULL") return;
+      // It must not go on with a hole in its table of rooms. `publish` gives up a member that is too far behind: `down`, then `up`.
+      peer.isGivenUp = true;
+      this.#channel.publish(null).then(() => (peer.isGivenUp = false), this.#unsent);
+    });
+  }
+
+  #onUp(server: string): void {
+    const inbox = new Inbox({
+      version: () => this.#rooms.version,
+      deliver: (frame) => this.#deliver(frame, server),
+      overflowed: () => this.#reportMissed(server),
+    });
+    this.#announce();
+    const peer = { inbox, rooms: undefined, version: 0, sockets: new Set<string>() };
+    this.#peers.set(server, { ...peer, isGivenUp: false });
+    const { version, keys } = this.#rooms;
+    this.#tell(server, { type: "rooms", version, added: keys, removed: [] });
+    this.#listener.up(server);
+  }
+
+  #onDown(server: string, lost: number): void {
+    const peer = this.#peers.get(server);
+    this.#peers.delete(server);
+    peer?.inbox.release();
+    for (const servers of this.#addressers.values()) servers.delete(server);
+    this.#listener.down(server);
+    reportLoss(this.#program, this.#name, server, lost);
+  }
+
+  #onValue(value: Value, server: string): void {
+    const peer = this.#peers.get(server);
+    if (peer === undefined || value === null) return;
+    const now = this.#program.platform.now();
+    if (value instanceof Uint8Array) peer.inbox.add(readFrame(value, now));
+    else if (value.type === "rooms") this.#onAnnouncement(value, server, peer);
+    else if (value.type === "confirmed") {
+      const { keys = [], ageMs = 0 } = value.forgotten ?? {};
+      if (this.#rooms.hadAny(keys, now - ageMs)) this.#reportMissed(server);
+      peer.inbox.confirm(value.version);
+    } else if (value.isHere) peer.sockets.add(value.id);
+    else peer.sockets.delete(value.id);
+  }
+
+  #onAnnouncement({ version, added, removed }: Announcement, server: string, peer: Peer): void {
+    const rooms = (peer.rooms ??= new Set());
+    for (const key of removed) rooms.delete(key);
+    for (const key of added) rooms.add(key);
+    if (version === peer.version && added.length === 0) return;
+    peer.version = version;
+    const now = this.#program.platform.now();
+    const { messages, forgottenMs: ageMs } = this.#withheld.takeFor(server, added, now);
+    for (const { frame, atMs } of messages) this.#tell(server, withAge(frame, now - atMs));
+    const forgotten = ageMs === undefined ? undefined : { ageMs, keys: added };
+    this.#tell(server, { type: "confirmed", version, forgotten });
+  }
+
+  /** A withheld message counts if it was emitted after the join: by the clock, or in the order of a sender that caused the join. */
+  #deliver({ message, keys, emittedMs }: Frame, server: string): boolean {
+    const isEarly = emittedMs !== undefined && !this.#rooms.hadAny(keys, emittedMs);
+    if (isEarly && !this.#rooms.isCausedBy(keys, server)) return false;
+    const [outer, delivery] = [this.#delivery, { server, hasJoined: false }];
+    this.#delivery = delivery;
+    this.#listener.message(message, server);
+    this.#delivery = outer;
+    return delivery.hasJoined;
+  }
+
+  #reportMissed(server: string): void {
+    const words =
+      `clients that have just joined a room may have missed events of ${server} (adapter "${this.#name}"): ` +
+      "it has learned of the room too late, because it was cut off or overloaded";
+    const error = new HearsayError("ERR_MISSED", words, { received: server });
+    this.#program.node.dispatchEvent({ type: "trouble", error });
+  }
+}

@@ -1,0 +1,127 @@
+/** Where events for rooms go, and what a client gets that has just joined. */
+import type { HearsayNode } from "hearsay";
+import type { VirtualCluster } from "hearsay/sim";
+import type { Server } from "socket.io";
+import { expect, test } from "vitest";
+import { inVirtualTime } from "../test/cluster.ts";
+import { connect, receivedDuring, serverOn } from "./test/servers.ts";
+
+type Three<T> = readonly [T, T, T];
+
+function withServers(
+  program: (servers: Three<Server>, cluster: VirtualCluster, nodes: Three<HearsayNode>) => unknown,
+): Promise<void> {
+  const run = async (cluster: VirtualCluster): Promise<void> => {
+    const nodes = await cluster.form(["a", "b", "c"]);
+    const servers = [serverOn(nodes[0]), serverOn(nodes[1]), serverOn(nodes[2])] as const;
+    await cluster.sleep("1s");
+    await program(servers, cluster, nodes);
+  };
+  return inVirtualTime(run, { latencyMs: 10 });
+}
+
+test("an event for a room goes only to servers that have a client in it", async () => {
+  await withServers(async ([a, b], cluster, nodes) => {
+    const client = connect(b, "tea", "cups");
+    const emitTen = async (): Promise<void> => {
+      for (let i = 0; i < 10; i++) a.to("tea").to("cups").emit("x", i);
+      await cluster.sleep(100);
+    };
+    await cluster.sleep(100);
+    expect(await receivedDuring(nodes, emitTen)).toEqual([0, 10, 0]);
+    expect(client.got).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
+    client.disconnect();
+    await cluster.sleep(100);
+    expect(await receivedDuring(nodes, emitTen)).toEqual([0, 0, 0]);
+  });
+});
+
+test("an event at the instant of a join arrives once, and before later ones for all", async () => {
+  await withServers(async ([a, b], cluster) => {
+    const client = connect(b, "old");
+    await cluster.sleep(100);
+    a.to("tea").emit("x", "long before");
+    await cluster.sleep(100);
+    client.join(["tea", "cups"]);
+    a.to("tea").emit("x", 1);
+    a.emit("x", 2);
+    a.to("tea").to("cups").emit("x", 3);
+    a.to("old").to("tea").emit("x", 4);
+    a.to("cups").emit("x", 5);
+    await cluster.sleep(100);
+    expect(client.got).toEqual([1, 2, 3, 4, 5]);
+  });
+});
+
+test("a client gets what is emitted after socketsJoin, and not what was before", async () => {
+  await withServers(async ([a, b], cluster) => {
+    const client = connect(b);
+    a.to("tea").emit("x", "before");
+    a.in(client.id).socketsJoin("tea");
+    a.in("tea").socketsJoin("cups");
+    a.to("cups").emit("x", 1);
+    a.emit("x", 2);
+    await cluster.sleep(200);
+    expect(client.got).toEqual([1, 2]);
+  });
+});
+
+test("a server that closes right after an event still sends it to a room that was just joined", async () => {
+  await withServers(async ([a, b], cluster, [node]) => {
+    const client = connect(b, "tea");
+    a.to("tea").emit("x", 1);
+    await node.close();
+    await cluster.sleep(100);
+    expect(client.got).toEqual([1]);
+  });
+});
+
+test("a connection costs no message; its id is reached at once, and then at its server only", async () => {
+  await withServers(async ([a, b, c], cluster, nodes) => {
+    const passing = async (): Promise<void> => {
+      const client = connect(b);
+      await cluster.sleep(100);
+      b.to(client.id).emit("x", 0);
+      client.disconnect();
+      await cluster.sleep(100);
+    };
+    expect(await receivedDuring(nodes, passing)).toEqual([0, 0, 0]);
+    const client = connect(b);
+    const emit = (value: number) => async (): Promise<void> => {
+      a.to(client.id).emit("x", value);
+      await cluster.sleep(100);
+    };
+    await emit(1)();
+    expect(await receivedDuring(nodes, emit(2))).toEqual([0, 1, 0]);
+    const follower = connect(c, client.id);
+    await emit(3)();
+    expect([client.got, follower.got]).toEqual([[1, 2, 3], [3]]);
+  });
+});
+
+test("a room that is announced later than events are kept is a trouble", async () => {
+  await withServers(async ([a, b], cluster, [, node]) => {
+    const codes: unknown[] = [];
+    node.on("trouble", ({ error }) => void codes.push((error as { code?: string }).code));
+    connect(b, "tea");
+    const large = new Uint8Array(8 << 20);
+    for (const room of ["tea", "cups", "cups"]) a.to(room).emit("x", large);
+    await cluster.sleep(100);
+    expect(codes).toEqual(["ERR_MISSED"]);
+  });
+});
+
+test("after a partition, the rooms that have changed meanwhile are known", async () => {
+  await withServers(async ([a, b], cluster, nodes) => {
+    for (const node of nodes) node.on("trouble", () => {});
+    const count = () => a.of("/").adapter.serverCount();
+    cluster.partition(["a", "c"], ["b"]);
+    const client = connect(b, "tea");
+    while ((await count()) > 2) await cluster.sleep("1s");
+    cluster.repair();
+    while ((await count()) < 3) await cluster.sleep("1s");
+    a.to("tea").emit("x", 1);
+    await cluster.sleep(100);
+    expect(client.got).toEqual([1]);
+  });
+});
