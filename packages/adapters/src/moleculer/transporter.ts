@@ -9,24 +9,31 @@
  */
 import { HearsayError } from "hearsay";
 import type { ReliableChannel } from "hearsay";
-import { Transporters } from "moleculer";
 import type { ServiceBroker, Transit } from "moleculer";
 import { reportOldInstances } from "../node/instances-of-9fb040c.ts";
-import { meetWithin } from "../node/meeting.ts";
 import { endWithNode, programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { reportLoss, unsentReporter } from "../node/troubles.ts";
+import { BaseTransporter } from "./base-transporter.ts";
 import { BrokerNames } from "./broker-names.ts";
+import { Receipts } from "./receipts.ts";
+import { StreamPacer, StreamReaders } from "./streams.ts";
+import type { StreamName } from "./streams.ts";
 
-/** How long a broker waits for others when it starts, ms. Those that come later are found, too. */
-const MEET_MS = 3000;
 const LENGTH_BYTES = 2;
 /** The topic on which a broker says its `nodeID`, if that is not the name of its node. */
 const INTRODUCTION = "";
+/** The topics on which a broker asks whether its last packet has been taken, and on which it gets the answer. */
+const QUESTION = "?";
+const RECEIPT = "!";
 
 /** What moleculer hands over beside the bytes. */
 interface SentPacket {
-  readonly packet?: { readonly target?: string | null };
+  readonly packet?: {
+    readonly type?: string;
+    readonly target?: string | null;
+    readonly payload?: { readonly id?: string; readonly seq?: number; readonly success?: boolean };
+  };
 }
 
 /** The parts of a broker that know the other brokers. moleculer's types do not have them. */
@@ -38,6 +45,11 @@ interface Registry {
   readonly nodes: { disconnected(nodeID: string, isUnexpected: boolean): void };
 }
 
+interface Question {
+  readonly ticket: number;
+  readonly stream?: StreamName;
+}
+
 /** What `connect` makes. */
 interface Connection {
   readonly channel: ReliableChannel<Uint8Array>;
@@ -45,7 +57,8 @@ interface Connection {
   readonly close: () => Promise<void>;
 }
 
-export class HearsayTransporter extends Transporters.Base {
+/** The transporter of one broker. Made by `createTransporter`. */
+export class HearsayTransporter extends BaseTransporter {
   // What the base class has, and its types do not say.
   declare readonly broker: ServiceBroker;
   declare readonly transit: Transit;
@@ -56,6 +69,11 @@ export class HearsayTransporter extends Transporters.Base {
   readonly #key: string;
   readonly #topics = new Set<string>();
   readonly #names = new BrokerNames();
+  readonly #receipts = new Receipts();
+  readonly #pacer = new StreamPacer();
+  readonly #readers = new StreamReaders();
+  /** By member: what moleculer has returned for its last packet. Middleware, as for compression, takes a packet later. */
+  readonly #taking = new Map<string, unknown>();
   #connection: Connection | undefined;
 
   /** `makeNode` gets the broker's `nodeID`. */
@@ -93,8 +111,8 @@ export class HearsayTransporter extends Transporters.Base {
         this.#greet(member);
       },
       down: (member, lost) => {
-        this.#lose(member, true);
         reportLoss(program, name, member, lost);
+        this.#lose(member, true);
       },
       message: (bytes, member) => this.#take(bytes, member),
     });
@@ -102,16 +120,19 @@ export class HearsayTransporter extends Transporters.Base {
     let isEnded = false;
     const close = endWithNode(program, name, async () => {
       // A broker may outlive its node, and must not wait for answers of the others then.
-      const others = this.connected ? channel.members() : [];
+      const others = channel.members();
+      const wasConnected = this.connected;
       this.connected = false;
       isEnded = true;
       stopReporting();
       await channel.close();
-      for (const member of others) this.#lose(member, false);
+      this.#receipts.loseAll();
+      if (wasConnected) for (const member of others) this.#lose(member, false);
     });
     this.#connection = { channel, close, unsent };
     for (const member of channel.members()) introduce(member);
-    await meetWithin(channel, MEET_MS, program.platform);
+    // moleculer drops an event for which it knows no service, so a broker must not start before it knows the others.
+    await channel.ready().catch(() => {});
     if (isEnded)
       throw new HearsayError("ERR_STATE", `node ${this.nodeID} closed while its broker connected`);
     await this.onConnected();
@@ -119,6 +140,11 @@ export class HearsayTransporter extends Transporters.Base {
 
   override async disconnect(): Promise<void> {
     this.connected = false;
+    await this.#connection?.close();
+  }
+
+  /** Ends the connection to the other brokers, and closes a node that the transporter has made. `broker.stop()` does that, too. */
+  async close(): Promise<void> {
     await this.#connection?.close();
   }
 
@@ -131,17 +157,49 @@ export class HearsayTransporter extends Transporters.Base {
 
   override async subscribeBalancedEvent(): Promise<void> {}
 
-  /** A packet for one broker waits for room, so a stream goes at its receiver's pace. moleculer logs a rejection. */
+  /** A packet for one broker waits for room, and a part of a stream also for its reader. moleculer logs a rejection. */
   override async send(topic: string, data: Buffer, { packet }: SentPacket): Promise<void> {
-    const target = packet?.target;
+    const { type, target, payload } = packet ?? {};
     const message = framed(topic, data);
     // moleculer sends only after `connect`.
     const { channel, unsent } = this.#connection as Connection;
     if (target === undefined || target === null) {
       // These packets describe the broker, and `up` repeats them. They must not make its start or end wait for the cluster.
-      if (channel.members().length > 0) channel.publish(message).catch(unsent);
-    } else if (target === this.nodeID) setImmediate(() => this.#take(message, target));
-    else await channel.send(this.#names.memberOf(target), message);
+      const members = channel.members();
+      if (members.length > 0) channel.publish(message).catch(unsent);
+      // moleculer gives the answers half a second, and then starts without them.
+      if (type === "DISCOVER") await Promise.allSettled(members.map((one) => this.#ask(one)));
+      return;
+    }
+    const { id = "", seq = 0, success } = payload ?? {};
+    if (type === "RES" && success === false) this.#readers.fail(this.transit, id);
+    if (target === this.nodeID) return void setImmediate(() => this.#take(message, target));
+    const member = this.#names.memberOf(target);
+    if (!(seq > 0 && (type === "REQ" || type === "RES"))) return channel.send(member, message);
+    const stream: StreamName = { type, id };
+    return this.#pacer.add(member, stream, seq, message.length, {
+      send: () => channel.send(member, message),
+      ask: () => this.#ask(member, stream),
+    });
+  }
+
+  /** Resolves when a broker has taken the last packet, and the reader of that stream wants more. */
+  #ask(member: string, stream?: StreamName): Promise<void> {
+    return this.#receipts.await(member, (ticket) => {
+      const question = framed(QUESTION, Buffer.from(JSON.stringify({ ticket, stream })));
+      return (this.#connection as Connection).channel.send(member, question);
+    });
+  }
+
+  async #answer(member: string, ticket: number, stream: StreamName | undefined): Promise<void> {
+    const { channel, unsent } = this.#connection as Connection;
+    try {
+      await this.#taking.get(member);
+      if (stream !== undefined) await this.#readers.ready(this.transit, stream);
+    } finally {
+      const receipt = framed(RECEIPT, Buffer.from(String(ticket)));
+      if (channel.members().includes(member)) channel.send(member, receipt).catch(unsent);
+    }
   }
 
   #greet(nodeID: string): void {
@@ -152,6 +210,8 @@ export class HearsayTransporter extends Transporters.Base {
   }
 
   #lose(member: string, isUnexpected: boolean): void {
+    this.#receipts.lose(member);
+    this.#taking.delete(member);
     const nodeID = this.#names.forget(member);
     if (nodeID !== undefined) this.#registry.nodes.disconnected(nodeID, isUnexpected);
   }
@@ -163,9 +223,15 @@ export class HearsayTransporter extends Transporters.Base {
       this.#names.learn(member, data.toString());
       return this.#greet(data.toString());
     }
+    if (topic === RECEIPT) return this.#receipts.take(member, Number(data.toString()));
+    if (topic === QUESTION) {
+      const { ticket, stream } = JSON.parse(data.toString()) as Question;
+      return void this.#answer(member, ticket, stream);
+    }
+    this.#taking.delete(member);
     if (!this.#topics.has(topic)) return;
     const [cmd = ""] = topic.slice(this.prefix.length + 1).split(".", 1);
-    void this.receive(cmd, data);
+    this.#taking.set(member, this.receive(cmd, data));
   }
 
   get #registry(): Registry {

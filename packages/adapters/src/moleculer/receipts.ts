@@ -1,0 +1,43 @@
+/**
+ * The receipts that a broker waits for: one for each stream that it sends, and one of each broker when it starts.
+ * @module
+ */
+import { HearsayError } from "hearsay";
+
+interface Wait {
+  readonly member: string;
+  readonly resolve: () => void;
+  readonly reject: (error: unknown) => void;
+}
+
+export class Receipts {
+  readonly #waits = new Map<number, Wait>();
+  #count = 0;
+
+  /** Rejects if `ask` does, or if the member is gone first. */
+  await(member: string, ask: (ticket: number) => Promise<void>): Promise<void> {
+    const ticket = ++this.#count;
+    return new Promise<void>((resolve, reject) => {
+      this.#waits.set(ticket, { member, resolve, reject });
+      ask(ticket).catch(reject);
+    }).finally(() => this.#waits.delete(ticket));
+  }
+
+  take(member: string, ticket: number): void {
+    const wait = this.#waits.get(ticket);
+    if (wait?.member === member) wait.resolve();
+  }
+
+  lose(member: string): void {
+    for (const wait of this.#waits.values()) if (wait.member === member) fail(wait);
+  }
+
+  loseAll(): void {
+    for (const wait of this.#waits.values()) fail(wait);
+  }
+}
+
+function fail({ member, reject }: Wait): void {
+  const words = `the connection to ${member} has ended before it had read the whole stream`;
+  reject(new HearsayError("ERR_SEND", words, { received: member }));
+}
