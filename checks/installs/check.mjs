@@ -14,7 +14,6 @@ import { checkCommand } from "./command.mjs";
 import { checkGit } from "./git.mjs";
 import { checkJest } from "./jest.mjs";
 import { checkManagers } from "./managers.mjs";
-import { checkNext } from "./next.mjs";
 import { checkNodes } from "./nodes.mjs";
 import { checkPaths } from "./paths.mjs";
 import { checkTypeScript } from "./typescript.mjs";
@@ -22,7 +21,6 @@ import { checkVitest } from "./vitest.mjs";
 
 /** The longest first, as two run at a time. */
 const parts = {
-  next: checkNext,
   typescript: checkTypeScript,
   git: checkGit,
   bundlers: checkBundlers,
@@ -44,15 +42,14 @@ const work = mkdtempSync(join(tmpdir(), "hearsay-installs-"));
 try {
   const library = await pack("packages/hearsay", work, assertions);
   const agent = await pack("packages/agent", work, assertions);
-  const adapters = await pack("packages/adapters", work, assertions);
-  if (library !== null && agent !== null && adapters !== null) {
+  if (library !== null && agent !== null) {
     await each(Object.entries(parts), 2, async ([part, check]) => {
       if (chosen.length > 0 && !chosen.includes(part)) return;
       const started = performance.now();
       const folder = join(work, part);
       mkdirSync(folder);
       try {
-        await check({ folder, library, agent, adapters }, assertions);
+        await check({ folder, library, agent }, assertions);
       } catch (error) {
         assertions.that(false, `the check of ${part} runs to its end`, String(error));
       }

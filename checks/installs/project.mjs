@@ -10,7 +10,7 @@ import { describe, run } from "../programs.mjs";
  * @typedef {import("../programs.mjs").Outcome} Outcome
  * @typedef {import("../packages.mjs").Packed} Packed
  * @typedef {import("../report.mjs").Assertions} Assertions
- * @typedef {{ folder: string, library: Packed, agent: Packed, adapters: Packed }} Job
+ * @typedef {{ folder: string, library: Packed, agent: Packed }} Job
  *   `folder` is empty and belongs to the job; the others are what `npm pack` makes.
  */
 

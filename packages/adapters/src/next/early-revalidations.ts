@@ -1,8 +1,8 @@
 /**
  * Revalidations that Next.js has made without the adapter.
  *
- * Early versions of Next.js 16 answer requests while they load the cache handler. They note the revalidations of that time only in
- * their own list of tags.
+ * Before 16.4, Next.js answers requests while it loads the cache handler. It notes the revalidations of that time only in
+ * its own list of tags.
  * @module
  */
 import { PROCESS } from "../node/platform.ts";

@@ -1,0 +1,104 @@
+/**
+ * Promise: what one instance of a Next.js application revalidates, all revalidate; also while it starts or ends, and one that starts
+ * later with the pages of its image. The instances run the standalone output of a real build.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { build, SERVES_EARLY } from "./support/next-application.mjs";
+import { Instance, until } from "./support/next-instance.mjs";
+
+// A build takes long, and the other two sets have both ends of one major version.
+if (process.env.SET === "common") process.exit(0);
+
+const folder = mkdtempSync(join(tmpdir(), "hearsay-next-"));
+// Not the variables of this process: those of a platform would take the nodes off loopback.
+const env = {
+  PATH: `${dirname(process.execPath)}:${process.env.PATH}`,
+  TMPDIR: folder,
+  NEXT_TELEMETRY_DISABLED: "1",
+  HOSTNAME: "127.0.0.1",
+  // The default on one machine, but without a warning in a container.
+  HEARSAY_DISCOVERY: "local",
+  // Each instance has a folder of its own, as on several machines.
+  HEARSAY_CLUSTER: "shop",
+  PRICE: join(folder, "price.txt"),
+};
+const instances = [];
+
+try {
+  writeFileSync(env.PRICE, "1");
+  await tell(await build(env));
+} finally {
+  for (const instance of instances) instance.signal("SIGKILL");
+  await Promise.all(instances.map((instance) => instance.ended()));
+  rmSync(folder, { recursive: true, force: true });
+}
+
+async function tell(standalone) {
+  const start = (more) => {
+    instances.push(new Instance(standalone, folder, { ...env, ...more }));
+    return instances.at(-1);
+  };
+  const step = (price, claim) => {
+    console.log(claim);
+    writeFileSync(env.PRICE, price);
+  };
+
+  const one = start();
+  await one.shows("1");
+  step("2", "an instance keeps its cache until something is revalidated");
+  assert.deepEqual([await one.page(), await one.value()], ["1", "1"]);
+
+  step("2", "a revalidation arrives that an instance gets before it has met the others");
+  let two = start({ SLOW_START: "1" });
+  const changed = two.change("tag");
+  await two.held();
+  if (SERVES_EARLY) await changed;
+  two.release();
+  await changed;
+  await Promise.all([one.shows("2"), two.shows("2")]);
+
+  step("3", "revalidatePath reaches the other instance");
+  await one.change("path");
+  await until("the new page", async () => (await two.page()) === "3");
+
+  step("4", "so does a revalidation that lets the old page be served meanwhile");
+  await two.change("gently");
+  await Promise.all([one.shows("4"), two.shows("4")]);
+
+  step("5", "a revalidation arrives that an instance makes after SIGTERM");
+  const last = two.change("slowly");
+  await two.held();
+  two.signal("SIGTERM");
+  await two.drains();
+  two.release();
+  await last;
+  await Promise.all([one.shows("5"), two.ended()]);
+
+  step("6", "an instance that starts serves no expired page of its image, not even once");
+  await one.change("gently");
+  await one.shows("6");
+  two = start();
+  assert.equal(await two.page(), "6");
+
+  if (!process.env.HEARSAY_NIGHTLY) return;
+  step("6", "an instance that stood still learns what it has missed");
+  await two.shows("6");
+  two.signal("SIGSTOP");
+  writeFileSync(env.PRICE, "7");
+  await one.change("tag");
+  // Real time: the other takes it for dead by then, and a longer pause changes nothing.
+  await sleep(12_000);
+  two.signal("SIGCONT");
+  await Promise.all([one.shows("7"), two.shows("7")]);
+
+  step("8", "an instance that was killed knows at its start what it has missed");
+  two.signal("SIGKILL");
+  await one.change("tag");
+  await one.shows("8");
+  assert.equal(await start().page(), "8");
+}
