@@ -32,5 +32,5 @@ export async function verify(instances, numbers) {
     const found = await Promise.all(instances.map((call) => call("get", `key ${number}`)));
     if (found.some((value) => value !== number)) lost++;
   }
-  return lost;
+  return `${lost}`;
 }
