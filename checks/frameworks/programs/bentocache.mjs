@@ -52,6 +52,10 @@ const idle = hearsayBus({ name: "idle", bind: "127.0.0.1:0", seeds: [nodes[0].ad
 await shows(() => nodes[0].member("idle")?.state, "alive");
 await idle.close();
 await shows(() => nodes[0].member("idle")?.state, "left");
+await new BentoCache({
+  default: "main",
+  stores: { main: inMemory().useBus(idle) },
+}).disconnectAll();
 
 await Promise.all([a.disconnectAll(), b.disconnectAll()]);
 await closeAll(nodes);

@@ -4,6 +4,7 @@
  * An instance that was cut off, or stood still, drops its copies of what others have changed meanwhile.
  * @module
  */
+import { HearsayError } from "hearsay";
 import type { ReliableChannel } from "hearsay";
 import { checkNames, optionError } from "hearsay/kernel";
 import { reportOldInstances } from "../node/instances-of-9fb040c.ts";
@@ -57,6 +58,16 @@ export async function callSubscriber<T>(
   } catch (error) {
     void Promise.reject(error as Error);
   }
+}
+
+/** Stands in for channels that were closed before their first use. */
+export function closedChannels(
+  program: ProgramNode,
+  name: string,
+): Pick<Channels, "publish" | "close"> {
+  const unsent = unsentReporter(program, `channels ${name}`);
+  const publish = (): void => unsent(new HearsayError("ERR_STATE", "it was closed"));
+  return { publish, close: () => Promise.resolve() };
 }
 
 export class Channels {

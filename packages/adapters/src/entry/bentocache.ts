@@ -12,9 +12,9 @@
  * ```
  * @module
  */
-import { callSubscriber, Channels, channelsName } from "../channels/channels.ts";
+import { callSubscriber, Channels, channelsName, closedChannels } from "../channels/channels.ts";
 import type { ChannelsOptions } from "../channels/channels.ts";
-import { programNode } from "../node/program-node.ts";
+import { endWithNode, programNode } from "../node/program-node.ts";
 import type { NodeOrOptions, ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
 import { secondLayer } from "../stores/bentocache-layer.ts";
@@ -38,12 +38,16 @@ export type BusHandler = (payload: any) => void | Promise<void>;
 export class HearsayTransport {
   readonly #handlers = new Map<string, BusHandler[]>();
   readonly #returned: (() => void)[] = [];
-  readonly #channels: Channels;
+  readonly #channels: Pick<Channels, "publish" | "close">;
 
   /** @internal */
-  constructor(node: NodeOrOptions, options: ChannelsOptions, made?: ProgramNode) {
+  constructor(node: NodeOrOptions, options: ChannelsOptions, made?: ProgramNode, isClosed = false) {
     const name = channelsName(options);
     const program = made ?? programNode(node);
+    if (isClosed) {
+      this.#channels = closedChannels(program, name);
+      return;
+    }
     this.#channels = new Channels(program, name, {
       receive: (channel, payload) => this.#deliver(channel, payload),
       // bentocache only reports which copies are old, so its messages may arrive again at any time.
@@ -138,22 +142,25 @@ export interface HearsaySecondLayer {
  * @throws HearsayError `ERR_OPTION`
  */
 export function hearsayBus(node?: NodeOrOptions, options: ChannelsOptions = {}): HearsayBus {
-  channelsName(options);
+  const name = channelsName(options);
   // At once: bentocache calls the factory late, and an idle instance must meet the others too.
   const program = programNode(node);
   const transports: HearsayTransport[] = [];
+  let isClosed = false;
+  const closeUnused = endWithNode(program, `bus ${name}`, () => void (isClosed = true));
   return {
     options: {},
     factory() {
-      // An earlier transport may have closed the bus's own node.
-      const made = transports.length === 0 ? program : undefined;
-      const transport = new HearsayTransport(node, options, made);
+      // An earlier transport may have closed the bus's own node. And `disconnectAll` may be the first use, after the node's end.
+      const transport =
+        transports.length === 0
+          ? new HearsayTransport(node, options, program, isClosed)
+          : new HearsayTransport(node, options);
       transports.push(transport);
       return transport;
     },
     async close() {
-      await Promise.all(transports.map((transport) => transport.close()));
-      if (program.isOwn) await program.started.then(() => program.node.close());
+      await Promise.all([closeUnused(), ...transports.map((transport) => transport.close())]);
     },
   };
 }
