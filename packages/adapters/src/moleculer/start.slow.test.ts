@@ -35,7 +35,10 @@ test("a broker starts only when it knows the services of a slow one, so an event
   worker.createService({ name: "worker", events: { news } });
   await worker.start();
   // Only its answer to the question of the script counts, and not its own greeting.
-  vi.spyOn(worker.registry.discoverer, "sendLocalNodeInfo").mockResolvedValueOnce();
+  const { discoverer } = worker.registry as unknown as {
+    discoverer: { sendLocalNodeInfo(): Promise<void> };
+  };
+  vi.spyOn(discoverer, "sendLocalNodeInfo").mockResolvedValueOnce();
 
   const own = createNode({ name: "script", bind: "127.0.0.1:0", seeds: [node.address] });
   await own.start();
