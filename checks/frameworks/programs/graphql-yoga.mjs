@@ -39,9 +39,7 @@ async function connect(instance) {
   let text = "";
   const ended = (async () => {
     for await (const bytes of response.body) text += Buffer.from(bytes).toString();
-  })()
-    .catch(() => (text += "broken"))
-    .finally(() => server.close().closeAllConnections());
+  })().finally(() => server.close().closeAllConnections());
   await until(() => subscribers(nodes[instance]) === 1);
   return { text: () => text, ended };
 }
@@ -58,8 +56,7 @@ for (const { text } of clients) {
 pubSubs[2].publish("said", "tea", "unreadable");
 for (const { text, ended } of clients) {
   await ended;
-  // Yoga 5.0 breaks the connection when an iterator throws.
-  assert.match(text(), process.env.SET === "oldest" ? /broken/u : /"errors"/u);
+  assert.match(text(), /"errors"/u);
 }
 await until(() => nodes.every((node) => subscribers(node) === 0));
 

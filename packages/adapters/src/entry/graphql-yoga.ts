@@ -12,10 +12,15 @@
  */
 import { HearsayEventTarget } from "../graphql/event-target.ts";
 import type { EventTargetOptions } from "../graphql/event-target.ts";
+import { installedVersion } from "../node/installed-version.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
+import { requireVersion } from "../node/versions.ts";
 
 export type { EventTargetOptions, HearsayEventTarget } from "../graphql/event-target.ts";
 export type { NodeOrOptions } from "../node/program-node.ts";
+
+// In earlier versions, a subscription that ends with an error ends the process.
+requireVersion("graphql-yoga", installedVersion("graphql-yoga"), "5.2.0");
 
 /**
  * Makes the value for the option `eventTarget` of Yoga's `createPubSub`.

@@ -31,8 +31,8 @@ test("a document opens with the edits that are not stored, at once, and edits go
     expect(cluster.now() - began).toBeLessThan(50);
     b.type("b".repeat(2 << 20));
     await cluster.until(() => a.document().getText().length === (2 << 20) + 2);
-    expect(a.node.stats().bytesReceived).toBeGreaterThan(2 << 20);
-    expect(c.node.stats().bytesReceived).toBeLessThan(100_000);
+    expect(a.node.stats().streamBytesReceived).toBeGreaterThan(2 << 20);
+    expect(c.node.stats().streamBytesReceived).toBeLessThan(100_000);
   });
 });
 
