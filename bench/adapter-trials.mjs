@@ -112,7 +112,7 @@ async function measure(file, side, hasFaults) {
     for (const fault of Object.values(FAULTS)) {
       figures.results.push(summary(await traffic.during(fault(fleet))));
     }
-    figures.results.push((await trial.verify?.(fleet.instances(), traffic.good)) ?? "");
+    figures.results.push(String((await trial.verify?.(fleet.instances(), traffic.good)) ?? ""));
     return figures;
   } finally {
     fleet.end();

@@ -16,7 +16,6 @@ const CHANGES = 2000;
 const cluster = new VirtualCluster();
 const nodes = await cluster.form(Array.from({ length: size }, (_, i) => `web-${i}`));
 await cluster.run(() => Promise.all(nodes.map((node) => node.presence("room:0").ready())));
-await cluster.sleep("30s");
 
 const sent = () => nodes.reduce((sum, node) => sum + node.stats().totalBytesSent, 0);
 const roomOf = (node, i) => node.presence(`room:${i % ROOMS}`);
@@ -41,7 +40,7 @@ async function cost(work) {
   return { bytes: sent() - bytes, cpu: user + system, ms: cluster.now() - at };
 }
 
-const calm = await cost(() => cluster.sleep("10s"));
+await cluster.sleep("50s");
 const empty = heap();
 for (let i = 0; i < entries; i++) track(i);
 await cluster.sleep("10s");
@@ -68,8 +67,7 @@ table(
   [`${entries} entries in ${ROOMS} rooms on ${size} nodes`, ""],
   [
     ["heap of a node, MB", digits(memory / 1e6)],
-    ["bytes a second of an idle node, without entries", digits(calm.bytes / size / 10)],
-    ["the same with them", digits(idle.bytes / size / 10)],
+    ["bytes a second of an idle node, with those of membership", digits(idle.bytes / size / 10)],
     ["a single change: bytes for each other node", digits(changes.bytes / CHANGES / (size - 1))],
     ["the same: CPU time for each node, µs", digits(changes.cpu / CHANGES / size)],
     ["a newcomer gets, MB", digits(joined.bytes / 1e6)],

@@ -26,8 +26,14 @@ const tests = (name, ...projects) => {
   return { name, command: ["npm", "test", ...chosen], counts: true, needsPassed: true };
 };
 
-/** It installs and builds, so it runs before all others. */
-const first = tests("tests");
+/**
+ * They install and build, so they run before all others.
+ * @type {readonly Step[]}
+ */
+const first = [
+  tests("tests"),
+  { name: "frameworks' versions", command: ["node", "checks/frameworks/sets.mjs"], counts: false },
+];
 
 /**
  * Lanes that wait for real clusters most of the time. The steps of a lane run one after the other.
@@ -39,6 +45,7 @@ const waiting = [
     check("promises", "checks/promises/check.mjs"),
     check("guides", "checks/guides.mjs"),
     check("examples", "checks/examples.mjs"),
+    check("frameworks", "checks/frameworks/check.mjs"),
   ],
 ];
 
@@ -145,7 +152,7 @@ async function beside(steps) {
 const yielding = (step) => ({ ...step, command: ["nice", "-n", "10", ...step.command] });
 
 async function runGate() {
-  const results = await alone([first]);
+  const results = await alone(first);
   // With this variable, Node needs three times as long to start. Nothing after the installation asks a registry.
   delete process.env["NODE_EXTRA_CA_CERTS"];
   const lanes = [...waiting, ...computing.map((lane) => lane.map(yielding))];
@@ -157,7 +164,7 @@ async function runNightly() {
   const seed = (process.env["HEARSAY_NIGHTLY"] ||= String(randomInt(1, 1e9)));
   const again = `The seed of this run: HEARSAY_NIGHTLY=${seed}\n`;
   print(again);
-  const results = await alone([first, ...waiting.flat(), ...computing.flat(), ...nightly]);
+  const results = await alone([...first, ...waiting.flat(), ...computing.flat(), ...nightly]);
   print(`\n${again}`);
   return results;
 }

@@ -7,8 +7,8 @@ import { promisify } from "node:util";
 
 async function storeOf(node, redisPort) {
   if (node !== undefined) {
-    const { createSessionStore } = await import("@hearsay/adapters/express-session");
-    const store = createSessionStore(node);
+    const { createExpressSessionStore } = await import("@hearsay/adapters/express-session");
+    const store = createExpressSessionStore(node);
     await store.ready();
     return store;
   }

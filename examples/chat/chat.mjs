@@ -1,4 +1,4 @@
-// A chat with rooms, a rate limit, a cron task and a flag. The same file runs on a laptop and in production: see docs/deploy.
+// A chat with rooms, logins, a rate limit, a cron task and a flag. The same file runs on a laptop and in production: see docs/deploy.
 import { createServer } from "node:http";
 import { createExpressStore } from "@hearsay/adapters/express-rate-limit";
 import { createCoordinator } from "@hearsay/adapters/node-cron";
@@ -10,6 +10,7 @@ import { postgresDiscovery } from "hearsay/discovery";
 import cron from "node-cron";
 import { Pool } from "pg";
 import { Server } from "socket.io";
+import { addLogins } from "./logins.mjs";
 
 const { DATABASE_URL, PORT = 3000, SCHEDULE = "* * * * *", LIMIT = 1000 } = process.env;
 
@@ -41,6 +42,8 @@ io.on("connection", (socket) => {
     if (!flags.get("muted")) io.to(room).emit("said", String(text));
   });
 });
+
+await addLogins(app, io);
 
 cron.setRunCoordinator(createCoordinator(undefined, { policy: "majority" }));
 const task = cron.schedule(SCHEDULE, ({ date }) => console.log(`tick ${date.toISOString()}`), {

@@ -11,6 +11,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { io } from "socket.io-client";
+import type { Socket } from "socket.io-client";
 import { expect } from "vitest";
 import { removeFolder } from "./remove-folder.ts";
 import { until } from "./until.ts";
@@ -52,7 +53,7 @@ export function ticksIn(output: string): string[] {
   return output.match(/^tick \S+$/gmu) ?? [];
 }
 
-class Instance {
+export class Instance {
   output = "";
   readonly door: { readonly socketPath: string };
   readonly child: ChildProcess;
@@ -134,6 +135,13 @@ export async function playChat(platform: Platform): Promise<void> {
   }
 }
 
+/** A client of socket.io. */
+export function connectTo(socketPath: string, more: Parameters<typeof io>[1]): Socket {
+  const agent = Object.assign(new Agent(), { createConnection: () => connect(socketPath) });
+  const options = { agent: agent as never, transports: ["websocket"], timeout: START_MS };
+  return io("http://localhost", { ...options, forceNew: true, ...more });
+}
+
 /** What a client says at one instance reaches its room at another, and no other room. */
 async function chat(here: Instance, there: Instance): Promise<void> {
   const heard: string[] = [];
@@ -144,9 +152,7 @@ async function chat(here: Instance, there: Instance): Promise<void> {
       [there, "b"],
     ] as const
   ).map(([{ door }, room], i) => {
-    const agent = Object.assign(new Agent(), { createConnection: () => connect(door.socketPath) });
-    const options = { agent: agent as never, transports: ["websocket"], query: { room } };
-    const client = io("http://localhost", { ...options, forceNew: true, timeout: START_MS });
+    const client = connectTo(door.socketPath, { query: { room } });
     return client.on("said", (said: string) => heard.push(`${i} ${said}`));
   });
   try {

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import fastifyCookie from "@fastify/cookie";
 import fastifySession from "@fastify/session";
-import { createSessionStore as createExpressStore } from "@hearsay/adapters/express-session";
-import { createSessionStore as createFastifyStore } from "@hearsay/adapters/fastify-session";
+import { createExpressSessionStore } from "@hearsay/adapters/express-session";
+import { createFastifySessionStore } from "@hearsay/adapters/fastify-session";
 import express from "express";
 import expressSession from "express-session";
 import fastify from "fastify";
@@ -25,7 +25,7 @@ async function changeSlowly(session) {
 
 const FRAMEWORKS = {
   async express(node) {
-    const store = createExpressStore(node, { name: "express", timeoutMs });
+    const store = createExpressSessionStore(node, { name: "express", timeoutMs });
     const app = express();
     app.use(expressSession({ secret, store, cookie, resave: false, saveUninitialized: false }));
     app.get("/login", (request, response) => response.send((request.session.user = "ann")));
@@ -39,7 +39,7 @@ const FRAMEWORKS = {
     return { store, server };
   },
   async fastify(node) {
-    const store = createFastifyStore(node, { name: "fastify", timeoutMs });
+    const store = createFastifySessionStore(node, { name: "fastify", timeoutMs });
     const app = fastify();
     app.register(fastifyCookie);
     app.register(fastifySession, { secret, store, cookie, saveUninitialized: false });

@@ -22,13 +22,13 @@ import type { SecondLayer } from "../stores/bentocache-layer.ts";
 import { prefixOf, splitKey } from "../stores/namespaces.ts";
 import { OpenStore } from "../stores/open-store.ts";
 import { resolveStoreOptions } from "../stores/store-options.ts";
-import type { StoreOptions } from "../stores/store-options.ts";
+import type { SharedStoreOptions } from "../stores/store-options.ts";
 import type { StoreChange } from "../stores/store-rows.ts";
 import { watchStore } from "../stores/store-watchers.ts";
 
 export type { ChannelsOptions } from "../channels/channels.ts";
 export type { NodeOrOptions } from "../node/program-node.ts";
-export type { StoreOptions } from "../stores/store-options.ts";
+export type { SharedStoreOptions } from "../stores/store-options.ts";
 
 /** Receives the messages of a channel. */
 // oxlint-disable-next-line typescript/no-explicit-any -- as bentocache declares it
@@ -172,7 +172,7 @@ export function hearsayBus(node?: NodeOrOptions, options: ChannelsOptions = {}):
  */
 export function hearsayDriver(
   node?: NodeOrOptions,
-  options: StoreOptions = {},
+  options: SharedStoreOptions = {},
 ): HearsaySecondLayer {
   const resolved = resolveStoreOptions(options);
   const program = programNode(node);

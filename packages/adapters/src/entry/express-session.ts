@@ -3,10 +3,10 @@
  *
  * @example
  * ```ts
- * import { createSessionStore } from "@hearsay/adapters/express-session";
+ * import { createExpressSessionStore } from "@hearsay/adapters/express-session";
  * import session from "express-session";
  *
- * app.use(session({ secret, resave: false, saveUninitialized: false, store: createSessionStore() }));
+ * app.use(session({ secret, resave: false, saveUninitialized: false, store: createExpressSessionStore() }));
  * ```
  * @module
  */
@@ -84,7 +84,7 @@ class Store extends session.Store {
  * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the store makes and starts
  * @throws HearsayError `ERR_OPTION`
  */
-export function createSessionStore(
+export function createExpressSessionStore(
   node?: NodeOrOptions,
   options: SessionOptions = {},
 ): ExpressSessionStore {

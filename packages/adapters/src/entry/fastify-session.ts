@@ -4,9 +4,9 @@
  * @example
  * ```ts
  * import session from "@fastify/session";
- * import { createSessionStore } from "@hearsay/adapters/fastify-session";
+ * import { createFastifySessionStore } from "@hearsay/adapters/fastify-session";
  *
- * await app.register(session, { secret, saveUninitialized: false, store: createSessionStore() });
+ * await app.register(session, { secret, saveUninitialized: false, store: createFastifySessionStore() });
  * ```
  * @module
  */
@@ -38,7 +38,7 @@ export interface FastifySessionStore {
  * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the store makes and starts
  * @throws HearsayError `ERR_OPTION`
  */
-export function createSessionStore(
+export function createFastifySessionStore(
   node?: NodeOrOptions,
   options: SessionOptions = {},
 ): FastifySessionStore {

@@ -17,10 +17,10 @@ import { inBatches } from "../stores/batches.ts";
 import { prefixOf } from "../stores/namespaces.ts";
 import { OpenStore } from "../stores/open-store.ts";
 import { resolveStoreOptions } from "../stores/store-options.ts";
-import type { StoreOptions } from "../stores/store-options.ts";
+import type { SharedStoreOptions } from "../stores/store-options.ts";
 
 export type { NodeOrOptions } from "../node/program-node.ts";
-export type { StoreOptions } from "../stores/store-options.ts";
+export type { SharedStoreOptions } from "../stores/store-options.ts";
 
 /* oxlint-disable typescript/no-explicit-any -- Keyv 5 and 6 declare different results */
 
@@ -36,7 +36,7 @@ export class HearsayKeyvStore {
   #isKeyv5 = false;
 
   /** @internal */
-  constructor(node: NodeOrOptions, options: StoreOptions) {
+  constructor(node: NodeOrOptions, options: SharedStoreOptions) {
     const resolved = resolveStoreOptions(options);
     this.#open = new OpenStore(programNode(node), "keyv", resolved);
   }
@@ -144,7 +144,7 @@ export class HearsayKeyvStore {
  */
 export function createKeyvStore(
   node?: NodeOrOptions,
-  options: StoreOptions = {},
+  options: SharedStoreOptions = {},
 ): HearsayKeyvStore {
   return new HearsayKeyvStore(node, options);
 }

@@ -13,13 +13,13 @@
  * ```
  * @module
  */
+import { installedVersion } from "../node/installed-version.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { requireVersion } from "../node/versions.ts";
 import { LONGEST_MS } from "../rate-limit/hit-window.ts";
 import type { SharedHits } from "../rate-limit/shared-hits.ts";
 import { sharedHits } from "../rate-limit/store-options.ts";
 import type { StoreOptions } from "../rate-limit/store-options.ts";
-import { throttlerVersion } from "../rate-limit/throttler-version.ts";
 
 export type { NodeOrOptions } from "../node/program-node.ts";
 export type { StoreOptions } from "../rate-limit/store-options.ts";
@@ -55,7 +55,7 @@ export class HearsayStorage {
     throttler: string = "default",
   ): Promise<ThrottledClient> {
     if (limit === undefined && !this.#isVersionChecked) {
-      requireVersion("@nestjs/throttler", throttlerVersion(), "5.0.0");
+      requireVersion("@nestjs/throttler", installedVersion("@nestjs/throttler"), "5.0.0");
       this.#isVersionChecked = true;
     }
     const block = {

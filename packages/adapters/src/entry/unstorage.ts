@@ -17,12 +17,12 @@ import type { NodeOrOptions } from "../node/program-node.ts";
 import { inBatches } from "../stores/batches.ts";
 import { OpenStore } from "../stores/open-store.ts";
 import { resolveStoreOptions } from "../stores/store-options.ts";
-import type { StoreOptions } from "../stores/store-options.ts";
+import type { SharedStoreOptions } from "../stores/store-options.ts";
 
 export type { NodeOrOptions } from "../node/program-node.ts";
 
 /** Options of the driver. */
-export interface DriverOptions extends StoreOptions, ItemOptions {}
+export interface DriverOptions extends SharedStoreOptions, ItemOptions {}
 
 /** Options of a write. */
 export interface ItemOptions {

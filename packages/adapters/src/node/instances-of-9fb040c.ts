@@ -30,16 +30,18 @@ export function reportOldInstances(program: ProgramNode, bus: string): () => voi
     report(from);
     throw new Error(`${node.name} runs newer adapters: update hearsay and @hearsay/adapters`);
   });
-  const asking = new AbortController();
-  for (const member of otherMembers(program)) {
+  // A signal for each: Node warns of a leak at the eleventh listener of one.
+  const asked = otherMembers(program).map((member) => {
+    const asking = new AbortController();
     // The old handler answers with a stream, so its node refuses a plain request before the handler has any effect.
     node.requestTo(member, handler, {}, { signal: asking.signal }).catch((error: HearsayError) => {
       if (error.code === "ERR_OPTION") report(member);
     });
-  }
+    return asking;
+  });
   return () => {
     unhandle();
-    asking.abort();
+    for (const asking of asked) asking.abort();
   };
 }
 

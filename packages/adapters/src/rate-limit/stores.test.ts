@@ -8,7 +8,7 @@ import type { FastifyStore } from "../entry/fastify-rate-limit.ts";
 import { createStorage } from "../entry/nestjs-throttler.ts";
 import { inVirtualTime, withThreeNodes } from "../test/cluster.ts";
 import { windowAndLimit } from "./fastify-arguments.ts";
-import * as versions from "./throttler-version.ts";
+import * as versions from "../node/installed-version.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -201,7 +201,7 @@ test("a block of Nest outlasts the window, and hits do not prolong it", async ()
 test("@nestjs/throttler 5 is served, and versions that cannot work are refused with a sentence", async () => {
   await withThreeNodes(async (nodes) => {
     const [a, b, c] = each(nodes, createStorage);
-    const version = vi.spyOn(versions, "throttlerVersion").mockReturnValue("5.2.0");
+    const version = vi.spyOn(versions, "installedVersion").mockReturnValue("5.2.0");
     await a.increment("client", 60_000);
     expect(await b.increment("client", 60_000)).toMatchObject({ totalHits: 2, timeToExpire: 60 });
     version.mockReturnValue("4.2.1");

@@ -119,7 +119,7 @@ test("the map and errors show no id, and clear ends all sessions", () =>
   withThreeStores(async ([a, b], cluster) => {
     await a.set("secret-id", new Session(cluster, "ann"));
     await cluster.sleep(100);
-    const shown = JSON.stringify([...cluster.node("b").map(MAP)]);
+    const shown = JSON.stringify(Array.from(cluster.node("b").map(MAP)));
     expect(shown).toContain("ann");
     expect(shown).not.toContain("secret-id");
     const error = await a.set("secret-id", { big: "x".repeat(2 << 20) }).catch(String);

@@ -5,7 +5,7 @@
 import { checkInteger, checkNames, optionError } from "hearsay/kernel";
 
 /** Options of a store that all instances share. */
-export interface StoreOptions {
+export interface SharedStoreOptions {
   /** Instances with the same name share their values. Text of 1 to 48 bytes. @default "cache" */
   readonly name?: string | undefined;
   /**
@@ -20,7 +20,10 @@ export interface ResolvedStoreOptions {
   readonly maxBytes: number;
 }
 
-const STORE_OPTIONS: Readonly<Record<keyof StoreOptions, true>> = { name: true, maxBytes: true };
+const STORE_OPTIONS: Readonly<Record<keyof SharedStoreOptions, true>> = {
+  name: true,
+  maxBytes: true,
+};
 /** With the name of its adapter, it fits into the name of a map. */
 const MOST_NAME_BYTES = 48;
 /** Half of what the maps of a node may take in a container of 512 MiB. */
@@ -31,7 +34,7 @@ const DEFAULT_BYTES: number = 32 << 20;
  * @throws HearsayError `ERR_OPTION`
  */
 export function resolveStoreOptions(
-  options: StoreOptions,
+  options: SharedStoreOptions,
   further: object = {},
 ): ResolvedStoreOptions {
   if (typeof options !== "object" || options === null) {

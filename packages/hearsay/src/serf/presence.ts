@@ -39,7 +39,7 @@ export interface SavedPresence {
 
 type Effects = TenantEffects<SerfMessage>;
 
-export class Presence {
+export class SerfPresence {
   readonly clock: LamportClock = new LamportClock();
   readonly #options: SerfLayerOptions;
   readonly #announceTimeoutMs: number;

@@ -2,7 +2,7 @@
  * Serf's layer on top of membership. It makes this node a full member of a cluster of Serf agents.
  *
  *     input                              part
- *     leave and join intents             Presence        leaving, left or failed?
+ *     leave and join intents             SerfPresence    leaving, left or failed?
  *     user events, digests               UserEvents      each is delivered and passed on once
  *     queries, answers                   Queries         until all have answered
  *     multicasts                         Multicaster     events and queries on their way to all
@@ -35,7 +35,7 @@ import type { SavedMulticaster } from "./multicaster.ts";
 import { NetworkMap } from "./network-map.ts";
 import type { SavedNetworkMap } from "./network-map.ts";
 import { done } from "./outcomes.ts";
-import { Presence } from "./presence.ts";
+import { SerfPresence } from "./presence.ts";
 import type { SavedPresence } from "./presence.ts";
 import { Queries } from "./queries.ts";
 import type { SavedQueries } from "./queries.ts";
@@ -67,7 +67,7 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
     queue: { maxMessages: 4096, maxBytes: 4 << 20 },
   };
   readonly #options: SerfLayerOptions;
-  readonly #presence: Presence;
+  readonly #presence: SerfPresence;
   readonly #events: UserEvents;
   readonly #queries: Queries;
   readonly #spreader: Spreader;
@@ -80,7 +80,7 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
     const spreader = new Spreader(config, options);
     this.#options = options;
     this.#spreader = spreader;
-    this.#presence = new Presence(options, config.announceTimeoutMs, spreader);
+    this.#presence = new SerfPresence(options, config.announceTimeoutMs, spreader);
     this.#events = new UserEvents(config.maxEventBytes, spreader);
     this.#queries = new Queries(options, config.maxQueryBytes, spreader);
     this.networkMap = config.coordinates ? new NetworkMap(options.name) : undefined;

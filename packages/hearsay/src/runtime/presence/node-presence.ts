@@ -14,8 +14,8 @@ import type { ReliableChannel } from "../channels/reliable-channel.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import type { Facet } from "../facets/facet.ts";
 import type { FacetHost } from "../facets/facet-host.ts";
-import { bytesOf, PresenceTable } from "./presence-table.ts";
-import type { Entry, KeyChange } from "./presence-table.ts";
+import { memoryOf, PresenceTable } from "./presence-table.ts";
+import type { PresenceEntry, PresenceChange } from "./presence-table.ts";
 
 /** The present state of an entry of the sender. A number alone says that the entry is gone. */
 type Row = readonly [ref: number, room?: string, key?: string, meta?: unknown];
@@ -26,7 +26,7 @@ interface Message {
   readonly isWhole: boolean;
 }
 
-type Watcher = (changes: readonly KeyChange[]) => void;
+type Watcher = (changes: readonly PresenceChange[]) => void;
 
 /** Memory of the entries of presence that one node tracks. More are refused with `ERR_QUEUE_FULL`. */
 const MAX_TRACKED_BYTES: number = 32 << 20;
@@ -47,7 +47,7 @@ export class NodePresence implements Facet {
   /** Calls of `ready` that wait for the entries of a member. */
   readonly #waits: (() => void)[] = [];
   /** Changes that wait for their watchers. A watcher may cause further ones, which must not overtake these. */
-  readonly #untold: { room: string; watcher: Watcher; changes: readonly KeyChange[] }[] = [];
+  readonly #untold: { room: string; watcher: Watcher; changes: readonly PresenceChange[] }[] = [];
   #channel: ReliableChannel<Message> | undefined;
   #refs = 0;
   #isDue = false;
@@ -146,7 +146,7 @@ export class NodePresence implements Facet {
     this.#wake();
   }
 
-  #put(entry: Entry): void {
+  #put(entry: PresenceEntry): void {
     if (this.table.bytesWith(entry) <= MAX_TRACKED_BYTES) return this.table.put(entry);
     const message = `the entries of presence that ${entry.member} tracks would take more than ${MAX_TRACKED_BYTES} bytes: untrack some, or make their metas smaller`;
     throw new HearsayError("ERR_QUEUE_FULL", message);
@@ -183,7 +183,7 @@ export class NodePresence implements Facet {
     for (const ref of refs) {
       const entry = this.table.entry(this.#self, ref);
       rows.push(entry === undefined ? [ref] : rowOf(entry));
-      if (entry === undefined || (bytes += bytesOf(entry)) < MESSAGE_BYTES) continue;
+      if (entry === undefined || (bytes += memoryOf(entry)) < MESSAGE_BYTES) continue;
       messages.push({ rows, isWhole: false });
       [rows, bytes] = [[], 0];
     }
@@ -218,6 +218,6 @@ export class NodePresence implements Facet {
   };
 }
 
-function rowOf({ ref, room, key, meta }: Entry): Row {
+function rowOf({ ref, room, key, meta }: PresenceEntry): Row {
   return meta === "" ? [ref, room, key] : [ref, room, key, JSON.parse(meta)];
 }

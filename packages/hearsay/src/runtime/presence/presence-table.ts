@@ -4,7 +4,7 @@
  */
 
 /** One appearance of a key in a room, such as one tab of a user. */
-export interface Entry {
+export interface PresenceEntry {
   readonly member: string;
   /** The member never gives a number twice. */
   readonly ref: number;
@@ -15,14 +15,14 @@ export interface Entry {
 }
 
 /** The entries of a key before and after some changes. */
-export interface KeyChange {
+export interface PresenceChange {
   readonly key: string;
-  readonly before: readonly Entry[];
-  readonly after: readonly Entry[];
+  readonly before: readonly PresenceEntry[];
+  readonly after: readonly PresenceEntry[];
 }
 
 interface Share {
-  readonly entries: Map<number, Entry>;
+  readonly entries: Map<number, PresenceEntry>;
   bytes: number;
 }
 
@@ -33,15 +33,15 @@ export class PresenceTable {
   readonly #isWatched: (room: string) => boolean;
   readonly #members = new Map<string, Share>();
   /** By room and key. */
-  readonly #rooms = new Map<string, Map<string, Set<Entry>>>();
+  readonly #rooms = new Map<string, Map<string, Set<PresenceEntry>>>();
   /** In watched rooms: the keys that were touched since `takeChanges`, as they were then. */
-  readonly #before = new Map<string, Map<string, readonly Entry[]>>();
+  readonly #before = new Map<string, Map<string, readonly PresenceEntry[]>>();
 
   constructor(isWatched: (room: string) => boolean) {
     this.#isWatched = isWatched;
   }
 
-  entry(member: string, ref: number): Entry | undefined {
+  entry(member: string, ref: number): PresenceEntry | undefined {
     return this.#members.get(member)?.entries.get(ref);
   }
 
@@ -50,10 +50,10 @@ export class PresenceTable {
   }
 
   /** The memory that the entries of its member would take with this one. */
-  bytesWith(entry: Entry): number {
+  bytesWith(entry: PresenceEntry): number {
     const replaced = this.entry(entry.member, entry.ref);
     const bytes = this.#members.get(entry.member)?.bytes ?? 0;
-    return bytes + bytesOf(entry) - (replaced === undefined ? 0 : bytesOf(replaced));
+    return bytes + memoryOf(entry) - (replaced === undefined ? 0 : memoryOf(replaced));
   }
 
   /** Sorted. */
@@ -62,7 +62,7 @@ export class PresenceTable {
   }
 
   /** In the same order on all nodes. */
-  entries(room: string, key: string): Entry[] {
+  entries(room: string, key: string): PresenceEntry[] {
     return [...(this.#rooms.get(room)?.get(key) ?? [])].sort((a, b) => {
       if (a.member === b.member) return a.ref - b.ref;
       return a.member < b.member ? -1 : 1;
@@ -70,14 +70,14 @@ export class PresenceTable {
   }
 
   /** Adds an entry, or replaces the one with its member and number. */
-  put(entry: Entry): void {
+  put(entry: PresenceEntry): void {
     this.remove(entry.member, entry.ref);
     this.#touch(entry);
     const share = valueOf(this.#members, entry.member, () => ({ entries: new Map(), bytes: 0 }));
     share.entries.set(entry.ref, entry);
-    share.bytes += bytesOf(entry);
-    const keys = valueOf(this.#rooms, entry.room, () => new Map<string, Set<Entry>>());
-    valueOf(keys, entry.key, () => new Set<Entry>()).add(entry);
+    share.bytes += memoryOf(entry);
+    const keys = valueOf(this.#rooms, entry.room, () => new Map<string, Set<PresenceEntry>>());
+    valueOf(keys, entry.key, () => new Set<PresenceEntry>()).add(entry);
   }
 
   remove(member: string, ref: number): void {
@@ -86,24 +86,25 @@ export class PresenceTable {
     if (share === undefined || entry === undefined) return;
     this.#touch(entry);
     share.entries.delete(ref);
-    share.bytes -= bytesOf(entry);
+    share.bytes -= memoryOf(entry);
     if (share.entries.size === 0) this.#members.delete(member);
-    const keys = this.#rooms.get(entry.room) as Map<string, Set<Entry>>;
-    const entries = keys.get(entry.key) as Set<Entry>;
+    const keys = this.#rooms.get(entry.room) as Map<string, Set<PresenceEntry>>;
+    const entries = keys.get(entry.key) as Set<PresenceEntry>;
     entries.delete(entry);
     if (entries.size === 0) keys.delete(entry.key);
     if (keys.size === 0) this.#rooms.delete(entry.room);
   }
 
   /** By watched room: the keys whose metas differ from those at the last call. */
-  takeChanges(): Map<string, KeyChange[]> {
-    const changes = new Map<string, KeyChange[]>();
+  takeChanges(): Map<string, PresenceChange[]> {
+    const changes = new Map<string, PresenceChange[]>();
     for (const [room, keys] of this.#before) {
       for (const [key, before] of keys) {
         const after = this.entries(room, key);
         const isSame =
           before.length === after.length && before.every(({ meta }, i) => meta === after[i]?.meta);
-        if (!isSame) valueOf(changes, room, (): KeyChange[] => []).push({ key, before, after });
+        if (!isSame)
+          valueOf(changes, room, (): PresenceChange[] => []).push({ key, before, after });
       }
     }
     this.#before.clear();
@@ -114,14 +115,14 @@ export class PresenceTable {
     for (const map of [this.#members, this.#rooms, this.#before]) map.clear();
   }
 
-  #touch({ room, key }: Entry): void {
+  #touch({ room, key }: PresenceEntry): void {
     if (!this.#isWatched(room)) return;
-    const keys = valueOf(this.#before, room, () => new Map<string, readonly Entry[]>());
+    const keys = valueOf(this.#before, room, () => new Map<string, readonly PresenceEntry[]>());
     if (!keys.has(key)) keys.set(key, this.entries(room, key));
   }
 }
 
-export function bytesOf({ room, key, meta }: Entry): number {
+export function memoryOf({ room, key, meta }: PresenceEntry): number {
   return ENTRY_BYTES + 2 * (room.length + key.length + meta.length);
 }
 

@@ -11,7 +11,7 @@ import type { Unsubscribe } from "../events/emitter.ts";
 import { checkShortText } from "../requests/request-options.ts";
 import { jsonText } from "../topics/topic-encoding.ts";
 import type { NodePresence } from "./node-presence.ts";
-import type { Entry, KeyChange } from "./presence-table.ts";
+import type { PresenceEntry, PresenceChange } from "./presence-table.ts";
 
 /** A key that is present. */
 export interface Present<Meta = unknown> {
@@ -104,7 +104,7 @@ export class Presence<Meta = unknown> {
   }
 }
 
-function diffOf<Meta>(changes: readonly KeyChange[]): PresenceDiff<Meta> {
+function diffOf<Meta>(changes: readonly PresenceChange[]): PresenceDiff<Meta> {
   const [joins, leaves, updates]: [Present<Meta>[], Present<Meta>[], Present<Meta>[]] = [
     [],
     [],
@@ -117,7 +117,7 @@ function diffOf<Meta>(changes: readonly KeyChange[]): PresenceDiff<Meta> {
   return { joins, leaves, updates };
 }
 
-function presentOf<Meta>(key: string, entries: readonly Entry[]): Present<Meta> {
+function presentOf<Meta>(key: string, entries: readonly PresenceEntry[]): Present<Meta> {
   const metas = entries.map(({ meta }) => (meta === "" ? undefined : JSON.parse(meta)) as Meta);
   return { key, metas };
 }
