@@ -24,6 +24,21 @@ export interface EventHandler {
   readonly script: string;
 }
 
+/** How a run of a script has ended. */
+export interface HandlerResult {
+  readonly script: string;
+  /** As handlers are spelled: `member-join`, `user:deploy`, `query:load`. */
+  readonly event: string;
+  /** `null` if the script has not started, or was killed. */
+  readonly exitCode: number | null;
+  /** Why it has failed, if it has: `status 3`, `ended after 60 s`. */
+  readonly failure?: string;
+  /** How long it has run. */
+  readonly ms: number;
+  /** When it has ended, in ms since 1970. */
+  readonly time: number;
+}
+
 /** What a script gets. */
 interface Occasion {
   readonly kind: EventKind;
@@ -40,6 +55,9 @@ interface Run {
 
 /** Scripts that wait for their turn. Further ones are not run, and logged. */
 const MAX_WAITING = 1024;
+
+/** Results of event handlers that the agent keeps. Beyond it, the oldest is removed. */
+const MAX_RESULTS = 100;
 
 /** After this time the log says that a script holds up the others. */
 const SLOW_MS = 10_000;
@@ -68,6 +86,7 @@ export class EventHandlers {
   readonly #logger: Pick<Logger, "debug" | "warn">;
   readonly #limitMs: number;
   readonly #waiting: Run[] = [];
+  readonly #results: HandlerResult[] = [];
   #handlers: readonly EventHandler[] = [];
   #isRunning = false;
   /** Runs that were given up since the queue was last empty. */
@@ -92,6 +111,11 @@ export class EventHandlers {
       return filter.parts.map(({ kind, name }) => [`${kind}:${name}`, script] as const);
     });
     return new Map(rows);
+  }
+
+  /** The results of the last runs, the oldest first. */
+  recent(): readonly HandlerResult[] {
+    return [...this.#results];
   }
 
   /** In the place of those before. What waits already still runs. */
@@ -146,18 +170,27 @@ export class EventHandlers {
     }, SLOW_MS);
     const environment = this.#environment(occasion);
     const call = { environment, input, limitMs: this.#limitMs };
-    const { output, failure } = await runScript(script, call);
+    const start = performance.now();
+    const { output, lastOutput, ...end } = await runScript(script, call);
     clearTimeout(slow);
+    const event = name === undefined ? kind : `${kind}:${name}`;
+    const ms = Math.round(performance.now() - start);
+    this.#results.push({ script, event, ...end, ms, time: Date.now() });
+    if (this.#results.length > MAX_RESULTS) this.#results.shift();
+    const { failure } = end;
     const facts = { ...about, output: output.subarray(-LOGGED_BYTES).toString() };
     if (failure !== undefined) {
       this.#logger.warn({ ...facts, failure }, "an event handler has failed");
       return;
     }
     this.#logger.debug(facts, "an event handler has run");
-    if (question === undefined || output.length === 0) return;
-    await question.respond(output).catch((error: unknown) => {
-      this.#logger.warn({ ...about, err: error }, "the answer of an event handler was not sent");
-    });
+    if (question === undefined) return;
+    // The next script need not wait for this.
+    lastOutput
+      .then((answer) => (answer.length === 0 ? undefined : question.respond(answer)))
+      .catch((error: unknown) => {
+        this.#logger.warn({ ...about, err: error }, "the answer of an event handler was not sent");
+      });
   }
 
   #environment({ kind, environment }: Occasion): Record<string, string | undefined> {

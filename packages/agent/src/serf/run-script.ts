@@ -1,14 +1,35 @@
 /**
  * Runs a shell script for an event, with a time limit.
+ *
+ *     input ──socket──▶ cat ──pipe──▶ sh -c SCRIPT, then a mark with its status ──pipe──▶ cat ──socket──▶ output
+ *
+ * Node.js gives a child sockets, which cannot be opened as `/dev/stdin` or `/dev/stdout`. So a shell puts pipes around the script.
+ * The mark follows the script's last byte. It shows that the script has ended, even if a child of it keeps the pipe open.
  * @module
  */
 import { spawn } from "node:child_process";
+import type { ChildProcessWithoutNullStreams } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import type { Socket } from "node:net";
 
 /** Bytes of a script's output that are kept, from its end, as in Serf's agent. */
 const MAX_OUTPUT_BYTES = 8192;
 
 /** A script that has reached its time limit may clean up for so long. */
 const GRACE_MS = 5000;
+
+/** Output may come so long after a script's end, as it does through `exec > >(tee log)`. */
+const AFTER_END_MS = 200;
+
+const STATUS_DIGITS = 3;
+
+/**
+ * `$1` is the script and `$2` the mark. Only the script gets SIGTERM, so that it can still write while it cleans up. When the agent
+ * has stopped reading, the last `cat` discards the output of children in the background, which SIGPIPE would end otherwise.
+ */
+const PIPES = `trap '' TERM
+copy() { PATH="$PATH:/bin:/usr/bin" cat; }
+copy | { (trap - TERM; exec /bin/sh -c "$1" 2>&1); printf '%s%0${STATUS_DIGITS}d' "$2" $?; } | { copy || copy >/dev/null; }`;
 
 export interface ScriptCall {
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -20,66 +41,147 @@ export interface ScriptCall {
 export interface ScriptResult {
   /** The end of what it has written to standard output and standard error. */
   readonly output: Buffer;
+  /** `output`, and what its children have written right after its end. */
+  readonly lastOutput: Promise<Buffer>;
+  /** `null` if it has not started, or was killed with its whole group. */
+  readonly exitCode: number | null;
   /** Why it has failed, if it has. */
   readonly failure?: string;
 }
 
-/** Never rejects: a script that cannot even start has failed. */
+/** Resolves when the script itself has ended. Never rejects: a script that cannot even start has failed. */
 export function runScript(script: string, call: ScriptCall): Promise<ScriptResult> {
   return new Promise((resolve) => {
     try {
-      start(script, call, resolve);
+      const shell = process.platform === "win32" ? startCmd(script, call) : startSh(script, call);
+      watch(shell, call, resolve);
     } catch (error) {
       // Too many open files or processes, or too large an environment.
-      resolve({ output: Buffer.alloc(0), failure: (error as Error).message });
+      const output = Buffer.alloc(0);
+      const failure = (error as Error).message;
+      resolve({ output, lastOutput: Promise.resolve(output), exitCode: null, failure });
     }
   });
 }
 
-function start(
-  script: string,
-  { environment, input, limitMs }: ScriptCall,
-  done: (result: ScriptResult) => void,
-): void {
-  // A group of its own, so that what the script has started ends with it.
-  const child = spawn("/bin/sh", ["-c", script], { env: environment, detached: true });
-  let output = Buffer.alloc(0);
-  let isLate = false;
-  const end = (signal: NodeJS.Signals): void => {
-    isLate = true;
-    killGroup(child.pid, signal);
-    // A daemon that the script has started is in another group, and may keep the output open.
-    if (signal === "SIGKILL") for (const stream of child.stdio) stream?.destroy();
-  };
-  const timers = [
-    setTimeout(end, limitMs, "SIGTERM"),
-    setTimeout(end, limitMs + GRACE_MS, "SIGKILL"),
-  ];
-  const finish = (failure?: string): void => {
-    for (const timer of timers) clearTimeout(timer);
-    done({ output, ...(failure !== undefined && { failure }) });
-  };
-  child.on("error", ({ message }) => finish(message));
-  child.on("close", (status, signal) => {
-    if (isLate) finish(`ended after ${limitMs / 1000} s`);
-    else if (status === 0) finish();
-    else finish(signal === null ? `status ${status}` : `ended by ${signal}`);
-  });
-  const take = (chunk: Buffer): void => {
-    output = Buffer.concat([output, chunk]).subarray(-MAX_OUTPUT_BYTES);
-  };
-  child.stdout.on("data", take);
-  child.stderr.on("data", take);
-  // Scripts need not read what they get.
-  child.stdin.on("error", () => {});
-  child.stdin.end(input);
+interface Shell {
+  readonly child: ChildProcessWithoutNullStreams;
+  /** Comes before the status in the output. Without one, the child is the script itself. */
+  readonly mark?: string;
+  /** Ends the script, and all that it has started. */
+  kill(signal: NodeJS.Signals): void;
+  /** The agent needs no more of this stream. */
+  release(stream: Socket): void;
 }
 
-function killGroup(pid: number | undefined, signal: NodeJS.Signals): void {
-  if (pid === undefined) return;
-  try {
-    process.kill(-pid, signal);
-  } catch {
-    // All of it has ended.
+function startSh(script: string, { environment }: ScriptCall): Shell {
+  const mark = randomUUID();
+  // A group of its own, so that what the script has started ends with it.
+  const options = { env: environment, detached: true };
+  const child = spawn("/bin/sh", ["-c", PIPES, "sh", script, mark], options);
+  const kill = (signal: NodeJS.Signals): void => {
+    try {
+      if (child.pid !== undefined) process.kill(-child.pid, signal);
+    } catch {
+      // All of it has ended.
+    }
+  };
+  return { child, mark, kill, release: (stream) => stream.destroy() };
+}
+
+function startCmd(script: string, { environment }: ScriptCall): Shell {
+  // cmd does not understand the backslashes with which Node.js would escape quotes.
+  const options = { env: environment, windowsVerbatimArguments: true, windowsHide: true };
+  const child = spawn("cmd", ["/C", `"${script}"`], options);
+  const kill = (): void => {
+    const words = ["/T", "/F", "/PID", `${child.pid}`];
+    spawn("taskkill", words, { stdio: "ignore", windowsHide: true }).on("error", () =>
+      child.kill(),
+    );
+  };
+  return { child, kill, release: (stream) => stream.removeAllListeners("data").unref() };
+}
+
+function watch(
+  { child, mark, kill, release }: Shell,
+  { input, limitMs }: ScriptCall,
+  done: (result: ScriptResult) => void,
+): void {
+  const output = new Output(mark);
+  const closed = new Promise<void>((resolve) => child.on("close", () => resolve()));
+  let isLate = false;
+  let hasEnded = false;
+  const limit = setTimeout(() => {
+    isLate = true;
+    kill("SIGTERM");
+  }, limitMs);
+  const lastLimit = setTimeout(kill, limitMs + GRACE_MS, "SIGKILL").unref();
+  const finish = (exitCode: number | null, trouble?: string): void => {
+    if (hasEnded) return;
+    hasEnded = true;
+    clearTimeout(limit);
+    // Children may stay, unless their script has reached the limit.
+    if (!isLate) clearTimeout(lastLimit);
+    child.unref();
+    child.stdin?.destroy();
+    const lastOutput = atLatest(closed, AFTER_END_MS).then(() => {
+      for (const stream of [child.stdout, child.stderr]) if (stream) release(stream as Socket);
+      return output.bytes;
+    });
+    const ofStatus = exitCode === 0 ? undefined : `status ${exitCode}`;
+    const failure = isLate ? `ended after ${limitMs / 1000} s` : (trouble ?? ofStatus);
+    done({ output: output.bytes, lastOutput, exitCode, ...(failure !== undefined && { failure }) });
+  };
+  child.on("error", ({ message }) => finish(null, message));
+  child.on("exit", (status, signal) => {
+    clearTimeout(lastLimit);
+    if (signal !== null) finish(null, `ended by ${signal}`);
+    else if (mark === undefined) finish(status);
+    else void closed.then(() => finish(null, "the shell has ended without the script's status"));
+  });
+  // A child that could not start for lack of files has no streams.
+  for (const stream of [child.stdout, child.stderr]) {
+    stream?.on("error", () => {});
+    stream?.on("data", (chunk: Buffer) => {
+      const status = output.take(chunk);
+      if (status !== undefined) finish(status);
+    });
+  }
+  // Scripts need not read what they get.
+  child.stdin?.on("error", () => {}).end(input);
+}
+
+function atLatest(event: Promise<void>, ms: number): Promise<void> {
+  return new Promise((resolve) => {
+    // After a long turn, timers run before the output that has come meanwhile is read.
+    const timer = setTimeout(() => setImmediate(resolve), ms);
+    void event.then(resolve).then(() => clearTimeout(timer));
+  });
+}
+
+/** The end of a script's output, without the mark. */
+class Output {
+  readonly #mark: string | undefined;
+  #kept = Buffer.alloc(0);
+
+  constructor(mark: string | undefined) {
+    this.#mark = mark;
+  }
+
+  get bytes(): Buffer {
+    return this.#kept.subarray(-MAX_OUTPUT_BYTES);
+  }
+
+  /** @returns the script's status, if it has come with this chunk */
+  take(chunk: Buffer): number | undefined {
+    const all = Buffer.concat([this.#kept, chunk]);
+    // More than is needed: the end may turn out to be the start of the mark.
+    this.#kept = all.subarray(-2 * MAX_OUTPUT_BYTES);
+    if (this.#mark === undefined) return undefined;
+    const start = all.indexOf(this.#mark);
+    const end = start + this.#mark.length + STATUS_DIGITS;
+    if (start < 0 || end > all.length) return undefined;
+    this.#kept = Buffer.concat([all.subarray(0, start), all.subarray(end)]);
+    return Number(all.toString("latin1", end - STATUS_DIGITS, end));
   }
 }
