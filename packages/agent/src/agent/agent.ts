@@ -15,7 +15,6 @@ import type { RecordingOptions, RecordingSink } from "hearsay/recording";
 import { defineAggregates } from "./aggregates.ts";
 import { createApi } from "../http/api.ts";
 import type { Access } from "../http/guard.ts";
-import { MemberViews } from "../http/member-views.ts";
 import type { HttpServer } from "../http/server.ts";
 import { readinessOf } from "../http/node-readiness.ts";
 import { pageRoutes } from "../page/page-routes.ts";
@@ -98,19 +97,17 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   for (const notice of file?.notices ?? []) logger.warn(notice);
   const takeover = new Takeover(settings, logger);
   const tape = openRecording(settings, logger);
-  const views = new MemberViews();
   let node: HearsayNode;
   try {
     const recording = tape === undefined ? {} : { recording: recordingOptions(settings, tape) };
     const transport = await demoTransport(settings, env);
-    const { admitMerge } = views;
     const options = {
       ...nodeOptions(settings, keys, file, takeover.tags),
       secret,
       ...recording,
       ...transport,
     };
-    node = createNode({ ...options, admitMerge, logger });
+    node = createNode({ ...options, logger });
   } catch (error) {
     tape?.close();
     throw optionMessage(error, { flags, env, file }) ?? error;
@@ -145,7 +142,6 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     access: accessOf(settings, token),
     readyMembers: settings.readyMembers,
     whyNotReady: settings.discovery === undefined ? undefined : readinessOf(node),
-    views,
     routes: pageRoutes(),
   });
   const isSerfs = file?.node !== undefined;

@@ -33,7 +33,8 @@ import { stateRoutes } from "./state-routes.ts";
 import type { StateNode } from "./state-routes.ts";
 import { mapRoutes } from "./map-routes.ts";
 import type { MapNode } from "./map-routes.ts";
-import { MemberViews, viewRoutes } from "./member-views.ts";
+import { viewRoutes } from "./member-views.ts";
+import type { ViewNode } from "./member-views.ts";
 import { memberRoutes } from "./member-routes.ts";
 import type { MemberNode } from "./member-routes.ts";
 import { readingRoute } from "./route.ts";
@@ -45,6 +46,7 @@ import type { TopicNode } from "./topic-routes.ts";
 
 /** What the API needs of a node: `HearsayNode` has it all. */
 export type ApiNode = MemberNode &
+  ViewNode &
   ExaminedNode &
   TopicNode &
   AggregateNode &
@@ -69,8 +71,6 @@ export interface ApiOptions {
   readonly readyMembers?: number;
   /** A further condition of `/ready`. @default none */
   readonly whyNotReady?: (() => string | undefined) | undefined;
-  /** The node has its hook `admitMerge`. @default one that the node does not have, so that no member can be asked */
-  readonly views?: MemberViews;
   /** Further routes, which are no part of the API and its document: the dashboard's. */
   readonly routes?: readonly Route[];
 }
@@ -98,7 +98,7 @@ export function createApi(node: ApiNode, options: ApiOptions = {}): Api {
     ...agentRoutes(node, { ring, slots, requests, readyMembers, whyNotReady }),
     ...memberRoutes(node, () => options.onLeft?.(), options.logger),
     ...historyRoutes(history),
-    ...viewRoutes(node, options.views ?? new MemberViews()),
+    ...viewRoutes(node),
     ...examinationRoutes(node),
     ...topicRoutes(node, slots),
     ...mapRoutes(node, slots),

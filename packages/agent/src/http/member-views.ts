@@ -1,13 +1,12 @@
 /**
  * The members that another member reports as alive.
  *
- *     POST /v1/members/{name}/view     one exchange of member lists, as at a join
+ *     POST /v1/members/{name}/view     reads its list, and changes neither side
  *
- * Members of memberlist and Serf answer as well. The exchange also teaches this node what it did
- * not know, as regular ones do.
+ * Members of memberlist and Serf answer as well.
  * @module
  */
-import type { HearsayNode, NodeOptions } from "hearsay";
+import type { HearsayNode } from "hearsay";
 import * as z from "zod";
 import { ApiError } from "./errors.ts";
 import { actionRoute } from "./route.ts";
@@ -21,34 +20,10 @@ export const viewSchema = z.object({
 
 export type ViewJson = z.output<typeof viewSchema>;
 
-type AdmitMerge = NonNullable<NodeOptions["admitMerge"]>;
+/** What views need of a node. */
+export type ViewNode = Pick<HearsayNode, "member" | "seenBy">;
 
-export class MemberViews {
-  /** By address, of members that are being asked. */
-  readonly #asked = new Map<string, string[] | undefined>();
-
-  /** The node's hook of this name: it sees each list that comes in a join, and refuses none. */
-  readonly admitMerge: AdmitMerge = (candidates, from) => {
-    if (this.#asked.has(from)) this.#asked.set(from, candidates.map(({ name }) => name).sort());
-    return true;
-  };
-
-  /** @throws HearsayError `ERR_JOIN` if it does not answer */
-  async ask(node: Pick<HearsayNode, "join">, address: string): Promise<string[] | undefined> {
-    this.#asked.set(address, undefined);
-    try {
-      await node.join([address]);
-      return this.#asked.get(address);
-    } finally {
-      this.#asked.delete(address);
-    }
-  }
-}
-
-export function viewRoutes(
-  node: Pick<HearsayNode, "join" | "local" | "member" | "members">,
-  views: MemberViews,
-): readonly Route[] {
+export function viewRoutes(node: ViewNode): readonly Route[] {
   return [
     actionRoute({
       method: "POST",
@@ -56,15 +31,9 @@ export function viewRoutes(
       operation: "askView",
       summary: "ask another member for its list of members",
       answer: viewSchema,
-      errors: ["ERR_NOT_FOUND", "ERR_JOIN"],
+      errors: ["ERR_NOT_FOUND", "ERR_JOIN", "ERR_QUEUE_FULL"],
       handle: async ({ params: { name } }) => {
-        if (name === node.local.name) {
-          const own = node.members().filter(({ state }) => state === "alive");
-          return { name, alive: own.map((member) => member.name).sort() };
-        }
-        const member = node.member(name);
-        const alive = member && (await views.ask(node, member.address));
-        if (alive !== undefined) return { name, alive };
+        if (node.member(name) !== undefined) return { name, alive: await node.seenBy(name) };
         throw new ApiError("ERR_NOT_FOUND", `no member ${JSON.stringify(name)} can be asked`);
       },
     }),

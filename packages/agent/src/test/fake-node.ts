@@ -185,6 +185,10 @@ export class FakeNode implements ApiNode {
     return { contacted: [first as Address], failed: [] };
   }
 
+  async seenBy(): Promise<string[]> {
+    return [this.name];
+  }
+
   async forceLeave(name: string): Promise<void> {
     const at = this.others.findIndex((member) => member.name === name);
     if (at < 0) throw new HearsayError("ERR_UNKNOWN_MEMBER", `no member is named ${name}`);

@@ -23,6 +23,7 @@ export type {
 } from "./events.ts";
 export type { Explanation, RunningSuspicion } from "./explanation.ts";
 export type { Candidate, MembershipHooks } from "./hooks.ts";
+export { StateWriter, StreamMessageReader } from "./exchange/state-stream.ts";
 export { pushPullScale, suspicionTimeout } from "./formulas.ts";
 export type { HealingOptions } from "./healing-options.ts";
 export type { HistoryEntry } from "./members/history.ts";

@@ -190,6 +190,14 @@ export class ClusterMember<Metadata> {
   }
 
   /**
+   * Asks a member for the names of the members that it sees alive. Unlike a join, this changes neither side.
+   * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_JOIN` if it sends no list, `ERR_QUEUE_FULL`, `ERR_STATE`
+   */
+  seenBy(name: string, options: AbortOptions = {}): Promise<string[]> {
+    return abortable(() => this.#members.seenBy(name, this.#options.membership), options);
+  }
+
+  /**
    * Puts up to 512 bytes on each answer to pings of members, as memberlist's ping delegates do.
    * `undefined` removes them. Members get them within about one probe; with the option `membership:
    * { probeEvents: true }` they arrive as events `probed`. Serf's agents log a warning about

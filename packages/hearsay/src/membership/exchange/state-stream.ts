@@ -106,7 +106,10 @@ export interface SavedStateWriter {
   readonly hasBegun: boolean;
 }
 
-/** Our state on its way out. */
+/**
+ * Our state on its way out.
+ * @internal
+ */
 export class StateWriter {
   readonly #members: readonly TellableMember[];
   readonly #rowsPerWrite: number;
@@ -210,7 +213,10 @@ export function plainRow(row: PushNodeState): PushNodeState {
   return { name, addr, port, meta, incarnation, state, versions };
 }
 
-/** A message of the other side on its way in. */
+/**
+ * A message of the other side on its way in.
+ * @internal
+ */
 export class StreamMessageReader {
   readonly #limits: StateLimits;
   readonly #stream: StreamReader;

@@ -27,6 +27,7 @@ import type {
 } from "../../kernel/index.ts";
 import type { Clock } from "./clock.ts";
 import { HostEffects } from "./host-effects.ts";
+import { MemberLists } from "./member-lists.ts";
 import { DEAF_LISTENER } from "./transport.ts";
 import type { StreamListener, Transport, TransportListener, TransportStream } from "./transport.ts";
 
@@ -97,6 +98,8 @@ export class Driver implements TransportListener {
   readonly #effects: HostEffects;
   /** Recent refusals, and recent pauses of the process. */
   readonly troubles: RecentTroubles = new RecentTroubles();
+  /** @internal */
+  readonly memberLists: MemberLists;
   readonly #envelopeDrops = new Map<string, number>();
   #machine: NodeMachine | undefined;
   #handler: InputHandler | undefined;
@@ -120,6 +123,7 @@ export class Driver implements TransportListener {
 
   constructor(options: DriverOptions) {
     this.#options = options;
+    this.memberLists = new MemberLists(options);
     this.#effects = new HostEffects(options, (stream, to) => this.#listenerOf(stream, to));
   }
 
@@ -160,6 +164,7 @@ export class Driver implements TransportListener {
     this.#disarm?.();
     for (const cancel of this.#farewells) cancel();
     this.#farewells.clear();
+    this.memberLists.close();
     this.#effects.abortAll();
     await this.#options.transport.close();
   }

@@ -7,8 +7,17 @@
 import type { HeartbeatDetection } from "../../detection/index.ts";
 import type { NodeReport } from "../../diagnosis/index.ts";
 import { HearsayError } from "../../kernel/index.ts";
-import { explainInWords, MAX_OWN_ACK_PAYLOAD_BYTES } from "../../membership/index.ts";
-import type { Explanation, MembershipCommand, MemberView } from "../../membership/index.ts";
+import {
+  explainInWords,
+  MAX_OWN_ACK_PAYLOAD_BYTES,
+  resolveMembershipConfig,
+} from "../../membership/index.ts";
+import type {
+  Explanation,
+  MembershipCommand,
+  MembershipOptions,
+  MemberView,
+} from "../../membership/index.ts";
 import type { Ports } from "../host/clock.ts";
 import { examine, MAX_TRIED } from "./examination.ts";
 import type { Lifecycle } from "../lifecycle/lifecycle.ts";
@@ -98,6 +107,18 @@ export class NodeMembers<Metadata> {
 
   ping(name: string): Promise<PingResult> {
     return this.#life.request<PingResult>("membership", (id) => ({ type: "ping", id, name }));
+  }
+
+  async seenBy(name: string, options: MembershipOptions): Promise<string[]> {
+    const { membership, driver } = this.#life.need();
+    const member = membership.member(name);
+    if (member === undefined) {
+      throw new HearsayError("ERR_UNKNOWN_MEMBER", `no member is named ${JSON.stringify(name)}`);
+    }
+    if (name !== membership.local.name) {
+      return driver.memberLists.read(member, resolveMembershipConfig(options));
+    }
+    return membership.members().flatMap((one) => (one.state === "alive" ? one.name : []));
   }
 
   setAckPayload(payload: Uint8Array | undefined): void {

@@ -1,0 +1,93 @@
+/**
+ * Reads the member list of another member, and changes neither side.
+ *
+ *     this node ── a state with one row: the other member, at incarnation 0 ──▶ too old to be news
+ *               ◀─ its whole state ──                                           never reaches the machine
+ *
+ * A real exchange would merge both lists, and each side would refute what the other has about it.
+ * The row makes another node at that address refuse. memberlist and Serf answer as well.
+ * @module
+ */
+import { StreamEnvelope, StreamInflater, TYPE_BYTE } from "../../codec/index.ts";
+import { addressParts, DecodeError, HearsayError, later } from "../../kernel/index.ts";
+import type { Incarnation } from "../../kernel/index.ts";
+import { NODE_STATE, StateWriter, StreamMessageReader } from "../../membership/index.ts";
+import type { MembershipConfig, MemberView } from "../../membership/index.ts";
+import type { Clock } from "./clock.ts";
+import type { HostWays } from "./host-effects.ts";
+
+/** Member lists that `seenBy` reads at a time. More are refused with `ERR_QUEUE_FULL`. */
+const MAX_MEMBER_LISTS = 32;
+
+export class MemberLists {
+  readonly #ways: HostWays & { readonly clock: Clock };
+  /** Each fails a request that is under way. */
+  readonly #open = new Set<(reason: string) => void>();
+
+  constructor(ways: HostWays & { readonly clock: Clock }) {
+    this.#ways = ways;
+  }
+
+  /** The names that `member` has as alive, sorted. */
+  async read({ name, address, versions }: MemberView, config: MembershipConfig): Promise<string[]> {
+    if (this.#open.size >= MAX_MEMBER_LISTS) {
+      const message = `${MAX_MEMBER_LISTS} members are being asked for their lists; try again later`;
+      throw new HearsayError("ERR_QUEUE_FULL", message);
+    }
+    const { transport, clock, streams = new StreamEnvelope() } = this.#ways;
+    const wrapped = streams.begin("dialer");
+    const reader = new StreamMessageReader(config);
+    return new Promise((resolve, reject) => {
+      const end = (): void => {
+        if (!this.#open.delete(fail)) return;
+        cancel();
+        wrapped.close();
+        stream.finish();
+        stream.abort();
+      };
+      const fail = (reason: string): void => {
+        end();
+        reject(new HearsayError("ERR_JOIN", `${name} at ${address} sent no list: ${reason}`));
+      };
+      const take = (plain: Uint8Array): void => {
+        const message = reader.push(plain);
+        if (message === undefined) return;
+        if (message.type !== "state") return fail("error" in message ? message.error : "malformed");
+        if (!message.rows.some((row) => row.name === name)) return fail("another node is there");
+        end();
+        const alive = message.rows.filter(({ state }) => state === NODE_STATE.alive);
+        resolve(alive.map((row) => row.name).sort());
+      };
+      let inflater: StreamInflater | false | undefined;
+      const stream = transport.open(address, {
+        opened() {},
+        writable() {},
+        ended: () => fail("closed"),
+        failed: fail,
+        chunk: (bytes) => {
+          try {
+            const plain = wrapped.open(bytes);
+            if (plain.length === 0) return;
+            inflater ??= plain[0] === TYPE_BYTE.compress && new StreamInflater();
+            if (inflater) inflater.push(plain, take);
+            else take(plain);
+          } catch (error) {
+            if (!(error instanceof DecodeError)) throw error;
+            fail(error.message);
+          }
+        },
+      });
+      const cancel = clock.wake(later(clock.now(), config.streamTimeoutMs), () => fail("timedOut"));
+      this.#open.add(fail);
+      const { ip: addr, port } = addressParts(address);
+      const incarnation = 0 as Incarnation;
+      const said = { incarnation, node: name, addr, port, meta: undefined, versions };
+      const row = { said: { type: "alive", ...said }, incarnation, state: "alive" } as const;
+      stream.write(wrapped.seal(new StateWriter([row], 1, false).next().encode()) as Uint8Array);
+    });
+  }
+
+  close(): void {
+    for (const fail of this.#open) fail("this node has stopped");
+  }
+}
