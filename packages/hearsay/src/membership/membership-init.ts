@@ -14,7 +14,7 @@ export interface MembershipInit extends MembershipHooks {
   /** Where others reach us. */
   readonly address: Address;
   readonly peers: Peers;
-  /** Metadata for other members; with the capability tag, 512 bytes encoded. @default none */
+  /** Metadata for other members; without the capability tag, 512 bytes encoded. @default none */
   readonly tags?: Tags;
   /** The name of this node's cluster. Nodes with another name are refused. @default none */
   readonly cluster?: string | undefined;

@@ -56,6 +56,14 @@ describe("the limit of 512 bytes", () => {
     expect(encodeTags(new Map([["k", "x".repeat(fitting)]]))).toHaveLength(MAX_META_BYTES);
   });
 
+  test("leaves out the tag of capabilities", () => {
+    const tags = new Map([
+      [CAPABILITY_TAG, "abcdefghijklmnopqrstuvwxyzABCDE"],
+      ["k", "x".repeat(fitting)],
+    ]);
+    expect(decodeTags(encodeTags(tags))).toEqual(tags);
+  });
+
   test("is checked when tags are set, with both sizes in the message", () => {
     let error: unknown;
     try {

@@ -26,8 +26,8 @@ import { MAX_META_RECEIVED_BYTES } from "./wire.ts";
 export type Tags = ReadonlyMap<string, string>;
 
 /**
- * Bytes of this node's tags and metadata, encoded; memberlist's limit. More are refused with
- * `ERR_META_TOO_LARGE`.
+ * Bytes of this node's tags and metadata, encoded, without the tag `hs`; memberlist's limit. More
+ * are refused with `ERR_META_TOO_LARGE`.
  */
 export const MAX_META_BYTES = 512;
 
@@ -59,10 +59,9 @@ const TAGS: Field<Tags> = textMap(MAX_TAGS, MAX_META_RECEIVED_BYTES);
  * @throws HearsayError `ERR_META_TOO_LARGE` beyond `MAX_META_BYTES`
  */
 export function encodeTags(tags: Tags): Uint8Array {
-  const size = 1 + TAGS.sizeOf(tags);
-  // Tags that fitted at 9fb040c still fit. memberlist holds only its own node to the limit.
-  const laterLetters = tags.get(CAPABILITY_TAG)?.match(/[A-E]{1,5}$/u)?.[0].length ?? 0;
-  if (size - laterLetters > MAX_META_BYTES) {
+  // All tags that fit in Serf fit here. memberlist holds only its own node to the limit.
+  const size = 1 + TAGS.sizeOf(new Map([...tags].filter(([key]) => key !== CAPABILITY_TAG)));
+  if (size > MAX_META_BYTES) {
     const expected = `tags of at most ${MAX_META_BYTES} bytes encoded`;
     throw new HearsayError("ERR_META_TOO_LARGE", `tags: expected ${expected}, got ${size} bytes`, {
       option: "tags",
@@ -70,7 +69,7 @@ export function encodeTags(tags: Tags): Uint8Array {
       received: size,
     });
   }
-  const meta = new Uint8Array(size);
+  const meta = new Uint8Array(1 + TAGS.sizeOf(tags));
   const writer = new Writer(meta);
   writer.uint8(TAGS_BYTE);
   TAGS.write(writer, tags);

@@ -66,7 +66,7 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
    */
   readonly cluster?: string;
   /**
-   * Small facts about this node that all members see; 512 bytes encoded, 30 of them for hearsay.
+   * Small facts about this node that all members see; 512 bytes encoded.
    * @default {}
    */
   readonly tags?: Readonly<Record<string, string>>;

@@ -61,9 +61,6 @@ import type { ResolvedSerfOptions } from "../serf/serf-options.ts";
 import type { TenantContext } from "../lifecycle/tenant-context.ts";
 import type { Transport } from "../host/transport.ts";
 
-/** Room is kept for the capabilities of every tenant that there can be: it is not known which will come. */
-const ALL_CHANNELS = "abcdefghijklmnopqrstuvwxyz";
-
 /**
  * Every option, filled and checked.
  * @internal
@@ -187,8 +184,7 @@ export function checkTags(
     }
   }
   const map = new Map(Object.entries(tags));
-  const own = new Map([...map, [CAPABILITY_TAG, ALL_CHANNELS]]);
-  encodeTags(cluster === undefined ? own : own.set(CLUSTER_TAG, cluster));
+  encodeTags(cluster === undefined ? map : new Map(map).set(CLUSTER_TAG, cluster));
   return map;
 }
 
