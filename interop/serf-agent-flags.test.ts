@@ -40,6 +40,7 @@ const TABLE: readonly Row[] = [
   { flags: "-node=n -bind=127.0.0.1:8000 -advertise=127.0.0.9" },
   { flags: "-node=n -bind=[::1]" },
   { flags: "-node=n -iface=lo -role=db" },
+  { flags: "-node=n -bind=localhost -advertise=localhost:7946 -role=web -tag role=db" },
   { flags: "-node=n -rpc-addr=:7373" },
   { flags: "-node=n -rejoin" },
   { flags: "-node=n -rejoin=T -snapshot=DIR/snapshot", signal: "SIGINT" },

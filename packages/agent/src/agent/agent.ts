@@ -8,49 +8,49 @@
  * @module
  */
 import { createNode, HearsayError } from "hearsay";
-import type { HearsayNode, KeyChanges, Logger, NodeOptions } from "hearsay";
+import type { HearsayNode, KeyChanges, Logger } from "hearsay";
 import { areSerfs } from "hearsay/membership";
 import type { Transport } from "hearsay/runtime";
 import type { RecordingOptions, RecordingSink } from "hearsay/recording";
 import { defineAggregates } from "./aggregates.ts";
 import { createApi } from "../http/api.ts";
+import { serfActivityRoute } from "../http/dashboard-serf.ts";
 import type { Access } from "../http/guard.ts";
 import type { HttpServer } from "../http/server.ts";
 import { readinessOf } from "../http/node-readiness.ts";
 import { pageRoutes } from "../page/page-routes.ts";
-import { readSecret } from "../secrets/secret.ts";
-import type { SecretSource } from "../secrets/secret.ts";
-import { readToken } from "../secrets/token.ts";
 import { AgentKeys } from "../http/agent-keys.ts";
 import { fingerprintOf } from "../secrets/key-text.ts";
-import { readKeys } from "../secrets/key-source.ts";
 import { ClusterEvents } from "../serf/cluster-events.ts";
 import { EventHandlers, parseEventHandler } from "../serf/event-handlers.ts";
+import { askFiltered } from "../serf/filtered-query.ts";
 import { LogRing } from "../serf/log-ring.ts";
-import { matchPattern } from "../serf/match-pattern.ts";
 import { yieldName } from "../serf/name-vote.ts";
 import { Takeover } from "./takeover.ts";
 import { serveRpc } from "../serf/rpc-server.ts";
 import type { RpcServer } from "../serf/rpc-server.ts";
+import { readCredentials } from "./credentials.ts";
+import { nodeOptions } from "./node-options.ts";
 import { EventLog } from "./event-log.ts";
 import { createLogger } from "./logs.ts";
 import { openApi } from "./open-api.ts";
 import { MemberLog } from "./member-log.ts";
 import { RecordingFile } from "./recording-file.ts";
-import type { ConfigFile, Flags } from "../configuration/option-sources.ts";
+import type { Flags } from "../configuration/option-sources.ts";
 import { reportReady } from "./readiness.ts";
 import { Reloading } from "./reloading.ts";
 import { Signals } from "./signals.ts";
+import { withAddresses } from "../configuration/host-names.ts";
 import { formatHostPort, isLoopback } from "../configuration/host-port.ts";
 import {
   agentConfig,
   agentSettings,
+  configReader,
   hasConfigFile,
   hasOption,
   optionMessage,
 } from "../configuration/agent-settings.ts";
-import type { AgentConfig, AgentSettings } from "../configuration/agent-settings.ts";
-import { exposure } from "../files/small-file.ts";
+import type { AgentSettings } from "../configuration/agent-settings.ts";
 import { CommandError, EXIT } from "@hearsay/terminal";
 import type { Environment, Terminal } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
@@ -87,23 +87,26 @@ export async function runAgent(flags: Flags, terminal: Terminal): Promise<number
 
 async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<number> {
   const { env } = terminal;
-  const file = agentConfig(flags, env);
+  const reader = await configReader(flags, env);
+  const file = agentConfig(flags, env, reader);
   const settings = agentSettings(flags, env, file);
   const logs = new LogRing();
   const shown = { level: settings.logLevel };
   const logger = createLogger(settings.name, shown, terminal, logs);
   const handlers = settings.eventHandler.map(parseEventHandler);
-  const { keys, secret, token } = readSecrets(settings, file, logger);
-  for (const notice of file?.notices ?? []) logger.warn(notice);
+  const credentials = readCredentials(settings, file, env);
+  const { keys, token, encryption, warnings } = credentials;
+  logger.info(`traffic between members is ${encryption}`);
+  for (const warning of [...warnings, ...(file?.notices ?? [])]) logger.warn(warning);
+  const placed = await withAddresses(settings);
   const takeover = new Takeover(settings, logger);
   const tape = openRecording(settings, logger);
   let node: HearsayNode;
   try {
     const recording = tape === undefined ? {} : { recording: recordingOptions(settings, tape) };
-    const transport = await demoTransport(settings, env);
+    const transport = await demoTransport(placed, env);
     const options = {
-      ...nodeOptions(settings, keys, file, takeover.tags),
-      secret,
+      ...nodeOptions(placed, credentials, file, takeover.tags),
       ...recording,
       ...transport,
     };
@@ -115,6 +118,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   const memberLog = new MemberLog(logger);
   memberLog.follow(node);
   takeover.follow(node);
+  const tagged = takeover.tagged(node);
   defineAggregates(node);
   const events = new ClusterEvents();
   const handlerMs = 1000 * settings.eventHandlerTimeout;
@@ -129,7 +133,8 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   }
   const agentKeys = new AgentKeys(node.keys, keys, settings.keyring);
   const eventLog = new EventLog(logger);
-  if (areSerfs(settings.applicationVersions)) {
+  const hasSerf = areSerfs(settings.applicationVersions);
+  if (hasSerf) {
     node.serf.keys.applyWith(keyChanges(agentKeys));
     events.follow(node);
     eventLog.follow(node);
@@ -138,19 +143,22 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   const api = createApi(node, {
     onLeft: () => signals.end("left"),
     keys: agentKeys,
+    startQuery: (tags, ask) => askFiltered(node, tags, ask),
+    tagged,
     logger,
     access: accessOf(settings, token),
     readyMembers: settings.readyMembers,
     whyNotReady: settings.discovery === undefined ? undefined : readinessOf(node),
-    routes: pageRoutes(),
+    routes: [...pageRoutes(), serfActivityRoute(hasSerf ? node.serf : undefined, eventHandlers)],
   });
   const isSerfs = file?.node !== undefined;
   const mayMove = isSerfs && !hasOption("http", { flags, env, file });
   const http = await openApi(api, settings.http, mayMove, logger);
   let rpc: RpcServer | undefined;
   let hasLeft = false;
-  const applied = { node, logger, shown, eventHandlers };
-  const reloading = new Reloading(settings, () => rereadSettings(flags, env), applied);
+  const applied = { node: tagged, logger, shown, eventHandlers };
+  const reread = (): AgentSettings => agentSettings(flags, env, agentConfig(flags, env, reader));
+  const reloading = new Reloading(settings, reread, applied);
   try {
     await start(node);
     await takeover.resume(node);
@@ -158,7 +166,8 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     await takeover.joinOthers(node);
     const { rpcAddr, rpcAuth: authKey } = settings;
     const onLeft = (): void => signals.end("left");
-    const rpcHost = { node, authKey, logs, events, eventHandlers, onLeft };
+    const sizes = file?.node?.serf;
+    const rpcHost = { node, tagged, authKey, logs, logger, events, eventHandlers, sizes, onLeft };
     if (rpcAddr !== undefined) rpc = await serveRpc(rpcHost, rpcAddr);
     signals.onReload(() => {
       if (file !== undefined) reloading.ask();
@@ -204,22 +213,6 @@ async function demoTransport(
   return { transport: CuttableTransport.underParent(udpTcp({ bind: formatHostPort(bind) })) };
 }
 
-function readSecrets(
-  settings: AgentSettings,
-  file: ConfigFile | undefined,
-  logger: { warn(message: string): void },
-): { keys: readonly string[]; secret: SecretSource["secret"]; token: string | undefined } {
-  const { keys, warnings } = readKeys(settings);
-  const { secret, warnings: ofSecret } = readSecret(settings);
-  const { token, warnings: ofToken } = readToken(settings);
-  const hasSecrets = ["encrypt", "secret", "httpToken"].some(
-    (key) => file?.values[key] !== undefined,
-  );
-  const ofFile = file === undefined || !hasSecrets ? [] : exposure(file.path, "secrets", file);
-  for (const warning of [...warnings, ...ofSecret, ...ofToken, ...ofFile]) logger.warn(warning);
-  return { keys, secret, token };
-}
-
 /** Changes by `serf keys`, from any member, reach the keyring file too. */
 function keyChanges(keys: AgentKeys): KeyChanges {
   return {
@@ -262,11 +255,6 @@ function accessOf(settings: AgentSettings, token: string | undefined): Access {
   };
 }
 
-/** @throws UsageError */
-function rereadSettings(flags: Flags, env: Environment): AgentSettings {
-  return agentSettings(flags, env, agentConfig(flags, env));
-}
-
 function openRecording({ record }: AgentSettings, logger: Logger): RecordingFile | undefined {
   if (record === undefined) return undefined;
   try {
@@ -288,45 +276,6 @@ function recordingOptions(
   };
   const bound = recordBytes === undefined ? {} : { maxBytes: recordBytes };
   return { sink, payloads: recordPayloads, about, ...bound };
-}
-
-function nodeOptions(
-  settings: AgentSettings,
-  keys: readonly string[],
-  file: AgentConfig | undefined,
-  savedTags: Readonly<Record<string, string>> | undefined,
-): NodeOptions {
-  const { name, bind, advertise, join, tag, preset, cluster, label, allow, compress, tcpOnly } =
-    settings;
-  const { applicationVersions, verifyIncoming = true, verifyOutgoing = true } = settings;
-  return {
-    name,
-    bind: formatHostPort(bind),
-    ...(advertise !== undefined && { advertise }),
-    seeds: join,
-    discovery: settings.discovery,
-    tags: savedTags ?? tag,
-    preset,
-    compression: compress,
-    // All agents hold all maps: none is lost as long as one of them lives.
-    maps: {
-      holdAll: true,
-      ...(settings.snapshots && { snapshots: settings.snapshots }),
-      ...(settings.snapshotEvery && { snapshotEveryMs: 1000 * settings.snapshotEvery }),
-    },
-    tcpOnly,
-    ...(applicationVersions !== undefined && { applicationVersions }),
-    serf: {
-      ...file?.node?.serf,
-      matchPattern,
-      coordinates: settings.coordinates || settings.rpcAddr !== undefined,
-    },
-    membership: file?.node?.membership ?? {},
-    ...(keys.length > 0 && { encryption: { keys, verifyIncoming, verifyOutgoing } }),
-    ...(cluster !== undefined && { cluster }),
-    ...(label !== undefined && { label }),
-    ...(allow.length > 0 && { allow }),
-  };
 }
 
 async function start(node: HearsayNode): Promise<void> {

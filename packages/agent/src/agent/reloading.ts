@@ -5,16 +5,17 @@
  * as it is unless the file says something new of it. Options that are wrong change nothing.
  * @module
  */
-import type { HearsayNode, Logger } from "hearsay";
+import type { Logger } from "hearsay";
 import type { AgentSettings } from "../configuration/agent-settings.ts";
 import { changeTags } from "../http/tag-changes.ts";
+import type { Tagged } from "../http/tag-changes.ts";
 import { parseEventHandler } from "../serf/event-handlers.ts";
 import type { EventHandlers } from "../serf/event-handlers.ts";
 import type { ShownLevel } from "./logs.ts";
 
 /** What the settings are applied to. */
 export interface Applied {
-  readonly node: Pick<HearsayNode, "local" | "setTags">;
+  readonly node: Tagged;
   readonly logger: Pick<Logger, "info" | "warn" | "error">;
   readonly shown: ShownLevel;
   readonly eventHandlers: Pick<EventHandlers, "use">;

@@ -3,12 +3,14 @@
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
-import type { HearsayNode, Logger } from "hearsay";
+import type { Logger } from "hearsay";
 import * as z from "zod";
 import { parseJsonText } from "../files/json-text.ts";
 import { replaceFile } from "../files/replace-file.ts";
 import { readSmallFile } from "../files/small-file.ts";
+import { ApiError } from "../http/errors.ts";
 import { givenTags } from "../http/tag-changes.ts";
+import type { Tagged } from "../http/tag-changes.ts";
 
 const schema = z.record(z.string(), z.string());
 
@@ -21,14 +23,35 @@ export function readTagsFile(file: string): Readonly<Record<string, string>> | u
   throw new UsageError(`--tags-file: expected a JSON object of texts in ${file}`);
 }
 
-/** Writes the tags whenever they change. */
-export function keepTags(file: string, node: HearsayNode, logger: Pick<Logger, "warn">): void {
-  node.on("update", ({ member }) => {
-    if (member.name !== node.name) return;
-    try {
-      replaceFile(file, `${JSON.stringify(givenTags(member))}\n`);
-    } catch (error) {
-      logger.warn({ err: error, file }, "the tags cannot be written to their file");
-    }
-  });
+/**
+ * The tags of a node, changed only after the file has the change, as Serf does it. `setTags` also throws an ApiError `ERR_TAGS_FILE`.
+ */
+export function savedTags(file: string, node: Tagged, logger: Pick<Logger, "error">): Tagged {
+  const write = (tags: Readonly<Record<string, string>>): void => {
+    replaceFile(file, `${JSON.stringify(tags)}\n`);
+  };
+  return {
+    get local() {
+      return node.local;
+    },
+    async setTags(tags, options) {
+      try {
+        write(tags);
+      } catch (error) {
+        const cure = "let the agent write it, or give another with --tags-file";
+        const message = `nothing was changed: cannot write the tags to ${file} (${(error as Error).message}); ${cure}`;
+        throw new ApiError("ERR_TAGS_FILE", message);
+      }
+      try {
+        await node.setTags(tags, options);
+      } catch (refusal) {
+        try {
+          write(givenTags(node.local));
+        } catch (error) {
+          logger.error({ err: error, file }, "the file has tags that were refused: correct it");
+        }
+        throw refusal;
+      }
+    },
+  };
 }

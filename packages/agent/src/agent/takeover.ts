@@ -4,9 +4,10 @@
  */
 import type { HearsayNode, Logger } from "hearsay";
 import type { AgentSettings } from "../configuration/agent-settings.ts";
+import type { Tagged } from "../http/tag-changes.ts";
 import type { Discovery } from "../serf/discovery.ts";
 import { SerfSnapshot } from "../serf/snapshot-file.ts";
-import { keepTags, readTagsFile } from "./tags-file.ts";
+import { readTagsFile, savedTags } from "./tags-file.ts";
 
 export class Takeover {
   /** As the file has them; `undefined` without a file. */
@@ -16,7 +17,7 @@ export class Takeover {
   readonly #snapshot: SerfSnapshot | undefined;
   #discovery: Discovery | undefined;
 
-  /** @throws UsageError, CommandError */
+  /** Only reads. @throws UsageError, CommandError */
   constructor(settings: AgentSettings, logger: Logger) {
     const { serfSnapshot, rejoin, tagsFile } = settings;
     this.#settings = settings;
@@ -27,9 +28,13 @@ export class Takeover {
 
   /** Before the node starts. */
   follow(node: HearsayNode): void {
-    const { tagsFile } = this.#settings;
-    if (tagsFile !== undefined) keepTags(tagsFile, node, this.#logger);
     this.#snapshot?.follow(node);
+  }
+
+  /** The way by which tags must be changed, so that their file has them. */
+  tagged(node: Tagged): Tagged {
+    const { tagsFile } = this.#settings;
+    return tagsFile === undefined ? node : savedTags(tagsFile, node, this.#logger);
   }
 
   /** Once the node has started, before it joins others. */

@@ -19,7 +19,7 @@ export const CONFIG_OPTION = {
   flags: "--config <file>",
   variable: "HEARSAY_CONFIG",
   description:
-    "a JSON file with options, named as here in camelCase; SIGHUP applies changed tags, log level and event handlers",
+    "a JSON, YAML or TOML file with options, named as here in camelCase; SIGHUP applies changed tags, log level and event handlers",
 } as const satisfies OptionSpelling;
 
 export const SERF_CONFIG_OPTION = {
@@ -47,7 +47,7 @@ export const AGENT_OPTIONS = [
   },
   {
     key: "advertise",
-    flags: "--advertise <ip:port>",
+    flags: "--advertise <host:port>",
     variable: "HEARSAY_ADVERTISE",
     description: "address at which others reach this node (default: the bound one)",
   },
@@ -179,6 +179,13 @@ export const AGENT_OPTIONS = [
     description: "use only TCP, for networks that block UDP",
   },
   {
+    key: "maxPacketBytes",
+    flags: "--max-packet-bytes <count>",
+    variable: "HEARSAY_MAX_PACKET_BYTES",
+    description:
+      "largest UDP packet that the agent sends, 256 to 65000, for networks that drop large ones (default: 1400, or less if the interface needs it)",
+  },
+  {
     key: "http",
     flags: "--http <host:port>",
     variable: "HEARSAY_HTTP",
@@ -217,7 +224,7 @@ export const AGENT_OPTIONS = [
     flags: "--rpc-auth <key>",
     variable: "HEARSAY_RPC_AUTH",
     description:
-      "key that clients of --rpc-addr must send. Others on this machine can see flags: prefer the variable",
+      "key that clients of --rpc-addr must send, and those of the HTTP API unless it has a token. Others on this machine can see flags: prefer the variable",
     secret: true,
   },
   {

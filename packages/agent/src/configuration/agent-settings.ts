@@ -8,9 +8,12 @@ import { splitHostPort } from "hearsay/kernel";
 import { areSerfs } from "hearsay/membership";
 import { UsageError } from "@hearsay/terminal";
 import type { Environment } from "@hearsay/terminal";
-import { API_ADDRESS, TOKEN_FIELDS, USUAL_API } from "./api-rules.ts";
+import type { TextReader } from "../files/structured-text.ts";
+import { isToken, TOKEN_RULE } from "../secrets/token.ts";
+import { API_ADDRESS, USUAL_API } from "./api-rules.ts";
 import { isLoopback } from "./host-port.ts";
-import { readConfigFile } from "./config-file.ts";
+import { readConfigFile, readerOf } from "./config-file.ts";
+import { seedAddress } from "./seed-address.ts";
 import { readSerfConfig } from "./serf-config.ts";
 import { readSerfFlags } from "./serf-flags.ts";
 import type { SerfConfig } from "./serf-config.ts";
@@ -45,15 +48,19 @@ const RECORD_BYTES = { least: 0x1_0000, most: 0x4000_0000 } as const;
 const HANDLER_SECONDS = { least: 1, most: 86_400 } as const;
 const SNAPSHOT_SECONDS = { least: 1, most: 3600 } as const;
 const HTTP_RATE = { least: 1, most: 1_000_000 } as const;
+const PACKET_BYTES = { least: 256, most: 65_000 } as const;
 const READY_MEMBERS = { least: 1, most: 1_000_000 } as const;
 
 const HTTP_NAME = /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/iu;
 const NOT_EMPTY = (text: string): boolean => text !== "";
 
-const SEED = textThat(
-  "host[:port] with a port other than 0, such as node1.example:7946",
-  (text) => (splitHostPort(text) ?? { port: 0 }).port !== 0,
-);
+const SEED: Rule<string> = {
+  expected: "host[:port] with a port other than 0, such as node1.example:7946",
+  read: (text) => {
+    const seed = seedAddress(text);
+    return (splitHostPort(seed) ?? { port: 0 }).port === 0 ? undefined : seed;
+  },
+};
 
 const VERSIONS: Rule<{ least: number; most: number; current: number }> = {
   expected: "least,most,current, each 0 to 255, such as 2,5,4",
@@ -97,8 +104,10 @@ const AGENT_FIELDS = {
   allow: several(ANY_TEXT),
   compress: off,
   tcpOnly: off,
+  maxPacketBytes: atMostOne(wholeNumber(PACKET_BYTES)),
   http: one(API_ADDRESS, USUAL_API),
-  ...TOKEN_FIELDS,
+  httpToken: atMostOne(textThat(TOKEN_RULE, isToken)),
+  httpTokenFile: atMostOne(ANY_TEXT),
   httpHost: several(textThat("a host name, such as agent.example", (text) => HTTP_NAME.test(text))),
   httpOpenMetrics: off,
   httpRate: one(wholeNumber(HTTP_RATE), DEFAULT_HTTP_RATE),
@@ -132,7 +141,8 @@ export const SERF_FLAGS = "serfFlags";
 export type AgentSettings = Settings<typeof AGENT_FIELDS>;
 
 /** What files say: options, and with `--serf-config` also what has no option. */
-export type AgentConfig = ConfigFile & Partial<Pick<SerfConfig, "node" | "notices">>;
+export type AgentConfig = ConfigFile &
+  Partial<Pick<SerfConfig, "node" | "notices" | "differences">>;
 
 /** @throws UsageError */
 export function agentSettings(
@@ -170,10 +180,10 @@ function misfitOf(
   settings: AgentSettings,
 ): { readonly key: keyof AgentSettings; readonly rule: string } | undefined {
   const { encrypt, encryptFile, keyring, http, httpToken, httpTokenFile } = settings;
-  if (!isLoopback(http.host) && httpToken === undefined && httpTokenFile === undefined) {
-    return { key: "http", rule: LOOPBACK_RULE };
-  }
   const { rpcAddr, rpcAuth, rpcOpen } = settings;
+  // A short key of the RPC could be guessed from the network.
+  const hasToken = (httpToken ?? httpTokenFile) !== undefined || isToken(rpcAuth ?? "");
+  if (!isLoopback(http.host) && !hasToken) return { key: "http", rule: LOOPBACK_RULE };
   const hasKey = rpcAuth !== undefined || rpcOpen;
   if (rpcAddr !== undefined && !isLoopback(rpcAddr.host) && !hasKey) {
     return {
@@ -226,11 +236,21 @@ export function hasConfigFile(flags: Flags, env: Environment): boolean {
   return own.length + serf.length > 0;
 }
 
+/** Loads what the file of `--config` needs, if it is YAML or TOML. @throws UsageError */
+export function configReader(flags: Flags, env: Environment): Promise<TextReader | undefined> {
+  return readerOf(configPaths(flags, env).own[0] ?? "");
+}
+
 /**
  * The files of `--config` and `--serf-config` as one; the first wins.
+ * @param reader what `configReader` has loaded
  * @throws UsageError
  */
-export function agentConfig(flags: Flags, env: Environment): AgentConfig | undefined {
+export function agentConfig(
+  flags: Flags,
+  env: Environment,
+  reader?: TextReader,
+): AgentConfig | undefined {
   const {
     own: [path],
     serf: serfPaths,
@@ -239,17 +259,16 @@ export function agentConfig(flags: Flags, env: Environment): AgentConfig | undef
   const others = AGENT_OPTIONS.filter((option) => {
     return option !== CONFIG_OPTION && option !== SERF_CONFIG_OPTION;
   });
-  const own = path === undefined ? undefined : readConfigFile(path, others);
+  const own = path === undefined ? undefined : readConfigFile(path, others, reader);
   const isSerf = serfPaths.length > 0 || serfFields !== undefined;
   const serf = isSerf ? readSerfConfig(serfPaths, serfFields) : undefined;
   if (own === undefined || serf === undefined) return own ?? serf;
-  const ownPlaces = Object.keys(own.values).map((key) => [key, `${own.path}: ${key}`]);
   return {
     ...serf,
     path: serf.isExposed ? serf.path : own.path,
     isExposed: serf.isExposed || own.isExposed,
     values: { ...serf.values, ...own.values },
-    places: { ...serf.places, ...Object.fromEntries(ownPlaces) },
+    places: { ...serf.places, ...own.places },
   };
 }
 
@@ -259,20 +278,27 @@ const OWN_KEYS: Readonly<Record<string, string>> = {
   tags: "tag",
   encryption: "encrypt",
   compression: "compress",
+  packetBytes: "maxPacketBytes",
+  datagramBytes: "maxPacketBytes",
 };
 
 /**
  * What the library says of an option, in the words of the command line.
- * @returns `undefined` if the error is about something else
+ * @returns `undefined` for an error that is not the library's
  */
 export function optionMessage(error: unknown, sources: OptionSources): UsageError | undefined {
-  if (!(error instanceof HearsayError) || error.option === undefined) return undefined;
-  const key = error.option.split(/[.[]/u)[0] ?? "";
+  if (!(error instanceof HearsayError)) return undefined;
+  const key = error.option?.split(/[.[]/u)[0] ?? "";
   const own = OWN_KEYS[key] ?? key;
   const option = AGENT_OPTIONS.find((spelling) => spelling.key === own);
-  if (option === undefined) return undefined;
-  // Its message has the cure, and never the secret.
-  if (own === "secret") return new UsageError(error.message);
+  // The message about a secret has the cure, and never the secret. Too many tags may come from their file.
+  const isComplete = own === "secret" || error.code === "ERR_META_TOO_LARGE";
+  if (option === undefined || isComplete) return new UsageError(error.message);
+  // The library names the bytes that are left of a packet, which no user has given.
+  if (own === "maxPacketBytes") {
+    const rule = "more room beside the label and the encryption";
+    return complaint(option, sources, rule, givenValue(option, sources));
+  }
   const rule = error.expected ?? error.message;
   return complaint(option, sources, rule, error.received);
 }

@@ -3,12 +3,13 @@
  * @module
  */
 import type { Environment } from "@hearsay/terminal";
-import { API_ADDRESS, TOKEN_FIELDS } from "./api-rules.ts";
+import { bearerOf } from "../secrets/token.ts";
+import { API_ADDRESS } from "./api-rules.ts";
 import { formatHostPort } from "./host-port.ts";
 import { parseOptions } from "./option-sources.ts";
 import type { Flags, Settings } from "./option-sources.ts";
 import { CLIENT_OPTIONS, DEFAULT_HTTP, DOCTOR_OPTIONS, TAGS_OPTIONS } from "./options.ts";
-import { one, several, tags, textThat } from "./rules.ts";
+import { ANY_TEXT, atMostOne, one, several, tags, textThat } from "./rules.ts";
 import type { Rule } from "./rules.ts";
 
 /**
@@ -31,6 +32,12 @@ function urlOf(text: string): string | undefined {
   return isPlain ? `${origin}${pathname.replace(/\/+$/u, "")}` : undefined;
 }
 
+/** The key of Serf's RPC is a token too, so any length will do. */
+const TOKEN_FIELDS = {
+  httpToken: atMostOne(textThat("one line with a token", (text) => /^[^\n]+$/u.test(text))),
+  httpTokenFile: atMostOne(ANY_TEXT),
+};
+
 const CLIENT_FIELDS = { http: one(SERVED, DEFAULT_HTTP), ...TOKEN_FIELDS };
 
 /** The same token for all. */
@@ -43,13 +50,20 @@ const TAGS_FIELDS = {
 
 /** @throws UsageError */
 export function clientSettings(flags: Flags, env: Environment): Settings<typeof CLIENT_FIELDS> {
-  return parseOptions(CLIENT_FIELDS, CLIENT_OPTIONS, { flags, env });
+  return withRpcKey(parseOptions(CLIENT_FIELDS, CLIENT_OPTIONS, { flags, env }), env);
 }
 
 /** @throws UsageError */
 export function doctorSettings(flags: Flags, env: Environment): Settings<typeof DOCTOR_FIELDS> {
   const { http, ...token } = parseOptions(DOCTOR_FIELDS, DOCTOR_OPTIONS, { flags, env });
-  return { http: http.length === 0 ? [DEFAULT_HTTP] : http, ...token };
+  return { http: http.length === 0 ? [DEFAULT_HTTP] : http, ...withRpcKey(token, env) };
+}
+
+/** An agent without a token of its own wants the key of its RPC, which scripts for Serf have in a variable. */
+function withRpcKey<T extends Settings<typeof TOKEN_FIELDS>>(settings: T, env: Environment): T {
+  if ((settings.httpToken ?? settings.httpTokenFile) !== undefined) return settings;
+  const key = env["HEARSAY_RPC_AUTH"]?.trim() || env["SERF_RPC_AUTH"];
+  return key ? { ...settings, httpToken: bearerOf(key) } : settings;
 }
 
 /** @throws UsageError */

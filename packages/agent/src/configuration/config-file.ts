@@ -1,53 +1,114 @@
 /**
- * The file of `--config`: a JSON object with the options' keys, such as `{"bind": "0.0.0.0:7946", "tag": {"role": "web"}}`.
+ * The file of `--config`: an object with the options' keys, such as `{"bind": "0.0.0.0:7946", "tag": {"role": "web"}}`, in JSON, YAML
+ * or TOML.
  * @module
  */
+import { statSync } from "node:fs";
 import { UsageError } from "@hearsay/terminal";
 import { nearestName } from "hearsay/kernel";
 import { parseJsonText } from "../files/json-text.ts";
 import { readSmallFile } from "../files/small-file.ts";
+import type { StructuredText, TextReader } from "../files/structured-text.ts";
 import type { ConfigFile } from "./option-sources.ts";
 import type { OptionSpelling } from "./options.ts";
+import { isSerfField } from "./serf-fields.ts";
 
-/** @throws UsageError */
-export function readConfigFile(path: string, options: readonly OptionSpelling[]): ConfigFile {
-  const content = readSmallFile("--config", path);
-  if (content === undefined) throw new UsageError(`--config: there is no ${path}`);
-  const json = parseJsonText(path, content.text);
-  if (typeof json !== "object" || json === null || Array.isArray(json)) {
-    throw new UsageError(`${path}: expected a JSON object with options as its keys`);
-  }
-  const values: Record<string, string | readonly string[]> = {};
-  for (const [key, value] of Object.entries(json)) {
-    const option = options.find((spelling) => spelling.key === key);
-    if (option === undefined) throw new UsageError(`${path}: ${unknownKey(key, options)}`);
-    values[key] = textOf(option, value, path);
-  }
-  return { path, isExposed: content.isExposed, values };
+const SERF_CURE = "give it with --serf-config in place of --config";
+
+/** The reader for a file that is not JSON by its name. Most agents never load one. */
+export async function readerOf(path: string): Promise<TextReader | undefined> {
+  if (/\.ya?ml$/iu.test(path)) return (await import("../files/yaml-text.ts")).readYaml;
+  if (/\.toml$/iu.test(path)) return (await import("../files/toml-text.ts")).readToml;
+  return undefined;
 }
 
-function unknownKey(key: string, options: readonly OptionSpelling[]): string {
+/**
+ * @param reader what `readerOf` gives for the path
+ * @throws UsageError
+ */
+export function readConfigFile(
+  path: string,
+  options: readonly OptionSpelling[],
+  reader?: TextReader,
+): ConfigFile {
+  const content = read(path);
+  const { value: object, places } = structureOf(path, content.text, reader);
+  if (typeof object !== "object" || object === null || Array.isArray(object)) {
+    const rule = places ? "options with their values" : "a JSON object with options as its keys";
+    throw new UsageError(`${path}: expected ${rule}`);
+  }
+  const at = (key: string): string => (places?.has(key) ? `${path}:${places.get(key)}` : path);
+  const keys = Object.keys(object);
+  const values: Record<string, string | readonly string[]> = {};
+  for (const [key, value] of Object.entries(object)) {
+    const option = options.find((spelling) => spelling.key === key);
+    if (option === undefined) {
+      const isSerfs = places === undefined && keys.every(isSerfField);
+      const cure = isSerfs ? ` This looks like a file of Serf's agent: ${SERF_CURE}` : "";
+      throw new UsageError(`${at(key)}: ${unknownKey(key, options, isSerfs)}${cure}`);
+    }
+    values[key] = textOf(option, value, at(key));
+  }
+  const named = Object.fromEntries(keys.map((key) => [key, `${at(key)}: ${key}`]));
+  return { path, isExposed: content.isExposed, values, places: named };
+}
+
+function read(path: string) {
+  try {
+    const content = readSmallFile("--config", path);
+    if (content !== undefined) return content;
+  } catch (error) {
+    if (!isFolder(path)) throw error;
+    const cure = `If it has the files of Serf's agent, ${SERF_CURE}`;
+    throw new UsageError(`--config: expected a file, got the folder ${path}. ${cure}`);
+  }
+  throw new UsageError(`--config: there is no ${path}`);
+}
+
+function isFolder(path: string): boolean {
+  try {
+    return statSync(path).isDirectory();
+  } catch {
+    return false;
+  }
+}
+
+/** JSON is read under every name, also where it has comments that YAML would refuse. */
+function structureOf(path: string, text: string, reader: TextReader | undefined): StructuredText {
+  try {
+    return { value: parseJsonText(path, text) };
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    if (reader !== undefined) return reader(path, text);
+    const first = text.split("\n").find((line) => !/^\s*(?:#|---|$)/u.test(line)) ?? "";
+    if (!/^\w+ *[:=]/u.test(first)) throw error;
+    const cure = "For YAML or TOML, the name of the file must end with .yaml, .yml or .toml";
+    throw new UsageError(`${error.message}. ${cure}`);
+  }
+}
+
+function unknownKey(key: string, options: readonly OptionSpelling[], isSerfs: boolean): string {
   if (key === "config") return "a configuration file cannot name another one (config)";
+  const unknown = `no option is called ${JSON.stringify(key)}`;
   const names = options.map((option) => option.key);
   const meant = nearestName(key.replaceAll(/[-_]/gu, ""), names);
-  const advice =
-    meant === undefined ? "hearsay agent --help has them all" : `did you mean ${meant}?`;
-  return `no option is called ${JSON.stringify(key)}; ${advice}`;
+  if (meant !== undefined) return `${unknown}; did you mean ${meant}?`;
+  return isSerfs ? `${unknown}.` : `${unknown}; hearsay agent --help has them all`;
 }
 
 /** As a flag would have it. @throws UsageError */
-function textOf(option: OptionSpelling, value: unknown, path: string): string | readonly string[] {
+function textOf(option: OptionSpelling, value: unknown, place: string): string | readonly string[] {
   if (option.list === true) {
     const isRecord = typeof value === "object" && value !== null && !Array.isArray(value);
     const items = isRecord && option.isRecord === true ? Object.values(value) : value;
     if (!Array.isArray(items) || !items.every((item) => typeof item === "string")) {
       const rule = option.isRecord === true ? "an object of texts" : "an array of texts";
-      throw new UsageError(`${path}: ${option.key}: expected ${rule}`);
+      throw new UsageError(`${place}: ${option.key}: expected ${rule}`);
     }
     return isRecord ? Object.keys(value).map((name, i) => `${name}=${items[i]}`) : items;
   }
   if (typeof value === "string") return value;
   if (typeof value === "number" || typeof value === "boolean") return String(value);
   const got = value === null ? "null" : Array.isArray(value) ? "a list" : "an object";
-  throw new UsageError(`${path}: ${option.key}: expected one value, got ${got}`);
+  throw new UsageError(`${place}: ${option.key}: expected one value, got ${got}`);
 }

@@ -60,10 +60,10 @@ it("has what no flag has, and tells what is not supported", () => {
   });
   const { node, notices } = readSerfConfig([path]);
   expect(node).toEqual({
-    serf: { maxEventBytes: 1024, maxQueryBytes: 2048 },
+    serf: { maxEventBytes: 1024, maxQueryBytes: 2048, reapDeadMs: 5_400_000, reapLeftMs: 1500 },
     membership: {
       reconnectTimeoutMs: 5_400_000,
-      goneMs: 1500,
+      goneMs: 5_400_000,
       leaveTimeoutMs: 10_000,
       updateTimeoutMs: 10_000,
     },
@@ -150,4 +150,43 @@ it.each([
   const path = write("serf.json", json);
   expect(() => settings({ serfConfig: path })).toThrow(message);
   expect(() => settings({ serfConfig: path })).toThrow(path);
+});
+
+it("lets the role win over a tag of that name, and takes seeds with a name", () => {
+  const line = "agent -role=web -tag role=db -join=a/10.0.0.1:1 -join=b/[::1] -join=10.0.0.0/8";
+  const flags = { serfFlags: takeSerfFlags(line.split(" ")).serf };
+  expect(agentSettings(flags, {}, agentConfig(flags, {}))).toMatchObject({
+    tag: { role: "web" },
+    join: ["10.0.0.1:1", "[::1]", "10.0.0.0/8"],
+  });
+});
+
+it("takes the nearest limit that the node has, and says so", () => {
+  const path = write("serf.json", {
+    query_response_size_limit: 100_000,
+    reconnect_interval: "1ms",
+  });
+  const { node, notices } = readSerfConfig([path]);
+  expect(node).toMatchObject({
+    serf: { maxQueryBytes: 9216 },
+    membership: { reconnectIntervalMs: 10 },
+  });
+  expect(notices).toEqual([
+    `query_response_size_limit of ${path} counts as 9216 bytes, the most that is supported`,
+    `reconnect_interval of ${path} counts as 10 ms, the least that is supported`,
+  ]);
+});
+
+it("does not let a small limit of answers shorten queries", () => {
+  const { node, differences } = readSerfConfig([], { query_response_size_limit: 100 });
+  expect(node.serf).toEqual({});
+  expect(differences).toEqual([expect.stringContaining("one limit, 1024 bytes")]);
+});
+
+it("names a key that was left empty, unless another file has it", () => {
+  const path = write("a.json", { encrypt_key: "", rpc_auth: "" });
+  write("b.json", { rpc_auth: "sesame" });
+  expect(readSerfConfig([folder]).notices).toEqual([
+    `encrypt_key of ${path} is empty and has no effect`,
+  ]);
 });

@@ -14,18 +14,22 @@ import { readdirSync, statSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { UsageError } from "@hearsay/terminal";
-import type { NodeOptions } from "hearsay";
 import { splitHostPort } from "hearsay/kernel";
-import * as z from "zod";
 import { parseJsonText } from "../files/json-text.ts";
 import { readSmallFile } from "../files/small-file.ts";
 import { isLoopback } from "./host-port.ts";
 import type { ConfigFile } from "./option-sources.ts";
+import { parseSerfFields } from "./serf-fields.ts";
+import type { SerfFields } from "./serf-fields.ts";
+import { limitsOf } from "./serf-limits.ts";
+import type { SerfLimits } from "./serf-limits.ts";
 
 export interface SerfConfig extends ConfigFile {
-  readonly node: Pick<NodeOptions, "serf" | "membership">;
+  readonly node: SerfLimits["node"];
   /** One line for each thing that is not done as it says. */
   readonly notices: readonly string[];
+  /** Smaller things of that kind, for `--check`. */
+  readonly differences: readonly string[];
 }
 
 const OPTION = "--serf-config";
@@ -38,86 +42,8 @@ const GOSSIP_PORT = 7946;
 const RPC_ADDRESS = "127.0.0.1:7373";
 const ANY_HOST = "0.0.0.0";
 
-const UNITS: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  µs: 1e-3,
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-};
-
-/** As Go writes it, such as `1h30m`, in milliseconds. */
-const duration = z.string().transform((text, context) => {
-  const parts = [...text.matchAll(/(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)/gu)];
-  if (text !== "" && text !== "0" && parts.map(([part]) => part).join("") !== text) {
-    context.addIssue({ code: "custom", message: "expected a duration such as 30s or 1h30m" });
-    return z.NEVER;
-  }
-  const total = parts.reduce((sum, [, count, unit]) => {
-    return sum + Number(count) * (UNITS[unit as string] as number);
-  }, 0);
-  return Math.round(total);
-});
-
-const texts = z.array(z.string());
-
-/** `5.0` too, which comes as it was typed. */
-const count = z.preprocess((value) => (typeof value === "string" ? Number(value) : value), z.int());
-
-const schema = z
-  .strictObject({
-    node_name: z.string(),
-    role: z.string(),
-    tags: z.record(z.string(), z.string()),
-    tags_file: z.string(),
-    bind: z.string(),
-    interface: z.string(),
-    advertise: z.string(),
-    encrypt_key: z.string(),
-    keyring_file: z.string(),
-    log_level: z.string(),
-    rpc_addr: z.string(),
-    rpc_auth: z.string(),
-    protocol: count,
-    profile: z.string(),
-    start_join: texts,
-    retry_join: texts,
-    event_handlers: texts,
-    snapshot_path: z.string(),
-    rejoin_after_leave: z.boolean(),
-    leave_on_terminate: z.boolean(),
-    skip_leave_on_interrupt: z.boolean(),
-    discover: z.string(),
-    mdns: z.strictObject({
-      interface: z.string().optional(),
-      disable_ipv4: z.boolean().optional(),
-      disable_ipv6: z.boolean().optional(),
-    }),
-    reconnect_interval: duration,
-    reconnect_timeout: duration,
-    tombstone_timeout: duration,
-    user_event_size_limit: count,
-    query_size_limit: count,
-    query_response_size_limit: count,
-    disable_coordinates: z.boolean(),
-    disable_name_resolution: z.boolean(),
-    replay_on_join: z.boolean(),
-    enable_syslog: z.boolean(),
-    syslog_facility: z.string(),
-    retry_max_attempts: count,
-    retry_interval: duration,
-    enable_compression: z.boolean(),
-    statsite_addr: z.string(),
-    statsd_addr: z.string(),
-    broadcast_timeout: duration,
-    validate_node_names: z.boolean(),
-    msgpackusenewtimeformat: z.boolean(),
-  })
-  .partial();
-
-type SerfFields = z.output<typeof schema>;
+/** A template that was not filled in leaves these empty. */
+const KEY_FIELDS = ["encrypt_key", "keyring_file", "rpc_auth"] as const;
 
 /** What these ask for is not done, or is done in another way. */
 const NOTICES: { readonly [K in keyof SerfFields]?: string } = {
@@ -142,9 +68,9 @@ export function readSerfConfig(
   const contents = paths.flatMap(filesOf).map((file) => {
     const content = readSmallFile(OPTION, file);
     if (content === undefined) throw new UsageError(`${OPTION}: there is no ${file}`);
-    return { fields: parse(file, parseJsonText(file, content.text)), content };
+    return { file, fields: parseSerfFields(file, parseJsonText(file, content.text)), content };
   });
-  const ofFlags = parse(FLAGS, flags);
+  const ofFlags = parseSerfFields(FLAGS, flags);
   const fields = [...contents.map((one) => one.fields), ofFlags].reduce(merge, {});
   const path = paths.join(", ") || FLAGS;
   const place = (key: string): string => (Object.hasOwn(flags, key) ? FLAGS : path);
@@ -162,14 +88,19 @@ export function readSerfConfig(
     const cure = "set rpc_auth, or a loopback address";
     notices.push(`rpc_addr of ${place("rpc_addr")} lets everybody in who reaches it: ${cure}`);
   }
+  for (const { file, fields: given } of [...contents, { file: FLAGS, fields: ofFlags }]) {
+    const empty = KEY_FIELDS.filter((key) => given[key] === "" && !fields[key]);
+    notices.push(...empty.map((key) => `${key} of ${file} is empty and has no effect`));
+  }
+  const limits = limitsOf(fields, place);
   const options = translate(fields, place);
   return {
     path,
     isExposed: contents.some(({ content }) => content.isExposed),
     values: Object.fromEntries(options.map(([key, , value]) => [key, value ?? ""])),
     places: Object.fromEntries(options.map(([key, field]) => [key, `${place(field)}: ${field}`])),
-    node: nodeOf(fields),
-    notices,
+    ...limits,
+    notices: [...notices, ...limits.notices],
   };
 }
 
@@ -178,22 +109,6 @@ function filesOf(path: string): readonly string[] {
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return [path];
   const names = readdirSync(path).filter((name) => name.endsWith(".json"));
   return names.toSorted().map((name) => join(path, name));
-}
-
-/** @throws UsageError */
-function parse(file: string, json: unknown): SerfFields {
-  if (typeof json !== "object" || json === null || Array.isArray(json)) {
-    throw new UsageError(`${file}: expected a JSON object, as Serf's agent reads it`);
-  }
-  // Serf does not mind the case of names, and null counts as missing.
-  const entries = Object.entries(json)
-    .filter(([, value]) => value !== null)
-    .map(([key, value]) => [key.toLowerCase(), value]);
-  const result = schema.safeParse(Object.fromEntries(entries));
-  if (result.success) return result.data;
-  const { path = [], message = "", code } = result.error.issues[0] ?? {};
-  const rule = code === "unrecognized_keys" ? `${message}; Serf has no such option` : message;
-  throw new UsageError(`${file}: ${[...path, rule].join(": ")}`);
 }
 
 function merge(all: SerfFields, next: SerfFields): SerfFields {
@@ -218,7 +133,7 @@ type Translation = readonly [
 function translate(fields: SerfFields, place: (field: string) => string): readonly Translation[] {
   const { advertise, protocol, role, tags = {}, start_join = [], retry_join = [] } = fields;
   const rejoins = fields.rejoin_after_leave === true && Boolean(fields.snapshot_path);
-  const allTags = Object.entries({ ...(role && { role }), ...tags });
+  const allTags = Object.entries({ ...tags, ...(role && { role }) });
   const translations: readonly Translation[] = [
     ["name", "node_name", fields.node_name],
     ["bind", fields.bind ? "bind" : "interface", bindOf(fields, place("interface"))],
@@ -230,6 +145,7 @@ function translate(fields: SerfFields, place: (field: string) => string): readon
     ["applicationVersions", "protocol", protocol ? `2,5,${protocol}` : undefined],
     ["encrypt", "encrypt_key", fields.encrypt_key === undefined ? [] : [fields.encrypt_key]],
     ["keyring", "keyring_file", fields.keyring_file],
+    ["compress", "enable_compression", fields.enable_compression === true ? "true" : undefined],
     ["rpcAddr", "rpc_addr", rpcAddressOf(fields)],
     ["rpcOpen", "rpc_addr", isOpen(fields) ? "true" : undefined],
     ["rpcAuth", "rpc_auth", fields.rpc_auth],
@@ -245,27 +161,6 @@ function translate(fields: SerfFields, place: (field: string) => string): readon
     ["logLevel", "log_level", fields.log_level && logLevelOf(fields.log_level)],
   ];
   return translations.filter(([, , value]) => value !== undefined && value.length > 0);
-}
-
-function nodeOf(fields: SerfFields): SerfConfig["node"] {
-  const queryBytes = Math.max(fields.query_size_limit ?? 0, fields.query_response_size_limit ?? 0);
-  const { user_event_size_limit: maxEventBytes } = fields;
-  const { reconnect_interval, reconnect_timeout, tombstone_timeout, broadcast_timeout } = fields;
-  return {
-    serf: {
-      ...(maxEventBytes && { maxEventBytes }),
-      ...(queryBytes > 0 && { maxQueryBytes: queryBytes }),
-    },
-    membership: {
-      ...(reconnect_interval && { reconnectIntervalMs: reconnect_interval }),
-      ...(reconnect_timeout && { reconnectTimeoutMs: reconnect_timeout }),
-      ...(tombstone_timeout && { goneMs: tombstone_timeout }),
-      ...(broadcast_timeout && {
-        leaveTimeoutMs: broadcast_timeout,
-        updateTimeoutMs: broadcast_timeout,
-      }),
-    },
-  };
 }
 
 /** Serf needs the port there, too. */

@@ -76,7 +76,7 @@ export function takeSerfFlags(line: readonly string[]): {
     const [, dashes, flag = "", value] = /^(--?)([a-z][a-z\d-]+)(=.*)?$/su.exec(word) ?? [];
     const isSerfs = Object.hasOwn(FLAGS, flag) && (dashes === "-" || !OURS.has(flag));
     const kind = isSerfs ? FLAGS[flag]?.[1] : undefined;
-    if (word === "-help") ours.push("--help");
+    if (word === "-help" || word === "-check") ours.push(`-${word}`);
     else if (kind === undefined) ours.push(word);
     else if (value !== undefined) serf.push(`${flag}${value}`);
     else if (kind === "switch") serf.push(`${flag}=true`);

@@ -7,6 +7,7 @@
 import { parseTree, printParseErrorCode } from "jsonc-parser";
 import type { Node, ParseError } from "jsonc-parser";
 import { UsageError } from "@hearsay/terminal";
+import { placeOf } from "./structured-text.ts";
 
 const CAUSES: Readonly<Record<string, string>> = {
   InvalidSymbol: "expected text in double quotes, a number, true or false",
@@ -75,12 +76,6 @@ function causeOf(text: string, { error, offset }: ParseError): string {
   if (/[“”„‟«»]/u.test(sign)) return `expected straight quotes, got ${sign}`;
   if (sign === "'") return "expected double quotes, got single ones";
   return CAUSES[printParseErrorCode(error)] ?? "expected JSON";
-}
-
-/** `line:column`. */
-function placeOf(text: string, offset: number): string {
-  const before = text.slice(0, offset).split("\n");
-  return `${before.length}:${(before.at(-1) ?? "").length + 1}`;
 }
 
 /** The second property with a name that its object has already. */

@@ -6,6 +6,9 @@ import type { HearsayNode, MemberView } from "hearsay";
 import { CAPABILITY_TAG } from "hearsay/membership";
 import { METADATA_TAG } from "hearsay/runtime";
 
+/** What has tags that can be changed. */
+export type Tagged = Pick<HearsayNode, "local" | "setTags">;
+
 /** Tags that the node looks after by itself. */
 const OUR_TAGS: ReadonlySet<string> = new Set([CAPABILITY_TAG, METADATA_TAG]);
 
@@ -16,7 +19,7 @@ export function givenTags({ tags }: Pick<MemberView, "tags">): Record<string, st
 
 /** @throws HearsayError `ERR_OPTION`, `ERR_META_TOO_LARGE` */
 export async function changeTags(
-  node: Pick<HearsayNode, "local" | "setTags">,
+  node: Tagged,
   set: Readonly<Record<string, string>>,
   remove: readonly string[],
 ): Promise<void> {

@@ -9,16 +9,10 @@
  * from the options. Until one of its keys has opened a packet, they may be wrong, and the options win.
  * @module
  */
+import { removeDrafts } from "../files/replace-file.ts";
 import { exposure } from "../files/small-file.ts";
 import { CommandError, UsageError } from "@hearsay/terminal";
-import {
-  isUntried,
-  readKeyList,
-  readKeyring,
-  removeDrafts,
-  setUntried,
-  writeKeyring,
-} from "./keyring-file.ts";
+import { isUntried, readKeyList, readKeyring, setUntried, writeKeyring } from "./keyring-file.ts";
 import type { KeyFile } from "./keyring-file.ts";
 
 export interface KeySource {
@@ -35,30 +29,41 @@ export interface KeySettings {
   readonly keyring?: string | undefined;
 }
 
-/** @throws UsageError, CommandError */
+/** Reads the keys, and writes the keyring if it is due. @throws UsageError, CommandError */
 export function readKeys(settings: KeySettings): KeySource {
+  const { keyring } = settings;
+  if (keyring === undefined) return foreseeKeys(settings);
+  return withFile(keyring, () => {
+    removeDrafts(keyring);
+    const { source, isKept } = chooseKeys(settings);
+    if (isKept) return source;
+    setUntried(keyring, true);
+    writeKeyring(keyring, source.keys);
+    return source;
+  });
+}
+
+/** What `readKeys` would return; no file is changed. @throws UsageError */
+export function foreseeKeys(settings: KeySettings): KeySource {
+  return chooseKeys(settings).source;
+}
+
+function chooseKeys(settings: KeySettings): { source: KeySource; isKept: boolean } {
   const { encrypt, encryptFile, keyring } = settings;
   if (encrypt.length > 0 && encryptFile !== undefined) {
     throw new UsageError("--encrypt-file: expected no --encrypt beside it, got both");
   }
-  if (keyring === undefined) return givenKeys(settings);
-  return withFile(keyring, () => {
-    removeDrafts(keyring);
-    const kept = readKeyring(keyring);
-    const isGiven = encrypt.length > 0 || encryptFile !== undefined;
-    if (kept !== undefined && !(isGiven && isUntried(keyring))) {
-      const ignored = isGiven ? strangeKeys(settings, keyring, kept) : [];
-      return { keys: kept.keys, warnings: [...ignored, ...exposure(keyring, "keys", kept)] };
-    }
-    if (!isGiven) {
-      const advice = "give the first key with --encrypt or --encrypt-file";
-      throw new UsageError(`--keyring: there is no ${keyring}; ${advice}`);
-    }
-    const given = givenKeys(settings);
-    setUntried(keyring, true);
-    writeKeyring(keyring, given.keys);
-    return given;
-  });
+  if (keyring === undefined) return { source: givenKeys(settings), isKept: false };
+  const kept = readKeyring(keyring);
+  const isGiven = encrypt.length > 0 || encryptFile !== undefined;
+  if (kept !== undefined && !(isGiven && isUntried(keyring))) {
+    const ignored = isGiven ? strangeKeys(settings, keyring, kept) : [];
+    const warnings = [...ignored, ...exposure(keyring, "keys", kept)];
+    return { source: { keys: kept.keys, warnings }, isKept: true };
+  }
+  if (isGiven) return { source: givenKeys(settings), isKept: false };
+  const advice = "give the first key with --encrypt or --encrypt-file";
+  throw new UsageError(`--keyring: there is no ${keyring}; ${advice}`);
 }
 
 function givenKeys({ encrypt, encryptFile }: KeySettings): KeySource {

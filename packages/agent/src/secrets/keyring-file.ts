@@ -9,8 +9,7 @@
  * Errors never contain text of the file.
  * @module
  */
-import { existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { MAX_KEYS } from "hearsay/codec";
 import * as z from "zod";
 import { parseJsonText } from "../files/json-text.ts";
@@ -76,20 +75,7 @@ function untriedMark(file: string): string {
 }
 
 /**
- * Removes keys that a crash has left in drafts of the file.
- * @throws what the file system says
- */
-export function removeDrafts(file: string): void {
-  const folder = dirname(file);
-  const start = `${basename(file)}.`;
-  for (const name of existsSync(folder) ? readdirSync(folder) : []) {
-    const isDraft = name.startsWith(start) && /^\d+\.tmp$/u.test(name.slice(start.length));
-    if (isDraft) rmSync(join(folder, name), { force: true });
-  }
-}
-
-/**
- * Replaces the file as a whole or not at all, readable by its owner alone.
+ * Replaces the file as a whole where that is possible, readable by its owner alone.
  * @throws what the file system says
  */
 export function writeKeyring(file: string, keys: readonly string[]): void {

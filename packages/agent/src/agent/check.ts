@@ -1,0 +1,111 @@
+/**
+ * `hearsay agent --check`: takes the steps of a start that only read, and reports what the others would do.
+ *
+ * It opens no port, writes no file and asks no name server, so it can run beside the agent that is to be replaced.
+ * @module
+ */
+import { accessSync, constants, existsSync } from "node:fs";
+import { dirname } from "node:path";
+import { CommandError, EXIT } from "@hearsay/terminal";
+import type { Terminal } from "@hearsay/terminal";
+import { printable } from "@hearsay/terminal/printable";
+import { createNode } from "hearsay";
+import {
+  agentConfig,
+  agentSettings,
+  configReader,
+  hasOption,
+  optionMessage,
+} from "../configuration/agent-settings.ts";
+import type { AgentSettings } from "../configuration/agent-settings.ts";
+import { withAddresses } from "../configuration/host-names.ts";
+import { formatHostPort } from "../configuration/host-port.ts";
+import type { Flags } from "../configuration/option-sources.ts";
+import { foreseeKeys } from "../secrets/key-source.ts";
+import { parseEventHandler } from "../serf/event-handlers.ts";
+import { readCredentials } from "./credentials.ts";
+import { nodeOptions } from "./node-options.ts";
+import { checkPorts, plannedPorts, portRemarks } from "./planned-ports.ts";
+import type { PlannedPort } from "./planned-ports.ts";
+import { serfDifferences } from "./serf-differences.ts";
+import { Takeover } from "./takeover.ts";
+
+/** Stands for the address of a host name. It is reserved for documentation, and nothing is sent to it. */
+const ANY_ADDRESS = "192.0.2.1";
+
+/**
+ * @returns the exit status
+ * @throws UsageError, CommandError, as the start would
+ */
+export async function checkAgent(flags: Flags, { env, stdout }: Terminal): Promise<number> {
+  const file = agentConfig(flags, env, await configReader(flags, env));
+  const sources = { flags, env, file };
+  const settings = agentSettings(flags, env, file);
+  for (const handler of settings.eventHandler) parseEventHandler(handler);
+  const credentials = readCredentials(settings, file, env, foreseeKeys);
+  const warnings = [...credentials.warnings];
+  const note = (_facts: object, message: string): void => void warnings.push(message);
+  const { tags } = new Takeover(settings, { debug: note, info: note, warn: note, error: note });
+  const placed = await withAddresses(settings, (name) => {
+    return Promise.resolve([name === "localhost" ? "127.0.0.1" : ANY_ADDRESS]);
+  });
+  try {
+    // A node checks all its options when it is made, and opens nothing until it starts.
+    await createNode(nodeOptions(placed, credentials, file, tags)).stop();
+  } catch (error) {
+    throw optionMessage(error, sources) ?? error;
+  }
+  const mayMove = file?.node !== undefined && !hasOption("http", sources);
+  const ports = plannedPorts(settings, credentials, mayMove);
+  checkPorts(ports, settings);
+  warnings.push(...fileWarnings(settings));
+  const differences = [...(file?.notices ?? []), ...serfDifferences(settings, file, credentials)];
+  const lines = [
+    ...section("Ports", portLines(ports)),
+    ...section("Warnings", warnings),
+    ...section("Differences from serf agent", differences),
+    `The agent ${settings.name} would start, if its ports are free and its host names resolve.`,
+  ];
+  stdout.write(`${lines.map((line) => printable(line)).join("\n")}\n`);
+  return EXIT.ok;
+}
+
+function section(title: string, lines: readonly string[]): string[] {
+  return lines.length === 0 ? [] : [`${title}:`, ...lines.map((line) => `  ${line}`), ""];
+}
+
+function portLines(ports: readonly PlannedPort[]): string[] {
+  const width = Math.max(...ports.map(({ at }) => formatHostPort(at).length));
+  return ports.map((port) => {
+    const words = [port.purpose, ...portRemarks(port)].join("; ");
+    return `${formatHostPort(port.at).padEnd(width)}  ${port.protocols.padEnd(11)}  ${words}`;
+  });
+}
+
+/** @throws CommandError for a file that the start itself writes */
+function fileWarnings({ record, keyring, tagsFile, serfSnapshot }: AgentSettings): string[] {
+  const needed = { "--record": record, "--keyring": keyring && !existsSync(keyring) && keyring };
+  for (const [flag, path] of Object.entries(needed)) {
+    const why = path && whyUnwritable(dirname(path));
+    if (why) throw new CommandError(`${flag}: cannot write ${path}: ${why}`);
+  }
+  const kept = [
+    [keyring, "changes of keys will fail"],
+    [tagsFile, "changes of tags will fail"],
+    [serfSnapshot, "the agent will not remember members"],
+  ] as const;
+  return kept.flatMap(([path, effect]) => {
+    if (path === undefined || whyUnwritable(path) === undefined) return [];
+    const why = whyUnwritable(dirname(path));
+    return why === undefined ? [] : [`cannot write ${path}, so ${effect}: ${why}`];
+  });
+}
+
+function whyUnwritable(path: string): string | undefined {
+  try {
+    accessSync(path, constants.W_OK);
+    return undefined;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}

@@ -1,0 +1,108 @@
+/**
+ * The keys of the agent's three ports, and what the operator must know about them.
+ *
+ *     gossip      --encrypt, --keyring or --secret
+ *     Serf's RPC  --rpc-auth
+ *     HTTP API    --http-token, or else --rpc-auth: the API can do all that the RPC can
+ *
+ * @module
+ */
+import type { Environment } from "@hearsay/terminal";
+import type { AgentConfig, AgentSettings } from "../configuration/agent-settings.ts";
+import { variableWarnings } from "../configuration/variable-warnings.ts";
+import { exposure } from "../files/small-file.ts";
+import { readKeys } from "../secrets/key-source.ts";
+import type { KeySettings, KeySource } from "../secrets/key-source.ts";
+import { readSecret } from "../secrets/secret.ts";
+import type { SecretSource } from "../secrets/secret.ts";
+import { bearerOf, readOwnToken } from "../secrets/token.ts";
+
+export interface Credentials {
+  readonly keys: readonly string[];
+  readonly secret: SecretSource["secret"];
+  /** Of the HTTP API. */
+  readonly token: string | undefined;
+  /** Whether traffic between members is encrypted, as the end of a sentence. */
+  readonly encryption: string;
+  /** For the operator; never with a key in them. */
+  readonly warnings: readonly string[];
+}
+
+/** A port by which the cluster can be changed. */
+interface Entrance {
+  readonly name: string;
+  readonly hasKey: boolean;
+  readonly cure: string;
+}
+
+const SECRET_OPTIONS = ["encrypt", "secret", "httpToken", "rpcAuth"];
+
+/**
+ * @param keysOf reads the keys of the cluster
+ * @throws UsageError, CommandError
+ */
+export function readCredentials(
+  settings: AgentSettings,
+  file: AgentConfig | undefined,
+  env: Environment,
+  keysOf: (settings: KeySettings) => KeySource = readKeys,
+): Credentials {
+  const { keys, warnings: ofKeys } = keysOf(settings);
+  const { secret, warnings: ofSecret } = readSecret(settings);
+  const { token: own, warnings: ofToken } = readOwnToken(settings);
+  const token = own ?? (settings.rpcAuth === undefined ? undefined : bearerOf(settings.rpcAuth));
+  const hasSecrets = SECRET_OPTIONS.some((key) => file?.values[key] !== undefined);
+  const ofFile = file === undefined || !hasSecrets ? [] : exposure(file.path, "secrets", file);
+  const hasKey = keys.length > 0 || typeof secret === "string";
+  const warnings = [
+    ...variableWarnings(env, settings),
+    ...openBesideLocked(entrancesOf(settings, hasKey, token !== undefined)),
+    ...ofKeys,
+    ...ofSecret,
+    ...ofToken,
+    ...ofFile,
+  ];
+  return { keys, secret, token, encryption: encryptionOf(settings, hasKey), warnings };
+}
+
+function encryptionOf(settings: AgentSettings, hasKey: boolean): string {
+  const { verifyIncoming = true, verifyOutgoing = true } = settings;
+  if (!hasKey) return "not encrypted";
+  if (!verifyOutgoing) return "not encrypted by this agent (--verify-outgoing false)";
+  if (verifyIncoming) return "encrypted";
+  return "encrypted, but also accepted without encryption (--verify-incoming false)";
+}
+
+function entrancesOf(settings: AgentSettings, hasKey: boolean, hasToken: boolean): Entrance[] {
+  const { rpcAddr, rpcAuth, verifyIncoming = true } = settings;
+  const gossip = {
+    name: "the gossip port",
+    hasKey: hasKey && verifyIncoming,
+    cure: hasKey
+      ? "remove --verify-incoming false when all members encrypt"
+      : "give all members a key, by --encrypt-file or HEARSAY_ENCRYPT (encrypt_key in Serf's files)",
+  };
+  const http = {
+    name: "the HTTP API",
+    hasKey: hasToken,
+    cure: "give it a token, by --http-token-file or HEARSAY_HTTP_TOKEN",
+  };
+  const rpc = {
+    name: "Serf's RPC port",
+    hasKey: rpcAuth !== undefined,
+    cure: "give it a key, by HEARSAY_RPC_AUTH (rpc_auth in Serf's files)",
+  };
+  return rpcAddr === undefined ? [gossip, http] : [gossip, http, rpc];
+}
+
+/** One key shows that the operator wants to keep others out, and each port can send events and change the cluster. */
+function openBesideLocked(entrances: readonly Entrance[]): string[] {
+  const locked = entrances.filter(({ hasKey }) => hasKey).map(({ name }) => name);
+  if (locked.length === 0) return [];
+  const others = `${locked.join(" and ")} ${locked.length === 1 ? "needs" : "need"} one`;
+  return entrances
+    .filter(({ hasKey }) => !hasKey)
+    .map(({ name, cure }) => {
+      return `${name} needs no key, although ${others}: any process that reaches it can change the cluster; ${cure}`;
+    });
+}

@@ -1,0 +1,51 @@
+/**
+ * The settings of an agent as options of its node.
+ * @module
+ */
+import type { NodeOptions } from "hearsay";
+import type { AgentConfig, AgentSettings } from "../configuration/agent-settings.ts";
+import { formatHostPort } from "../configuration/host-port.ts";
+import { matchPattern } from "../serf/match-pattern.ts";
+import type { Credentials } from "./credentials.ts";
+
+/** @param settings with IP addresses in place of host names */
+export function nodeOptions(
+  settings: AgentSettings,
+  { keys, secret }: Pick<Credentials, "keys" | "secret">,
+  file: AgentConfig | undefined,
+  savedTags: Readonly<Record<string, string>> | undefined,
+): NodeOptions {
+  const { name, bind, advertise, join, tag, preset, cluster, label, allow, compress, tcpOnly } =
+    settings;
+  const { applicationVersions, verifyIncoming = true, verifyOutgoing = true } = settings;
+  return {
+    name,
+    bind: formatHostPort(bind),
+    ...(advertise !== undefined && { advertise }),
+    seeds: join,
+    discovery: settings.discovery,
+    tags: savedTags ?? tag,
+    preset,
+    compression: compress,
+    // All agents hold all maps: none is lost as long as one of them lives.
+    maps: {
+      holdAll: true,
+      ...(settings.snapshots && { snapshots: settings.snapshots }),
+      ...(settings.snapshotEvery && { snapshotEveryMs: 1000 * settings.snapshotEvery }),
+    },
+    tcpOnly,
+    ...(settings.maxPacketBytes && { composition: { packetBytes: settings.maxPacketBytes } }),
+    ...(applicationVersions !== undefined && { applicationVersions }),
+    serf: {
+      ...file?.node?.serf,
+      matchPattern,
+      coordinates: settings.coordinates || settings.rpcAddr !== undefined,
+    },
+    membership: file?.node?.membership ?? {},
+    secret,
+    ...(keys.length > 0 && { encryption: { keys, verifyIncoming, verifyOutgoing } }),
+    ...(cluster !== undefined && { cluster }),
+    ...(label !== undefined && { label }),
+    ...(allow.length > 0 && { allow }),
+  };
+}

@@ -1,0 +1,77 @@
+/**
+ * Environment variables that were meant for the agent and have no effect. With a key, that would leave a port open without a word.
+ * @module
+ */
+import type { Environment } from "@hearsay/terminal";
+import { nearestName } from "hearsay/kernel";
+import { AGENT_OPTIONS } from "./agent-options.ts";
+import type { AgentSettings } from "./agent-settings.ts";
+
+const PREFIX = "HEARSAY";
+
+/** Without the prefix. */
+const KNOWN: readonly string[] = AGENT_OPTIONS.map(({ variable }) =>
+  variable.slice(PREFIX.length + 1),
+);
+
+/** Those that have a key, or name a file with one. */
+const OF_KEYS = /KEY|SECRET|TOKEN|ENCRYPT|AUTH|PASSW/u;
+
+/** Kubernetes makes these for each service, also for one that is called hearsay. */
+const SERVICE_NAME = /_SERVICE_(?:HOST|PORT)|_PORT_\d+_/u;
+const SERVICE_VALUE = /^(?:tcp|udp):\/\//u;
+
+/** One line for each variable; none has a value in it. */
+export function variableWarnings(env: Environment, settings: AgentSettings): string[] {
+  return Object.keys(env)
+    .toSorted()
+    .flatMap((name) => {
+      const warning = warningOf(name, env[name]) ?? warningOfSerfs(name, env[name], settings);
+      return warning === undefined ? [] : [warning];
+    });
+}
+
+function warningOf(name: string, value: string | undefined): string | undefined {
+  const [, prefix = "", rest = ""] = /^([A-Z]+)[_-](.+)$/u.exec(name.toUpperCase()) ?? [];
+  if (value === undefined || SERVICE_NAME.test(name) || SERVICE_VALUE.test(value)) return undefined;
+  const isKnown = KNOWN.includes(rest);
+  if (isKnown && (name === `${PREFIX}_${rest}` || isSameOnWindows(name, rest))) {
+    const isEmpty = OF_KEYS.test(rest) && /^[\s,]*$/u.test(value);
+    return isEmpty ? `${name} is empty and has no effect: give it a value, or unset it` : undefined;
+  }
+  const isMistyped = isKnown && prefix.length > 5 && nearestName(prefix, [PREFIX]) !== undefined;
+  if (prefix !== PREFIX && !isMistyped) return undefined;
+  const meant = meantBy(rest);
+  if (meant !== undefined) return unread(name, `did you mean ${PREFIX}_${meant}?`);
+  return OF_KEYS.test(rest) ? unread(name, "hearsay agent --help has all variables") : undefined;
+}
+
+function isSameOnWindows(name: string, rest: string): boolean {
+  return process.platform === "win32" && name.toUpperCase() === `${PREFIX}_${rest}`;
+}
+
+/** Serf's word for the key of the cluster is `encrypt_key`, and people also leave out its first half. */
+function meantBy(rest: string): string | undefined {
+  if (/^(?:ENCRYPT(?:ION)?_|GOSSIP_)?KEYS?$/u.test(rest)) return "ENCRYPT";
+  if (/^(?:ENCRYPT(?:ION)?_)?KEYS?_FILE$/u.test(rest)) return "ENCRYPT_FILE";
+  return nearestName(rest, KNOWN);
+}
+
+/** Serf's command line reads the first, and scripts that start Serf's agent often read the others. */
+function warningOfSerfs(
+  name: string,
+  value: string | undefined,
+  { rpcAddr, rpcAuth, encrypt, encryptFile, keyring }: AgentSettings,
+): string | undefined {
+  if (!value) return undefined;
+  if (name === "SERF_RPC_AUTH" && rpcAddr !== undefined && rpcAuth === undefined) {
+    return unread(name, `did you mean ${PREFIX}_RPC_AUTH?`);
+  }
+  const hasKeys = encrypt.length > 0 || (encryptFile ?? keyring) !== undefined;
+  const isKey = /^SERF_ENCRYPT(?:_KEY)?$/u.test(name);
+  return isKey && !hasKeys ? unread(name, `did you mean ${PREFIX}_ENCRYPT?`) : undefined;
+}
+
+function unread(name: string, advice: string): string {
+  return `the agent does not read the variable ${name}; ${advice}`;
+}

@@ -1,0 +1,20 @@
+/**
+ * What the readers of JSON, YAML and TOML have in common.
+ * @module
+ */
+
+/** The content of a file that people write. */
+export interface StructuredText {
+  readonly value: unknown;
+  /** `line:column` of the outermost names, where the reader has them. */
+  readonly places?: ReadonlyMap<string, string>;
+}
+
+/** No message quotes the text, because it may contain a key. @throws UsageError */
+export type TextReader = (file: string, text: string) => StructuredText;
+
+/** `line:column`. */
+export function placeOf(text: string, offset: number): string {
+  const before = text.slice(0, offset).split("\n");
+  return `${before.length}:${(before.at(-1) ?? "").length + 1}`;
+}

@@ -1,0 +1,57 @@
+/**
+ * TOML as people write it. Whole numbers, true and false become text.
+ *
+ * Import this module only for a file that needs it.
+ * @module
+ */
+import { UsageError } from "@hearsay/terminal";
+import { parse, TomlError } from "smol-toml";
+import { placeOf } from "./structured-text.ts";
+import type { StructuredText } from "./structured-text.ts";
+
+/** A name at the start of a line: of a value, or of a table. */
+const NAME = /^(?<before>[ \t]*(?:\[+[ \t]*)?)["']?(?<name>[\w-]+)["']?[ \t]*[=.\]]/gmu;
+
+/** @throws UsageError */
+export function readToml(file: string, text: string): StructuredText {
+  const places = placesOf(text);
+  const entries = Object.entries(parsed(file, text)).map(([name, value]) => {
+    const refuse = (): never => {
+      const rule = "text in quotes, a whole number, true or false";
+      const at = places.has(name) ? `${file}:${places.get(name)}` : file;
+      throw new UsageError(`${at}: ${name}: expected ${rule}, got a fraction or a date`);
+    };
+    return [name, textsOf(value, refuse, 1)];
+  });
+  return { value: Object.fromEntries(entries), places };
+}
+
+function parsed(file: string, text: string): object {
+  try {
+    return parse(text, { integersAsBigInt: true });
+  } catch (error) {
+    if (!(error instanceof TomlError)) throw error;
+    // The lines after the first one quote the text.
+    const cause = /^(?:Invalid TOML document: )?(.*)/u.exec(error.message)?.[1];
+    throw new UsageError(`${file}:${error.line}:${error.column}: expected TOML: ${cause}`);
+  }
+}
+
+/** The parser has lost how a fraction or a date was typed: 1.10 would become 1.1. No option is deeper than one level. */
+function textsOf(value: unknown, refuse: () => never, levels: number): unknown {
+  if (typeof value === "number" || value instanceof Date) return refuse();
+  if (typeof value !== "object" || value === null) return String(value);
+  if (levels === 0) return value;
+  const inner = (item: unknown): unknown => textsOf(item, refuse, levels - 1);
+  if (Array.isArray(value)) return value.map(inner);
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, inner(item)]));
+}
+
+/** The parser keeps no places. Outermost values stand before all tables, so the first line with a name is the right one. */
+function placesOf(text: string): Map<string, string> {
+  const places = new Map<string, string>();
+  for (const { groups: { before = "", name = "" } = {}, index } of text.matchAll(NAME)) {
+    if (!places.has(name)) places.set(name, placeOf(text, index + before.length));
+  }
+  return places;
+}
