@@ -4,6 +4,7 @@
  */
 import type * as z from "zod";
 import type {
+  addedSchema,
   entriesSchema,
   MapChangeJson,
   mapsSchema,
@@ -42,7 +43,17 @@ const map = object({
 
 export const isMaps = object<z.output<typeof mapsSchema>>({ maps: list(map) });
 
-export const isEntries = object<z.output<typeof entriesSchema>>({ map: text, entries });
+export const isEntries = object<z.output<typeof entriesSchema>>({
+  map: text,
+  entries,
+  next: optional(text),
+});
+
+export const isAdded = object<z.output<typeof addedSchema>>({
+  map: text,
+  key: text,
+  value: number,
+});
 
 export const isValue = object<z.output<typeof valueSchema>>({
   map: text,
@@ -70,7 +81,11 @@ export const isMapChange = tagged<MapChangeJson>({
 
 export const isCounter = object<z.output<typeof counterSchema>>({ counter: text, value: number });
 
-export const isSet = object<z.output<typeof setSchema>>({ set: text, elements: list(text) });
+export const isSet = object<z.output<typeof setSchema>>({
+  set: text,
+  elements: list(text),
+  next: optional(text),
+});
 
 export const isElement = object<z.output<typeof elementSchema>>({
   set: text,

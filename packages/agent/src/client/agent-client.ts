@@ -9,6 +9,7 @@ import { isAggregate, isAggregates } from "../answers/aggregates.ts";
 import type { Form } from "../answers/form.ts";
 import { isKeys } from "../answers/keys.ts";
 import {
+  isAdded,
   isCounter,
   isElement,
   isEntries,
@@ -32,10 +33,13 @@ import { isDistances, isSerfAnswers, isSerfEvent } from "../answers/serf.ts";
 import { isMemberState, isState, isStateKey, isStateWritten } from "../answers/state.ts";
 import { isOverlay, isPublished, isTopics } from "../answers/topics.ts";
 import type { AggregateJson } from "../http/aggregate-routes.ts";
+import type { PageQuery } from "../http/key-pages.ts";
 import type { KeysJson } from "../http/key-routes.ts";
+import type { EntryJson } from "../http/map-json.ts";
 import type { MemberJson } from "../http/member-json.ts";
 import type { SerfQueryBody } from "../http/serf-routes.ts";
 import type { OverlayJson, TopicJson } from "../http/topic-routes.ts";
+import { readPages, UnreadableAnswer } from "./key-pages.ts";
 import { jsonOf, request } from "./request.ts";
 import type { AgentAnswer } from "./request.ts";
 
@@ -154,24 +158,54 @@ export class AgentClient {
     return this.#call("GET", "/v1/maps", isMaps);
   }
 
-  /** Here and below: what a map must be, or becomes if it is opened by this. */
-  mapEntries(map: string, conflict?: string): Promise<Of<typeof isEntries>> {
-    const path = `/v1/maps/${segment(map)}${queryOf({ conflict })}`;
-    return this.#call("GET", path, isEntries);
+  /** Here and below, `conflict` is what a map must be, or becomes if it is opened by this. */
+  async mapEntries(
+    map: string,
+    which: PageQuery,
+    conflict?: string,
+  ): Promise<Of<typeof isEntries>> {
+    const read = async (page: PageQuery) => {
+      const path = `/v1/maps/${segment(map)}${queryOf({ conflict, ...page })}`;
+      const { entries, next } = await this.#call("GET", path, isEntries);
+      return { items: entries, next };
+    };
+    const { items, next } = await readPages<EntryJson>(which, ({ key }) => key, read);
+    return { map, entries: items, next };
   }
 
-  key(map: string, key: string, conflict?: string): Promise<Of<typeof isValue>> {
-    return this.#call("GET", `${keyPath(map, key)}${queryOf({ conflict })}`, isValue);
+  /** The value, and its ETag if the agent has one. With `latest`, that of the map's owner. */
+  async key(
+    map: string,
+    key: string,
+    how: { readonly conflict: string | undefined; readonly latest: true | undefined },
+  ): Promise<[Of<typeof isValue>, etag: string | undefined]> {
+    if (how.latest) await this.#needUpdates();
+    const answer = await this.#request("GET", `${keyPath(map, key)}${queryOf(how)}`);
+    return [await this.#read(answer, isValue), answer.etag];
   }
 
-  /** Waits until so many other nodes have it. */
-  setKey(map: string, key: string, value: unknown, how: WriteQuery): Promise<Of<typeof isWritten>> {
-    const body = Buffer.from(JSON.stringify(value));
-    return this.#call("PUT", `${keyPath(map, key)}${queryOf(how)}`, isWritten, body);
+  /** Sets a key, or deletes it if the value is `undefined`. Waits until so many other nodes have it. */
+  async writeKey(
+    map: string,
+    key: string,
+    value: unknown,
+    how: WriteQuery,
+    conditions: Readonly<Record<string, string>>,
+  ): Promise<Of<typeof isWritten>> {
+    const path = `${keyPath(map, key)}${queryOf(how)}`;
+    if (Object.keys(conditions).length > 0) await this.#needUpdates();
+    const body = value === undefined ? undefined : Buffer.from(JSON.stringify(value));
+    const method = body === undefined ? "DELETE" : "PUT";
+    return this.#read(await this.#request(method, path, body, undefined, conditions), isWritten);
   }
 
-  deleteKey(map: string, key: string, how: WriteQuery): Promise<Of<typeof isWritten>> {
-    return this.#call("DELETE", `${keyPath(map, key)}${queryOf(how)}`, isWritten);
+  addToKey(
+    map: string,
+    key: string,
+    amount: number,
+    how: Omit<WriteQuery, "copies">,
+  ): Promise<Of<typeof isAdded>> {
+    return this.#call("POST", `${keyPath(map, key)}/add${queryOf(how)}`, isAdded, { amount });
   }
 
   /** The stream of what changes, until `stop`. */
@@ -189,8 +223,14 @@ export class AgentClient {
     return this.#call("POST", path, isCounter, { amount });
   }
 
-  elements(set: string): Promise<Of<typeof isSet>> {
-    return this.#call("GET", `/v1/sets/${segment(set)}`, isSet);
+  async elements(set: string, which: PageQuery): Promise<Of<typeof isSet>> {
+    const read = async (page: PageQuery) => {
+      const path = `/v1/sets/${segment(set)}${queryOf(page)}`;
+      const { elements, next } = await this.#call("GET", path, isSet);
+      return { items: elements, next };
+    };
+    const { items, next } = await readPages<string>(which, (element) => element, read);
+    return { set, elements: items, next };
   }
 
   /** Adds it to a set or removes it. */
@@ -276,8 +316,31 @@ export class AgentClient {
     return this.#call("POST", "/v1/leave", isLeft);
   }
 
+  /** Any route with an answer in JSON. @throws CommandError */
+  call<T>(
+    method: string,
+    path: string,
+    form: Form<T>,
+    body?: object | Uint8Array,
+    signal?: AbortSignal,
+  ): Promise<T> {
+    return this.#call(method, path, form, body, signal);
+  }
+
+  /** Any route with a stream, until `stop`. @throws CommandError, with the agent's code as its `cause` */
+  async stream(
+    method: string,
+    path: string,
+    stop: AbortSignal,
+    body?: object | Uint8Array,
+  ): Promise<AgentAnswer> {
+    const answer = await this.#request(method, path, body, stop);
+    return answer.type === "text/event-stream" ? answer : this.#refused(await jsonOf(answer));
+  }
+
   async #follow(path: string, stop: AbortSignal, lastId?: string): Promise<AgentAnswer> {
-    const answer = await this.#request("GET", path, undefined, stop, lastId);
+    const headers = lastId === undefined ? {} : { "last-event-id": lastId };
+    const answer = await this.#request("GET", path, undefined, stop, headers);
     if (answer.type === "text/event-stream") return answer;
     return this.#refused(await jsonOf(answer));
   }
@@ -290,32 +353,44 @@ export class AgentClient {
     body?: object | Uint8Array,
     signal: AbortSignal = AbortSignal.timeout(TIMEOUT_MS),
   ): Promise<T> {
-    const answer = await this.#request(method, path, body, signal);
+    return this.#read(await this.#request(method, path, body, signal), form);
+  }
+
+  /** An agent of an earlier version would ignore a condition, and write. It shows that by ignoring one that none can check. */
+  async #needUpdates(): Promise<void> {
+    const answer = await this.#request("GET", "/health", undefined, undefined, { "if-match": "*" });
+    await jsonOf(answer);
+    if (answer.status !== 200) return;
+    const what = "has no conditional writes, and cannot ask a map's owner";
+    throw new CommandError(`the agent at ${this.at} ${what}; upgrade it`);
+  }
+
+  async #read<T>(answer: AgentAnswer, form: Form<T>): Promise<T> {
     const json = await jsonOf(answer);
     if (answer.status < 200 || answer.status >= 300) return this.#refused(json);
     if (form(json)) return json;
-    throw new CommandError(`what answers at ${this.at} is not a hearsay agent of this version`);
+    throw new UnreadableAnswer(`what answers at ${this.at} is not a hearsay agent of this version`);
   }
 
   #refused(json: unknown): never {
     if (!isError(json)) throw notAnAgent(this.at);
     const { code, message } = json.error;
     if (code === "ERR_TOKEN") throw new CommandError(`the agent at ${this.at} ${TOKEN_ADVICE}`);
-    throw new CommandError(printable(message));
+    throw new CommandError(printable(message), { cause: code });
   }
 
   async #request(
     method: string,
     path: string,
-    body: object | Uint8Array | undefined,
-    signal: AbortSignal,
-    lastId?: string,
+    body?: object | Uint8Array,
+    signal: AbortSignal = AbortSignal.timeout(TIMEOUT_MS),
+    more: Readonly<Record<string, string>> = {},
   ): Promise<AgentAnswer> {
     const isBytes = body instanceof Uint8Array;
     const type = isBytes ? "application/octet-stream" : "application/json";
     const sent = isBytes ? body : JSON.stringify(body);
     const headers = {
-      ...(lastId !== undefined && { "last-event-id": lastId }),
+      ...more,
       ...(this.#token !== undefined && { authorization: `Bearer ${this.#token}` }),
       ...(sent !== undefined && {
         "content-type": type,
@@ -343,13 +418,13 @@ export interface WriteQuery {
 }
 
 /** A name as a part of a path. @throws UsageError for one that no path can have: dots are taken for folders on the way */
-function segment(name: string): string {
+export function segment(name: string): string {
   if (name !== "" && name !== "." && name !== "..") return encodeURIComponent(name);
   throw new UsageError(`expected a name that is not empty, "." or "..", got "${name}"`);
 }
 
 /** The given parameters, after a `?`. */
-function queryOf(values: object): string {
+export function queryOf(values: object): string {
   const query = new URLSearchParams();
   for (const [key, value] of Object.entries(values)) {
     if (value !== undefined) query.set(key, String(value));

@@ -21,6 +21,7 @@ export interface AgentAnswer {
   readonly status: number;
   /** Without parameters, such as `application/json`; empty if the answer does not say. */
   readonly type: string;
+  readonly etag?: string | undefined;
   readonly body: AsyncIterable<Uint8Array>;
 }
 
@@ -47,7 +48,7 @@ export async function request(
 
 function answerOf(message: IncomingMessage): AgentAnswer {
   const [type = ""] = (message.headers["content-type"] ?? "").split(";");
-  return { status: message.statusCode ?? 0, type, body: message };
+  return { status: message.statusCode ?? 0, type, etag: message.headers.etag, body: message };
 }
 
 /** The JSON of an answer; `undefined` if it is invalid, too long or incomplete. */

@@ -5,6 +5,8 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { runCommand } from "../cli.ts";
 import { createApi } from "../http/api.ts";
+import { jsonAnswer } from "../http/exchange.ts";
+import type { ApiRequest } from "../http/exchange.ts";
 import { serveHttp } from "../http/server.ts";
 import type { HttpServer } from "../http/server.ts";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
@@ -131,6 +133,76 @@ describe("hearsay kv", () => {
     );
   });
 
+  it("lists keys and elements by prefix and in pages", async () => {
+    for (const key of ["u/3", "v", "u/1", "a", "u/2"]) {
+      await kv(0, "set", "paged", key, "1");
+      await command(0, "set", "add", "paged-set", key);
+    }
+    expect(await kv(0, "list", "paged", "--prefix", "u/", "--limit", "2")).toEqual({
+      status: 0,
+      stdout: "KEY  VALUE\nu/1  1\nu/2  1\n",
+      stderr: "hearsay: there is more; go on with --after u/2\n",
+    });
+    const rest = await kv(0, "list", "paged", "--prefix", "u/", "--limit", "1", "--after", "u/2");
+    expect(rest).toEqual(said("KEY  VALUE\nu/3  1\n"));
+    const line = ["set", "list", "paged-set", "--after", "a", "--limit", "1", "--json"];
+    const page = { set: "paged-set", elements: ["u/1"], next: "u/1" };
+    expect(JSON.parse((await command(0, ...line)).stdout)).toEqual(page);
+  });
+
+  it("adds to a key, and each addition of any agent gets a number of its own", async () => {
+    await kv(0, "set", "views", "text", "many", "--copies", "1");
+    const added = await Promise.all(
+      ([0, 1, 0, 1] as const).map((at) => kv(at, "add", "views", "p")),
+    );
+    expect(added.map(({ stdout }) => stdout).sort()).toEqual(["1\n", "2\n", "3\n", "4\n"]);
+    expect(await kv(1, "add", "views", "p", "--", "-5")).toEqual(said("-1\n"));
+    expect(await kv(0, "get", "views", "p", "--latest")).toEqual(said("-1\n"));
+    const url = `http://${servers[0]!.address}/v1/maps/views/keys/text/add`;
+    const headers = { "content-type": "application/json" };
+    const refused = await fetch(url, { method: "POST", headers, body: "{}" });
+    expect(refused.status).toBe(409);
+    expect(await refused.text()).toMatch(/ERR_NOT_UPDATED.*whole number/u);
+  });
+
+  it("lets one of two agents win a compare-and-swap", async () => {
+    await kv(0, "set", "seats", "other", "0", "--copies", "1");
+    const race = async (round: string, ...condition: string[]): Promise<string> => {
+      const both = ([0, 1] as const).map((at) =>
+        kv(at, "set", "seats", "1a", round + at, ...condition),
+      );
+      const statuses = (await Promise.all(both)).map(({ status }) => status);
+      expect(statuses.toSorted()).toEqual([0, 1]);
+      const [etag, value] = (await kv(1, "get", "seats", "1a", "--etag")).stdout.split("\n");
+      expect(value).toBe(round + statuses.indexOf(0));
+      return etag!;
+    };
+    const first = await race("first", "--if-absent");
+    const second = await race("second", "--if-match", first);
+    const stale = await kv(0, "delete", "seats", "1a", "--if-match", first);
+    expect(stale.stderr).toContain("If-Match: the key has another value");
+    expect(await kv(0, "delete", "seats", "1a", "--if-match", second)).toMatchObject({ status: 0 });
+    expect((await kv(1, "get", "seats", "1a", "--latest")).stderr).toContain('no key "1a"');
+  });
+
+  it("chooses keys itself, and writes nothing on a condition, with an agent that ignores both", async () => {
+    const methods: string[] = [];
+    const entries = ["a", "b1", "b2", "c"].map((key) => ({ key, value: 1 }));
+    const handle = ({ method }: ApiRequest) => {
+      methods.push(method);
+      return jsonAnswer({ map: "m", entries });
+    };
+    const old = await serveHttp({ handle }, { host: "127.0.0.1", port: 0 });
+    servers.push(old);
+    const at = ["--http", old.address];
+    const { stdout } = await kv(0, "list", "m", "--prefix", "b", "--limit", "1", "--json", ...at);
+    expect(JSON.parse(stdout)).toEqual({ map: "m", entries: [entries[1]], next: "b1" });
+    expect((await kv(0, "set", "m", "x", "1", "--if-absent", ...at)).stderr).toContain(
+      "upgrade it",
+    );
+    expect(methods).toEqual(["GET", "GET"]);
+  });
+
   it("opens nothing by reading", async () => {
     expect(await kv(0, "list", "unknown")).toEqual(said("KEY  VALUE\n"));
     expect((await kv(0, "get", "unknown", "x")).stderr).toContain('no key "x" in map "unknown"');
@@ -196,6 +268,10 @@ describe("hearsay kv", () => {
   it.each([
     [["list", "m", "--conflict", "none"], 2, /--conflict: expected last-writer-wins or obs/],
     [["set", "m", "x", "1", "--copies", "many"], 2, /--copies: expected a whole number/],
+    [["list", "--prefix", "a"], 2, /name their map/],
+    [["add", "m", "x", "1.5"], 2, /amount: expected a whole number/],
+    [["set", "m", "x", "1", "--if-match", ""], 2, /--if-match: expected a tag/],
+    [["set", "m", "x", "1", "--if-absent", "--copies", "1"], 1, /copies: expected none/],
     [["watch", "m", "--count", "0"], 2, /--count: expected a whole number of 1 or more/],
     [["get", "x".repeat(65), "x"], 1, /map: expected text of 1 to 64 bytes/],
     [["set", "m", "k".repeat(1025), "1"], 1, /key: expected text of at most 1024 bytes/],

@@ -2,7 +2,7 @@
  * `hearsay kv`: the maps that the cluster shares.
  * @module
  */
-import { expected } from "@hearsay/terminal";
+import { expected, UsageError } from "@hearsay/terminal";
 import { ValuedOption } from "@hearsay/terminal/program";
 import { printable, printableValue } from "@hearsay/terminal/printable";
 import type { WriteQuery } from "../client/agent-client.ts";
@@ -10,6 +10,7 @@ import type { Flags } from "../configuration/option-sources.ts";
 import { askingCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 import { COPIES, copiesOf, copiesWords, TTL, ttlOf } from "./copies.ts";
+import { keyChoiceOf, reportRest, withKeyChoice } from "./key-choice.ts";
 import { valueOf } from "./value.ts";
 
 const CONFLICT = new ValuedOption(
@@ -17,63 +18,113 @@ const CONFLICT = new ValuedOption(
   "last-writer-wins (default) or observed-remove: the kind of the map; a new map becomes this kind",
   ["last-writer-wins", "observed-remove"],
 );
+const IF_MATCH = [
+  "--if-match <etag>",
+  "only if the key still has the value with this tag, which `get --etag` prints",
+] as const;
 const MAPS_HEAD = ["MAP", "KIND", "KEYS", "CONFLICTS", "DELETED", "ALSO AT"] as const;
 
 export const addKv: AddCommand = (program, context) => {
   const kv = program.command("kv").description("read and write the maps that the cluster shares");
+  for (const add of [addGet, addWrites, addLists]) add(kv, context);
+};
 
+const addGet: AddCommand = (kv, context) => {
   askingCommand(kv, "get", "print the value of a key")
     .argument("<map>", "name of the map")
     .argument("<key>")
     .option("--all", "print all concurrent values, one per line, the latest first")
+    .option("--latest", "ask the map's owner, which has the latest update")
+    .option("--etag", "print the value's tag for --if-match on a line before it; implies --latest")
     .addOption(CONFLICT)
     .option("--json", "print JSON")
     .action(async (map: string, key: string, flags: Flags) => {
+      const latest = flags["latest"] === true || flags["etag"] === true || undefined;
+      if (latest && flags["all"] === true) {
+        throw new UsageError("--all shows this agent's copy: leave out --latest and --etag");
+      }
       const agent = await context.client(flags);
-      const result = await agent.key(map, key, conflictOf(flags));
+      const [result, quoted] = await agent.key(map, key, { conflict: conflictOf(flags), latest });
       const { value, values = [value] } = result;
-      const shown = flags["all"] === true ? values : [value];
-      context.show(flags, result, shown.map(printableValue).join("\n"));
+      const lines = (flags["all"] === true ? values : [value]).map(printableValue);
+      const etag = flags["etag"] === true ? quoted?.replaceAll('"', "") : undefined;
+      if (etag !== undefined) lines.unshift(printable(etag));
+      context.show(flags, { ...result, etag }, lines.join("\n"));
     });
+};
 
+const addWrites: AddCommand = (kv, context) => {
   askingCommand(kv, "set", "set a key of a map, on all nodes")
     .argument("<map>", "name of the map")
     .argument("<key>")
     .argument("<value>", "JSON, or a text that is none")
     .option(...COPIES)
     .option(...TTL)
+    .option(...IF_MATCH)
+    .option("--if-absent", "only if the key has no value")
     .addOption(CONFLICT)
     .option("--json", "print JSON")
     .action(async (map: string, key: string, value: string, flags: Flags) => {
       const agent = await context.client(flags);
-      const result = await agent.setKey(map, key, valueOf(value), howOf(flags));
+      const result = await agent.writeKey(
+        map,
+        key,
+        valueOf(value),
+        howOf(flags),
+        conditionsOf(flags),
+      );
       const done = `${printable(map)} ${printable(key)} is set`;
       context.show(flags, result, `${done}${copiesWords(result.copies)}`);
+    });
+
+  askingCommand(kv, "add", "add a whole number to that of a key, and print the result")
+    .argument("<map>", "name of the map")
+    .argument("<key>")
+    .argument("[amount]", "1 by default; write -- before a negative one")
+    .option(...TTL)
+    .addOption(CONFLICT)
+    .option("--json", "print JSON")
+    .action(async (map: string, key: string, text: string | undefined, flags: Flags) => {
+      const amount = text ?? "1";
+      if (!/^-?\d+$/u.test(amount) || !Number.isSafeInteger(Number(amount))) {
+        throw expected("amount", "a whole number", amount);
+      }
+      const agent = await context.client(flags);
+      const how = { conflict: conflictOf(flags), ttlMs: ttlOf(flags) };
+      const result = await agent.addToKey(map, key, Number(amount), how);
+      context.show(flags, result, String(result.value));
     });
 
   askingCommand(kv, "delete", "delete keys")
     .argument("<map>", "name of the map")
     .argument("<key...>")
     .option(...COPIES)
+    .option(...IF_MATCH)
     .addOption(CONFLICT)
     .option("--json", "print JSON")
     .action(async (map: string, keys: string[], flags: Flags) => {
       const agent = await context.client(flags);
-      const how = howOf(flags);
+      const [how, conditions] = [howOf(flags), conditionsOf(flags)];
       await context.showEach(flags, keys, async (key) => {
-        const result = await agent.deleteKey(map, key, how);
+        const result = await agent.writeKey(map, key, undefined, how, conditions);
         const done = `${printable(map)} ${printable(key)} is deleted`;
         return [result, `${done}${copiesWords(result.copies)}`];
       });
     });
+};
 
-  askingCommand(kv, "list", "list the keys and values of a map, or all maps")
+const addLists: AddCommand = (kv, context) => {
+  withKeyChoice(askingCommand(kv, "list", "list the keys and values of a map, or all maps"), "keys")
     .argument("[map]", "name of the map")
     .addOption(CONFLICT)
     .option("--json", "print JSON")
     .action(async (map: string | undefined, flags: Flags) => {
       const agent = await context.client(flags);
+      const which = keyChoiceOf(flags);
       if (map === undefined) {
+        if (Object.values(which).some((given) => given !== undefined)) {
+          throw new UsageError("--prefix, --limit and --after choose keys: name their map");
+        }
         const { maps } = await agent.maps();
         const rows = maps.map(({ name, kind, keys, conflicts, deleted, holders }) => {
           const counts = [keys, conflicts, deleted].map(String);
@@ -81,11 +132,12 @@ export const addKv: AddCommand = (program, context) => {
         });
         return context.showTable(flags, { maps }, MAPS_HEAD, rows);
       }
-      const { entries } = await agent.mapEntries(map, conflictOf(flags));
-      const rows = entries.map(({ key, value, values = [value] }) => {
+      const result = await agent.mapEntries(map, which, conflictOf(flags));
+      const rows = result.entries.map(({ key, value, values = [value] }) => {
         return [printable(key), values.map(printableValue).join(" | ")];
       });
-      await context.showTable(flags, { map, entries }, ["KEY", "VALUE"], rows);
+      await context.showTable(flags, result, ["KEY", "VALUE"], rows);
+      reportRest(context, flags, result.next);
     });
 
   askingCommand(kv, "watch", "print changes of a map, one per line, until Ctrl-C")
@@ -107,6 +159,15 @@ export const addKv: AddCommand = (program, context) => {
 /** @throws UsageError */
 function howOf(flags: Flags): WriteQuery {
   return { copies: copiesOf(flags), conflict: conflictOf(flags), ttlMs: ttlOf(flags) };
+}
+
+/** As headers. @throws UsageError */
+function conditionsOf({ ifMatch, ifAbsent }: Flags): Record<string, string> {
+  if (ifMatch === undefined) return ifAbsent === true ? { "if-none-match": "*" } : {};
+  if (ifAbsent === true) throw new UsageError("expected --if-match or --if-absent, got both");
+  const [, tag] = /^"?([\da-f]+)"?$/u.exec(String(ifMatch)) ?? [];
+  if (tag !== undefined) return { "if-match": `"${tag}"` };
+  throw expected("--if-match", "a tag as `hearsay kv get --etag` prints it", String(ifMatch));
 }
 
 /** @throws UsageError */

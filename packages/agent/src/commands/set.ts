@@ -7,17 +7,19 @@ import type { Flags } from "../configuration/option-sources.ts";
 import { askingCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 import { COPIES, copiesOf, copiesWords, TTL, ttlOf } from "./copies.ts";
+import { keyChoiceOf, reportRest, withKeyChoice } from "./key-choice.ts";
 
 export const addSet: AddCommand = (program, context) => {
   const set = program.command("set").description("read and write the sets that the cluster shares");
 
-  askingCommand(set, "list", "list the elements of a set")
+  withKeyChoice(askingCommand(set, "list", "list the elements of a set"), "elements")
     .argument("<set>", "name of the set")
     .option("--json", "print JSON")
     .action(async (name: string, flags: Flags) => {
       const agent = await context.client(flags);
-      const result = await agent.elements(name);
+      const result = await agent.elements(name, keyChoiceOf(flags));
       context.show(flags, result, result.elements.map(printable).join("\n"));
+      reportRest(context, flags, result.next);
     });
 
   for (const [verb, words, done] of [

@@ -4,17 +4,21 @@
  */
 import { HearsayError } from "hearsay";
 import type { HearsayNode } from "hearsay";
-import { createApi } from "../http/api.ts";
+import * as z from "zod";
+import { createApi, serverOf } from "../http/api.ts";
 import type { ApiNode } from "../http/api.ts";
 import { ApiError, errorAnswer } from "../http/errors.ts";
 import { jsonAnswer } from "../http/exchange.ts";
 import type { Answer, ApiRequest } from "../http/exchange.ts";
+import { Listing } from "../http/json-pieces.ts";
 import { readinessOf } from "../http/node-readiness.ts";
+import { readingRoute } from "../http/route.ts";
+import type { Route } from "../http/route.ts";
 import { pageRoutes } from "../page/page-routes.ts";
 
 /** The agent's other routes write, or open the map or topic that they name. An examination only pings. */
 const READING =
-  /^(?:(?:GET|HEAD) \/(?:page\/[^/]+|health|ready|metrics|v1\/(?:self|stats|history|events|maps|topics|members(?:\/[^/]+(?:\/explain)?)?))?|POST \/v1\/examination)$/u;
+  /^(?:(?:GET|HEAD) \/(?:page\/[^/]+|health|ready|metrics|v1\/(?:self|stats|history|events|maps|topics|jobs|rings|members(?:\/[^/]+(?:\/explain)?)?))?|POST \/v1\/examination)$/u;
 /** Schemas quote the values that they refuse. */
 const UNQUOTED = "a value breaks its schema; the program's own trouble says where";
 /** Entries of a map that the handler shows. */
@@ -29,13 +33,14 @@ export function readOnlyApi(
     whyNotReady: readinessOf(node),
     routes: pageRoutes(),
   });
+  const values = serverOf([valuesRoute(node)], { access: { isGuarded: true } });
   return async (request) => {
     const [path = ""] = request.url.split("?");
     const asked = `${request.method} ${path}`;
     const [, map] = /^GET \/v1\/maps\/([^/]+)$/u.exec(asked) ?? [];
     try {
       if (READING.test(asked)) return await api.handle(request);
-      if (map !== undefined && showValues) return jsonAnswer(entriesOf(node, map));
+      if (map !== undefined && showValues) return await values(request);
       const why = map === undefined ? "it is read-only" : "values are hidden without `showValues`";
       throw new ApiError("ERR_NOT_FOUND", `no route ${asked} in a program's handler: ${why}`);
     } catch (error) {
@@ -66,14 +71,29 @@ function observed(node: HearsayNode, showValues: boolean): ApiNode {
   });
 }
 
-function entriesOf(node: HearsayNode, encodedName: string): object {
-  const view = node.maps().find(({ name }) => encodeURIComponent(name) === encodedName);
-  if (view === undefined) throw new ApiError("ERR_NOT_FOUND", `no map ${encodedName} is open here`);
-  const { name, kind } = view;
-  if (kind === "counter") return { name, kind, value: node.counter(name).value };
-  const entries: unknown[] = [];
-  for (const entry of kind === "set" ? node.set(name) : node.map(name)) {
-    if (entries.push(entry) === MAX_SHOWN_ENTRIES) break;
+/** Any kind of map, without opening one. */
+function valuesRoute(node: HearsayNode): Route {
+  return readingRoute({
+    method: "GET",
+    path: "/v1/maps/{map}",
+    operation: "getValues",
+    summary: "the first entries of a map or set, or the value of a counter",
+    answer: z.unknown(),
+    handle: ({ params: { map: name } }) => {
+      const view = node.maps().find((one) => one.name === name);
+      if (view === undefined) throw new ApiError("ERR_NOT_FOUND", `no map ${name} is open here`);
+      const { kind, keys } = view;
+      if (kind === "counter") return { name, kind, value: node.counter(name).value };
+      const entries = firstOf(kind === "set" ? node.set(name) : node.map(name));
+      return { name, kind, keys, entries: new Listing(entries) };
+    },
+  });
+}
+
+function* firstOf(entries: Iterable<unknown>): Generator<unknown> {
+  let left = MAX_SHOWN_ENTRIES;
+  for (const entry of entries) {
+    yield entry;
+    if (--left === 0) return;
   }
-  return { name, kind, keys: view.keys, entries };
 }

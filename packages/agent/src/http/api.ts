@@ -14,6 +14,7 @@ import type { NodeKeyring } from "./agent-keys.ts";
 import { aggregateRoutes } from "./aggregate-routes.ts";
 import type { AggregateNode } from "./aggregate-routes.ts";
 import { agentRoutes } from "./agent-routes.ts";
+import { checkConditions } from "./conditions.ts";
 import { DayHistory } from "./day-history.ts";
 import { ApiError, errorAnswer } from "./errors.ts";
 import { EVENT_RING, EventRing } from "./event-ring.ts";
@@ -23,20 +24,24 @@ import { fromFetch, jsonAnswer, toResponse } from "./exchange.ts";
 import type { Answer, ApiRequest } from "./exchange.ts";
 import { Guard } from "./guard.ts";
 import type { Access } from "./guard.ts";
+import { heldRoutes } from "./held-routes.ts";
+import type { HeldNode } from "./held-routes.ts";
 import { historyRoutes } from "./history-routes.ts";
 import { keyRoutes } from "./key-routes.ts";
 import { serfRoutes } from "./serf-routes.ts";
-import type { SerfNode } from "./serf-routes.ts";
+import type { QueryStarter, SerfNode } from "./serf-routes.ts";
 import { setRoutes } from "./set-routes.ts";
 import type { SetNode } from "./set-routes.ts";
 import { stateRoutes } from "./state-routes.ts";
 import type { StateNode } from "./state-routes.ts";
 import { mapRoutes } from "./map-routes.ts";
-import type { MapNode } from "./map-routes.ts";
 import { viewRoutes } from "./member-views.ts";
 import type { ViewNode } from "./member-views.ts";
 import { memberRoutes } from "./member-routes.ts";
 import type { MemberNode } from "./member-routes.ts";
+import type { MapNode } from "./opened-maps.ts";
+import { hasBody, ignoredInQuery, naming } from "./parameters.ts";
+import type { Tagged } from "./tag-changes.ts";
 import { readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import { pathOf, Router } from "./router.ts";
@@ -54,11 +59,14 @@ export type ApiNode = MemberNode &
   SetNode &
   StateNode &
   SerfNode &
+  HeldNode &
   Pick<HearsayNode, "events" | "name"> & { readonly keys: NodeKeyring };
 
 export interface ApiOptions {
   /** Called when a leave that came over HTTP has been said; the answer is sent after it. */
   readonly onLeft?: () => void;
+  /** Changes the tags, if they are kept in a file. @default the node */
+  readonly tagged?: Tagged;
   /**
    * @default the node's own keys, whose texts are unknown, so that none of them can be used or
    * removed
@@ -71,6 +79,8 @@ export interface ApiOptions {
   readonly readyMembers?: number;
   /** A further condition of `/ready`. @default none */
   readonly whyNotReady?: (() => string | undefined) | undefined;
+  /** Prepares the filters of Serf's queries in steps. @default the node compares all members at once */
+  readonly startQuery?: QueryStarter;
   /** Further routes, which are no part of the API and its document: the dashboard's. */
   readonly routes?: readonly Route[];
 }
@@ -96,14 +106,15 @@ export function createApi(node: ApiNode, options: ApiOptions = {}): Api {
   const { readyMembers = 1, whyNotReady } = options;
   const routes: Route[] = [
     ...agentRoutes(node, { ring, slots, requests, readyMembers, whyNotReady }),
-    ...memberRoutes(node, () => options.onLeft?.(), options.logger),
+    ...memberRoutes(node, () => options.onLeft?.(), options.logger, options.tagged),
     ...historyRoutes(history),
     ...viewRoutes(node),
     ...examinationRoutes(node),
     ...topicRoutes(node, slots),
     ...mapRoutes(node, slots),
     ...setRoutes(node),
-    ...serfRoutes(node),
+    ...serfRoutes(node, options.startQuery),
+    ...heldRoutes(node, slots),
     ...aggregateRoutes(node, slots),
     ...stateRoutes(node, slots),
     ...keyRoutes(options.keys ?? new AgentKeys(node.keys)),
@@ -138,6 +149,8 @@ export function serverOf(
     return { ...jsonAnswer(body, status), headers: headersOf(status) };
   };
   return (request) => {
+    let ignored: string[] = [];
+    const named = (answer: Answer): Answer => naming(logged(answer, logger), ignored);
     try {
       const path = pathOf(request.url);
       const match = router.find(request.method, path);
@@ -145,12 +158,35 @@ export function serverOf(
       if (match === undefined) {
         throw new ApiError("ERR_NOT_FOUND", `no route ${request.method} ${path}`);
       }
+      const { query, body, isConditional = false } = match.route;
+      checkConditions(request, isConditional);
+      ignored = ignoredInQuery(
+        request.url,
+        query,
+        body && "schema" in body ? body.schema : undefined,
+      );
+      if (body === undefined && hasBody(request)) ignored.push("body");
       const answer = match.route.serve(request, match.params);
-      return answer instanceof Promise ? answer.catch(refused) : answer;
+      return answer instanceof Promise ? answer.catch(refused).then(named) : named(answer);
     } catch (error) {
-      return refused(error);
+      return named(refused(error));
     }
   };
+}
+
+/** An answer that fails after its head is cut off, and only the log can say why. */
+function logged(answer: Answer, logger: ApiOptions["logger"]): Answer {
+  const { body } = answer;
+  if (typeof body === "string") return answer;
+  const failed = (error: unknown): never => {
+    logger?.error({ err: error }, "an answer was cut off");
+    throw error;
+  };
+  const pieces: AsyncIterator<string, void> = {
+    next: () => body.next().catch(failed),
+    return: async () => (await body.return?.()) ?? { done: true, value: undefined },
+  };
+  return { ...answer, body: pieces };
 }
 
 /** What HTTP wants said with some refusals. */
@@ -160,14 +196,16 @@ function headersOf(status: number): Answer["headers"] {
   return status === 429 ? { ...type, "retry-after": "1" } : type;
 }
 
-/** The document and the code that makes it are loaded on request. */
+/** The document and the code that makes it are loaded on the first request. */
 function openApiRoute(routes: readonly Route[]): Route {
+  let document: Promise<Record<string, unknown>> | undefined;
   return readingRoute({
     method: "GET",
     path: "/openapi.json",
     operation: "getOpenApi",
     summary: "this API as an OpenAPI 3.1 document",
     answer: z.record(z.string(), z.unknown()),
-    handle: async () => (await import("./openapi.ts")).openApiDocument(routes),
+    handle: () =>
+      (document ??= import("./openapi.ts").then((code) => code.openApiDocument(routes))),
   });
 }

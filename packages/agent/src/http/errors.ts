@@ -2,12 +2,16 @@
  * Errors as the API answers them: `{"error": {"code", "message"}}` with the status that fits.
  * @module
  */
-import { HearsayError } from "hearsay";
+import { HearsayError, RequestError } from "hearsay";
 import type { ErrorCode } from "hearsay";
 import * as z from "zod";
 
 export const errorSchema = z.object({
-  error: z.object({ code: z.string(), message: z.string() }),
+  error: z.object({
+    code: z.string(),
+    message: z.string(),
+    mayHaveRun: z.boolean().optional().describe("of a request: whether its handler may have run"),
+  }),
 });
 
 export type ErrorJson = z.output<typeof errorSchema>;
@@ -16,36 +20,73 @@ export type ErrorJson = z.output<typeof errorSchema>;
 export type EdgeCode =
   | "ERR_BODY"
   | "ERR_BODY_TOO_LARGE"
+  | "ERR_CONDITION"
+  | "ERR_HEAD_TOO_LARGE"
   | "ERR_HOST"
+  | "ERR_IN_USE"
   | "ERR_INTERNAL"
+  | "ERR_LEASE_OVER"
   | "ERR_KEYRING_FILE"
   | "ERR_MEDIA_TYPE"
   | "ERR_MEMBER_ALIVE"
   | "ERR_NOT_FOUND"
   | "ERR_NOT_JSON"
   | "ERR_NOT_READY"
+  | "ERR_NOT_UPDATED"
   | "ERR_ORIGIN"
+  | "ERR_PRECONDITION"
   | "ERR_QUERY"
+  | "ERR_REQUEST"
+  | "ERR_REQUEST_TIMEOUT"
+  | "ERR_TAGS_FILE"
   | "ERR_TOKEN"
+  | "ERR_TOO_SLOW"
+  | "ERR_TOO_MANY_CONNECTIONS"
   | "ERR_TOO_MANY_REQUESTS"
   | "ERR_TOO_MANY_STREAMS";
 
-type Status = 400 | 401 | 403 | 404 | 409 | 413 | 415 | 429 | 500 | 502 | 503 | 504;
+type Status =
+  | 400
+  | 401
+  | 403
+  | 404
+  | 408
+  | 409
+  | 412
+  | 413
+  | 415
+  | 429
+  | 431
+  | 500
+  | 502
+  | 503
+  | 504;
 
 const EDGE_STATUS: Readonly<Record<EdgeCode, Status>> = {
   ERR_BODY: 400,
   ERR_BODY_TOO_LARGE: 413,
+  ERR_CONDITION: 400,
+  ERR_HEAD_TOO_LARGE: 431,
   ERR_HOST: 403,
+  ERR_IN_USE: 409,
   ERR_INTERNAL: 500,
+  ERR_LEASE_OVER: 409,
   ERR_KEYRING_FILE: 500,
   ERR_MEDIA_TYPE: 415,
   ERR_MEMBER_ALIVE: 409,
   ERR_NOT_FOUND: 404,
   ERR_NOT_JSON: 409,
   ERR_NOT_READY: 503,
+  ERR_NOT_UPDATED: 409,
   ERR_ORIGIN: 403,
+  ERR_PRECONDITION: 412,
   ERR_QUERY: 400,
+  ERR_REQUEST: 400,
+  ERR_REQUEST_TIMEOUT: 408,
+  ERR_TAGS_FILE: 500,
   ERR_TOKEN: 401,
+  ERR_TOO_SLOW: 503,
+  ERR_TOO_MANY_CONNECTIONS: 503,
   ERR_TOO_MANY_REQUESTS: 429,
   ERR_TOO_MANY_STREAMS: 503,
 };
@@ -62,6 +103,12 @@ const LIBRARY_STATUS: Readonly<Partial<Record<ErrorCode, Status>>> = {
   ERR_UNKNOWN_MEMBER: 404,
   // The node is fine and those that it asked did not answer: a gateway's trouble.
   ERR_JOIN: 502,
+  ERR_HANDLER: 502,
+  ERR_NO_HANDLER: 502,
+  ERR_PEER_INCAPABLE: 502,
+  ERR_SEND: 502,
+  ERR_NO_OWNER: 503,
+  ERR_UNANSWERED: 502,
   ERR_STATE: 503,
 };
 
@@ -82,6 +129,10 @@ export function statusOf(code: EdgeCode | ErrorCode): Status {
 }
 
 export function errorAnswer(error: unknown): { status: Status; body: ErrorJson } {
+  if (error instanceof RequestError) {
+    const { code, message, mayHaveRun } = error;
+    return { status: statusOf(code), body: { error: { code, message, mayHaveRun } } };
+  }
   if (error instanceof ApiError || isHearsayError(error)) {
     return { status: statusOf(error.code), body: errorJson(error.code, error.message) };
   }

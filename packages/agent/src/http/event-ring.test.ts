@@ -42,9 +42,9 @@ function setUp(options: EventRingOptions = {}) {
 
 const members = (): EventJson => ({ type: "members", at: new Date(0).toISOString(), members: [] });
 
-async function frameOf(reader: AsyncIterator<string, void>) {
+async function frameOf(reader: AsyncIterator<unknown, void>) {
   const { value } = await reader.next();
-  const [, id, data] = /^(?:id: (\S+)\n)?event: \w+\ndata: (.*)\n\n$/u.exec(value ?? "") ?? [];
+  const [, id, data] = /^(?:id: (\S+)\n)?event: \w+\ndata: (.*)\n\n$/u.exec(String(value)) ?? [];
   const event = eventSchema.parse(JSON.parse(data ?? "null"));
   const what = event.type === "trouble" ? event.message : event.type;
   return { id, what, event };

@@ -13,7 +13,9 @@
 import type { HearsayEvent } from "hearsay";
 import { eventJson } from "./event-json.ts";
 import type { EventJson } from "./event-json.ts";
-import { frame } from "./event-stream.ts";
+import { frame, longFrame } from "./event-stream.ts";
+import type { Listed, LongText } from "./json-pieces.ts";
+import { isTurnOver, nextTurn } from "./turns.ts";
 
 /** Events kept for readers that are slow or return. */
 export const EVENT_RING = 1024;
@@ -23,6 +25,8 @@ export const EVENT_RING_BYTES = 4 << 20;
 const EVENT_BYTES = 512;
 
 type Raw = HearsayEvent | { readonly type: "missed"; readonly count: number };
+
+type MembersEvent = Listed<EventJson>;
 
 interface Entry {
   readonly event: Raw;
@@ -66,7 +70,7 @@ export class EventRing {
    * The frames of a stream: the events after `lastId`, or the present members, and then new events.
    * @param members made anew whenever a reader begins with it
    */
-  read(lastId: string | undefined, members: () => EventJson): AsyncIterator<string, void> {
+  read(lastId: string | undefined, members: () => MembersEvent): AsyncIterator<LongText, void> {
     return new RingReader(this, lastId, members);
   }
 
@@ -125,9 +129,9 @@ export class EventRing {
   }
 }
 
-class RingReader implements AsyncIterator<string, void> {
+class RingReader implements AsyncIterator<LongText, void> {
   readonly #ring: EventRing;
-  readonly #members: () => EventJson;
+  readonly #members: () => MembersEvent;
   /** The newest event that the reader has; none before it has the members. */
   #last: number | undefined;
   /** The frame before the members: the number of lost events, or `null` if it is unknown. */
@@ -135,7 +139,7 @@ class RingReader implements AsyncIterator<string, void> {
   #hasEnded = false;
   #wake = (): void => {};
 
-  constructor(ring: EventRing, lastId: string | undefined, members: () => EventJson) {
+  constructor(ring: EventRing, lastId: string | undefined, members: () => MembersEvent) {
     this.#ring = ring;
     this.#members = members;
     if (lastId === undefined) return;
@@ -143,7 +147,7 @@ class RingReader implements AsyncIterator<string, void> {
     if (this.#last === undefined) this.#lost = null;
   }
 
-  async next(): Promise<IteratorResult<string, void>> {
+  async next(): Promise<IteratorResult<LongText, void>> {
     const ring = this.#ring;
     while (!this.#hasEnded) {
       if (this.#last !== undefined && this.#last + 1 < ring.oldest) {
@@ -160,17 +164,19 @@ class RingReader implements AsyncIterator<string, void> {
         this.#wake = resolve;
         ring.onNews(resolve);
       });
+      // One event wakes all readers.
+      if (isTurnOver()) await nextTurn();
     }
     return { done: true, value: undefined };
   }
 
-  async return(): Promise<IteratorResult<string, void>> {
+  async return(): Promise<IteratorResult<LongText, void>> {
     this.#hasEnded = true;
     this.#wake();
     return { done: true, value: undefined };
   }
 
-  #beginning(): string {
+  #beginning(): LongText {
     if (this.#lost !== undefined) {
       const at = new Date().toISOString();
       const missed: EventJson = { type: "missed", at, count: this.#lost };
@@ -178,6 +184,6 @@ class RingReader implements AsyncIterator<string, void> {
       return frame(missed);
     }
     this.#last = this.#ring.newest;
-    return frame(this.#members(), this.#ring.idOf(this.#last));
+    return longFrame(this.#members(), this.#ring.idOf(this.#last));
   }
 }

@@ -8,6 +8,8 @@
  * source, which has a limit and counts what it had to drop.
  * @module
  */
+import { jsonParts, textOf } from "./json-pieces.ts";
+import type { LongText } from "./json-pieces.ts";
 
 /** What goes out as one event: its `type` is the event's name. */
 interface Typed {
@@ -25,31 +27,53 @@ export function frame(event: Typed, id?: string): string {
   return `${head}event: ${event.type}\ndata: ${JSON.stringify(event)}\n\n`;
 }
 
+/** The same for an event that can be long, or has a `Listing`. */
+export function longFrame<T extends Typed>(event: T, id?: string): LongText {
+  function* parts(): Generator<string, void> {
+    yield `${id === undefined ? "" : `id: ${id}\n`}event: ${event.type}\ndata: `;
+    yield* jsonParts(event);
+    yield "\n\n";
+  }
+  return textOf(parts());
+}
+
 /** The frames, and comments while there are none; `onEnd` is called once. */
 export class EventStream implements AsyncIterator<string, void> {
-  readonly #frames: AsyncIterator<string, void>;
+  readonly #frames: AsyncIterator<LongText, void>;
   readonly #onEnd: () => void;
   /** The frame that is waited for, over any number of comments. */
-  #next: Promise<IteratorResult<string, void>> | undefined;
+  #next: Promise<IteratorResult<LongText, void>> | undefined;
+  /** The rest of a long frame. No comment may come between its pieces. */
+  #pieces: AsyncIterator<string, void> | undefined;
   #hasEnded = false;
 
-  constructor(frames: AsyncIterator<string, void>, onEnd: () => void) {
+  constructor(frames: AsyncIterator<LongText, void>, onEnd: () => void) {
     this.#frames = frames;
     this.#onEnd = onEnd;
   }
 
   async next(): Promise<IteratorResult<string, void>> {
+    if (this.#pieces !== undefined) {
+      const piece = await this.#pieces.next();
+      if (piece.done !== true) return piece;
+      this.#pieces = undefined;
+    }
     this.#next ??= this.#frames.next();
     const result = await orQuiet(this.#next);
     if (result === "quiet") return { done: false, value: KEEP_ALIVE };
     this.#next = undefined;
-    if (result.done === true) this.#end();
-    return result;
+    if (result.done === true) {
+      this.#end();
+      return result;
+    }
+    if (typeof result.value === "string") return { done: false, value: result.value };
+    this.#pieces = result.value;
+    return this.#hasEnded ? this.return() : this.next();
   }
 
   async return(): Promise<IteratorResult<string, void>> {
     this.#end();
-    await this.#frames.return?.();
+    await Promise.all([this.#frames.return?.(), this.#pieces?.return?.()]);
     return { done: true, value: undefined };
   }
 

@@ -8,6 +8,8 @@
  * @module
  */
 import { ApiError } from "./errors.ts";
+import { jsonParts, textOf } from "./json-pieces.ts";
+import type { LongText } from "./json-pieces.ts";
 
 export interface ApiRequest {
   readonly method: string;
@@ -23,14 +25,15 @@ export interface Answer {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   /** Text, or the pieces of a stream, which is ended by `return` when the client goes. */
-  readonly body: string | AsyncIterator<string, void>;
+  readonly body: LongText;
 }
 
+/** A long answer is made while it is sent. */
 export function jsonAnswer(value: unknown, status = 200): Answer {
   return {
     status,
     headers: { "content-type": "application/json" },
-    body: JSON.stringify(value),
+    body: textOf(jsonParts(value)),
   };
 }
 
@@ -61,6 +64,7 @@ export function fromFetch(request: Request): ApiRequest {
 }
 
 export function toResponse({ status, headers, body }: Answer): Response {
+  if (status === 304) return new Response(null, { status, headers });
   if (typeof body === "string") return new Response(body, { status, headers });
   const encoder = new TextEncoder();
   const stream = new ReadableStream<Uint8Array>({

@@ -1,21 +1,44 @@
 /**
- * Bodies that are one JSON value, to be stored as it is.
+ * Bodies in JSON.
  * @module
  */
 import { inexactNumber } from "../files/exact-numbers.ts";
 import { ApiError } from "./errors.ts";
 
-/** @throws ApiError `ERR_BODY` */
+/** Levels of lists and objects in a body. Deeper ones are refused with `ERR_BODY`: their readers would run out of stack. */
+const MAX_JSON_DEPTH = 512;
+
+/** One JSON value, to be stored as it is. @throws ApiError `ERR_BODY` */
 export function jsonValue(body: Uint8Array): unknown {
   const text = Buffer.from(body).toString("utf8");
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    throw new ApiError("ERR_BODY", 'body: expected a JSON value, such as true or "on"');
-  }
+  const value = parseBody(text, 'a JSON value, such as true or "on"');
   const number = inexactNumber(text);
   if (number === undefined) return value;
   const advice = `send it as text, "${number}"`;
   throw new ApiError("ERR_BODY", `body: ${number} has more digits than numbers keep; ${advice}`);
+}
+
+/** @throws ApiError `ERR_BODY` */
+export function parseBody(text: string, expected: string): unknown {
+  if (isTooDeep(text)) {
+    const rule = `at most ${MAX_JSON_DEPTH} levels of lists and objects`;
+    throw new ApiError("ERR_BODY", `body: expected ${rule}; send deeper data as text`);
+  }
+  try {
+    return JSON.parse(text);
+  } catch {
+    // What the parser says quotes the text, which may be a key.
+    throw new ApiError("ERR_BODY", `body: expected ${expected}`);
+  }
+}
+
+function isTooDeep(json: string): boolean {
+  if (json.length <= MAX_JSON_DEPTH) return false;
+  // The closing quote is optional, so that no text is searched twice.
+  const brackets = json.replaceAll(/"(?:[^"\\]+|\\[^])*"?|[^"[\]{}]+/gu, "");
+  let depth = 0;
+  for (let at = 0; at < brackets.length && depth <= MAX_JSON_DEPTH; at++) {
+    depth += brackets[at] === "[" || brackets[at] === "{" ? 1 : -1;
+  }
+  return depth > MAX_JSON_DEPTH;
 }

@@ -4,9 +4,13 @@
  * @module
  */
 import type { MapChange, ReplicatedMap } from "hearsay";
-import { frame } from "./event-stream.ts";
+import { frame, longFrame } from "./event-stream.ts";
+import { Listing } from "./json-pieces.ts";
+import type { LongText } from "./json-pieces.ts";
 import { entriesOf, severalOf } from "./map-json.ts";
 import type { EntryJson, MapChangeJson } from "./map-json.ts";
+import type { OpenedNode } from "./opened-maps.ts";
+import { isTurnOver, nextTurn } from "./turns.ts";
 
 /** Changes that wait for a slow reader of one stream. */
 const CHANGE_BUFFER = 1024;
@@ -15,10 +19,15 @@ const LOOK_MS = 250;
 
 type Item = MapChange<unknown> | { type: "missed"; count: number };
 
-export class MapChanges implements AsyncIterator<string, void> {
+export class MapChanges implements AsyncIterator<LongText, void> {
+  readonly #node: OpenedNode;
   readonly #name: string;
+  readonly #prefix: string;
   readonly #find: () => ReplicatedMap | undefined;
-  readonly #waiting: MapChangeJson[] = [];
+  /** The entries of the first frame, until it is made. */
+  #first: Listing<EntryJson> | undefined;
+  /** The entries of a map that was opened later. They go out as changes. */
+  #found: Iterator<EntryJson | undefined> | undefined;
   #changes: AsyncIterator<Item, void> | undefined;
   #hasEnded = false;
   #wake: () => void = () => {};
@@ -27,49 +36,82 @@ export class MapChanges implements AsyncIterator<string, void> {
    * @param find returns the map if it is open
    * @throws what `find` throws, now; later that ends the stream
    */
-  constructor(name: string, find: () => ReplicatedMap | undefined) {
+  constructor(
+    node: OpenedNode,
+    name: string,
+    prefix: string,
+    find: () => ReplicatedMap | undefined,
+  ) {
+    this.#node = node;
     this.#name = name;
+    this.#prefix = prefix;
     this.#find = find;
-    this.#waiting.push({ type: "open", map: name, entries: this.#attach() });
+    this.#first = this.#attach() ?? new Listing([]);
   }
 
-  async next(): Promise<IteratorResult<string, void>> {
-    while (this.#waiting.length === 0 && this.#changes === undefined && !this.#hasEnded) {
+  async next(): Promise<IteratorResult<LongText, void>> {
+    const [map, entries] = [this.#name, this.#first];
+    this.#first = undefined;
+    if (entries !== undefined)
+      return { done: false, value: longFrame({ type: "open", map, entries }) };
+    while (this.#changes === undefined && !this.#hasEnded) {
       await this.#pause();
+      if (isTurnOver()) await nextTurn();
       if (!this.#hasEnded) this.#look();
     }
-    const waiting = this.#waiting.shift();
-    if (waiting !== undefined) return { done: false, value: frame(waiting) };
-    const result = await this.#changes?.next();
-    if (result === undefined || result.done === true) return { done: true, value: undefined };
-    return { done: false, value: frame(changeJson(result.value)) };
+    const change = (await this.#nextFound()) ?? (await this.#nextChange());
+    if (change === undefined) return { done: true, value: undefined };
+    // One change wakes all streams of its map.
+    if (isTurnOver()) await nextTurn();
+    return { done: false, value: frame(change) };
   }
 
-  async return(): Promise<IteratorResult<string, void>> {
+  async return(): Promise<IteratorResult<LongText, void>> {
     this.#hasEnded = true;
     this.#wake();
+    this.#found?.return?.();
     await this.#changes?.return?.();
     return { done: true, value: undefined };
   }
 
+  async #nextFound(): Promise<MapChangeJson | undefined> {
+    while (this.#found !== undefined) {
+      if (isTurnOver()) await nextTurn();
+      const { done, value: entry } = this.#found.next();
+      if (done === true) this.#found = undefined;
+      else if (entry !== undefined) {
+        const at = new Date().toISOString();
+        return { type: "set", at, map: this.#name, ...entry, local: false };
+      }
+    }
+    return undefined;
+  }
+
+  async #nextChange(): Promise<MapChangeJson | undefined> {
+    for (;;) {
+      const result = await this.#changes?.next();
+      if (result === undefined || result.done === true) return undefined;
+      const item = result.value;
+      if (item.type === "missed" || item.key.startsWith(this.#prefix)) return changeJson(item);
+      if (isTurnOver()) await nextTurn();
+    }
+  }
+
   #look(): void {
     try {
-      const at = new Date().toISOString();
-      for (const entry of this.#attach()) {
-        this.#waiting.push({ type: "set", at, map: this.#name, ...entry, local: false });
-      }
+      this.#found = this.#attach()?.items[Symbol.iterator]();
     } catch {
       // The name is open now, and is no map.
       this.#hasEnded = true;
     }
   }
 
-  /** Follows the map from now on, and returns its entries. */
-  #attach(): EntryJson[] {
+  /** Follows the map from now on, and returns its entries. An entry that changes while they are sent also comes as a change. */
+  #attach(): Listing<EntryJson> | undefined {
     const map = this.#find();
-    if (map === undefined) return [];
+    if (map === undefined) return undefined;
     this.#changes = map.changes({ maxEvents: CHANGE_BUFFER });
-    return entriesOf(map);
+    return entriesOf(this.#node, map, { prefix: this.#prefix }).items;
   }
 
   #pause(): Promise<void> {

@@ -4,6 +4,9 @@
  */
 import type { ReplicatedMap } from "hearsay";
 import * as z from "zod";
+import { KeyPage, nextSchema } from "./key-pages.ts";
+import type { PageQuery } from "./key-pages.ts";
+import type { OpenedNode } from "./opened-maps.ts";
 
 export const mapsSchema = z.object({
   maps: z.array(
@@ -33,7 +36,11 @@ const entrySchema = z.object({ key: z.string(), value: z.unknown(), values });
 
 export type EntryJson = z.output<typeof entrySchema>;
 
-export const entriesSchema = z.object({ map: z.string(), entries: z.array(entrySchema) });
+export const entriesSchema = z.object({
+  map: z.string(),
+  entries: z.array(entrySchema),
+  next: nextSchema,
+});
 
 export const valueSchema = z.object({
   map: z.string(),
@@ -45,6 +52,10 @@ export const valueSchema = z.object({
 export const copiesSchema = z.union([z.number(), z.literal("all")]);
 
 export const writtenSchema = z.object({ map: z.string(), key: z.string(), copies: copiesSchema });
+
+export const amountSchema = z.object({ amount: z.number().int().default(1) });
+
+export const addedSchema = z.object({ map: z.string(), key: z.string(), value: z.number() });
 
 const change = { at: z.iso.datetime(), map: z.string(), key: z.string() };
 
@@ -60,12 +71,16 @@ export const mapChangeSchema = z.discriminatedUnion("type", [
 
 export type MapChangeJson = z.output<typeof mapChangeSchema>;
 
-export function entriesOf(map: ReplicatedMap): EntryJson[] {
-  const entries = [...map.entries()].map(([key, value]) => {
+export function entriesOf(
+  node: OpenedNode,
+  map: ReplicatedMap,
+  which: PageQuery,
+): KeyPage<EntryJson> {
+  const entryOf = (key: string): EntryJson | undefined => {
     const all = map.all(key);
-    return all.length > 1 ? { key, value, values: all } : { key, value };
-  });
-  return entries.sort((a, b) => (a.key < b.key ? -1 : 1));
+    return all.length === 0 ? undefined : { key, value: all[0], ...severalOf(all) };
+  };
+  return new KeyPage(node, () => map.keys(), which, entryOf);
 }
 
 /** All values of a key, if there are several. */

@@ -2,6 +2,7 @@
  * One iterator made of another, in its place.
  * @module
  */
+import { isTurnOver, nextTurn } from "./turns.ts";
 
 /** `first`, then each item mapped. Its `return` ends the other one at once, even while a `next` of it waits. */
 export function mapped<T, U>(
@@ -17,6 +18,8 @@ export function mapped<T, U>(
         return { done: false, value: first };
       }
       const { done, value } = await items.next();
+      // One item wakes all streams that follow its source.
+      if (isTurnOver()) await nextTurn();
       return done === true ? { done, value: undefined } : { done: false, value: map(value) };
     },
     async return() {

@@ -12,9 +12,14 @@
 import type { HearsayNode, Logger } from "hearsay";
 import * as z from "zod";
 import { changeTags } from "./tag-changes.ts";
+import type { Tagged } from "./tag-changes.ts";
+import { seedAddress } from "../configuration/seed-address.ts";
 import { ApiError } from "./errors.ts";
 import { explanationJson, explanationSchema } from "./explain-json.ts";
+import { listing } from "./json-pieces.ts";
+import type { Listing } from "./json-pieces.ts";
 import { memberJson, memberSchema } from "./member-json.ts";
+import type { MemberJson } from "./member-json.ts";
 import { actionRoute, readingRoute, writingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 
@@ -81,9 +86,12 @@ function running<Node extends Pick<MemberNode, "local">>(node: Node): Node {
 export function membersJson(
   node: Pick<MemberNode, "local" | "members">,
   gone = false,
-): ReturnType<typeof memberJson>[] {
-  const members = running(node).members({ gone }).map(memberJson);
-  return members.sort((a, b) => (a.name < b.name ? -1 : 1));
+): Listing<MemberJson> {
+  const members = running(node).members({ gone });
+  return listing(
+    members.toSorted((a, b) => (a.name < b.name ? -1 : 1)),
+    memberJson,
+  );
 }
 
 /** `onLeft` is called when the goodbye has been said. */
@@ -91,8 +99,9 @@ export function memberRoutes(
   node: MemberNode,
   onLeft: () => void,
   logger: InfoLogger | undefined,
+  tagged: Tagged = node,
 ): readonly Route[] {
-  return [...readingRoutes(node), ...tagRoutes(node), ...commandRoutes(node, onLeft, logger)];
+  return [...readingRoutes(node), ...tagRoutes(tagged), ...commandRoutes(node, onLeft, logger)];
 }
 
 function readingRoutes(node: MemberNode): readonly Route[] {
@@ -145,14 +154,14 @@ function readingRoutes(node: MemberNode): readonly Route[] {
       errors: ["ERR_NOT_FOUND"],
       handle: ({ params: { name } }) => {
         const explanation = node.explain(name);
-        if (explanation === undefined) throw unknownMember(name);
+        if (explanation === undefined) throw unknownMember(name, NEVER_JOINED);
         return explanationJson(explanation, node.explainInWords(name));
       },
     }),
   ];
 }
 
-function tagRoutes(node: MemberNode): readonly Route[] {
+function tagRoutes(node: Tagged): readonly Route[] {
   return [
     writingRoute({
       method: "PUT",
@@ -161,7 +170,7 @@ function tagRoutes(node: MemberNode): readonly Route[] {
       summary: "replace all tags of this node",
       body: tagsBody,
       answer: memberSchema,
-      errors: ["ERR_OPTION", "ERR_META_TOO_LARGE"],
+      errors: ["ERR_OPTION", "ERR_META_TOO_LARGE", "ERR_TAGS_FILE"],
       handle: async ({ body }) => {
         await node.setTags(body.tags);
         return memberJson(node.local);
@@ -174,7 +183,7 @@ function tagRoutes(node: MemberNode): readonly Route[] {
       summary: "set some tags of this node, and delete others",
       body: tagChangesBody,
       answer: memberSchema,
-      errors: ["ERR_OPTION", "ERR_META_TOO_LARGE"],
+      errors: ["ERR_OPTION", "ERR_META_TOO_LARGE", "ERR_TAGS_FILE"],
       handle: async ({ body }) => {
         await changeTags(node, body.set, body.delete);
         return memberJson(node.local);
@@ -198,7 +207,7 @@ function commandRoutes(
       answer: joinedSchema,
       errors: ["ERR_ADDRESS", "ERR_JOIN"],
       handle: async ({ body }) => {
-        const { contacted, failed } = await node.join(body.addresses);
+        const { contacted, failed } = await node.join(body.addresses.map(seedAddress));
         return { contacted: [...contacted], failed: [...failed] };
       },
     }),
@@ -237,6 +246,9 @@ function commandRoutes(
   ];
 }
 
-function unknownMember(name: string): ApiError {
-  return new ApiError("ERR_NOT_FOUND", `no member ${JSON.stringify(name)} is known here`);
+const NEVER_JOINED =
+  ". A node with another key, label or cluster name cannot join: run `hearsay doctor` here and there";
+
+function unknownMember(name: string, hint = ""): ApiError {
+  return new ApiError("ERR_NOT_FOUND", `no member ${JSON.stringify(name)} is known here${hint}`);
 }

@@ -15,7 +15,7 @@ interface Operation {
 type Paths = Readonly<Record<string, Readonly<Record<string, Operation>>>>;
 
 const { routes, fetch } = createApi(new FakeNode());
-const document = openApiDocument(routes);
+const document = await openApiDocument(routes);
 
 describe("the OpenAPI document", () => {
   // `npx vitest run openapi -u` writes it anew.
@@ -32,7 +32,7 @@ describe("the OpenAPI document", () => {
   it("has every route, with its parameters, and a schema of its body and its answer", () => {
     const paths = document["paths"] as Paths;
     const names = new Set<string>();
-    for (const { method, path, params, body, query = {} } of routes) {
+    for (const { method, path, params, body, query = {}, isConditional } of routes) {
       const operation = paths[path]?.[method.toLowerCase()];
       expect(operation, `${method} ${path}`).toBeDefined();
       if (operation === undefined) continue;
@@ -40,6 +40,7 @@ describe("the OpenAPI document", () => {
       expect(operation.parameters?.map(({ name }) => name) ?? []).toEqual([
         ...params,
         ...Object.keys(query),
+        ...(isConditional === true ? ["If-Match", "If-None-Match"] : []),
       ]);
       const contents = [operation.responses["200"]?.content, operation.requestBody?.content];
       expect(contents[0]).toBeDefined();

@@ -10,6 +10,7 @@ import { keysSchema } from "./key-routes.ts";
 import { memberSchema, reasonSchema } from "./member-json.ts";
 import type { AnswerKind, BodyKind, Route, RouteErrorCode } from "./route.ts";
 import { topicMessageSchema } from "./topic-routes.ts";
+import { nextTurn } from "./turns.ts";
 
 /** Raised with the API: a part of the path, which changes when something is taken away or means something else. */
 const API_VERSION = "1";
@@ -31,7 +32,7 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
 const HERE = "here";
 
 /** What any request can be refused with. */
-const COMMON_ERRORS: readonly RouteErrorCode[] = ["ERR_HOST", "ERR_INTERNAL"];
+const COMMON_ERRORS: readonly RouteErrorCode[] = ["ERR_CONDITION", "ERR_HOST", "ERR_INTERNAL"];
 
 /** Routes that need a token have these responses, too. */
 const GUARD_ERRORS: readonly RouteErrorCode[] = [
@@ -44,9 +45,16 @@ const DESCRIPTION =
   "A member of a gossip cluster: members and their states, tags, keys, topics, and events. " +
   "Codes of errors are stable, messages are not. Answers may get new fields.";
 
-export function openApiDocument(routes: readonly Route[]): Json {
+/** Takes many turns of the event loop. */
+export async function openApiDocument(routes: readonly Route[]): Promise<Json> {
   const paths: Record<string, Record<string, Json>> = {};
+  const schemas: Record<string, Json> = {};
+  for (const [name, schema] of Object.entries(NAMED)) {
+    await nextTurn();
+    schemas[name] = writtenOut(schema, "output");
+  }
   for (const route of routes) {
+    await nextTurn();
     (paths[route.path] ??= {})[route.method.toLowerCase()] = operationOf(route);
   }
   return {
@@ -55,7 +63,7 @@ export function openApiDocument(routes: readonly Route[]): Json {
     servers: [{ url: "http://127.0.0.1:7980" }],
     paths,
     components: {
-      schemas: namedSchemas(),
+      schemas,
       securitySchemes: { token: { type: "http", scheme: "bearer" } },
     },
     // An agent on loopback may have no token.
@@ -72,6 +80,7 @@ function operationOf(route: Route): Json {
     answer,
     errors = [],
     isOpen = false,
+    isConditional = false,
     query = {},
   } = route;
   const guards = isOpen ? [] : GUARD_ERRORS;
@@ -82,7 +91,10 @@ function operationOf(route: Route): Json {
   const inQuery = Object.entries(query).map(([name, schema]) => {
     return { name, in: "query", schema: schemaOf(schema, "input") };
   });
-  const parameters = [...inPath, ...inQuery];
+  const inHead = (isConditional ? ["If-Match", "If-None-Match"] : []).map((name) => {
+    return { name, in: "header", schema: { type: "string" } };
+  });
+  const parameters = [...inPath, ...inQuery, ...inHead];
   return {
     operationId: operation,
     summary,
@@ -92,6 +104,7 @@ function operationOf(route: Route): Json {
     responses: {
       "200": { description: summary, content: answerContent(answer) },
       ...errorResponses([
+        ...(isConditional ? (["ERR_PRECONDITION"] as const) : []),
         ...errors,
         ...bodyErrors(body),
         ...queryErrors,
@@ -149,23 +162,37 @@ function ref(name: string): string {
   return `#/components/schemas/${name}`;
 }
 
-function namedSchemas(): Json {
-  const registry = z.registry<{ id: string }>();
-  for (const [id, schema] of Object.entries(NAMED)) registry.add(schema, { id });
-  const { schemas } = z.toJSONSchema(registry, { uri: ref, io: "output", override: open });
-  return Object.fromEntries(Object.entries(schemas).map(([id, schema]) => [id, bare(schema)]));
+/** A schema where it is used. */
+function schemaOf(schema: z.ZodType, io: "input" | "output"): Json {
+  const name = nameOf(schema);
+  return name === undefined ? writtenOut(schema, io) : { $ref: ref(name) };
 }
 
-/** A schema where it is used, with references to those that have a name. */
-function schemaOf(schema: z.ZodType, io: "input" | "output"): Json {
+function nameOf(schema: unknown): string | undefined {
+  return Object.keys(NAMED).find((name) => NAMED[name] === schema);
+}
+
+/** With references to the schemas in it that have a name. Only those are converted with it: each takes its time. */
+function writtenOut(schema: z.ZodType, io: "input" | "output"): Json {
   const registry = z.registry<{ id: string }>();
-  for (const [id, named] of Object.entries(NAMED)) registry.add(named, { id });
-  const name = registry.get(schema)?.id;
-  if (name !== undefined) return { $ref: ref(name) };
-  registry.add(schema, { id: HERE });
+  for (const part of partsOf(schema, new Set())) {
+    const id = part === schema ? HERE : nameOf(part);
+    if (id !== undefined) registry.add(part, { id });
+  }
   const override = io === "output" ? open : plain;
   const { schemas } = z.toJSONSchema(registry, { uri: ref, io, override });
   return bare(schemas[HERE] as Json);
+}
+
+/** The schema, and all that it is made of. */
+function partsOf(schema: z.ZodType, found: Set<z.ZodType>): Set<z.ZodType> {
+  if (found.has(schema)) return found;
+  found.add(schema);
+  const { shape = {}, ...others } = schema.def as { shape?: object };
+  for (const part of [...Object.values(shape), ...Object.values(others).flat()]) {
+    if (part instanceof z.ZodType) partsOf(part, found);
+  }
+  return found;
 }
 
 function bare(schema: object): Json {

@@ -4,10 +4,15 @@
  * An agent opens each map that a member or its own snapshots have, as soon as it learns of it.
  * @module
  */
-import type { HearsayNode, MapView } from "hearsay";
+import type { HearsayNode, MapOptions, MapView, ReplicatedMap } from "hearsay";
 import { checkStoreName, kindOf } from "hearsay/replication";
 
-export type OpenedNode = Pick<HearsayNode, "maps" | "hasMap">;
+export type OpenedNode = Pick<HearsayNode, "maps" | "hasMap" | "local">;
+
+/** What maps need of a node. */
+export type MapNode = Pick<HearsayNode, "map"> & OpenedNode;
+
+type Conflict = MapOptions<unknown>["conflict"];
 
 export function isMapOpen(node: OpenedNode, name: string): boolean {
   return node.maps().some((map) => map.name === name);
@@ -22,7 +27,22 @@ export async function mapExists(
   kind: MapView["kind"],
   name: string,
 ): Promise<boolean> {
-  if (isMapOpen(node, name)) return true;
   checkStoreName(kindOf(kind), name);
   return node.hasMap(name);
+}
+
+export function mapOf(node: MapNode, name: string, conflict: Conflict): ReplicatedMap {
+  return node.map(name, conflict === undefined ? {} : { conflict });
+}
+
+/** A map that has just been opened waits for its snapshot and for another member's copy. */
+export async function readyMap(
+  node: MapNode,
+  name: string,
+  conflict: Conflict,
+): Promise<ReplicatedMap | undefined> {
+  if (!(await mapExists(node, conflict ?? "last-writer-wins", name))) return undefined;
+  const map = mapOf(node, name, conflict);
+  await map.ready();
+  return map;
 }

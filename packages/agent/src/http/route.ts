@@ -4,15 +4,21 @@
  *     schemas ──▶ types of the handler ──▶ a body that is checked, an answer that fits
  *        └──────▶ /openapi.json
  *
- * There is no other way to make a route than with its schemas, so none is without them.
+ * There is no other way to make a route than with its schemas, so none is without them. A handler runs in one turn of the event loop: for a
+ * list that can be long, it returns a `Listing`.
  * @module
  */
 import type { ErrorCode } from "hearsay";
 import type * as z from "zod";
+import { unlessKnown } from "./conditions.ts";
 import { ApiError } from "./errors.ts";
 import type { EdgeCode } from "./errors.ts";
 import { jsonAnswer } from "./exchange.ts";
 import type { Answer, ApiRequest } from "./exchange.ts";
+import type { Listed } from "./json-pieces.ts";
+import { parseBody } from "./json-value.ts";
+import { ignoredInBody, naming, queryOf } from "./parameters.ts";
+import { isTurnOver, nextTurn } from "./turns.ts";
 
 /** Bytes of the body of a request. More are refused with `ERR_BODY_TOO_LARGE`. */
 export const MAX_BODY_BYTES = 16 * 1024;
@@ -49,6 +55,8 @@ interface RouteHead<P extends string> {
   readonly errors?: readonly RouteErrorCode[];
   /** Whether it needs no token and has no limit on requests. */
   readonly isOpen?: boolean;
+  /** Whether `If-Match` and `If-None-Match` work. If it is a GET, they are compared with the `etag` of its answer. */
+  readonly isConditional?: boolean;
   /** What may come behind the `?`: each a text, or absent. */
   readonly query?: QuerySchemas;
 }
@@ -65,7 +73,11 @@ interface Call<P extends string, Body, Q extends QuerySchemas = Record<never, ne
   readonly body: Body;
   readonly query: { readonly [K in keyof Q]: z.output<Q[K]> };
   readonly request: ApiRequest;
+  /** Further headers of an answer in JSON, which the handler may set. */
+  readonly answerHeaders: Record<string, string>;
 }
+
+type Result<A extends z.ZodType> = z.input<A> | Listed<z.input<A>>;
 
 interface JsonRoute<
   P extends string,
@@ -83,7 +95,7 @@ interface BodilessRoute<
   Q extends QuerySchemas,
 > extends JsonRoute<P, A, Q> {
   readonly method: M;
-  handle(call: Call<P, undefined, Q>): z.input<A> | Promise<z.input<A>>;
+  handle(call: Call<P, undefined, Q>): Result<A> | Promise<Result<A>>;
 }
 
 /** A route that changes nothing. */
@@ -112,12 +124,7 @@ function bodilessRoute<P extends string, A extends z.ZodType, Q extends QuerySch
     ...head,
     params: paramsOf(head.path),
     answer: { kind: "json", schema: answer },
-    serve: (request, params) => {
-      const result = handle(callOf(head, request, params, undefined));
-      return result instanceof Promise
-        ? result.then((value) => jsonAnswer(value))
-        : jsonAnswer(result);
-    },
+    serve: (request, params) => answerOf(callOf(head, request, params, undefined), handle),
   };
 }
 
@@ -130,7 +137,7 @@ export function writingRoute<
 >(
   route: JsonRoute<P, A, Q> & {
     readonly body: B;
-    handle(call: Call<P, z.output<B>, Q>): z.input<A> | Promise<z.input<A>>;
+    handle(call: Call<P, z.output<B>, Q>): Result<A> | Promise<Result<A>>;
   },
 ): Route {
   const { handle, answer, body: schema, ...head } = route;
@@ -140,8 +147,12 @@ export function writingRoute<
     body: { schema, maxBytes: MAX_BODY_BYTES },
     answer: { kind: "json", schema: answer },
     serve: async (request, params) => {
-      const body = await readJson(request, schema);
-      return jsonAnswer(await handle(callOf(head, request, params, body)));
+      const bytes = await readJson(request);
+      if (isTurnOver()) await nextTurn();
+      const json = parseBody(Buffer.from(bytes).toString("utf8"), "JSON");
+      const ignored = ignoredInBody(json, schema, head.query);
+      const call = callOf(head, request, params, checkedBody(json, schema));
+      return naming(await answerOf(call, handle), ignored);
     },
   };
 }
@@ -155,7 +166,7 @@ export function bytesRoute<
   route: JsonRoute<P, A, Q> & {
     readonly bytes: string;
     readonly maxBytes: number;
-    handle(call: Call<P, Uint8Array, Q>): z.input<A> | Promise<z.input<A>>;
+    handle(call: Call<P, Uint8Array, Q>): Result<A> | Promise<Result<A>>;
   },
 ): Route {
   const { handle, answer, bytes, maxBytes, ...head } = route;
@@ -166,7 +177,8 @@ export function bytesRoute<
     answer: { kind: "json", schema: answer },
     serve: async (request, params) => {
       const body = await request.body(maxBytes);
-      return jsonAnswer(await handle(callOf(head, request, params, body)));
+      if (isTurnOver()) await nextTurn();
+      return answerOf(callOf(head, request, params, body), handle);
     },
   };
 }
@@ -215,6 +227,27 @@ export function eventsRoute<P extends string, Q extends QuerySchemas = Record<ne
   };
 }
 
+function answerOf<C extends Pick<Call<string, unknown>, "request" | "answerHeaders">>(
+  call: C,
+  handle: (call: C) => unknown,
+): Promise<Answer> | Answer {
+  const { request, answerHeaders } = call;
+  const finish = (value: unknown): Answer => {
+    const plain = jsonAnswer(value);
+    const answer = { ...plain, headers: { ...plain.headers, ...answerHeaders } };
+    const { etag } = answerHeaders;
+    const isReading = request.method === "GET" || request.method === "HEAD";
+    return etag !== undefined && isReading ? unlessKnown(request, answer, etag) : answer;
+  };
+  const result = handle(call);
+  if (!(result instanceof Promise)) return finish(result);
+  return result.then(async (value) => {
+    // Many requests may have waited for the same thing.
+    if (isTurnOver()) await nextTurn();
+    return finish(value);
+  });
+}
+
 function paramsOf(path: string): string[] {
   return [...path.matchAll(/\{(\w+)\}/gu)].map(([, name]) => name as string);
 }
@@ -232,14 +265,17 @@ function callOf<P extends string, Body, Q extends QuerySchemas>(
     body,
     query: read as Call<P, Body, Q>["query"],
     request,
+    answerHeaders: {},
   };
 }
 
-/** Those that are asked for; others do not matter. @throws ApiError `ERR_QUERY` */
+/** @throws ApiError `ERR_QUERY` */
 function readQuery(url: string, schemas: QuerySchemas): Record<string, unknown> {
-  const given = new URLSearchParams(/\?([^#]*)/u.exec(url)?.[1] ?? "");
+  const given = queryOf(url);
   const entries = Object.entries(schemas).map(([name, schema]) => {
-    const result = schema.safeParse(given.get(name) ?? undefined);
+    const [text, ...others] = new Set(given.getAll(name));
+    if (others.length > 0) throw new ApiError("ERR_QUERY", `${name}: expected one value, got more`);
+    const result = schema.safeParse(text);
     if (result.success) return [name, result.data] as const;
     const rule = result.error.issues[0]?.message ?? "a value as documented";
     throw new ApiError("ERR_QUERY", `${name}: expected ${rule}`);
@@ -248,28 +284,18 @@ function readQuery(url: string, schemas: QuerySchemas): Record<string, unknown> 
 }
 
 /** @throws ApiError */
-async function readJson<T extends z.ZodType>(request: ApiRequest, schema: T): Promise<z.output<T>> {
+function readJson(request: ApiRequest): Promise<Uint8Array> {
   const type = request.header("content-type") ?? "";
-  if (!/^application\/json(?:;|$)/iu.test(type)) {
-    const received = type === "" ? "none" : type;
-    throw new ApiError(
-      "ERR_MEDIA_TYPE",
-      `Content-Type: expected application/json, got ${received}`,
-    );
-  }
-  const bytes = await request.body(MAX_BODY_BYTES);
-  const result = schema.safeParse(parseJson(Buffer.from(bytes).toString("utf8")));
+  if (/^application\/json(?:;|$)/iu.test(type)) return request.body(MAX_BODY_BYTES);
+  const received = type === "" ? "none" : type;
+  throw new ApiError("ERR_MEDIA_TYPE", `Content-Type: expected application/json, got ${received}`);
+}
+
+/** @throws ApiError `ERR_BODY` */
+function checkedBody<T extends z.ZodType>(json: unknown, schema: T): z.output<T> {
+  const result = schema.safeParse(json);
   if (result.success) return result.data;
   const issue = result.error.issues[0];
   const path = issue?.path.join(".") || "body";
   throw new ApiError("ERR_BODY", `${path}: ${issue?.message ?? "not as documented"}`);
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    // What the parser says quotes the text, which may be a key.
-    throw new ApiError("ERR_BODY", "body: expected JSON");
-  }
 }

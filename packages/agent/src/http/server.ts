@@ -5,12 +5,17 @@
 import { createServer } from "node:http";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import { CommandError } from "@hearsay/terminal";
 import { formatHostPort } from "../configuration/host-port.ts";
 import type { HostPort } from "../configuration/host-port.ts";
 import type { Api } from "./api.ts";
-import { gathered } from "./exchange.ts";
+import { Connection } from "./connection.ts";
+import { ApiError, errorAnswer } from "./errors.ts";
+import { gathered, jsonAnswer } from "./exchange.ts";
 import type { Answer, ApiRequest } from "./exchange.ts";
+import { hasBody } from "./parameters.ts";
+import { isTurnOver, nextTurn } from "./turns.ts";
 
 export interface HttpServer {
   /** `host:port` as bound. */
@@ -19,13 +24,13 @@ export interface HttpServer {
   close(graceMs: number): Promise<void>;
 }
 
-/** Connections to the API at the same time. Further ones are closed. */
+/** Connections to the API at the same time. As many more are refused with `ERR_TOO_MANY_CONNECTIONS`, and further ones are closed. */
 export const MAX_CONNECTIONS = 512;
-/** Bytes of the head of a request. Beyond them, the connection ends. */
+/** Bytes of the URL and the headers of a request. More are refused with `ERR_HEAD_TOO_LARGE`. */
 export const MAX_HEAD_BYTES = 8 * 1024;
-/** A head that is not complete after this time ends its connection. */
+/** A head that is not complete after this time is refused. */
 const HEAD_BOUND_MS = 10_000;
-/** So does a whole request after this time; streams are answers, and may go on. */
+/** So is a whole request after this time; streams are answers, and may go on. */
 const REQUEST_BOUND_MS = 30_000;
 
 /** Node looks for connections beyond these bounds only so often, every 30 s by default. */
@@ -33,16 +38,37 @@ const CHECK_MS = 1000;
 
 /** @throws CommandError if the address cannot be bound */
 export async function serveHttp(api: Pick<Api, "handle">, at: HostPort): Promise<HttpServer> {
-  const limits = {
+  const server = createServer({
     maxHeaderSize: MAX_HEAD_BYTES,
     headersTimeout: HEAD_BOUND_MS,
     requestTimeout: REQUEST_BOUND_MS,
     connectionsCheckingInterval: CHECK_MS,
-  };
-  const server = createServer(limits, (incoming, outgoing) => {
-    void respond(api, incoming, outgoing);
+    // Node's refusal has no sentence.
+    requireHostHeader: false,
   });
-  server.maxConnections = MAX_CONNECTIONS;
+  server.maxConnections = 2 * MAX_CONNECTIONS;
+  wrapConnections(server);
+  const serve = (incoming: IncomingMessage, outgoing: ServerResponse, fault?: string): void => {
+    connectionOf(incoming).track(incoming, outgoing);
+    const handler = fault === undefined ? api : refusing(fault);
+    // A pipelined request gets the socket when the answers before it have ended.
+    if (outgoing.socket !== null) void respond(handler, incoming, outgoing);
+    else outgoing.once("socket", () => queueMicrotask(() => respond(handler, incoming, outgoing)));
+  };
+  server.on("request", (incoming, outgoing) => {
+    const lacksHost = incoming.httpVersion === "1.1" && incoming.headers.host === undefined;
+    serve(incoming, outgoing, lacksHost ? "Host: expected this header, got none" : undefined);
+  });
+  server.on("checkExpectation", (incoming, outgoing) => {
+    serve(incoming, outgoing, "Expect: expected 100-continue, or no such header");
+  });
+  server.on("connect", (incoming: IncomingMessage) => {
+    connectionOf(incoming).on("error", () => {});
+    connectionOf(incoming).refuse(new ApiError("ERR_REQUEST", "CONNECT: the agent is no proxy"));
+  });
+  server.on("clientError", (error, connection) =>
+    (connection as Connection).refuse(faultOf(error)),
+  );
   await listen(server, at);
   const { address: host, port } = server.address() as AddressInfo;
   return {
@@ -51,20 +77,67 @@ export async function serveHttp(api: Pick<Api, "handle">, at: HostPort): Promise
   };
 }
 
+/** Never rejects. */
 export async function respond(
   api: Pick<Api, "handle">,
   incoming: IncomingMessage,
   outgoing: ServerResponse,
 ): Promise<void> {
-  const result = api.handle(requestOf(incoming));
+  if (isTurnOver()) await nextTurn();
+  const request = requestOf(incoming);
+  const result = api.handle(request);
   const answer = result instanceof Promise ? await result : result;
+  if (isTurnOver()) await nextTurn();
   const { status, headers, body } = answer;
   // The rest of a refused body is not read: its length is unknown.
-  if (hasBody(incoming) && !incoming.complete) outgoing.shouldKeepAlive = false;
-  if (typeof body !== "string") return stream(answer, body, outgoing);
-  const bytes = Buffer.byteLength(body);
-  outgoing.writeHead(status, { ...headers, "content-length": bytes });
+  if (hasBody(request) && !incoming.complete) outgoing.shouldKeepAlive = false;
+  if (typeof body !== "string") return stream(answer, body, incoming, outgoing);
+  const length = status === 304 ? {} : { "content-length": Buffer.byteLength(body) };
+  outgoing.writeHead(status, { ...headers, ...length });
   outgoing.end(body);
+}
+
+/** Node's server takes any duplex stream in the place of a socket. */
+function wrapConnections(server: Server): void {
+  const listeners = server.listeners("connection");
+  let served = 0;
+  server.removeAllListeners("connection");
+  server.on("connection", (socket: Socket) => {
+    const connection = new Connection(socket);
+    for (const listener of listeners) listener.call(server, connection);
+    if (served < MAX_CONNECTIONS) {
+      served++;
+      connection.once("close", () => served--);
+      return;
+    }
+    const message = `${MAX_CONNECTIONS} connections are open already; close some, or use them again`;
+    connection.refuse(new ApiError("ERR_TOO_MANY_CONNECTIONS", message));
+  });
+}
+
+function connectionOf({ socket }: IncomingMessage): Connection {
+  return socket as Duplex as Connection;
+}
+
+function refusing(fault: string): Pick<Api, "handle"> {
+  const { status, body } = errorAnswer(new ApiError("ERR_REQUEST", fault));
+  return { handle: () => jsonAnswer(body, status) };
+}
+
+/** What Node's parser reports, as a refusal. */
+function faultOf({ code, message }: NodeJS.ErrnoException): ApiError {
+  if (code === "HPE_HEADER_OVERFLOW") {
+    const rule = `at most ${MAX_HEAD_BYTES} bytes of URL and headers together`;
+    return new ApiError("ERR_HEAD_TOO_LARGE", `expected ${rule}; use shorter names and headers`);
+  }
+  if (code === "ERR_HTTP_REQUEST_TIMEOUT") {
+    const rule = `the head of a request within ${HEAD_BOUND_MS / 1000} s, and all of it within ${REQUEST_BOUND_MS / 1000} s`;
+    return new ApiError("ERR_REQUEST_TIMEOUT", `expected ${rule}; send it again`);
+  }
+  return new ApiError(
+    "ERR_REQUEST",
+    `expected a whole request in HTTP/1.1, without TLS (${message})`,
+  );
 }
 
 function requestOf(incoming: IncomingMessage): ApiRequest {
@@ -77,34 +150,43 @@ function requestOf(incoming: IncomingMessage): ApiRequest {
     },
     // A client that sends too much should be able to read why, so the socket stays open until the
     // answer is sent.
-    body: (maxBytes) => gathered(incoming.iterator({ destroyOnReturn: false }), maxBytes),
+    body: (maxBytes) =>
+      gathered(incoming.iterator({ destroyOnReturn: false }), maxBytes).catch((error: unknown) => {
+        // A client that goes in the middle of its body is no mistake of the agent.
+        throw error instanceof ApiError ? error : new ApiError("ERR_BODY", "body: it is cut off");
+      }),
   };
-}
-
-function hasBody({ headers }: IncomingMessage): boolean {
-  const isEmpty = (headers["content-length"] ?? "0") === "0";
-  return !isEmpty || headers["transfer-encoding"] !== undefined;
 }
 
 async function stream(
   { status, headers }: Answer,
   pieces: AsyncIterator<string, void>,
+  { method, socket }: IncomingMessage,
   outgoing: ServerResponse,
 ): Promise<void> {
-  const gone = new Promise<void>((resolve) => {
-    outgoing.once("close", () => {
-      resolve();
-      void pieces.return?.();
-    });
-  });
+  let wake = (): void => {};
+  const stop = (): void => {
+    wake();
+    pieces.return?.().catch(() => {});
+  };
+  if (outgoing.destroyed) return stop();
+  outgoing.once("close", stop).on("drain", () => wake());
   outgoing.writeHead(status, headers);
+  if (method === "HEAD") return void outgoing.end();
   outgoing.flushHeaders();
-  for (let piece = await pieces.next(); piece.done !== true; piece = await pieces.next()) {
-    if (outgoing.destroyed) return;
-    if (outgoing.write(piece.value)) continue;
-    await Promise.race([gone, new Promise((resolve) => outgoing.once("drain", resolve))]);
+  const isEvents = headers["content-type"] === "text/event-stream";
+  if (isEvents && socket instanceof Connection) socket.follow(outgoing);
+  try {
+    for (let piece = await pieces.next(); piece.done !== true; piece = await pieces.next()) {
+      if (isTurnOver()) await nextTurn();
+      if (outgoing.destroyed) return;
+      if (!outgoing.write(piece.value)) await new Promise<void>((resolve) => (wake = resolve));
+    }
+    outgoing.end();
+  } catch {
+    // The status is sent. Without its last chunk, no client takes the answer for whole.
+    outgoing.destroy();
   }
-  outgoing.end();
 }
 
 function listen(server: Server, at: HostPort): Promise<void> {
@@ -114,8 +196,6 @@ function listen(server: Server, at: HostPort): Promise<void> {
       const message = `--http: cannot listen on ${formatHostPort(at)}: ${why}`;
       reject(new CommandError(message, { cause: error }));
     });
-    // A half-sent request is the client's matter and no reason to end.
-    server.on("clientError", (_error, socket) => (socket as Socket).destroy());
     server.listen(at.port, at.host, resolve);
   });
 }

@@ -3,7 +3,7 @@
  *
  *     GET    /v1/counters/:counter                 what it stands at
  *     POST   /v1/counters/:counter                 {"amount": 5} more; ?copies=1 waits until another node has it
- *     GET    /v1/sets/:set                         its elements
+ *     GET    /v1/sets/:set                         its elements, sorted; ?prefix=, ?limit= and ?after= as for a map
  *     PUT    /v1/sets/:set/elements/:element       adds one; ?copies= as above; ?ttlMs= for a while
  *     DELETE /v1/sets/:set/elements/:element       removes one
  *
@@ -13,8 +13,9 @@
  */
 import type { HearsayNode } from "hearsay";
 import * as z from "zod";
-import { copiesSchema } from "./map-json.ts";
-import { copiesQuery, OPEN_ERRORS, ttlQuery, WRITE_ERRORS } from "./map-routes.ts";
+import { KeyPage, nextSchema, pageQuery } from "./key-pages.ts";
+import { amountSchema, copiesSchema } from "./map-json.ts";
+import { copiesQuery, OPEN_ERRORS, ttlQuery, WRITE_ERRORS } from "./map-queries.ts";
 import { mapExists } from "./opened-maps.ts";
 import type { OpenedNode } from "./opened-maps.ts";
 import { actionRoute, readingRoute, writingRoute } from "./route.ts";
@@ -25,15 +26,17 @@ export type SetNode = Pick<HearsayNode, "counter" | "set"> & OpenedNode;
 
 export const counterSchema = z.object({ counter: z.string(), value: z.number() });
 
-export const setSchema = z.object({ set: z.string(), elements: z.array(z.string()) });
+export const setSchema = z.object({
+  set: z.string(),
+  elements: z.array(z.string()),
+  next: nextSchema,
+});
 
 export const elementSchema = z.object({
   set: z.string(),
   element: z.string(),
   copies: copiesSchema,
 });
-
-const amountSchema = z.object({ amount: z.number().int().default(1) });
 
 export function setRoutes(node: SetNode): readonly Route[] {
   return [
@@ -70,14 +73,23 @@ export function setRoutes(node: SetNode): readonly Route[] {
       method: "GET",
       path: "/v1/sets/{set}",
       operation: "getSet",
-      summary: "the elements of a set",
+      summary: "the elements of a set, sorted: all, those with a prefix, or a page",
       answer: setSchema,
       errors: OPEN_ERRORS,
-      handle: async ({ params: { set } }) => {
+      query: pageQuery,
+      handle: async ({ params: { set }, query }) => {
         if (!(await mapExists(node, "set", set))) return { set, elements: [] };
         const open = node.set(set);
         await open.ready();
-        return { set, elements: [...open.values()].sort() };
+        const elementOf = (element: string) => (open.has(element) ? element : undefined);
+        const page = new KeyPage(node, () => open.values(), query, elementOf);
+        return {
+          set,
+          elements: page.items,
+          get next() {
+            return page.next;
+          },
+        };
       },
     }),
     actionRoute({

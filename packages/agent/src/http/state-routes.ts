@@ -10,10 +10,12 @@
  *
  * @module
  */
-import type { HearsayNode, StateChange } from "hearsay";
+import type { HearsayNode, StateChange, StateView } from "hearsay";
 import * as z from "zod";
 import { ApiError } from "./errors.ts";
-import { EventStream, frame } from "./event-stream.ts";
+import { EventStream, frame, longFrame } from "./event-stream.ts";
+import { Listing, listing } from "./json-pieces.ts";
+import type { Listed } from "./json-pieces.ts";
 import { jsonValue } from "./json-value.ts";
 import { mapped } from "./mapped.ts";
 import { actionRoute, bytesRoute, eventsRoute, readingRoute } from "./route.ts";
@@ -84,7 +86,7 @@ function readingRoutes(node: StateNode, slots: StreamSlots): readonly Route[] {
       operation: "listState",
       summary: "members with state",
       answer: stateSchema,
-      handle: () => ({ members: node.state.members() }),
+      handle: () => ({ members: new Listing(viewsOf(node)) }),
     }),
     readingRoute({
       method: "GET",
@@ -92,10 +94,7 @@ function readingRoutes(node: StateNode, slots: StreamSlots): readonly Route[] {
       operation: "getMemberState",
       summary: "all keys of a member",
       answer: memberStateSchema,
-      handle: ({ params: { member } }) => {
-        const keys = [...node.state.of(member)].map(([key, value]) => ({ key, value }));
-        return { member, keys };
-      },
+      handle: ({ params: { member } }) => ({ member, keys: keysOf(node, member) }),
     }),
     readingRoute({
       method: "GET",
@@ -125,9 +124,12 @@ function readingRoutes(node: StateNode, slots: StreamSlots): readonly Route[] {
           ...(member !== undefined && { member }),
           ...(key !== undefined && { key }),
         };
-        const first: StateChangeJson = { type: "open", members: membersOf(node, member, key) };
+        const first = longFrame({
+          type: "open",
+          members: new Listing(membersOf(node, member, key)),
+        });
         const changes = node.state.changes({ ...watch, maxEvents: CHANGE_BUFFER });
-        const frames = mapped(frame(first), changes, (item) => frame(changeJson(item)));
+        const frames = mapped(first, changes, (item) => frame(changeJson(item)));
         return new EventStream(frames, release);
       },
     }),
@@ -167,15 +169,29 @@ function writingRoutes(node: StateNode): readonly Route[] {
 }
 
 /** The keys of all members, or of one; or one key of theirs. */
-function membersOf(node: StateNode, member?: string, key?: string): MemberStateJson[] {
-  const names = node.state.members().map((one) => one.member);
-  return names
-    .filter((name) => member === undefined || name === member)
-    .map((name) => {
-      const rows = [...node.state.of(name)].filter(([one]) => key === undefined || one === key);
-      return { member: name, keys: rows.map(([one, value]) => ({ key: one, value })) };
-    })
-    .filter(({ keys }) => keys.length > 0);
+function* membersOf(
+  node: StateNode,
+  member?: string,
+  key?: string,
+): Generator<Listed<MemberStateJson> | undefined> {
+  for (const { member: name, keys } of node.state.eachMember()) {
+    yield;
+    if (keys === 0 || (member !== undefined && name !== member)) continue;
+    if (key === undefined) yield { member: name, keys: keysOf(node, name) };
+    else {
+      const value = node.state.get(name, key);
+      if (value !== undefined) yield { member: name, keys: [{ key, value }] };
+    }
+  }
+}
+
+function keysOf(node: StateNode, member: string): Listing<z.output<typeof keySchema>> {
+  return listing(node.state.of(member), ([key, value]) => ({ key, value }));
+}
+
+/** Counting a member's keys is a step of its own. */
+function* viewsOf(node: StateNode): Generator<StateView | undefined> {
+  for (const view of node.state.eachMember()) yield* [view, undefined];
 }
 
 function changeJson(

@@ -36,7 +36,7 @@ export async function referencePage(): Promise<string> {
     ),
     "## HTTP routes",
     "Schemas of bodies and answers are in [openapi.json](openapi.json), which the agent serves at `/openapi.json`.",
-    ...routeSections(),
+    ...(await routeSections()),
     "## Metrics",
     "`GET /metrics` returns these in the text format of Prometheus.",
     metricsTable(),
@@ -98,9 +98,9 @@ function fence(text: string): string {
   return `\`\`\`text\n${text.trim()}\n\`\`\``;
 }
 
-function routeSections(): string[] {
+async function routeSections(): Promise<string[]> {
   const { routes } = createApi(new FakeNode());
-  const codes = new Set(JSON.stringify(openApiDocument(routes)).match(/ERR_[A-Z_]+/gu));
+  const codes = new Set(JSON.stringify(await openApiDocument(routes)).match(/ERR_[A-Z_]+/gu));
   return [
     table(
       ["Route", "Does", "Errors"],

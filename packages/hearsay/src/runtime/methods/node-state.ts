@@ -157,13 +157,17 @@ export class NodeState implements Facet {
 
   /** The members that have state, this node included. */
   members(): StateView[] {
+    return [...this.eachMember()];
+  }
+
+  /** @internal The same one by one: each takes a look at all its keys. */
+  *eachMember(): IterableIterator<StateView> {
     const exchange = this.#ports.machine();
-    const now = this.#ports.now();
-    return exchange.digests().map(({ owner: member, generation, version }) => {
-      const rows = exchange.of(member, now);
+    for (const { owner: member, generation, version } of exchange.digests()) {
+      const rows = exchange.of(member, this.#ports.now());
       const bytes = rows.reduce((sum, { key, value }) => sum + utf8Size(key) + value.length, 0);
-      return { member, keys: rows.length, bytes, generation, version };
-    });
+      yield { member, keys: rows.length, bytes, generation, version };
+    }
   }
 
   /** Calls `handler` for every change from now on, until you call the returned function. */

@@ -1,0 +1,29 @@
+/**
+ * `--prefix`, `--limit` and `--after`, of the commands that list a map or a set.
+ * @module
+ */
+import { printable } from "@hearsay/terminal/printable";
+import type { Command } from "@hearsay/terminal/program";
+import type { Flags } from "../configuration/option-sources.ts";
+import type { PageQuery } from "../http/key-pages.ts";
+import { wholeNumberFlag } from "./command.ts";
+import type { CommandContext } from "./command.ts";
+
+export function withKeyChoice(command: Command, what: "keys" | "elements"): Command {
+  return command
+    .option("--prefix <text>", `only ${what} that begin with this`)
+    .option("--limit <count>", `at most so many ${what}`)
+    .option("--after <text>", `only ${what} that are sorted after this: the next page`);
+}
+
+/** @throws UsageError */
+export function keyChoiceOf(flags: Flags): PageQuery {
+  const { prefix, after } = flags as { prefix?: string; after?: string };
+  return { prefix, after, limit: wholeNumberFlag(flags, "limit", 1) };
+}
+
+/** On stderr, so that the output stays a list. JSON has `next`. */
+export function reportRest({ terminal }: CommandContext, flags: Flags, next?: string): void {
+  if (next === undefined || flags["json"] === true) return;
+  terminal.stderr.write(`hearsay: there is more; go on with --after ${printable(next)}\n`);
+}

@@ -1,0 +1,165 @@
+/**
+ * One key of a map over HTTP.
+ *
+ *     GET    /v1/maps/:map/keys/:key      its value and ETag; ?latest=true asks the map's owner
+ *     PUT    /v1/maps/:map/keys/:key      the body is the value; ?copies=1 waits until another node has it, ?copies=all for all; ?ttlMs= for a while
+ *     DELETE /v1/maps/:map/keys/:key      ?copies= as above
+ *     POST   /v1/maps/:map/keys/:key/add  {"amount": 5} more
+ *
+ * A write with If-Match or If-None-Match is an update: the map's owner takes it only if the value is still the one that was compared.
+ * @module
+ */
+import { HearsayError } from "hearsay";
+import type { ReplicatedMap } from "hearsay";
+import * as z from "zod";
+import { entityTagOf, hasConditions, requireConditions } from "./conditions.ts";
+import { ApiError } from "./errors.ts";
+import type { ApiRequest } from "./exchange.ts";
+import { jsonValue } from "./json-value.ts";
+import { addedSchema, amountSchema, severalOf, valueSchema, writtenSchema } from "./map-json.ts";
+import { copiesQuery, kindQuery, OPEN_ERRORS, ttlQuery, WRITE_ERRORS } from "./map-queries.ts";
+import { mapOf, readyMap } from "./opened-maps.ts";
+import type { MapNode } from "./opened-maps.ts";
+import { actionRoute, bytesRoute, readingRoute, writingRoute } from "./route.ts";
+import type { Route } from "./route.ts";
+
+/** Bytes of one value of a map, in JSON. */
+const MAX_VALUE_BYTES = 65_536;
+
+const OWNER_ERRORS = ["ERR_NO_OWNER", "ERR_UNANSWERED", "ERR_TIMEOUT"] as const;
+const UPDATE_ERRORS = [...WRITE_ERRORS, ...OWNER_ERRORS, "ERR_NOT_UPDATED"] as const;
+
+const latestQuery = {
+  latest: z.enum(["true", "false"], "true or false").optional().describe("ask the map's owner"),
+};
+
+interface Write {
+  readonly copies: number | "all";
+  readonly ttlMs?: number | undefined;
+}
+
+export function mapKeyRoutes(node: MapNode): readonly Route[] {
+  return [readingKeyRoute(node), ...writingRoutes(node), addingRoute(node)];
+}
+
+function readingKeyRoute(node: MapNode): Route {
+  return readingRoute({
+    method: "GET",
+    path: "/v1/maps/{map}/keys/{key}",
+    operation: "getKey",
+    summary: "the value of a key, and its ETag",
+    answer: valueSchema,
+    errors: ["ERR_NOT_FOUND", "ERR_NOT_JSON", ...OPEN_ERRORS, ...OWNER_ERRORS],
+    query: { ...kindQuery, ...latestQuery },
+    isConditional: true,
+    handle: async ({ params: { map, key }, query: { conflict, latest }, answerHeaders }) => {
+      const open = await readyMap(node, map, conflict);
+      const values = latest === "true" ? [await open?.latest(key)] : (open?.all(key) ?? []);
+      const [value] = values;
+      if (value !== undefined) {
+        answerHeaders["etag"] = entityTagOf(value);
+        return { map, key, value, ...severalOf(values) };
+      }
+      if (open?.has(key) === true && open.get(key) === undefined) throw notJson(map, key);
+      const message = `no key ${JSON.stringify(key)} in map ${JSON.stringify(map)}`;
+      throw new ApiError("ERR_NOT_FOUND", message);
+    },
+  });
+}
+
+function writingRoutes(node: MapNode): readonly Route[] {
+  return [
+    bytesRoute({
+      method: "PUT",
+      path: "/v1/maps/{map}/keys/{key}",
+      operation: "setKey",
+      summary:
+        "set a key to the JSON body; with copies, wait until this many other nodes, or all holders, have it; with ttlMs, for this time; with If-Match, only if it has that value",
+      bytes: "the value, in JSON",
+      maxBytes: MAX_VALUE_BYTES,
+      answer: writtenSchema,
+      errors: ["ERR_BODY", "ERR_NOT_JSON", ...UPDATE_ERRORS],
+      query: { ...kindQuery, ...copiesQuery, ...ttlQuery },
+      isConditional: true,
+      handle: async ({ params: { map, key }, body, query, request, answerHeaders }) => {
+        const { conflict, ...how } = query;
+        const value = jsonValue(body);
+        const open = mapOf(node, map, conflict);
+        answerHeaders["etag"] = entityTagOf(value);
+        if (hasConditions(request)) await swap(open, key, value, how, request);
+        else await open.set(key, value, how);
+        return { map, key, copies: how.copies };
+      },
+    }),
+    actionRoute({
+      method: "DELETE",
+      path: "/v1/maps/{map}/keys/{key}",
+      operation: "deleteKey",
+      summary: "delete a key; copies and If-Match as for PUT",
+      answer: writtenSchema,
+      errors: ["ERR_NOT_JSON", ...UPDATE_ERRORS],
+      query: { ...kindQuery, ...copiesQuery },
+      isConditional: true,
+      handle: async ({ params: { map, key }, query: { conflict, copies }, request }) => {
+        const open = mapOf(node, map, conflict);
+        if (hasConditions(request)) await swap(open, key, undefined, { copies }, request);
+        else await open.delete(key, { copies });
+        return { map, key, copies };
+      },
+    }),
+  ];
+}
+
+function addingRoute(node: MapNode): Route {
+  return writingRoute({
+    method: "POST",
+    path: "/v1/maps/{map}/keys/{key}/add",
+    operation: "addToKey",
+    summary: "add a whole number to that of a key, or to 0; each request gets a result of its own",
+    body: amountSchema,
+    answer: addedSchema,
+    errors: UPDATE_ERRORS,
+    query: { ...kindQuery, ...ttlQuery },
+    handle: async ({ params: { map, key }, body: { amount }, query: { conflict, ttlMs } }) => {
+      const open = mapOf(node, map, conflict) as ReplicatedMap<number>;
+      const added = open.add(key, amount, ttlMs === undefined ? {} : { ttlMs });
+      return { map, key, value: await added.catch(refusedByOwner) };
+    },
+  });
+}
+
+/** Compare and swap; `undefined` deletes. @throws ApiError `ERR_PRECONDITION` */
+async function swap(
+  map: ReplicatedMap,
+  key: string,
+  value: unknown,
+  { copies, ttlMs }: Write,
+  request: ApiRequest,
+): Promise<void> {
+  if (copies !== 0) {
+    const why = "a conditional write waits for the map's owner, not for copies";
+    throw new ApiError("ERR_QUERY", `copies: expected none, got ${copies}: ${why}`);
+  }
+  const change = (present: unknown): unknown => {
+    requireConditions(request, present === undefined ? undefined : entityTagOf(present));
+    return value;
+  };
+  await map.update(key, change, ttlMs === undefined ? {} : { ttlMs }).catch((error: unknown) => {
+    if (error instanceof SyntaxError) throw notJson(map.name, key);
+    refusedByOwner(error);
+  });
+}
+
+/** The owner refuses because of the value or of its room. That is a conflict, and no fault of a server. */
+function refusedByOwner(error: unknown): never {
+  const isRefusal = error instanceof HearsayError && error.code === "ERR_HANDLER";
+  throw isRefusal ? new ApiError("ERR_NOT_UPDATED", error.message) : error;
+}
+
+function notJson(map: string, key: string): ApiError {
+  const what = `the value of ${JSON.stringify(key)} in map ${JSON.stringify(map)}`;
+  return new ApiError(
+    "ERR_NOT_JSON",
+    `${what} is no JSON: a program with another encoding has set it`,
+  );
+}

@@ -1,0 +1,28 @@
+/**
+ * Parameters and errors that the routes of maps, sets and counters share.
+ * @module
+ */
+import * as z from "zod";
+
+/** What becomes of writes at once in a map that this request opens; of one that is open, what it must be. */
+export const kindQuery = { conflict: z.enum(["last-writer-wins", "observed-remove"]).optional() };
+
+/** Other nodes that are to have it before the answer comes. */
+export const copiesQuery = {
+  copies: z
+    .union([z.literal("all"), z.coerce.number().int().min(0)], 'a whole number, or "all"')
+    .default(0),
+};
+
+/** Time after which the value is deleted. */
+export const ttlQuery = { ttlMs: z.coerce.number("a number of milliseconds").optional() };
+
+export const OPEN_ERRORS = ["ERR_OPTION", "ERR_KIND", "ERR_QUEUE_FULL"] as const;
+
+export const WRITE_ERRORS = [
+  "ERR_OPTION",
+  "ERR_KIND",
+  "ERR_MESSAGE_TOO_LARGE",
+  "ERR_QUEUE_FULL",
+  "ERR_TIMEOUT",
+] as const;
