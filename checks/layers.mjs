@@ -190,8 +190,8 @@ export const agent = {
     ["cli.ts"],
     ["bin.ts"],
   ],
-  // The second is a process of its own, and programs import the third.
-  entries: /^(?:bin|demo\/reaper|handler\/handler)\.ts$/u,
+  // Guard and reaper are processes of their own, and programs import the handler.
+  entries: /^(?:bin|client\/guard|demo\/reaper|handler\/handler)\.ts$/u,
   node: /./u,
   dependencies: true,
   // The help declares all commands, and is to be there at once.

@@ -48,7 +48,12 @@ export async function bundleAgent({ plugins = [], ...changes } = {}) {
     folder: "packages/agent",
     // Node needs 10 ms to prepare for its first ES module, and more for each file.
     format: "cjs",
-    entries: { hearsay: "bin.js", reaper: "demo/reaper.js", handler: "handler/handler.js" },
+    entries: {
+      hearsay: "bin.js",
+      reaper: "demo/reaper.js",
+      guard: "client/guard.js",
+      handler: "handler/handler.js",
+    },
     plugins: [withoutUnused, ...plugins],
     // Each file costs a command as much time as some 20 KB of code.
     groups: [

@@ -1,5 +1,5 @@
 /**
- * Prints a line for each event of an agent, until it is stopped.
+ * Prints a line for each event of an agent, and each event and query of Serf, until it is stopped.
  *
  *     connect ──▶ follow ──▶ the stream ends: wait, connect again and go on after the last event, ...
  *        └──▶ no answer the first time: an error
@@ -12,11 +12,15 @@ import type { Terminal } from "@hearsay/terminal";
 import { isEvent } from "../answers/events.ts";
 import { parsed } from "../answers/form.ts";
 import { eventLine, hasLine } from "../output/event-line.ts";
+import { serfNoticeLine } from "../output/held-lines.ts";
 import type { AgentClient } from "./agent-client.ts";
 import { readEvents } from "./event-source.ts";
+import type { AgentAnswer } from "./request.ts";
 
 /** A stream that ended is opened again after this time. */
 const RETRY_MS = 1000;
+/** The refusals of an older agent, and of one in a cluster of another application. */
+const WITHOUT_SERF: ReadonlySet<unknown> = new Set(["ERR_NOT_FOUND", "ERR_STATE"]);
 
 /**
  * Ends with `stop`, or when the reader of the output has ended.
@@ -32,22 +36,47 @@ export async function runMonitor(
   let isFollowing = false;
   let lastId: string | undefined;
   for (let isFirst = true; !stop.aborted; isFirst = false) {
+    const over = new AbortController();
+    const end = (): void => over.abort();
+    stop.addEventListener("abort", end);
     try {
-      const answer = await client.events(stop, lastId);
+      const answer = await client.events(over.signal, lastId);
       isFollowing = true;
+      const serf = await client.stream("GET", "/v1/serf/events", over.signal).catch((error) => {
+        const { cause, message } = error as Error;
+        if (!stop.aborted && !WITHOUT_SERF.has(cause)) note(`no events of Serf: ${message}`);
+      });
+      if (serf !== undefined) void showSerf(serf, json, terminal).then((isRead) => isRead || end());
       for await (const { id, data } of readEvents(answer)) {
         lastId = id;
         const line = json ? data : readable(data);
         if (line !== undefined && !(await written(terminal.stdout, `${line}\n`))) return;
       }
     } catch (error) {
-      if (stop.aborted) return;
+      if (over.signal.aborted) return;
       if (isFirst && !isFollowing) throw error;
+    } finally {
+      stop.removeEventListener("abort", end);
+      end();
     }
     if (isFollowing) note(`the agent at ${client.at} is gone; waiting for one`);
     isFollowing = false;
     await sleep(RETRY_MS, undefined, { signal: stop }).catch(() => {});
   }
+}
+
+/** @returns false when the reader of the output has ended */
+async function showSerf(answer: AgentAnswer, json: boolean, terminal: Terminal): Promise<boolean> {
+  try {
+    for await (const { data } of readEvents(answer)) {
+      const line = serfNoticeLine(data);
+      if (line === undefined) continue;
+      if (!(await written(terminal.stdout, `${json ? data : line}\n`))) return false;
+    }
+  } catch {
+    // The other stream ends with the agent too, and reports that.
+  }
+  return true;
 }
 
 /** Nothing for unknown events: a newer agent may send types that this version does not know. */

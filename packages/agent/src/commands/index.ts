@@ -8,6 +8,8 @@ import type { AddCommand } from "./command.ts";
 type Load = () => Promise<AddCommand>;
 
 const loadLab: Load = async () => (await import("./lab.ts")).addLabCommands;
+const loadHolding: Load = async () => (await import("./single.ts")).addJobsAndLocks;
+const loadRequests: Load = async () => (await import("./request.ts")).addRequests;
 
 const COMMANDS: Readonly<Record<string, Load>> = {
   agent: async () => (await import("./agent.ts")).addAgent,
@@ -23,6 +25,7 @@ const COMMANDS: Readonly<Record<string, Load>> = {
   subscribe: async () => (await import("./subscribe.ts")).addSubscribe,
   event: async () => (await import("./event.ts")).addEvent,
   query: async () => (await import("./query.ts")).addQuery,
+  respond: async () => (await import("./respond.ts")).addRespond,
   rtt: async () => (await import("./rtt.ts")).addRtt,
   topics: async () => (await import("./topics.ts")).addTopics,
   overlay: async () => (await import("./overlay.ts")).addOverlay,
@@ -31,6 +34,13 @@ const COMMANDS: Readonly<Record<string, Load>> = {
   counter: async () => (await import("./counter.ts")).addCounter,
   set: async () => (await import("./set.ts")).addSet,
   state: async () => (await import("./state.ts")).addState,
+  single: loadHolding,
+  lock: loadHolding,
+  jobs: loadHolding,
+  ring: async () => (await import("./ring.ts")).addRing,
+  request: loadRequests,
+  handle: loadRequests,
+  presence: async () => (await import("./presence.ts")).addPresence,
   keys: async () => (await import("./keys.ts")).addKeys,
   doctor: async () => (await import("./doctor.ts")).addDoctor,
   decode: async () => (await import("./decode.ts")).addDecode,

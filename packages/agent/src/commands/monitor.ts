@@ -7,7 +7,7 @@ import { askingCommand, untilSignal } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addMonitor: AddCommand = (program, context) => {
-  askingCommand(program, "monitor", "print events, one per line, until Ctrl-C")
+  askingCommand(program, "monitor", "print events, also Serf's events and queries, until Ctrl-C")
     .option("--json", "print JSON, an object a line, as the API sends it")
     .action(async (flags: Flags) => {
       const agent = await context.client(flags);

@@ -116,7 +116,7 @@ export class FakeNode implements ApiNode {
   }
 
   get serf(): never {
-    throw new Error("a fake node has nothing of Serf");
+    throw new HearsayError("ERR_STATE", "a fake node has nothing of Serf");
   }
 
   map(): never {
@@ -130,6 +130,27 @@ export class FakeNode implements ApiNode {
   counter(): never {
     throw new Error("a fake node has no counters");
   }
+
+  rings(): [] {
+    return [];
+  }
+
+  jobs(): [] {
+    return [];
+  }
+
+  get openRings(): never {
+    return realOnly();
+  }
+
+  readonly single = realOnly;
+  readonly lock = realOnly;
+  readonly handle = realOnly;
+  readonly request = realOnly;
+  readonly requestTo = realOnly;
+  readonly stream = realOnly;
+  readonly streamFrom = realOnly;
+  readonly presence = realOnly;
 
   aggregates(): [] {
     return [];
@@ -232,4 +253,8 @@ export class FakeNode implements ApiNode {
   events(...[buffer]: Parameters<ApiNode["events"]>): ReturnType<ApiNode["events"]> {
     return this.emitter.events({ maxEvents: 8, maxBytes: 1 << 20, ...buffer });
   }
+}
+
+function realOnly(): never {
+  throw new HearsayError("ERR_STATE", "a fake node has no rings, jobs, requests or presence");
 }

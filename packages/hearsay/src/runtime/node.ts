@@ -28,6 +28,7 @@ import type { NodeState } from "./methods/node-state.ts";
 import type { ResolvedNodeOptions } from "./lifecycle/engine.ts";
 import type { Ring } from "./ownership/ring.ts";
 import type { RingOptions } from "./ownership/ring-options.ts";
+import type { Rings } from "./ownership/rings.ts";
 import { Presence } from "./presence/presence.ts";
 import type { RequestHandler, RequestOptions } from "./requests/request-options.ts";
 import type { NodeSerf } from "./serf/node-serf.ts";
@@ -281,6 +282,11 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
     return this.#life.facets.need("rings").views();
   }
 
+  /** @internal The agent opens rings for as long as its clients are connected. */
+  get openRings(): Pick<Rings, "open" | "find" | "followed" | "lend" | "takeBack"> {
+    return this.#life.facets.need("rings");
+  }
+
   /** The jobs that this node takes part in, and who runs them. */
   jobs(): JobView[] {
     return this.#life.facets.need("singles").views();
@@ -288,7 +294,12 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
 
   /** The maps, sets and counters that this node has open. */
   maps(): MapView[] {
-    return this.#life.facets.maps?.views() ?? [];
+    return this.heldMaps().map((held) => held.view());
+  }
+
+  /** @internal The agent makes the views one by one: each names all holders. */
+  heldMaps(): { readonly name: string; view(): MapView }[] {
+    return this.#life.facets.maps?.held() ?? [];
   }
 
   /**

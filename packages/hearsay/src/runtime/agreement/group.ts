@@ -96,6 +96,11 @@ export class Group {
     );
   }
 
+  /** For how many ms it may act at least, by its own clock. */
+  get leaseMs(): number {
+    return this.mayAct ? (this.state?.leaseUntil ?? Infinity) - this.#ports.clock.now() : 0;
+  }
+
   /** Whether it has the tags of the ring. */
   get isEligible(): boolean {
     const local = this.#ports.host.running?.membership.local;

@@ -191,6 +191,11 @@ export class Ring {
     return this.#ports.group as Group;
   }
 
+  /** @internal For how many ms this node may act at least. The agent passes it on to its clients. */
+  get leaseMs(): number {
+    return this.group.leaseMs;
+  }
+
   /** @internal Why this node names no owner for any key. */
   get refusal(): Refused<NoOwnerReason> | undefined {
     return this.#hold().view.refusal;

@@ -56,9 +56,8 @@ export class PresenceTable {
     return bytes + memoryOf(entry) - (replaced === undefined ? 0 : memoryOf(replaced));
   }
 
-  /** Sorted. */
   keys(room: string): string[] {
-    return [...(this.#rooms.get(room)?.keys() ?? [])].sort();
+    return [...(this.#rooms.get(room)?.keys() ?? [])];
   }
 
   /** In the same order on all nodes. */

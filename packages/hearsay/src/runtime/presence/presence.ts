@@ -84,7 +84,13 @@ export class Presence<Meta = unknown> {
 
   /** All keys that are present, each once, sorted. */
   list(): Present<Meta>[] {
-    return this.#node.table.keys(this.room).map((key) => this.get(key) as Present<Meta>);
+    const keys = this.keys().sort();
+    return keys.map((key) => this.get(key) as Present<Meta>);
+  }
+
+  /** @internal In no order. The agent lists a large room in parts. */
+  keys(): string[] {
+    return this.#node.table.keys(this.room);
   }
 
   /** One key; `undefined` if it is absent. */

@@ -1,0 +1,116 @@
+/**
+ * What `hearsay handle` does: a program answers each request.
+ *
+ *     request ──▶ standard input ──▶ the program ──▶ standard output ──▶ answer
+ *                                         └─ a status other than 0 ──▶ error
+ *
+ * @module
+ */
+import { spawn } from "node:child_process";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Terminal } from "@hearsay/terminal";
+import { printable } from "@hearsay/terminal/printable";
+import { anything } from "../answers/form.ts";
+import { isHandlerEvent } from "../answers/held.ts";
+import type { HandlerEventJson } from "../http/client-handlers.ts";
+import { segment } from "./agent-client.ts";
+import type { AgentClient } from "./agent-client.ts";
+import { heldEvents, REOPEN_MS } from "./held-stream.ts";
+
+type Request = Extract<HandlerEventJson, { type: "request" }>;
+
+export interface Answering {
+  readonly name: string;
+  readonly command: readonly string[];
+  /** The body of the answer, from the output of the program. */
+  bodyOf(output: string): object;
+}
+
+/** Programs that `hearsay handle` runs at a time. Further requests fail with `ERR_HANDLER`. */
+const MAX_ANSWERING_PROGRAMS = 64;
+/** What the agent takes as an answer. */
+const OUTPUT_BYTES = 64 * 1024;
+
+/**
+ * Ends with `stop`.
+ * @throws CommandError if no agent answers at the first try
+ */
+export async function runAnswering(
+  agent: AgentClient,
+  answering: Answering,
+  terminal: Terminal,
+  stop: AbortSignal,
+): Promise<void> {
+  const note = (text: string): void => void terminal.stderr.write(`hearsay: ${printable(text)}\n`);
+  const running = new Map<string, AbortController>();
+  const answer = async (request: Request): Promise<void> => {
+    const path = `/v1/answers/${segment(request.id)}`;
+    const cancelled = new AbortController();
+    running.set(request.id, cancelled);
+    try {
+      if (running.size > MAX_ANSWERING_PROGRAMS) throw new Error("too many programs run already");
+      const output = await outputOf(answering.command, request, terminal, cancelled.signal);
+      const body = request.bytes === undefined ? answering.bodyOf(output.toString()) : output;
+      await agent.call("POST", path, anything, body);
+    } catch (error) {
+      if (cancelled.signal.aborted) return;
+      const { message } = error as Error;
+      note(`a request of ${request.from} has failed: ${message}`);
+      await agent.call("POST", `${path}/error`, anything, { message }).catch(() => {});
+    } finally {
+      running.delete(request.id);
+    }
+  };
+  const path = `/v1/handlers/${segment(answering.name)}`;
+  for (let isFirst = true; !stop.aborted; isFirst = false) {
+    try {
+      for await (const event of heldEvents(agent, path, isHandlerEvent, stop)) {
+        if (event.type === "open") note(`answering requests for ${event.name}`);
+        else if (event.type === "request") void answer(event);
+        else running.get(event.id)?.abort();
+      }
+      if (!stop.aborted) note(`the agent at ${agent.at} is gone; waiting for one`);
+    } catch (error) {
+      if (isFirst) throw error;
+    }
+    for (const cancelled of running.values()) cancelled.abort();
+    await sleep(REOPEN_MS, undefined, { signal: stop }).catch(() => {});
+  }
+}
+
+/** A text comes as it is, and other values as JSON. */
+function inputOf({ value, bytes }: Request): Uint8Array | string {
+  if (bytes !== undefined) return Buffer.from(bytes, "base64");
+  if (value === undefined) return "";
+  return `${typeof value === "string" ? value : JSON.stringify(value)}\n`;
+}
+
+function outputOf(
+  [file = "", ...args]: readonly string[],
+  request: Request,
+  terminal: Terminal,
+  signal: AbortSignal,
+): Promise<Buffer> {
+  const about = { HEARSAY_REQUEST_FROM: request.from, HEARSAY_REQUEST_KEY: request.key ?? "" };
+  const env = { ...terminal.env, ...about };
+  return new Promise((resolve, reject) => {
+    const child = spawn(file, args, { env, signal, stdio: ["pipe", "pipe", "inherit"] });
+    const pieces: Buffer[] = [];
+    let bytes = 0;
+    child.on("error", reject);
+    // A program need not read its input.
+    child.stdin.on("error", () => {}).end(inputOf(request));
+    child.stdout.on("data", (piece: Buffer) => {
+      pieces.push(piece);
+      bytes += piece.length;
+      if (bytes <= OUTPUT_BYTES) return;
+      reject(new Error(`expected at most ${OUTPUT_BYTES} bytes of output, got more`));
+      child.stdout.destroy();
+      child.kill();
+    });
+    child.on("close", (status, by) => {
+      if (status === 0) resolve(Buffer.concat(pieces));
+      else reject(new Error(`${file} has ended with ${by ?? `status ${status}`}`));
+    });
+  });
+}

@@ -1,0 +1,83 @@
+/**
+ * The calls of the commands for rings, jobs, requests, presence and Serf's queries.
+ * @module
+ */
+import { anything } from "../answers/form.ts";
+import { isAnswerValue, isJobs, isOwners, isRings, isRoom } from "../answers/held.ts";
+import { isSerfEvent } from "../answers/serf.ts";
+import type { JobJson } from "../http/job-routes.ts";
+import type { RoomJson } from "../http/presence-routes.ts";
+import type { ValueJson } from "../http/request-values.ts";
+import type { OwnersJson, RingJson } from "../http/ring-routes.ts";
+import { queryOf, segment } from "./agent-client.ts";
+import type { AgentClient } from "./agent-client.ts";
+import type { AgentAnswer } from "./request.ts";
+
+/** The agent reports a timeout by itself, well before this further time is over. */
+const SPARE_MS = 15_000;
+
+export class HeldCalls {
+  readonly #agent: AgentClient;
+
+  constructor(agent: AgentClient) {
+    this.#agent = agent;
+  }
+
+  jobs(): Promise<{ jobs: JobJson[] }> {
+    return this.#agent.call("GET", "/v1/jobs", isJobs);
+  }
+
+  rings(): Promise<{ rings: RingJson[] }> {
+    return this.#agent.call("GET", "/v1/rings", isRings);
+  }
+
+  changeRing(method: "PUT" | "DELETE", ring: string, options: object = {}): Promise<unknown> {
+    return this.#agent.call(method, `/v1/rings/${segment(ring)}${queryOf(options)}`, anything);
+  }
+
+  owners(ring: string, key: string, count: number | undefined): Promise<OwnersJson> {
+    const path = `/v1/rings/${segment(ring)}/owners/${segment(key)}${queryOf({ count })}`;
+    return this.#agent.call("GET", path, isOwners);
+  }
+
+  request(
+    name: string,
+    query: { readonly timeoutMs: number },
+    body: object | undefined,
+  ): Promise<ValueJson> {
+    const path = `/v1/requests/${segment(name)}${queryOf(query)}`;
+    const signal = AbortSignal.timeout(query.timeoutMs + SPARE_MS);
+    return this.#agent.call("POST", path, isAnswerValue, body, signal);
+  }
+
+  /** All pages. */
+  async present(room: string): Promise<RoomJson["present"]> {
+    const all: RoomJson["present"] = [];
+    let after: string | undefined;
+    do {
+      const path = `/v1/presence/${segment(room)}${queryOf({ after })}`;
+      const page = await this.#agent.call("GET", path, isRoom);
+      all.push(...page.present);
+      after = page.next;
+    } while (after !== undefined);
+    return all;
+  }
+
+  roomChanges(room: string, stop: AbortSignal): Promise<AgentAnswer> {
+    return this.#agent.stream("GET", `/v1/presence/${segment(room)}/changes`, stop);
+  }
+
+  track(
+    room: string,
+    key: string,
+    meta: object | undefined,
+    stop: AbortSignal,
+  ): Promise<AgentAnswer> {
+    const path = `/v1/presence/${segment(room)}/keys/${segment(key)}`;
+    return this.#agent.stream("POST", path, stop, meta);
+  }
+
+  respond(id: string, payload: Uint8Array): Promise<{ name: string; bytes: number }> {
+    return this.#agent.call("POST", `/v1/serf/answers/${segment(id)}`, isSerfEvent, payload);
+  }
+}

@@ -1,0 +1,172 @@
+/**
+ * What `hearsay single` and `hearsay lock` do.
+ *
+ *     waiting ──granted──▶ the program runs ──it ends, or a signal──▶ the exit status
+ *        ▲                       │ the lease is lost, or the agent is gone: the program is ended
+ *        └──────── a job ────────┴── a lock ──▶ an error
+ *
+ * @module
+ */
+import { constants } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+import { CommandError, UsageError } from "@hearsay/terminal";
+import type { Terminal } from "@hearsay/terminal";
+import { printable } from "@hearsay/terminal/printable";
+import { isLeaseEvent } from "../answers/held.ts";
+import type { LeaseEventJson } from "../http/client-leases.ts";
+import { queryOf, segment } from "./agent-client.ts";
+import type { AgentClient } from "./agent-client.ts";
+import { GuardedRun } from "./guarded-run.ts";
+import type { GuardedProgram } from "./guarded-run.ts";
+import { heldEvents, REOPEN_MS } from "./held-stream.ts";
+
+export interface Holding extends GuardedProgram {
+  readonly kind: "job" | "lock";
+  readonly name: string;
+  /** Parameters of the route. */
+  readonly query: object;
+}
+
+/** The agent takes the grant from a command that is frozen for so long. */
+const TTL_MS = 10_000;
+const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const;
+
+/**
+ * @returns the exit status
+ * @throws CommandError
+ */
+export async function runHolding(
+  agent: AgentClient,
+  holding: Holding,
+  terminal: Terminal,
+): Promise<number> {
+  if (process.platform === "win32") {
+    throw new UsageError("this command needs process groups, which Windows does not have");
+  }
+  const holder = new Holder(agent, holding, terminal);
+  const onSignal = (signal: NodeJS.Signals): void => holder.interrupt(signal);
+  for (const signal of SIGNALS) process.on(signal, onSignal);
+  try {
+    return await holder.hold();
+  } finally {
+    for (const signal of SIGNALS) process.off(signal, onSignal);
+  }
+}
+
+class Holder {
+  readonly #agent: AgentClient;
+  readonly #holding: Holding;
+  readonly #terminal: Terminal;
+  readonly #what: string;
+  /** Aborts when the command is to end. */
+  readonly #done = new AbortController();
+  #outcome: number | CommandError = 0;
+  #run: GuardedRun | undefined;
+  /** Resolves when the last run has ended, and its grant is given back. */
+  #settled: Promise<void> = Promise.resolve();
+  /** Why the present run must end. */
+  #loss: string | undefined;
+  #isInterrupted = false;
+  #hasConnected = false;
+  #lastNote = "";
+
+  constructor(agent: AgentClient, holding: Holding, terminal: Terminal) {
+    this.#agent = agent;
+    this.#holding = holding;
+    this.#terminal = terminal;
+    this.#what = `${holding.kind} ${printable(holding.name)}`;
+  }
+
+  async hold(): Promise<number> {
+    const { kind, name, query } = this.#holding;
+    const path = `/v1/${kind}s/${segment(name)}${queryOf({ ...query, ttlMs: TTL_MS })}`;
+    const { signal } = this.#done;
+    while (!signal.aborted) {
+      let why = `the agent at ${this.#agent.at} has gone, or has ended the connection`;
+      try {
+        for await (const event of heldEvents(this.#agent, path, isLeaseEvent, signal)) {
+          await this.#take(event);
+        }
+      } catch (error) {
+        if (!this.#hasConnected) throw error;
+        why = (error as Error).message;
+      }
+      this.#lose(why);
+      await this.#settled;
+      if (kind === "lock") this.#end(new CommandError(`${this.#what}: ${why}`));
+      if (!signal.aborted) this.#note(`${why}; trying again`);
+      await sleep(REOPEN_MS, undefined, { signal }).catch(() => {});
+    }
+    if (typeof this.#outcome === "number") return this.#outcome;
+    throw this.#outcome;
+  }
+
+  interrupt(signal: NodeJS.Signals): void {
+    this.#isInterrupted = true;
+    if (this.#run === undefined) this.#end(this.#statusAfter(128 + constants.signals[signal]));
+    else this.#run.stop(signal);
+  }
+
+  async #take(event: LeaseEventJson): Promise<void> {
+    this.#hasConnected = true;
+    if (event.type === "lost") return this.#lose(printable(event.message));
+    if (event.type === "waiting") return this.#note("waiting for its turn");
+    if (event.type === "error") {
+      this.#lose(printable(event.message));
+      await this.#settled;
+      return this.#end(new CommandError(printable(event.message)));
+    }
+    await this.#settled;
+    if (this.#done.signal.aborted) return;
+    this.#note(`running here, with token ${event.token}`);
+    this.#loss = undefined;
+    this.#run = new GuardedRun(this.#agent, event, this.#holding);
+    this.#settled = this.#settle(this.#run);
+  }
+
+  #lose(why: string): void {
+    if (this.#run === undefined || this.#loss !== undefined) return;
+    this.#loss = why;
+    this.#run.stop("SIGTERM");
+  }
+
+  async #settle(run: GuardedRun): Promise<void> {
+    const report = await run.ended;
+    this.#run = undefined;
+    const late =
+      report?.isLate === true ? "the agent has not renewed the lease in time" : undefined;
+    const loss = late ?? this.#loss;
+    // Nothing says that the program is gone, so the lease runs out by itself.
+    if (report === undefined) {
+      return this.#end(new CommandError(`${this.#what}: the guard of the program was killed`));
+    }
+    if (report.failure !== undefined) {
+      const file = JSON.stringify(this.#holding.command[0]);
+      this.#terminal.stderr.write(`hearsay: cannot run ${printable(file)}: ${report.failure}\n`);
+      this.#end(report.failure === "ENOENT" ? 127 : 126);
+    } else if (loss === undefined) this.#end(this.#statusAfter(report.status ?? 1));
+    else if (this.#holding.kind === "lock") {
+      this.#end(new CommandError(`${this.#what} was lost, and its program was ended: ${loss}`));
+    } else if (this.#isInterrupted) this.#end(0);
+    else this.#note(`the program was ended: ${loss}`);
+    await run.release();
+  }
+
+  /** A signal is the usual end of a job. */
+  #statusAfter(status: number): number {
+    return this.#holding.kind === "job" && this.#isInterrupted ? 0 : status;
+  }
+
+  #end(outcome: number | CommandError): void {
+    if (this.#done.signal.aborted) return;
+    this.#outcome = outcome;
+    this.#done.abort();
+  }
+
+  /** A lock is part of a script, whose output it leaves alone. */
+  #note(text: string): void {
+    if (this.#holding.kind === "lock" || text === this.#lastNote) return;
+    this.#lastNote = text;
+    this.#terminal.stderr.write(`hearsay: ${this.#what}: ${text}\n`);
+  }
+}

@@ -1,0 +1,48 @@
+/**
+ * What the commands for rings, jobs, locks, requests and presence share.
+ * @module
+ */
+import { UsageError } from "@hearsay/terminal";
+import type { AgentClient } from "../client/agent-client.ts";
+import type { HeldCalls } from "../client/held-calls.ts";
+import type { Flags } from "../configuration/option-sources.ts";
+import type { OptionSpelling } from "../configuration/options.ts";
+
+export function ringOptions(usualPolicy: string): readonly OptionSpelling[] {
+  return [
+    {
+      key: "policy",
+      flags: "--policy <policy>",
+      description: `which side of a cut network acts: majority, oldest, none, all or quorum:3 (default: ${usualPolicy})`,
+    },
+    {
+      key: "tag",
+      flags: "--tag <key=value>",
+      description: "only members with this tag take part; repeatable",
+      list: true,
+    },
+  ];
+}
+
+export function ringQuery({ policy, tag }: Flags): object {
+  return { policy, tags: Array.isArray(tag) ? tag.join(",") : undefined };
+}
+
+export async function callsOf(agent: AgentClient | Promise<AgentClient>): Promise<HeldCalls> {
+  const [client, code] = await Promise.all([agent, import("../client/held-calls.ts")]);
+  return new code.HeldCalls(client);
+}
+
+/** A flag with seconds, in ms. @throws UsageError */
+export function msFlag(flags: Flags, key: string): number | undefined {
+  const text = flags[key];
+  if (text === undefined) return undefined;
+  const seconds = Number(text);
+  if (seconds >= 0.001 && seconds <= 86_400) return Math.round(1000 * seconds);
+  throw new UsageError(`--${key}: expected seconds, 0.001 to 86400, got ${JSON.stringify(text)}`);
+}
+
+/** A body of any JSON value, also of one that is no object. */
+export function jsonBody(value: unknown): object {
+  return { toJSON: () => value };
+}

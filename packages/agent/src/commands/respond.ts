@@ -1,0 +1,20 @@
+/**
+ * `hearsay respond`.
+ * @module
+ */
+import { printable } from "@hearsay/terminal/printable";
+import type { Flags } from "../configuration/option-sources.ts";
+import { askingCommand } from "./command.ts";
+import type { AddCommand } from "./command.ts";
+import { callsOf } from "./held-options.ts";
+
+export const addRespond: AddCommand = (program, context) => {
+  askingCommand(program, "respond", "answer a query that hearsay monitor has shown")
+    .argument("<id>", "id of the query")
+    .argument("[payload...]", "the answer, words with a space between them")
+    .action(async (id: string, words: string[], flags: Flags) => {
+      const calls = await callsOf(context.client(flags));
+      const { name, bytes } = await calls.respond(id, Buffer.from(words.join(" ")));
+      context.print(`answered query ${printable(name)} with ${bytes} bytes`);
+    });
+};

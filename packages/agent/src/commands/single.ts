@@ -1,0 +1,48 @@
+/**
+ * `hearsay single`, `hearsay lock` and `hearsay jobs`.
+ * @module
+ */
+import { printable } from "@hearsay/terminal/printable";
+import type { Flags } from "../configuration/option-sources.ts";
+import { addOptions, askingCommand } from "./command.ts";
+import type { AddCommand } from "./command.ts";
+import { callsOf, msFlag, ringOptions, ringQuery } from "./held-options.ts";
+
+const KINDS = [
+  ["job", "single", "run a program on exactly one of the machines that run this command"],
+  ["lock", "lock", "wait for a lock, run a program, and end with its exit status"],
+] as const;
+
+export const addJobsAndLocks: AddCommand = (program, context) => {
+  for (const [kind, usage, description] of KINDS) {
+    const usualRing = kind === "job" ? "the name of the job" : "hearsay.locks";
+    const declared = addOptions(askingCommand(program, usage, description), ringOptions("majority"))
+      .argument("<name>", `name of the ${kind}`)
+      .argument("<program...>", "after --, the program and its arguments")
+      .option("--ring <name>", `the ring whose members vote (default: ${usualRing})`)
+      .option("--grace <seconds>", "from SIGTERM to SIGKILL, while the lease lasts (default: 10)");
+    if (kind === "lock") declared.option("--timeout <seconds>", "how long to wait for the lock");
+    declared.action(async (name: string, command: string[], flags: Flags) => {
+      const graceMs = msFlag(flags, "grace") ?? 10_000;
+      const timeoutMs = msFlag(flags, "timeout");
+      const query = { ...ringQuery(flags), ring: flags["ring"], timeoutMs };
+      const { terminal } = context;
+      const agent = await context.client(flags);
+      const { runHolding } = await import("../client/holding.ts");
+      const holding = { kind, name, query, command, graceMs, env: terminal.env };
+      context.end(await runHolding(agent, holding, terminal));
+    });
+  }
+  askingCommand(program, "jobs", "list the jobs of an agent, and where they run")
+    .option("--json", "print JSON")
+    .action(async (flags: Flags) => {
+      const result = await (await callsOf(context.client(flags))).jobs();
+      const { haltWords } = await import("../output/held-lines.ts");
+      const rows = result.jobs.map(({ name, runner, halt }) => [
+        printable(name),
+        printable(runner ?? "-"),
+        haltWords(halt),
+      ]);
+      await context.showTable(flags, result, ["JOB", "RUNNER", "HALTED"], rows);
+    });
+};

@@ -1,0 +1,33 @@
+/**
+ * The routes by which programs in other languages use rings, jobs, locks, requests, presence and Serf's events.
+ * @module
+ */
+import { MAX_HELD_STREAMS } from "./feed.ts";
+import { HeldRings } from "./held-rings.ts";
+import type { RingNode } from "./held-rings.ts";
+import { jobRoutes } from "./job-routes.ts";
+import type { JobNode } from "./job-routes.ts";
+import { presenceRoutes } from "./presence-routes.ts";
+import type { PresenceNode } from "./presence-routes.ts";
+import { requestRoutes } from "./request-routes.ts";
+import type { RequestNode } from "./request-routes.ts";
+import { ringRoutes } from "./ring-routes.ts";
+import type { Route } from "./route.ts";
+import { serfNoticeRoutes } from "./serf-notice-routes.ts";
+import type { SerfNode } from "./serf-routes.ts";
+import { StreamSlots } from "./stream-slots.ts";
+
+export type HeldNode = RingNode & JobNode & RequestNode & PresenceNode & SerfNode;
+
+/** @param slots for streams that only read. Those that hold something have their own, so that readers cannot keep a job from starting. */
+export function heldRoutes(node: HeldNode, slots: StreamSlots): readonly Route[] {
+  const held = new StreamSlots(MAX_HELD_STREAMS);
+  const rings = new HeldRings(node);
+  return [
+    ...serfNoticeRoutes(node, slots),
+    ...ringRoutes(node, rings, held),
+    ...jobRoutes(node, rings, held),
+    ...requestRoutes(node, held),
+    ...presenceRoutes(node, slots, held),
+  ];
+}

@@ -1,0 +1,151 @@
+/**
+ * Jobs and locks over HTTP. A client holds one while it stays connected.
+ *
+ *     GET    /v1/jobs             the jobs of this agent, and their runners
+ *     POST   /v1/jobs/:name       waiting, granted, lost, granted, …
+ *     POST   /v1/locks/:name      waiting, granted, lost
+ *     POST   /v1/leases/:lease    how long the grant lasts at least
+ *     DELETE /v1/leases/:lease    the work has ended
+ *
+ * @see docs/guides/any-language.md
+ * @module
+ */
+import type { HearsayNode } from "hearsay";
+import * as z from "zod";
+import { ClientJobs } from "./client-jobs.ts";
+import { ClientLeases, leaseEventSchema } from "./client-leases.ts";
+import type { LeaseEventJson } from "./client-leases.ts";
+import { ApiError } from "./errors.ts";
+import { openFeed } from "./feed.ts";
+import { LOCKS_RING, RING_QUERY } from "./held-rings.ts";
+import type { HeldRings } from "./held-rings.ts";
+import { haltJson, haltSchema } from "./ring-routes.ts";
+import { actionRoute, eventsRoute, readingRoute } from "./route.ts";
+import type { Route } from "./route.ts";
+import type { StreamSlots } from "./stream-slots.ts";
+
+export type JobNode = Pick<HearsayNode, "jobs" | "single" | "lock">;
+
+const jobSchema = z.object({ name: z.string(), runner: z.string().nullable(), halt: haltSchema });
+
+export type JobJson = z.output<typeof jobSchema>;
+
+/** A parameter with a time of up to a day. */
+export function msParameter(description: string) {
+  const rule = "milliseconds, 1 to 86400000";
+  return z
+    .string()
+    .regex(/^[1-9]\d*$/u, rule)
+    .refine((text) => Number(text) <= 86_400_000, rule)
+    .optional()
+    .describe(description);
+}
+
+const HOLDING_QUERY = {
+  policy: RING_QUERY.policy,
+  tags: RING_QUERY.tags,
+  ring: z.string().optional().describe("the ring whose members vote"),
+  ttlMs: msParameter("the grant ends when it is not renewed for so long; never if left out"),
+};
+
+const ERRORS = ["ERR_OPTION", "ERR_QUERY", "ERR_QUEUE_FULL", "ERR_TOO_MANY_STREAMS"] as const;
+
+export function jobRoutes(node: JobNode, rings: HeldRings, slots: StreamSlots): readonly Route[] {
+  const leases = new ClientLeases();
+  const jobs = new ClientJobs(node, leases);
+  return [
+    readingRoute({
+      method: "GET",
+      path: "/v1/jobs",
+      operation: "listJobs",
+      summary: "the jobs that this agent takes part in, and their runners",
+      answer: z.object({ jobs: z.array(jobSchema) }),
+      handle: () => ({
+        jobs: node
+          .jobs()
+          .map(({ name, runner, halt }) => ({
+            name,
+            runner: runner ?? null,
+            halt: haltJson(halt),
+          })),
+      }),
+    }),
+    eventsRoute({
+      method: "POST",
+      path: "/v1/jobs/{name}",
+      operation: "holdJob",
+      summary: "take part in a job while connected; one client in the cluster is granted it",
+      query: HOLDING_QUERY,
+      events: leaseEventSchema,
+      errors: [...ERRORS, "ERR_IN_USE"],
+      handle: ({ params: { name }, query }) =>
+        openFeed<LeaseEventJson>(slots, (feed) => {
+          const { ring, release } = rings.holdExclusive(query.ring ?? name, query);
+          feed.onEnd(release);
+          feed.push({ type: "waiting", name });
+          jobs.join(name, ring.name, { feed, ring, ttlMs: msOf(query.ttlMs) });
+        }),
+    }),
+    lockRoute(node, rings, leases, slots),
+    actionRoute({
+      method: "POST",
+      path: "/v1/leases/{lease}",
+      operation: "renewLease",
+      summary: "how long no other client gets this job or lock, counted from before the request",
+      answer: z.object({ validMs: z.number() }),
+      errors: ["ERR_LEASE_OVER"],
+      handle: ({ params: { lease } }) => ({ validMs: leases.renew(lease) }),
+    }),
+    actionRoute({
+      method: "DELETE",
+      path: "/v1/leases/{lease}",
+      operation: "releaseLease",
+      summary: "give a job or lock back at once, because its work has ended",
+      answer: z.object({ wasHeld: z.boolean() }),
+      handle: ({ params: { lease } }) => ({ wasHeld: leases.release(lease) }),
+    }),
+  ];
+}
+
+function lockRoute(
+  node: JobNode,
+  rings: HeldRings,
+  leases: ClientLeases,
+  slots: StreamSlots,
+): Route {
+  return eventsRoute({
+    method: "POST",
+    path: "/v1/locks/{name}",
+    operation: "holdLock",
+    summary: "wait for a lock, and hold it while connected",
+    query: { ...HOLDING_QUERY, timeoutMs: msParameter("how long to wait; for ever if left out") },
+    events: leaseEventSchema,
+    errors: ERRORS,
+    handle: ({ params: { name }, query }) =>
+      openFeed<LeaseEventJson>(slots, (feed) => {
+        if (query.policy === "all") {
+          throw new ApiError("ERR_QUERY", "policy: expected one that lets one side act, got all");
+        }
+        const { ring, release } = rings.holdExclusive(query.ring ?? LOCKS_RING, query);
+        const gone = new AbortController();
+        feed.onEnd(() => gone.abort());
+        feed.push({ type: "waiting", name });
+        const client = { feed, ring, ttlMs: msOf(query.ttlMs) };
+        const timeoutMs = msOf(query.timeoutMs);
+        const options = { ring: ring.name, signal: gone.signal, ...(timeoutMs && { timeoutMs }) };
+        const held = node.lock(
+          name,
+          async (run) => {
+            await leases.hold(client, run);
+            feed.end();
+          },
+          options,
+        );
+        void held.catch((error: unknown) => feed.fail(error)).finally(release);
+      }),
+  });
+}
+
+function msOf(text: string | undefined): number | undefined {
+  return text === undefined ? undefined : Number(text);
+}

@@ -1,0 +1,181 @@
+/**
+ * Requests over HTTP.
+ *
+ *     POST /v1/requests/:name          asks the owner of a key, or a member
+ *     POST /v1/requests/:name/parts    the same, for an answer in parts
+ *     POST /v1/handlers/:name          the requests of a name, while the client is connected
+ *     POST /v1/answers/:id             answers one; /error fails it
+ *
+ * @see docs/guides/any-language.md
+ * @module
+ */
+import type { HearsayNode, RequestOptions } from "hearsay";
+import * as z from "zod";
+import { ClientHandlers, handlerEventSchema } from "./client-handlers.ts";
+import type { HandlerEventJson } from "./client-handlers.ts";
+import { ApiError } from "./errors.ts";
+import { failureSchema, openFeed } from "./feed.ts";
+import { checkPublicName } from "./held-rings.ts";
+import { msParameter } from "./job-routes.ts";
+import { MAX_REQUEST_VALUE_BYTES, VALUE_BODY, VALUE_FIELDS } from "./request-values.ts";
+import { valueJson, valueOfBody } from "./request-values.ts";
+import { bytesRoute, eventsRoute, writingRoute } from "./route.ts";
+import type { Route } from "./route.ts";
+import type { StreamSlots } from "./stream-slots.ts";
+import { withBody } from "./with-body.ts";
+
+export type RequestNode = Pick<
+  HearsayNode,
+  "handle" | "request" | "requestTo" | "stream" | "streamFrom"
+>;
+
+const ASKING_QUERY = {
+  key: z.string().optional().describe("asks the member that owns this key"),
+  member: z.string().optional().describe("asks the member with this name"),
+  timeoutMs: msParameter("how long the answer may take; 10000 if left out"),
+  retry: z
+    .enum(["true", "false"], "true or false")
+    .optional()
+    .describe("asks again if a member was lost; the handler may then run twice"),
+};
+
+type AskingQuery = { readonly [K in keyof typeof ASKING_QUERY]: string | undefined };
+
+const partSchema = z.discriminatedUnion("type", [
+  z.object({ type: z.literal("part"), ...VALUE_FIELDS }),
+  z.object({ type: z.literal("end") }),
+  failureSchema,
+]);
+
+const BODY = { bytes: VALUE_BODY, maxBytes: MAX_REQUEST_VALUE_BYTES };
+const answered = z.object({ id: z.string() });
+
+export function requestRoutes(node: RequestNode, slots: StreamSlots): readonly Route[] {
+  return [
+    bytesRoute({
+      method: "POST",
+      path: "/v1/requests/{name}",
+      operation: "request",
+      summary: "ask the owner of a key, or a member, and wait for its answer",
+      ...BODY,
+      query: ASKING_QUERY,
+      answer: z.object(VALUE_FIELDS),
+      errors: [
+        "ERR_HANDLER",
+        "ERR_NO_HANDLER",
+        "ERR_NO_OWNER",
+        "ERR_OPTION",
+        "ERR_QUERY",
+        "ERR_QUEUE_FULL",
+        "ERR_TIMEOUT",
+        "ERR_UNANSWERED",
+        "ERR_UNKNOWN_MEMBER",
+      ],
+      handle: async ({ params: { name }, query, body, request }) => {
+        const [target, options] = questionOf(name, query);
+        const value = valueOfBody(request, body);
+        return valueJson(
+          await (query.key === undefined
+            ? node.requestTo(target, name, value, options)
+            : node.request(name, target, value, options)),
+        );
+      },
+    }),
+    partsRoute(node, slots),
+    ...answeringRoutes(new ClientHandlers(node), slots),
+  ];
+}
+
+function partsRoute(node: RequestNode, slots: StreamSlots): Route {
+  return withBody(BODY, (body) =>
+    eventsRoute({
+      method: "POST",
+      path: "/v1/requests/{name}/parts",
+      operation: "requestParts",
+      summary: "the same, for a handler that answers with a stream",
+      query: ASKING_QUERY,
+      events: partSchema,
+      errors: ["ERR_OPTION", "ERR_QUERY", "ERR_TOO_MANY_STREAMS"],
+      handle: ({ params: { name }, query, request }) =>
+        openFeed<z.input<typeof partSchema>>(slots, (feed) => {
+          const [target, asked] = questionOf(name, query);
+          const gone = new AbortController();
+          const options = { ...asked, signal: gone.signal };
+          const value = valueOfBody(request, body);
+          const parts =
+            query.key === undefined
+              ? node.streamFrom(target, name, value, options)
+              : node.stream(name, target, value, options);
+          async function* events(): AsyncGenerator<z.input<typeof partSchema>, void> {
+            try {
+              for await (const part of parts) yield { type: "part", ...valueJson(part) };
+              feed.push({ type: "end" });
+              feed.end();
+            } catch (error) {
+              feed.fail(error);
+            }
+          }
+          feed.onEnd(() => gone.abort());
+          feed.openWith(events());
+        }),
+    }),
+  );
+}
+
+function answeringRoutes(handlers: ClientHandlers, slots: StreamSlots): readonly Route[] {
+  return [
+    eventsRoute({
+      method: "POST",
+      path: "/v1/handlers/{name}",
+      operation: "handleRequests",
+      summary: "receive the requests of a name while connected",
+      events: handlerEventSchema,
+      errors: ["ERR_OPTION", "ERR_QUERY", "ERR_TOO_MANY_STREAMS"],
+      handle: ({ params: { name } }) =>
+        openFeed<HandlerEventJson>(slots, (feed) => {
+          checkPublicName(name);
+          feed.push({ type: "open", name });
+          handlers.add(name, feed);
+        }),
+    }),
+    bytesRoute({
+      method: "POST",
+      path: "/v1/answers/{id}",
+      operation: "answerRequest",
+      summary: "answer a request",
+      ...BODY,
+      answer: answered,
+      errors: ["ERR_NOT_FOUND"],
+      handle: ({ params: { id }, body, request }) => {
+        const value = valueOfBody(request, body);
+        handlers.take(id).resolve(value);
+        return { id };
+      },
+    }),
+    writingRoute({
+      method: "POST",
+      path: "/v1/answers/{id}/error",
+      operation: "failRequest",
+      summary: "fail a request; the member that asked gets ERR_HANDLER",
+      body: z.strictObject({ message: z.string(), code: z.string().optional() }),
+      answer: answered,
+      errors: ["ERR_NOT_FOUND"],
+      handle: ({ params: { id }, body: { message, code } }) => {
+        handlers.take(id).reject(Object.assign(new Error(message), { code }));
+        return { id };
+      },
+    }),
+  ];
+}
+
+/** The key or the member, and the options. @throws ApiError `ERR_QUERY` */
+function questionOf(name: string, query: AskingQuery): [target: string, RequestOptions] {
+  checkPublicName(name);
+  const { key, member, timeoutMs, retry } = query;
+  const target = key ?? member;
+  if (target === undefined || (key !== undefined && member !== undefined)) {
+    const got = target === undefined ? "neither" : "both";
+    throw new ApiError("ERR_QUERY", `expected key or member, got ${got}`);
+  }
+  return [target, { retry: retry === "true", ...(timeoutMs && { timeoutMs: Number(timeoutMs) }) }];
+}

@@ -1,0 +1,47 @@
+/**
+ * Serf's events and queries, halts, values and presence, as lines for people.
+ * @module
+ */
+import { printable } from "@hearsay/terminal/printable";
+import { parsed } from "../answers/form.ts";
+import { isRoomChange, isSerfNotice } from "../answers/held.ts";
+import type { RoomJson } from "../http/presence-routes.ts";
+import type { RingJson } from "../http/ring-routes.ts";
+
+/** In the columns of the other events; nothing for the first event of a stream, and for unknown ones. */
+export function serfNoticeLine(data: string): string | undefined {
+  const notice = parsed(data, isSerfNotice);
+  if (notice === undefined || notice.type === "open") return undefined;
+  if (notice.type === "missed") {
+    const words = `${notice.count} events and queries of Serf came too fast to be shown`;
+    return [new Date().toISOString(), "missed".padEnd(10), words].join("  ");
+  }
+  const payload = Buffer.from(notice.payload, "base64").toString("utf8");
+  const asked = notice.type === "query" ? `(from ${notice.from}, id ${notice.id})` : "";
+  const facts = [notice.name, payload, asked].filter((fact) => fact !== "").map(printable);
+  return [notice.at, notice.type.padEnd(10), ...facts].join("  ");
+}
+
+export function haltWords(halt: RingJson["halt"]): string {
+  if (halt === null) return "";
+  return printable(`for ${Math.round(halt.forMs / 1000)} s: ${halt.words}. ${halt.cure}`);
+}
+
+export function presentLine({ key, metas }: RoomJson["present"][number]): string {
+  const shown = metas.filter((meta) => meta !== null).map((meta) => JSON.stringify(meta));
+  return [key, ...shown].map(printable).join("  ");
+}
+
+export function roomChangeLines(data: string): { line: string; counts: boolean } | undefined {
+  const change = parsed(data, isRoomChange);
+  if (change === undefined) return undefined;
+  if (change.type === "error") return { line: printable(change.message), counts: false };
+  const lists =
+    change.type === "present"
+      ? { present: change.present }
+      : { join: change.joins, leave: change.leaves, update: change.updates };
+  const lines = Object.entries(lists).flatMap(([word, list]: [string, RoomJson["present"]]) =>
+    list.map((present) => `${word.padEnd(7)}  ${presentLine(present)}`),
+  );
+  return { line: lines.join("\n") || "the room is empty", counts: change.type === "diff" };
+}
