@@ -14,6 +14,7 @@ import type { Transport } from "hearsay/runtime";
 import type { RecordingOptions, RecordingSink } from "hearsay/recording";
 import { defineAggregates } from "./aggregates.ts";
 import { createApi } from "../http/api.ts";
+import { mapBrowserRoutes } from "../http/dashboard-maps.ts";
 import { serfActivityRoute } from "../http/dashboard-serf.ts";
 import type { Access } from "../http/guard.ts";
 import type { HttpServer } from "../http/server.ts";
@@ -149,7 +150,11 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     access: accessOf(settings, token),
     readyMembers: settings.readyMembers,
     whyNotReady: settings.discovery === undefined ? undefined : readinessOf(node),
-    routes: [...pageRoutes(), serfActivityRoute(hasSerf ? node.serf : undefined, eventHandlers)],
+    routes: [
+      ...pageRoutes(),
+      ...mapBrowserRoutes(node),
+      serfActivityRoute(hasSerf ? node.serf : undefined, eventHandlers),
+    ],
   });
   const isSerfs = file?.node !== undefined;
   const mayMove = isSerfs && !hasOption("http", { flags, env, file });

@@ -7,6 +7,7 @@ import type { HearsayNode } from "hearsay";
 import * as z from "zod";
 import { createApi, serverOf } from "../http/api.ts";
 import type { ApiNode } from "../http/api.ts";
+import { mapBrowserRoutes } from "../http/dashboard-maps.ts";
 import { ApiError, errorAnswer } from "../http/errors.ts";
 import { jsonAnswer } from "../http/exchange.ts";
 import type { Answer, ApiRequest } from "../http/exchange.ts";
@@ -16,9 +17,9 @@ import { readingRoute } from "../http/route.ts";
 import type { Route } from "../http/route.ts";
 import { pageRoutes } from "../page/page-routes.ts";
 
-/** The agent's other routes write, or open the map or topic that they name. An examination only pings. */
+/** The agent's other routes write, or open the map or topic that they name. An examination only pings, and a view only reads. */
 const READING =
-  /^(?:(?:GET|HEAD) \/(?:page\/[^/]+|health|ready|metrics|v1\/(?:self|stats|history|events|maps|topics|jobs|rings|members(?:\/[^/]+(?:\/explain)?)?))?|POST \/v1\/examination)$/u;
+  /^(?:(?:GET|HEAD) \/(?:page\/[^/]+|health|ready|metrics|v1\/(?:self|stats|history|events|(?:dashboard\/)?maps|topics|jobs|rings|members(?:\/[^/]+(?:\/explain)?)?))?|POST \/v1\/(?:examination|members\/[^/]+\/view))$/u;
 /** Schemas quote the values that they refuse. */
 const UNQUOTED = "a value breaks its schema; the program's own trouble says where";
 /** Entries of a map that the handler shows. */
@@ -31,13 +32,15 @@ export function readOnlyApi(
   const api = createApi(observed(node, showValues), {
     access: { isGuarded: true },
     whyNotReady: readinessOf(node),
-    routes: pageRoutes(),
+    routes: [...pageRoutes(), ...mapBrowserRoutes(node)],
   });
-  const values = serverOf([valuesRoute(node)], { access: { isGuarded: true } });
+  const values = serverOf([valuesRoute(node), ...mapBrowserRoutes(node)], {
+    access: { isGuarded: true },
+  });
   return async (request) => {
     const [path = ""] = request.url.split("?");
     const asked = `${request.method} ${path}`;
-    const [, map] = /^GET \/v1\/maps\/([^/]+)$/u.exec(asked) ?? [];
+    const [, map] = /^GET \/v1\/(?:dashboard\/)?maps\/([^/]+)$/u.exec(asked) ?? [];
     try {
       if (READING.test(asked)) return await api.handle(request);
       if (map !== undefined && showValues) return await values(request);

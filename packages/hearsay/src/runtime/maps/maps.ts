@@ -131,6 +131,10 @@ export class Maps implements Facet {
     this.#lookups = new MapLookups(ports, this.#hosted, (name) => this.#named(name) !== undefined);
   }
 
+  get clockOffMs(): number {
+    return this.#clocks.offMs;
+  }
+
   /** Values can be updated by requests to the owners of their keys. */
   connect(node: UpdatingNode): void {
     this.#updates = new MapUpdates(node, (store) => this.#holdOwned(store));
@@ -187,8 +191,8 @@ export class Maps implements Facet {
     return { open: this.#open.size, loading: loading.length };
   }
 
-  views(): MapView[] {
-    return [...this.#open.values()].map(({ shared }) => shared.view());
+  held(): { readonly name: string; view(): MapView }[] {
+    return [...this.#open.values()].map(({ shared }) => shared);
   }
 
   /**
