@@ -149,7 +149,8 @@ export class ClusterMember<Metadata> {
    * `membership.goneMs`). Ordered by name. Empty while the node does not run.
    */
   members({ gone = false }: { readonly gone?: boolean } = {}): MemberView[] {
-    return this.#members.all(gone);
+    const now = this.#clock.now();
+    return this.#members.all(gone).filter((member) => this.#options.serf.isListed(member, now));
   }
 
   /** The member with this name. */
@@ -376,6 +377,6 @@ export class ClusterMember<Metadata> {
    * `streamBytesSent` only links and other streams. Traffic and members are 0 while the node does not run.
    */
   stats(): HearsayStats {
-    return statsOf(this.#life, this.#clock.now());
+    return statsOf(this.#life, this.#clock.now(), this.#options.serf);
   }
 }

@@ -7,6 +7,7 @@ import type { Instant } from "../../kernel/index.ts";
 import type { MemberView } from "../../membership/index.ts";
 import type { ChannelStats } from "../channels/node-channels.ts";
 import type { DriverStats } from "../host/driver.ts";
+import type { ResolvedSerfOptions } from "../serf/serf-options.ts";
 import type { Lifecycle } from "../lifecycle/lifecycle.ts";
 import { NO_SNAPSHOTS } from "../maps/index.ts";
 import type { SnapshotStats } from "../maps/index.ts";
@@ -58,11 +59,15 @@ const NO_TRAFFIC: NodeStats & DriverStats = {
   worstLatenessMs: 0,
 };
 
-export function statsOf({ running, facets, emitter }: Lifecycle, now: Instant): HearsayStats {
+export function statsOf(
+  { running, facets, emitter }: Lifecycle,
+  now: Instant,
+  { isListed }: ResolvedSerfOptions,
+): HearsayStats {
   const members = running?.membership.countByState() ?? { alive: 0, suspect: 0, dead: 0, left: 0 };
   const gone = { dead: 0, left: 0 };
-  for (const { state } of running?.membership.gone(now) ?? []) {
-    gone[state === "dead" ? state : "left"]++;
+  for (const member of running?.membership.gone(now) ?? []) {
+    if (isListed(member, now)) gone[member.state === "dead" ? "dead" : "left"]++;
   }
   const rings = facets.need("rings");
   const leased = running ? rings.views().filter(({ policy }) => policy !== "all") : [];

@@ -3,6 +3,8 @@
  * @module
  */
 import { checkInteger, checkNames, optionError } from "../../kernel/index.ts";
+import type { Instant } from "../../kernel/index.ts";
+import type { MemberView } from "../../membership/index.ts";
 import type { PatternMatcher, SerfConfig } from "../../serf/index.ts";
 
 /** Options of `node.serf`. */
@@ -27,14 +29,30 @@ export interface SerfOptions {
    * matches; other filters match no node, and are counted as `unreadableFilter`.
    */
   readonly matchPattern?: PatternMatcher;
+  /**
+   * Ms after which `members()` no longer lists a dead member, like Serf's `reconnect_timeout`.
+   * `membership.goneMs` limits it. @default Infinity
+   */
+  readonly reapDeadMs?: number;
+  /** The same for a member that has left, like Serf's `tombstone_timeout`. @default Infinity */
+  readonly reapLeftMs?: number;
 }
 
 export interface ResolvedSerfOptions {
   readonly config: Partial<SerfConfig>;
   readonly matchPattern: PatternMatcher | undefined;
+  /** Whether `members()` lists this member. */
+  readonly isListed: (member: MemberView, now: Instant) => boolean;
 }
 
-const NAMES = { maxEventBytes: true, maxQueryBytes: true, matchPattern: true, coordinates: true };
+const NAMES = {
+  maxEventBytes: true,
+  maxQueryBytes: true,
+  matchPattern: true,
+  coordinates: true,
+  reapDeadMs: true,
+  reapLeftMs: true,
+};
 
 const LEAST_BYTES = 64;
 
@@ -46,7 +64,10 @@ export function resolveSerfOptions(options: SerfOptions): ResolvedSerfOptions {
   if (typeof options !== "object" || options === null)
     throw optionError("serf", "an object", options);
   checkNames(options, NAMES, "serf");
-  const { matchPattern, ...config } = options;
+  const { matchPattern, reapDeadMs = Infinity, reapLeftMs = Infinity, ...config } = options;
+  for (const [name, ms] of Object.entries({ reapDeadMs, reapLeftMs })) {
+    if (ms !== Infinity) checkInteger(`serf.${name}`, ms, 0, Number.MAX_SAFE_INTEGER);
+  }
   const { coordinates = false, ...limits } = config;
   for (const [name, value] of Object.entries(limits)) {
     checkInteger(`serf.${name}`, value, LEAST_BYTES, MOST_BYTES);
@@ -57,5 +78,10 @@ export function resolveSerfOptions(options: SerfOptions): ResolvedSerfOptions {
   if (matchPattern !== undefined && typeof matchPattern !== "function") {
     throw optionError("serf.matchPattern", "a function", matchPattern);
   }
-  return { config, matchPattern };
+  const listedMs = { alive: Infinity, suspect: Infinity, dead: reapDeadMs, left: reapLeftMs };
+  return {
+    config,
+    matchPattern,
+    isListed: ({ state, stateChangedAt }, now) => now - stateChangedAt <= listedMs[state],
+  };
 }
