@@ -58,52 +58,55 @@ export function encodeFilters({ nodes = [], tags = {} }: QueryFilter): Uint8Arra
 /** Whether a member matches the filters. */
 export type FilterResult = "matches" | "differs" | "unknown";
 
-/** `unknown`: a filter that cannot be read, or that needs a matcher. */
+type MemberFilter = (member: SerfMember) => boolean | undefined;
+
+/** Reads the filters once, for any number of members. `unknown`: a filter that cannot be read, or that needs a matcher. */
 export function matchFilters(
   filters: Query["filters"],
-  member: SerfMember,
   matcher: PatternMatcher | undefined,
-): FilterResult {
-  if (filters !== undefined && filters.length > MAX_MATCHED_FILTERS) return "unknown";
-  for (const filter of filters ?? []) {
-    const result = matchFilter(filter, member, matcher);
-    if (result !== "matches") return result;
-  }
-  return "matches";
+): (member: SerfMember) => FilterResult {
+  if (filters !== undefined && filters.length > MAX_MATCHED_FILTERS) return () => "unknown";
+  const all = (filters ?? []).map((filter) => readFilter(filter, matcher));
+  return (member) => {
+    for (const filter of all) {
+      const isFound = filter?.(member);
+      if (isFound === undefined) return "unknown";
+      if (!isFound) return "differs";
+    }
+    return "matches";
+  };
 }
 
-function matchFilter(
+function readFilter(
   filter: Uint8Array | undefined,
-  { name, tags }: SerfMember,
   matcher: PatternMatcher | undefined,
-): FilterResult {
+): MemberFilter | undefined {
   try {
     const reader = new Reader(filter ?? new Uint8Array(0));
     const type = reader.uint8();
-    if (type === NODES) return NODE_FILTER.read(reader).includes(name) ? "matches" : "differs";
-    if (type !== TAG) return "unknown";
+    if (type === NODES) {
+      const names = new Set(NODE_FILTER.read(reader));
+      return ({ name }) => names.has(name);
+    }
+    if (type !== TAG) return undefined;
     const { tag, pattern } = TAG_FILTER.read(reader);
-    const isFound = findPattern(pattern, tags.get(tag) ?? "", matcher);
-    if (isFound === undefined) return "unknown";
-    return isFound ? "matches" : "differs";
+    const find = finderOf(pattern, matcher);
+    return ({ tags }) => find(tags.get(tag) ?? "");
   } catch (error) {
-    if (error instanceof DecodeError) return "unknown";
+    if (error instanceof DecodeError) return undefined;
     throw error;
   }
 }
 
-/** `undefined` for an expression that is more than plain text, where no matcher is given. */
-function findPattern(
+/** Finds `undefined` for an expression that is more than plain text, where no matcher is given. */
+function finderOf(
   pattern: string,
-  value: string,
   matcher: PatternMatcher | undefined,
-): boolean | undefined {
-  const plain = /^(\^?)([^\\^$.|?*+()[\]{}]*)(\$?)$/.exec(pattern);
-  if (plain !== null) {
-    const [, start, words = "", end] = plain;
-    if (start !== "" && end !== "") return value === words;
-    if (start !== "") return value.startsWith(words);
-    return end === "" ? value.includes(words) : value.endsWith(words);
-  }
-  return matcher?.(pattern, value);
+): (value: string) => boolean | undefined {
+  const [, start, words, end] = /^(\^?)([^\\^$.|?*+()[\]{}]*)(\$?)$/.exec(pattern) ?? [];
+  return (value) => {
+    if (words === undefined) return matcher?.(pattern, value);
+    if (start) return end ? value === words : value.startsWith(words);
+    return end ? value.endsWith(words) : value.includes(words);
+  };
 }

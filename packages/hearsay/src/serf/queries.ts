@@ -103,9 +103,8 @@ export class Queries {
       payload: payload.length === 0 ? undefined : payload,
     };
     if (!fits("query", QUERY.sizeOf(query), this.#maxBytes, id, effects)) return;
-    const asked = members.living().filter((member) => {
-      return matchFilters(query.filters, member, matchPattern) !== "differs";
-    });
+    const match = matchFilters(query.filters, matchPattern);
+    const asked = members.living().filter((member) => match(member) !== "differs");
     const names = asked.map((member) => member.name);
     this.#own.start(id, query, names, now, timeoutMs);
     this.take(query, false, now, rng, effects);
@@ -127,7 +126,7 @@ export class Queries {
       else this.#spreader.launch(query, now, rng, effects);
     }
     const { members, matchPattern } = this.#options;
-    const result = matchFilters(query.filters, members.self(), matchPattern);
+    const result = matchFilters(query.filters, matchPattern)(members.self());
     if (result === "unknown") effects.drop("unreadableFilter");
     if (result !== "matches") return;
     const address = formatAddress(query.addr, query.port);

@@ -106,8 +106,14 @@ type Viewed = Pick<
   "name" | "address" | "peer" | "state" | "incarnation" | "stateChangedAt" | "reason" | "versions"
 > & { readonly meta: Uint8Array | undefined };
 
+/** Longer metadata is read only once: a thousand members with a hundred tags each would hold the event loop. */
+const SHORT_META_BYTES = 64;
+const readMetas = /* @__PURE__ */ new WeakMap<Uint8Array, readonly [Tags, ChannelSet]>();
+
 export function viewOf(member: Viewed): MemberView {
   const meta = member.meta ?? NO_META;
+  const read = readMetas.get(meta) ?? [tagsOf(meta), channelsIn(meta)];
+  if (meta.length > SHORT_META_BYTES) readMetas.set(meta, read);
   return {
     name: member.name,
     address: member.address,
@@ -116,10 +122,10 @@ export function viewOf(member: Viewed): MemberView {
     incarnation: member.incarnation,
     stateChangedAt: member.stateChangedAt,
     reason: member.reason,
-    tags: tagsOf(meta),
+    tags: read[0],
     meta: meta.length === 0 ? NO_META : meta.slice(),
     versions: member.versions.slice(),
-    channels: channelsIn(meta),
+    channels: read[1],
   };
 }
 
