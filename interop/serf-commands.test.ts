@@ -49,7 +49,6 @@ const TABLE: readonly (readonly string[])[] = [
   ["members", "-status=failed"],
   ["members", "-role=none"],
   ["members", "-name=the|nobody"],
-  ["members", "-name=["],
   ["members", "-name=(?i)THEIRS", "-tag=none="],
   ["members", "-status=al"],
   ["members", "-tag=role"],
@@ -200,6 +199,14 @@ describe.skipIf(lacksSerf)("serf's command line", () => {
   test("serf info names the same figures, but for those of Go", async () => {
     const [expected, own] = await Promise.all([theirs.rpc, rpc].map((at) => info(at)));
     expect(own).toEqual(expected?.filter((name) => !NOT_OURS.has(name)));
+  });
+
+  test("an invalid expression fails with both, and ours says why", async () => {
+    const [expected, own] = await Promise.all(
+      [theirs.rpc, rpc].map((at) => print(at, ["members", "-name=["])),
+    );
+    expect([expected?.status, own?.status]).toEqual([1, 1]);
+    expect(own?.text).toContain("expected a regular expression of RE2");
   });
 
   for (const words of TABLE) {

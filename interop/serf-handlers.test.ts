@@ -25,8 +25,9 @@ describe.skipIf(lacksSerf)("event handlers", () => {
 
   /** Writes down one run: variables, then standard input. */
   const handler = (name: string): string[] => {
-    const report = `(env | grep ^SERF_ | grep -v LTIME | sort; cat; echo .) >> ${folder}/${name}`;
-    const answer = "query:load=echo $SERF_SELF_ROLE $SERF_TAG_DATA_CENTER; cat; echo warned >&2";
+    const report = `(env | grep ^SERF_ | grep -v LTIME | sort; cat /dev/stdin; echo .) >> ${folder}/${name}`;
+    const answer =
+      "query:load=echo $SERF_SELF_ROLE $SERF_TAG_DATA_CENTER; cat; echo warned >/dev/stderr";
     return [report, answer, "query:fails=echo no; exit 1", "query:quiet=true"];
   };
 

@@ -8,7 +8,7 @@
  * @see docs/serf.md
  * @module
  */
-import type { HearsayNode } from "hearsay";
+import type { HearsayNode, SerfQuery } from "hearsay";
 import * as z from "zod";
 import { ApiError } from "./errors.ts";
 import { bytesRoute, readingRoute, writingRoute } from "./route.ts";
@@ -53,7 +53,16 @@ export type DistancesJson = z.output<typeof distancesSchema>;
 
 const memberName = z.string().min(1, "the name of a member").optional();
 
-export function serfRoutes(node: SerfNode): readonly Route[] {
+/** Calls `ask` once the members' tags can be compared with these regular expressions without holding the event loop. */
+export type QueryStarter = (
+  tags: Readonly<Record<string, string>>,
+  ask: () => SerfQuery,
+) => Promise<SerfQuery>;
+
+export function serfRoutes(
+  node: SerfNode,
+  start: QueryStarter = async (_, ask) => ask(),
+): readonly Route[] {
   return [
     bytesRoute({
       method: "POST",
@@ -81,10 +90,12 @@ export function serfRoutes(node: SerfNode): readonly Route[] {
       answer: serfAnswersSchema,
       errors: ["ERR_MESSAGE_TOO_LARGE", "ERR_OPTION", "ERR_QUEUE_FULL", "ERR_STATE"],
       handle: async ({ params: { name }, body: { payload = "", nodes, tags, timeoutMs } }) => {
-        const query = node.serf.query(name, Buffer.from(payload, "base64"), {
-          filter: { ...(nodes && { nodes }), ...(tags && { tags }) },
-          ...(timeoutMs !== undefined && { timeoutMs }),
-        });
+        const query = await start(tags ?? {}, () =>
+          node.serf.query(name, Buffer.from(payload, "base64"), {
+            filter: { ...(nodes && { nodes }), ...(tags && { tags }) },
+            ...(timeoutMs !== undefined && { timeoutMs }),
+          }),
+        );
         const answers = (await query.all()).map((answer) => ({
           from: answer.from,
           payload: Buffer.from(answer.payload).toString("base64"),

@@ -84,7 +84,7 @@ export class ClusterEvents {
       if (this.#told.get(name) === kind && kind !== "member-update") continue;
       if (kind === "member-reap") this.#told.delete(name);
       else this.#told.set(name, kind);
-      byKind.set(kind, [...(byKind.get(kind) ?? []), member]);
+      if (byKind.get(kind)?.push(member) === undefined) byKind.set(kind, [member]);
     }
     for (const [kind, members] of byKind) this.#tell({ kind, members });
   }

@@ -30,9 +30,14 @@ const KINDS: ReadonlySet<string> = new Set([...MEMBER_KINDS, "user", "query", "*
 
 export class EventFilter {
   readonly parts: readonly Part[];
+  /** The same by kind: each event is compared with the filters of hundreds of streams. */
+  readonly #names = new Map<string, Set<string>>();
 
   private constructor(parts: readonly Part[]) {
     this.parts = parts;
+    for (const { kind, name } of parts) {
+      this.#names.set(kind, (this.#names.get(kind) ?? new Set<string>()).add(name));
+    }
   }
 
   /** `undefined` for what names no kinds of events. */
@@ -45,8 +50,7 @@ export class EventFilter {
   }
 
   wants(kind: EventKind, name = ""): boolean {
-    return this.parts.some((part) => {
-      return part.kind === "*" || (part.kind === kind && (part.name === "" || part.name === name));
-    });
+    const names = this.#names.get(kind);
+    return this.#names.has("*") || (names !== undefined && (names.has("") || names.has(name)));
   }
 }

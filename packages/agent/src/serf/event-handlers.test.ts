@@ -102,3 +102,22 @@ test("a script that hangs is ended, and what waits at the end is counted", async
   writeFileSync(release, "");
   await vi.waitFor(() => expect(debug).toHaveBeenCalledTimes(2));
 });
+
+test("a script that leaves a child answers and holds up no other, and results are kept", async () => {
+  node = createNode({ name: "a", bind: "127.0.0.1:0" });
+  const logger = { debug: () => {}, warn: () => {} };
+  const handlers = new EventHandlers(node, followed(node), logger, LIMIT_MS);
+  const script = `while [ -d ${folder} ]; do sleep 0.1; done & echo started`;
+  handlers.use([`query:start=${script}`, "user:next=exit 3"].map(parseEventHandler));
+  await node.start();
+  const answers = await node.serf.query("start", "", { timeoutMs: PATIENCE_MS }).all();
+  expect(answers.map(({ text }) => text)).toEqual(["started\n"]);
+  await node.serf.event("next");
+  const times = { ms: expect.any(Number) as number, time: expect.any(Number) as number };
+  await expect
+    .poll(() => handlers.recent())
+    .toEqual([
+      { script, event: "query:start", exitCode: 0, ...times },
+      { script: "exit 3", event: "user:next", exitCode: 3, failure: "status 3", ...times },
+    ]);
+});

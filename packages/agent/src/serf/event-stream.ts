@@ -2,9 +2,11 @@
  * The events of a cluster as Serf's clients follow them.
  * @module
  */
-import type { MemberView, SerfQuestion } from "hearsay";
-import type { ClusterEvents } from "./cluster-events.ts";
+import type { SerfQuestion } from "hearsay";
+import type { ClusterEvent } from "./cluster-events.ts";
 import type { EventFilter } from "./event-filter.ts";
+import type { RpcCall } from "./rpc-call.ts";
+import { encodeMembers } from "./rpc-members.ts";
 
 /** A query that a client may answer. */
 export interface AskedQuery {
@@ -32,30 +34,52 @@ export class AskedQueries {
   }
 }
 
-export interface Following {
-  record(member: MemberView): object;
-  send(event: object): void;
-}
+/** What a member is counted as while its event waits for a client, besides its name and tags. */
+const MEMBER_BYTES = 160;
+
+/** Each event of members is encoded once, for all clients. */
+const encoded = new WeakMap<
+  ClusterEvent,
+  { readonly bytes: number; record?: Promise<Uint8Array> }
+>();
 
 /** @returns what ends it */
 export function followEvents(
-  events: Pick<ClusterEvents, "on">,
+  { seq, client, host }: RpcCall<unknown>,
   filter: EventFilter,
   asked: AskedQueries,
-  { record, send }: Following,
 ): () => void {
-  return events.on((happening) => {
+  return host.events.on((happening) => {
     if (happening.kind === "user") {
       const { name, payload, ltime, coalesce } = happening.event;
       if (!filter.wants("user", name)) return;
-      send({ Event: "user", LTime: ltime, Name: name, Payload: payload, Coalesce: coalesce });
+      const record = {
+        Event: "user",
+        LTime: ltime,
+        Name: name,
+        Payload: payload,
+        Coalesce: coalesce,
+      };
+      client.send(seq, "", record, name.length + payload.length);
     } else if (happening.kind === "query") {
       const { name, payload, ltime } = happening.question;
       if (!filter.wants("query", name)) return;
       const ID = asked.add(happening.question);
-      send({ Event: "query", ID, LTime: ltime, Name: name, Payload: payload });
+      const record = { Event: "query", ID, LTime: ltime, Name: name, Payload: payload };
+      client.send(seq, "", record, name.length + payload.length);
     } else if (filter.wants(happening.kind)) {
-      send({ Event: happening.kind, Members: happening.members.map(record) });
+      const { kind, members } = happening;
+      const shared = encoded.get(happening) ?? {
+        bytes: members.reduce(
+          (sum, { name, meta }) => sum + MEMBER_BYTES + name.length + meta.length,
+          0,
+        ),
+      };
+      encoded.set(happening, shared);
+      const encode = (): Promise<Uint8Array> => {
+        return (shared.record ??= encodeMembers({ Event: kind }, members, host.node));
+      };
+      client.send(seq, "", encode, shared.bytes);
     }
   });
 }

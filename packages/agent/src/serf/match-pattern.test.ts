@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { matchPattern, wholePattern } from "./match-pattern.ts";
+import { checkPatterns, compilePattern, matchPattern, wholePattern } from "./match-pattern.ts";
 
 test.each([
   ["^we", "web", true],
@@ -12,6 +12,8 @@ test.each([
   ["(a)\\1", "aa", undefined],
   ["(?=a)", "a", undefined],
   ["(", "(", undefined],
+  ["*a", "a", undefined],
+  ["a)(b", "ab", undefined],
   ["((a{1000}){1000})", "a", undefined],
   ["(a?){1000}", "a", undefined],
 ])("%s in %s: %s", (pattern, text, isFound) => {
@@ -21,10 +23,41 @@ test.each([
 
 test("whole texts are matched as Serf's agent does it", () => {
   const found = (pattern: string) =>
-    ["web", "db", "web1", "1db", "1web1"].filter(wholePattern(pattern));
+    ["web", "db", "web1", "1db", "1web1"].filter(compilePattern(wholePattern(pattern)));
   expect(found("web")).toEqual(["web"]);
   expect(found("(web|db)")).toEqual(["web", "db"]);
   expect(found("web|db")).toEqual(["web", "db", "web1", "1db"]);
-  expect(() => wholePattern("(")).toThrow(/RE2/u);
-  expect(() => wholePattern("(a?){1000}")).toThrow(/RE2/u);
+  expect(() => compilePattern("(")).toThrow(/expected a regular expression of RE2, got "\("/u);
+});
+
+test.each([
+  ["a".repeat(1025), "1024 bytes, got 1025"],
+  ["(?:abcdefghi){1000}", "repeats written out, got 10000"],
+  ["((abcdefghi){30}){30}", "repeats written out"],
+  ["(abcd[)]efgh)(?i)\\Q\\E{1,1000}", "repeats written out"],
+  ["\\pL".repeat(9), "8 Unicode classes, got 9"],
+  ["(?i)[b-\\x{1e900}]", "ranges that ignore case"],
+  ["(?si:[a-bc-\u{1e900}])", "ranges that ignore case"],
+])("the expression number %# is refused before it is compiled", (pattern, words) => {
+  expect(() => checkPatterns([pattern])).toThrow(words);
+  expect(matchPattern(pattern, "a")).toBeUndefined();
+});
+
+test.each([
+  ["^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$", "123e4567-e89b-12d3-a456-426614174000"],
+  ["^([a-z0-9-]{1,63}\\.){1,3}example$", "web-1.eu.example"],
+  ["(?i)^[а-я]+$", "Сервер"],
+  ["^[b-\\x{1e900}]\\pL{1,64}$", "Ärger"],
+  ["^.*b$", `${"a".repeat(500)}b`],
+])("%s is not too costly", (pattern, text) => {
+  expect(matchPattern(pattern, text)).toBe(true);
+});
+
+test("limits hold for the expressions of a request together, and for the length of a text", () => {
+  expect(() => checkPatterns(["a{600}", "b{600}"])).toThrow("got 1200");
+  const large = compilePattern("(?:a*a*){150}");
+  expect(large("a".repeat(100))).toBe(true);
+  expect(() => large("a".repeat(500))).toThrow(
+    "at most 200 instructions for a text of 500 letters",
+  );
 });

@@ -1,44 +1,98 @@
 /**
- * Regular expressions in RE2's syntax, matched in linear time: they come from the network.
+ * Regular expressions in RE2's syntax, matched in linear time and within a few milliseconds: they come from the network.
  * @module
  */
+import { HearsayError } from "hearsay";
 import { RE2JS } from "re2js";
+import { excessOf, MAX_PATTERN_PARTS } from "./pattern-cost.ts";
 
 /** Expressions that stay compiled, because each member of a list is compared with the same few. Beyond it, the oldest is removed. */
 const MAX_COMPILED = 16;
 
-const compiled = new Map<string, RE2JS | undefined>();
+/** Instructions of a compiled expression. Most have fewer than fifty. A larger one is refused. */
+const MAX_INSTRUCTIONS = MAX_PATTERN_PARTS;
 
-/**
- * Instructions of a compiled expression. Most have fewer than fifty. Time is linear in them, too: a text of 500 letters takes 20 ms at most.
- */
-const MAX_INSTRUCTIONS = 1000;
+/** Instructions of an expression times the letters of the text that it is compared with: about 6 ms. More are refused. */
+const MAX_MATCH_WORK = 100_000;
 
-/** Whether an expression is found anywhere in a text; `undefined` for one that is invalid or too large. */
+/** Never matches. Before an expression, it keeps re2js from an optimization of anchored ones that takes quadratic time. */
+const NOTHING_OR = String.raw`\b\B|`;
+
+/** Whether an expression is found in a text. @throws HearsayError `ERR_OPTION` if the text is too long for it */
+type Matcher = (text: string) => boolean;
+
+/** Results of `matchPattern`, by expression and text. */
+export type Matches = ReadonlyMap<string, ReadonlyMap<string, boolean>>;
+
+const compiled = new Map<string, Matcher>();
+const known = new Set<Matches>();
+
+/** Whether an expression is found anywhere in a text; `undefined` for one that is invalid or too costly. */
 export function matchPattern(pattern: string, text: string): boolean | undefined {
-  if (!compiled.has(pattern)) {
-    compiled.set(pattern, compile(pattern));
+  for (const matches of known) {
+    const isFound = matches.get(pattern)?.get(text);
+    if (isFound !== undefined) return isFound;
+  }
+  try {
+    const matcher = compiled.get(pattern) ?? compilePattern(pattern);
+    compiled.set(pattern, matcher);
     const [oldest = ""] = compiled.keys();
     if (compiled.size > MAX_COMPILED) compiled.delete(oldest);
-  }
-  return compiled.get(pattern)?.matcher(text).find();
-}
-
-/**
- * Matches whole texts as Serf's agent does, which puts nothing around the expression: `a|b` also finds texts that begin with `a`.
- * @throws an error for an expression that is invalid or too large
- */
-export function wholePattern(pattern: string): (text: string) => boolean {
-  const whole = compile(`^${pattern}$`);
-  if (whole === undefined) throw new Error(`${JSON.stringify(pattern)} is no expression of RE2`);
-  return (text) => whole.matcher(text).find();
-}
-
-function compile(pattern: string): RE2JS | undefined {
-  try {
-    const expression = RE2JS.compile(pattern);
-    return expression.programSize() > MAX_INSTRUCTIONS ? undefined : expression;
+    return matcher(text);
   } catch {
     return undefined;
   }
+}
+
+/** Lets `matchPattern` use results that were computed before. @returns what ends it */
+export function useMatches(matches: Matches): () => void {
+  known.add(matches);
+  return () => void known.delete(matches);
+}
+
+/** Matches whole texts as Serf's agent does, which puts nothing around the expression: `a|b` also finds texts that begin with `a`. */
+export function wholePattern(pattern: string): string {
+  return `^${pattern}$`;
+}
+
+/** @throws HearsayError `ERR_OPTION` if the expressions of one request are too costly together */
+export function checkPatterns(patterns: readonly string[]): void {
+  const excess = excessOf(patterns);
+  if (excess !== undefined) throw tooCostly(excess);
+}
+
+/** @throws HearsayError `ERR_OPTION` for an expression that is invalid or too costly */
+export function compilePattern(pattern: string): Matcher {
+  checkPatterns([pattern]);
+  const [, start, words, end] = /^(\^?)([^\\^$.|?*+()[\]{}]*)(\$?)$/u.exec(pattern) ?? [];
+  if (words !== undefined) {
+    if (start) return (text) => (end ? text === words : text.startsWith(words));
+    return (text) => (end ? text.endsWith(words) : text.includes(words));
+  }
+  const expression = compile(pattern);
+  const size = expression.programSize();
+  if (size > MAX_INSTRUCTIONS)
+    throw tooCostly(`at most ${MAX_INSTRUCTIONS} instructions, got ${size}`);
+  return (text) => {
+    if (size * text.length <= MAX_MATCH_WORK) return expression.matcher(text).find();
+    const most = Math.floor(MAX_MATCH_WORK / text.length);
+    throw tooCostly(
+      `at most ${most} instructions for a text of ${text.length} letters, got ${size}`,
+    );
+  };
+}
+
+function compile(pattern: string): RE2JS {
+  try {
+    return RE2JS.compile(NOTHING_OR + pattern);
+  } catch (error) {
+    const why = (error as Error).message.replace(NOTHING_OR, "");
+    const message = `expected a regular expression of RE2, got ${JSON.stringify(pattern)} (${why})`;
+    throw new HearsayError("ERR_OPTION", message);
+  }
+}
+
+function tooCostly(excess: string): HearsayError {
+  const message = `the regular expressions would take too long: expected ${excess}; use simpler ones`;
+  return new HearsayError("ERR_OPTION", message);
 }

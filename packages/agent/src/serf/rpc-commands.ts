@@ -4,156 +4,53 @@
  * Names, texts and records are those of Serf 0.9.4, because scripts and its own command line read them.
  * @module
  */
-import { setTimeout as delay } from "node:timers/promises";
 import { HearsayError } from "hearsay";
-import type { ClusterKeys, HearsayNode, MemberView, SerfKeys, SerfQuery } from "hearsay";
-import { addressBytes, addressPort } from "hearsay/kernel";
-import * as z from "zod";
+import type { ClusterKeys, HearsayNode, SerfKeys } from "hearsay";
+import { seedAddress } from "../configuration/seed-address.ts";
 import { agentInfo } from "./agent-info.ts";
-import type { ClusterEvents } from "./cluster-events.ts";
 import { EventFilter } from "./event-filter.ts";
-import type { EventHandlers } from "./event-handlers.ts";
 import { AskedQueries, followEvents } from "./event-stream.ts";
-import type { LogRing } from "./log-ring.ts";
-import { wholePattern } from "./match-pattern.ts";
+import { rpcCommand as command, RpcError } from "./rpc-call.ts";
+import type { RpcClient, RpcCommand } from "./rpc-call.ts";
+import { listMembers } from "./rpc-members.ts";
+import { QUERY_COMMAND, queryLimit } from "./rpc-query.ts";
+import { RPC_FIELDS, rpcStruct } from "./rpc-values.ts";
+import { nextStep } from "./steps.ts";
 
-/** What the commands work on. */
-export interface RpcHost {
-  readonly node: HearsayNode;
-  /** `undefined` if all clients may do everything. */
-  readonly authKey: string | undefined;
-  readonly logs: LogRing;
-  readonly events: Pick<ClusterEvents, "on">;
-  readonly eventHandlers: Pick<EventHandlers, "scripts">;
-  /** The node has left, as a client has asked. */
-  onLeft(): void;
-}
+/** Kinds and names of events in the filter of one stream of the RPC. More are refused. */
+const MAX_FILTER_PARTS = 256;
 
-/** The connection that a command came on. */
-export interface RpcClient {
-  /** An answer, or a record of a stream: `body` follows the header. */
-  send(seq: number, error: string, body?: unknown): void;
-  /** Remembers what ends the stream with this number. @throws RpcError if it is taken */
-  keep(seq: number, close: () => void): void;
-  stop(seq: number): void;
-}
+/** Addresses that a `join` dials in one step. */
+const JOINED_AT_ONCE = 16;
 
-/** An error for the client. Serf sends the body of some commands all the same. */
-export class RpcError extends Error {
-  readonly body: unknown;
+const { text, payload: bytes, flag, count, names, texts } = RPC_FIELDS;
 
-  constructor(message: string, body?: unknown) {
-    super(message);
-    this.body = body;
-  }
-}
-
-interface Call<Body> {
-  readonly body: Body;
-  readonly seq: number;
-  readonly client: RpcClient;
-  readonly host: RpcHost;
-}
-
-/** What a command answers: a body, nothing, or `sent` if it has answered itself. */
-type Answer = object | undefined | "sent";
-
-interface RpcCommand<Body> {
-  readonly body?: z.ZodType<Body>;
-  run(call: Call<Body>): Answer | Promise<Answer>;
-}
-
-/** Go sends nil for empty values. */
-const text = z
-  .string()
-  .nullish()
-  .transform((value) => value ?? "");
-const bytes = z
-  .union([z.instanceof(Uint8Array), z.string()])
-  .nullish()
-  .transform((value) => value ?? "");
-const flag = z
-  .boolean()
-  .nullish()
-  .transform((value) => value ?? false);
-const names = z
-  .array(z.string())
-  .nullish()
-  .transform((value) => value ?? []);
-const texts = z
-  .record(z.string(), z.string())
-  .nullish()
-  .transform((value) => value ?? {});
-const count = z
-  .number()
-  .nullish()
-  .transform((value) => value ?? 0);
+const NO_MEMBERS = { Members: [] };
+const NO_KEYS = { Messages: {}, Keys: null, NumNodes: 0, NumErr: 0, NumResp: 0 };
 
 const commands = {
-  members: command(undefined, ({ host }) => ({
-    Members: host.node.members({ gone: true }).map((member) => record(member, host)),
-  })),
+  members: command(undefined, (call) => listMembers(call), NO_MEMBERS),
   "members-filtered": command(
-    z.object({ Tags: texts, Status: text, Name: text }),
-    ({ body: { Tags, Status, Name }, host }) => {
-      const [status, name] = [wholePattern(Status), wholePattern(Name)];
-      const tags = Object.entries(Tags).map(
-        ([tag, pattern]) => [tag, wholePattern(pattern)] as const,
-      );
-      const all = host.node.members({ gone: true }).map((member) => record(member, host));
-      const chosen = all.filter((member) => {
-        const hasTags = tags.every(([tag, matches]) => matches(member.Tags[tag] ?? ""));
-        return (
-          (Status === "" || status(member.Status)) && (Name === "" || name(member.Name)) && hasTags
-        );
-      });
-      return { Members: chosen };
-    },
+    rpcStruct({ Tags: texts, Status: text, Name: text }),
+    (call) => listMembers(call, call.body),
+    NO_MEMBERS,
   ),
   event: command(
-    z.object({ Name: text, Payload: bytes, Coalesce: flag }),
-    async ({ body: { Name, Payload, Coalesce }, host }) => {
+    rpcStruct({ Name: text, Payload: bytes, Coalesce: flag }),
+    async ({ body: { Name, Payload = "", Coalesce }, host }) => {
+      const limit = host.sizes?.maxEventBytes ?? 512;
       const tooLarge =
-        Buffer.byteLength(Name) + Buffer.byteLength(Payload) > 512
-          ? "user event exceeds configured limit of 512 bytes before encoding"
-          : "encoded user event exceeds configured limit of 512 bytes after encoding";
+        Buffer.byteLength(Name) + Payload.length > limit
+          ? `user event exceeds configured limit of ${limit} bytes before encoding`
+          : `encoded user event exceeds configured limit of ${limit} bytes after encoding`;
       await inWords(tooLarge, host.node.serf.event(Name, Payload, { coalesce: Coalesce }));
       return undefined;
     },
   ),
-  query: command(
-    z.object({
-      FilterNodes: names,
-      FilterTags: texts,
-      RequestAck: flag,
-      RelayFactor: count,
-      Timeout: count,
-      Name: text,
-      Payload: bytes,
-    }),
-    ({ body, seq, client, host }) => {
-      const { FilterNodes, FilterTags, RequestAck, RelayFactor, Timeout, Name, Payload } = body;
-      const ms = Math.ceil(Timeout / 1e6);
-      const options = {
-        filter: { nodes: FilterNodes, tags: FilterTags },
-        relayFactor: RelayFactor,
-        ...(ms > 0 && { timeoutMs: ms }),
-      };
-      const { serf } = host.node;
-      const isPing = Name === "_serf_ping" && Payload.length === 0;
-      if (Name.startsWith("_serf_") && !isPing) {
-        throw new RpcError("Queries cannot contain the '_serf_' prefix");
-      }
-      const query = isPing
-        ? serf.reach(options)
-        : serf.query(Name, Payload, { ...options, acks: RequestAck });
-      void tellAnswers(query, seq, client);
-      return "sent";
-    },
-  ),
+  query: QUERY_COMMAND,
   respond: command(
-    z.object({ ID: count, Payload: bytes }),
-    async ({ body: { ID, Payload }, client }) => {
+    rpcStruct({ ID: count, Payload: bytes }),
+    async ({ body: { ID, Payload = "" }, client, host }) => {
       const asked = askedOf(client).get(ID);
       if (asked === undefined) throw new RpcError("No pending queries matching ID");
       if (asked.isAnswered) {
@@ -163,38 +60,35 @@ const commands = {
         const isOver = error instanceof HearsayError && error.code === "ERR_TIMEOUT";
         throw isOver ? new RpcError("No pending queries matching ID") : error;
       });
-      await inWords("response exceeds limit of 1024 bytes", answer);
+      await inWords(`response exceeds ${queryLimit(host)}`, answer);
       asked.isAnswered = true;
       return undefined;
     },
   ),
   join: command(
-    z.object({ Existing: names, Replay: flag }),
+    rpcStruct({ Existing: names, Replay: flag }),
     async ({ body: { Existing, Replay }, host }) => {
       if (Existing.length === 0) return { Num: 0 };
       if (Replay) await host.node.serf.replay();
-      try {
-        const { contacted } = await host.node.join(Existing);
-        return { Num: contacted.length };
-      } catch (error) {
-        if (!(error instanceof HearsayError)) throw error;
-        const message = `1 error occurred:\n\t* Failed to join ${Existing.join(", ")}: ${error.message}\n\n`;
-        throw new RpcError(message, { Num: 0 });
-      }
+      return { Num: await joinAll(host.node, Existing) };
     },
+    { Num: 0 },
   ),
   tags: command(
-    z.object({ Tags: texts, DeleteTags: names }),
+    rpcStruct({ Tags: texts, DeleteTags: names }),
     async ({ body: { Tags, DeleteTags }, host }) => {
-      const { tags } = host.node.local;
-      const kept = [...tags].filter(([tag]) => !DeleteTags.includes(tag));
+      const deleted = new Set(DeleteTags);
+      const kept = [...host.node.local.tags].filter(([tag]) => !deleted.has(tag));
       const tooLarge = "Encoded length of tags exceeds limit of 512 bytes";
-      await inWords(tooLarge, host.node.setTags({ ...Object.fromEntries(kept), ...Tags }));
+      await inWords(
+        tooLarge,
+        (host.tagged ?? host.node).setTags(Object.fromEntries([...kept, ...Tags])),
+      );
       return undefined;
     },
   ),
   "force-leave": command(
-    z.object({ Node: text, Prune: flag }),
+    rpcStruct({ Node: text, Prune: flag }),
     async ({ body: { Node, Prune }, host }) => {
       await host.node.serf.forceLeave(Node, { prune: Prune });
       return undefined;
@@ -206,76 +100,83 @@ const commands = {
     host.onLeft();
     return "sent";
   }),
-  stream: command(z.object({ Type: text }), ({ body: { Type }, seq, client, host }) => {
-    const filter = EventFilter.parse(Type);
+  stream: command(rpcStruct({ Type: text }), (call) => {
+    const { body, seq, client } = call;
+    if (body.Type.split(",", MAX_FILTER_PARTS + 1).length > MAX_FILTER_PARTS) {
+      throw new RpcError(`Invalid event filter: expected at most ${MAX_FILTER_PARTS} parts`);
+    }
+    const filter = EventFilter.parse(body.Type);
     if (filter === undefined) throw new RpcError("Invalid event filter");
-    const asked = askedOf(client);
-    client.keep(
-      seq,
-      followEvents(host.events, filter, asked, {
-        record: (member) => record(member, host),
-        send: (event) => client.send(seq, "", event),
-      }),
-    );
-    return undefined;
+    client.keep(seq, () => followEvents(call, filter, askedOf(client)));
+    return "sent";
   }),
-  monitor: command(z.object({ LogLevel: text }), ({ body: { LogLevel }, seq, client, host }) => {
+  monitor: command(rpcStruct({ LogLevel: text }), ({ body: { LogLevel }, seq, client, host }) => {
     const level = LogLevel.toUpperCase();
     if (!host.logs.hasLevel(level)) throw new RpcError(`Unknown log level: ${level}`);
     if (monitors.has(client)) throw new RpcError("Monitor already exists");
-    monitors.add(client);
-    client.send(seq, "");
-    const off = host.logs.follow(level, (line) => client.send(seq, "", { Log: line }));
     client.keep(seq, () => {
-      monitors.delete(client);
-      off();
+      monitors.add(client);
+      const off = host.logs.follow(level, (Log) => client.send(seq, "", { Log }, Log.length));
+      return () => {
+        monitors.delete(client);
+        off();
+      };
     });
     return "sent";
   }),
-  stop: command(z.object({ Stop: count }), ({ body: { Stop }, client }) => {
+  stop: command(rpcStruct({ Stop: count }), ({ body: { Stop }, client }) => {
     client.stop(Stop);
     return undefined;
   }),
   "install-key": keyCommand((keys, key) => keys.install(key)),
   "use-key": keyCommand((keys, key) => keys.use(key)),
   "remove-key": keyCommand((keys, key) => keys.remove(key)),
-  "list-keys": command(undefined, async ({ host }) => keyAnswer(await host.node.serf.keys.list())),
-  stats: command(undefined, ({ host }) => {
-    return agentInfo(host.node, host.eventHandlers.scripts);
-  }),
-  "get-coordinate": command(z.object({ Node: text }), ({ body: { Node }, host }) => {
-    const coordinate = host.node.serf.coordinateOf(Node);
-    const { vec = null, error = 0, adjustment = 0, height = 0 } = coordinate ?? {};
-    const Coord = { Vec: vec, Error: error, Adjustment: adjustment, Height: height };
-    return { Coord, Ok: coordinate !== undefined };
-  }),
+  "list-keys": command(
+    undefined,
+    async ({ host }) => keyAnswer(await host.node.serf.keys.list()),
+    NO_KEYS,
+  ),
+  stats: command(undefined, ({ host }) => agentInfo(host.node, host.eventHandlers.scripts), {}),
+  "get-coordinate": command(
+    rpcStruct({ Node: text }),
+    ({ body: { Node }, host }) => {
+      const coordinate = host.node.serf.coordinateOf(Node);
+      const { vec = null, error = 0, adjustment = 0, height = 0 } = coordinate ?? {};
+      const Coord = { Vec: vec, Error: error, Adjustment: adjustment, Height: height };
+      return { Coord, Ok: coordinate !== undefined };
+    },
+    { Ok: false },
+  ),
 };
 
 /** By name, as clients send it. */
-export const RPC_COMMANDS: ReadonlyMap<string, RpcCommand<unknown>> = new Map(
-  Object.entries(commands),
-);
+export const RPC_COMMANDS: ReadonlyMap<string, RpcCommand> = new Map(Object.entries(commands));
 
-function command<Body>(
-  body: z.ZodType<Body> | undefined,
-  run: (call: Call<Body>) => Answer | Promise<Answer>,
-): RpcCommand<unknown> {
-  // The connection parses the body with this very schema before it calls `run`.
-  return { ...(body !== undefined && { body }), run: (call) => run(call as Call<Body>) };
-}
-
-function keyCommand(
-  change: (keys: SerfKeys, key: string) => Promise<ClusterKeys>,
-): RpcCommand<unknown> {
-  return command(z.object({ Key: text }), async ({ body: { Key }, host }) => {
+/** @returns how many have answered @throws RpcError if none has */
+async function joinAll(node: HearsayNode, given: readonly string[]): Promise<number> {
+  const targets = [...new Set(given.map(seedAddress))];
+  const contacted = new Set<string>();
+  let trouble = "";
+  for (let at = 0; at < targets.length; at += JOINED_AT_ONCE) {
+    await nextStep();
     try {
-      return keyAnswer(await change(host.node.serf.keys, Key));
+      const result = await node.join(targets.slice(at, at + JOINED_AT_ONCE));
+      for (const address of result.contacted) contacted.add(address);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
-      const body = { Messages: {}, Keys: null, NumNodes: 0, NumErr: 0, NumResp: 0 };
-      throw new RpcError(error.message, body);
+      trouble ||= error.message;
     }
-  });
+  }
+  if (contacted.size > 0) return contacted.size;
+  throw new RpcError(`1 error occurred:\n\t* Failed to join ${given.join(", ")}: ${trouble}\n\n`);
+}
+
+function keyCommand(change: (keys: SerfKeys, key: string) => Promise<ClusterKeys>): RpcCommand {
+  return command(
+    rpcStruct({ Key: text }),
+    async ({ body: { Key }, host }) => keyAnswer(await change(host.node.serf.keys, Key)),
+    NO_KEYS,
+  );
 }
 
 /** @throws RpcError with the same body if members have failed or not answered */
@@ -303,67 +204,13 @@ function askedOf(client: RpcClient): AskedQueries {
   return known;
 }
 
-interface MemberRecord {
-  readonly Name: string;
-  readonly Status: string;
-  readonly Tags: Readonly<Record<string, string>>;
-}
-
-const STATUS = { alive: "alive", suspect: "alive", dead: "failed", left: "left" } as const;
-
-function record(
-  { name, address, tags, state, versions }: MemberView,
-  { node }: RpcHost,
-): MemberRecord {
-  const [ProtocolMin, ProtocolMax, ProtocolCur, DelegateMin, DelegateMax, DelegateCur] = versions;
-  const isLeaving = STATUS[state] === "alive" && node.serf.isLeaving(name);
-  return {
-    Name: name,
-    Addr: addressBytes(address),
-    Port: addressPort(address),
-    Tags: Object.fromEntries(tags),
-    Status: isLeaving ? "leaving" : STATUS[state],
-    ProtocolMin,
-    ProtocolMax,
-    ProtocolCur,
-    DelegateMin,
-    DelegateMax,
-    DelegateCur,
-  } as MemberRecord;
-}
-
 async function inWords<T>(tooLarge: string, work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {
-    if (!(error instanceof HearsayError)) throw error;
-    const isSize = error.code === "ERR_MESSAGE_TOO_LARGE" || error.code === "ERR_META_TOO_LARGE";
-    throw new RpcError(isSize ? tooLarge : error.message);
-  }
-}
-
-/**
- * Serf's command line loses records that come right before the end, because its agent always waits for the deadline. Ours is done as
- * soon as all have answered, but a moment later than the last answer.
- */
-const BEFORE_END_MS = 100;
-
-async function tellAnswers(query: SerfQuery, seq: number, client: RpcClient): Promise<void> {
-  let isOpen = false;
-  const send = (answer: { Type: string; From: string; Payload: Uint8Array | null }): void => {
-    if (!isOpen) client.send(seq, "");
-    isOpen = true;
-    client.send(seq, "", answer);
-  };
-  query.onAck((From) => send({ Type: "ack", From, Payload: null }));
-  try {
-    for await (const { from, payload } of query) {
-      send({ Type: "response", From: from, Payload: payload });
-    }
-    await delay(BEFORE_END_MS);
-    send({ Type: "done", From: "", Payload: null });
-  } catch (error) {
-    const isSize = error instanceof HearsayError && error.code === "ERR_MESSAGE_TOO_LARGE";
-    client.send(seq, isSize ? "query exceeds limit of 1024 bytes" : String(error));
+    const { code, message } = error as { code?: unknown; message: string };
+    if (code === "ERR_MESSAGE_TOO_LARGE" || code === "ERR_META_TOO_LARGE")
+      throw new RpcError(tooLarge);
+    throw code === "ERR_TAGS_FILE" ? new RpcError(message) : error;
   }
 }

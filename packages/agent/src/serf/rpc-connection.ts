@@ -2,55 +2,70 @@
  * One client of Serf's command line protocol.
  *
  * Requests are read one after the other, as Serf's agent does: a client may send the next before the answer to the last, and gets the
- * next answer once it has read the last. Nonsense ends the connection, and so do events that a client follows but does not read.
+ * next answer once it has read the last. Nonsense ends the connection, and so do events that a client follows but does not read. The
+ * client and the log get the reason.
  * @module
  */
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { Socket } from "node:net";
-import { Encoder } from "@msgpack/msgpack";
 import { HearsayError } from "hearsay";
-import * as z from "zod";
-import { RpcError, RPC_COMMANDS } from "./rpc-commands.ts";
-import type { RpcClient, RpcHost } from "./rpc-commands.ts";
-import { valuesOf } from "./rpc-values.ts";
+import { optional } from "hearsay/codec";
+import type { Field, Reader } from "hearsay/codec";
+import { DecodeError } from "hearsay/kernel";
+import { RpcError } from "./rpc-call.ts";
+import type { RpcBody, RpcClient, RpcCommand, RpcHost } from "./rpc-call.ts";
+import { RPC_COMMANDS } from "./rpc-commands.ts";
+import { RpcOutbox } from "./rpc-outbox.ts";
+import { RPC_FIELDS, rpcStruct, valuesOf } from "./rpc-values.ts";
 
-/** Bytes of events that a client has not read yet. Beyond them, the connection ends. */
-const MAX_UNREAD_BYTES = 8 << 20;
+/** Streams and monitors of all clients of the RPC together. A further one is refused. */
+const MAX_RPC_STREAMS = 512;
 
 /** A client that says nothing for so long, and has not greeted or given the key, loses its connection. */
 const GREETING_MS = 10_000;
 
-/** One for all: each takes memory of its own. */
-const encoder = new Encoder();
-
-const headerSchema = z.object({ Command: z.string().optional(), Seq: z.number().optional() });
-const handshakeSchema = z.object({ Version: z.number().default(0) });
-const authSchema = z.object({ AuthKey: z.string().default("") });
+const { text, count } = RPC_FIELDS;
+const HEADER = optional(rpcStruct({ Command: optional(text), Seq: optional(count) }));
+const HANDSHAKE = rpcStruct({ Version: count });
+const AUTH = rpcStruct({ AuthKey: text });
 
 /** The client has sent what no client sends. */
 class Hangup extends Error {}
 
+/** The client sends nothing more. */
+class InputEnd extends Error {}
+
 export class RpcConnection implements RpcClient {
+  static #streams = 0;
+
   readonly #socket: Socket;
   readonly #host: RpcHost;
+  readonly #outbox: RpcOutbox;
   readonly #closers = new Map<number, () => void>();
-  readonly #values: AsyncGenerator<unknown, void, unknown>;
+  readonly #values: AsyncGenerator<Reader, void, unknown>;
   #isGreeted = false;
   #isTrusted: boolean;
+  /** Whether the agent has ended the connection. The last requests of a client that has ended it are still handled. */
+  #isClosed = false;
   /** Serf decodes each header into the previous one: missing fields keep their values. */
   #command = "";
   #seq = 0;
-  /** Set while the client is to read first. */
-  #resume: (() => void) | undefined;
+  /** The command that is under way. */
+  #current: RpcCommand | undefined;
 
   constructor(socket: Socket, host: RpcHost) {
     this.#socket = socket;
     this.#host = host;
     this.#isTrusted = host.authKey === undefined;
-    this.#values = valuesOf(socket);
-    socket.on("drain", () => this.#resume?.());
+    this.#outbox = new RpcOutbox(socket, (why) => this.#drop(why));
+    // A client that has sent its last request still gets the answers.
+    this.#values = valuesOf(socket.iterator({ destroyOnReturn: false }));
     socket.on("close", () => this.#end());
-    socket.setTimeout(GREETING_MS, () => socket.destroy());
+    socket.setTimeout(GREETING_MS, () => {
+      this.refuse(
+        `Expected the handshake, and the key if there is one, within ${GREETING_MS / 1000} s`,
+      );
+    });
   }
 
   /** How much it would lose: nothing yet, its connection, or also what it follows. */
@@ -59,90 +74,85 @@ export class RpcConnection implements RpcClient {
     return this.#closers.size === 0 ? 1 : 2;
   }
 
+  get isGone(): boolean {
+    return this.#socket.destroyed;
+  }
+
   async run(): Promise<void> {
     try {
       for (;;) {
-        const { done, value } = await this.#values.next();
-        if (done === true) break;
-        await this.#handle(value);
-        if (this.#socket.writableNeedDrain) {
-          await new Promise<void>((resolve) => (this.#resume = resolve));
-        }
+        await this.#handle();
+        if (this.#outbox.isFull) await this.#outbox.written();
       }
-    } catch {
-      // Invalid msgpack, no request, or a closed connection: there is no client to answer.
+    } catch (error) {
+      const why = this.#reasonOf(error);
+      if (why !== undefined) this.send(this.#seq, why, this.#current?.refusal);
+      if (why !== undefined) this.#log(why);
     }
+    await this.#outbox.written();
     this.close();
+  }
+
+  /** Ends the connection at once, with a reason for the client and the log. */
+  refuse(why: string, seq: number = this.#seq): void {
+    this.send(seq, why, this.#current?.refusal);
+    this.#drop(why);
   }
 
   /** Ends the connection, behind what was said last. */
   close(): void {
-    this.#socket.uncork();
+    this.#isClosed = true;
+    this.#end();
     this.#socket.destroy();
   }
 
-  send(seq: number, error: string, body?: unknown): void {
-    if (this.#socket.destroyed) return;
-    // One answer may be longer than this by itself: the members of a large cluster.
-    if (this.#socket.writableLength > MAX_UNREAD_BYTES) return void this.#socket.destroy();
-    this.#gather();
-    this.#socket.write(encoder.encode({ Seq: seq, Error: error }));
-    if (body !== undefined) this.#socket.write(encoder.encode(body));
+  send(seq: number, error: string, body?: RpcBody, bytes?: number): void {
+    this.#outbox.send(seq, error, body, bytes);
   }
 
-  keep(seq: number, close: () => void): void {
-    if (this.#closers.has(seq)) {
-      close();
-      throw new RpcError("Stream with given sequence exists");
+  keep(seq: number, start: () => () => void): void {
+    if (this.#closers.has(seq)) throw new RpcError("Stream with given sequence exists");
+    if (RpcConnection.#streams >= MAX_RPC_STREAMS) {
+      throw new RpcError(`Clients follow ${MAX_RPC_STREAMS} streams already: stop one first`);
     }
-    this.#closers.set(seq, close);
-    // Its last requests are still handled when a client has gone.
-    if (this.#socket.destroyed) this.#end();
+    this.send(seq, "");
+    this.#closers.set(seq, start());
+    RpcConnection.#streams++;
+    if (this.isGone) this.stop(seq);
   }
 
   stop(seq: number): void {
     this.#closers.get(seq)?.();
-    this.#closers.delete(seq);
+    if (this.#closers.delete(seq)) RpcConnection.#streams--;
   }
 
-  /** Everything that happens in one turn of the loop leaves in one piece: each costs as much as many events. */
-  #gather(): void {
-    if (this.#socket.writableCorked > 0) return;
-    this.#socket.cork();
-    setImmediate(() => this.#socket.uncork());
-  }
-
-  async #handle(value: unknown): Promise<void> {
-    const header = headerSchema.parse(value);
+  async #handle(): Promise<void> {
+    const header = (await this.#read(HEADER)) ?? { Command: "", Seq: 0 };
     this.#command = header.Command ?? this.#command;
     this.#seq = header.Seq ?? this.#seq;
     const seq = this.#seq;
     if (this.#command === "handshake") return this.#greet(seq);
-    if (!this.#isGreeted) {
-      this.send(seq, "Handshake required");
-      throw new Hangup();
-    }
+    if (!this.#isGreeted) throw new Hangup("Handshake required");
     if (this.#command === "auth") return this.#authenticate(seq);
     // Serf's agent leaves the body in the stream here, and answers it as if it were another request.
     if (!this.#isTrusted) return this.send(seq, "Authentication required");
     const command = RPC_COMMANDS.get(this.#command);
-    if (command === undefined) {
-      this.send(seq, "Unsupported command");
-      throw new Hangup();
-    }
-    const body = command.body === undefined ? undefined : command.body.parse(await this.#next());
+    if (command === undefined) throw new Hangup("Unsupported command");
+    this.#current = command;
+    const body = command.body && (await this.#read(command.body));
     try {
       const answer = await command.run({ body, seq, client: this, host: this.#host });
       if (answer !== "sent") this.send(seq, "", answer);
     } catch (error) {
-      if (error instanceof RpcError) this.send(seq, error.message, error.body);
-      else if (error instanceof HearsayError) this.send(seq, error.message);
+      if (error instanceof RpcError) this.send(seq, error.message, error.body ?? command.refusal);
+      else if (error instanceof HearsayError) this.send(seq, error.message, command.refusal);
       else throw error;
     }
+    this.#current = undefined;
   }
 
   async #greet(seq: number): Promise<void> {
-    const { Version } = handshakeSchema.parse(await this.#next());
+    const { Version } = await this.#read(HANDSHAKE);
     if (this.#isGreeted) return this.send(seq, "Handshake already performed");
     if (Version !== 1) return this.send(seq, "Unsupported IPC version");
     this.#isGreeted = true;
@@ -151,7 +161,7 @@ export class RpcConnection implements RpcClient {
   }
 
   async #authenticate(seq: number): Promise<void> {
-    const { AuthKey } = authSchema.parse(await this.#next());
+    const { AuthKey } = await this.#read(AUTH);
     const { authKey } = this.#host;
     if (!isSameSecret(AuthKey, authKey ?? "")) {
       return this.send(seq, "Invalid authentication token");
@@ -161,16 +171,40 @@ export class RpcConnection implements RpcClient {
     this.send(seq, "");
   }
 
-  async #next(): Promise<unknown> {
+  async #read<T>(field: Field<T>): Promise<T> {
     const { done, value } = await this.#values.next();
-    if (done === true) throw new Hangup();
-    return value;
+    if (done === true || this.#isClosed) throw new InputEnd();
+    return field.read(value);
+  }
+
+  /** Why the connection ends; `undefined` if that is the client's doing. */
+  #reasonOf(error: unknown): string | undefined {
+    if (error instanceof InputEnd || this.isGone) return undefined;
+    if (error instanceof Hangup) return error.message;
+    if (error instanceof DecodeError) return `Invalid request: ${error.message}`;
+    this.#host.logger.error({ err: error, command: this.#command }, "an RPC command has failed");
+    return `The agent has failed, and its log has the details: ${String(error)}`;
+  }
+
+  #drop(why: string): void {
+    if (this.#isClosed) return;
+    const client = this.#address();
+    // First, because this client may be following the log.
+    this.close();
+    this.#log(why, client);
+  }
+
+  #log(why: string, client: string = this.#address()): void {
+    this.#host.logger.warn({ client, why }, "the connection of an RPC client was ended");
+  }
+
+  #address(): string {
+    return `${this.#socket.remoteAddress}:${this.#socket.remotePort}`;
   }
 
   #end(): void {
-    this.#resume?.();
-    for (const close of this.#closers.values()) close();
-    this.#closers.clear();
+    for (const seq of this.#closers.keys()) this.stop(seq);
+    this.#outbox.close();
   }
 }
 
@@ -179,6 +213,6 @@ function isSameSecret(given: string, wanted: string): boolean {
   return timingSafeEqual(one, other);
 }
 
-function digest(text: string): Buffer {
-  return createHash("sha256").update(text).digest();
+function digest(secret: string): Buffer {
+  return createHash("sha256").update(secret).digest();
 }

@@ -13,17 +13,21 @@ import type { RpcServer } from "./rpc-server.ts";
 let node: HearsayNode;
 let server: RpcServer;
 const logs = new LogRing();
+const logger = { warn: vi.fn<(facts: unknown) => void>(), error: vi.fn<() => void>() };
+const events = new ClusterEvents();
 const sockets: Socket[] = [];
 
 beforeAll(async () => {
   node = createNode({ name: "a", bind: "127.0.0.1:0" });
+  events.follow(node);
   await node.start();
   const eventHandlers = { scripts: new Map([["user:deploy", "./deploy.sh"]]) };
   const host = {
     node,
     authKey: "secret",
     logs,
-    events: new ClusterEvents(),
+    logger,
+    events,
     eventHandlers,
     onLeft: () => {},
   };
@@ -35,6 +39,7 @@ afterEach(() => void vi.restoreAllMocks());
 afterAll(async () => {
   for (const socket of sockets) socket.destroy();
   await server.close();
+  events.close();
   await node.stop();
 });
 
@@ -126,6 +131,8 @@ test("a client that follows the log and does not read it loses its connection", 
   for (let i = 0; i < 24; i++) logs.push(logLine("x".repeat(1 << 20)));
   socket.resume();
   await closed;
+  const why = "The client has left more than 8 MiB unread";
+  expect(logger.warn).toHaveBeenCalledWith(expect.objectContaining({ why }), expect.any(String));
   await isStillServed();
 });
 
@@ -164,6 +171,68 @@ test("a client that reads late gets all answers, however large", async () => {
     expect(await next()).toEqual({ Seq, Error: "" });
     expect(await next()).toMatchObject({ Members: [{ Name: "a" }] });
   }
+});
+
+/** A client that has greeted and given the key. */
+async function trusted(): Promise<ReturnType<typeof client>> {
+  const one = client();
+  one.send(...GREETING);
+  for (let i = 0; i < 2; i++) await one.next();
+  return one;
+}
+
+test("requests are read as Go reads them: bytes as a string, nil bodies, numbers as flags", async () => {
+  const { socket, send, next } = await trusted();
+  send({ Command: "stream", Seq: 3 }, null);
+  expect(await next()).toEqual({ Seq: 3, Error: "" });
+  const follower = await trusted();
+  for (const Coalesce of [0, 1]) {
+    follower.send({ Command: "event", Seq: 4 });
+    const body = Buffer.from(encode({ Name: Buffer.from("raw"), Coalesce, Payload: "....." }));
+    body.set([0xff, 0x00, 0xc3, 0x28, 0x80], body.length - 5);
+    follower.socket.write(body);
+    expect(await follower.next()).toEqual({ Seq: 4, Error: "" });
+  }
+  let record: unknown;
+  for (const Coalesce of [false, true]) {
+    do record = await next();
+    while ((record as { Event?: string }).Event !== "user");
+    expect(record).toMatchObject({ Name: "raw", Coalesce });
+    expect([...(record as { Payload: Uint8Array }).Payload]).toEqual([255, 0, 195, 40, 128]);
+  }
+  socket.destroy();
+  follower.send({ Command: "members-filtered", Seq: 5 }, null);
+  expect(await follower.next()).toEqual({ Seq: 5, Error: "" });
+  expect(await follower.next()).toMatchObject({
+    Members: expect.arrayContaining([expect.anything()]),
+  });
+});
+
+test.each([
+  ["a number for a name", encode({ Name: 5 }), "Name: expected text or bytes"],
+  [
+    "a body of 100 KB",
+    encode({ Name: "x".repeat(100_000) }).subarray(0, 99),
+    "exceeds 65536 bytes",
+  ],
+  ["a deep body", Buffer.alloc(100, 0x91), "more than 16 levels"],
+  ["no msgpack", Buffer.of(0xc1), "expected a value"],
+])(
+  "%s is refused with a sentence, and with the body that the client waits for",
+  async (_, body, words) => {
+    const { socket, send, next } = await trusted();
+    send({ Command: "members-filtered", Seq: 3 });
+    socket.write(body);
+    expect(await next()).toEqual({ Seq: 3, Error: expect.stringContaining(words) });
+    expect([await next(), await next()]).toEqual([{ Members: [] }, undefined]);
+  },
+);
+
+test("an invalid expression is refused with a sentence, and the connection goes on", async () => {
+  const { send, next } = await trusted();
+  send({ Command: "members-filtered", Seq: 3 }, { Name: "[" }, { Command: "stats", Seq: 4 });
+  expect(await next()).toEqual({ Seq: 3, Error: expect.stringContaining("missing closing ]") });
+  expect([await next(), await next()]).toEqual([{ Members: [] }, { Seq: 4, Error: "" }]);
 });
 
 function logLine(message: string): LogLine {

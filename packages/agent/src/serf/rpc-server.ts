@@ -13,10 +13,15 @@ import { CommandError } from "@hearsay/terminal";
 import type { HostPort } from "../configuration/host-port.ts";
 import { formatHostPort } from "../configuration/host-port.ts";
 import { RpcConnection } from "./rpc-connection.ts";
-import type { RpcHost } from "./rpc-commands.ts";
+import type { RpcHost } from "./rpc-call.ts";
 
 /** Clients at the same time. A further one takes the place of one that keeps silent. */
 const MAX_CLIENTS = 256;
+
+const FULL = `The agent has ${MAX_CLIENTS} clients`;
+
+/** The number that Serf's client gives its first request. */
+const HANDSHAKE_SEQ = 1;
 
 export interface RpcServer {
   readonly address: string;
@@ -26,13 +31,15 @@ export interface RpcServer {
 /** @throws CommandError when the port cannot be opened */
 export async function serveRpc(host: RpcHost, at: HostPort): Promise<RpcServer> {
   const connections = new Set<RpcConnection>();
-  const server = createServer({ noDelay: true }, (socket) => {
-    if (connections.size >= MAX_CLIENTS && !makeRoom(connections)) return void socket.destroy();
-    const connection = new RpcConnection(socket, host);
-    connections.add(connection);
-    socket.on("close", () => connections.delete(connection));
+  const server = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => {
     // A client that goes away loses its connection only.
     socket.on("error", () => socket.destroy());
+    const connection = new RpcConnection(socket, host);
+    if (connections.size >= MAX_CLIENTS && !makeRoom(connections)) {
+      return connection.refuse(`${FULL}, and all follow streams: end one first`, HANDSHAKE_SEQ);
+    }
+    connections.add(connection);
+    socket.on("close", () => connections.delete(connection));
     void connection.run();
   });
   await listen(server, at);
@@ -53,7 +60,7 @@ function makeRoom(connections: Set<RpcConnection>): boolean {
   const [least] = [...connections].toSorted((a, b) => a.stake - b.stake);
   if (least === undefined || least.stake === 2) return false;
   connections.delete(least);
-  least.close();
+  least.refuse(`${FULL}, and a new one has taken the place of this one`);
   return true;
 }
 

@@ -2,30 +2,80 @@
  * The values that a client of Serf's command line protocol sends, one msgpack value after the other.
  *
  * A value is decoded once it is whole. So memory is taken for what has come, not for what a client announces: five bytes can announce
- * an array of millions.
+ * an array of millions. Fields are read as Go reads them: text and bytes alike, 0 and 1 as booleans, and nil as any empty value.
  * @module
  */
-import { Decoder } from "@msgpack/msgpack";
-import { skipValue, StreamReader } from "hearsay/codec";
-import type { Reader } from "hearsay/codec";
+import {
+  bool,
+  bytes,
+  float64,
+  list,
+  named,
+  Reader,
+  skipValue,
+  StreamReader,
+  struct,
+  text,
+  textMap,
+} from "hearsay/codec";
+import type { Field, StructTable } from "hearsay/codec";
+import { DecodeError } from "hearsay/kernel";
+import { nextStep } from "./steps.ts";
 
-/** Bytes of one value from a client. A larger one ends the connection. */
-export const MAX_RPC_VALUE_BYTES = 256 * 1024;
+/** Bytes of one value from a client of the RPC. A larger one is refused, and ends the connection. */
+export const MAX_RPC_VALUE_BYTES = 64 * 1024;
 
-/** One for all: each takes memory of its own. */
-const decoder = new Decoder();
+/** Entries of a list or a map from a client of the RPC. More are refused, and end the connection. */
+const MAX_RPC_ENTRIES = 4096;
 
-/** @throws an error at the first thing that is no value, and what the stream throws */
+/** The kinds of fields in requests. */
+export const RPC_FIELDS: {
+  readonly text: Field<string>;
+  readonly payload: Field<Uint8Array | undefined>;
+  readonly flag: Field<boolean>;
+  readonly count: Field<number>;
+  readonly names: Field<readonly string[]>;
+  readonly texts: Field<ReadonlyMap<string, string>>;
+} = {
+  text: text(MAX_RPC_VALUE_BYTES),
+  payload: bytes(MAX_RPC_VALUE_BYTES),
+  flag: bool(),
+  count: float64(),
+  names: list(text(MAX_RPC_VALUE_BYTES), MAX_RPC_ENTRIES),
+  texts: textMap(MAX_RPC_ENTRIES, MAX_RPC_VALUE_BYTES),
+};
+
+/** A header or a body with these fields. Its errors name the field. */
+export function rpcStruct<T extends object>(fields: { [K in keyof T]: Field<T[K]> }): Field<T> {
+  const table = Object.entries<Field<unknown>>(fields).map(([name, field]) => {
+    const read = (reader: Reader): unknown => {
+      try {
+        return field.read(reader);
+      } catch (error) {
+        if (!(error instanceof DecodeError)) throw error;
+        throw new DecodeError(error.reason, `${name}: ${error.message}`);
+      }
+    };
+    return [name, named(name, { ...field, read })];
+  });
+  return struct<T>(Object.fromEntries(table) as StructTable<T>);
+}
+
+/**
+ * Yields the bytes of each value, in a step of its own.
+ * @throws DecodeError at the first thing that is no value; what the stream throws
+ */
 export async function* valuesOf(
   chunks: AsyncIterable<Uint8Array>,
-): AsyncGenerator<unknown, void, unknown> {
+): AsyncGenerator<Reader, void, unknown> {
   const waiting = new StreamReader(Infinity);
   for await (const chunk of chunks) {
     waiting.push(chunk);
-    for (;;) {
-      const bytes = waiting.tryRead(wholeValue, MAX_RPC_VALUE_BYTES);
-      if (bytes === undefined) break;
-      yield decoder.decode(bytes);
+    while (waiting.available > 0) {
+      await nextStep();
+      const value = waiting.tryRead(wholeValue, MAX_RPC_VALUE_BYTES);
+      if (value === undefined) break;
+      yield new Reader(value);
     }
   }
 }

@@ -1,0 +1,90 @@
+/**
+ * What regular expressions would cost to compile, estimated from their text.
+ *
+ * Compiling cannot be interrupted, and a few bytes can take a second: `(abc…){1000}` is written out, and `(?i)[b-\x{1e900}]` looks up
+ * the other case of every letter.
+ * @module
+ */
+
+/** Bytes of the regular expressions of one request. More are refused. */
+const MAX_PATTERN_TEXT_BYTES = 1024;
+
+/** Letters and operators in the regular expressions of one request, with repeats written out. More are refused. */
+export const MAX_PATTERN_PARTS = 1000;
+
+/** Classes such as `\pL` in the regular expressions of one request. More are refused. */
+const MAX_UNICODE_CLASSES = 8;
+
+/** Letters beyond ASCII in ranges of regular expressions that ignore case, in one request. More are refused. */
+const MAX_FOLDED_LETTERS = 2048;
+
+/** Quoted text, flags, an escape, a class, a repeat, or any other letter. None can fail after its start, so none backtracks. */
+const TOKEN =
+  /\\Q.*?(?:\\E|$)|\(\?[a-zA-Z-]*[:)]|\\[pPx]\{[^}]*\}?|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]])*\]?|\{\d+(?:,\d*)?\}|./gsu;
+
+/** A range that ends beyond ASCII. Its start is left open, because it may be the end of the range before. */
+const WIDE_RANGE = /(?<=(\\x\{[\da-f]+\}|.))-(\\x\{[\da-f]+\}|\\?\P{ASCII})/gisu;
+
+/** The limit that these expressions exceed together, in words; `undefined` if there is none. */
+export function excessOf(patterns: readonly string[]): string | undefined {
+  const measures = [
+    [MAX_PATTERN_TEXT_BYTES, "bytes", (pattern: string) => Buffer.byteLength(pattern)],
+    [MAX_PATTERN_PARTS, "letters and operators with repeats written out", partsOf],
+    [
+      MAX_UNICODE_CLASSES,
+      "Unicode classes",
+      (pattern: string) => pattern.split(/\\p/iu).length - 1,
+    ],
+    [MAX_FOLDED_LETTERS, "letters in ranges that ignore case", foldedLettersOf],
+  ] as const;
+  for (const [limit, unit, measure] of measures) {
+    const total = patterns.reduce((sum, pattern) => sum + measure(pattern), 0);
+    if (!(total <= limit)) return `at most ${limit} ${unit}, got ${total}`;
+  }
+  return undefined;
+}
+
+/** About as many as the compiled expression has instructions. */
+export function partsOf(pattern: string): number {
+  /** What stands before each open group. */
+  const outer: number[] = [];
+  let parts = 0;
+  /** Parts of what a repeat would repeat. */
+  let last = 0;
+  for (const [token] of pattern.matchAll(TOKEN)) {
+    const [, least, most] = /^\{(\d+)(?:,(\d*))?\}$/u.exec(token) ?? [];
+    if (least !== undefined) {
+      const more = last * (Math.max(1, Number(least), Number(most ?? 0)) - 1);
+      parts += more;
+      last += more;
+    } else if (token === "\\Q\\E" || /^\(.*\)$/u.test(token)) {
+      // A repeat after these belongs to what is before them.
+    } else if (token.startsWith("(")) {
+      outer.push(parts);
+      parts++;
+    } else if (token === ")") {
+      last = parts - (outer.pop() ?? 0);
+    } else if ("*+?".includes(token)) {
+      parts++;
+      last++;
+    } else {
+      parts += token.startsWith("\\Q") ? token.length : 1;
+      last = 1;
+    }
+  }
+  return parts;
+}
+
+function foldedLettersOf(pattern: string): number {
+  if (!/\(\?[a-zA-Z]*i/u.test(pattern)) return 0;
+  let letters = 0;
+  for (const [, start = "", end = ""] of pattern.matchAll(WIDE_RANGE)) {
+    letters += Math.max(0, codeOf(end) - codeOf(start));
+  }
+  return letters;
+}
+
+function codeOf(letter: string): number {
+  if (letter.startsWith("\\x")) return Number.parseInt(letter.slice(3), 16);
+  return letter.replace(/^\\(?=.)/su, "").codePointAt(0) ?? 0;
+}

@@ -1,0 +1,105 @@
+/**
+ * Lists of members for Serf's command line protocol, filtered and encoded a member at a time.
+ * @module
+ */
+import { Encoder } from "@msgpack/msgpack";
+import type { HearsayNode, MemberView } from "hearsay";
+import { addressBytes, addressPort } from "hearsay/kernel";
+import { checkPatterns, compilePattern, wholePattern } from "./match-pattern.ts";
+import { partsOf } from "./pattern-cost.ts";
+import type { RpcCall } from "./rpc-call.ts";
+import { Lane, nextStep } from "./steps.ts";
+
+/** Regular expressions. An empty one for the status or the name matches all. */
+export interface MemberFilter {
+  readonly Tags: ReadonlyMap<string, string>;
+  readonly Status: string;
+  readonly Name: string;
+}
+
+type Condition = readonly [pattern: string, textOf: (member: MemberView) => string];
+
+const STATUS = { alive: "alive", suspect: "alive", dead: "failed", left: "left" } as const;
+
+/** Filters with more parts can take seconds in a large cluster. Other lists do not wait for them. */
+const USUAL_PARTS = 64;
+
+const usual = new Lane();
+const costly = new Lane();
+
+const encoder = new Encoder();
+
+/** The msgpack of `{ Members }`. @throws HearsayError `ERR_OPTION` for expressions that are invalid or too costly */
+export function listMembers(
+  { client, host: { node } }: RpcCall<unknown>,
+  filter?: MemberFilter,
+): Promise<Uint8Array> {
+  const conditions = filter === undefined ? [] : conditionsOf(filter, node);
+  const patterns = conditions.map(([pattern]) => pattern);
+  checkPatterns(patterns);
+  const parts = patterns.reduce((sum, pattern) => sum + partsOf(pattern), 0);
+  return (parts > USUAL_PARTS ? costly : usual).run(async () => {
+    let members = client.isGone ? [] : node.members({ gone: true });
+    for (const [pattern, textOf] of conditions) {
+      await nextStep();
+      const matches = compilePattern(pattern);
+      const chosen: MemberView[] = [];
+      for (const member of members) {
+        await nextStep();
+        if (!client.isGone && matches(textOf(member))) chosen.push(member);
+      }
+      members = chosen;
+    }
+    return encodeMembers({}, members, node);
+  });
+}
+
+/** The msgpack of `{ ...fields, Members }`. */
+export async function encodeMembers(
+  fields: object,
+  members: readonly MemberView[],
+  node: HearsayNode,
+): Promise<Uint8Array> {
+  // The last byte is the empty list. The header of a list of any length takes its place.
+  const start = encoder.encode({ ...fields, Members: [] }).subarray(0, -1);
+  const header = Buffer.of(0xdd, 0, 0, 0, 0);
+  header.writeUInt32BE(members.length, 1);
+  const parts = [start, header];
+  for (const member of members) {
+    await nextStep();
+    parts.push(encoder.encode(recordOf(member, node)));
+  }
+  return Buffer.concat(parts);
+}
+
+function conditionsOf({ Tags, Status, Name }: MemberFilter, node: HearsayNode): Condition[] {
+  const conditions: Condition[] = [];
+  if (Status !== "") conditions.push([wholePattern(Status), (member) => statusOf(member, node)]);
+  if (Name !== "") conditions.push([wholePattern(Name), ({ name }) => name]);
+  for (const [tag, pattern] of Tags) {
+    conditions.push([wholePattern(pattern), ({ tags }) => tags.get(tag) ?? ""]);
+  }
+  return conditions;
+}
+
+function statusOf({ name, state }: MemberView, node: HearsayNode): string {
+  return STATUS[state] === "alive" && node.serf.isLeaving(name) ? "leaving" : STATUS[state];
+}
+
+function recordOf(member: MemberView, node: HearsayNode): object {
+  const { name, address, tags, versions } = member;
+  const [ProtocolMin, ProtocolMax, ProtocolCur, DelegateMin, DelegateMax, DelegateCur] = versions;
+  return {
+    Name: name,
+    Addr: addressBytes(address),
+    Port: addressPort(address),
+    Tags: Object.fromEntries(tags),
+    Status: statusOf(member, node),
+    ProtocolMin,
+    ProtocolMax,
+    ProtocolCur,
+    DelegateMin,
+    DelegateMax,
+    DelegateCur,
+  };
+}
