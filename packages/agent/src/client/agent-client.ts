@@ -190,7 +190,7 @@ export class AgentClient {
     key: string,
     value: unknown,
     how: WriteQuery,
-    conditions: Readonly<Record<string, string>>,
+    conditions: Readonly<Record<string, string>> = {},
   ): Promise<Of<typeof isWritten>> {
     const path = `${keyPath(map, key)}${queryOf(how)}`;
     if (Object.keys(conditions).length > 0) await this.#needUpdates();

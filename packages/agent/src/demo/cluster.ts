@@ -168,7 +168,7 @@ export class Cluster {
     };
     // A write without acknowledgement was never promised.
     new AgentClient(node.http)
-      .setKey(DEMO_MAP, node.name, value, { copies: 1, conflict: undefined })
+      .writeKey(DEMO_MAP, node.name, value, { copies: 1, conflict: undefined })
       .then(done, () => {});
     return value;
   }
