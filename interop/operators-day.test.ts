@@ -118,8 +118,7 @@ const DAY: readonly Step[] = [
     members: "a alive, b dead, c left, d dead",
     log: "b died, d died",
     metrics: "1 alive, 1 left, 2 dead",
-    doctor: "node-alone a, unreachable a b, unreachable a d",
-    doctorLater: "node-alone a",
+    doctor: "node-alone a",
     serfMembers: "a alive, b failed, c failed, d failed",
   },
   {

@@ -181,7 +181,7 @@ describe("commands to an agent", () => {
     expect(await run("explain nobody", env)).toEqual({
       status: 1,
       stdout: "",
-      stderr: 'hearsay: no member "nobody" is known here\n',
+      stderr: expect.stringMatching(/^hearsay: no member "nobody" is known here\. .* another key/u),
     });
   });
 

@@ -4,7 +4,7 @@
  */
 import type { NodeReport } from "hearsay";
 import type { ReportJson } from "../http/examination-routes.ts";
-import { boolean, list, number, object, oneOf, optional, text } from "./form.ts";
+import { boolean, list, number, object, oneOf, optional, record, text } from "./form.ts";
 
 const state = oneOf("alive", "suspect", "dead", "left");
 const pings = object({ sent: number, answered: number });
@@ -13,7 +13,16 @@ export const isReport = object<ReportJson>({
   name: text,
   address: text,
   tcpOnly: boolean,
-  members: list(object({ name: text, address: text, state })),
+  members: list(
+    object({
+      name: text,
+      address: text,
+      state,
+      agoMs: optional(number),
+      tags: optional(record(text)),
+      port: optional(oneOf("open", "refused", "silent")),
+    }),
+  ),
   paths: list(
     object({
       name: text,
@@ -32,12 +41,15 @@ export const isReport = object<ReportJson>({
         "silent",
       ),
       heard: boolean,
+      fittingBytes: optional(number),
     }),
   ),
   conflicts: list(object({ name: text, address: text, claimed: text, agoMs: number })),
   refusals: list(object({ reason: text, from: text, count: number, agoMs: number })),
   pauses: list(object({ ms: number, agoMs: number })),
-  // Earlier agents do not send it.
+  // Earlier agents do not send these.
+  seeds: optional(list(object({ address: text, reason: text, detail: optional(text) }))),
+  clockOffMs: optional(number),
   snapshots: optional(list(object({ map: text, act: oneOf("read", "write"), reason: text }))),
   brokenLinks: optional(list(object({ member: text, relay: text }))),
   halts: optional(

@@ -49,6 +49,32 @@ describe("hearsay doctor", () => {
     });
   });
 
+  it("says what it cannot see of members that were not asked", async () => {
+    const members = ["a", "b", "c"].map((name, at) => {
+      return { name, address: `10.0.0.${at}:1` as Path["address"], state: "alive" as const };
+    });
+    node.report = { ...node.report, members };
+    expect((await doctor()).stdout).toMatch(/\n2 members not asked\. A cut .* `--http`\.\n$/u);
+  });
+
+  it("passes on seeds, tags and measured sizes", async () => {
+    const largePackets = { sent: 10, answered: 0 };
+    const members = ["c", "d"].map((name, at) => {
+      const address = `10.0.0.${at}:1` as Path["address"];
+      return { name, address, state: "dead", tags: { az: "1b" }, port: "silent" } as const;
+    });
+    node.report = {
+      ...node.report,
+      members: [...members, { name: "b", address: WELL.address, state: "alive" }],
+      paths: [{ ...WELL, largePackets, fittingBytes: 800 }],
+      seeds: [{ address: "10.9.9.9:7946", reason: "timedOut" }],
+    };
+    const { stdout } = await doctor();
+    expect(stdout).toContain("`--max-packet-bytes 800`");
+    expect(stdout).toMatch(/The 2 dead members all have az=1b.*Connections get no answer/u);
+    expect(stdout).toContain("could not join 10.9.9.9:7946 (timedOut)");
+  });
+
   it("says what is wrong with the cure, and ends with 3", async () => {
     const packets = { sent: 10, answered: 0 };
     const path = { ...WELL, packets, largePackets: packets, rttMs: undefined, heard: false };

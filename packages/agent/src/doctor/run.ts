@@ -58,7 +58,7 @@ function json(observations: Observations, findings: readonly Finding[]): string 
 function words({ reports, silent }: Observations, findings: readonly Finding[]): string {
   const tried = new Set(reports.flatMap(({ paths }) => paths.map(({ name }) => name))).size;
   const asked = `${count(reports.length + silent.length, "agent")} asked, ${count(tried, "member")} tried`;
-  if (findings.length === 0) return `No problem found: ${asked}.\n`;
+  if (findings.length === 0) return `No problem found: ${asked}.\n${unseen(reports)}`;
   const told = findings.map(({ code, sentence, cure, isNote }) => {
     return `${isNote ? "note, " : ""}${code}: ${printable(sentence)}\n  ${printable(cure)}`;
   });
@@ -66,6 +66,21 @@ function words({ reports, silent }: Observations, findings: readonly Finding[]):
   const sum =
     notes === findings.length ? "Nothing new is wrong" : count(findings.length - notes, "finding");
   return `${told.join("\n\n")}\n\n${sum}${notes === 0 ? "" : `, ${count(notes, "note")}`}: ${asked}.\n`;
+}
+
+/** An agent sees only its own connections and its own process, so calm holds only for those that were asked. */
+function unseen(reports: readonly NodeReport[]): string {
+  const others = new Set(
+    reports.flatMap(({ members }) => {
+      return members.flatMap(({ name, state }) => (state === "alive" ? name : []));
+    }),
+  );
+  for (const { name } of reports) others.delete(name);
+  if (others.size === 0) return "";
+  return (
+    `${count(others.size, "member")} not asked. A cut or blocked link between two others, a slow process, a wrong clock or cluster name ` +
+    "may only show there: add their agents with `--http`.\n"
+  );
 }
 
 function count(n: number, what: string): string {

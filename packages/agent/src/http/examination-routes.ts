@@ -25,6 +25,9 @@ export const reportSchema = z.object({
       state: z.enum(["alive", "suspect", "dead", "left"]),
       /** Since this time. Agents of earlier versions do not report it. */
       agoMs: z.number().optional(),
+      tags: z.record(z.string(), z.string()).optional(),
+      /** What became of a TCP connection to a member that has been dead too long for a trial. */
+      port: z.enum(["open", "refused", "silent"]).optional(),
     }),
   ),
   /** The results of the trials. */
@@ -51,6 +54,8 @@ export const reportSchema = z.object({
       ]),
       /** Whether a UDP packet of the member has come meanwhile. */
       heard: z.boolean(),
+      /** If large pings were lost: a size of packets that got through, or 0 if none did. */
+      fittingBytes: z.number().optional(),
     }),
   ),
   conflicts: z.array(
@@ -86,6 +91,12 @@ export const reportSchema = z.object({
       }),
     )
     .optional(),
+  /** Seeds that the agent has not been able to join. */
+  seeds: z
+    .array(z.object({ address: z.string(), reason: z.string(), detail: z.string().optional() }))
+    .optional(),
+  /** How far its clock is ahead of other holders of its maps, or behind if negative; 0 while that does no harm. */
+  clockOffMs: z.number().optional(),
 });
 
 export type ReportJson = z.output<typeof reportSchema>;
@@ -107,12 +118,9 @@ export function examinationRoutes(node: ExaminedNode): readonly Route[] {
 function reportJson(report: NodeReport): z.input<typeof reportSchema> {
   return {
     ...report,
-    members: report.members.map(({ agoMs, ...member }) => {
-      return agoMs === undefined ? member : { ...member, agoMs };
-    }),
-    paths: report.paths.map(({ rttMs, ...path }) => {
-      return rttMs === undefined ? path : { ...path, rttMs };
-    }),
+    members: [...report.members],
+    paths: [...report.paths],
+    seeds: [...(report.seeds ?? [])],
     conflicts: [...report.conflicts],
     refusals: [...report.refusals],
     pauses: [...report.pauses],

@@ -26,6 +26,7 @@ it("lists the ping, the relays and the ping over TCP, with their times", () => {
   const [first, second] = steps.map(({ at }) => Date.parse(at ?? ""));
   expect((second ?? 0) - (first ?? 0)).toBe(500);
   expect(stepsTo({ ...PROBE, relays: [], tcp: "notTried" })).toHaveLength(1);
+  expect(stepsTo({ ...PROBE, tcp: "undecryptable" })[2]?.text).toMatch(/keys or labels differ/u);
 });
 
 it("lists confirmations, and nothing for news", () => {

@@ -21,6 +21,12 @@ export const stepSchema = z.object({
 
 export type StepJson = z.output<typeof stepSchema>;
 
+const TCP_WORDS: Readonly<Record<string, string>> = {
+  answered: "It answered over TCP.",
+  refused: "A TCP connection to it was refused.",
+  undecryptable: "Its answer over TCP could not be read: keys or labels differ.",
+};
+
 /** Oldest first; empty if the node only received the news. */
 export function stepsTo(reason: Reason): StepJson[] {
   switch (reason.type) {
@@ -59,7 +65,7 @@ function probeSteps(reason: Extract<Reason, { type: "probeFailed" }>): StepJson[
     steps.push({ type: "relay", at: asked, text });
   }
   if (tcp !== "notTried") {
-    const text = tcp === "answered" ? "It answered over TCP." : "It did not answer over TCP.";
+    const text = TCP_WORDS[tcp] ?? "It did not answer over TCP.";
     steps.push({ type: "tcp", at: asked, text });
   }
   return steps;

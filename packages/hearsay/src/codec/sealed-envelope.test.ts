@@ -128,6 +128,8 @@ describe("a sealed packet", () => {
     expect(refuses(bare, sealPacket(plain, PACKET, false))).toBe("notEncrypted");
     expect(refuses(bare, sealPacket(plain, PACKET, true))).toBe("notEncrypted");
     expect(refuses(bare, fromHex(`0082a44e6f6465a16e${"00".repeat(40)}`))).toBe("notEncrypted");
+    // A nonce under another key can begin like a ping.
+    expect(refuses(bare, fromHex(`0182a4${"9c".repeat(40)}`))).toBe("undecryptable");
     expect(refuses(plain, sealPacket(bare, PACKET, false))).toBe("encrypted");
     expect(refuses(bare, fromHex(`0e${"00".repeat(60)}`))).toBe("unsupported");
     expect(refuses(bare, fromHex(`01${"ff".repeat(27)}`))).toBe("truncated");

@@ -82,10 +82,11 @@ export class SealedEnvelope implements Envelope {
 
 /** The most helpful of the reasons that a packet could not be opened. */
 function refusalOf(datagram: Uint8Array, error: DecodeError): DecodeError {
-  const [first = 0, second = 0, third = 0] = datagram;
+  const [first = 0, second = 0, third = 0, ...name] = datagram.subarray(0, 7);
   if (first === TYPE_BYTE.label) return new DecodeError("unexpectedLabel", "a labelled packet");
-  // Types 0 and 1 look like versions; then come a small map and a short name, by chance once in 128 times.
-  const isNamedMap = (second & 0xf0) === 0x80 && (third & 0xe0) === 0xa0;
+  // Types 0 and 1 look like versions; then come a small map and the name of a field, which a nonce hardly ever spells.
+  const isName = /^[A-Z][A-Za-z]{3}$/u.test(String.fromCharCode(...name));
+  const isNamedMap = (second & 0xf0) === 0x80 && (third & 0xe0) === 0xa0 && isName;
   const isPlain = first > 1 ? first <= TYPE_BYTE.err : isNamedMap;
   return isPlain ? new DecodeError("notEncrypted", "a packet that is not encrypted") : error;
 }

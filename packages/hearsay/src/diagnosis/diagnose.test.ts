@@ -2,8 +2,9 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import type { Address } from "../kernel/index.ts";
-import { diagnose, RECENT_MS } from "./diagnose.ts";
+import { diagnose } from "./diagnose.ts";
 import { FINDING_CODES } from "./finding.ts";
+import { RECENT_MS } from "./refusal.ts";
 import type { NodeReport, ReportedHalt, TriedPath } from "./report.ts";
 
 const addressOf = (name: string): Address => `10.0.0.${name.charCodeAt(0) - 96}:7946` as Address;

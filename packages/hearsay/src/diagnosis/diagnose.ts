@@ -10,17 +10,14 @@
  * direction unless that end knows it.
  * @module
  */
-import { splitHostPort } from "../kernel/index.ts";
-import type { Address } from "../kernel/index.ts";
-import { deaths, isThere, seconds } from "./deaths.ts";
+import { deaths } from "./deaths.ts";
 import type { Finding } from "./finding.ts";
+import { groupBy, hostOf, isThere } from "./groups.ts";
 import { haltFindings } from "./halts.ts";
-import { brokenLinks, diagnosePath } from "./paths.ts";
-import { refusalWords } from "./refusal.ts";
+import { brokenLinks, pathFindings, REJECTIONS } from "./paths.ts";
+import { RECENT_MS, refusalFindings, refusalWords } from "./refusal.ts";
 import type { NodeReport, Observations } from "./report.ts";
-
-/** Older observations do not count. */
-export const RECENT_MS = 600_000;
+import { namesOf, seconds, time } from "./words.ts";
 
 /** Others wait about as long for an answer before they ask again. A busy machine has shorter pauses now and then. */
 const HARMFUL_PAUSE_MS = 500;
@@ -36,28 +33,54 @@ export function diagnose(
   observations: Observations,
   { noteAfterMs = 3_600_000 }: DiagnoseOptions = {},
 ): readonly Finding[] {
-  const { reports, silent } = observations;
+  const { silent } = observations;
+  // Trials from or to a node that mostly stands still show nothing about the network.
+  const stalled = new Set(observations.reports.filter(isStalled).map(({ name }) => name));
+  const reports = observations.reports.map((report) => {
+    const paths = report.paths.filter(({ name }) => !stalled.has(name));
+    return { ...report, paths: stalled.has(report.name) ? [] : paths };
+  });
+  const running = new Set(
+    reports.flatMap(({ name, paths, brokenLinks: links = [] }) => [
+      name,
+      ...links.map(({ member }) => member),
+      ...paths.flatMap((path) =>
+        path.packets.answered > 0 || path.stream === "answered" ? path.name : [],
+      ),
+    ]),
+  );
+  const refused = new Set<string>();
+  const refusals = refusalFindings(reports, refused);
+  const paths = [...pathFindings(reports, refused), ...refusals];
   const found = [
     ...silent.map(agentSilent),
     ...reports.flatMap(pauses),
-    ...reports.flatMap(brokenLinks),
-    ...reports.flatMap((report) =>
-      report.paths.flatMap((path) => diagnosePath(report, path, reports)),
-    ),
+    ...reports.flatMap((report) => brokenLinks(report, paths)),
     ...reports.flatMap(conflicts),
     ...sharedAddresses(reports),
-    ...reports.flatMap((report) => refusals(report)),
-    ...reports.flatMap(failingSnapshots),
+    ...paths,
   ];
-  const explained = new Set(found.flatMap(({ about, isNote }) => (isNote ? [] : about)));
-  found.push(...deaths(reports, explained, noteAfterMs));
-  // Both ends of a path see the same. Of a death, the node that has seen it first knows most.
-  const byKey = new Map<string, Finding>();
-  for (const finding of found.toSorted((a, b) => rank(b) - rank(a))) {
-    const key = `${finding.code} ${finding.about.toSorted().join(" ")}`;
-    if (!byKey.has(key)) byKey.set(key, finding);
-  }
-  return [...haltFindings(reports), ...byKey.values()].toSorted((a, b) => rank(a) - rank(b));
+  // A node with a problem of its own can still be cut off from others.
+  const explained = found.flatMap(({ code, about }) => (code === "loop-blocked" ? [] : about));
+  found.push(
+    ...deaths(reports, new Set([...explained, ...stalled]), running, noteAfterMs),
+    ...reports.flatMap((report) => failedJoins(report, refused)),
+    ...reports.flatMap(failingSnapshots),
+    ...reports.flatMap(wrongClock),
+  );
+  return [...haltFindings(reports), ...distinct(found)].toSorted((a, b) => rank(a) - rank(b));
+}
+
+/** Both ends of a path see the same. So a finding is left out if another of its code is about all its members. */
+function distinct(found: readonly Finding[]): Finding[] {
+  const sets = found.map(({ about }) => new Set(about));
+  return found.filter(({ code, about }, at) => {
+    return !found.some((other, i) => {
+      const set = sets[i] as Set<string>;
+      const isFirst = set.size > about.length || i < at;
+      return i !== at && other.code === code && isFirst && about.every((name) => set.has(name));
+    });
+  });
 }
 
 /** Notes are last. */
@@ -76,6 +99,12 @@ function agentSilent(at: string): Finding {
   };
 }
 
+/** For five seconds of its examination, which takes longer the longer the pauses are. */
+function isStalled({ pauses: all }: NodeReport): boolean {
+  const during = all.filter(({ ms, agoMs }) => agoMs < Math.min(15_000 + 2 * ms, RECENT_MS));
+  return during.reduce((sum, { ms }) => sum + ms, 0) > 5000;
+}
+
 function pauses({ name, pauses: all }: NodeReport): Finding[] {
   const recent = all.filter(({ agoMs }) => agoMs <= RECENT_MS);
   if (recent.length === 0) return [];
@@ -90,7 +119,7 @@ function pauses({ name, pauses: all }: NodeReport): Finding[] {
       sentence: `The process of ${name} stood still ${times} in the last ten minutes, for ${seconds(worst)} at worst.`,
       cure:
         "Something blocks its event loop (a long computation, a synchronous call, garbage collection), or the machine " +
-        "does: look for swapping and for a CPU quota. Give the work to a worker thread, or the process more CPU.",
+        "is too slow or has stopped it: look for swapping and for a CPU quota. Give the work to a worker thread, or the process more CPU.",
     },
   ];
 }
@@ -107,19 +136,15 @@ function conflicts({ conflicts: all }: NodeReport): Finding[] {
 }
 
 function sharedAddresses(reports: readonly NodeReport[]): Finding[] {
-  const byAddress = new Map<string, Set<string>>();
-  for (const { name, address, state } of reports.flatMap(({ members }) => members)) {
-    if (!isThere(state)) continue;
-    const names = byAddress.get(address) ?? new Set();
-    byAddress.set(address, names.add(name));
-  }
-  const shared = [...byAddress].filter(([, names]) => names.size > 1);
-  return shared.map(([address, names]) => {
-    const about = [...names].toSorted();
+  const living = reports.flatMap(({ members }) => members.filter(isThere));
+  return groupBy(living, ({ address }) => address).flatMap((there) => {
+    const about = [...new Set(there.map(({ name }) => name))].toSorted();
+    if (about.length < 2) return [];
+    const [{ address }] = there;
     return {
       code: "duplicate-address",
       about,
-      sentence: `${about.join(" and ")} all say that they are at ${address}.`,
+      sentence: `${namesOf(about)} all say that they are at ${address}.`,
       cure:
         "Only one of them can be reached there. Tell each what address the others reach it at (`--advertise`): behind NAT " +
         "and in containers it is not the one that it is bound to.",
@@ -127,19 +152,47 @@ function sharedAddresses(reports: readonly NodeReport[]): Finding[] {
   });
 }
 
-function refusals({ name, members, refusals: all }: NodeReport): Finding[] {
-  return all.flatMap(({ reason, from: host, agoMs }): Finding[] => {
-    if (agoMs > RECENT_MS) return [];
-    const there = members.filter(({ address }) => hostOf(address) === host);
-    const alive = there.filter(({ state }) => isThere(state));
-    const [known, ...others] = alive.length > 0 ? alive : there;
-    const from = known !== undefined && others.length === 0 ? known.name : host;
-    const words = refusalWords(reason);
-    if (words === undefined) return [];
-    const { code, why, cure } = words;
-    const sentence = `${name} refuses what ${from} sends: ${why}.`;
-    return [{ code, about: [name, from], sentence, cure }];
+/** Seeds that are members, or whose answers the node refuses, have other findings. */
+function failedJoins(
+  { name, members, refusals, seeds = [] }: NodeReport,
+  refused: ReadonlySet<string>,
+): Finding[] {
+  const failed = seeds.filter((seed) => {
+    const isRefused =
+      refused.has(name) ||
+      refusals.some(({ from, reason, agoMs }) => {
+        return from === hostOf(seed) && agoMs <= RECENT_MS && refusalWords(reason);
+      });
+    const isMember = members.some((one) => one.address === seed.address && one.state !== "left");
+    return !isMember && !(isRefused && REJECTIONS.test(seed.reason));
   });
+  if (failed.length === 0) return [];
+  const isNote = members.some((member) => member.name !== name && isThere(member));
+  const reasons = failed.map(({ address, reason, detail }) => `${address} (${detail ?? reason})`);
+  return [
+    {
+      code: "join-failed",
+      ...(isNote && { isNote }),
+      about: [name],
+      sentence: `${name} ${isNote ? "may be in a separate cluster" : "is alone"}: it could not join ${namesOf(reasons)}.`,
+      cure:
+        "No node runs there, the network is cut, or the seed has another key, label or cluster name. Check `--join`, and ask " +
+        "the seed's agent. The node tries again by itself.",
+    },
+  ];
+}
+
+function wrongClock({ name, clockOffMs = 0 }: NodeReport): Finding[] {
+  if (clockOffMs === 0) return [];
+  const way = `${time(Math.abs(clockOffMs))} ${clockOffMs > 0 ? "ahead of" : "behind"}`;
+  return [
+    {
+      code: "clock-off",
+      about: [name],
+      sentence: `The clock of ${name} is ${way} the other nodes that have its maps.`,
+      cure: "Compare the clocks, and set the wrong one (NTP): they order the writes to maps.",
+    },
+  ];
 }
 
 function failingSnapshots({ name, snapshots = [] }: NodeReport): Finding[] {
@@ -156,8 +209,4 @@ function failingSnapshots({ name, snapshots = [] }: NodeReport): Finding[] {
         "process a directory of its own. The node tries again by itself. Until then, these maps are lost if all nodes end.",
     },
   ];
-}
-
-function hostOf(address: Address): string | undefined {
-  return splitHostPort(address)?.host;
 }

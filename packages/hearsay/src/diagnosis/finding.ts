@@ -27,6 +27,8 @@ export const FINDING_CODES = [
   "link-broken",
   "ring-halted",
   "job-halted",
+  "join-failed",
+  "clock-off",
 ] as const;
 
 /** The stable code of a finding. docs/doctor.md says what each means. */

@@ -4,42 +4,29 @@
  * A member knows only its own side of a cut. So a finding says where the halt was seen, and never that no member acts.
  * @module
  */
-import { isThere, namesOf, time } from "./deaths.ts";
 import type { Finding } from "./finding.ts";
+import { groupBy, isThere } from "./groups.ts";
 import type { NodeReport, ReportedHalt } from "./report.ts";
 import { shellWord } from "./shell-word.ts";
+import { namesOf, time } from "./words.ts";
 
 /** Halts of one cause; the first says most. */
 type Alike = [ReportedHalt, ...ReportedHalt[]];
 
 export function haltFindings(reports: readonly NodeReport[]): Finding[] {
   const all = reports.flatMap(({ halts = [] }) => halts).toSorted(byKnowledge);
-  const byName = grouped(
-    all.map((halt) => [halt]),
-    ({ kind, name }) => [kind, name],
-  );
-  const byCause = grouped(byName, ({ kind, why, missing, words }) => {
-    return missing.length > 0 ? [kind, ...missing.toSorted()] : [kind, why, words];
+  const byName = groupBy(all, ({ kind, name }) => `${kind} ${name}`);
+  const byCause = groupBy(byName, ([{ kind, why, missing, words }]) => {
+    return JSON.stringify(missing.length > 0 ? [kind, ...missing.toSorted()] : [kind, why, words]);
   });
-  const seen = reports.flatMap(({ members }) => members).filter(({ state }) => isThere(state));
+  const seen = reports.flatMap(({ members }) => members).filter(isThere);
   const living = new Set(seen.map(({ name }) => name));
-  return byCause.map((halts) => findingOf(halts, living));
+  return byCause.map((halts) => findingOf(halts.flat() as Alike, living));
 }
 
 /** A member that names the missing ones knows more than one that only waits for it. */
 function byKnowledge(a: ReportedHalt, b: ReportedHalt): number {
   return Math.sign(b.missing.length) - Math.sign(a.missing.length) || b.forMs - a.forMs;
-}
-
-function grouped(groups: readonly Alike[], keyOf: (first: ReportedHalt) => string[]): Alike[] {
-  const byKey = new Map<string, Alike>();
-  for (const group of groups) {
-    const key = JSON.stringify(keyOf(group[0]));
-    const known = byKey.get(key);
-    if (known === undefined) byKey.set(key, [...group]);
-    else known.push(...group);
-  }
-  return [...byKey.values()];
 }
 
 function findingOf(halts: Alike, living: ReadonlySet<string>): Finding {

@@ -2,12 +2,13 @@
  * Finds the problems of a cluster, and what to do about them.
  * @module
  */
-export { diagnose, RECENT_MS } from "./diagnose.ts";
+export { diagnose } from "./diagnose.ts";
 export type { DiagnoseOptions } from "./diagnose.ts";
 export { FINDING_CODES } from "./finding.ts";
 export type { Finding, FindingCode } from "./finding.ts";
+export { SAFE_PACKET_BYTES } from "./paths.ts";
 export { PAUSE_MS, RecentTroubles } from "./recent-troubles.ts";
-export { refusalWords } from "./refusal.ts";
+export { RECENT_MS, refusalSentence, refusalWords } from "./refusal.ts";
 export type { RefusalWords } from "./refusal.ts";
 export type * from "./report.ts";
 export { reportOf } from "./write-report.ts";

@@ -1,5 +1,5 @@
 /**
- * What gets through between two members, and which way.
+ * What gets through between members, and which way. Paths with the same fault are one finding.
  *
  *     packets      stream        a datagram of the other was heard    finding
  *     answered     answered      ·                                    none, or packets-cut, packets-lost
@@ -7,218 +7,203 @@
  *     silent       answered      yes                                  udp-one-way: what we send gets lost
  *     silent       answered      no, but it has heard us              udp-one-way: what it sends gets lost
  *     silent       answered      no                                   udp-blocked
- *     silent       taken         no                                   process-stuck
- *     silent       refused       ·                                    unreachable: no process is there
+ *     silent       taken         ·                                    process-stuck
  *     silent       undecryptable ·                                    key-differs
  *     silent       closed        ·                                    duplicate-address: another node is there
- *     silent       else          yes                                  one-way
- *     silent       else          no                                   unreachable
+ *     silent       silent        yes                                  one-way
+ *     silent       else          ·                                    unreachable, in deaths.ts
  *
  * @module
  */
-import type { Finding } from "./finding.ts";
+import type { Finding, FindingCode } from "./finding.ts";
+import { groupBy, traitOf } from "./groups.ts";
 import type { NodeReport, TriedPath } from "./report.ts";
-import { shellWord } from "./shell-word.ts";
+import { namesOf } from "./words.ts";
 
 /** Of the pings that were sent, this share must have been answered. */
 const FAIR_SHARE = 0.5;
 
-/** The problem of a path that `report`'s node has tried; the other end may have a report, too. */
-export function diagnosePath(
-  report: NodeReport,
-  path: TriedPath,
-  reports: readonly NodeReport[],
-): readonly Finding[] {
-  const { packets, largePackets, stream } = path;
-  const pair = [report.name, path.name] as const;
-  const isDead = report.members.some(({ name, state }) => name === path.name && state === "dead");
-  const isShared = report.members.some(({ name, address }) => {
-    return address === path.address && name !== path.name;
-  });
-  // A dead member may have a successor with another name; two at one address are found by their
-  // members' rows.
-  if (stream === "closed" && (isDead || isShared)) return [];
-  if (packets.sent === 0 && stream === "answered") return [];
-  if (packets.answered === 0) {
-    const theyHearUs = heardBy(path.name, report.name, reports);
-    const found = packets.sent === 0 ? withoutPackets(pair, path) : silence(pair, path, theyHearUs);
-    // The member answers through a third one, so its machine is not off.
-    const isRelayed = report.brokenLinks?.some(({ member }) => member === path.name) === true;
-    return isRelayed && found.code === "unreachable" ? [] : [found];
-  }
-  const found: Finding[] = [];
-  if (stream !== "answered") found.push(tcpBlocked(pair, path));
-  if (packets.answered < FAIR_SHARE * packets.sent) found.push(packetsLost(pair, path));
-  else if (largePackets.sent > 0 && largePackets.answered === 0) found.push(packetsCut(pair));
-  return found;
+/** How a stream or a join ends if keys or labels differ. */
+export const REJECTIONS: RegExp = /undecryptable|closed|reset|malformed/u;
+
+/** Every IPv4 path takes datagrams of this size. */
+export const SAFE_PACKET_BYTES = 548;
+
+/** `udp-out` is `udp-one-way` where the packets of the other side are lost. */
+type Fault = Extract<FindingCode, keyof typeof WORDS> | "udp-out";
+
+/** The two sides as lists of names; `at` has the addresses of `them`. */
+interface Sides {
+  readonly us: string;
+  readonly them: string;
+  readonly at: string;
+  readonly paths: readonly TriedPath[];
 }
 
-/** Links that the node has found broken while it used them. */
-export function brokenLinks({ name, brokenLinks: links = [] }: NodeReport): Finding[] {
-  return links.map(({ member, relay }) => ({
-    code: "link-broken",
-    about: [name, member],
-    sentence: `The link between ${name} and ${member} is broken. Both live, and talk through ${relay}.`,
-    cure: "Let TCP pass between the two: look at firewalls, security groups and routes. Until then, their messages take longer.",
-  }));
-}
+type Words = [sentence: string, cure: string];
 
-type Pair = readonly [us: string, them: string];
+const udpOneWay = (passes: string, lost: string): Words => [
+  `UDP packets of ${passes} reach ${lost}, but those of ${lost} do not reach ${passes}. TCP gets through.`,
+  `Let UDP come in to ${passes}, from everywhere in the cluster and not only as answers: a stateful firewall or NAT in front of ` +
+    "it lets out what it does not let in.",
+];
 
-/** Whether `name` has received a datagram of `other`, as far as it was asked. */
-function heardBy(name: string, other: string, reports: readonly NodeReport[]): boolean {
-  const report = reports.find((each) => each.name === name);
-  return report?.paths.some((path) => path.name === other && path.heard) === true;
-}
-
-/** No packet was answered. */
-function silence(pair: Pair, path: TriedPath, theyHearUs: boolean): Finding {
-  const [us, them] = pair;
-  switch (path.stream) {
-    case "closed":
-      return addressTaken(path);
-    case "answered":
-      if (path.heard) return udpOneWay(them, us);
-      return theyHearUs ? udpOneWay(us, them) : udpBlocked(pair, path);
-    case "undecryptable":
-      return keyDiffers(pair);
-    case "taken":
-      return path.heard ? oneWay(pair) : processStuck(path);
-    case "refused":
-      return nobodyThere(path);
-    default:
-      return path.heard ? oneWay(pair) : unreachable(pair, path);
-  }
-}
-
-/** If UDP is off on purpose, only the stream counts. */
-function withoutPackets(pair: Pair, path: TriedPath): Finding {
-  switch (path.stream) {
-    case "closed":
-      return addressTaken(path);
-    case "undecryptable":
-      return keyDiffers(pair);
-    case "taken":
-      return processStuck(path);
-    case "refused":
-      return nobodyThere(path);
-    default:
-      return unreachable(pair, path);
-  }
-}
-
-function udpBlocked([us, them]: Pair, { address }: TriedPath): Finding {
-  return {
-    code: "udp-blocked",
-    about: [us, them],
-    sentence: `${us} and ${them} reach each other over TCP, but no UDP packet gets through.`,
-    cure:
-      `Open UDP beside TCP, both ways, for the ports of both (${them} is at ${address}): in firewalls, in the security groups ` +
+const WORDS = {
+  "udp-blocked": ({ us, them, at }: Sides): Words => [
+    `${us} and ${them} reach each other over TCP, but no UDP packet of ${them} has reached ${us}.`,
+    `Open UDP beside TCP, both ways, for the ports of both sides (${at}): in firewalls, in the security groups ` +
       "of a cloud, and in the port mapping of containers (`-p 7946:7946/udp`). Where it cannot be opened, start the " +
       "agents with `--tcp-only`.",
-  };
+  ],
+  "udp-one-way": ({ us, them }: Sides): Words => udpOneWay(them, us),
+  "udp-out": ({ us, them }: Sides): Words => udpOneWay(us, them),
+  "tcp-blocked": ({ us, them, at }: Sides): Words => [
+    `${us} and ${them} reach each other by UDP, but a ping over TCP to ${at} fails.`,
+    "Open TCP beside UDP for the same port. Without it, nodes cannot join there, and news that gossip has missed is not repaired.",
+  ],
+  "one-way": ({ us, them }: Sides): Words => [
+    `Packets of ${them} reach ${us}, but nothing from ${us} reaches ${them}.`,
+    `The network is cut in one direction (a rule for the address of ${us}, or a missing route), or the address of ${them} is ` +
+      "wrong (`--advertise`).",
+  ],
+  "packets-cut": ({ us, them, paths }: Sides): Words => {
+    const bytes = Math.min(...paths.map(({ fittingBytes = -1 }) => fittingBytes));
+    const size = bytes > 0 ? `${bytes}\`, a size that got through` : `${SAFE_PACKET_BYTES}\``;
+    return [
+      `Small UDP packets of ${us} reach ${them}, but large ones do not.`,
+      "The path only takes smaller packets, as tunnels and VPNs do. Correct the MTU of the interface, or start every agent with " +
+        (bytes === 0 ? "`--tcp-only`." : `\`--max-packet-bytes ${size}.`),
+    ];
+  },
+  "packets-lost": ({ us, them, paths }: Sides): Words => {
+    const sum = (of: "sent" | "answered"): number => {
+      return paths.reduce((count, { packets }) => count + packets[of], 0);
+    };
+    return [
+      `Of ${sum("sent")} UDP packets that ${us} sent to ${them}, ${sum("answered")} were answered in time.`,
+      "A link is full or limits packets, or a process is too slow. Ask again, and on both sides: a few packets are no proof.",
+    ];
+  },
+  "process-stuck": ({ them, at }: Sides): Words => [
+    `Connections to ${them} at ${at} open, but get no answer in time.`,
+    "The process is stopped (`ps` shows T: `kill -CONT`), swapped out or too slow: ask it with " +
+      "`hearsay doctor` on its own machine.",
+  ],
+  "duplicate-address": ({ them, at }: Sides): Words => [
+    `The node at ${at} does not answer as ${them}.`,
+    `Another node is there, or labels differ. Give ${them} the address at which the others reach it (\`--advertise\`): behind NAT ` +
+      "and in containers it is not the one that it is bound to.",
+  ],
+  "key-differs": ({ us, them }: Sides): Words => [
+    `${us} and ${them} do not understand each other: their keys, labels or encryption differ.`,
+    "Compare `hearsay keys list` and `--label` on both, and make them the same.",
+  ],
+};
+
+/** Nothing of the member has answered, and the path does not show why. */
+export function isSilent({ packets, stream, heard }: TriedPath): boolean {
+  const isMute = stream === "refused" || stream === "reset" || stream === "malformed";
+  return packets.answered === 0 && (isMute || (stream === "silent" && !heard));
 }
 
-function udpOneWay(passes: string, lost: string): Finding {
-  return {
-    code: "udp-one-way",
-    about: [passes, lost],
-    sentence: `UDP packets of ${passes} reach ${lost}, but those of ${lost} do not reach ${passes}. TCP gets through.`,
-    cure:
-      `Let UDP come in to ${passes}, from everywhere in the cluster and not only as answers: a stateful firewall or NAT in front of ` +
-      "it lets out what it does not let in.",
+/** @param refused members whose packets a node refuses, which explains their paths */
+export function pathFindings(
+  reports: readonly NodeReport[],
+  refused: ReadonlySet<string>,
+): Finding[] {
+  const stars = reports.flatMap((report) => {
+    const faults = report.paths.flatMap((path) => {
+      const isRejected = path.packets.answered === 0 && REJECTIONS.test(path.stream);
+      if (isRejected && (refused.has(path.name) || refused.has(report.name))) return [];
+      return faultsOf(report, path, reports).map((fault) => ({ fault, path }));
+    });
+    return groupBy(faults, ({ fault }) => fault).map((alike) => {
+      return { report, fault: alike[0].fault, paths: alike.map(({ path }) => path) };
+    });
+  });
+  const keyOf = ({ fault, paths }: (typeof stars)[number]): string => {
+    return JSON.stringify([fault, paths.map(({ name }) => name)]);
   };
+  // One size must fit all paths, whichever agent has tried them.
+  const cut = stars.flatMap(({ fault, paths }) => (fault === "packets-cut" ? paths : []));
+  return groupBy(stars, keyOf).map((alike) => {
+    const [{ report, fault, paths }] = alike;
+    const us = alike.map((star) => star.report.name);
+    const them = paths.map(({ name }) => name);
+    const [sentence, cure] = WORDS[fault]({
+      us: namesOf(us),
+      them: namesOf(them),
+      at: namesOf(paths.map(({ address }) => address)),
+      paths: fault === "packets-cut" ? cut : alike.flatMap((star) => star.paths),
+    });
+    const well = new Set(report.paths.map(({ name }) => name).filter((n) => !them.includes(n)));
+    const trait = traitOf(
+      report.members.filter(({ name }) => them.includes(name)),
+      report.members.filter(({ name }) => name === report.name || well.has(name)),
+    );
+    const common =
+      trait?.count === them.length ? ` These ${them.length} all have ${trait.words}.` : "";
+    const isTheirs = fault === "process-stuck" || fault === "duplicate-address";
+    return {
+      code: fault === "udp-out" ? "udp-one-way" : fault,
+      about: isTheirs ? them : fault === "udp-one-way" ? [...them, ...us] : [...us, ...them],
+      sentence: sentence + common,
+      cure,
+    };
+  });
 }
 
-function tcpBlocked([us, them]: Pair, { address, stream }: TriedPath): Finding {
-  const how = stream === "refused" ? "is refused" : "is not answered";
-  return {
-    code: "tcp-blocked",
-    about: [us, them],
-    sentence: `${us} and ${them} reach each other by UDP, but a TCP connection to ${address} ${how}.`,
-    cure: "Open TCP beside UDP for the same port. Without it, nodes cannot join there, and news that gossip has missed is not repaired.",
-  };
+/** Links that the node has found broken while it used them, unless a path shows more. */
+export function brokenLinks(report: NodeReport, found: readonly Finding[]): Finding[] {
+  const { name, brokenLinks: all = [] } = report;
+  const explained = new Set(found.flatMap(({ about }) => (about.includes(name) ? about : [])));
+  const links = all.filter(({ member }) => !explained.has(member));
+  if (links.length === 0) return [];
+  const them = links.map(({ member }) => member);
+  const relays = [...new Set(links.map(({ relay }) => relay))];
+  return [
+    {
+      code: "link-broken",
+      about: [name, ...them],
+      sentence: `The link between ${name} and ${namesOf(them)} is broken. They live, and talk through ${namesOf(relays)}.`,
+      cure: "The network is cut between them: look at firewalls, security groups and routes. Until then, their messages take longer.",
+    },
+  ];
 }
 
-function oneWay([us, them]: Pair): Finding {
-  return {
-    code: "one-way",
-    about: [us, them],
-    sentence: `What ${them} sends reaches ${us}, but nothing that ${us} sends reaches ${them}.`,
-    cure:
-      `Look at what stands between the two: a rule for ${us}'s address at ${them}, a route that ${us} lacks, or an address that ` +
-      `${them} tells the others and that is not its own (\`--advertise\`).`,
-  };
-}
-
-function packetsCut([us, them]: Pair): Finding {
-  return {
-    code: "packets-cut",
-    about: [us, them],
-    sentence: `Small UDP packets of ${us} reach ${them}, but large ones do not.`,
-    cure:
-      'The path only takes smaller packets, as tunnels and VPNs do. Let ICMP "fragmentation needed" through, set the MTU ' +
-      "of the interface right, or make packets smaller on every node: `composition: { packetBytes: 1200 }`.",
-  };
-}
-
-function packetsLost([us, them]: Pair, { packets }: TriedPath): Finding {
-  const { sent, answered } = packets;
-  return {
-    code: "packets-lost",
-    about: [us, them],
-    sentence: `Of ${sent} UDP packets that ${us} sent to ${them}, ${answered} were answered.`,
-    cure: "Look for a link that is full, a duplex mismatch or a limit on packets a second between the two, and ask again: a few packets are no proof.",
-  };
-}
-
-function processStuck({ name, address }: TriedPath): Finding {
-  return {
-    code: "process-stuck",
-    about: [name],
-    sentence: `The machine of ${name} takes connections at ${address}, but its process does not answer.`,
-    cure:
-      "It is stopped (`ps` shows T: `kill -CONT`), swapped out, or something blocks its event loop: ask it with " +
-      "`hearsay doctor --http` on its own machine.",
-  };
-}
-
-function nobodyThere({ name, address }: TriedPath): Finding {
-  return {
-    code: "unreachable",
-    about: [name],
-    sentence: `No process listens at ${address}, where ${name} should be.`,
-    cure: `Its process has ended: start it again. If ${name} is gone for good, \`hearsay force-leave ${shellWord(name)}\`.`,
-  };
-}
-
-function addressTaken({ name, address }: TriedPath): Finding {
-  return {
-    code: "duplicate-address",
-    about: [name],
-    sentence: `${name} says that it is at ${address}, but another node answers there.`,
-    cure:
-      `Tell ${name} what address the others reach it at (\`--advertise\`): behind NAT and in containers it is not the one that it is ` +
-      "bound to.",
-  };
-}
-
-function unreachable([us, them]: Pair, { address }: TriedPath): Finding {
-  return {
-    code: "unreachable",
-    about: [us, them],
-    sentence: `Nothing that ${us} sends to ${them} at ${address} is answered, neither by UDP nor over TCP.`,
-    cure:
-      `Its machine is off, the network between the two is cut, or ${them} tells the others an address that they cannot reach ` +
-      "(`--advertise`).",
-  };
-}
-
-function keyDiffers([us, them]: Pair): Finding {
-  return {
-    code: "key-differs",
-    about: [us, them],
-    sentence: `${us} and ${them} do not understand each other: their keys, labels or encryption differ.`,
-    cure: "Compare `hearsay keys list` and `--label` on both, and make them the same.",
-  };
+function faultsOf(report: NodeReport, path: TriedPath, reports: readonly NodeReport[]): Fault[] {
+  const { name, packets, largePackets, stream } = path;
+  if (packets.answered > 0) {
+    const faults: Fault[] = [];
+    // A connection that opens is not blocked.
+    if (stream !== "answered") faults.push(stream === "taken" ? "process-stuck" : "tcp-blocked");
+    if (stream === "taken") return faults;
+    if (packets.answered < FAIR_SHARE * packets.sent) faults.push("packets-lost");
+    else if (largePackets.sent > 0 && largePackets.answered === 0) faults.push("packets-cut");
+    return faults;
+  }
+  const isDead = report.members.some((one) => one.name === name && one.state === "dead");
+  switch (stream) {
+    case "answered": {
+      // UDP is off on purpose.
+      if (packets.sent === 0) return [];
+      if (path.heard) return ["udp-one-way"];
+      const theirs = reports.find((other) => other.name === name)?.paths;
+      const isHeard = theirs?.some((back) => back.name === report.name && back.heard);
+      return [isHeard ? "udp-out" : "udp-blocked"];
+    }
+    case "closed": {
+      // A dead member may have a successor with another name; two at one address are found by their members' rows.
+      const isShared = report.members.some((one) => {
+        return one.address === path.address && one.name !== name && one.state !== "left";
+      });
+      return isDead || isShared ? [] : ["duplicate-address"];
+    }
+    case "undecryptable":
+      return ["key-differs"];
+    case "taken":
+      return ["process-stuck"];
+    default:
+      return isSilent(path) ? [] : ["one-way"];
+  }
 }

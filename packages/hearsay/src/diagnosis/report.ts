@@ -39,6 +39,17 @@ export interface NodeReport {
   readonly brokenLinks?: readonly { readonly member: string; readonly relay: string }[];
   /** Its own halts, and those of the members that it has asked. Earlier versions do not report them. */
   readonly halts?: readonly ReportedHalt[];
+  /** Seeds that it has not been able to join, with the reasons. Earlier versions do not report them. */
+  readonly seeds?: readonly ReportedSeed[];
+  /** How far its clock is ahead of other holders of its maps, or behind if negative; 0 while that does no harm. */
+  readonly clockOffMs?: number;
+}
+
+export interface ReportedSeed {
+  readonly address: string;
+  /** As in the result of `join`, such as `refused`. */
+  readonly reason: string;
+  readonly detail?: string | undefined;
 }
 
 /** A ring that has halted at a member, or a job of which it knows no runner. Another side of a cut may still act. */
@@ -75,7 +86,14 @@ export interface ReportedMember {
   readonly state: "alive" | "suspect" | "dead" | "left";
   /** Since it is so. */
   readonly agoMs?: number | undefined;
+  /** Earlier versions do not report them. */
+  readonly tags?: Readonly<Record<string, string>> | undefined;
+  /** Of a member that has been dead too long for a trial of its path. */
+  readonly port?: TriedPort | undefined;
 }
+
+/** What became of a TCP connection, on which nothing was sent. */
+export type TriedPort = "open" | "refused" | "silent";
 
 /** How many of some pings were answered. None are sent where there is no UDP on purpose. */
 export interface TriedPings {
@@ -110,6 +128,8 @@ export interface TriedPath {
   readonly stream: TriedStream;
   /** Whether any datagram of the member has come meanwhile. */
   readonly heard: boolean;
+  /** If large pings were lost: a size of packets that got through, or 0 if none did. Earlier versions do not measure it. */
+  readonly fittingBytes?: number | undefined;
 }
 
 export interface ReportedConflict {

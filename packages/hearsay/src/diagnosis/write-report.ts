@@ -11,7 +11,7 @@ export interface ReportedMembership {
   readonly local: Pick<ReportedMember, "name" | "address">;
   /** Whether the node uses TCP only. */
   readonly streamsOnly: boolean;
-  member(name: string): ReportedMember | undefined;
+  member(name: string): Pick<ReportedMember, "address"> | undefined;
   /** Other bearers of a name that were met lately. */
   conflicts(): readonly {
     readonly name: string;
@@ -31,12 +31,18 @@ export interface PathTrial {
   readonly heard: boolean;
 }
 
+/** A member, as membership shows it. */
+interface KnownMember extends Pick<ReportedMember, "name" | "address" | "state"> {
+  readonly stateChangedAt: Instant;
+  readonly tags: ReadonlyMap<string, string>;
+}
+
 export function reportOf(
   membership: ReportedMembership,
   troubles: Pick<RecentTroubles, "refusals" | "pauses">,
   trials: readonly PathTrial[],
   /** As they were when the trials began. */
-  members: readonly (ReportedMember & { readonly stateChangedAt: Instant })[],
+  members: readonly KnownMember[],
   now: Instant,
 ): NodeReport {
   const { name, address } = membership.local;
@@ -44,9 +50,10 @@ export function reportOf(
     name,
     address,
     tcpOnly: membership.streamsOnly,
-    members: members.map(({ stateChangedAt, ...member }) => {
-      const agoMs = Math.max(0, now - stateChangedAt);
-      return { name: member.name, address: member.address, state: member.state, agoMs };
+    members: members.map((member) => {
+      const agoMs = Math.max(0, now - member.stateChangedAt);
+      const tags = Object.fromEntries(member.tags);
+      return { name: member.name, address: member.address, state: member.state, agoMs, tags };
     }),
     paths: trials.map(pathOf).toSorted((a, b) => (a.name < b.name ? -1 : 1)),
     conflicts: membership.conflicts().flatMap(({ name: other, claimed, at }) => {

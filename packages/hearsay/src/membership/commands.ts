@@ -132,7 +132,7 @@ export class Commands {
         case "ping":
           return this.#ping(command.id, command.name, now);
         case "tryPath":
-          return this.#tryPath(command.id, command.name, now);
+          return this.#tryPath(command.id, command.name, now, command.lessBytes);
         case "setAckPayload":
           return this.#needs.responder.setAckPayload(command.payload);
         case "setTags":
@@ -270,9 +270,9 @@ export class Commands {
     pings.start(id, this.#other("ping", name), now, pingSender);
   }
 
-  #tryPath(id: number, name: string, now: Instant): void {
+  #tryPath(id: number, name: string, now: Instant, lessBytes?: number): void {
     const { pathTrials, pingSender } = this.#needs;
-    pathTrials.start(id, this.#other("tryPath", name), now, pingSender);
+    pathTrials.start(id, this.#other("tryPath", name), now, pingSender, lessBytes);
   }
 
   /** The member of this name, if it is not this node. */

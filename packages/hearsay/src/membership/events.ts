@@ -88,7 +88,13 @@ export type MembershipCommand =
    */
   | { readonly type: "forceLeave"; readonly id: number; readonly name: string }
   /** Tries what gets through to a member, and which way. Outcome: `pathTried`. */
-  | { readonly type: "tryPath"; readonly id: number; readonly name: string }
+  | {
+      readonly type: "tryPath";
+      readonly id: number;
+      readonly name: string;
+      /** Large pings are so many bytes smaller than they may be. @default 26 */
+      readonly lessBytes?: number;
+    }
   /** Pings a member once, now. Outcome: `pinged`. */
   | { readonly type: "ping"; readonly id: number; readonly name: string }
   /**

@@ -142,10 +142,11 @@ function probeWords(reason: ProbeFailed): string {
   const through = relays.length === 0 ? "" : `, nor through ${relays.join(", ")}`;
   const nacks = nacksReceived === 0 ? "" : ` (${nacksReceived} of them got no answer either)`;
   const overTcp = tcp === "notTried" || tcp === "answered" ? "" : ", nor over TCP";
+  const keys = tcp === "undecryptable" ? " (keys or labels differ)" : "";
   const excused = excusedMs === 0 ? "" : `, ${seconds(excusedMs)} of it because this node was late`;
   const health =
     localHealth === 0 ? "" : `; this node may be slow itself (local health ${localHealth})`;
-  return `no answer to probe ${seq} within ${seconds(intervalMs)}${excused}${through}${nacks}${overTcp}${health}`;
+  return `no answer to probe ${seq} within ${seconds(intervalMs)}${excused}${through}${nacks}${overTcp}${keys}${health}`;
 }
 
 function refutingWords({ claim, was, by: accuser }: Extract<Reason, { type: "refuting" }>): string {

@@ -68,7 +68,7 @@ export interface PathTrialsNeeds {
 
 export interface PathTrialsEffects {
   /** A ping as a datagram, in a packet of its own size or in one as large as may be. */
-  tryPing(target: Member, seq: ProbeSeq, large: boolean): void;
+  tryPing(target: Member, seq: ProbeSeq, large: boolean, lessBytes?: number): void;
   tcpPing(target: Member, seq: ProbeSeq): void;
   /** Ends the ping over TCP; returns whether its connection had come about. */
   endTrialStream(seq: ProbeSeq): boolean;
@@ -124,7 +124,13 @@ export class PathTrials {
   }
 
   /** @throws HearsayError `ERR_QUEUE_FULL` */
-  start(id: number, member: Member, now: Instant, effects: PathTrialsEffects): void {
+  start(
+    id: number,
+    member: Member,
+    now: Instant,
+    effects: PathTrialsEffects,
+    lessBytes?: number,
+  ): void {
     if (this.size >= MAX_TRIALS) {
       throw new HearsayError("ERR_QUEUE_FULL", `tryPath: ${MAX_TRIALS} are under way already`);
     }
@@ -152,7 +158,7 @@ export class PathTrials {
     this.#deadlines.set(id, this.#packetsDue(trial));
     for (const [small, large] of seqs) {
       effects.tryPing(member, small, false);
-      effects.tryPing(member, large, true);
+      effects.tryPing(member, large, true, lessBytes);
     }
     effects.tcpPing(member, trial.streamSeq);
   }

@@ -41,8 +41,9 @@ export interface PingSenderNeeds {
   unreachable(target: Member, round: ProbeRound): void;
 }
 
-/** What an ack and a compound take beside the payload. */
-const LARGE_PING_MARGIN_BYTES = 40;
+/** What an ack and a compound take beside the payload, less the room that a packet has beyond its largest message. */
+const LARGE_PING_MARGIN_BYTES = 14;
+const USUAL_LESS_BYTES = 26;
 /** For acks that answer no question. */
 export const NOBODYS_SEQ = 0xffff_ffff as ProbeSeq;
 
@@ -140,11 +141,13 @@ export class PingSender
 
   // Trials of the way to a member.
 
-  tryPing(target: Member, seq: ProbeSeq, large: boolean): void {
+  tryPing(target: Member, seq: ProbeSeq, large: boolean, lessBytes?: number): void {
     const ping = this.#pingOf(target.name, seq);
     if (!large) return this.#call.effects.sendTo(target.address, ping);
-    const spareBytes = this.#packetBytes - PING.sizeOf(ping) - LARGE_PING_MARGIN_BYTES;
+    const marginBytes = LARGE_PING_MARGIN_BYTES + (lessBytes ?? USUAL_LESS_BYTES);
+    const spareBytes = this.#packetBytes - PING.sizeOf(ping) - marginBytes;
     const payload = new Uint8Array(Math.max(0, Math.min(spareBytes, MAX_ACK_PAYLOAD_BYTES)));
+    if (lessBytes !== undefined) fillWithNoise(payload);
     const filler = { type: "ack", seq: NOBODYS_SEQ, payload } as const;
     this.#call.effects.sendTo(target.address, ping, filler);
   }
@@ -218,5 +221,13 @@ export class PingSender
   #pingOf(node: string, seq: ProbeSeq): Ping {
     const { sourceAddr, sourcePort, sourceNode } = this.#source;
     return { type: "ping", seq, node, sourceAddr, sourcePort, sourceNode };
+  }
+}
+
+/** Zeros would be compressed to a small packet. */
+function fillWithNoise(bytes: Uint8Array): void {
+  for (let i = 0, state = 1; i < bytes.length; i++) {
+    state = Math.imul(state, 1_664_525) + 1_013_904_223;
+    bytes[i] = state >>> 24;
   }
 }

@@ -53,6 +53,10 @@ export class Finder implements SeedSource {
     this.#machine = new Bootstrap({ self: self.address, isRegistry, aloneAfterMs, members });
   }
 
+  get failed(): JoinResult["failed"] {
+    return this.#options.members().length > 0 ? [] : [...this.#failures.values()];
+  }
+
   start(): void {
     this.#handle({ type: "start" });
   }
@@ -133,6 +137,8 @@ export class Finder implements SeedSource {
       if (!signal.aborted) this.#onListing(listing);
     } catch (error) {
       if (signal.aborted) return;
+      // The next listing removes it.
+      this.#failures.set("", { address: provider.name, reason: (error as Error).message });
       trouble("fails", error as HearsayError);
       this.#handle({ type: "unlisted" });
     }

@@ -14,6 +14,7 @@
 import type { Envelope, StreamEnvelope, WrappedStream } from "../../codec/index.ts";
 import type { NodeInput, NodeMachine } from "../../composition/index.ts";
 import { RecentTroubles } from "../../diagnosis/index.ts";
+import type { TriedPort } from "../../diagnosis/index.ts";
 import { DecodeError, NEVER } from "../../kernel/index.ts";
 import type {
   Address,
@@ -107,7 +108,7 @@ export class Driver implements TransportListener {
   #disarm: (() => void) | undefined;
   /** Whether the present timeout came right after another input: a machine that is due again has to let others have their turn. */
   #isSoon = false;
-  /** Timers of refused nodes that still read the reason. */
+  /** Timers of refused nodes that still read the reason, and of knocks. */
   readonly #farewells = new Set<() => void>();
   #accepted = 0;
   #datagrams = 0;
@@ -220,6 +221,26 @@ export class Driver implements TransportListener {
 
   trouble(error: Error): void {
     this.#options.onTrouble(error);
+  }
+
+  /** Whether a connection to the address opens. It sends nothing, and the machine does not learn of it. */
+  knock(address: Address, patienceMs: number): Promise<TriedPort | undefined> {
+    const { transport, clock } = this.#options;
+    return new Promise((resolve) => {
+      const end = (port?: TriedPort): void => {
+        this.#farewells.delete(end);
+        cancel();
+        stream.abort();
+        resolve(port);
+      };
+      const cancel = clock.wake((clock.now() + patienceMs) as Instant, () => end("silent"));
+      const stream = transport.open(address, {
+        ...DEAF_LISTENER,
+        opened: () => end("open"),
+        failed: (reason) => end(reason === "refused" ? reason : undefined),
+      });
+      this.#farewells.add(end);
+    });
   }
 
   #listenerOf(stream: StreamId, other: Address): StreamListener {

@@ -6,6 +6,7 @@ import type { Averaging } from "../../aggregation/index.ts";
 import type { AgreementProtocol } from "../../agreement/index.ts";
 import type { AntiEntropy } from "../../anti-entropy/index.ts";
 import type { Channels } from "../../channels/index.ts";
+import { resolveCompositionConfig } from "../../composition/index.ts";
 import type { NodeMachine } from "../../composition/index.ts";
 import type { HeartbeatDetection } from "../../detection/index.ts";
 import type { Directory } from "../../directory/index.ts";
@@ -37,6 +38,8 @@ export interface RunningNode {
   /** Seconds since 1970 at boot. */
   readonly epoch: number;
   readonly driver: Driver;
+  /** Of the largest datagram that it sends. */
+  readonly packetBytes: number;
   readonly machine: NodeMachine;
   /** What takes the machine's inputs: itself, or a recorder in front of it. */
   readonly handler: InputHandler;
@@ -120,6 +123,7 @@ export function compose(
   return {
     epoch,
     driver,
+    packetBytes: resolveCompositionConfig(blueprint.composition).packetBytes,
     machine,
     handler: handler ?? machine,
     membership,

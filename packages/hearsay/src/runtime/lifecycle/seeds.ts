@@ -24,6 +24,8 @@ export interface JoinResult {
 
 /** Where a node finds others: its seeds, or its `discovery`. */
 export interface SeedSource {
+  /** What it has not been able to join yet, for a diagnosis. */
+  readonly failed: JoinResult["failed"];
   /** Returns at once. */
   start(): void;
   /** Membership would ask the seeds for members that it has lost or does not know. */
@@ -59,6 +61,7 @@ export interface SeedsOptions {
 const MAX_DOUBLINGS = 5;
 
 export class Seeds implements SeedSource {
+  failed: JoinResult["failed"] = [];
   readonly #options: SeedsOptions;
   #cancel: (() => void) | undefined;
   #stopped = false;
@@ -98,13 +101,17 @@ export class Seeds implements SeedSource {
     if (this.#stopped) return;
     if (others.length === 0 && addresses.length > 0 && unresolved.length === 0) {
       this.#busy = false;
+      this.failed = [];
       logger.info({ seeds }, "the only seed is this node: waiting to be joined");
       return this.#options.isFirst();
     }
+    if (this.#tries === 0)
+      this.failed = others.map((address) => ({ address, reason: "no answer yet" }));
     const result = await join(others).catch(() => undefined);
     if (this.#stopped) return;
     const failed = [...unresolved, ...(result?.failed ?? [])];
     if (result !== undefined && result.contacted.length > 0) {
+      this.failed = [];
       const hasOthers = this.#options.hasOthers();
       this.#busy = !hasOthers && failed.length > 0;
       if (hasOthers) return;
@@ -112,6 +119,7 @@ export class Seeds implements SeedSource {
       if (!this.#busy) return this.#options.isFirst();
     }
     this.#tries++;
+    this.failed = failed;
     // Nodes that a failure has stopped start together: they must not come back together.
     const jitter = 0.5 + this.#options.rng.unit() / 2;
     const waitMs = Math.ceil(this.#options.retryMs * backoff(this.#tries) * jitter);

@@ -17,6 +17,11 @@ export class ClockReports {
     this.#trouble = trouble;
   }
 
+  /** How far this node's clock was off when that began; 0 while it is right. */
+  get offMs(): number {
+    return this.#offMs;
+  }
+
   /** Reports this node's clock. All maps notice the same, so that a state that is known already is not reported again. */
   off(offMs: number): void {
     if ((offMs === 0) === (this.#offMs === 0)) return;

@@ -1,55 +1,114 @@
 /**
  * A node looks at itself and at its ways to the others, for a diagnosis.
  *
- *     members ─▶ a trial of each, some at a time ─┐
- *     conflicts, refusals, pauses ────────────────┴─▶ NodeReport
+ *     members ─▶ a trial of each, some at a time ─▶ smaller packets where large ones were lost ─┐
+ *     the dead that it has forgotten ─▶ a connection to each ───────────────────────────────────┼─▶ NodeReport
+ *     conflicts, refusals, pauses ──────────────────────────────────────────────────────────────┘
  *
  * @see diagnosis/diagnose.ts, docs/doctor.md
  * @module
  */
-import { reportOf } from "../../diagnosis/index.ts";
-import type { NodeReport, RecentTroubles } from "../../diagnosis/index.ts";
+import { reportOf, SAFE_PACKET_BYTES } from "../../diagnosis/index.ts";
+import type { NodeReport, TriedPort } from "../../diagnosis/index.ts";
 import { HearsayError } from "../../kernel/index.ts";
-import type { Instant } from "../../kernel/index.ts";
-import type { Membership, PathTried } from "../../membership/index.ts";
+import type { Membership, MemberView, PathTried } from "../../membership/index.ts";
+import type { Clock } from "../host/clock.ts";
+import type { Driver } from "../host/driver.ts";
+import { inTurn } from "./in-turn.ts";
 
-/** Members that `examine` tries: the first by name. */
+/** Members that `examine` tries. Of more, it takes suspect and dead ones for half of the trials, and an even sample of the others. */
 export const MAX_TRIED = 64;
-/** Trials at a time. */
-const TRIALS_AT_ONCE = 16;
+/** TCP itself tries again after one second and after three. */
+const KNOCK_MS = 4000;
+/** What tunnels usually leave of a packet, largest first. */
+const PACKET_SIZES = [1350, 1200, 1000, 800, SAFE_PACKET_BYTES];
+/** Pings have no checksum, so they are this much smaller than other packets. */
+const CHECKSUM_BYTES = 5;
+/** After this time, no further size is tried. */
+const MEASURE_MS = 15_000;
 
 export interface Examined {
   readonly membership: Membership;
-  readonly troubles: RecentTroubles;
+  readonly driver: Pick<Driver, "troubles" | "knock">;
+  readonly clock: Clock;
+  /** Of the largest datagram that the node sends. */
+  readonly packetBytes: number;
   /** Rejects with `ERR_UNKNOWN_MEMBER` for one that is forgotten meanwhile. */
-  tryPath(name: string): Promise<PathTried>;
-  now(): Instant;
+  tryPath(name: string, lessBytes: number): Promise<PathTried>;
 }
 
 /**
  * What the node knows now, and the results of trials with other members, which take some seconds.
  */
 export async function examine(examined: Examined): Promise<NodeReport> {
-  const { membership, troubles, now } = examined;
+  const { membership, driver, clock } = examined;
   const own = membership.local.name;
-  const members = membership.members();
-  const gone = membership.gone(now());
+  const members = [...membership.members(), ...membership.gone(clock.now())];
   const others = members.filter(({ name, state }) => name !== own && state !== "left");
-  const waiting = others.slice(0, MAX_TRIED).map(({ name }) => name);
+  const alive = others.filter(({ state }) => state === "alive");
+  const taken = new Set(alive.map(({ address }) => address));
+  const doubted = sample(
+    others.filter(({ state }) => state !== "alive"),
+    Math.max(MAX_TRIED / 2, MAX_TRIED - alive.length),
+  );
   const trials: PathTried[] = [];
-  const work = async (): Promise<void> => {
-    for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {
-      const trial = await tried(examined, name);
-      if (trial !== undefined) trials.push(trial);
-    }
+  const ports = new Map<string, TriedPort | undefined>();
+  const chosen = [...doubted, ...sample(alive, MAX_TRIED - doubted.length)];
+  await inTurn(chosen, clock, async ({ name, address }) => {
+    const trial = await tried(examined, name, 0);
+    if (trial !== undefined) trials.push(trial);
+    // The port of a successor shows nothing about this member.
+    else if (!taken.has(address)) ports.set(name, await driver.knock(address, KNOCK_MS));
+  });
+  const sizes = await fittingSizes(examined, trials);
+  const report = reportOf(membership, driver.troubles, trials, members, clock.now());
+  return {
+    ...report,
+    members: report.members.map((member) => {
+      const port = ports.get(member.name);
+      return port === undefined ? member : { ...member, port };
+    }),
+    paths: report.paths.map((path) => {
+      const fittingBytes = sizes.get(path.name);
+      return fittingBytes === undefined ? path : { ...path, fittingBytes };
+    }),
   };
-  await Promise.all(Array.from({ length: TRIALS_AT_ONCE }, work));
-  return reportOf(membership, troubles, trials, [...members, ...gone], now());
 }
 
-async function tried({ tryPath }: Examined, name: string): Promise<PathTried | undefined> {
+function sample(all: readonly MemberView[], count: number): MemberView[] {
+  return all.filter((_, at) => (at * count) % all.length < count);
+}
+
+/** For each path that loses only large packets, a size that gets through. A size that one path has lost is not tried again. */
+async function fittingSizes(
+  examined: Examined,
+  trials: readonly PathTried[],
+): Promise<Map<string, number>> {
+  const { clock, packetBytes } = examined;
+  const end = clock.now() + MEASURE_MS;
+  const sizes = PACKET_SIZES.filter((size) => size < packetBytes - CHECKSUM_BYTES);
+  const fitting = new Map<string, number>();
+  for (const { name, packets, largePackets } of trials) {
+    if (2 * packets.answered < (packets.sent || 1) || largePackets.answered > 0) continue;
+    while (!fitting.has(name) && clock.now() < end) {
+      const [size = 0] = sizes;
+      const trial =
+        size > 0 ? await tried(examined, name, packetBytes - CHECKSUM_BYTES - size) : undefined;
+      if (size === 0 || trial?.largePackets.answered) fitting.set(name, size);
+      else if (trial?.packets.answered) sizes.shift();
+      else break;
+    }
+  }
+  return fitting;
+}
+
+async function tried(
+  { tryPath }: Examined,
+  name: string,
+  lessBytes: number,
+): Promise<PathTried | undefined> {
   try {
-    return await tryPath(name);
+    return await tryPath(name, lessBytes);
   } catch (error) {
     if (error instanceof HearsayError && error.code === "ERR_UNKNOWN_MEMBER") return undefined;
     throw error;

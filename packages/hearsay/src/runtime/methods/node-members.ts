@@ -5,6 +5,7 @@
  * @module
  */
 import type { HeartbeatDetection } from "../../detection/index.ts";
+import { refusalSentence } from "../../diagnosis/index.ts";
 import type { NodeReport } from "../../diagnosis/index.ts";
 import { HearsayError } from "../../kernel/index.ts";
 import {
@@ -20,6 +21,7 @@ import type {
 } from "../../membership/index.ts";
 import type { Ports } from "../host/clock.ts";
 import { examine, MAX_TRIED } from "./examination.ts";
+import { inTurn } from "./in-turn.ts";
 import type { Lifecycle } from "../lifecycle/lifecycle.ts";
 import { decodeMetadata, encodeMetadata, METADATA_TAG } from "../options/metadata.ts";
 import type { MetadataCodec } from "../options/metadata.ts";
@@ -40,6 +42,7 @@ export class NodeMembers<Metadata> {
   readonly #life: Lifecycle;
   readonly #ports: Pick<Ports, "clock" | "resolver">;
   readonly #metadataCodec: MetadataCodec<Metadata>;
+  #examining: Promise<NodeReport> | undefined;
 
   constructor(
     life: Lifecycle,
@@ -101,8 +104,13 @@ export class NodeMembers<Metadata> {
 
   explainInWords(name: string): string[] {
     const now = this.#ports.clock.now();
-    const explanation = this.#life.need().membership.explain(name, now);
-    return explanation === undefined ? [] : explainInWords(explanation, now);
+    const { membership, driver } = this.#life.need();
+    const explanation = membership.explain(name, now);
+    if (explanation === undefined) return [];
+    const last = explanation.member ?? explanation.history.at(-1);
+    const isLost = last?.state === "suspect" || last?.state === "dead";
+    const refused = isLost ? refusalSentence(driver.troubles.refusals(now), last.address) : [];
+    return [...explainInWords(explanation, now), ...refused];
   }
 
   ping(name: string): Promise<PingResult> {
@@ -155,20 +163,37 @@ export class NodeMembers<Metadata> {
     );
   }
 
-  async examine(): Promise<NodeReport> {
-    const { membership, driver } = this.#life.need();
+  /** Callers share a running examination: many at once would take the streams that probes need. */
+  examine(): Promise<NodeReport> {
+    this.#examining ??= this.#examine().finally(() => (this.#examining = undefined));
+    return this.#examining;
+  }
+
+  async #examine(): Promise<NodeReport> {
+    const life = this.#life;
+    const { clock } = this.#ports;
+    const { membership, driver, machine, seeds, packetBytes } = life.need();
     const report = await examine({
       membership,
-      troubles: driver.troubles,
-      tryPath: (name) => {
-        return this.#life.request("membership", (id) => ({ type: "tryPath", id, name }));
+      driver,
+      packetBytes,
+      clock,
+      tryPath: (name, lessBytes) => {
+        return life.request("membership", (id) => ({ type: "tryPath", id, name, lessBytes }));
       },
-      now: () => this.#ports.clock.now(),
     });
-    const snapshots = this.#life.facets.maps?.snapshots?.troubles ?? [];
-    const brokenLinks = this.#life.running?.machine.brokenLinks() ?? [];
-    const halts = await this.#life.facets.need("halts").gather(MAX_TRIED);
-    return { ...report, snapshots, brokenLinks, halts };
+    const halts = await life.facets
+      .need("halts")
+      .gather(MAX_TRIED, (names, ask) => inTurn(names, clock, ask));
+    const { maps } = life.facets;
+    return {
+      ...report,
+      snapshots: maps?.snapshots?.troubles ?? [],
+      brokenLinks: machine.brokenLinks(),
+      halts,
+      seeds: seeds.failed.slice(0, MAX_TRIED),
+      clockOffMs: maps?.clockOffMs ?? 0,
+    };
   }
 
   async #setAllTags(tags: Readonly<Record<string, string>>): Promise<void> {

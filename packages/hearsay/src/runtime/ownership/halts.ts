@@ -21,6 +21,8 @@ export interface HaltsPorts {
   own(): OwnHalt[];
 }
 
+type Pace = (names: readonly string[], ask: (name: string) => Promise<void>) => Promise<unknown>;
+
 const HALT_REQUESTS = "hearsay.halts";
 const ANSWER_MS = 2000;
 /** Members that `node.halts` asks in turn. It also asks so many of those that had a halt the last time. */
@@ -47,8 +49,14 @@ export class Halts implements Facet {
     requests?.handle(HALT_REQUESTS, () => toldBy(self, own()));
   }
 
-  /** @param count how many members it asks in turn, beside those that had a halt */
-  async gather(count: number = MAX_ASKED_FOR_HALTS): Promise<ReportedHalt[]> {
+  /**
+   * @param count how many members it asks in turn, beside those that had a halt
+   * @param each paces the questions @default all at once
+   */
+  async gather(
+    count: number = MAX_ASKED_FOR_HALTS,
+    each: Pace = (all, ask) => Promise.all(all.map(ask)),
+  ): Promise<ReportedHalt[]> {
     const { self, members, own } = this.#ports;
     const living = members().filter(({ name, state }) => name !== self && state === "alive");
     const names = living.map(({ name }) => name).toSorted();
@@ -60,7 +68,9 @@ export class Halts implements Facet {
     const again = names.filter((name) => this.#halted.has(name)).slice(0, MAX_ASKED_FOR_HALTS);
     this.#lastAsked = inTurn.at(-1) ?? "";
     const asked = [...new Set([...again, ...inTurn])].toSorted();
-    const others = (await Promise.all(asked.map((name) => this.#ask(name)))).flat();
+    const answers = new Map<string, ReportedHalt[]>();
+    await each(asked, async (name) => void answers.set(name, await this.#ask(name)));
+    const others = asked.flatMap((name) => answers.get(name) ?? []);
     this.#halted = new Set(others.map(({ member }) => member));
     return [...toldBy(self, own()), ...others];
   }

@@ -39,7 +39,7 @@ describe("a diagnosis in virtual time", () => {
   test("UDP blocked", () => {
     const cluster = formed();
     cluster.world.links.block("udp", around("c"));
-    expect(found(cluster)).toEqual(["udp-blocked a c", "udp-blocked b c"]);
+    expect(found(cluster)).toEqual(["udp-blocked a b c"]);
     // One of them is enough to ask.
     expect(found(cluster, ["a"])).toEqual(["udp-blocked a c"]);
   });
@@ -90,9 +90,7 @@ describe("a diagnosis in virtual time", () => {
     cluster.world.links.cut(way(["a"], ["b"]));
     const findings = diagnoseCluster(cluster, ["a"]);
     expect(findings).toMatchObject([{ code: "one-way", about: ["a", "b"] }]);
-    expect(findings[0]?.sentence).toBe(
-      "What b sends reaches a, but nothing that a sends reaches b.",
-    );
+    expect(findings[0]?.sentence).toBe("Packets of b reach a, but nothing from a reaches b.");
   });
 
   test("nobody there, a process that is stopped, and the one that was", () => {
@@ -127,7 +125,7 @@ describe("a diagnosis in virtual time", () => {
     expect(found(cluster)).toEqual([]);
     cluster.secrets.only("c", ["k2"]);
     cluster.world.run(1000);
-    expect(found(cluster, ["a", "b"])).toEqual(["key-differs a c", "key-differs b c"]);
+    expect(found(cluster, ["a", "b"])).toEqual(["key-differs a b c"]);
   });
 
   test("a label that differs, of a node that is no member", () => {
@@ -138,6 +136,8 @@ describe("a diagnosis in virtual time", () => {
     cluster.world.run(1000);
     const findings = diagnoseCluster(cluster, ["a"]);
     expect(findings).toMatchObject([{ code: "label-differs", about: ["a", "10.0.0.4"] }]);
-    expect(findings[0]?.sentence).toBe("a refuses what 10.0.0.4 sends: it has another label.");
+    expect(findings[0]?.sentence).toMatch(
+      /^a refused what 10\.0\.0\.4 sent, .*: it has another label/u,
+    );
   });
 });

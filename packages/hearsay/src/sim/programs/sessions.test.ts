@@ -46,9 +46,9 @@ describe("a broken link between two living members", () => {
         expect(troubles).toMatchObject([{ code: "ERR_LINK_BROKEN", received: "b" }]);
         expect(troubles[0]?.message).toContain("through c");
         const findings = diagnose({ reports: [await a.examine()], silent: [] });
-        expect(findings).toContainEqual(
-          expect.objectContaining({ code: "link-broken", about: ["a", "b"] }),
-        );
+        // Only the end that still receives can tell the direction.
+        const code = cut === "from the asker" ? "one-way" : "link-broken";
+        expect(findings).toMatchObject([{ code, about: ["a", "b"] }]);
         cluster.repair();
         await cluster.sleep("3s");
         expect(await timeOf()).toBeLessThanOrEqual(6);

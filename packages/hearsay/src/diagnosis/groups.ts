@@ -1,0 +1,65 @@
+/**
+ * What some members have in common: a tag, a machine or a subnet.
+ * @module
+ */
+import { parseIp, splitHostPort } from "../kernel/index.ts";
+import type { ReportedMember } from "./report.ts";
+
+/** In the order in which the keys first appear. */
+export function groupBy<T>(all: readonly T[], keyOf: (one: T) => unknown): [T, ...T[]][] {
+  const groups = new Map<unknown, [T, ...T[]]>();
+  for (const one of all) {
+    const key = keyOf(one);
+    if (!groups.get(key)?.push(one)) groups.set(key, [one]);
+  }
+  return [...groups.values()];
+}
+
+export function isThere({ state }: ReportedMember): boolean {
+  return state === "alive" || state === "suspect";
+}
+
+export function hostOf({ address }: { readonly address: string }): string {
+  return splitHostPort(address)?.host ?? address;
+}
+
+/**
+ * What sets most of `some` apart from `others`, such as `az=1b`, and how many of `some` have it. The best trait is the one that
+ * most of `some` have, and then the fewest of `others`.
+ */
+export function traitOf(
+  some: readonly ReportedMember[],
+  others: readonly ReportedMember[],
+): { readonly words: string; readonly count: number } | undefined {
+  const common = [...counted(some)].filter(([, count]) => count > 1 && 2 * count > some.length);
+  if (common.length === 0) return undefined;
+  const elsewhere = counted(others);
+  // Chance explains a trait of a few that others have, too.
+  const [best] = common
+    .map(([words, count]) => ({ words, count, also: elsewhere.get(words) ?? 0 }))
+    .filter(({ count, also }) => also === 0 || (count > 4 && 3 * also < others.length))
+    .toSorted((a, b) => b.count - a.count || a.also - b.also);
+  return best;
+}
+
+/** Tags are first, and smaller networks before larger ones: of equal traits the first is named. */
+function counted(members: readonly ReportedMember[]): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const member of members) {
+    const host = hostOf(member);
+    const ip = [...(parseIp(host) ?? [])];
+    const word = (at: number): string => ((ip[at] ?? 0) * 256 + (ip[at + 1] ?? 0)).toString(16);
+    const nets =
+      ip.length === 4
+        ? [`${ip.slice(0, 3).join(".")}.0/24`, `${ip[0]}.${ip[1]}.0.0/16`]
+        : [`${[0, 2, 4, 6].map(word).join(":")}::/64`];
+    for (const trait of [
+      ...Object.entries(member.tags ?? {}).map(([key, value]) => `${key}=${value}`),
+      `the host ${host}`,
+      ...nets.map((net) => `an address in ${net}`),
+    ]) {
+      counts.set(trait, (counts.get(trait) ?? 0) + 1);
+    }
+  }
+  return counts;
+}

@@ -1,0 +1,29 @@
+/**
+ * Names and times in the sentences of findings.
+ * @module
+ */
+
+/** The first five, and how many more. */
+export function namesOf(all: readonly string[]): string {
+  const names = all.slice(0, 5);
+  const more = all.length > names.length ? ` and ${all.length - names.length} more` : "";
+  return names.join(", ") + more;
+}
+
+export function seconds(ms: number): string {
+  return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`;
+}
+
+/** Of minutes, hours and days the largest that fits: `3 hours`. */
+export function time(ms: number): string {
+  const units = [
+    [86_400_000, "day"],
+    [3_600_000, "hour"],
+    [60_000, "minute"],
+  ] as const;
+  for (const [unit, word] of units) {
+    const count = Math.floor(ms / unit);
+    if (count > 0) return `${count} ${word}${count === 1 ? "" : "s"}`;
+  }
+  return seconds(ms);
+}

@@ -1,0 +1,42 @@
+/**
+ * Works through a list one by one, and takes more at a time only while the process has nothing else to do.
+ *
+ * All at once would hold the event loop, and the answers would delay the node's acks until others suspect it.
+ * @module
+ */
+import { later } from "../../kernel/index.ts";
+import type { Clock } from "../host/clock.ts";
+
+const MOST_AT_ONCE = 16;
+/** Between two further workers. A timer that is late by half of it shows a busy process. */
+const STAGGER_MS = 100;
+
+export async function inTurn<T>(
+  all: readonly T[],
+  clock: Clock,
+  act: (one: T) => Promise<void>,
+): Promise<void> {
+  const waiting = [...all];
+  const workers: Promise<void>[] = [];
+  let cancel: (() => void) | undefined;
+  const work = async (): Promise<void> => {
+    for (let one = waiting.shift(); one !== undefined; one = waiting.shift()) await act(one);
+  };
+  const addWorker = (due: number): void => {
+    if (clock.now() - due < STAGGER_MS / 2) {
+      const worker = work();
+      // It is awaited below, perhaps after it has failed.
+      worker.catch(() => {});
+      workers.push(worker);
+    }
+    const next = later(clock.now(), STAGGER_MS);
+    if (workers.length < MOST_AT_ONCE) cancel = clock.wake(next, () => addWorker(next));
+  };
+  addWorker(Infinity);
+  try {
+    // The list grows meanwhile.
+    for (const worker of workers) await worker;
+  } finally {
+    cancel?.();
+  }
+}
