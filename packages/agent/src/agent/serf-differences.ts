@@ -36,6 +36,11 @@ function ofPorts(settings: AgentSettings, { token }: Credentials): Row[] {
       rpcAddr !== undefined,
       "A query ends as soon as all members have answered, and one with an invalid regular expression is refused.",
     ],
+    [true, "Filters with regular expressions that would hold up the agent are refused."],
+    [
+      rpcAddr !== undefined,
+      "The RPC has limits on clients, requests and unread events; docs/fixed-limits.md lists them.",
+    ],
     [
       bind.host === "::" && advertise === undefined,
       "The agent announces an address of this machine; Serf announces [::] itself.",
@@ -76,6 +81,10 @@ function ofProcess(settings: AgentSettings): Row[] {
     [
       eventHandler.length > 0,
       "A child that an event handler leaves in the background holds up no other handler.",
+    ],
+    [
+      eventHandler.length > 0,
+      "If too many event handlers wait for their turn, further ones are not run, and the log says so.",
     ],
     [
       tagsFile !== undefined && Object.keys(tag).length > 0,

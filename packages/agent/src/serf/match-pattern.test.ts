@@ -56,8 +56,6 @@ test.each([
 test("limits hold for the expressions of a request together, and for the length of a text", () => {
   expect(() => checkPatterns(["a{600}", "b{600}"])).toThrow("got 1200");
   const large = compilePattern("(?:a*a*){150}");
-  expect(large("a".repeat(100))).toBe(true);
-  expect(() => large("a".repeat(500))).toThrow(
-    "at most 200 instructions for a text of 500 letters",
-  );
+  expect(large("a".repeat(40))).toBe(true);
+  expect(() => large("a".repeat(500))).toThrow("at most 60 instructions for a text of 500 letters");
 });

@@ -12,8 +12,8 @@ const MAX_COMPILED = 16;
 /** Instructions of a compiled expression. Most have fewer than fifty. A larger one is refused. */
 const MAX_INSTRUCTIONS = MAX_PATTERN_PARTS;
 
-/** Instructions of an expression times the letters of the text that it is compared with: about 6 ms. More are refused. */
-const MAX_MATCH_WORK = 100_000;
+/** Instructions of an expression times the letters of the text that it is compared with: 1 ms, and ten times as long before the engine has optimized the code. More are refused. */
+const MAX_MATCH_WORK = 30_000;
 
 /** Never matches. Before an expression, it keeps re2js from an optimization of anchored ones that takes quadratic time. */
 const NOTHING_OR = String.raw`\b\B|`;

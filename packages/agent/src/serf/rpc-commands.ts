@@ -80,6 +80,8 @@ const commands = {
       const deleted = new Set(DeleteTags);
       const kept = [...host.node.local.tags].filter(([tag]) => !deleted.has(tag));
       const tooLarge = "Encoded length of tags exceeds limit of 512 bytes";
+      // Each takes two bytes at least. Thousands would take long to be sorted and saved, only to be refused.
+      if (Tags.size > 256) throw new RpcError(tooLarge);
       await inWords(
         tooLarge,
         (host.tagged ?? host.node).setTags(Object.fromEntries([...kept, ...Tags])),

@@ -20,7 +20,7 @@ const MEMBERS = 1000;
 const HOUR_MS = 3_600_000;
 
 /** Nearly the largest expression that is accepted for a text of 128 letters. It never matches. */
-const COSTLY = "(?:a*a*){150}[bc]";
+const COSTLY = "(?:a*a*){50}[bc]";
 
 /** All members have this socket's address, and none is ever probed. */
 const peers = createSocket("udp4");
@@ -183,22 +183,26 @@ test("thousands of commands in one chunk are spread over turns, and all are answ
   expect([answers.length, done]).toEqual([2 * count, count]);
 });
 
-test("the other commands are short too, also with the largest bodies", async () => {
-  const padding = Array.from({ length: 60_000 }, () => []);
-  const names = Array.from({ length: 4096 }, (_, i) => `${i}`);
-  const requests = [
-    ["stats"],
-    ["event", { Name: "e", padding }],
-    ["query", { Name: "q", FilterNodes: names.slice(0, 200), Timeout: 1e6 }],
-    ["tags", { DeleteTags: names, Tags: Object.fromEntries(names.map((name) => [name, ""])) }],
-    ["stream", { Type: "user,".repeat(10_000) }],
-    ["force-leave", { Node: "unknown" }],
-  ].flatMap(([Command, ...body], Seq) => [{ Command, Seq }, ...body]);
-  const [answers] = await ask(requests);
-  expect(answers.flatMap((answer) => (answer as { Error?: string }).Error || [])).toEqual([
-    expect.stringContaining("512 bytes"),
-    "Invalid event filter: expected at most 256 parts",
-  ]);
+const NAMES = Array.from({ length: 4096 }, (_, i) => `${i}`);
+
+test.each([
+  ["stats", undefined, ""],
+  ["event", { Name: "e", padding: Array.from({ length: 60_000 }, () => []) }, ""],
+  ["query", { Name: "q", FilterNodes: NAMES.slice(0, 200), Timeout: 1e6 }, ""],
+  ["query", { Name: "q", FilterNodes: NAMES }, "query exceeds limit of 1024 bytes"],
+  [
+    "tags",
+    { DeleteTags: NAMES, Tags: Object.fromEntries(NAMES.map((name) => [name, ""])) },
+    "Encoded length of tags exceeds limit of 512 bytes",
+  ],
+  ["stream", { Type: "user,".repeat(10_000) }, "Invalid event filter: expected at most 256 parts"],
+  ["force-leave", { Node: "unknown" }, ""],
+])("%s is short too, also with the largest body (%#)", async (Command, body, refusal) => {
+  // A query is refused a moment after its command. Further commands keep the connection until then.
+  const last = Array.from({ length: 200 }, () => [{ Command: "stop", Seq: 2 }, null]).flat();
+  const [answers] = await ask([{ Command, Seq: 1 }, ...(body ? [body] : []), ...last]);
+  const errors = answers.map((answer) => (answer as { Error?: string }).Error ?? "");
+  expect(errors.join("")).toBe(refusal);
 });
 
 test("streams have a limit", async () => {

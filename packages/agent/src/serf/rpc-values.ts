@@ -28,6 +28,8 @@ export const MAX_RPC_VALUE_BYTES = 64 * 1024;
 /** Entries of a list or a map from a client of the RPC. More are refused, and end the connection. */
 const MAX_RPC_ENTRIES = 4096;
 
+const SMALL_VALUE_BYTES = 1024;
+
 /** The kinds of fields in requests. */
 export const RPC_FIELDS: {
   readonly text: Field<string>;
@@ -75,6 +77,8 @@ export async function* valuesOf(
       await nextStep();
       const value = waiting.tryRead(wholeValue, MAX_RPC_VALUE_BYTES);
       if (value === undefined) break;
+      // Passing a large value has taken this step, and reading it takes as long.
+      if (value.length > SMALL_VALUE_BYTES) await nextStep();
       yield new Reader(value);
     }
   }
