@@ -93,12 +93,11 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   const settings = agentSettings(flags, env, file);
   const logs = new LogRing();
   const shown = { level: settings.logLevel };
-  const logger = createLogger(settings.name, shown, terminal, logs);
   const handlers = settings.eventHandler.map(parseEventHandler);
   const credentials = readCredentials(settings, file, env);
   const { keys, token, encryption, warnings } = credentials;
-  logger.info(`traffic between members is ${encryption}`);
-  for (const warning of [...warnings, ...(file?.notices ?? [])]) logger.warn(warning);
+  const opening = `traffic between members is ${encryption}`;
+  const logger = createLogger(settings.name, shown, terminal, logs, opening);
   const placed = await withAddresses(settings);
   const takeover = new Takeover(settings, logger);
   const tape = openRecording(settings, logger);
@@ -165,6 +164,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   const reread = (): AgentSettings => agentSettings(flags, env, agentConfig(flags, env, reader));
   const reloading = new Reloading(settings, reread, applied);
   try {
+    for (const warning of [...warnings, ...(file?.notices ?? [])]) logger.warn(warning);
     await start(node);
     await takeover.resume(node);
     if (settings.replay) await node.serf.replay();

@@ -1,5 +1,5 @@
 import { createSocket, Socket } from "node:dgram";
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -97,6 +97,16 @@ it("reads our own configuration, and has the warnings of a start", async () => {
   expect(stdout).toMatch(/changes of tags will fail.*no --label.*SIGTERM/su);
 });
 
+it.skipIf(process.platform === "win32")("names files that it cannot keep or protect", async () => {
+  for (const name of ["b.json", "c.json"]) {
+    writeFileSync(join(folder, name), name === "b.json" ? '{"rpc_auth":"sesame"}' : "{}");
+    chmodSync(join(folder, name), 0o644);
+  }
+  const { stdout } = await check("-config-dir=DIR --snapshots=DIR/c.json/maps");
+  expect(stdout.match(/(?<=other users can read )[^,]+/gu)).toEqual([join(folder, "b.json")]);
+  expect(stdout).toContain("maps will not be saved");
+});
+
 it.each([
   [`-tag=k=${"x".repeat(505)}`, 0, ""],
   [`-tag=k=${"x".repeat(506)}`, 2, "expected tags of at most 512 bytes encoded, got 513 bytes"],
@@ -113,7 +123,7 @@ it.each([
   ["--bind=203.0.113.77:1", 1, "--bind: this machine has no address 203.0.113.77"],
   ["--http=127.0.0.1:7946", 1, "--http: --bind has 0.0.0.0:7946"],
   ["--discover=a --discover-interface=none0", 2, "--discover-interface: expected"],
-])("%# ends with the status of a start", async (line, expected, message) => {
+])("case %# ends with the status of a start", async (line, expected, message) => {
   const { status, stdout, stderr } = await check(line);
   expect(status, stderr).toBe(expected);
   expect(stderr).toContain(message);

@@ -5,7 +5,7 @@
  * @module
  */
 import { accessSync, constants, existsSync } from "node:fs";
-import { dirname } from "node:path";
+import { dirname, resolve } from "node:path";
 import { CommandError, EXIT } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
@@ -83,7 +83,8 @@ function portLines(ports: readonly PlannedPort[]): string[] {
 }
 
 /** @throws CommandError for a file that the start itself writes */
-function fileWarnings({ record, keyring, tagsFile, serfSnapshot }: AgentSettings): string[] {
+function fileWarnings(settings: AgentSettings): string[] {
+  const { record, keyring, tagsFile, serfSnapshot, snapshots } = settings;
   const needed = { "--record": record, "--keyring": keyring && !existsSync(keyring) && keyring };
   for (const [flag, path] of Object.entries(needed)) {
     const why = path && whyUnwritable(dirname(path));
@@ -94,11 +95,20 @@ function fileWarnings({ record, keyring, tagsFile, serfSnapshot }: AgentSettings
     [tagsFile, "changes of tags will fail"],
     [serfSnapshot, "the agent will not remember members"],
   ] as const;
-  return kept.flatMap(([path, effect]) => {
+  const ofFiles = kept.flatMap(([path, effect]) => {
     if (path === undefined || whyUnwritable(path) === undefined) return [];
     const why = whyUnwritable(dirname(path));
     return why === undefined ? [] : [`cannot write ${path}, so ${effect}: ${why}`];
   });
+  const why = snapshots && whyUnwritable(`${nearestExisting(resolve(snapshots))}/`);
+  return why
+    ? [...ofFiles, `cannot write in ${snapshots}, so maps will not be saved: ${why}`]
+    : ofFiles;
+}
+
+/** The agent makes the folders that are missing. */
+function nearestExisting(path: string): string {
+  return existsSync(path) || dirname(path) === path ? path : nearestExisting(dirname(path));
 }
 
 function whyUnwritable(path: string): string | undefined {

@@ -99,6 +99,7 @@ describe("variables", () => {
       HEARSAY_HTTP_PORT: "tcp://10.0.0.1:7980",
       HEARSAY_HTTP_PORT_7980_TCP_PROTO: "tcp",
       HEARSAY_DEMO: "1",
+      HEARSAY_FENCING_TOKEN: "7",
       HEARSAY_NIGHTLY: "1",
       HEARSAY_PRESET: "",
       SESSION_SECRET: "",

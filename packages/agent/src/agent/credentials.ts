@@ -35,8 +35,6 @@ interface Entrance {
   readonly cure: string;
 }
 
-const SECRET_OPTIONS = ["encrypt", "secret", "httpToken", "rpcAuth"];
-
 /**
  * @param keysOf reads the keys of the cluster
  * @throws UsageError, CommandError
@@ -51,8 +49,8 @@ export function readCredentials(
   const { secret, warnings: ofSecret } = readSecret(settings);
   const { token: own, warnings: ofToken } = readOwnToken(settings);
   const token = own ?? (settings.rpcAuth === undefined ? undefined : bearerOf(settings.rpcAuth));
-  const hasSecrets = SECRET_OPTIONS.some((key) => file?.values[key] !== undefined);
-  const ofFile = file === undefined || !hasSecrets ? [] : exposure(file.path, "secrets", file);
+  const exposed = file?.exposedSecrets ?? [];
+  const ofFile = exposed.flatMap((path) => exposure(path, "secrets", { isExposed: true }));
   const hasKey = keys.length > 0 || typeof secret === "string";
   const warnings = [
     ...variableWarnings(env, settings),

@@ -28,6 +28,16 @@ it("gives the stack of an error only where no code says what to do", () => {
   expect(readable(parseLogLine(lines[0] as string), false)).toMatch(/WARN  no seed answered\n$/u);
 });
 
+it("writes its opening once, before any other line", () => {
+  const terminal = new MemoryTerminal();
+  const logger = createLogger("a", { level: "info" }, terminal, undefined, "first");
+  expect(terminal.stderr.text).toBe("");
+  logger.warn({ a: 1 }, "second");
+  logger.info("third");
+  const lines = terminal.stderr.text.trimEnd().split("\n");
+  expect(lines.map((line) => parseLogLine(line).message)).toEqual(["first", "second", "third"]);
+});
+
 it("is readable at a terminal", () => {
   const line = JSON.stringify({ level: 40, time: 0, msg: "no seed answered", retryInMs: 1000 });
   expect(readable(parseLogLine(line), false)).toBe(

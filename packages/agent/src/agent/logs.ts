@@ -4,7 +4,7 @@
  */
 import { HearsayError } from "hearsay";
 import { pino } from "pino";
-import type { DestinationStream, Logger } from "pino";
+import type { DestinationStream, LogFn, Logger } from "pino";
 import picocolors from "picocolors";
 import type { LogRing } from "../serf/log-ring.ts";
 import { hasColour } from "@hearsay/terminal";
@@ -17,12 +17,16 @@ export interface ShownLevel {
   level: string;
 }
 
-/** Each line has the node's name, to distinguish agents whose logs are collected in one place. */
+/**
+ * Each line has the node's name, to distinguish agents whose logs are collected in one place.
+ * @param opening the first line; it waits for a second one, so that an agent that cannot start prints only the reason
+ */
 export function createLogger(
   name: string,
   shown: ShownLevel,
   { stderr, env }: Terminal,
   logs?: LogRing,
+  opening?: string,
 ): Logger {
   const paint = hasColour(env, stderr);
   const destination: DestinationStream = {
@@ -34,7 +38,15 @@ export function createLogger(
     },
   };
   const options = { level: "trace", base: { node: name }, serializers: { err: errorFields } };
-  return pino(options, destination);
+  let isOpened = opening === undefined;
+  function logMethod(this: Logger, words: Parameters<LogFn>, log: LogFn): void {
+    if (!isOpened) {
+      isOpened = true;
+      this.info(opening);
+    }
+    log.apply(this, words);
+  }
+  return pino({ ...options, hooks: { logMethod } }, destination);
 }
 
 /** An error with a code says what to do. Only one of another kind needs the place in the code. */

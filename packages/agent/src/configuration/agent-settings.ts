@@ -265,7 +265,8 @@ export function agentConfig(
   if (own === undefined || serf === undefined) return own ?? serf;
   return {
     ...serf,
-    path: serf.isExposed ? serf.path : own.path,
+    path: own.path,
+    exposedSecrets: [serf, own].flatMap(({ exposedSecrets = [] }) => exposedSecrets),
     isExposed: serf.isExposed || own.isExposed,
     values: { ...serf.values, ...own.values },
     places: { ...serf.places, ...own.places },

@@ -50,7 +50,10 @@ export function readConfigFile(
     values[key] = textOf(option, value, at(key));
   }
   const named = Object.fromEntries(keys.map((key) => [key, `${at(key)}: ${key}`]));
-  return { path, isExposed: content.isExposed, values, places: named };
+  const { isExposed } = content;
+  const hasSecret = options.some(({ key, secret }) => secret === true && keys.includes(key));
+  const exposedSecrets = isExposed && hasSecret ? [path] : [];
+  return { path, isExposed, exposedSecrets, values, places: named };
 }
 
 function read(path: string) {

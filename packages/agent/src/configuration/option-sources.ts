@@ -27,6 +27,8 @@ export interface OptionSources {
 export interface ConfigFile {
   readonly path: string;
   readonly isExposed: boolean;
+  /** The files that have a secret in them, and that other users can read. */
+  readonly exposedSecrets?: readonly string[];
   readonly values: Readonly<Record<string, string | readonly string[]>>;
   /** Where an option is, for messages, if not under its own name in this file. */
   readonly places?: Readonly<Record<string, string>>;

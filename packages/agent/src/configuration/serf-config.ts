@@ -97,6 +97,9 @@ export function readSerfConfig(
   return {
     path,
     isExposed: contents.some(({ content }) => content.isExposed),
+    exposedSecrets: contents
+      .filter((one) => one.content.isExposed && (one.fields.encrypt_key || one.fields.rpc_auth))
+      .map(({ file }) => file),
     values: Object.fromEntries(options.map(([key, , value]) => [key, value ?? ""])),
     places: Object.fromEntries(options.map(([key, field]) => [key, `${place(field)}: ${field}`])),
     ...limits,

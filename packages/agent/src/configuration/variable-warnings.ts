@@ -21,9 +21,13 @@ const OF_KEYS = /KEY|SECRET|TOKEN|ENCRYPT|AUTH|PASSW/u;
 const SERVICE_NAME = /_SERVICE_(?:HOST|PORT)|_PORT_\d+_/u;
 const SERVICE_VALUE = /^(?:tcp|udp):\/\//u;
 
+/** Commands of hearsay set these for the programs that they run, and such a program may be an agent. */
+const OF_COMMANDS = /^HEARSAY_(?:FENCING_TOKEN|REQUEST_\w+)$/u;
+
 /** One line for each variable; none has a value in it. */
 export function variableWarnings(env: Environment, settings: AgentSettings): string[] {
   return Object.keys(env)
+    .filter((name) => !OF_COMMANDS.test(name))
     .toSorted()
     .flatMap((name) => {
       const warning = warningOf(name, env[name]) ?? warningOfSerfs(name, env[name], settings);
