@@ -15,18 +15,20 @@ import { VALUE_FIELDS, valueJson } from "./request-values.ts";
 /** Requests that one client of the API has not answered yet. Further ones fail with `ERR_HANDLER`. */
 const MAX_OPEN_REQUESTS = 1024;
 
-export const handlerEventSchema = z.discriminatedUnion("type", [
-  z.object({ type: z.literal("open"), name: z.string() }),
-  z.object({
-    type: z.literal("request"),
-    id: z.string().describe("the id for /v1/answers/{id}"),
-    from: z.string(),
-    key: z.string().nullable(),
-    isRetry: z.boolean(),
-    ...VALUE_FIELDS,
-  }),
-  z.object({ type: z.literal("cancelled"), id: z.string() }),
-]);
+export const handlerEventSchema = z.lazy(() =>
+  z.discriminatedUnion("type", [
+    z.object({ type: z.literal("open"), name: z.string() }),
+    z.object({
+      type: z.literal("request"),
+      id: z.string().describe("the id for /v1/answers/{id}"),
+      from: z.string(),
+      key: z.string().nullable(),
+      isRetry: z.boolean(),
+      ...VALUE_FIELDS,
+    }),
+    z.object({ type: z.literal("cancelled"), id: z.string() }),
+  ]),
+);
 
 export type HandlerEventJson = z.output<typeof handlerEventSchema>;
 

@@ -20,16 +20,18 @@ const MAX_PROMISE_MS = 4000;
 /** The library assumes the same of clocks: none is more than a fifth faster than another. */
 const DRIFT = 1.2;
 
-export const leaseEventSchema = z.discriminatedUnion("type", [
-  z.object({ type: z.literal("waiting"), name: z.string() }),
-  z.object({
-    type: z.literal("granted"),
-    token: z.number().describe("the fencing token: greater than that of each earlier holder"),
-    lease: z.string().describe("the id for /v1/leases/{lease}"),
-  }),
-  z.object({ type: z.literal("lost"), code: z.string(), message: z.string() }),
-  failureSchema,
-]);
+export const leaseEventSchema = z.lazy(() =>
+  z.discriminatedUnion("type", [
+    z.object({ type: z.literal("waiting"), name: z.string() }),
+    z.object({
+      type: z.literal("granted"),
+      token: z.number().describe("the fencing token: greater than that of each earlier holder"),
+      lease: z.string().describe("the id for /v1/leases/{lease}"),
+    }),
+    z.object({ type: z.literal("lost"), code: z.string(), message: z.string() }),
+    failureSchema,
+  ]),
+);
 
 export type LeaseEventJson = z.output<typeof leaseEventSchema>;
 

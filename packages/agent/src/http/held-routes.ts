@@ -1,5 +1,7 @@
 /**
  * The routes by which programs in other languages use rings, jobs, locks, requests, presence and Serf's events.
+ *
+ * Their schemas of answers are lazy: only the OpenAPI document reads them, and an idle agent should not pay for them.
  * @module
  */
 import { MAX_HELD_STREAMS } from "./feed.ts";

@@ -26,7 +26,9 @@ import type { StreamSlots } from "./stream-slots.ts";
 
 export type JobNode = Pick<HearsayNode, "jobs" | "single" | "lock">;
 
-const jobSchema = z.object({ name: z.string(), runner: z.string().nullable(), halt: haltSchema });
+const jobSchema = z.lazy(() =>
+  z.object({ name: z.string(), runner: z.string().nullable(), halt: haltSchema }),
+);
 
 export type JobJson = z.output<typeof jobSchema>;
 
@@ -61,13 +63,11 @@ export function jobRoutes(node: JobNode, rings: HeldRings, slots: StreamSlots): 
       summary: "the jobs that this agent takes part in, and their runners",
       answer: z.object({ jobs: z.array(jobSchema) }),
       handle: () => ({
-        jobs: node
-          .jobs()
-          .map(({ name, runner, halt }) => ({
-            name,
-            runner: runner ?? null,
-            halt: haltJson(halt),
-          })),
+        jobs: node.jobs().map(({ name, runner, halt }) => ({
+          name,
+          runner: runner ?? null,
+          halt: haltJson(halt),
+        })),
       }),
     }),
     eventsRoute({

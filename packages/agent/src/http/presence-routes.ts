@@ -10,7 +10,6 @@
  * @module
  */
 import { randomUUID } from "node:crypto";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { HearsayError } from "hearsay";
 import type { HearsayNode, Presence, Present, Tracked } from "hearsay";
 import * as z from "zod";
@@ -21,6 +20,7 @@ import { jsonValue } from "./json-value.ts";
 import { bytesRoute, eventsRoute, readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
+import { isTurnOver, nextTurn } from "./turns.ts";
 import { withBody } from "./with-body.ts";
 
 export type PresenceNode = Pick<HearsayNode, "presence">;
@@ -34,32 +34,40 @@ const READY_MS = 10_000;
 
 const META = { bytes: "the meta of the entry: a JSON value, or nothing", maxBytes: 16 * 1024 };
 
-const presentList = z.array(z.object({ key: z.string(), metas: z.array(z.unknown()) }));
+const presentList = z.lazy(() =>
+  z.array(z.object({ key: z.string(), metas: z.array(z.unknown()) })),
+);
 
-const roomSchema = z.object({
-  present: presentList,
-  next: z.string().optional().describe("`after` for the next page; absent on the last"),
-});
+const roomSchema = z.lazy(() =>
+  z.object({
+    present: presentList,
+    next: z.string().optional().describe("`after` for the next page; absent on the last"),
+  }),
+);
 
 export type RoomJson = z.output<typeof roomSchema>;
 
-const changeSchema = z.discriminatedUnion("type", [
-  z.object({ type: z.literal("present"), present: presentList, isLast: z.boolean() }),
-  z.object({
-    type: z.literal("diff"),
-    joins: presentList,
-    leaves: presentList,
-    updates: presentList,
-  }),
-  failureSchema,
-]);
+const changeSchema = z.lazy(() =>
+  z.discriminatedUnion("type", [
+    z.object({ type: z.literal("present"), present: presentList, isLast: z.boolean() }),
+    z.object({
+      type: z.literal("diff"),
+      joins: presentList,
+      leaves: presentList,
+      updates: presentList,
+    }),
+    failureSchema,
+  ]),
+);
 
 export type RoomChangeJson = z.output<typeof changeSchema>;
 
-const trackedSchema = z.object({
-  type: z.literal("tracked"),
-  id: z.string().describe("the id for /v1/tracked/{id}"),
-});
+const trackedSchema = z.lazy(() =>
+  z.object({
+    type: z.literal("tracked"),
+    id: z.string().describe("the id for /v1/tracked/{id}"),
+  }),
+);
 
 const limit = z
   .string()
@@ -176,7 +184,6 @@ async function* follow(
     const present = takePage(room, unlisted, MAX_PRESENT_KEYS);
     yield { type: "present", present, isLast: unlisted.size === 0 };
     if (unlisted.size === 0) return;
-    await nextTurn();
   }
 }
 
@@ -196,7 +203,7 @@ async function whole(room: Presence): Promise<void> {
 async function firstKeys(all: readonly string[], after: string, most: number): Promise<string[]> {
   let first: string[] = [];
   for (let at = 0; at < all.length; at += 4 * MAX_PRESENT_KEYS) {
-    if (at > 0) await nextTurn();
+    if (isTurnOver()) await nextTurn();
     const more = all.slice(at, at + 4 * MAX_PRESENT_KEYS).filter((key) => key > after);
     first = [...first, ...more].toSorted().slice(0, most);
   }

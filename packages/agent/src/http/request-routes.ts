@@ -41,14 +41,16 @@ const ASKING_QUERY = {
 
 type AskingQuery = { readonly [K in keyof typeof ASKING_QUERY]: string | undefined };
 
-const partSchema = z.discriminatedUnion("type", [
-  z.object({ type: z.literal("part"), ...VALUE_FIELDS }),
-  z.object({ type: z.literal("end") }),
-  failureSchema,
-]);
+const partSchema = z.lazy(() =>
+  z.discriminatedUnion("type", [
+    z.object({ type: z.literal("part"), ...VALUE_FIELDS }),
+    z.object({ type: z.literal("end") }),
+    failureSchema,
+  ]),
+);
 
 const BODY = { bytes: VALUE_BODY, maxBytes: MAX_REQUEST_VALUE_BYTES };
-const answered = z.object({ id: z.string() });
+const answered = z.lazy(() => z.object({ id: z.string() }));
 
 export function requestRoutes(node: RequestNode, slots: StreamSlots): readonly Route[] {
   return [

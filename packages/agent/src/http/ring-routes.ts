@@ -18,45 +18,53 @@ import { actionRoute, eventsRoute, readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
 
-export const haltSchema = z
-  .object({
-    why: z.string(),
-    words: z.string(),
-    cure: z.string(),
-    missing: z.array(z.string()),
-    forMs: z.number(),
-  })
-  .nullable()
-  .describe("why it stands still at this agent; null while it works");
+export const haltSchema = z.lazy(() =>
+  z
+    .object({
+      why: z.string(),
+      words: z.string(),
+      cure: z.string(),
+      missing: z.array(z.string()),
+      forMs: z.number(),
+    })
+    .nullable()
+    .describe("why it stands still at this agent; null while it works"),
+);
 
-const ringSchema = z.object({
-  name: z.string(),
-  policy: z.string(),
-  coordinator: z.string().nullable(),
-  voters: z.array(z.string()),
-  halt: haltSchema,
-});
+const ringSchema = z.lazy(() =>
+  z.object({
+    name: z.string(),
+    policy: z.string(),
+    coordinator: z.string().nullable(),
+    voters: z.array(z.string()),
+    halt: haltSchema,
+  }),
+);
 
 export type RingJson = z.output<typeof ringSchema>;
 
-const ownersSchema = z.object({
-  key: z.string(),
-  owner: z.string(),
-  owners: z.array(z.string()).describe("the owner, and those next in line"),
-  isMine: z.boolean().describe("whether this agent owns the key, and may act for it"),
-});
+const ownersSchema = z.lazy(() =>
+  z.object({
+    key: z.string(),
+    owner: z.string(),
+    owners: z.array(z.string()).describe("the owner, and those next in line"),
+    isMine: z.boolean().describe("whether this agent owns the key, and may act for it"),
+  }),
+);
 
 export type OwnersJson = z.output<typeof ownersSchema>;
 
-const ringEventSchema = z.discriminatedUnion("type", [
-  z.object({
-    type: z.enum(["open", "moved"]),
-    ring: z.string(),
-    members: z.array(z.string()).describe("the members that can own keys"),
-    hasOwners: z.boolean().describe("false while this agent must not act for any key"),
-  }),
-  failureSchema,
-]);
+const ringEventSchema = z.lazy(() =>
+  z.discriminatedUnion("type", [
+    z.object({
+      type: z.enum(["open", "moved"]),
+      ring: z.string(),
+      members: z.array(z.string()).describe("the members that can own keys"),
+      hasOwners: z.boolean().describe("false while this agent must not act for any key"),
+    }),
+    failureSchema,
+  ]),
+);
 
 const count = z
   .string()

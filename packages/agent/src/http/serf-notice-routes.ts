@@ -27,18 +27,20 @@ const NOTICE = {
   ltime: z.number().describe("Lamport time"),
 };
 
-const noticeSchema = z.discriminatedUnion("type", [
-  z.object({ type: z.literal("open") }),
-  z.object({ type: z.literal("event"), ...NOTICE, coalesce: z.boolean() }),
-  z.object({
-    type: z.literal("query"),
-    ...NOTICE,
-    id: z.string().describe("the id for /v1/serf/answers/{id}"),
-    from: z.string(),
-    timeoutMs: z.number().describe("how long the member that asks waits for answers"),
-  }),
-  z.object({ type: z.literal("missed"), count: z.number() }),
-]);
+const noticeSchema = z.lazy(() =>
+  z.discriminatedUnion("type", [
+    z.object({ type: z.literal("open") }),
+    z.object({ type: z.literal("event"), ...NOTICE, coalesce: z.boolean() }),
+    z.object({
+      type: z.literal("query"),
+      ...NOTICE,
+      id: z.string().describe("the id for /v1/serf/answers/{id}"),
+      from: z.string(),
+      timeoutMs: z.number().describe("how long the member that asks waits for answers"),
+    }),
+    z.object({ type: z.literal("missed"), count: z.number() }),
+  ]),
+);
 
 export type SerfNoticeJson = z.output<typeof noticeSchema>;
 
