@@ -1,16 +1,20 @@
 /**
  * The agent's page in a real browser, with real agents.
  */
+import { once } from "node:events";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { createRequire } from "node:module";
 import { readFileSync } from "node:fs";
+import { createHandler } from "@hearsay/agent/handler";
 import { Command, until } from "@hearsay/terminal/test/processes";
+import { createNode } from "hearsay";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { promptly } from "../scripts/gate.mjs";
+import { LOOPBACK, promptly } from "../scripts/gate.mjs";
 import { lacksChromium, openChromium } from "./test/chromium.ts";
-import { SmallAgent } from "./test/small-agent.ts";
+import { lacksSerf, SerfAgent } from "./test/serf.ts";
+import { SmallAgent, zonedMembers } from "./test/small-agent.ts";
 import type { SmallMember } from "./test/small-agent.ts";
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
@@ -57,7 +61,11 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     await page.goto(url);
   }
 
-  const heading = (): Promise<string> => page.locator("h1").innerText();
+  const heading = (): Promise<string> =>
+    page
+      .locator("h1, .detail")
+      .allInnerTexts()
+      .then((lines) => lines.join("\n"));
 
   const says = (pattern: RegExp, boundMs = 30_000): Promise<void> =>
     until(async () => expect(await heading()).toMatch(pattern), boundMs);
@@ -89,17 +97,17 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     await start("b");
     const c = await start("c");
     await open(`http://${a.http}/`);
-    await says(/^All 3 members are alive\.$/);
-    await page.getByRole("button", { name: /^b alive/ }).click();
-    await page.getByRole("button", { name: "See the cluster as b does" }).click();
-    await says(/^b sees all 3 members alive\.$/);
+    await says(/^All 3 members are alive$/);
+    await page.getByRole("button", { name: "b", exact: true }).click();
+    await page.getByRole("button", { name: "See the cluster as this member does" }).click();
+    await says(/^It sees all 3 alive$/);
     await page.getByRole("button", { name: "back to a" }).click();
-    await says(/^All 3 members are alive\.$/);
+    await says(/^All 3 members are alive$/);
     c.command.child.kill("SIGKILL");
     await until(async () => expect(await stateOf(a, "c")).toBe("dead"));
-    await says(/^1 of 3 members is dead: c died \d+ s ago\.$/, promptly(1000));
-    expect(await page.title()).toBe("1 of 3 members is dead: c · a");
-    await page.getByRole("button", { name: /^c dead/ }).click();
+    await says(/^1 of 3 members is dead\nc died \d+ s ago\.$/, promptly(1000));
+    expect(await page.title()).toBe("1 of 3 members is dead · a");
+    await page.getByRole("button", { name: "c", exact: true }).click();
     await page.locator(".story").getByText("Under suspicion").waitFor();
     await page.getByText("start it again").waitFor();
     await page.getByText("The other member that was asked sees the same.").waitFor();
@@ -112,7 +120,7 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     await open(`http://${a.http}/`);
     await says(/^Both members are alive/);
     a.command.child.kill("SIGKILL");
-    await says(/^a does not answer\.$/);
+    await says(/^The agent does not answer$/);
     expect(await page.title()).toBe("No answer from a");
     await a.command.ended;
     agents.splice(0, 1);
@@ -125,11 +133,11 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     await start(MARKUP, "--tag", `role=${MARKUP}`);
     await open(`http://${a.http}/`);
     await says(/^Both members are alive/);
-    await page.getByRole("button", { name: MARKUP }).click();
+    await page.getByRole("button", { name: MARKUP, exact: true }).click();
     await page.getByRole("heading", { name: MARKUP }).first().waitFor();
     agents[1]?.command.child.kill("SIGKILL");
-    await says(/^1 of 2 members is dead: <img/);
-    expect(await page.title()).toBe(`1 of 2 members is dead: ${MARKUP} · a`);
+    await says(/^1 of 2 members is dead\n<img/);
+    expect(await page.title()).toBe("1 of 2 members is dead · a");
     expect(await page.locator("img").count()).toBe(0);
   });
 
@@ -142,9 +150,9 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     await page.getByText("does not take this token").waitFor();
     await page.getByLabel("Token").fill(token);
     await page.getByRole("button", { name: "Open" }).click();
-    await says(/^a is the only member/);
+    await says(/^This is the only member/);
     await page.reload();
-    await says(/^a is the only member/);
+    await says(/^This is the only member/);
     expect(page.url()).toBe(`http://${a.http}/`);
   });
 
@@ -166,7 +174,7 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
       }, a.http);
       expect(outcomes).toEqual(["refused", "refused"]);
       await page.getByRole("link").click();
-      await says(/^a is the only member/);
+      await says(/^This is the only member/);
     } finally {
       site.close();
       site.closeAllConnections();
@@ -189,44 +197,149 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     await new Promise<void>((resolve) => proxy.listen(0, "127.0.0.1", resolve));
     try {
       await open(`http://127.0.0.1:${(proxy.address() as AddressInfo).port}/gossip/`);
-      await says(/^a is the only member/);
+      await says(/^This is the only member/);
     } finally {
       proxy.close();
       proxy.closeAllConnections();
     }
   });
 
+  it("compares its list with those of hearsay and Serf, and changes no member", async () => {
+    const key = "EREREREREREREREREREREQ==";
+    const a = await start("a", "--encrypt", key);
+    await start("b", "--encrypt", key);
+    const serf = lacksSerf
+      ? undefined
+      : await SerfAgent.start("s", {}, `-encrypt=${key}`, `-join=${a.address}`);
+    try {
+      await open(`http://${a.http}/`);
+      await says(serf ? /^All 3/ : /^Both/);
+      await page.getByRole("button", { name: "Compare with other members" }).click();
+      await page.getByText(serf ? "2 others see the same." : "sees the same.").waitFor();
+      const own = await (await fetch(`http://${a.http}/v1/members/a/explain`)).json();
+      // A busy machine may have it refute a suspicion, but never a claim that it is alive.
+      expect(JSON.stringify(own)).not.toContain("corrected news about its incarnation");
+      expect(serf?.alarms ?? []).toEqual([]);
+    } finally {
+      serf?.kill();
+    }
+  });
+
+  it("shows Serf's events, results of handlers, traffic, and a map page by page", async () => {
+    const a = await start("a", "--event-handler", "user:deploy=exit 3");
+    const send = (method: string, path: string, body: string): Promise<Response> => {
+      const headers = { "content-type": "application/json" };
+      return fetch(`http://${a.http}/v1/${path}`, { method, headers, body });
+    };
+    for (let i = 10; i < 40; i++) await send("PUT", `maps/flags/keys/k${i}`, `"v${i}"`);
+    await send("POST", "serf/events/deploy", "version 7");
+    await open(`http://${a.http}/#serf`);
+    await page.getByRole("row", { name: /^deploy .* version 7$/ }).waitFor();
+    await page.getByRole("row", { name: /^exit 3 .* user:deploy status 3/ }).waitFor();
+    await page.getByRole("link", { name: "Traffic" }).click();
+    await page.getByRole("row", { name: /^Sent \S+ K?B\/s/ }).waitFor();
+    await page.getByRole("link", { name: "Data" }).click();
+    await browseFlags();
+    expect(await seriousFindings()).toEqual([]);
+  });
+
+  async function browseFlags(): Promise<void> {
+    const keys = (): Promise<string[]> => page.locator("[data-rows=keys] tbody th").allInnerTexts();
+    const from = (first: number, length: number): string[] =>
+      Array.from({ length }, (_, i) => `k${first + i}`);
+    await page.getByRole("button", { name: "flags" }).click();
+    await expect.poll(keys).toEqual(from(10, 12));
+    await page.getByRole("row", { name: 'k10 "v10"' }).waitFor();
+    await page.getByRole("button", { name: "Next keys" }).click();
+    await expect.poll(keys).toEqual(from(22, 12));
+    await page.getByRole("searchbox").fill("k1");
+    await expect.poll(keys).toEqual(from(10, 10));
+  }
+
+  it("shows jobs, rings and maps inside a program, and values only if it allows that", async () => {
+    const node = createNode({ ...LOOPBACK, name: "program" });
+    const hiding = createHandler(node);
+    const showing = createHandler(node, { base: "/values", showValues: true });
+    const server = createServer((incoming, outgoing) => {
+      (incoming.url?.startsWith("/values") ? showing : hiding)(incoming, outgoing);
+    });
+    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+    try {
+      await node.start();
+      node.ring("orders");
+      node.single(
+        "billing",
+        async ({ signal }) => void (await once(signal as AbortSignal, "abort")),
+      );
+      for (let i = 10; i < 40; i++) await node.map("flags").set(`k${i}`, `v${i}`);
+      const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+      await open(`${url}#jobs`);
+      await page.getByRole("row", { name: "billing program" }).waitFor();
+      await page.getByRole("row", { name: /^orders .* works/ }).waitFor();
+      expect(await page.getByRole("link").allInnerTexts()).not.toContain("Serf");
+      await page.getByRole("link", { name: "Data" }).click();
+      await page.getByRole("button", { name: "flags" }).click();
+      await page.getByText("showValues").waitFor();
+      expect(await page.locator("main").innerText()).not.toContain("v10");
+      await page.goto(`${url}values/#data`);
+      await browseFlags();
+      expect(node.maps().map(({ name }) => name)).toEqual(["flags"]);
+    } finally {
+      server.close().closeAllConnections();
+      await node.stop();
+    }
+  });
+
+  it("lets no name turn a sentence around", async () => {
+    const names = ["a", "b\u202Eevil", "שרת", "خادم"];
+    const agent = await SmallAgent.start(
+      names.map((name, i) => ({ name, state: i === 0 ? "alive" : "dead", tags: { [name]: name } })),
+    );
+    try {
+      await open(agent.url);
+      await says(/^3 of 4 members are dead\nb\\u\{202e\}evil, שרת and خادم died/);
+      await page.getByRole("button", { name: "evil", exact: false }).last().click();
+      await page.getByText("hearsay force-leave -- $'b\\u202eevil'").waitFor();
+      await page.locator(".advice .cure").first().waitFor();
+      expect(await page.content()).not.toContain("\u202E");
+      expect(await page.locator(".detail bdi").allInnerTexts()).toEqual(["שרת", "خادم"]);
+    } finally {
+      agent.close();
+    }
+  });
+
   it.each([
-    [200, 1280],
-    [1000, 360],
+    [60, 1280, 1000],
+    [1000, 360, 2200],
   ])(
-    "shows %i members in a window of %i pixels, and is used by keyboard alone",
-    async (count, width) => {
-      const members = Array.from({ length: count }, (_, i): SmallMember => {
-        return {
-          name: `node-${i}`,
-          state: i === 7 ? "dead" : "alive",
-          tags: { zone: `z${i % 3}` },
-        };
-      });
+    "stays short when a third of %i members die, at %i pixels, and is used by keyboard alone",
+    async (count, width, mostHeight) => {
+      const members = zonedMembers(count, true);
       const agent = await SmallAgent.start(members);
       try {
         await open(agent.url, width);
-        await says(new RegExp(`^1 of ${count} members is dead: node-7`));
-        expect(await page.locator(".squares .tile").count()).toBe(count);
-        expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(width);
+        await says(/^\d+ of [\d,]+ members are dead\nThey all have az=1b\./);
+        await page.locator(".advice .cure").first().waitFor();
+        const sizes = await page.evaluate<number[]>(`[
+          document.documentElement.scrollWidth,
+          document.documentElement.scrollHeight,
+          document.querySelector("h1").offsetHeight / parseFloat(getComputedStyle(document.querySelector("h1")).lineHeight),
+          [...document.querySelectorAll(".name")].filter((name) => name.scrollWidth > name.clientWidth).length,
+        ]`);
+        const [pageWidth, height, lines = 0, cutNames] = sizes;
+        expect([pageWidth, Math.round(lines), cutNames]).toEqual([width, 1, 0]);
+        expect(height).toBeLessThan(mostHeight);
         expect(await seriousFindings()).toEqual([]);
-        // The grouping, the search, and then the first tile, which is a member with a problem.
-        for (let i = 0; i < 3; i++) await page.keyboard.press("Tab");
-        await page.keyboard.press("ArrowDown");
-        await page.keyboard.press("ArrowRight");
+        const { name } = members[57] as SmallMember;
+        await page.getByRole("searchbox").focus();
+        await page.keyboard.type("10.100.0.57:");
+        await expect.poll(() => page.locator(".name").allInnerTexts()).toEqual([name]);
+        // The choice of the tag, three zones, and then the member.
+        for (let i = 0; i < 5; i++) await page.keyboard.press("Tab");
         await page.keyboard.press("Enter");
-        await page.getByRole("heading", { name: "node-3", exact: true }).waitFor();
+        await page.getByRole("heading", { name, exact: true }).waitFor();
         await page.keyboard.press("Escape");
-        const focused = await page.evaluate("document.activeElement.getAttribute('aria-label')");
-        expect(focused).toMatch(/^node-3 alive/);
-        await page.getByRole("searchbox").fill("node-99");
-        await page.getByText("node-99", { exact: true }).waitFor();
+        expect(await page.evaluate("document.activeElement.textContent")).toBe(name);
       } finally {
         agent.close();
       }

@@ -16,7 +16,7 @@ describe.skipIf(lacksChromium)("the page of the demo", () => {
       const page = await browser.newPage();
       await page.goto(watcher.url);
       const says = (pattern: RegExp): Promise<void> =>
-        until(async () => expect(await page.locator("h1").innerText()).toMatch(pattern));
+        until(async () => expect(await page.locator("header").innerText()).toMatch(pattern));
       const press = (name: string): Promise<void> =>
         page.getByRole("button", { name, exact: true }).click();
       await press("Add a node");
@@ -35,7 +35,7 @@ describe.skipIf(lacksChromium)("the page of the demo", () => {
       await press("Resume");
       await until(async () => expect(await page.getByTitle(/^n6: alive/).count()).toBe(1));
       await press("Kill");
-      await says(/2 of \d members are dead: n6 died/);
+      await says(/2 of \d members are dead\s+n6 and \S+ died/);
       await press("Start again");
       await says(/1 of \d members is dead/);
       await page.close();

@@ -1,86 +1,60 @@
 /**
- * The dashboard: the state of the cluster in one sentence, its last 24 hours, its members, and what to do.
+ * The dashboard: the state of the cluster in one line, and below it one of its parts.
  *
- *     LiveCluster ──▶ sentence, strip, tiles, latest events
- *     the agent, when asked ──▶ the story of a member, warnings, shared data
+ *     LiveCluster ──▶ headline, strip, table of members, latest events
+ *     the agent, while a part is shown ──▶ jobs and rings, shared data, traffic, Serf
  *
  * @module
  */
-import { Fragment } from "preact";
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { clusterSentence, viewSentence } from "../parts/cluster-sentence.ts";
 import type { ClusterSentence } from "../parts/cluster-sentence.ts";
 import { clockTime, duration } from "../parts/duration.ts";
-import { TimeLine } from "../parts/time-line.tsx";
 import { Unbroken } from "../parts/unbroken.tsx";
+import { isolated } from "../parts/visible-text.ts";
 import { askAgent } from "./api.ts";
-import { DemoBar, NodeButtons, useDemo } from "./demo-controls.tsx";
-import { DayStrip } from "./day-strip.tsx";
-import { eventEntry } from "./event-entry.ts";
+import { DemoBar, useDemo } from "./demo-controls.tsx";
 import type { FeedState } from "./event-feed.ts";
+import { JobsAndRings } from "./jobs-and-rings.tsx";
 import { LiveCluster } from "./live-cluster.ts";
-import { MemberStory } from "./member-story.tsx";
-import { Members } from "./members.tsx";
+import { MembersPart } from "./members-part.tsx";
+import { PartLinks, usePagePart } from "./navigation.tsx";
 import { membersIn, useOtherView } from "./other-view.ts";
 import type { OtherView } from "./other-view.ts";
-import { OtherViews } from "./other-views.tsx";
+import { SerfActivity } from "./serf-activity.tsx";
 import { SharedData } from "./shared-data.tsx";
 import { TokenForm } from "./token-form.tsx";
-import { Warnings } from "./warnings.tsx";
+import { Traffic } from "./traffic.tsx";
 
 export function Dashboard() {
   const { cluster, feed, state, observer, seenAt } = useCluster();
-  const [open, setOpen] = useState<string>();
   const [other, showView] = useOtherView();
   const demo = useDemo();
-  const opener = useRef<Element | null>(null);
+  const part = usePagePart();
   const { now } = cluster;
   const members = [...cluster.members.values()];
   const sentence = clusterSentence(
     members.map((member) => ({ ...member, since: Date.parse(member.since) })),
     now,
   );
-  const close = (): void => {
-    setOpen(undefined);
-    if (opener.current instanceof HTMLElement) opener.current.focus();
-  };
   const title = titleOf(state, sentence, observer);
   useLayoutEffect(() => {
-    document.title = title;
+    document.title = isolated(title);
   }, [title]);
   if (state === "locked") return <TokenForm onToken={() => feed.open()} />;
   if (observer === undefined) return <Waiting state={state} />;
   const isLive = state === "live";
   const seen = other?.alive && membersIn(other.alive, members);
-  const shown =
-    seen === undefined || other === undefined ? sentence : viewSentence(other.name, seen);
-  const trouble = members
-    .filter((member) => member.state === "suspect" || member.state === "dead")
-    .map((member) => `${member.name} ${member.state}`)
-    .join("\n");
-  const latest = (
-    <section key="latest">
-      <h2>Latest events</h2>
-      {cluster.latest.length === 0 && <p class="soft">Nothing has happened yet.</p>}
-      <TimeLine now={now} entries={cluster.latest.map(eventEntry)} />
-    </section>
-  );
-  const checks = (
-    <Fragment key="checks">
-      <Warnings trouble={trouble} />
-      <OtherViews observer={observer} members={members} trouble={trouble} />
-    </Fragment>
-  );
+  const { tone, main, detail } = seen === undefined ? sentence : viewSentence(seen);
   return (
-    <main
-      class={isLive ? "" : "is-stale"}
-      onKeyDown={(event) => event.key === "Escape" && open !== undefined && close()}
-    >
+    <main class={isLive ? "" : "is-stale"}>
       <header>
-        <h1 class={isLive ? shown.tone : "suspect"}>
-          <b>{isLive ? shown.main : `${observer} does not answer`}</b>
-          {isLive && shown.detail !== "" ? <Unbroken text={`: ${shown.detail}.`} /> : "."}
-        </h1>
+        <h1 class={isLive ? tone : "suspect"}>{isLive ? main : "The agent does not answer"}</h1>
+        {isLive && detail !== "" && (
+          <p class="detail">
+            <Unbroken text={detail} />
+          </p>
+        )}
         <p class="aloud" role="status">
           {title}
         </p>
@@ -88,7 +62,7 @@ export function Dashboard() {
         <p class={`feed ${state}`} hidden={other !== undefined && isLive}>
           {isLive
             ? `Live, as seen by ${observer}`
-            : `Trying again for ${duration(now - seenAt)}. Below is what it saw at ${clockTime(seenAt, now)}.`}
+            : `Trying again for ${duration(now - seenAt)}. Below is what ${observer} saw at ${clockTime(seenAt, now)}.`}
         </p>
         {demo && (
           <DemoBar
@@ -100,39 +74,21 @@ export function Dashboard() {
             }}
           />
         )}
+        <PartLinks shown={part} />
       </header>
-      {cluster.history && (
-        <DayStrip
-          history={cluster.history}
-          now={now}
-          members={members.filter(({ state: of }) => of === "alive" || of === "suspect").length}
-        />
-      )}
-      <Members
-        {...{ now, open }}
-        members={seen ?? members}
-        isOtherView={seen !== undefined}
-        onOpen={(name) => {
-          opener.current = document.activeElement;
-          setOpen(name === open ? undefined : name);
-        }}
+      <MembersPart
+        {...{ cluster, observer, seen, demo }}
+        isHidden={part !== "members"}
+        onView={showView}
       />
-      <aside>
-        {open !== undefined && (
-          <MemberStory name={open} member={cluster.members.get(open)} now={now} onClose={close}>
-            {demo && <NodeButtons demo={demo} name={open} />}
-            {!demo && cluster.members.get(open)?.state === "alive" && open !== observer && (
-              <p>
-                <button type="button" class="link" onClick={() => showView(open)}>
-                  See the cluster as {open} does
-                </button>
-              </p>
-            )}
-          </MemberStory>
-        )}
-        {trouble === "" ? [latest, checks] : [checks, latest]}
-        <SharedData isLive={isLive} />
-      </aside>
+      {part !== "members" && (
+        <div key={observer} class="pane">
+          {part === "jobs" && <JobsAndRings />}
+          {part === "data" && <SharedData />}
+          {part === "traffic" && <Traffic />}
+          {part === "serf" && <SerfActivity now={now} />}
+        </div>
+      )}
     </main>
   );
 }
@@ -161,17 +117,17 @@ function Waiting({ state }: { state: FeedState }) {
   return (
     <main>
       <header>
-        <h1>{state === "stale" ? "The agent does not answer." : "Connecting to the agent …"}</h1>
+        <h1>{state === "stale" ? "The agent does not answer" : "Connecting to the agent …"}</h1>
         {state === "stale" && <p class="feed stale">Trying again …</p>}
       </header>
     </main>
   );
 }
 
-function titleOf(state: FeedState, { short }: ClusterSentence, observer?: string): string {
+function titleOf(state: FeedState, { main }: ClusterSentence, observer?: string): string {
   if (state === "locked") return "Token needed · hearsay";
   if (observer === undefined) return "hearsay";
-  return state === "live" ? `${short} · ${observer}` : `No answer from ${observer}`;
+  return state === "live" ? `${main} · ${observer}` : `No answer from ${observer}`;
 }
 
 /** Renders again for new data, at most once a frame, and every second, because times change. */

@@ -52,7 +52,9 @@ export function DemoBar({ demo: { state, act }, observer, onObserver }: DemoBarP
         Seen by{" "}
         <select value={observer} onChange={(event) => onObserver(event.currentTarget.value)}>
           {running.map(({ name }) => (
-            <option key={name}>{name}</option>
+            <option key={name} value={name}>
+              {name}
+            </option>
           ))}
         </select>
       </label>

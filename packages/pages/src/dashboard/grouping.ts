@@ -1,26 +1,31 @@
 /**
- * Members in groups by the value of a tag.
+ * Members in groups by the value of a tag, in the order of the table, and found by a search.
  * @module
  */
 import type { MemberJson } from "../../../agent/src/http/member-json.ts";
 
 export interface Group {
-  /** The value of the tag; `undefined` for members without this tag, or if there is only one group. */
+  /** The value of the tag; `undefined` for members without this tag. */
   readonly value: string | undefined;
   readonly members: readonly MemberJson[];
 }
 
 /** Tags that most people group by, the most usual one first. */
-const USUAL = ["role", "service", "app", "zone", "dc", "region", "env"];
-const MOST_GROUPS = 20;
+const USUAL = ["role", "service", "app", "zone", "az", "dc", "region", "env"];
+const MOST_GROUPS = 12;
+
+const STATES: readonly MemberJson["state"][] = ["suspect", "dead", "alive", "left"];
+const { compare } = new Intl.Collator(undefined, { numeric: true });
 
 /** All tags that distinguish members, the most useful one first. */
 export function groupingTags(members: readonly MemberJson[]): string[] {
-  const values = new Map<string, Map<string, number>>();
+  const values = new Map<string, { readonly all: Set<string>; count: number }>();
   for (const { tags } of members) {
     for (const [key, value] of Object.entries(tags)) {
-      const counts = values.get(key) ?? new Map<string, number>();
-      values.set(key, counts.set(value, (counts.get(value) ?? 0) + 1));
+      const seen = values.get(key) ?? { all: new Set<string>(), count: 0 };
+      seen.all.add(value);
+      seen.count++;
+      values.set(key, seen);
     }
   }
   const rank = (key: string): number => {
@@ -28,25 +33,43 @@ export function groupingTags(members: readonly MemberJson[]): string[] {
     return usual < 0 ? USUAL.length : usual;
   };
   return [...values]
-    .filter(([, counts]) => counts.size <= MOST_GROUPS && counts.size < members.length)
+    .filter(([, { all, count }]) => all.size > 1 || count < members.length)
+    .filter(([, { all }]) => all.size <= MOST_GROUPS && all.size < members.length)
     .map(([key]) => key)
-    .toSorted((a, b) => rank(a) - rank(b) || (a < b ? -1 : 1));
+    .toSorted((a, b) => rank(a) - rank(b) || compare(a, b));
 }
 
-export function groupBy(members: readonly MemberJson[], tag: string | undefined): Group[] {
-  const byName = members.toSorted((a, b) =>
-    a.name.localeCompare(b.name, undefined, { numeric: true }),
-  );
-  if (tag === undefined) return [{ value: undefined, members: byName }];
+export function groupBy(members: readonly MemberJson[], tag: string): Group[] {
   const groups = new Map<string | undefined, MemberJson[]>();
-  for (const member of byName) {
+  for (const member of members) {
     const value = Object.hasOwn(member.tags, tag) ? member.tags[tag] : undefined;
     const group = groups.get(value);
     if (group === undefined) groups.set(value, [member]);
     else group.push(member);
   }
-  const last = "\u{10FFFF}";
   return [...groups]
     .map(([value, some]) => ({ value, members: some }))
-    .toSorted((a, b) => ((a.value ?? last) < (b.value ?? last) ? -1 : 1));
+    .toSorted(({ value: a }, { value: b }) => {
+      return a === undefined ? 1 : b === undefined ? -1 : compare(a, b);
+    });
+}
+
+/** The members that have every word in their name, address, state or tags, those in trouble first. */
+export function findMembers(members: readonly MemberJson[], search: string): MemberJson[] {
+  const words = search.toLowerCase().match(/\S+/gu) ?? [];
+  return members
+    .filter((member) => {
+      const { name, address, state } = member;
+      const text = words.length === 0 ? "" : [name, address, state, ...tagsOf(member)].join(" ");
+      return words.every((word) => text.toLowerCase().includes(word));
+    })
+    .toSorted(
+      (a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state) || compare(a.name, b.name),
+    );
+}
+
+export function tagsOf({ tags }: MemberJson): string[] {
+  return Object.entries(tags)
+    .map(([key, value]) => `${key}=${value}`)
+    .toSorted();
 }

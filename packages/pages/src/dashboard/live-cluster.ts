@@ -78,7 +78,8 @@ export class LiveCluster {
   #refreshSoon(): void {
     this.#soon ??= setTimeout(() => {
       this.#soon = undefined;
-      this.#refresh();
+      // The events keep the members, whose list is the largest answer.
+      this.#readHistory().catch(() => {});
     }, SOON_MS);
   }
 
@@ -88,14 +89,18 @@ export class LiveCluster {
   }
 
   async #read(): Promise<void> {
-    const [self, { members }, history] = await Promise.all([
-      askJson<MemberJson>("v1/self"),
-      askJson<{ members: MemberJson[] }>("v1/members"),
-      askJson<HistoryJson>("v1/history"),
-    ]);
-    this.cluster.takeMembers(members);
-    this.cluster.takeHistory(history);
+    // One after the other, so that the agent has a turn for its peers between the answers.
+    const self = await askJson<MemberJson>("v1/self");
+    const before = new Map(this.cluster.members);
+    const { members } = await askJson<{ members: MemberJson[] }>("v1/members");
+    this.cluster.takeMembers(members, before);
+    await this.#readHistory();
     this.observer = self.name;
+    this.#draw();
+  }
+
+  async #readHistory(): Promise<void> {
+    this.cluster.takeHistory(await askJson<HistoryJson>("v1/history"));
     this.#draw();
   }
 }

@@ -9,6 +9,7 @@ import type { MemberJson } from "../../../agent/src/http/member-json.ts";
 import { duration } from "../parts/duration.ts";
 import { TimeLine } from "../parts/time-line.tsx";
 import { Unbroken } from "../parts/unbroken.tsx";
+import { visible } from "../parts/visible-text.ts";
 import { askJson } from "./api.ts";
 import { changeEntries } from "./event-entry.ts";
 
@@ -80,7 +81,7 @@ export function MemberStory({ name, member, now, onClose, children }: MemberStor
 function facts({ state, since, address, tags }: MemberJson, now: number): string {
   const time = duration(Math.max(0, now - Date.parse(since)));
   const of = state === "suspect" ? "under suspicion" : state;
-  const told = Object.entries(tags).map(([key, value]) => `${key} ${value}`);
+  const told = Object.entries(tags).map(([key, value]) => `${key}=${value}`);
   return [`${of} for ${time}`, address, ...told].join(" · ");
 }
 
@@ -105,7 +106,12 @@ function Suspicion({ story, now }: { story: ExplanationJson; now: number }) {
 
 /** A name, quoted for a shell. */
 function quoted(name: string): string {
-  return /^[\w.@:-]+$/u.test(name) && !name.startsWith("-")
-    ? name
-    : `-- '${name.replaceAll("'", `'\\''`)}'`;
+  if (/^[\w.@:-]+$/u.test(name) && !name.startsWith("-")) return name;
+  if (visible(name) === name) return `-- '${name.replaceAll("'", `'\\''`)}'`;
+  // The page shows control characters as escapes, so the shell must read them as such.
+  const escaped = Array.from(name, (character) => {
+    if (visible(character) === character) return character.replace(/['\\]/u, "\\$&");
+    return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  });
+  return `-- $'${escaped.join("")}'`;
 }

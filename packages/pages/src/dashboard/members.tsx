@@ -1,18 +1,18 @@
 /**
- * All members as tiles, grouped by a tag. Arrow keys go from tile to tile; the tab key stops at one of them.
+ * The members as a table with a search, below a summary for each value of a tag.
  * @module
  */
-import { useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { MemberJson } from "../../../agent/src/http/member-json.ts";
+import { counted, figure } from "../parts/amounts.ts";
+import { sharedTag } from "../parts/cluster-sentence.ts";
 import { duration } from "../parts/duration.ts";
-import { Tile } from "../parts/tile.tsx";
-import { groupBy, groupingTags } from "./grouping.ts";
+import { findMembers, groupBy, groupingTags, tagsOf } from "./grouping.ts";
 import type { Group } from "./grouping.ts";
+import { PagedTable } from "./paged-table.tsx";
 
-/** With more members than this, tiles are small squares. */
-const MOST_TILES = 60;
-/** With more members than this, suspect and dead ones are also shown above the others. */
-const MOST_AT_A_GLANCE = 24;
+/** Characters of tags in a row. The story of a member has all. */
+const TAG_CHARACTERS = 26;
 
 export interface MembersProps {
   readonly members: readonly MemberJson[];
@@ -25,97 +25,100 @@ export interface MembersProps {
 
 export function Members({ members, now, open, isOtherView, onOpen }: MembersProps) {
   const [chosen, choose] = useState<string>();
+  const [picked, pick] = useState<{ readonly tag: string; readonly value: string | undefined }>();
   const [search, setSearch] = useState("");
-  const [showsLeft, showLeft] = useState(false);
-  const grid = useRef<HTMLDivElement>(null);
-  const shown = members.filter(({ state }) => showsLeft || state !== "left");
-  const left = members.filter(({ state }) => state === "left").length;
-  const isSmall = shown.length > MOST_TILES;
-  const tags = groupingTags(shown);
-  const tag = chosen === "" ? undefined : (chosen ?? tags[0]);
-  const wanted = search.trim().toLowerCase();
-  const found = shown.filter(({ name, address }) =>
-    `${name} ${address}`.toLowerCase().includes(wanted),
+  const present = members.filter(({ state }) => state !== "left");
+  const troubled = present.filter(({ state }) => state !== "alive");
+  const tags = groupingTags(present);
+  const tag = [picked?.tag, chosen, sharedTag(troubled, present)?.[0], tags[0]].find(
+    (key) => key !== undefined && tags.includes(key),
   );
-  const troubled =
-    shown.length > MOST_AT_A_GLANCE
-      ? found.filter(({ state }) => state === "suspect" || state === "dead")
-      : [];
-  const asTiles = isSmall && wanted !== "" && found.length <= MOST_TILES;
-  const groups = groupBy(found, tag);
-  const names = [...troubled, ...groups.flatMap((group) => group.members)].map(({ name }) => name);
-  const stop = open !== undefined && names.includes(open) ? open : names[0];
-  let hasStop = false;
-  const tiles = (some: readonly MemberJson[], small: boolean) => (
-    <div class={small ? "squares" : "tiles"}>
-      {some.map((member) => {
-        const { name, state } = member;
-        const isStop = name === stop && !hasStop;
-        hasStop ||= isStop;
-        const words = isOtherView ? otherWords(member) : stateWords(member, now);
-        return (
-          <Tile
-            key={name}
-            {...{ name, state, words, isStop, isSmall: small, isOpen: name === open }}
-            onOpen={() => onOpen(name)}
-          />
-        );
-      })}
-    </div>
-  );
+  const groups = tag === undefined ? [] : groupBy(present, tag);
+  const only = groups.find(({ value }) => picked?.tag === tag && picked?.value === value);
+  const found = findMembers(only?.members ?? members, search);
+  const hasTags = members.some((member) => Object.keys(member.tags).length > 0);
   return (
-    <div class="members" ref={grid} onKeyDown={(event) => moveFocus(event, grid.current)}>
-      {(tags.length > 0 || isSmall || wanted !== "") && (
-        <div class="tools">
-          {tags.length > 0 && (
-            <label>
-              Grouped by{" "}
-              <select value={tag ?? ""} onChange={(event) => choose(event.currentTarget.value)}>
-                {tags.map((key) => (
-                  <option key={key}>{key}</option>
-                ))}
-                <option value="">nothing</option>
-              </select>
-            </label>
-          )}
-          {(isSmall || wanted !== "") && (
-            <input
-              type="search"
-              aria-label="Find a member by name or address"
-              placeholder="Find a member"
-              value={search}
-              onInput={(event) => setSearch(event.currentTarget.value)}
-            />
-          )}
+    <div class="members">
+      <div class="tools">
+        <input
+          type="search"
+          aria-label="Find members by name, address, tag or state"
+          placeholder="Name, address, tag or state"
+          value={search}
+          onInput={(event) => setSearch(event.currentTarget.value)}
+        />
+        {tag !== undefined && (
+          <label>
+            Grouped by{" "}
+            <select
+              value={tag}
+              onChange={(event) => {
+                choose(event.currentTarget.value);
+                pick(undefined);
+              }}
+            >
+              {tags.map((key) => (
+                <option key={key} value={key}>
+                  {key}
+                </option>
+              ))}
+            </select>
+          </label>
+        )}
+      </div>
+      {tag !== undefined && (
+        <div class="groups" role="group" aria-label="Show only one group">
+          {groups.map((group) => {
+            const { value } = group;
+            const [state, words] = groupWords(group, isOtherView);
+            return (
+              <button
+                type="button"
+                key={`${value === undefined} ${value}`}
+                class={state}
+                aria-pressed={group === only}
+                onClick={() => pick(group === only ? undefined : { tag, value })}
+              >
+                <b>{value === undefined ? `without ${tag}` : value || `empty ${tag}`}</b>{" "}
+                <small>{words}</small>
+              </button>
+            );
+          })}
         </div>
       )}
-      {troubled.length > 0 && (
-        <section class="group">
-          <h2>Not well</h2>
-          {tiles(troubled.slice(0, MOST_TILES), false)}
-        </section>
-      )}
-      {groups.map((group) => (
-        <section class="group" key={group.value ?? ""}>
-          <h2>
-            {title(group, tag)} <span>· {groupWords(group, isOtherView)}</span>
-          </h2>
-          {tiles(group.members, isSmall && !asTiles)}
-        </section>
-      ))}
-      {found.length === 0 && wanted !== "" && <p class="soft">No member is called like this.</p>}
-      {left > 0 && (
-        <p class="soft">
-          <button
-            type="button"
-            class="link"
-            aria-expanded={showsLeft}
-            onClick={() => showLeft(!showsLeft)}
-          >
-            {left === 1 ? "1 member has" : `${left} members have`} left in the last 24 hours
-          </button>
-        </p>
-      )}
+      <PagedTable
+        key={`${search} ${only?.value}`}
+        what="members"
+        heads={["Name", "State", "Address", ...(hasTags ? ["Tags"] : [])]}
+        rows={found}
+        row={(member) => {
+          const { name, state, address } = member;
+          const words = isOtherView ? otherWords(member) : stateWords(member, now);
+          return (
+            <tr key={name} class={name === open ? "open" : ""}>
+              <th scope="row">
+                <button
+                  type="button"
+                  class="name"
+                  title={`${name}: ${words}`}
+                  aria-pressed={name === open}
+                  onClick={() => onOpen(name)}
+                >
+                  {name}
+                </button>
+              </th>
+              <td class={`state ${state}`}>{words}</td>
+              <td class="address">{address}</td>
+              {hasTags && (
+                <td class="tags" title={tagsOf(member).join(" ")}>
+                  {tagWords(member, tag)}
+                </td>
+              )}
+            </tr>
+          );
+        }}
+      />
+      {found.length === 0 && <p class="soft">No member matches this search.</p>}
     </div>
   );
 }
@@ -130,59 +133,25 @@ function otherWords({ state }: MemberJson): string {
   return state === "alive" ? "alive" : "not alive";
 }
 
-function title({ value }: Group, tag: string | undefined): string {
-  if (tag === undefined) return "Members";
-  return value === undefined ? `without ${tag}` : value || `empty ${tag}`;
+/** Whole tags that fit, the one of the groups first, and the number of the others. */
+function tagWords(member: MemberJson, first: string | undefined): string {
+  const isFirst = (text: string): number => Number(text.startsWith(`${first}=`));
+  const all = tagsOf(member).toSorted((a, b) => isFirst(b) - isFirst(a));
+  let length = 0;
+  const shown = all.filter((text) => (length += text.length + 1) <= TAG_CHARACTERS);
+  const more = all.length - shown.length;
+  if (more === 0) return shown.join(" ");
+  return shown.length === 0 ? counted(more, "tag") : `${shown.join(" ")} +${more}`;
 }
 
-function groupWords({ members }: Group, isOtherView: boolean): string {
-  const count = (state: MemberJson["state"]): number =>
-    members.filter((member) => member.state === state).length;
-  const parts = [
-    [count("dead"), isOtherView ? "not alive" : "dead"],
-    [count("suspect"), "under suspicion"],
-    [count("left"), "left"],
-  ].filter(([some]) => some !== 0);
-  if (parts.length === 0) {
-    const { length } = members;
-    return length > 2 ? `all ${length} alive` : length === 2 ? "both alive" : "alive";
-  }
-  // 1 of 3 dead, 1 under suspicion
-  return parts
-    .map(([some, words], i) => `${some}${i === 0 ? ` of ${members.length}` : ""} ${words}`)
-    .join(", ");
-}
-
-/** Moves the focus to the next tile on the screen in the direction of the arrow key. */
-function moveFocus(event: KeyboardEvent, grid: HTMLElement | null): void {
-  const from = event.target;
-  if (grid === null || !(from instanceof HTMLElement) || !from.matches(".tile")) return;
-  const all = [...grid.querySelectorAll<HTMLElement>(".tile")];
-  const to = target(event.key, all, from);
-  if (to === undefined) return;
-  event.preventDefault();
-  for (const tile of all) tile.tabIndex = -1;
-  to.tabIndex = 0;
-  to.focus();
-}
-
-function target(
-  key: string,
-  all: readonly HTMLElement[],
-  from: HTMLElement,
-): HTMLElement | undefined {
-  const at = all.indexOf(from);
-  if (key === "ArrowRight") return all[at + 1];
-  if (key === "ArrowLeft") return all[at - 1];
-  if (key === "Home") return all[0];
-  if (key === "End") return all.at(-1);
-  if (key !== "ArrowDown" && key !== "ArrowUp") return undefined;
-  const { left, top } = from.getBoundingClientRect();
-  const rows = key === "ArrowDown" ? all.slice(at + 1) : all.slice(0, at).toReversed();
-  const next = rows
-    .find((tile) => tile.getBoundingClientRect().top !== top)
-    ?.getBoundingClientRect().top;
-  const row = rows.filter((tile) => tile.getBoundingClientRect().top === next);
-  const far = (tile: HTMLElement): number => Math.abs(tile.getBoundingClientRect().left - left);
-  return row.toSorted((a, b) => far(a) - far(b))[0];
+/** The worst state in the group, and words such as `1 of 3 dead, 1 suspect`. */
+function groupWords({ members }: Group, isOtherView: boolean): [state: string, words: string] {
+  const all = figure(members.length);
+  const parts = (["dead", "suspect"] as const)
+    .map((state) => [state, members.filter((member) => member.state === state).length] as const)
+    .filter(([, count]) => count > 0);
+  const words = parts.map(([state, count], i) => {
+    return `${figure(count)}${i === 0 ? ` of ${all}` : ""} ${isOtherView ? "not alive" : state}`;
+  });
+  return [parts[0]?.[0] ?? "alive", words.join(", ") || `${all} alive`];
 }

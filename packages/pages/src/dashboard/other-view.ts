@@ -1,5 +1,5 @@
 /**
- * The cluster as another member sees it. The agent asks that member for its list, which costs one exchange.
+ * The cluster as another member sees it. The agent asks that member for its list, which changes nothing.
  * @module
  */
 import { useEffect, useState } from "preact/hooks";

@@ -1,18 +1,22 @@
 /**
  * Shows in sentences where other members see another cluster than this agent.
  *
- * The page asks other members if a member is suspect or dead, and on demand. Each request costs one exchange
- * of member lists.
+ * The page asks other members if a member is suspect or dead, and on demand. Each request reads one
+ * list of members, and changes nothing.
  * @module
  */
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import type { MemberJson } from "../../../agent/src/http/member-json.ts";
 import type { ViewJson } from "../../../agent/src/http/member-views.ts";
+import { nameList } from "../parts/amounts.ts";
 import { askJson } from "./api.ts";
 import { differences } from "./view-differences.ts";
 
 /** Number of members that the page asks. In larger clusters, these are spread evenly over the list. */
 const MOST_ASKED = 12;
+/** Requests at a time. Many lists at once would hold up the agent, and take all connections of the browser. */
+const AT_ONCE = 2;
+const MOST_SENTENCES = 2;
 /** The page waits this long before it compares, because news needs a moment to reach all nodes. */
 const PATIENCE_MS = 5000;
 
@@ -31,22 +35,34 @@ export interface OtherViewsProps {
 
 export function OtherViews({ observer, members, trouble }: OtherViewsProps) {
   const [result, setResult] = useState<Comparison | "asking">();
+  const round = useRef(0);
   const alive = members.filter(({ state }) => state === "alive").map(({ name }) => name);
   const others = alive.filter((name) => name !== observer);
   const compare = async (): Promise<void> => {
     setResult("asking");
     const step = Math.max(1, Math.ceil(others.length / MOST_ASKED));
-    const asked = others.filter((_, i) => i % step === 0);
-    const answers = await Promise.allSettled(
-      asked.map((name) =>
-        askJson<ViewJson>(`v1/members/${encodeURIComponent(name)}/view`, { method: "POST" }),
-      ),
-    );
-    const views = answers.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
-    const silent = asked.filter((_, i) => answers[i]?.status === "rejected");
-    setResult({ asked: views.length, silent, sentences: differences(observer, alive, views) });
+    const waiting = others.filter((_, i) => i % step === 0).values();
+    const views: ViewJson[] = [];
+    const silent: string[] = [];
+    const own = ++round.current;
+    const work = async (): Promise<void> => {
+      for (const name of waiting) {
+        if (own !== round.current) return;
+        const path = `v1/members/${encodeURIComponent(name)}/view`;
+        await askJson<ViewJson>(path, { method: "POST" }).then(
+          (view) => views.push(view),
+          () => silent.push(name),
+        );
+      }
+    };
+    await Promise.all(Array.from({ length: AT_ONCE }, work));
+    if (own !== round.current) return;
+    setResult({ asked: views.length, silent, sentences: differences(alive, views) });
   };
   useEffect(() => {
+    // The result was about another state of the cluster.
+    round.current++;
+    setResult(undefined);
     if (trouble === "") return undefined;
     const timer = setTimeout(() => {
       if (document.visibilityState === "visible") void compare();
@@ -59,10 +75,18 @@ export function OtherViews({ observer, members, trouble }: OtherViewsProps) {
   return (
     <section aria-busy={isAsking}>
       <h2>What others see</h2>
-      {told?.sentences.map((sentence) => (
+      {told?.sentences.slice(0, MOST_SENTENCES).map((sentence) => (
         <p key={sentence}>{sentence}</p>
       ))}
-      {told && told.silent.length > 0 && <p>No answer from {told.silent.join(", ")}.</p>}
+      {told && told.sentences.length > MOST_SENTENCES && (
+        <details>
+          <summary>{told.sentences.length - MOST_SENTENCES} more</summary>
+          {told.sentences.slice(MOST_SENTENCES).map((sentence) => (
+            <p key={sentence}>{sentence}</p>
+          ))}
+        </details>
+      )}
+      {told && told.silent.length > 0 && <p>No answer from {nameList(told.silent)}.</p>}
       <p class="soft">
         {isAsking && "Asking other members …"}
         {told && told.asked > 0 && told.sentences.length === 0 && (

@@ -1,79 +1,72 @@
 /**
- * Maps, sets, counters and topics with their sizes. Nothing is shown if there are none.
+ * The maps, sets, counters and topics that this node has open. Only these can be browsed, so looking opens none.
  * @module
  */
-import { useEffect, useState } from "preact/hooks";
-import type { MapJson } from "../../../agent/src/http/map-json.ts";
+import { useState } from "preact/hooks";
+import type { HeldMapJson } from "../../../agent/src/http/dashboard-maps.ts";
 import type { TopicJson } from "../../../agent/src/http/topic-routes.ts";
-import { askJson } from "./api.ts";
+import { byteSize, counted, figure } from "../parts/amounts.ts";
+import { MapBrowser } from "./map-browser.tsx";
+import { PagedTable, Section } from "./paged-table.tsx";
+import { useAnswer } from "./use-answer.ts";
 
 const EVERY_MS = 5000;
-/** Number of rows that are shown. For the others, the page shows only their number. */
-const MOST_ROWS = 12;
 
-const KINDS: Readonly<Record<MapJson["kind"], string>> = {
-  "last-writer-wins": "map",
-  "observed-remove": "map",
-  set: "set",
-  counter: "counter",
-};
-
-export function SharedData({ isLive }: { isLive: boolean }) {
-  const [maps, setMaps] = useState<readonly MapJson[]>([]);
-  const [topics, setTopics] = useState<readonly TopicJson[]>([]);
-  useEffect(() => {
-    if (!isLive) return undefined;
-    const read = (): void => {
-      if (document.visibilityState !== "visible") return;
-      // Without an answer, the old figures stay. The event feed shows that the agent does not answer.
-      askJson<{ maps: MapJson[] }>("v1/maps").then(
-        (answer) => setMaps(answer.maps),
-        () => {},
-      );
-      askJson<{ topics: TopicJson[] }>("v1/topics").then(
-        (answer) => setTopics(answer.topics),
-        () => {},
-      );
-    };
-    read();
-    const timer = setInterval(read, EVERY_MS);
-    return () => clearInterval(timer);
-  }, [isLive]);
-  const rows = [
-    ...maps.map(({ name, kind, keys, holders }) => {
-      const size = kind === "counter" ? "" : `${keys} ${keys === 1 ? "key" : "keys"}, `;
-      return {
-        id: `map ${kind} ${name}`,
-        name,
-        kind: KINDS[kind],
-        size: `${size}${holders.length === 0 ? "1 copy" : `${holders.length + 1} copies`}`,
-      };
-    }),
-    ...topics.map(({ name, delivered, published }) => {
-      return {
-        id: `topic ${name}`,
-        name,
-        kind: "topic",
-        size: `${delivered} received, ${published} sent`,
-      };
-    }),
-  ];
-  if (rows.length === 0) return null;
+export function SharedData() {
+  const maps = useAnswer<{ maps: HeldMapJson[] }>("v1/dashboard/maps", EVERY_MS);
+  const topics = useAnswer<{ topics: TopicJson[] }>("v1/topics", EVERY_MS);
+  const [name, open] = useState<string>();
+  const opened = maps.value?.maps.find((map) => map.name === name);
+  if (opened !== undefined) return <MapBrowser map={opened} onBack={() => open(undefined)} />;
   return (
-    <section>
-      <h2>Shared data</h2>
-      <table>
-        <tbody>
-          {rows.slice(0, MOST_ROWS).map(({ id, name, kind, size }) => (
-            <tr key={id}>
-              <th scope="row">{name}</th>
-              <td>{kind}</td>
-              <td>{size}</td>
+    <>
+      <Section
+        title="Maps, sets and counters"
+        answer={maps}
+        none={maps.value?.maps.length === 0 && "This node holds none."}
+      >
+        <PagedTable
+          what="maps"
+          heads={["Name", "Kind", "Size", "Copies"]}
+          rows={maps.value?.maps ?? []}
+          row={(map) => (
+            <tr key={map.name}>
+              <th scope="row">
+                <button type="button" class="name" onClick={() => open(map.name)}>
+                  {map.name}
+                </button>
+              </th>
+              <td>{map.kind}</td>
+              <td>{sizeWords(map)}</td>
+              <td>{counted(map.copies, "copy", "copies")}</td>
             </tr>
-          ))}
-        </tbody>
-      </table>
-      {rows.length > MOST_ROWS && <p class="soft">and {rows.length - MOST_ROWS} more</p>}
-    </section>
+          )}
+        />
+      </Section>
+      <Section
+        title="Topics"
+        answer={topics}
+        none={topics.value?.topics.length === 0 && "This node has none open."}
+      >
+        <PagedTable
+          what="topics"
+          heads={["Name", "Messages"]}
+          rows={topics.value?.topics ?? []}
+          row={({ name: topic, delivered, published }) => (
+            <tr key={topic}>
+              <th scope="row">{topic}</th>
+              <td>
+                {figure(delivered)} received, {figure(published)} sent
+              </td>
+            </tr>
+          )}
+        />
+      </Section>
+    </>
   );
+}
+
+function sizeWords({ kind, keys, bytes }: HeldMapJson): string {
+  if (kind === "counter") return byteSize(bytes);
+  return `${counted(keys, kind === "set" ? "element" : "key")}, ${byteSize(bytes)}`;
 }

@@ -9,9 +9,9 @@ it("says who sees what, members of one mind together", () => {
     { name: "e", alive: ["d", "e"] },
     { name: "f", alive: ["a", "b", "c", "x"] },
   ];
-  expect(differences("a", ["a", "b", "c"], views)).toEqual([
+  expect(differences(["a", "b", "c"], views)).toEqual([
     "c does not see b alive.",
-    "d and e do not see a, b and c alive, but see d and e alive, unlike a.",
-    "f sees x alive, unlike a.",
+    "d and e do not see a, b and c alive, but see d and e alive, unlike this node.",
+    "f sees x alive, unlike this node.",
   ]);
 });

@@ -4,15 +4,9 @@
  * @module
  */
 import type { ViewJson } from "../../../agent/src/http/member-views.ts";
+import { nameList } from "../parts/amounts.ts";
 
-/** Number of names in a sentence. For the others, it has only their number. */
-const NAMES = 5;
-
-export function differences(
-  observer: string,
-  alive: readonly string[],
-  views: readonly ViewJson[],
-): string[] {
+export function differences(alive: readonly string[], views: readonly ViewJson[]): string[] {
   const own = new Set(alive);
   /** Members by what they see. The key is the sentence about one member, `several` the one about several. */
   const groups = new Map<string, { readonly several: string; readonly who: string[] }>();
@@ -22,10 +16,10 @@ export function differences(
     const more = view.alive.filter((name) => !own.has(name));
     const say = (isOne: boolean): string =>
       [
-        missing.length === 0 ? [] : `${isOne ? "does" : "do"} not see ${list(missing)} alive`,
+        missing.length === 0 ? [] : `${isOne ? "does" : "do"} not see ${nameList(missing)} alive`,
         more.length === 0
           ? []
-          : `${isOne ? "sees" : "see"} ${list(more)} alive, unlike ${observer}`,
+          : `${isOne ? "sees" : "see"} ${nameList(more)} alive, unlike this node`,
       ]
         .flat()
         .join(", but ");
@@ -36,13 +30,6 @@ export function differences(
     else group.who.push(view.name);
   }
   return [...groups].map(
-    ([one, { several, who }]) => `${list(who)} ${who.length === 1 ? one : several}.`,
+    ([one, { several, who }]) => `${nameList(who)} ${who.length === 1 ? one : several}.`,
   );
-}
-
-function list(names: readonly string[]): string {
-  const shown = names.slice(0, NAMES);
-  const others = names.length - shown.length;
-  const words = others > 0 ? [...shown, `${others} more`] : shown;
-  return words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
 }

@@ -9,8 +9,10 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { diagnose } from "hearsay";
 import type { Finding, NodeReport } from "hearsay";
+import { counted } from "../parts/amounts.ts";
 import { clockTime } from "../parts/duration.ts";
 import { askJson } from "./api.ts";
+import { shortSentence } from "./short-finding.ts";
 
 const PAUSE_MS = 20_000;
 /** The page waits this long, because a suspect member may still refute the suspicion. */
@@ -34,7 +36,8 @@ export function Warnings({ trouble }: { trouble: string }) {
     );
   };
   useEffect(() => {
-    if (trouble === "") return undefined;
+    // Advice about members that are back would mislead.
+    if (trouble === "") return setResult(undefined);
     const wait = Math.max(PATIENCE_MS, askedAt.current + PAUSE_MS - performance.now());
     const timer = setTimeout(() => {
       if (document.visibilityState === "visible") examine();
@@ -44,14 +47,15 @@ export function Warnings({ trouble }: { trouble: string }) {
   const isAsking = result === "asking";
   const findings = result === undefined || isAsking ? [] : result.findings;
   return (
-    <section aria-busy={isAsking}>
+    <section class="advice" aria-busy={isAsking}>
       <h2>What to do</h2>
-      {findings.map(({ code, about, sentence, cure }) => (
-        <div class="cure" key={`${code} ${about.join(" ")}`}>
-          <p>{sentence}</p>
-          <p>{withCode(cure)}</p>
-        </div>
-      ))}
+      {findings.slice(0, 1).map(cureOf)}
+      {findings.length > 1 && (
+        <details>
+          <summary>{counted(findings.length - 1, "more finding")}</summary>
+          {findings.slice(1).map(cureOf)}
+        </details>
+      )}
       <p class="soft" role="status">
         {resultWords(result)}{" "}
         {!isAsking && (
@@ -61,6 +65,16 @@ export function Warnings({ trouble }: { trouble: string }) {
         )}
       </p>
     </section>
+  );
+}
+
+function cureOf(finding: Finding) {
+  const { code, about, cure } = finding;
+  return (
+    <div class="cure" key={`${code} ${about.join(" ")}`}>
+      <p>{shortSentence(finding)}</p>
+      <p>{withCode(cure)}</p>
+    </div>
   );
 }
 
@@ -75,6 +89,6 @@ function resultWords(result: Result | undefined): string {
 }
 
 /** Shows the text between backticks as code: advice contains commands. */
-function withCode(text: string) {
+export function withCode(text: string) {
   return text.split("`").map((part, i) => (i % 2 === 0 ? part : <code key={i}>{part}</code>));
 }

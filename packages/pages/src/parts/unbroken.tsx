@@ -1,10 +1,11 @@
 /**
- * Text with names that are never split: a browser would break `db-2` after its hyphen.
+ * Text with short names that are never split: a browser would break `db-2` after its hyphen.
+ * A long name may break, because it would leave half a line empty.
  * @module
  */
 
 export function Unbroken({ text }: { text: string }) {
-  return text.split(/(\S*-\S*)/u).map((part, i) =>
+  const parts = text.split(/(?<!\S)(?=\S{1,24}(?!\S))(\S*-\S*)/u).map((part, i) =>
     i % 2 === 0 ? (
       part
     ) : (
@@ -13,4 +14,5 @@ export function Unbroken({ text }: { text: string }) {
       </span>
     ),
   );
+  return <>{parts}</>;
 }

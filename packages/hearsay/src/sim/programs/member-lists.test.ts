@@ -26,16 +26,18 @@ it("merges nothing, even if each side has the other as dead", async () => {
   const cluster = new VirtualCluster({ seed: 2 });
   await cluster.run(async () => {
     // Nothing else may heal the cluster.
-    const membership = { reconnectNodes: 0, gossipToTheDeadMs: 0, pushPullIntervalMs: 3_600_000 };
+    const membership = { reconnectNodes: 0, pushPullIntervalMs: 3_600_000 };
     const [a, b] = await cluster.form(["a", "b", "c"], (name) => {
       return { seeds: name === "a" ? [] : ["a"], membership };
     });
+    await cluster.sleep("20s");
     cluster.partition(["a"], ["b", "c"]);
     await cluster.until(() => a.member("b")?.state === "dead" && b.member("a")?.state === "dead");
     await cluster.sleep("15s");
     cluster.repair();
     const before = stateOf([a, b]);
     expect(await a.seenBy("b")).toEqual(["b", "c"]);
+    await cluster.sleep("5s");
     expect(stateOf([a, b])).toEqual(before);
   });
 });

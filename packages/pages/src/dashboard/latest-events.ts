@@ -1,0 +1,61 @@
+/**
+ * The latest events as a few lines: what happens to many members at about one time is one line.
+ * @module
+ */
+import type { EventJson } from "../../../agent/src/http/event-json.ts";
+import { figure, nameList } from "../parts/amounts.ts";
+import type { TimeLineEntry } from "../parts/time-line.tsx";
+import { eventEntry } from "./event-entry.ts";
+
+const MOST_LINES = 5;
+/** A longer pause between two events of one kind begins a new line. */
+const TOGETHER_MS = 30_000;
+
+const OF_MANY: Readonly<Partial<Record<EventJson["type"], string>>> = {
+  join: "joined",
+  suspect: "came under suspicion",
+  alive: "are alive after all",
+  leave: "left",
+  fail: "died",
+  udpBlocked: "answer over TCP, but not over UDP",
+  udpRestored: "answer over UDP again",
+};
+
+interface Line {
+  readonly newest: EventJson;
+  readonly names: Set<string>;
+  oldestAt: number;
+}
+
+/**
+ * @param events newest first
+ * @param isWhole whether no older events were forgotten
+ */
+export function latestEntries(events: readonly EventJson[], isWhole: boolean): TimeLineEntry[] {
+  const lines: Line[] = [];
+  const open = new Map<string, Line>();
+  for (const event of events) {
+    const at = Date.parse(event.at);
+    const isOwn =
+      "reason" in event && typeof event.reason === "object" && event.reason.type === "refuting";
+    const name =
+      "member" in event && event.type in OF_MANY && !isOwn ? event.member.name : undefined;
+    let line = name === undefined ? undefined : open.get(event.type);
+    if (line === undefined || line.oldestAt - at > TOGETHER_MS) {
+      line = { newest: event, names: new Set(), oldestAt: at };
+      lines.push(line);
+    }
+    if (name === undefined) continue;
+    line.names.add(name);
+    line.oldestAt = at;
+    open.set(event.type, line);
+  }
+  const knownFrom = isWhole ? -Infinity : Date.parse(events.at(-1)?.at ?? "");
+  return lines.slice(0, MOST_LINES).map(({ newest, names, oldestAt }) => {
+    const entry = eventEntry(newest);
+    if (names.size < 2) return entry;
+    const least = oldestAt - knownFrom <= TOGETHER_MS ? "At least " : "";
+    const text = `${least}${figure(names.size)} members ${OF_MANY[newest.type]}`;
+    return { at: entry.at, tone: entry.tone, text, detail: nameList([...names]) };
+  });
+}

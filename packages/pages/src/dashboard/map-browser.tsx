@@ -1,0 +1,105 @@
+/**
+ * The content of one map, set or counter. The page asks for one page of keys at a time, never for all.
+ * @module
+ */
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { BrowsedJson, HeldMapJson } from "../../../agent/src/http/dashboard-maps.ts";
+import { counted, figure } from "../parts/amounts.ts";
+import { PagedTable, Pager, Section } from "./paged-table.tsx";
+import { useAnswer } from "./use-answer.ts";
+
+const EVERY_MS = 5000;
+/** The page asks when typing has paused for this time. */
+const TYPING_MS = 200;
+/** A longer value is folded. */
+const VALUE_CHARACTERS = 100;
+
+export function MapBrowser({ map, onBack }: { map: HeldMapJson; onBack(): void }) {
+  const { name, kind, keys } = map;
+  const [typed, type] = useState("");
+  /** `afters` has the last key before each page but the first. */
+  const [{ prefix, afters }, go] = useState({ prefix: "", afters: [] as readonly string[] });
+  const back = useRef<HTMLButtonElement>(null);
+  useEffect(() => back.current?.focus({ preventScroll: true }), []);
+  useEffect(() => {
+    if (typed === prefix) return undefined;
+    const timer = setTimeout(() => go({ prefix: typed, afters: [] }), TYPING_MS);
+    return () => clearTimeout(timer);
+  }, [typed, prefix]);
+  const answer = useAnswer<BrowsedJson>(pathOf(name, prefix, afters.at(-1)), EVERY_MS);
+  const { entries: rows = [], next } = answer.value ?? {};
+  const what = kind === "set" ? "element" : "key";
+  const isListed = kind !== "counter" && !answer.isNotServed;
+  const none = prefix === "" ? "It is empty." : `No ${what} begins like this.`;
+  return (
+    <>
+      <div class="tools">
+        <button type="button" class="link" ref={back} onClick={onBack}>
+          Back to all maps
+        </button>
+        {isListed && (
+          <input
+            type="search"
+            aria-label={`Beginning of the ${what}s`}
+            placeholder={`Beginning of the ${what}s`}
+            value={typed}
+            onInput={(event) => type(event.currentTarget.value)}
+          />
+        )}
+      </div>
+      <Section
+        title={kind === "counter" ? name : `${name} · ${counted(keys, what)}`}
+        answer={answer}
+        none={isListed && rows.length === 0 && none}
+      >
+        <PagedTable
+          what={`${what}s`}
+          heads={kind === "set" ? ["Element"] : ["Key", "Value"]}
+          rows={rows}
+          row={({ key, texts }) => (
+            <tr key={key}>
+              <th scope="row">{key}</th>
+              {kind !== "set" && (
+                <td class="wide">
+                  {texts.length > 1 && `${texts.length} values, written at the same time:`}
+                  {texts.map(valueOf)}
+                </td>
+              )}
+            </tr>
+          )}
+        />
+        {(afters.length > 0 || typeof next === "string") && (
+          <Pager
+            what={`${what}s`}
+            words={`Page ${figure(afters.length + 1)}`}
+            onPrevious={
+              afters.length > 0 ? () => go({ prefix, afters: afters.slice(0, -1) }) : undefined
+            }
+            onNext={
+              typeof next === "string" ? () => go({ prefix, afters: [...afters, next] }) : undefined
+            }
+          />
+        )}
+      </Section>
+    </>
+  );
+}
+
+function pathOf(name: string, prefix: string, after: string | undefined): string {
+  const query = new URLSearchParams({ prefix, ...(after !== undefined && { after }) });
+  return `v1/dashboard/maps/${encodeURIComponent(name)}?${query}`;
+}
+
+function valueOf(text: string) {
+  if (text.length <= VALUE_CHARACTERS) return <code class="value">{text}</code>;
+  return (
+    <details>
+      <summary>
+        <code>{text.slice(0, VALUE_CHARACTERS)} …</code>
+      </summary>
+      <code class="value" tabIndex={0}>
+        {text}
+      </code>
+    </details>
+  );
+}

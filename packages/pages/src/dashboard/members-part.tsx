@@ -1,0 +1,87 @@
+/**
+ * The first part of the dashboard: the last 24 hours, the members, what to do, and the latest events.
+ * @module
+ */
+import { useRef, useState } from "preact/hooks";
+import type { MemberJson } from "../../../agent/src/http/member-json.ts";
+import { TimeLine } from "../parts/time-line.tsx";
+import type { Cluster } from "./cluster.ts";
+import { DayStrip } from "./day-strip.tsx";
+import { NodeButtons } from "./demo-controls.tsx";
+import type { Demo } from "./demo-controls.tsx";
+import { latestEntries } from "./latest-events.ts";
+import { MemberStory } from "./member-story.tsx";
+import { Members } from "./members.tsx";
+import { OtherViews } from "./other-views.tsx";
+import { Warnings } from "./warnings.tsx";
+
+export interface MembersPartProps {
+  readonly cluster: Cluster;
+  readonly observer: string;
+  /** The members in the view of another one, if that is shown. */
+  readonly seen: readonly MemberJson[] | undefined;
+  readonly demo: Demo | undefined;
+  /** It keeps its search and its results while another part is shown. */
+  readonly isHidden: boolean;
+  onView(name: string): void;
+}
+
+export function MembersPart({ cluster, observer, seen, demo, isHidden, onView }: MembersPartProps) {
+  const [open, setOpen] = useState<string>();
+  const opener = useRef<Element | null>(null);
+  const { now, history, latest } = cluster;
+  const members = [...cluster.members.values()];
+  const close = (): void => {
+    setOpen(undefined);
+    if (opener.current instanceof HTMLElement) opener.current.focus();
+  };
+  const trouble = members
+    .filter((member) => member.state === "suspect" || member.state === "dead")
+    .map((member) => `${member.name} ${member.state}`)
+    .sort()
+    .join("\n");
+  return (
+    <div
+      class={trouble === "" ? "overview" : "overview has-trouble"}
+      hidden={isHidden}
+      onKeyDown={(event) => event.key === "Escape" && open !== undefined && close()}
+    >
+      {history && (
+        <DayStrip
+          {...{ history, now }}
+          members={members.filter(({ state }) => state === "alive" || state === "suspect").length}
+        />
+      )}
+      <Members
+        {...{ now, open }}
+        members={seen ?? members}
+        isOtherView={seen !== undefined}
+        onOpen={(name) => {
+          opener.current = document.activeElement;
+          setOpen(name === open ? undefined : name);
+        }}
+      />
+      <aside>
+        {open !== undefined && (
+          <MemberStory name={open} member={cluster.members.get(open)} now={now} onClose={close}>
+            {demo && <NodeButtons demo={demo} name={open} />}
+            {!demo && cluster.members.get(open)?.state === "alive" && open !== observer && (
+              <p>
+                <button type="button" class="link" onClick={() => onView(open)}>
+                  See the cluster as this member does
+                </button>
+              </p>
+            )}
+          </MemberStory>
+        )}
+        <Warnings trouble={trouble} />
+        <OtherViews observer={observer} members={members} trouble={trouble} />
+        <section>
+          <h2>Latest events</h2>
+          {latest.length === 0 && <p class="soft">Nothing has happened yet.</p>}
+          <TimeLine now={now} entries={latestEntries(latest, cluster.hasAllEvents)} />
+        </section>
+      </aside>
+    </div>
+  );
+}

@@ -1,0 +1,96 @@
+/**
+ * A table that shows one page of its rows, so that the dashboard stays short however many there are.
+ * @module
+ */
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { figure } from "../parts/amounts.ts";
+import type { Answer } from "./use-answer.ts";
+
+export const PAGE_ROWS = 12;
+
+export interface PagedTableProps<Row> {
+  /** What the rows are, such as `members`. */
+  readonly what: string;
+  readonly heads: readonly string[];
+  readonly rows: readonly Row[];
+  /** The `tr` of a row. */
+  row(row: Row): ComponentChildren;
+}
+
+export function PagedTable<Row>({ what, heads, rows, row }: PagedTableProps<Row>) {
+  const [wanted, turnTo] = useState(0);
+  const last = Math.max(0, Math.ceil(rows.length / PAGE_ROWS) - 1);
+  const page = Math.min(wanted, last);
+  const from = page * PAGE_ROWS;
+  const shown = rows.slice(from, from + PAGE_ROWS);
+  if (rows.length === 0) return null;
+  return (
+    <>
+      <table aria-label={what} data-rows={what}>
+        <thead>
+          <tr>
+            {heads.map((head) => (
+              <th key={head} scope="col">
+                {head}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>{shown.map(row)}</tbody>
+      </table>
+      {last > 0 && (
+        <Pager
+          what={what}
+          words={`${figure(from + 1)} to ${figure(from + shown.length)} of ${figure(rows.length)}`}
+          onPrevious={page > 0 ? () => turnTo(page - 1) : undefined}
+          onNext={page < last ? () => turnTo(page + 1) : undefined}
+        />
+      )}
+    </>
+  );
+}
+
+export interface PagerProps {
+  readonly what: string;
+  readonly words: string;
+  readonly onPrevious: (() => void) | undefined;
+  readonly onNext: (() => void) | undefined;
+}
+
+export function Pager({ what, words, onPrevious, onNext }: PagerProps) {
+  // A button that is `disabled` would lose the focus on the last page.
+  const button = (text: string, act: (() => void) | undefined) => (
+    <button type="button" aria-label={`${text} ${what}`} aria-disabled={!act} onClick={act}>
+      {text}
+    </button>
+  );
+  return (
+    <p class="pager">
+      <span>{words}</span>
+      {button("Previous", onPrevious)}
+      {button("Next", onNext)}
+    </p>
+  );
+}
+
+export interface SectionProps {
+  readonly title: string;
+  readonly answer: Answer<unknown>;
+  /** Shown if the answer has come and has no rows. */
+  readonly none?: string | false;
+  readonly children?: ComponentChildren;
+}
+
+/** A part of the page with its own request, which may be under way or have failed. */
+export function Section({ title, answer: { value, failure }, none, children }: SectionProps) {
+  return (
+    <section class="part">
+      <h2>{title}</h2>
+      {failure !== undefined && <p role="alert">Could not read this: {failure}.</p>}
+      {value === undefined && failure === undefined && <p class="soft">Asking the agent …</p>}
+      {value !== undefined && none && <p class="soft">{none}</p>}
+      {children}
+    </section>
+  );
+}

@@ -1,0 +1,43 @@
+/**
+ * An answer of the agent that is renewed while its part of the page is shown.
+ * @module
+ */
+import { useEffect, useState } from "preact/hooks";
+import { askJson, NotServed } from "./api.ts";
+
+export interface Answer<T> {
+  /** The latest one; `undefined` before the first. */
+  readonly value?: T;
+  /** Why the latest request has failed. */
+  readonly failure?: string;
+  /** The server has no such route, so the page asks no more. */
+  readonly isNotServed?: boolean;
+}
+
+/** The next request waits for the answer before it, so a slow agent gets no pile of them. */
+export function useAnswer<T>(path: string, everyMs = 3000): Answer<T> {
+  const [state, setState] = useState<Answer<T> & { readonly path?: string }>({});
+  useEffect(() => {
+    const ended = new AbortController();
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const read = async (): Promise<void> => {
+      try {
+        if (document.visibilityState === "visible") {
+          setState({ path, value: await askJson<T>(path, { signal: ended.signal }) });
+        }
+      } catch (error) {
+        if (ended.signal.aborted) return;
+        const [failure, isNotServed] = [(error as Error).message, error instanceof NotServed];
+        setState((old) => ({ ...(old.path === path && old), path, failure, isNotServed }));
+        if (isNotServed) return;
+      }
+      if (!ended.signal.aborted) timer = setTimeout(() => void read(), everyMs);
+    };
+    void read();
+    return () => {
+      ended.abort();
+      clearTimeout(timer);
+    };
+  }, [path, everyMs]);
+  return state.path === path ? state : {};
+}
