@@ -306,10 +306,15 @@ export class AgentClient {
     }
   }
 
-  async examine(): Promise<NodeReport> {
+  /** `undefined` if the agent is too slow to finish. */
+  async examine(): Promise<NodeReport | undefined> {
     const signal = AbortSignal.timeout(EXAMINATION_MS);
-    const report = await this.#call("POST", "/v1/examination", isReport, undefined, signal);
-    return reportFrom(report);
+    try {
+      return reportFrom(await this.#call("POST", "/v1/examination", isReport, undefined, signal));
+    } catch (error) {
+      if (signal.aborted) return undefined;
+      throw error;
+    }
   }
 
   leave(): Promise<{ told: boolean }> {

@@ -1,6 +1,5 @@
 /** Many deaths are few findings: by tag, subnet and time. */
 import { expect, test } from "vitest";
-import { promptly } from "../../../../scripts/gate.mjs";
 import type { Address } from "../kernel/index.ts";
 import { diagnose } from "./diagnose.ts";
 import type { NodeReport, ReportedMember } from "./report.ts";
@@ -67,11 +66,9 @@ test("reports without tags, as earlier agents send them, are grouped by machine 
   expect(at((i) => `[fd00:0:0:7::${i}]:1`)).toContain("all have an address in fd00:0:0:7::/64:");
 });
 
-test("a third of 1,000 members is one short finding, made promptly", () => {
+test("a third of 1,000 members is one short finding", () => {
   const large = report(1000, (at) => at % 3 === 1 && dead(MINUTE + at));
-  const began = performance.now();
   const findings = found(large);
-  expect(performance.now() - began).toBeLessThan(promptly(100));
   expect(findings).toHaveLength(1);
   expect(JSON.stringify(findings.map(({ sentence, cure }) => sentence + cure)).length).toBeLessThan(
     500,

@@ -99,9 +99,11 @@ function agentSilent(at: string): Finding {
   };
 }
 
-/** For five seconds of its examination, which takes longer the longer the pauses are. */
+/** For five seconds of its examination, which takes longer the longer the pauses are. Trials outlast a pause of less than a second. */
 function isStalled({ pauses: all }: NodeReport): boolean {
-  const during = all.filter(({ ms, agoMs }) => agoMs < Math.min(15_000 + 2 * ms, RECENT_MS));
+  const during = all.filter(
+    ({ ms, agoMs }) => ms >= 1000 && agoMs < Math.min(15_000 + 2 * ms, RECENT_MS),
+  );
   return during.reduce((sum, { ms }) => sum + ms, 0) > 5000;
 }
 

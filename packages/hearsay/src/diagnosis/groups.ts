@@ -5,6 +5,9 @@
 import { parseIp, splitHostPort } from "../kernel/index.ts";
 import type { ReportedMember } from "./report.ts";
 
+/** Each group is compared with the same living members. */
+const known = /* @__PURE__ */ new WeakMap<ReportedMember, string[]>();
+
 /** In the order in which the keys first appear. */
 export function groupBy<T>(all: readonly T[], keyOf: (one: T) => unknown): [T, ...T[]][] {
   const groups = new Map<unknown, [T, ...T[]]>();
@@ -42,24 +45,27 @@ export function traitOf(
   return best;
 }
 
-/** Tags are first, and smaller networks before larger ones: of equal traits the first is named. */
 function counted(members: readonly ReportedMember[]): Map<string, number> {
   const counts = new Map<string, number>();
   for (const member of members) {
-    const host = hostOf(member);
-    const ip = [...(parseIp(host) ?? [])];
-    const word = (at: number): string => ((ip[at] ?? 0) * 256 + (ip[at + 1] ?? 0)).toString(16);
-    const nets =
-      ip.length === 4
-        ? [`${ip.slice(0, 3).join(".")}.0/24`, `${ip[0]}.${ip[1]}.0.0/16`]
-        : [`${[0, 2, 4, 6].map(word).join(":")}::/64`];
-    for (const trait of [
-      ...Object.entries(member.tags ?? {}).map(([key, value]) => `${key}=${value}`),
-      `the host ${host}`,
-      ...nets.map((net) => `an address in ${net}`),
-    ]) {
-      counts.set(trait, (counts.get(trait) ?? 0) + 1);
-    }
+    if (!known.has(member)) known.set(member, traitsOf(member));
+    for (const trait of known.get(member) ?? []) counts.set(trait, (counts.get(trait) ?? 0) + 1);
   }
   return counts;
+}
+
+/** Tags are first, and smaller networks before larger ones: of equal traits the first is named. */
+function traitsOf(member: ReportedMember): string[] {
+  const host = hostOf(member);
+  const ip = [...(parseIp(host) ?? [])];
+  const word = (at: number): string => ((ip[at] ?? 0) * 256 + (ip[at + 1] ?? 0)).toString(16);
+  const nets =
+    ip.length === 4
+      ? [`${ip.slice(0, 3).join(".")}.0/24`, `${ip[0]}.${ip[1]}.0.0/16`]
+      : [`${[0, 2, 4, 6].map(word).join(":")}::/64`];
+  return [
+    ...Object.entries(member.tags ?? {}).map(([key, value]) => `${key}=${value}`),
+    `the host ${host}`,
+    ...nets.map((net) => `an address in ${net}`),
+  ];
 }

@@ -14,7 +14,7 @@ import { HearsayError } from "../../kernel/index.ts";
 import type { Membership, MemberView, PathTried } from "../../membership/index.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Driver } from "../host/driver.ts";
-import { inTurn } from "./in-turn.ts";
+import { inTurn, nextTurn } from "./in-turn.ts";
 
 /** Members that `examine` tries. Of more, it takes suspect and dead ones for half of the trials, and an even sample of the others. */
 export const MAX_TRIED = 64;
@@ -54,6 +54,8 @@ export async function examine(examined: Examined): Promise<NodeReport> {
   const trials: PathTried[] = [];
   const ports = new Map<string, TriedPort | undefined>();
   const chosen = [...doubted, ...sample(alive, MAX_TRIED - doubted.length)];
+  // A small cluster needs no rest.
+  if (others.length > MAX_TRIED) await nextTurn(clock);
   await inTurn(chosen, clock, async ({ name, address }) => {
     const trial = await tried(examined, name, 0);
     if (trial !== undefined) trials.push(trial);

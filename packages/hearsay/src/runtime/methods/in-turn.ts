@@ -8,8 +8,13 @@ import { later } from "../../kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
 
 const MOST_AT_ONCE = 16;
-/** Between two further workers. A timer that is late by half of it shows a busy process. */
+/** Between two further workers. If the packets that wait then take half as long again, the process is busy. */
 const STAGGER_MS = 100;
+
+/** Between steps that each read all members, so that pings are answered meanwhile. */
+export function nextTurn(clock: Clock): Promise<void> {
+  return new Promise((resolve) => clock.afterIo(resolve));
+}
 
 export async function inTurn<T>(
   all: readonly T[],
@@ -30,13 +35,15 @@ export async function inTurn<T>(
       workers.push(worker);
     }
     const next = later(clock.now(), STAGGER_MS);
-    if (workers.length < MOST_AT_ONCE) cancel = clock.wake(next, () => addWorker(next));
+    if (workers.length === MOST_AT_ONCE || waiting.length === 0) return;
+    cancel = clock.wake(next, () => clock.afterIo(() => addWorker(next)));
   };
   addWorker(Infinity);
   try {
     // The list grows meanwhile.
     for (const worker of workers) await worker;
   } finally {
+    waiting.length = 0;
     cancel?.();
   }
 }

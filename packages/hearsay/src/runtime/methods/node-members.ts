@@ -21,7 +21,7 @@ import type {
 } from "../../membership/index.ts";
 import type { Ports } from "../host/clock.ts";
 import { examine, MAX_TRIED } from "./examination.ts";
-import { inTurn } from "./in-turn.ts";
+import { inTurn, nextTurn } from "./in-turn.ts";
 import type { Lifecycle } from "../lifecycle/lifecycle.ts";
 import { decodeMetadata, encodeMetadata, METADATA_TAG } from "../options/metadata.ts";
 import type { MetadataCodec } from "../options/metadata.ts";
@@ -182,6 +182,7 @@ export class NodeMembers<Metadata> {
         return life.request("membership", (id) => ({ type: "tryPath", id, name, lessBytes }));
       },
     });
+    await nextTurn(clock);
     const halts = await life.facets
       .need("halts")
       .gather(MAX_TRIED, (names, ask) => inTurn(names, clock, ask));
