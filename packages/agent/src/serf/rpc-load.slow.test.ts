@@ -61,7 +61,6 @@ beforeAll(async () => {
 afterEach(async () => {
   for (const socket of sockets.splice(0)) socket.destroy();
   await vi.waitUntil(() => listeners.size === 0);
-  expect(logger.error).not.toHaveBeenCalled();
 });
 
 afterAll(async () => {
@@ -114,6 +113,7 @@ async function inShortTurns(busy: () => Promise<unknown>): Promise<number> {
     state.longestMs = Math.max(state.longestMs, performance.now() - start);
   }
   await done;
+  expect(logger.error).not.toHaveBeenCalled();
   expect(state.mostWork).toBeLessThanOrEqual(MAX_STEPS_PER_TURN);
   expect(state.longestMs).toBeLessThan(promptly(20));
   return work - workBefore;
