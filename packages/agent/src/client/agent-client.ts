@@ -141,7 +141,7 @@ export class AgentClient {
   }
 
   distances(from?: string, to?: string): Promise<Of<typeof isDistances>> {
-    return this.#call("GET", `/v1/serf/rtt${queryOf({ from, to })}`, isDistances);
+    return this.#call("GET", `/v1/serf/rtt${queryText({ from, to })}`, isDistances);
   }
 
   /** The publications as a stream, until `stop`. */
@@ -165,7 +165,7 @@ export class AgentClient {
     conflict?: string,
   ): Promise<Of<typeof isEntries>> {
     const read = async (page: PageQuery) => {
-      const path = `/v1/maps/${segment(map)}${queryOf({ conflict, ...page })}`;
+      const path = `/v1/maps/${segment(map)}${queryText({ conflict, ...page })}`;
       const { entries, next } = await this.#call("GET", path, isEntries);
       return { items: entries, next };
     };
@@ -180,7 +180,7 @@ export class AgentClient {
     how: { readonly conflict: string | undefined; readonly latest: true | undefined },
   ): Promise<[Of<typeof isValue>, etag: string | undefined]> {
     if (how.latest) await this.#needUpdates();
-    const answer = await this.#request("GET", `${keyPath(map, key)}${queryOf(how)}`);
+    const answer = await this.#request("GET", `${keyPath(map, key)}${queryText(how)}`);
     return [await this.#read(answer, isValue), answer.etag];
   }
 
@@ -192,7 +192,7 @@ export class AgentClient {
     how: WriteQuery,
     conditions: Readonly<Record<string, string>> = {},
   ): Promise<Of<typeof isWritten>> {
-    const path = `${keyPath(map, key)}${queryOf(how)}`;
+    const path = `${keyPath(map, key)}${queryText(how)}`;
     if (Object.keys(conditions).length > 0) await this.#needUpdates();
     const body = value === undefined ? undefined : Buffer.from(JSON.stringify(value));
     const method = body === undefined ? "DELETE" : "PUT";
@@ -205,12 +205,12 @@ export class AgentClient {
     amount: number,
     how: Omit<WriteQuery, "copies">,
   ): Promise<Of<typeof isAdded>> {
-    return this.#call("POST", `${keyPath(map, key)}/add${queryOf(how)}`, isAdded, { amount });
+    return this.#call("POST", `${keyPath(map, key)}/add${queryText(how)}`, isAdded, { amount });
   }
 
   /** The stream of what changes, until `stop`. */
   mapChanges(map: string, stop: AbortSignal, conflict?: string): Promise<AgentAnswer> {
-    const path = `/v1/maps/${segment(map)}/changes${queryOf({ conflict })}`;
+    const path = `/v1/maps/${segment(map)}/changes${queryText({ conflict })}`;
     return this.#follow(path, stop);
   }
 
@@ -219,13 +219,13 @@ export class AgentClient {
   }
 
   count(counter: string, amount: number, copies: number | "all"): Promise<Of<typeof isCounter>> {
-    const path = `/v1/counters/${segment(counter)}${queryOf({ copies })}`;
+    const path = `/v1/counters/${segment(counter)}${queryText({ copies })}`;
     return this.#call("POST", path, isCounter, { amount });
   }
 
   async elements(set: string, which: PageQuery): Promise<Of<typeof isSet>> {
     const read = async (page: PageQuery) => {
-      const path = `/v1/sets/${segment(set)}${queryOf(page)}`;
+      const path = `/v1/sets/${segment(set)}${queryText(page)}`;
       const { elements, next } = await this.#call("GET", path, isSet);
       return { items: elements, next };
     };
@@ -242,7 +242,7 @@ export class AgentClient {
   ): Promise<Of<typeof isElement>> {
     const where = `/v1/sets/${segment(set)}/elements/${segment(element)}`;
     const method = verb === "add" ? "PUT" : "DELETE";
-    return this.#call(method, `${where}${queryOf(how)}`, isElement);
+    return this.#call(method, `${where}${queryText(how)}`, isElement);
   }
 
   aggregates(): Promise<Of<typeof isAggregates>> {
@@ -429,7 +429,7 @@ export function segment(name: string): string {
 }
 
 /** The given parameters, after a `?`. */
-export function queryOf(values: object): string {
+export function queryText(values: object): string {
   const query = new URLSearchParams();
   for (const [key, value] of Object.entries(values)) {
     if (value !== undefined) query.set(key, String(value));

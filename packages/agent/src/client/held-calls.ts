@@ -9,7 +9,7 @@ import type { JobJson } from "../http/job-routes.ts";
 import type { RoomJson } from "../http/presence-routes.ts";
 import type { ValueJson } from "../http/request-values.ts";
 import type { OwnersJson, RingJson } from "../http/ring-routes.ts";
-import { queryOf, segment } from "./agent-client.ts";
+import { queryText, segment } from "./agent-client.ts";
 import type { AgentClient } from "./agent-client.ts";
 import type { AgentAnswer } from "./request.ts";
 
@@ -32,11 +32,11 @@ export class HeldCalls {
   }
 
   changeRing(method: "PUT" | "DELETE", ring: string, options: object = {}): Promise<unknown> {
-    return this.#agent.call(method, `/v1/rings/${segment(ring)}${queryOf(options)}`, anything);
+    return this.#agent.call(method, `/v1/rings/${segment(ring)}${queryText(options)}`, anything);
   }
 
   owners(ring: string, key: string, count: number | undefined): Promise<OwnersJson> {
-    const path = `/v1/rings/${segment(ring)}/owners/${segment(key)}${queryOf({ count })}`;
+    const path = `/v1/rings/${segment(ring)}/owners/${segment(key)}${queryText({ count })}`;
     return this.#agent.call("GET", path, isOwners);
   }
 
@@ -45,7 +45,7 @@ export class HeldCalls {
     query: { readonly timeoutMs: number },
     body: object | undefined,
   ): Promise<ValueJson> {
-    const path = `/v1/requests/${segment(name)}${queryOf(query)}`;
+    const path = `/v1/requests/${segment(name)}${queryText(query)}`;
     const signal = AbortSignal.timeout(query.timeoutMs + SPARE_MS);
     return this.#agent.call("POST", path, isAnswerValue, body, signal);
   }
@@ -55,7 +55,7 @@ export class HeldCalls {
     const all: RoomJson["present"] = [];
     let after: string | undefined;
     do {
-      const path = `/v1/presence/${segment(room)}${queryOf({ after })}`;
+      const path = `/v1/presence/${segment(room)}${queryText({ after })}`;
       const page = await this.#agent.call("GET", path, isRoom);
       all.push(...page.present);
       after = page.next;

@@ -14,7 +14,7 @@ import type { Terminal } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
 import { isLeaseEvent } from "../answers/held.ts";
 import type { LeaseEventJson } from "../http/client-leases.ts";
-import { queryOf, segment } from "./agent-client.ts";
+import { queryText, segment } from "./agent-client.ts";
 import type { AgentClient } from "./agent-client.ts";
 import { GuardedRun } from "./guarded-run.ts";
 import type { GuardedProgram } from "./guarded-run.ts";
@@ -79,7 +79,7 @@ class Holder {
 
   async hold(): Promise<number> {
     const { kind, name, query } = this.#holding;
-    const path = `/v1/${kind}s/${segment(name)}${queryOf({ ...query, ttlMs: TTL_MS })}`;
+    const path = `/v1/${kind}s/${segment(name)}${queryText({ ...query, ttlMs: TTL_MS })}`;
     const { signal } = this.#done;
     while (!signal.aborted) {
       let why = `the agent at ${this.#agent.at} has gone, or has ended the connection`;
