@@ -11,6 +11,7 @@ import * as z from "zod";
 import { ApiError } from "./errors.ts";
 import type { Feed } from "./feed.ts";
 import { VALUE_FIELDS, valueJson } from "./request-values.ts";
+import { isTurnOver, nextTurn } from "./turns.ts";
 
 /** Requests that one client of the API has not answered yet. Further ones fail with `ERR_HANDLER`. */
 const MAX_OPEN_REQUESTS = 1024;
@@ -84,6 +85,8 @@ export class ClientHandlers {
   }
 
   async #pass(clients: Set<Client>, value: unknown, request: ReceivedRequest): Promise<unknown> {
+    if (isTurnOver()) await nextTurn();
+    if (request.signal.aborted) return undefined;
     const [client] = [...clients]
       .filter(({ feed, open }) => !feed.isFull && open.size < MAX_OPEN_REQUESTS)
       .toSorted((a, b) => a.open.size - b.open.size);

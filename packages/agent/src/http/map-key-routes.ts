@@ -22,6 +22,7 @@ import { mapOf, readyMap } from "./opened-maps.ts";
 import type { MapNode } from "./opened-maps.ts";
 import { actionRoute, bytesRoute, readingRoute, writingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
+import { isTurnOver, nextTurn } from "./turns.ts";
 
 /** Bytes of one value of a map, in JSON. */
 const MAX_VALUE_BYTES = 65_536;
@@ -54,8 +55,10 @@ function readingKeyRoute(node: MapNode): Route {
     isConditional: true,
     handle: async ({ params: { map, key }, query: { conflict, latest }, answerHeaders }) => {
       const open = await readyMap(node, map, conflict);
+      if (isTurnOver()) await nextTurn();
       const values = latest === "true" ? [await open?.latest(key)] : (open?.all(key) ?? []);
       const [value] = values;
+      if (isTurnOver()) await nextTurn();
       if (value !== undefined) {
         answerHeaders["etag"] = entityTagOf(value);
         return { map, key, value, ...severalOf(values) };
@@ -84,8 +87,9 @@ function writingRoutes(node: MapNode): readonly Route[] {
       handle: async ({ params: { map, key }, body, query, request, answerHeaders }) => {
         const { conflict, ...how } = query;
         const value = jsonValue(body);
-        const open = mapOf(node, map, conflict);
         answerHeaders["etag"] = entityTagOf(value);
+        if (isTurnOver()) await nextTurn();
+        const open = mapOf(node, map, conflict);
         if (hasConditions(request)) await swap(open, key, value, how, request);
         else await open.set(key, value, how);
         return { map, key, copies: how.copies };
@@ -140,8 +144,11 @@ async function swap(
     const why = "a conditional write waits for the map's owner, not for copies";
     throw new ApiError("ERR_QUERY", `copies: expected none, got ${copies}: ${why}`);
   }
-  const change = (present: unknown): unknown => {
+  // Large values are converted several times on their way to the owner and back: not all in one turn.
+  const change = async (present: unknown): Promise<unknown> => {
+    if (isTurnOver()) await nextTurn();
     requireConditions(request, present === undefined ? undefined : entityTagOf(present));
+    if (isTurnOver()) await nextTurn();
     return value;
   };
   await map.update(key, change, ttlMs === undefined ? {} : { ttlMs }).catch((error: unknown) => {

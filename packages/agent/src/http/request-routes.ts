@@ -22,6 +22,7 @@ import { valueJson, valueOfBody } from "./request-values.ts";
 import { bytesRoute, eventsRoute, writingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
+import { isTurnOver, nextTurn } from "./turns.ts";
 import { withBody } from "./with-body.ts";
 
 export type RequestNode = Pick<
@@ -76,6 +77,7 @@ export function requestRoutes(node: RequestNode, slots: StreamSlots): readonly R
       handle: async ({ params: { name }, query, body, request }) => {
         const [target, options] = questionOf(name, query);
         const value = valueOfBody(request, body);
+        if (isTurnOver()) await nextTurn();
         return valueJson(
           await (query.key === undefined
             ? node.requestTo(target, name, value, options)
@@ -148,8 +150,9 @@ function answeringRoutes(handlers: ClientHandlers, slots: StreamSlots): readonly
       ...BODY,
       answer: answered,
       errors: ["ERR_NOT_FOUND"],
-      handle: ({ params: { id }, body, request }) => {
+      handle: async ({ params: { id }, body, request }) => {
         const value = valueOfBody(request, body);
+        if (isTurnOver()) await nextTurn();
         handlers.take(id).resolve(value);
         return { id };
       },

@@ -186,7 +186,10 @@ function* membersOf(
 }
 
 function keysOf(node: StateNode, member: string): Listing<z.output<typeof keySchema>> {
-  return listing(node.state.of(member), ([key, value]) => ({ key, value }));
+  return listing(node.state.keysOf(member), (key) => {
+    const value = node.state.get(member, key);
+    return value === undefined ? undefined : { key, value };
+  });
 }
 
 /** Counting a member's keys is a step of its own. */

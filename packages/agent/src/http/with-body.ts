@@ -3,6 +3,7 @@
  * @module
  */
 import type { Route } from "./route.ts";
+import { isTurnOver, nextTurn } from "./turns.ts";
 
 /** `routeFor` makes the route for one body; `bytes` describes the body. */
 export function withBody(
@@ -12,7 +13,10 @@ export function withBody(
   return {
     ...routeFor(new Uint8Array(0)),
     body,
-    serve: async (request, params) =>
-      routeFor(await request.body(body.maxBytes)).serve(request, params),
+    serve: async (request, params) => {
+      const bytes = await request.body(body.maxBytes);
+      if (isTurnOver()) await nextTurn();
+      return routeFor(bytes).serve(request, params);
+    },
   };
 }

@@ -170,6 +170,14 @@ export class NodeState implements Facet {
     }
   }
 
+  /** @internal The keys of a member, without reading their values. */
+  keysOf(member: string): string[] {
+    return this.#ports
+      .machine()
+      .of(member, this.#ports.now())
+      .map(({ key }) => key);
+  }
+
   /** Calls `handler` for every change from now on, until you call the returned function. */
   watch<T = unknown>(
     handler: (change: StateChange<T>) => void,
