@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import type { Socket } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { decodeMulti, encode } from "@msgpack/msgpack";
+import { decodeMulti, encode, Encoder } from "@msgpack/msgpack";
 import { createNode } from "hearsay";
 import { RE2JS } from "re2js";
 import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
@@ -90,7 +90,9 @@ function countCalls<T extends object>(target: T, method: keyof T): void {
 }
 
 function bytesOf(values: readonly unknown[]): Buffer {
-  return Buffer.concat(values.map((value) => encode(value)));
+  // `encode` takes 2 KB for each value, and collecting them would count as a long turn.
+  const encoder = new Encoder();
+  return Buffer.concat(values.map((value) => encoder.encode(value)));
 }
 
 async function greeted(): Promise<Socket> {
