@@ -3,6 +3,7 @@
  * @module
  */
 import type { HistoryJson } from "../../../agent/src/http/history-routes.ts";
+import { counted } from "../parts/amounts.ts";
 import { duration } from "../parts/duration.ts";
 import { Plot } from "../parts/plot.tsx";
 
@@ -52,7 +53,7 @@ export function DayStrip({ history, members, now }: DayStripProps) {
         Members, {what} {counts.length > 0 && <span>· {counts.join(", ")}</span>}
       </h2>
       <Plot
-        label={`${members} members now, from ${Math.min(...values)} to ${Math.max(...values)} before`}
+        label={`${counted(members, "member")} now, from ${Math.min(...values)} to ${Math.max(...values)} before`}
         x={times.map((time) => time / 1000)}
         lines={[
           {

@@ -14,8 +14,8 @@ import { differences } from "./view-differences.ts";
 
 /** Number of members that the page asks. In larger clusters, these are spread evenly over the list. */
 const MOST_ASKED = 12;
-/** Requests at a time. Many lists at once would hold up the agent, and take all connections of the browser. */
-const AT_ONCE = 2;
+/** Two long lists at once would hold up the agent. So a second request begins only if the first takes this long. */
+const SLOW_MS = 500;
 const MOST_SENTENCES = 2;
 /** The page waits this long before it compares, because news needs a moment to reach all nodes. */
 const PATIENCE_MS = 5000;
@@ -41,21 +41,23 @@ export function OtherViews({ observer, members, trouble }: OtherViewsProps) {
   const compare = async (): Promise<void> => {
     setResult("asking");
     const step = Math.max(1, Math.ceil(others.length / MOST_ASKED));
-    const waiting = others.filter((_, i) => i % step === 0).values();
+    const asked = others.filter((_, i) => i % step === 0);
     const views: ViewJson[] = [];
     const silent: string[] = [];
     const own = ++round.current;
-    const work = async (): Promise<void> => {
-      for (const name of waiting) {
-        if (own !== round.current) return;
-        const path = `v1/members/${encodeURIComponent(name)}/view`;
-        await askJson<ViewJson>(path, { method: "POST" }).then(
-          (view) => views.push(view),
-          () => silent.push(name),
-        );
-      }
-    };
-    await Promise.all(Array.from({ length: AT_ONCE }, work));
+    let previous: Promise<unknown> | undefined;
+    for (const name of asked) {
+      if (own !== round.current) return;
+      const path = `v1/members/${encodeURIComponent(name)}/view`;
+      const answer = askJson<ViewJson>(path, { method: "POST" }).then(
+        (view) => views.push(view),
+        () => silent.push(name),
+      );
+      await Promise.race([answer, new Promise((resolve) => setTimeout(resolve, SLOW_MS))]);
+      await previous;
+      previous = answer;
+    }
+    await previous;
     if (own !== round.current) return;
     setResult({ asked: views.length, silent, sentences: differences(alive, views) });
   };

@@ -29,7 +29,7 @@ export function SerfActivity({ now }: { now: number }) {
               {time(at)}
               <td>{from ? `${kind} from ${from}` : kind}</td>
               <td class="wide">
-                {text ? <code>{text}</code> : bytes === 0 ? "none" : byteSize(bytes)}
+                {text ? <code>{text}</code> : bytes === 0 ? "no payload" : byteSize(bytes)}
               </td>
             </tr>
           )}

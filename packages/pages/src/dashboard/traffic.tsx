@@ -60,7 +60,7 @@ export function Traffic() {
               <td>
                 {first && last && first !== last ? `${text(rate(first, last, counter))}/s` : "…"}
               </td>
-              <td>{text(stats?.[counter] ?? 0)}</td>
+              <td>{text(stats?.[counter] ?? 0)} in all</td>
             </tr>
           )}
         />

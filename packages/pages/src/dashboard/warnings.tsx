@@ -22,7 +22,7 @@ type Result =
   | "asking"
   | { readonly at: number; readonly findings: readonly Finding[]; readonly failure?: string };
 
-/** `trouble` is a text that changes when the state of a member gets worse. */
+/** `trouble` has a line with name and state for each member that is suspect or dead. */
 export function Warnings({ trouble }: { trouble: string }) {
   const [result, setResult] = useState<Result>();
   const askedAt = useRef(-Infinity);
@@ -45,7 +45,7 @@ export function Warnings({ trouble }: { trouble: string }) {
     return () => clearTimeout(timer);
   }, [trouble]);
   const isAsking = result === "asking";
-  const findings = result === undefined || isAsking ? [] : result.findings;
+  const findings = result === undefined || isAsking ? [] : deathsFirst(result.findings, trouble);
   return (
     <section class="advice" aria-busy={isAsking}>
       <h2>What to do</h2>
@@ -66,6 +66,14 @@ export function Warnings({ trouble }: { trouble: string }) {
       </p>
     </section>
   );
+}
+
+/** Only the first finding is unfolded, so it should be the one that explains the headline. */
+function deathsFirst(findings: readonly Finding[], trouble: string): Finding[] {
+  const lines = new Set(trouble.split("\n"));
+  const rank = ({ about, isNote }: Finding): number =>
+    isNote !== true && about.some((name) => lines.has(`${name} dead`)) ? 0 : 1;
+  return findings.toSorted((a, b) => rank(a) - rank(b));
 }
 
 function cureOf(finding: Finding) {
