@@ -143,6 +143,12 @@ const DAY: readonly Step[] = [
     },
   },
   {
+    what: "A client sends `a` 200 costly requests at once, and an overlong URL",
+    act: async ([a]) => expect(await a.overload()).toMatch(/^200, 4\d\d$/u),
+    ...RENAMED,
+    log: "",
+  },
+  {
     what: "A second machine starts as `b`",
     act: ([a, , , d]) => d.start({ name: "b", join: a }),
     ...RENAMED,
@@ -159,6 +165,21 @@ const DAY: readonly Step[] = [
     metrics: `${RENAMED.metrics}, undecryptable`,
     doctor: "key-differs a 10.77.0.4",
     serfLog: "No installed keys could decrypt",
+    undo: async ([a, , , d]) => {
+      await expectSight("the machine with another key", d, STRANGER);
+      expect(a.diagnosis + d.diagnosis).not.toContain("not encrypted");
+      d.crash();
+    },
+  },
+  {
+    what: "The processes of `b` and `d` are killed",
+    act: ([, b, c]) => [b, c].forEach((machine) => machine.crash()),
+    members: "a alive, b dead, c left, d dead",
+    log: "b died, d died",
+    metrics: "1 alive, 1 left, 2 dead, undecryptable",
+    doctor: "node-alone a",
+    serfMembers: "a alive, b failed, c failed, d failed",
+    undo: ([a]) => expect(a.diagnosis).not.toContain("cut off"),
   },
 ];
 
@@ -167,6 +188,9 @@ const STRANGER = {
   log: "no seed answered, node started, refused what 10.77.0.1 sends",
   doctor: "key-differs e 10.77.0.1",
 };
+
+/** What an agent reports whose only seed is one of the killed. */
+const LATECOMER = { members: "f alive", doctor: "join-failed f" };
 
 const TITLES: Sight = {
   members: "`hearsay members`",
@@ -227,7 +251,7 @@ function page(): string {
   const head = ["What happens", ...Object.values(TITLES)];
   const rows = DAY.map((step) => [step.what, ...COLUMNS.map((column) => step[column] ?? "")]);
   const table = [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`);
-  const tail = `On the machine with another key, the log has "${STRANGER.log}", and doctor finds "${STRANGER.doctor}".`;
+  const tail = `On the machine with another key, the log has "${STRANGER.log}", and doctor finds "${STRANGER.doctor}". On an agent whose seed never answers, it finds "${LATECOMER.doctor}".`;
   return [HEAD, ...table, "", tail, ""].join("\n");
 }
 
@@ -235,7 +259,7 @@ test.skipIf(isMissing)(
   "members, log, metrics and doctor say what has happened",
   async () => {
     const all = machines as unknown as Machines;
-    const [a, , , d] = all;
+    const [a, b, , d] = all;
     await a.start({ name: "a" });
     for (const step of DAY) {
       a.turnPage();
@@ -243,7 +267,8 @@ test.skipIf(isMissing)(
       await expectStep(a, step);
       await step.undo?.(all);
     }
-    await expectSight("the machine with another key", d, STRANGER);
+    await d.start({ name: "f", join: b });
+    await expectSight("the agent without an answer from its seed", d, LATECOMER);
     await expect(page()).toMatchFileSnapshot(TABLE);
   },
   TEST_MS,

@@ -41,6 +41,8 @@ const DISK = "size=256k";
 export class OperatorsMachine {
   /** Whether the doctor, at the last look, tried the path to a dead member. It does until the agent forgets it. */
   hasTriedDead = false;
+  /** The doctor's sentences at the last look. */
+  diagnosis = "";
   readonly #network: Namespaces;
   readonly #at: number;
   #agent: HearsayCommand | undefined;
@@ -126,6 +128,21 @@ export class OperatorsMachine {
     await this.#run("kv", "set", "flags", "words", value);
   }
 
+  /** Sends 200 requests for the largest document in one piece, and one with an overlong URL. Resolves with the statuses. */
+  async overload(): Promise<string> {
+    const ask = `
+      const get = (path, more = "") => "GET " + path + " HTTP/1.1\\r\\nHost: 127.0.0.1\\r\\n" + more + "\\r\\n";
+      const many = get("/openapi.json").repeat(199) + get("/openapi.json", "Connection: close\\r\\n");
+      for (const requests of [many, get("/" + "x".repeat(20000))]) {
+        const socket = require("node:net").connect(7980, "127.0.0.1");
+        socket.write(requests);
+        require("node:stream/consumers").text(socket).then((text) => {
+          console.log([...new Set(text.match(/(?<=HTTP\\/1.1 )\\d+/g))].join("\\n"));
+        });
+      }`;
+    return listed(linesOf(await this.#evaluate(ask)));
+  }
+
   /** `b alive, c dead`, for the other members. */
   async members(): Promise<string> {
     const { members } = JSON.parse((await this.#run("members", "--json")).stdout) as {
@@ -154,9 +171,10 @@ export class OperatorsMachine {
     // Last, and so of a state that the members already show.
     const doctor = await this.#run("doctor", "--json");
     const { findings, reports } = JSON.parse(doctor.stdout) as {
-      findings: { code: string; about: string[] }[];
+      findings: { code: string; about: string[]; sentence: string }[];
       reports: NodeReport[];
     };
+    this.diagnosis = findings.map(({ sentence }) => sentence).join("\n");
     this.hasTriedDead = reports.some(({ members: all, paths }) => {
       return all.some(
         ({ name, state }) => state === "dead" && paths.some((to) => to.name === name),
@@ -213,8 +231,7 @@ export class OperatorsMachine {
 
   async #metrics(): Promise<string> {
     const ask = "fetch('http://127.0.0.1:7980/metrics').then((r) => r.text()).then(console.log)";
-    const [program, ...line] = this.#network.within(this.#at)(process.execPath, "-e", ask);
-    const { stdout } = await promisify(execFile)(program, line);
+    const stdout = await this.#evaluate(ask);
     const told =
       /^hearsay_(?:members\{state="(?<state>\w+)"\}|(?<failing>snapshots_failing)|envelope_drops_total\{reason="(?<reason>\w+)"\}) (?<value>\d+)$/gmu;
     return listed(
@@ -225,6 +242,11 @@ export class OperatorsMachine {
         return state === undefined ? (failing ?? reason ?? "") : `${value} ${state}`;
       }).filter((text) => text !== ""),
     );
+  }
+
+  async #evaluate(script: string): Promise<string> {
+    const [program, ...line] = this.#network.within(this.#at)(process.execPath, "-e", script);
+    return (await promisify(execFile)(program, line)).stdout;
   }
 
   async #run(...line: string[]): Promise<HearsayCommand> {
