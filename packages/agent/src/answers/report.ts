@@ -50,6 +50,7 @@ export const isReport = object<ReportJson>({
   // Earlier agents do not send these.
   seeds: optional(list(object({ address: text, reason: text, detail: optional(text) }))),
   clockOffMs: optional(number),
+  examinedMs: optional(number),
   snapshots: optional(list(object({ map: text, act: oneOf("read", "write"), reason: text }))),
   brokenLinks: optional(list(object({ member: text, relay: text }))),
   halts: optional(

@@ -97,6 +97,8 @@ export const reportSchema = z.object({
     .optional(),
   /** How far its clock is ahead of other holders of its maps, or behind if negative; 0 while that does no harm. */
   clockOffMs: z.number().optional(),
+  /** How long the trials took. */
+  examinedMs: z.number().optional(),
 });
 
 export type ReportJson = z.output<typeof reportSchema>;

@@ -10,7 +10,7 @@
  */
 import type { Finding } from "./finding.ts";
 import { groupBy, isThere, traitOf } from "./groups.ts";
-import { isSilent } from "./paths.ts";
+import { isUnanswered } from "./paths.ts";
 import type { NodeReport, ReportedMember, TriedPort } from "./report.ts";
 import { shellWord } from "./shell-word.ts";
 import { namesOf, time } from "./words.ts";
@@ -102,10 +102,13 @@ export function deaths(
 
 /** The latest first. */
 function lostTo({ members, paths }: NodeReport): Lost[] {
-  const silent = new Map(paths.filter(isSilent).map(({ name, stream }) => [name, stream]));
+  const silent = new Map(paths.filter(isUnanswered).map(({ name, stream }) => [name, stream]));
   const known = new Set(names(members));
   const unlisted = paths.filter(({ name }) => !known.has(name));
-  return [...members, ...unlisted.map((path): ReportedMember => ({ ...path, state: "alive" }))]
+  return [
+    ...members,
+    ...unlisted.map(({ name, address }): ReportedMember => ({ name, address, state: "alive" })),
+  ]
     .flatMap((member): Lost[] => {
       const stream = silent.get(member.name);
       const isTried = stream !== undefined;

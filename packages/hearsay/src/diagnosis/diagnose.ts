@@ -63,7 +63,12 @@ export function diagnose(
   // A node with a problem of its own can still be cut off from others.
   const explained = found.flatMap(({ code, about }) => (code === "loop-blocked" ? [] : about));
   found.push(
-    ...deaths(reports, new Set([...explained, ...stalled]), running, noteAfterMs),
+    ...deaths(
+      reports.filter(({ name }) => !stalled.has(name)),
+      new Set([...explained, ...stalled]),
+      running,
+      noteAfterMs,
+    ),
     ...reports.flatMap((report) => failedJoins(report, refused)),
     ...reports.flatMap(failingSnapshots),
     ...reports.flatMap(wrongClock),
@@ -99,11 +104,9 @@ function agentSilent(at: string): Finding {
   };
 }
 
-/** For five seconds of its examination, which takes longer the longer the pauses are. Trials outlast a pause of less than a second. */
-function isStalled({ pauses: all }: NodeReport): boolean {
-  const during = all.filter(
-    ({ ms, agoMs }) => ms >= 1000 && agoMs < Math.min(15_000 + 2 * ms, RECENT_MS),
-  );
+/** For five seconds of its examination. Trials outlast a pause of less than a second. */
+function isStalled({ pauses: all, examinedMs = 10_000 }: NodeReport): boolean {
+  const during = all.filter(({ ms, agoMs }) => ms >= 1000 && agoMs < examinedMs);
   return during.reduce((sum, { ms }) => sum + ms, 0) > 5000;
 }
 

@@ -101,7 +101,7 @@ const WORDS = {
 };
 
 /** Nothing of the member has answered, and the path does not show why. */
-export function isSilent({ packets, stream, heard }: TriedPath): boolean {
+export function isUnanswered({ packets, stream, heard }: TriedPath): boolean {
   const isMute = stream === "refused" || stream === "reset" || stream === "malformed";
   return packets.answered === 0 && (isMute || (stream === "silent" && !heard));
 }
@@ -204,6 +204,6 @@ function faultsOf(report: NodeReport, path: TriedPath, reports: readonly NodeRep
     case "taken":
       return ["process-stuck"];
     default:
-      return isSilent(path) ? [] : ["one-way"];
+      return isUnanswered(path) ? [] : ["one-way"];
   }
 }

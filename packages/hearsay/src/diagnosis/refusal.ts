@@ -68,7 +68,8 @@ export function refusalFindings(reports: readonly NodeReport[], refused: Set<str
     const all = telling(report.refusals);
     return groupBy(all, ({ why }) => why).map((alike) => {
       const senders = new Set(alike.map(({ from }) => senderAt(from, report, reports)));
-      return { ...alike[0], name: report.name, senders: [...senders].toSorted() };
+      const [{ code, why, cure, agoMs }] = alike;
+      return { code, why, cure, agoMs, name: report.name, senders: [...senders].toSorted() };
     });
   });
   return groupBy(stars, ({ why, senders }) => JSON.stringify([why, senders])).map((alike) => {

@@ -43,6 +43,8 @@ export interface NodeReport {
   readonly seeds?: readonly ReportedSeed[];
   /** How far its clock is ahead of other holders of its maps, or behind if negative; 0 while that does no harm. */
   readonly clockOffMs?: number;
+  /** How long its trials took. Earlier versions do not report it. */
+  readonly examinedMs?: number;
 }
 
 export interface ReportedSeed {

@@ -14,7 +14,7 @@ import { HearsayError } from "../../kernel/index.ts";
 import type { Membership, MemberView, PathTried } from "../../membership/index.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Driver } from "../host/driver.ts";
-import { inTurn, nextTurn } from "./in-turn.ts";
+import { paced, nextTurn } from "./pacing.ts";
 
 /** Members that `examine` tries. Of more, it takes suspect and dead ones for half of the trials, and an even sample of the others. */
 export const MAX_TRIED = 64;
@@ -42,8 +42,9 @@ export interface Examined {
  */
 export async function examine(examined: Examined): Promise<NodeReport> {
   const { membership, driver, clock } = examined;
+  const began = clock.now();
   const own = membership.local.name;
-  const members = [...membership.members(), ...membership.gone(clock.now())];
+  const members = [...membership.members(), ...membership.gone(began)];
   const others = members.filter(({ name, state }) => name !== own && state !== "left");
   const alive = others.filter(({ state }) => state === "alive");
   const taken = new Set(alive.map(({ address }) => address));
@@ -56,7 +57,7 @@ export async function examine(examined: Examined): Promise<NodeReport> {
   const chosen = [...doubted, ...sample(alive, MAX_TRIED - doubted.length)];
   // A small cluster needs no rest.
   if (others.length > MAX_TRIED) await nextTurn(clock);
-  await inTurn(chosen, clock, async ({ name, address }) => {
+  await paced(chosen, clock, async ({ name, address }) => {
     const trial = await tried(examined, name, 0);
     if (trial !== undefined) trials.push(trial);
     // The port of a successor shows nothing about this member.
@@ -66,13 +67,14 @@ export async function examine(examined: Examined): Promise<NodeReport> {
   const report = reportOf(membership, driver.troubles, trials, members, clock.now());
   return {
     ...report,
+    examinedMs: clock.now() - began,
     members: report.members.map((member) => {
       const port = ports.get(member.name);
-      return port === undefined ? member : { ...member, port };
+      return port === undefined ? member : Object.assign(member, { port });
     }),
     paths: report.paths.map((path) => {
       const fittingBytes = sizes.get(path.name);
-      return fittingBytes === undefined ? path : { ...path, fittingBytes };
+      return fittingBytes === undefined ? path : Object.assign(path, { fittingBytes });
     }),
   };
 }

@@ -21,7 +21,7 @@ import type {
 } from "../../membership/index.ts";
 import type { Ports } from "../host/clock.ts";
 import { examine, MAX_TRIED } from "./examination.ts";
-import { inTurn, nextTurn } from "./in-turn.ts";
+import { paced, nextTurn } from "./pacing.ts";
 import type { Lifecycle } from "../lifecycle/lifecycle.ts";
 import { decodeMetadata, encodeMetadata, METADATA_TAG } from "../options/metadata.ts";
 import type { MetadataCodec } from "../options/metadata.ts";
@@ -185,7 +185,7 @@ export class NodeMembers<Metadata> {
     await nextTurn(clock);
     const halts = await life.facets
       .need("halts")
-      .gather(MAX_TRIED, (names, ask) => inTurn(names, clock, ask));
+      .gather(MAX_TRIED, (names, ask) => paced(names, clock, ask));
     const { maps } = life.facets;
     return {
       ...report,

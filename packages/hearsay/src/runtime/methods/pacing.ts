@@ -16,7 +16,7 @@ export function nextTurn(clock: Clock): Promise<void> {
   return new Promise((resolve) => clock.afterIo(resolve));
 }
 
-export async function inTurn<T>(
+export async function paced<T>(
   all: readonly T[],
   clock: Clock,
   act: (one: T) => Promise<void>,
