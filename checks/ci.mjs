@@ -35,46 +35,39 @@ const first = [
   { name: "frameworks' versions", command: ["node", "checks/frameworks/sets.mjs"], counts: false },
 ];
 
-/**
- * Lanes that wait for real clusters most of the time. The steps of a lane run one after the other.
- * @type {readonly (readonly Step[])[]}
- */
-const waiting = [
-  [tests("tests in real time", "interop", "processes")],
-  [
-    check("promises", "checks/promises/check.mjs"),
-    check("guides", "checks/guides.mjs"),
-    check("examples", "checks/examples.mjs"),
-    check("frameworks", "checks/frameworks/check.mjs"),
-  ],
-];
+const realTime = tests("tests in real time", "interop", "processes");
+const slow = tests("slow tests", "slow", "fuzz", "interop-busy");
 
 /**
- * Lanes that compute. In the gate they get the processor when the others do not need it: on a busy
- * machine, failure detectors suspect members that are alive.
- * @type {readonly (readonly Step[])[]}
+ * They wait for real clusters most of the time.
+ * @type {readonly Step[]}
  */
-const computing = [
-  [tests("slow tests", "slow", "fuzz", "interop-busy")],
-  [
-    { name: "typecheck", command: ["npm", "run", "typecheck"], counts: false },
-    // A line for each problem, with its place.
-    { name: "lint", command: [tool("oxlint"), "--deny-warnings", "--format=unix"], counts: false },
-    { name: "format", command: [tool("oxfmt"), "--check"], counts: false },
-    {
-      name: "unused code",
-      command: [tool("knip"), "--no-progress", "--no-config-hints"],
-      counts: false,
-    },
-    check("typed examples", "checks/typed-examples.mjs"),
-    check("documentation", "checks/documented.mjs"),
-    check("layers", "checks/layers.mjs"),
-    check("names", "checks/names.mjs"),
-    check("banned tokens", "checks/banned.mjs"),
-    check("waits", "checks/waits.mjs"),
-    check("docs", "checks/docs.mjs"),
-    check("tarballs", "checks/tarballs.mjs"),
-  ],
+const clusters = [
+  check("promises", "checks/promises/check.mjs"),
+  check("guides", "checks/guides.mjs"),
+  check("examples", "checks/examples.mjs"),
+  check("frameworks", "checks/frameworks/check.mjs"),
+];
+
+/** @type {readonly Step[]} */
+const sources = [
+  { name: "typecheck", command: ["npm", "run", "typecheck"], counts: false },
+  // A line for each problem, with its place.
+  { name: "lint", command: [tool("oxlint"), "--deny-warnings", "--format=unix"], counts: false },
+  { name: "format", command: [tool("oxfmt"), "--check"], counts: false },
+  {
+    name: "unused code",
+    command: [tool("knip"), "--no-progress", "--no-config-hints"],
+    counts: false,
+  },
+  check("typed examples", "checks/typed-examples.mjs"),
+  check("documentation", "checks/documented.mjs"),
+  check("layers", "checks/layers.mjs"),
+  check("names", "checks/names.mjs"),
+  check("banned tokens", "checks/banned.mjs"),
+  check("waits", "checks/waits.mjs"),
+  check("docs", "checks/docs.mjs"),
+  check("tarballs", "checks/tarballs.mjs"),
 ];
 
 /**
@@ -148,14 +141,19 @@ async function beside(steps) {
   return results;
 }
 
-/** @type {(step: Step) => Step} */
+/**
+ * A step that only computes gets the processor when the others do not need it: on a busy machine, failure detectors suspect members
+ * that are alive.
+ * @type {(step: Step) => Step}
+ */
 const yielding = (step) => ({ ...step, command: ["nice", "-n", "10", ...step.command] });
 
 async function runGate() {
   const results = await alone(first);
   // With this variable, Node needs three times as long to start. Nothing after the installation asks a registry.
   delete process.env["NODE_EXTRA_CA_CERTS"];
-  const lanes = [...waiting, ...computing.map((lane) => lane.map(yielding))];
+  // Beside the tests in real time, a worker of the slow ones can get too little time even to start, and vitest gives it up.
+  const lanes = [[realTime, yielding(slow)], clusters, sources.map(yielding)];
   return [...results, ...(await Promise.all(lanes.map(beside))).flat()];
 }
 
@@ -164,7 +162,7 @@ async function runNightly() {
   const seed = (process.env["HEARSAY_NIGHTLY"] ||= String(randomInt(1, 1e9)));
   const again = `The seed of this run: HEARSAY_NIGHTLY=${seed}\n`;
   print(again);
-  const results = await alone([...first, ...waiting.flat(), ...computing.flat(), ...nightly]);
+  const results = await alone([...first, realTime, ...clusters, slow, ...sources, ...nightly]);
   print(`\n${again}`);
   return results;
 }
