@@ -25,7 +25,7 @@ export function writeDeclarations(from, dist, names) {
   const all = subpaths.flatMap(({ exported }) => [...exported.values()]);
   for (const { declaration } of all) tree.need(declaration);
   const named = tree.nameAll(all.map(({ declaration }) => declaration));
-  write(join(dist, "types/hearsay.d.ts"), `${LIBRARIES}${tree.print(named)}`);
+  write(join(dist, "types/hearsay.d.ts"), `${LIBRARIES}${compact(tree.print(named))}`);
   for (const { name, exported } of subpaths) {
     /** @type {{ values: string[], types: string[] }} */
     const lists = { values: [], types: [] };
@@ -43,6 +43,19 @@ export type { ${lists.types.join(", ")} } from "../hearsay.js";
     write(join(dist, "cjs", `${name}.d.ts`), `export * from "../types/entry/${name}.js";\n`);
   }
   write(join(dist, "types/package.json"), '{ "type": "commonjs" }\n');
+}
+
+/**
+ * Drops what no editor shows to a user: the words on internal names, and the indentation of lines.
+ * @param {string} text
+ */
+function compact(text) {
+  const comments = /\/\*\*(?:(?!\*\/)[^])*\*\//gu;
+  return text
+    .replaceAll(comments, (comment) =>
+      /@internal\b/u.test(comment) ? "/** @internal */" : comment,
+    )
+    .replaceAll(/^ +/gmu, "");
 }
 
 /** The parts of the language that the declarations speak of, for programs whose `target` is older. */
