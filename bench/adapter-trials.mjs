@@ -1,7 +1,7 @@
 /**
  * One program with a framework's Redis adapter and with ours, on three processes, of which one is paused, one killed and one deployed.
  *
- *     npm run build && node bench/adapter-trials.mjs [TRIAL…] [--rate 100] [--seconds 5] [--rounds 3]
+ *     npm run build && node bench/adapter-trials.mjs [TRIAL…] [--rate 50] [--seconds 5] [--rounds 3]
  *
  * A trial is a file in `trials/`, which exports:
  *
@@ -26,12 +26,13 @@ import { printMachine, quantile, spread, table } from "./measure.mjs";
 import { Fleet } from "./trial-fleet.mjs";
 
 const FOLDER = join(import.meta.dirname, "trials");
+const WARM_UP = 1000;
 const PAUSE_MS = 3000;
 /** Long enough for the others to declare an instance dead. */
 const ABSENCE_MS = 12_000;
 
 const args = process.argv.slice(2);
-const rate = Number(option(args, "rate", 100));
+const rate = Number(option(args, "rate", 50));
 const seconds = Number(option(args, "seconds", 5));
 const rounds = Number(option(args, "rounds", 3));
 const all = readdirSync(FOLDER).map((file) => basename(file, ".mjs"));
@@ -62,6 +63,11 @@ class Traffic {
   constructor(trial, fleet) {
     this.trial = trial;
     this.fleet = fleet;
+  }
+
+  /** Cold code takes several times as long. */
+  async warmUp() {
+    for (let count = 0; count < WARM_UP; count++) await this.#exchange({ outcomes: {}, times: [] });
   }
 
   /** Exchanges at a steady rate until `work` is done. */
@@ -98,7 +104,7 @@ async function measure(file, side, hasFaults) {
   try {
     for (let count = 0; count < 3; count++) await fleet.add();
     const traffic = new Traffic(trial, fleet);
-    await traffic.during(sleep(2000));
+    await traffic.warmUp();
     const cpu = async () => (await fleet.cpu()) + (redis?.cpu() ?? 0);
     const before = await cpu();
     const calm = await traffic.during(sleep(seconds * 1000));

@@ -183,3 +183,19 @@ test("bentocache: a bus and a layer close before their first use, and the cache 
     expect(() => hearsayBus(node, { nam: "x" } as never)).toThrow("did you mean name?");
   });
 });
+
+test("cacheable: all read a write once it resolves, also while older messages are on their way", () =>
+  withThreeNodes(async (nodes, cluster) => {
+    const caches = nodes.map((node) => SETUPS["cacheable"]!(node)[0]!);
+    await cluster.sleep("2s");
+    // At c, the message of a comes between the value of b and the message of b.
+    cluster.links.setLatency(20, { kind: "way", from: ["a"], to: ["c"], both: false });
+    cluster.links.setLatency(14, { kind: "way", from: ["b"], to: ["c"], both: false });
+    for (let i = 0; i < 20; i++) {
+      await caches[i % 2]!.set("key", `${i}`);
+      for (let reads = 0; reads < 30 * (i % 2); reads++) {
+        expect(await caches[2]!.get("key")).toBe(`${i}`);
+        await cluster.sleep(1);
+      }
+    }
+  }));

@@ -50,6 +50,8 @@ export class HearsayProvider {
   readonly #writes = new LatestWrites();
   /** By key: the last change, until its handlers have ended. */
   readonly #turns = new Map<string, Promise<unknown>>();
+  /** The topics for deletions of those caches whose secondary store is ours. */
+  readonly #followed = new Set<string>();
   readonly #now: () => number;
 
   /** @internal */
@@ -111,6 +113,7 @@ export class HearsayProvider {
     const isUnnamed = (namespace === "keyv" || namespace === "") && !this.subscriptions.has(named);
     const topic = isUnnamed ? "cache:delete" : named;
     if (!this.subscriptions.has(topic)) return;
+    this.#followed.add(topic);
     const key = prefixed.slice(prefixed.startsWith(`${namespace}:`) ? namespace.length + 1 : 0);
     // The message for a value of another instance follows.
     if (isLocal || type === "delete") this.#writes.add(`${topic} ${key}`, this.#now(), this.id);
@@ -122,7 +125,9 @@ export class HearsayProvider {
     const { timestamp = this.#now(), providerId } = message;
     for (const [key, [deletion, notice]] of dropping(topic, message)) {
       const isLate = this.#writes.add(key, timestamp, providerId);
-      if (isLate) return this.#deliver(deletion, notice as QifiedMessage);
+      // The store may have a later value already, whose message is still on its way.
+      if (isLate || this.#followed.has(deletion))
+        return this.#deliver(deletion, notice as QifiedMessage);
     }
     this.#deliver(topic, message);
   }

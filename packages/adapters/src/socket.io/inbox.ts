@@ -41,6 +41,11 @@ export class Inbox {
     this.#ports = ports;
   }
 
+  /** Whether the sender has sent all that it had withheld for the rooms of this server. */
+  get isConfirmed(): boolean {
+    return this.#confirmed >= this.#ports.version();
+  }
+
   add(frame: Frame): void {
     // A later message came before the room had a client, so this one was emitted before, too.
     if (frame.number <= this.#delivered) return;

@@ -199,10 +199,19 @@ export class RoomChannel {
   #onDown(server: string, lost: number): void {
     const peer = this.#peers.get(server);
     this.#peers.delete(server);
+    if (this.#state !== "closed") this.#withheld.giveUp(server);
+    if (peer?.inbox.isConfirmed === false && this.#isDead(server)) this.#reportMissed(server);
     peer?.inbox.release();
     for (const servers of this.#addressers.values()) servers.delete(server);
     this.#listener.down(server);
     reportLoss(this.#program, this.#name, server, lost);
+  }
+
+  /** A server that closes has sent what it had withheld. */
+  #isDead(server: string): boolean {
+    if (this.#state !== "open") return false;
+    const members = this.#program.node.members({ gone: true });
+    return members.some(({ name, state }) => name === server && state === "dead");
   }
 
   #onValue(value: Value, server: string): void {
@@ -246,7 +255,7 @@ export class RoomChannel {
   #reportMissed(server: string): void {
     const words =
       `clients that have just joined a room may have missed events of ${server} (adapter "${this.#name}"): ` +
-      "it has learned of the room too late, because it was cut off or overloaded";
+      "it has not learned of the room in time, because it was cut off, overloaded or killed";
     const error = new HearsayError("ERR_MISSED", words, { received: server });
     this.#program.node.dispatchEvent({ type: "trouble", error });
   }

@@ -125,3 +125,23 @@ test("after a partition, the rooms that have changed meanwhile are known", async
     expect(client.got).toEqual([1]);
   });
 });
+
+test("a sender that is declared dead with a withheld event is named, and sends it in no wrong place", async () => {
+  await withServers(async ([a, b], cluster, nodes) => {
+    const codes: string[] = [];
+    nodes[1].on("trouble", ({ error }) => codes.push(error.code));
+    const client = connect(b, "tea");
+    a.to("tea").emit("x", 1);
+    a.emit("x", 2);
+    await cluster.sleep(1);
+    cluster.partition(["a"], ["b", "c"]);
+    await cluster.sleep("9s");
+    cluster.repair();
+    await cluster.sleep("40s");
+    a.to("tea").emit("x", 3);
+    await cluster.sleep("1s");
+    expect(client.got).not.toContain(1);
+    expect(client.got.at(-1)).toBe(3);
+    expect(codes).toContain("ERR_MISSED");
+  });
+});

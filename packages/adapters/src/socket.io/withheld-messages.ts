@@ -64,6 +64,15 @@ export class WithheldMessages {
     }
   }
 
+  /** A server that was gone gets none of these: later messages may have reached it already. */
+  giveUp(server: string): void {
+    for (const { byRoom } of [this.#older, this.#newer]) {
+      for (const { receivers } of [...byRoom.values()].flat()) {
+        if (!receivers.includes(server)) receivers.push(server);
+      }
+    }
+  }
+
   /** From now on the server counts as a receiver of these messages, so it gets none twice. */
   takeFor(server: string, keys: readonly number[], nowMs: number): Missed {
     const messages: Withheld[] = [];
