@@ -1,5 +1,5 @@
 import type { HearsayNode } from "hearsay";
-import type { VirtualCluster } from "hearsay/sim";
+import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { programNode } from "../node/program-node.ts";
 import { inVirtualTime, withThreeNodes } from "../test/cluster.ts";
@@ -151,3 +151,43 @@ test("wrong options are refused", () => {
     );
   }
 });
+
+test.each([1, 3, 4])("calls wait through the election after a crash, seed %i", async (seed) => {
+  const cluster = new VirtualCluster({ seed, network: { latencyMs: [1, 5] } });
+  await cluster.run(async () => {
+    const nodes = await cluster.form(["a", "b", "c"]);
+    const stores = new Map(nodes.map((node) => [node.name, open(node)]));
+    await Promise.all(Array.from(stores.values(), (store) => store.ready()));
+    await cluster.sleep("3s");
+    const owner = nodes[0].rings()[0]!.coordinator!;
+    await cluster.kill(owner);
+    stores.delete(owner);
+    const calls = [];
+    for (let i = 0; i < 60; i++) {
+      for (const store of stores.values()) calls.push(store.get("id").catch(String));
+      await cluster.sleep(10);
+    }
+    expect(new Set(await Promise.all(calls))).toEqual(new Set([null]));
+  });
+});
+
+test("an old snapshot undoes no logout, and the last one keeps the sessions", () =>
+  inVirtualTime(async (cluster) => {
+    const stores = new Map<string, Sessions>();
+    const at = (name: string) => stores.get(name)!;
+    const options = { maps: { snapshots: "data" }, discovery: "auto" } as const;
+    await cluster.form(["a", "b", "c"], options, (node) => stores.set(node.name, open(node)));
+    await Promise.all(Array.from(stores.values(), (store) => store.ready()));
+    for (const id of ["ended", "kept"]) await at("a").set(id, { user: "ann" });
+    await cluster.sleep("10s");
+    await cluster.node("a").close();
+    await at("b").destroy("ended");
+    await Promise.all(["b", "c"].map((name) => cluster.node(name).close()));
+    await cluster.restart("a");
+    await at("a").ready();
+    expect(await at("a").get("ended")).toBeNull();
+    for (const name of ["b", "c"]) await cluster.restart(name);
+    await cluster.sleep("30s");
+    expect(await at("a").get("ended")).toBeNull();
+    expect(await at("a").get("kept")).toEqual({ user: "ann" });
+  }));

@@ -67,7 +67,8 @@ export class Sessions {
     this.#map = program.node.map(store, { policy });
     this.#ttlMs = ttlMs;
     this.#timeoutMs = timeoutMs;
-    this.close = endWithNode(program, store, () => this.#map.close({ keepSnapshot: true }));
+    // An instance that others outlive deletes its snapshot: if it started first, it would accept sessions that have ended since.
+    this.close = endWithNode(program, store, () => this.#map.close());
   }
 
   /** Resolves when this instance has a copy of all sessions, and gets answers. */
@@ -161,6 +162,7 @@ function isOwnerLost({ code, mayHaveRun }: RequestError): boolean {
 }
 
 function unconfirmed(cause: HearsayError): never {
+  if (cause.code === "ERR_HANDLER") throw cause;
   const message = `this instance cannot confirm the session: ${cause.message}`;
   throw new HearsayError(cause.code, message, { cause });
 }

@@ -79,8 +79,11 @@ export class MapGroup {
     return this.#hasElders === true && !this.hasPolicy;
   }
 
-  /** @throws HearsayError `ERR_NO_OWNER`, with the reason */
-  ownerOf(key: string): string {
+  /**
+   * @param waitMs how long the call may wait
+   * @throws HearsayError `ERR_NO_OWNER`, with the reason
+   */
+  ownerOf(key: string, waitMs: number): string {
     const { self, rings } = this.#node;
     const { group } = this;
     const refusal = this.wake();
@@ -88,7 +91,7 @@ export class MapGroup {
     if (this.followsElders) return rings.followed(UPDATE_REQUESTS).owner(ownedKey(key));
     const { state, coordinator } = group;
     if (coordinator !== undefined && (coordinator !== self || !group.isClosed)) return coordinator;
-    if (state?.ledger !== undefined || state?.awaited !== undefined) throw this.#halted();
+    if (state?.ledger !== undefined || state?.awaited !== undefined) throw this.#halted(waitMs);
     // A node that may not found the group asks others, until a holder does.
     const others = group.isEligible ? [] : rings.followed(UPDATE_REQUESTS).members;
     const other = others[this.#asked++ % others.length];
@@ -145,10 +148,12 @@ export class MapGroup {
     this.#hasElders = hasElders;
   }
 
-  #halted(): HearsayError {
+  /** Without the ring "hearsay.maps" to tell a cut from an election, a call waits unless the halt is older than its time limit. */
+  #halted(waitMs: number): HearsayError {
     const { why, words, cure, missing } = this.group.halt;
     if (missing.length === 0) return this.#noOwner({ why: "notAgreed", words });
-    return this.#noOwner({ why, words: `${words}. ${cure}` });
+    const mayPass = !this.#followsRing && this.#watch.forMs < waitMs;
+    return this.#noOwner({ why: mayPass ? "notAgreed" : why, words: `${words}. ${cure}` });
   }
 
   #noOwner({ why, words }: Refused<NoOwnerReason>): HearsayError {

@@ -129,7 +129,7 @@ export class OwnUpdates {
       const ownerOf = (): string => {
         const holders = this.#holders();
         if (ruleOf(holders) !== rule) throw OTHER_RULES;
-        return holders.ownerOf(asked.key);
+        return holders.ownerOf(asked.key, options.timeoutMs);
       };
       try {
         const value = { ...asked, rule };
