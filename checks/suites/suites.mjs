@@ -47,8 +47,14 @@ import { startNode } from "./node";
 describe("@hearsay/adapters/socket.io", () => testSuite(startNode));
 `,
     },
-    // It compares the words of an error.
-    skipped: { "test/index.ts": ["sends an event but timeout if one server does not respond"] },
+    // The first compares the words of an error. The others read private fields of socket.io's own adapter.
+    skipped: {
+      "test/index.ts": [
+        "sends an event but timeout if one server does not respond",
+        "broadcasts with multiple acknowledgements",
+        "returns all socket instances",
+      ],
+    },
     command: ["mocha", "--exit", "--import=tsx", "run.ts"],
   },
   "express-rate-limit": {
