@@ -43,7 +43,8 @@ export type EdgeCode =
   | "ERR_TOO_SLOW"
   | "ERR_TOO_MANY_CONNECTIONS"
   | "ERR_TOO_MANY_REQUESTS"
-  | "ERR_TOO_MANY_STREAMS";
+  | "ERR_TOO_MANY_STREAMS"
+  | "ERR_VALUE_TOO_LARGE";
 
 type Status =
   | 400
@@ -89,6 +90,7 @@ const EDGE_STATUS: Readonly<Record<EdgeCode, Status>> = {
   ERR_TOO_MANY_CONNECTIONS: 503,
   ERR_TOO_MANY_REQUESTS: 429,
   ERR_TOO_MANY_STREAMS: 503,
+  ERR_VALUE_TOO_LARGE: 413,
 };
 
 const LIBRARY_STATUS: Readonly<Partial<Record<ErrorCode, Status>>> = {

@@ -27,7 +27,15 @@ import { isTurnOver, nextTurn } from "./turns.ts";
 /** Bytes of one value of a map, in JSON. */
 const MAX_VALUE_BYTES = 65_536;
 
-const OWNER_ERRORS = ["ERR_NO_OWNER", "ERR_UNANSWERED", "ERR_TIMEOUT"] as const;
+/** Bytes of the old and of the new value in a conditional write, and of one that is read with `latest`. Larger ones are refused with `ERR_VALUE_TOO_LARGE`: their way to the owner would delay probes. */
+const MAX_COMPARED_BYTES = 8 * 1024;
+
+const OWNER_ERRORS = [
+  "ERR_NO_OWNER",
+  "ERR_UNANSWERED",
+  "ERR_TIMEOUT",
+  "ERR_VALUE_TOO_LARGE",
+] as const;
 const UPDATE_ERRORS = [...WRITE_ERRORS, ...OWNER_ERRORS, "ERR_NOT_UPDATED"] as const;
 
 const latestQuery = {
@@ -56,6 +64,7 @@ function readingKeyRoute(node: MapNode): Route {
     handle: async ({ params: { map, key }, query: { conflict, latest }, answerHeaders }) => {
       const open = await readyMap(node, map, conflict);
       if (isTurnOver()) await nextTurn();
+      if (latest === "true") checkComparable(key, open?.get(key));
       const values = latest === "true" ? [await open?.latest(key)] : (open?.all(key) ?? []);
       const [value] = values;
       if (isTurnOver()) await nextTurn();
@@ -144,7 +153,9 @@ async function swap(
     const why = "a conditional write waits for the map's owner, not for copies";
     throw new ApiError("ERR_QUERY", `copies: expected none, got ${copies}: ${why}`);
   }
-  // Large values are converted several times on their way to the owner and back: not all in one turn.
+  checkComparable(key, value);
+  checkComparable(key, map.get(key));
+  // Values are converted several times on their way to the owner and back: not all in one turn.
   const change = async (present: unknown): Promise<unknown> => {
     if (isTurnOver()) await nextTurn();
     requireConditions(request, present === undefined ? undefined : entityTagOf(present));
@@ -155,6 +166,16 @@ async function swap(
     if (error instanceof SyntaxError) throw notJson(map.name, key);
     refusedByOwner(error);
   });
+}
+
+/** @throws ApiError `ERR_VALUE_TOO_LARGE` */
+function checkComparable(key: string, value: unknown): void {
+  const bytes = Buffer.byteLength(JSON.stringify(value) ?? "");
+  if (bytes <= MAX_COMPARED_BYTES) return;
+  const rule = `at most ${MAX_COMPARED_BYTES} bytes for conditions and for latest`;
+  const advice = "put large data under a key of its own, and swap a value that names this key";
+  const message = `value of ${JSON.stringify(key)}: expected ${rule}, got ${bytes}; ${advice}`;
+  throw new ApiError("ERR_VALUE_TOO_LARGE", message);
 }
 
 /** The owner refuses because of the value or of its room. That is a conflict, and no fault of a server. */

@@ -83,6 +83,7 @@ describe("a conditional header", () => {
     expect(await statusOf("PUT", { "if-match": etag.slice(1, -1) }, "2")).toBe(400);
     expect(await statusOf("PUT", { "if-match": `"a", ${etag}` }, "3")).toBe(200);
     expect(await statusOf("DELETE", { "if-match": etag })).toBe(412);
+    expect(await statusOf("PUT", { "if-match": "*" }, `"${"x".repeat(8191)}"`)).toBe(413);
     expect(await node.map("cas").latest("k")).toBe(3);
     expect(await statusOf("DELETE", { "if-match": "*" })).toBe(200);
     expect(await statusOf("GET", {})).toBe(404);

@@ -1,0 +1,233 @@
+/**
+ * No request hurts membership: each route of the agent's own OpenAPI document is asked at the largest state, and its longest turn of the
+ * event loop is measured. A new route is asked without a change here, and fails until it gets a request that it accepts.
+ *
+ * `HEARSAY_NIGHTLY=1 npm test -- route-turns` prints the figures of docs/http-api.md.
+ */
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { isNightly, lacks, sized } from "../scripts/gate.mjs";
+import { DENSE_VALUE, FullAgent, KEY } from "./test/full-agent.ts";
+import { lacksSerf } from "./test/serf.ts";
+import { until } from "./test/until.ts";
+
+const SIZES = sized(
+  { heapMiB: 64, members: 100, largeValues: 230, elements: 500, maps: 20 },
+  { heapMiB: 300, members: 1000, largeValues: 1000, elements: 5000, maps: 100 },
+);
+/** Other processes also slow down the CPU that this one gets, through its caches. */
+const BOUND_MS = sized(50, 20);
+/** The library does their work in one turn, so they miss the bound; docs/http-api.md says so. These bounds keep them from growing. */
+const LONGER_BOUNDS_MS: Readonly<Record<string, number>> = {
+  "POST /v1/join": 500,
+  "POST /v1/members/{name}/view": 250,
+  "POST /v1/requests/{name}": 100,
+  "POST /v1/requests/{name}/parts": 100,
+};
+/** The collector and the gossip have long turns of their own, but not three times in a row. */
+const TRIES = 3;
+
+const OTHER_KEY = Buffer.alloc(16, 2).toString("base64");
+const fingerprintOf = (key: string): string =>
+  createHash("sha256").update(Buffer.from(key, "base64")).digest("hex").slice(0, 16);
+
+const PARAMS: Readonly<Record<string, string>> = {
+  ...{ aggregate: "rss", counter: "counter", element: "e", fingerprint: fingerprintOf(OTHER_KEY) },
+  ...{ id: "none", key: "k0", lease: "none", map: "large", member: "full", name: "serf" },
+  ...{ ring: "ring", room: "room", set: "set", topic: "topic" },
+};
+
+/** One way to ask a route. A stream is read to the end of its first event. */
+interface Asking {
+  /** In the place of the route's path with `PARAMS`; if it begins with `?`, behind it. */
+  readonly path?: string;
+  readonly body?: unknown;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** The code of its refusal, for a route that is not served here. */
+  readonly refusal?: string;
+  readonly before?: () => Promise<unknown>;
+}
+
+const DENSE: unknown = JSON.parse(DENSE_VALUE);
+const SWAPPED = "/v1/maps/large/keys/swapped";
+/** Conditions take values of 8 KiB. */
+const SWAPPED_VALUE = (DENSE as unknown[]).slice(0, 900);
+const setSwapped = () => agent.text("PUT", SWAPPED, JSON.stringify(SWAPPED_VALUE));
+const UNKNOWN_ID = { body: 1, refusal: "ERR_NOT_FOUND" };
+const installKey = () => agent.text("POST", "/v1/keys", JSON.stringify({ key: OTHER_KEY }));
+
+/** By method and path. All other routes are asked once, without query and body. */
+const askings = (): Readonly<Record<string, readonly Asking[]>> => ({
+  "GET /v1/maps/{map}": [
+    {},
+    { path: "/v1/maps/small" },
+    { path: "/v1/maps/small?limit=100&prefix=c" },
+  ],
+  "GET /v1/maps/{map}/changes": [{}, { path: "/v1/maps/small/changes" }],
+  "GET /v1/maps/{map}/keys/{key}": [{}, { path: `${SWAPPED}?latest=true`, before: setSwapped }],
+  "PUT /v1/maps/{map}/keys/{key}": [
+    { body: DENSE },
+    { path: SWAPPED, body: SWAPPED_VALUE, headers: { "if-match": "*" }, before: setSwapped },
+  ],
+  "POST /v1/maps/{map}/keys/{key}/add": [{ path: "/v1/maps/large/keys/n/add", body: {} }],
+  "POST /v1/counters/{counter}": [{ body: {} }],
+  "PUT /v1/state/keys/{key}": [{ body: DENSE }],
+  "POST /v1/topics/{topic}": [{ body: "x".repeat(1_000_000) }],
+  "PUT /v1/tags": [{ body: { tags: { role: "web" } } }],
+  "PATCH /v1/tags": [{ body: { set: { dc: "east" } } }],
+  "POST /v1/join": [{ body: { addresses: [agent.serf.address] } }],
+  "POST /v1/members/{name}/force-leave": [{ refusal: "ERR_MEMBER_ALIVE" }],
+  "POST /v1/serf/queries/{name}": [{ body: { timeoutMs: 200 } }],
+  "POST /v1/serf/answers/{id}": [UNKNOWN_ID],
+  "POST /v1/keys": [{ body: { key: OTHER_KEY } }],
+  "PUT /v1/keys/primary": [{ body: { fingerprint: fingerprintOf(KEY) } }],
+  "DELETE /v1/keys/{fingerprint}": [{ before: installKey }],
+  "DELETE /v1/rings/{ring}": [{ before: () => agent.text("PUT", "/v1/rings/ring") }],
+  "POST /v1/leases/{lease}": [{ refusal: "ERR_LEASE_OVER" }],
+  "POST /v1/requests/{name}": [{ path: "/v1/requests/echo?member=full", body: DENSE }],
+  "POST /v1/requests/{name}/parts": [{ path: "/v1/requests/echo/parts?member=full", body: DENSE }],
+  // The two before are answered through the first of these.
+  "POST /v1/answers/{id}": [UNKNOWN_ID],
+  "POST /v1/answers/{id}/error": [{ ...UNKNOWN_ID, body: { message: "no" } }],
+  "PUT /v1/tracked/{id}": [UNKNOWN_ID],
+  // It waits for the next result of the cluster.
+  "GET /v1/aggregates/{aggregate}": [{ before: () => agent.text("POST", "/v1/aggregates/rss") }],
+});
+
+/** They are no part of the API's document. */
+const DASHBOARD = ["/", "/page/dashboard.js", "/page/dashboard.css", "/v1/dashboard/serf"];
+const LEAVE = "POST /v1/leave";
+
+let agent: FullAgent;
+
+const lacksMeter = lacks(
+  existsSync("/proc/thread-self/schedstat") ? undefined : "this is no Linux",
+);
+
+describe.skipIf(lacksSerf || lacksMeter)("an agent with full maps and many members", () => {
+  beforeAll(async () => {
+    agent = new FullAgent(SIZES.heapMiB);
+    await agent.fill(SIZES);
+    report(`${agent.smallKeys} small keys`);
+    void answerRequests().catch(() => {});
+  }, 900_000);
+
+  afterAll(() => agent.end());
+
+  it("has short turns for every route", { timeout: 900_000 }, async () => {
+    let routes: string[] = [];
+    await measure("GET /openapi.json, the first time", async () => {
+      const { paths } = JSON.parse(await agent.text("GET", "/openapi.json"));
+      routes = Object.entries<object>(paths).flatMap(([path, methods]) => {
+        return Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`);
+      });
+    });
+    const special = askings();
+    expect(routes).toEqual(expect.arrayContaining([LEAVE, ...Object.keys(special)]));
+    // Deletions come last, so that the others find something.
+    const isDeletion = (route: string): number => Number(route.startsWith("DELETE"));
+    const all = [...routes, ...DASHBOARD.map((path) => `GET ${path}`)];
+    for (const route of all.toSorted((a, b) => isDeletion(a) - isDeletion(b))) {
+      for (const asking of route === LEAVE ? [] : (special[route] ?? [{}])) {
+        const label = [route, asking.path ?? "", ...Object.keys(asking.headers ?? {})].join(" ");
+        await measure(label, () => ask(route, asking), LONGER_BOUNDS_MS[route]);
+      }
+    }
+  });
+
+  it("has short turns under pipelined requests", async () => {
+    await measure("pipelined requests", async () => {
+      const lines = ["GET /openapi.json", "GET /v1/members", ...Array(98).fill("GET /health")];
+      const requests = Array.from(
+        { length: sized(300, 2000) },
+        (_, i) => [lines[i % 100]] as const,
+      );
+      const sockets = Array.from({ length: sized(4, 16) }, () => agent.pipeline(requests));
+      for (const text of await Promise.all(sockets.map((socket) => socket.toArray()))) {
+        expect(text.join("").split("HTTP/1.1 200").length - 1).toBe(requests.length);
+      }
+    });
+  });
+
+  it("has short turns, and enough memory, for many readers of its maps that stall", async () => {
+    await measure("stalled readers", async () => {
+      const sockets = Array.from({ length: sized(16, 200) }, (_, i) => {
+        return agent.pipeline([[`GET /v1/maps/${i % 2 === 0 ? "large" : "small"}`]]);
+      });
+      await Promise.all(sockets.map((socket) => once(socket, "readable")));
+      const { entries } = JSON.parse(await agent.text("GET", `/v1/maps/small?limit=1000`));
+      expect(entries).toHaveLength(1000);
+      for (const socket of sockets) socket.destroy();
+    });
+  });
+
+  it("lists a whole map, sorted", async () => {
+    const { entries } = JSON.parse(await agent.text("GET", "/v1/maps/small"));
+    const keys: string[] = entries.map(({ key }: { key: string }) => key);
+    expect(keys).toHaveLength(agent.smallKeys);
+    expect(keys.every((key, i) => i === 0 || keys[i - 1]! < key)).toBe(true);
+  });
+
+  it("has answered Serf's probes all the time, and leaves when it is asked to", async () => {
+    const { asked, answeredMs } = agent.probes;
+    const slowest = Math.round(Math.max(...answeredMs));
+    report(`${answeredMs.length} of ${asked} probes answered, the slowest in ${slowest} ms`);
+    expect((await agent.serf.member("full"))?.status).toBe("alive");
+    // Serf waits 500 ms for each, which a busy machine can miss. The last ones are on their way.
+    expect.soft(answeredMs.length).toBeGreaterThanOrEqual(sized(2, asked - 5));
+    await agent.longestTurn();
+    expect(await agent.text("POST", "/v1/leave")).toContain('"told":');
+    await until("the agent ends", 60_000, () => agent.command.status === 0);
+    const turnMs = Number([...agent.command.stderr.matchAll(/^turn (.+)$/gmu)].at(-1)?.[1]);
+    report(`${turnMs.toFixed(1)}\t${LEAVE}`);
+  });
+});
+
+function report(figure: string): void {
+  if (isNightly) process.stdout.write(`${figure}\n`);
+}
+
+async function measure(
+  label: string,
+  work: () => Promise<void>,
+  boundMs: number = BOUND_MS,
+): Promise<void> {
+  const turns: number[] = [];
+  while (turns.length < TRIES && turns.every((ms) => ms > boundMs)) {
+    await agent.longestTurn();
+    await work();
+    turns.push(await agent.longestTurn());
+  }
+  report(`${turns.map((ms) => ms.toFixed(1)).join(" ")}\t${label}`);
+  expect.soft(turns.at(-1), label).toBeLessThanOrEqual(boundMs);
+}
+
+async function ask(
+  route: string,
+  { path = "", body, headers, refusal, before }: Asking,
+): Promise<void> {
+  const [method, pattern] = route.split(" ") as [string, string];
+  const usual = pattern.replaceAll(/\{(\w+)\}/gu, (_, name: string) => PARAMS[name] ?? name);
+  await before?.();
+  const target = path.startsWith("/") ? path : usual + path;
+  const answer = await agent.open(method, target, JSON.stringify(body), headers);
+  const isStream = answer.headers["content-type"] === "text/event-stream";
+  let end = "";
+  for await (const piece of answer) {
+    const text = end + piece;
+    end = text.slice(-300);
+    if (isStream && text.includes("\n\n")) break;
+  }
+  if (refusal === undefined) expect.soft(answer.statusCode, `${route}: ${end}`).toBe(200);
+  else expect.soft(end, route).toContain(refusal);
+}
+
+/** The handler `echo`, as a client. */
+async function answerRequests(): Promise<void> {
+  for await (const piece of await agent.open("POST", "/v1/handlers/echo")) {
+    const [, id] = /"type":"request","id":"([^"]+)"/u.exec(piece) ?? [];
+    if (id !== undefined) await agent.text("POST", `/v1/answers/${id}`, DENSE_VALUE);
+  }
+}

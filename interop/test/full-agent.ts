@@ -1,0 +1,154 @@
+/**
+ * An agent with a capped heap, full maps and many members, whose turns are measured while a Serf agent probes it.
+ *
+ *     ghosts ──"ping it for me"──▶ serf ──ping──▶ agent ◀──HTTP── test
+ *
+ * Left to itself, Serf would probe one member in a thousand once in a thousand rounds.
+ */
+import { spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { Agent, request } from "node:http";
+import type { IncomingMessage } from "node:http";
+import { connect } from "node:net";
+import type { Socket } from "node:net";
+import { fileURLToPath } from "node:url";
+import { HearsayCommand } from "./hearsay-command.ts";
+import { SerfAgent } from "./serf.ts";
+import { until } from "./until.ts";
+
+export interface Sizes {
+  readonly heapMiB: number;
+  readonly members: number;
+  /** Values of 60 KB in the map `large`. */
+  readonly largeValues: number;
+  readonly elements: number;
+  readonly maps: number;
+}
+
+export const KEY = Buffer.alloc(16, 1).toString("base64");
+/** The largest value, in the form that costs most to read. */
+export const DENSE_VALUE = JSON.stringify(Array.from({ length: 7300 }, (_, i) => ({ a: i % 100 })));
+
+const GHOSTS = fileURLToPath(new URL("ghosts.mjs", import.meta.url));
+const METER = new URL("turn-meter.mjs", import.meta.url).href;
+const WRITES_AT_ONCE = 500;
+
+export class FullAgent {
+  readonly command: HearsayCommand;
+  serf!: SerfAgent;
+  /** Keys of the map `small`, which takes all room that is left. */
+  smallKeys = 0;
+  #ghosts: ChildProcess | undefined;
+  #told = "";
+  #port = 0;
+  readonly #client = new Agent({ keepAlive: true });
+
+  constructor(heapMiB: number) {
+    const engine = [`--max-old-space-size=${heapMiB}`, `--import=${METER}`];
+    const places = ["--bind", "127.0.0.1:0", "--http", "127.0.0.1:0", "--http-rate", "1000000"];
+    const flags = ["--name", "full", "--encrypt", KEY, "--coordinates", "--ready-json"];
+    this.command = new HearsayCommand((...line) => line, ...engine, "agent", ...places, ...flags);
+  }
+
+  async fill({ members, largeValues, elements, maps }: Sizes): Promise<void> {
+    await until("the agent is ready", 30_000, () => this.command.stdout.includes("\n"));
+    const { address, http } = JSON.parse(this.command.stdout) as { address: string; http: string };
+    this.#port = Number(http.split(":")[1]);
+    const text = JSON.stringify("x".repeat(60_000));
+    // Keys come in no order, and have long beginnings in common.
+    const name = (i: number): string => `customers:sessions:${(i * 7919) % 1_048_573}`;
+    await this.#put(16, (i) => [`/v1/state/keys/k${i}`, DENSE_VALUE]);
+    await this.#put(largeValues, (i) => [`/v1/maps/large/keys/k${i}`, i < 8 ? DENSE_VALUE : text]);
+    await this.#put(elements, (i) => [`/v1/sets/set/elements/${name(i)}`, ""]);
+    this.smallKeys = await this.#put(1 << 20, (i) => [`/v1/maps/small/keys/${name(i)}`, "1"]);
+    // Room for the writes of the test, and for further maps. These come last, since they slow down each write.
+    for (let i = 0; i < 2 + maps / 50; i++)
+      await this.text("DELETE", `/v1/maps/large/keys/k${8 + i}`);
+    await this.#put(maps, (i) => [`/v1/maps/map-${i}/keys/k`, "1"]);
+    this.serf = await SerfAgent.start(
+      "serf",
+      {},
+      "-profile=lan",
+      `-encrypt=${KEY}`,
+      `-join=${address}`,
+    );
+    const probe = { via: this.serf.address, name: "full", address };
+    const how = { host: "127.0.0.1", anyPorts: true, key: KEY, tagBytes: 400, probe };
+    const line = JSON.stringify({ ...how, count: members - 2, tell: [address, this.serf.address] });
+    this.#ghosts = spawn(process.execPath, [GHOSTS, line], {
+      stdio: ["ignore", "pipe", "inherit"],
+    });
+    this.#ghosts.stdout?.on("data", (chunk: Buffer) => (this.#told += chunk.toString()));
+    await until(`${members} members, and an answered probe`, 120_000, async () => {
+      const stats = JSON.parse(await this.text("GET", "/v1/stats"));
+      return stats.members.alive === members && this.probes.answeredMs.length > 0;
+    });
+    // Until here, Serf itself was busy with the new members.
+    this.#told = "";
+  }
+
+  /** What Serf was asked to probe, and how long each answer took. */
+  get probes(): { asked: number; answeredMs: number[] } {
+    const answeredMs = [...this.#told.matchAll(/^answered (.+)\n/gmu)].map(([, ms]) => Number(ms));
+    return { asked: this.#told.match(/^asked$/gmu)?.length ?? 0, answeredMs };
+  }
+
+  /** The ms of CPU time of the longest turn since the last call. */
+  async longestTurn(): Promise<number> {
+    const from = this.command.stderr.length;
+    const found = (): string | undefined =>
+      /^turn (.+)\n/mu.exec(this.command.stderr.slice(from))?.[1];
+    this.command.kill("SIGUSR2");
+    // An answer takes a turn, in which the signal is handled too. That is quicker than a poll.
+    await this.text("GET", "/health");
+    await until("the agent reports its turns", 30_000, () => found() !== undefined);
+    return Number(found());
+  }
+
+  async open(method: string, path: string, body = "", more = {}): Promise<IncomingMessage> {
+    const headers = { "content-type": "application/json", ...more };
+    const options = { host: "127.0.0.1", port: this.#port, agent: this.#client };
+    const [answer] = await once(
+      request({ ...options, method, path, headers }).end(body),
+      "response",
+    );
+    return (answer as IncomingMessage).setEncoding("utf8");
+  }
+
+  async text(method: string, path: string, body?: string): Promise<string> {
+    return (await (await this.open(method, path, body)).toArray()).join("");
+  }
+
+  /** Sends all requests at once, on a connection of their own. */
+  pipeline(requests: readonly (readonly [line: string, body?: string])[]): Socket {
+    const texts = requests.map(([line, body = ""]) => {
+      return `${line} HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+    });
+    return connect(this.#port, "127.0.0.1").setEncoding("latin1").end(texts.join(""));
+  }
+
+  end(): void {
+    this.command.kill();
+    this.serf?.kill();
+    this.#ghosts?.kill("SIGKILL");
+    this.#client.destroy();
+  }
+
+  /** Writes until the agent is full, and returns how many writes it took. */
+  async #put(count: number, write: (i: number) => [path: string, body: string]): Promise<number> {
+    let done = 0;
+    while (done < count) {
+      const length = Math.min(WRITES_AT_ONCE, count - done);
+      const writes = Array.from({ length }, (_, i) => write(done + i));
+      const socket = this.pipeline(writes.map(([path, body]) => [`PUT ${path}`, body]));
+      const answers = (await socket.toArray()).join("");
+      const taken = answers.split("HTTP/1.1 200").length - 1;
+      done += taken;
+      if (taken === length) continue;
+      if (count === 1 << 20 && answers.includes("ERR_QUEUE_FULL")) break;
+      throw new Error(`a write was refused: ${answers.slice(-300)}`);
+    }
+    return done;
+  }
+}
