@@ -21,6 +21,9 @@ import { readDeclarations } from "./declaration-file.mjs";
  * @property {string} comment Of the export alone, such as that a name is deprecated.
  */
 
+export const COMMENTS = /\/\*\*(?:(?!\*\/)[^])*\*\/\n?/gu;
+const CLASS = /^(?:export )?declare (?:abstract )?class /mu;
+
 export class DeclarationTree {
   #folder;
   /** @type {Map<string, DeclarationFile>} */
@@ -96,11 +99,33 @@ export class DeclarationTree {
   }
 
   /**
+   * What a program can meet in an editor: the exports and what they refer to, but for classes that are neither exported nor extended.
+   * @param {Iterable<Declaration>} exported
+   * @returns {Set<Declaration>}
+   */
+  shownWith(exported) {
+    const shown = new Set(exported);
+    // A set grows while it is walked.
+    for (const { file, statements } of shown) {
+      for (const { text, words } of statements) {
+        for (const { at, name } of words) {
+          const other = this.#find(file, name);
+          const isClass = other?.statements.some((one) => CLASS.test(one.text));
+          if (other && (!isClass || text.endsWith("extends ", at))) shown.add(other);
+        }
+      }
+    }
+    return shown;
+  }
+
+  /**
    * @param {ReadonlyMap<Declaration, string>} named
+   * @param {ReadonlySet<Declaration>} shown The others lose their comments.
    * @returns {string} All that is kept, as one file.
    */
-  print(named) {
-    const texts = this.#sorted().flatMap(({ file, statements }) => {
+  print(named, shown) {
+    const texts = this.#sorted().flatMap((declaration) => {
+      const { file, statements } = declaration;
       return statements.map(({ text, words }) => {
         let renamed = text;
         for (const { at, name } of words.toReversed()) {
@@ -108,7 +133,7 @@ export class DeclarationTree {
           const now = (other && named.get(other)) ?? name;
           if (now !== name) renamed = renamed.slice(0, at) + now + renamed.slice(at + name.length);
         }
-        return renamed;
+        return shown.has(declaration) ? renamed : renamed.replaceAll(COMMENTS, "");
       });
     });
     return `${texts.join("\n")}\nexport {};\n`;

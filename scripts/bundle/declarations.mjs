@@ -12,7 +12,7 @@
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { DeclarationTree } from "./declaration-tree.mjs";
+import { COMMENTS, DeclarationTree } from "./declaration-tree.mjs";
 
 /**
  * @param {string} from The folder of the compiler's declarations.
@@ -25,7 +25,8 @@ export function writeDeclarations(from, dist, names) {
   const all = subpaths.flatMap(({ exported }) => [...exported.values()]);
   for (const { declaration } of all) tree.need(declaration);
   const named = tree.nameAll(all.map(({ declaration }) => declaration));
-  write(join(dist, "types/hearsay.d.ts"), `${LIBRARIES}${compact(tree.print(named))}`);
+  const shown = tree.shownWith(all.map(({ declaration }) => declaration));
+  write(join(dist, "types/hearsay.d.ts"), `${LIBRARIES}${compact(tree.print(named, shown))}`);
   for (const { name, exported } of subpaths) {
     /** @type {{ values: string[], types: string[] }} */
     const lists = { values: [], types: [] };
@@ -50,10 +51,9 @@ export type { ${lists.types.join(", ")} } from "../hearsay.js";
  * @param {string} text
  */
 function compact(text) {
-  const comments = /\/\*\*(?:(?!\*\/)[^])*\*\//gu;
   return text
-    .replaceAll(comments, (comment) =>
-      /@internal\b/u.test(comment) ? "/** @internal */" : comment,
+    .replaceAll(COMMENTS, (comment) =>
+      /@internal\b/u.test(comment) ? "/** @internal */\n" : comment,
     )
     .replaceAll(/^ +/gmu, "");
 }
