@@ -173,7 +173,7 @@ const GROUPS: readonly Group[] = [
   },
   {
     title: "node.map(name, options)",
-    from: [["runtime/maps/maps.ts", "MapOptions"]],
+    from: [["runtime/maps/open-options.ts", "MapOptions"]],
   },
   {
     title: "map.set(key, value, options)",

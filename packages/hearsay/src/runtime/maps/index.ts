@@ -16,6 +16,6 @@ export type { SetChange } from "./set.ts";
 export type { ClearOptions, KeyOptions } from "./key-options.ts";
 export type { CloseOptions, MapView } from "./shared-value.ts";
 export { Maps } from "./maps.ts";
-export type { MapOptions } from "./maps.ts";
+export type { MapOptions } from "./open-options.ts";
 export { NO_SNAPSHOTS } from "./snapshots.ts";
 export type { SnapshotStats } from "./snapshots.ts";

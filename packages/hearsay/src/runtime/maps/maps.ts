@@ -6,7 +6,7 @@
  * A name has one kind. Opening it as another kind is an error; a node that shares it as another kind is reported.
  * @module
  */
-import { checkNames, HearsayError, optionError } from "../../kernel/index.ts";
+import { HearsayError } from "../../kernel/index.ts";
 import type { NodeEvent, Rng } from "../../kernel/index.ts";
 import {
   checkStoreName,
@@ -18,9 +18,7 @@ import {
 import type { MapEvent, KindNames } from "../../replication/index.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Facet } from "../facets/facet.ts";
-import { resolveRingOptions } from "../ownership/ring-options.ts";
-import type { ResolvedRingOptions, RingPolicy } from "../ownership/ring-options.ts";
-import type { TopicEncoding } from "../topics/topic-encoding.ts";
+import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
 import { ClockReports } from "./clock-reports.ts";
 import { ReplicatedCounter } from "./counter.ts";
 import { KindReports, wordsOf } from "./kind-reports.ts";
@@ -36,35 +34,13 @@ import { MapWrites } from "./map-writes.ts";
 import type { AskedWrite } from "./map-writes.ts";
 import { checkWriteOptions } from "./write-options.ts";
 import { ReplicatedMap } from "./map.ts";
-import type { MergeValues } from "./map.ts";
 import { OpenMap } from "./open-map.ts";
 import type { AnyShared } from "./open-map.ts";
+import { checkMapOptions } from "./open-options.ts";
+import type { MapOptions } from "./open-options.ts";
 import { ReplicatedSet } from "./set.ts";
 import type { CloseOptions, MapView, SharedPorts } from "./shared-value.ts";
 import type { Snapshots } from "./snapshots.ts";
-
-/** Options of one shared map. */
-export interface MapOptions<V> {
-  /** Two functions between a value and its bytes; the same on every node. @default JSON */
-  readonly encoding?: TopicEncoding<V>;
-  /**
-   * What happens to concurrent writes of a key; the same on every node. `last-writer-wins`: the later write stays, the other one
-   * is lost. `observed-remove`: both values stay until a node that has seen them writes the key, and a value survives a
-   * deletion by a node that had not seen it. @default the kind of the open map, or else "last-writer-wins"
-   */
-  readonly conflict?: "last-writer-wins" | "observed-remove";
-  /**
-   * With `observed-remove`: makes one value of several, for `get`, `entries` and watchers. It runs at every read and writes
-   * nothing: the next `set` settles the conflict for all nodes. The result must not depend on the order of the values.
-   * @default the latest value
-   */
-  readonly merge?: MergeValues<V>;
-  /**
-   * Which side of a cut answers `update`, `add` and `latest`; the same on every node. The holders vote from the moment when they open
-   * the map. @default that of the ring "hearsay.maps"
-   */
-  readonly policy?: RingPolicy;
-}
 
 export interface MapsPorts extends LastWritesPorts {
   readonly options: ResolvedMaps;
@@ -86,12 +62,6 @@ const MAX_MAPS = 1024;
 /** After this time without a message of another node that has it, a map that is only held can make room for another. */
 const HELD_MS = 60_000;
 const HOLD_AGAIN_MS = 1000;
-const MAP_OPTIONS: Readonly<Record<keyof MapOptions<unknown>, true>> = {
-  encoding: true,
-  conflict: true,
-  merge: true,
-  policy: true,
-};
 const TWO_32 = 0x1_0000_0000;
 
 export class Maps implements Facet {
@@ -142,12 +112,9 @@ export class Maps implements Facet {
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
   map<V>(name: string, options: MapOptions<V>): ReplicatedMap<V> {
-    checkNames(options, MAP_OPTIONS, "map");
-    const { encoding, conflict, merge, policy } = options;
-    const kind = KIND_NAMES[checkConflict(conflict, merge)];
+    const { kind, own } = checkMapOptions(options);
+    const { encoding, conflict, merge } = options;
     checkStoreName(kind, name);
-    if (encoding !== undefined) checkEncoding(encoding);
-    const own = policy === undefined ? undefined : resolveRingOptions({ policy });
     if (own !== undefined) this.#needUpdates();
     const known = this.#used(name);
     const isOfKind = conflict === undefined || conflict === known?.kind.label;
@@ -506,23 +473,4 @@ export class Maps implements Facet {
 
 function newReplica(rng: Rng): string {
   return `${rng.below(TWO_32).toString(36)}${rng.below(0x1_0000).toString(36)}`;
-}
-
-/** @throws HearsayError `ERR_OPTION` */
-function checkConflict<V>(
-  conflict: MapOptions<V>["conflict"] = "last-writer-wins",
-  merge: MergeValues<V> | undefined,
-): "last-writer-wins" | "observed-remove" {
-  if (conflict !== "last-writer-wins" && conflict !== "observed-remove") {
-    throw optionError("conflict", '"last-writer-wins" or "observed-remove"', conflict);
-  }
-  if (merge === undefined) return conflict;
-  if (typeof merge !== "function") throw optionError("merge", "a function", merge);
-  if (conflict === "observed-remove") return conflict;
-  throw optionError("merge", "none where the last writer wins", "a function");
-}
-
-function checkEncoding<V>(encoding: TopicEncoding<V>): void {
-  if (typeof encoding?.encode === "function" && typeof encoding.decode === "function") return;
-  throw optionError("encoding", "an object with functions encode and decode", encoding);
 }
