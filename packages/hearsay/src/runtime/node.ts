@@ -294,7 +294,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
 
   /** The maps, sets and counters that this node has open. */
   maps(): MapView[] {
-    return this.heldMaps().map((held) => held.view());
+    return this.#life.facets.maps?.views() ?? [];
   }
 
   /** @internal The agent makes the views one by one: each names all holders. */

@@ -158,6 +158,11 @@ export class Maps implements Facet {
     return { open: this.#open.size, loading: loading.length };
   }
 
+  views(): MapView[] {
+    return this.held().map((held) => held.view());
+  }
+
+  /** @internal */
   held(): { readonly name: string; view(): MapView }[] {
     return [...this.#open.values()].map(({ shared }) => shared);
   }
