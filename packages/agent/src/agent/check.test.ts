@@ -119,6 +119,7 @@ it.each([
   ["--keyring=DIR/none", 2, "--keyring: there is no"],
   [`--keyring=DIR/no/keys --encrypt=${KEY}`, 1, "--keyring: cannot write"],
   ["--record=DIR/no/r", 1, "--record: cannot write"],
+  ["--record=DIR", 1, "name a file"],
   ["--serf-snapshot=DIR", 1, "--serf-snapshot: cannot read"],
   ["--bind=203.0.113.77:1", 1, "--bind: this machine has no address 203.0.113.77"],
   ["--http=127.0.0.1:7946", 1, "--http: --bind has 0.0.0.0:7946"],

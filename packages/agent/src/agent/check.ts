@@ -10,6 +10,7 @@ import { CommandError, EXIT } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
 import { createNode } from "hearsay";
+import { whyNoRecording } from "./recording-file.ts";
 import {
   agentConfig,
   agentSettings,
@@ -87,7 +88,7 @@ function fileWarnings(settings: AgentSettings): string[] {
   const { record, keyring, tagsFile, serfSnapshot, snapshots } = settings;
   const needed = { "--record": record, "--keyring": keyring && !existsSync(keyring) && keyring };
   for (const [flag, path] of Object.entries(needed)) {
-    const why = path && whyUnwritable(dirname(path));
+    const why = path && (whyUnwritable(dirname(path)) ?? whyNoRecording(path));
     if (why) throw new CommandError(`${flag}: cannot write ${path}: ${why}`);
   }
   const kept = [

@@ -20,6 +20,10 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 describe("a recording's file", () => {
+  it("does not take the place of a folder", () => {
+    expect(() => open(folder)).toThrow("name a file");
+  });
+
   it("has the state at once and the inputs when the loop has turned, for its user alone", async () => {
     const file = open();
     expect(existsSync(path)).toBe(false);

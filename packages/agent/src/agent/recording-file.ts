@@ -9,7 +9,16 @@
  * at most. What goes wrong with the disk ends the recording, not the node.
  * @module
  */
-import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  openSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeSync,
+} from "node:fs";
 import type { RecordingSink } from "hearsay/recording";
 
 /** Characters of a recording that wait to be written. With more, the file is written at once. */
@@ -36,6 +45,8 @@ export class RecordingFile implements RecordingSink {
   constructor(path: string, onTrouble: (error: Error) => void) {
     this.#path = path;
     this.#onTrouble = onTrouble;
+    const why = whyNoRecording(path);
+    if (why !== undefined) throw new Error(why);
     // An agent was killed between two renames: its last recording is the one that was to be.
     if (!existsSync(path) && existsSync(this.#next)) renameSync(this.#next, path);
     closeSync(openSync(this.#next, "w", MODE));
@@ -106,6 +117,12 @@ export class RecordingFile implements RecordingSink {
     this.#fd = undefined;
     if (fd !== undefined) closeSync(fd);
   }
+}
+
+/** What is at the path would be renamed to FILE.old. */
+export function whyNoRecording(path: string): string | undefined {
+  const isOther = existsSync(path) && !statSync(path).isFile();
+  return isOther ? "it is a folder or a device; name a file" : undefined;
 }
 
 /** A disk may take less than it is given. */

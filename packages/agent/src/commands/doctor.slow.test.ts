@@ -49,6 +49,16 @@ describe("hearsay doctor", () => {
     });
   });
 
+  it("goes on if one of several agents has ended, and names it", async () => {
+    const ended = await serveHttp(createApi(node), { host: "127.0.0.1", port: 0 });
+    await ended.close(100);
+    expect(await doctor("--http", server.address, "--http", ended.address)).toEqual({
+      status: 3,
+      stdout: expect.stringContaining("1 agent asked"),
+      stderr: expect.stringContaining(`not asked: no agent answers at ${ended.address}`),
+    });
+  });
+
   it("says what it cannot see of members that were not asked", async () => {
     const members = ["a", "b", "c"].map((name, at) => {
       return { name, address: `10.0.0.${at}:1` as Path["address"], state: "alive" as const };

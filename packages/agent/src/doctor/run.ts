@@ -18,37 +18,44 @@ import { doctorSettings } from "../configuration/client-settings.ts";
 import { readToken } from "../secrets/token.ts";
 
 /**
- * @returns the exit status: 3 if there is a finding that is more than a note
+ * @returns the exit status: 3 if there is a finding that is more than a note, or if one of several agents cannot be asked
  * @throws UsageError, CommandError
  */
 export async function runDoctor(
   flags: Flags,
-  { env, stdout }: Terminal,
+  { env, stdout, stderr }: Terminal,
   options: DiagnoseOptions = {},
 ): Promise<number> {
   const settings = doctorSettings(flags, env);
   const { token } = readToken(settings);
   const clients = settings.http.map((at) => new AgentClient(at, token));
-  const observations = await observe(clients);
+  const { failures, ...observations } = await observe(clients);
+  for (const { message } of failures) stderr.write(`hearsay: not asked: ${message}\n`);
   const findings = diagnose(observations, options);
   const isJson = flags["json"] === true;
   stdout.write(isJson ? json(observations, findings) : words(observations, findings));
-  return findings.every(({ isNote }) => isNote) ? EXIT.ok : EXIT.found;
+  return failures.length === 0 && findings.every(({ isNote }) => isNote) ? EXIT.ok : EXIT.found;
 }
 
 /** @throws CommandError when no agent is there at all */
-async function observe(clients: readonly AgentClient[]): Promise<Observations> {
+async function observe(
+  clients: readonly AgentClient[],
+): Promise<Observations & { failures: Error[] }> {
   const reports: NodeReport[] = [];
   const silent: string[] = [];
-  await Promise.all(
+  const outcomes = await Promise.allSettled(
     clients.map(async (client) => {
       const report = (await client.isAwake()) ? await client.examine() : undefined;
       if (report === undefined) silent.push(client.at);
       else if (reports.every(({ name }) => name !== report.name)) reports.push(report);
     }),
   );
+  const failures = outcomes.flatMap((one) =>
+    one.status === "rejected" ? (one.reason as Error) : [],
+  );
+  if (failures.length === clients.length) throw failures[0];
   const byName = (a: NodeReport, b: NodeReport): number => (a.name < b.name ? -1 : 1);
-  return { reports: reports.toSorted(byName), silent: silent.toSorted() };
+  return { reports: reports.toSorted(byName), silent: silent.toSorted(), failures };
 }
 
 function json(observations: Observations, findings: readonly Finding[]): string {

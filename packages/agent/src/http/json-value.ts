@@ -2,6 +2,7 @@
  * Bodies in JSON.
  * @module
  */
+import { isUtf8 } from "node:buffer";
 import { inexactNumber } from "../files/exact-numbers.ts";
 import { ApiError } from "./errors.ts";
 
@@ -10,12 +11,18 @@ const MAX_JSON_DEPTH = 512;
 
 /** One JSON value, to be stored as it is. @throws ApiError `ERR_BODY` */
 export function jsonValue(body: Uint8Array): unknown {
-  const text = Buffer.from(body).toString("utf8");
+  const text = bodyText(body);
   const value = parseBody(text, 'a JSON value, such as true or "on"');
   const number = inexactNumber(text);
   if (number === undefined) return value;
   const advice = `send it as text, "${number}"`;
   throw new ApiError("ERR_BODY", `body: ${number} has more digits than numbers keep; ${advice}`);
+}
+
+/** @throws ApiError `ERR_BODY`: Node would replace invalid bytes in silence */
+export function bodyText(body: Uint8Array): string {
+  if (isUtf8(body)) return Buffer.from(body).toString("utf8");
+  throw new ApiError("ERR_BODY", "body: expected JSON in UTF-8, got other bytes; convert it");
 }
 
 /** @throws ApiError `ERR_BODY` */

@@ -56,6 +56,14 @@ describe("an unknown parameter", () => {
   });
 });
 
+it("refuses a value that is not UTF-8", async () => {
+  const body = Buffer.from('"caf\u00E9"', "latin1");
+  const headers = { "content-type": "application/json", "content-length": `${body.length}` };
+  const init = { method: "PUT", headers, body };
+  const answer = await api.fetch(new Request("http://127.0.0.1/v1/maps/m/keys/latin", init));
+  expect([answer.status, await answer.text()]).toEqual([400, expect.stringContaining("UTF-8")]);
+});
+
 describe("a conditional header", () => {
   it("is refused by every route that does not check it", async () => {
     const dated = ["If-Modified-Since", "If-Unmodified-Since", "If-Range"];

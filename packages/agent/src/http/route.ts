@@ -16,7 +16,7 @@ import type { EdgeCode } from "./errors.ts";
 import { jsonAnswer } from "./exchange.ts";
 import type { Answer, ApiRequest } from "./exchange.ts";
 import type { Listed } from "./json-pieces.ts";
-import { parseBody } from "./json-value.ts";
+import { bodyText, parseBody } from "./json-value.ts";
 import { ignoredInBody, naming, queryOf } from "./parameters.ts";
 import { isTurnOver, nextTurn } from "./turns.ts";
 
@@ -149,7 +149,7 @@ export function writingRoute<
     serve: async (request, params) => {
       const bytes = await readJson(request);
       if (isTurnOver()) await nextTurn();
-      const json = parseBody(Buffer.from(bytes).toString("utf8"), "JSON");
+      const json = parseBody(bodyText(bytes), "JSON");
       const ignored = ignoredInBody(json, schema, head.query);
       const call = callOf(head, request, params, checkedBody(json, schema));
       return naming(await answerOf(call, handle), ignored);
@@ -277,7 +277,9 @@ function readQuery(url: string, schemas: QuerySchemas): Record<string, unknown> 
     if (others.length > 0) throw new ApiError("ERR_QUERY", `${name}: expected one value, got more`);
     const result = schema.safeParse(text);
     if (result.success) return [name, result.data] as const;
-    const rule = result.error.issues[0]?.message ?? "a value as documented";
+    const words = result.error.issues[0]?.message ?? "a value as documented";
+    // zod's own messages have the word already.
+    const rule = words.replace(/^[A-Z][^:]*: expected /u, "");
     throw new ApiError("ERR_QUERY", `${name}: expected ${rule}`);
   });
   return Object.fromEntries(entries);
