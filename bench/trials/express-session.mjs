@@ -1,14 +1,12 @@
 /**
  * Sessions beside connect-redis. An exchange is a login at one instance and a request at another; each second one also logs out.
- * The store for Fastify has the same code behind it.
  * @module
  */
 import { promisify } from "node:util";
 
-async function storeOf(node, redisPort) {
+async function storeOf(node, redisPort, create) {
   if (node !== undefined) {
-    const { createExpressSessionStore } = await import("@hearsay/adapters/express-session");
-    const store = createExpressSessionStore(node);
+    const store = create(node);
     await store.ready();
     return store;
   }
@@ -20,8 +18,14 @@ async function storeOf(node, redisPort) {
   return new RedisStore({ client });
 }
 
-export async function open({ node, redisPort }) {
-  const store = await storeOf(node, redisPort);
+export async function open(place) {
+  const { createExpressSessionStore } = await import("@hearsay/adapters/express-session");
+  return openSessions(place, createExpressSessionStore, "touch");
+}
+
+/** `renew` is the method that the framework calls at the end of each request. */
+export async function openSessions({ node, redisPort }, create, renew) {
+  const store = await storeOf(node, redisPort, create);
   const call = (method, ...args) => promisify(store[method]).call(store, ...args);
   const sessionOf = (user) => ({ user, cookie: { expires: new Date(Date.now() + 3_600_000) } });
   return {
@@ -29,7 +33,7 @@ export async function open({ node, redisPort }) {
     logout: (id) => call("destroy", id).then(() => true),
     async request(id) {
       const session = await call("get", id);
-      if (session) await call("touch", id, sessionOf(id));
+      if (session) await call(renew, id, sessionOf(id));
       return session?.user === id;
     },
   };

@@ -71,3 +71,21 @@ test("with a policy, updates are refused while an old node lives", async () => {
     expect(await ids(a).add("id")).toBe(1);
   });
 });
+
+test("presence, and a map with a policy of its own, work beside an old node", async () => {
+  const cluster = new VirtualCluster({ seed: 1, makeNode });
+  await cluster.run(async () => {
+    const [a, b, old] = await cluster.form(["a", "b", "old"]);
+    const troubles: string[] = [];
+    for (const node of [a, b, old]) node.on("trouble", ({ error }) => troubles.push(error.message));
+    const [here, there] = [a, b].map((node) => node.map<number>("own", { policy: "majority" }));
+    a.presence("lobby").track("ann");
+    expect(await here?.add("key")).toBe(1);
+    expect(await there?.latest("key")).toBe(1);
+    await b.presence("lobby").ready();
+    a.presence("lobby").track("bob");
+    await cluster.sleep("30s");
+    expect(b.presence("lobby").list()).toHaveLength(2);
+    expect(troubles).toEqual([]);
+  });
+});

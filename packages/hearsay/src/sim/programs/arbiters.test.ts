@@ -38,3 +38,21 @@ test.each([false, true])(
     expect(troubles).toContain("ERR_MEMORY_LOST");
   },
 );
+
+test.each(["a", "b"])("a map with its own arbiter goes on when %s of two crashes", async (name) => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const store = new VirtualArbiter(cluster);
+  const nodes = await cluster.form(["a", "b"], {}, (node, platform) => {
+    node.map("sessions", { policy: { arbiter: store.client(node, platform) } });
+  });
+  const survivor = nodes[name === "a" ? 1 : 0];
+  await cluster.run(async () => {
+    await cluster.sleep("5s");
+    await cluster
+      .node(name)
+      .map("sessions")
+      .update("id", () => "ann");
+    await cluster.kill(name);
+    expect(await survivor.map("sessions").latest("id")).toBe("ann");
+  });
+});
