@@ -6,9 +6,10 @@ import assert from "node:assert/strict";
 import { hearsayBus, hearsayDriver } from "@hearsay/adapters/bentocache";
 import { BentoCache, bentostore } from "bentocache";
 import { memoryDriver } from "bentocache/drivers/memory";
-import { closeAll, nextRejection, runSuite, shows, startPair } from "./support/stored.mjs";
+import { closeAll, startNodes } from "./support/nodes.mjs";
+import { nextRejection, runSuite, shows } from "./support/stored.mjs";
 
-const nodes = await startPair();
+const nodes = await startNodes(["a", "b"]);
 const inMemory = () => bentostore().useL1Layer(memoryDriver({}));
 const [a, b] = nodes.map((node) => {
   const main = inMemory().useL2Layer(hearsayDriver(node)).useBus(hearsayBus(node));

@@ -6,9 +6,10 @@ import assert from "node:assert/strict";
 import { createProvider } from "@hearsay/adapters/cacheable";
 import { createKeyvStore } from "@hearsay/adapters/keyv";
 import { Cacheable } from "cacheable";
-import { closeAll, nextRejection, shows, startPair } from "./support/stored.mjs";
+import { closeAll, startNodes } from "./support/nodes.mjs";
+import { nextRejection, shows } from "./support/stored.mjs";
 
-const nodes = await startPair();
+const nodes = await startNodes(["a", "b"]);
 const providers = nodes.map((node) => createProvider(node));
 
 for (const options of [{}, { namespace: "users" }]) {

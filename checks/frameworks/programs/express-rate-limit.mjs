@@ -9,7 +9,8 @@ import { createExpressStore } from "@hearsay/adapters/express-rate-limit";
 import express from "express";
 import { rateLimit } from "express-rate-limit";
 import { askInTurn, HOUR_MS, isHours, passedThenRefused } from "./support/limited.mjs";
-import { startNodes, until, untilShared } from "./support/limited.mjs";
+import { startNodes, until } from "./support/nodes.mjs";
+import { untilShared } from "./support/limited.mjs";
 
 // The limiter logs what it finds wrong with a store.
 const complaints = [];

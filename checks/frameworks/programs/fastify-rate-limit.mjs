@@ -7,7 +7,8 @@ import rateLimit from "@fastify/rate-limit";
 import { createFastifyStore } from "@hearsay/adapters/fastify-rate-limit";
 import fastify from "fastify";
 import { askInTurn, HOUR_MS, isHours, passedThenRefused } from "./support/limited.mjs";
-import { startNodes, untilShared } from "./support/limited.mjs";
+import { startNodes } from "./support/nodes.mjs";
+import { untilShared } from "./support/limited.mjs";
 
 const ROUTES = {
   "/": undefined,

@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { createPubSub } from "@hearsay/adapters/graphql-subscriptions";
 import { buildSchema, parse, subscribe } from "graphql";
 import { withFilter } from "graphql-subscriptions";
-import { startNodes } from "./support/limited.mjs";
+import { startNodes } from "./support/nodes.mjs";
 
 const schema = buildSchema(`
   type Query { unused: Int }

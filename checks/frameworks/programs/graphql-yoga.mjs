@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { createEventTarget } from "@hearsay/adapters/graphql-yoga";
 import { createPubSub, createSchema, createYoga } from "graphql-yoga";
-import { startNodes, until } from "./support/limited.mjs";
+import { startNodes, until } from "./support/nodes.mjs";
 
 const serializer = {
   stringify: (value) => (value === "unreadable" ? "{" : JSON.stringify(value)),

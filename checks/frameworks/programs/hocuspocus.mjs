@@ -9,7 +9,7 @@ import { HocuspocusProvider, HocuspocusProviderWebsocket } from "@hocuspocus/pro
 import { Hocuspocus, Server } from "@hocuspocus/server";
 import { WebSocket } from "ws";
 import * as Y from "yjs";
-import { startNodes, until } from "./support/limited.mjs";
+import { startNodes, until } from "./support/nodes.mjs";
 
 const complaints = [];
 console.error = (...words) => complaints.push(words);

@@ -6,14 +6,15 @@ import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { createKeyvStore } from "@hearsay/adapters/keyv";
-import { closeAll, runSuite, shows, startPair } from "./support/stored.mjs";
+import { closeAll, startNodes } from "./support/nodes.mjs";
+import { runSuite, shows } from "./support/stored.mjs";
 
 const require = createRequire(import.meta.url);
 // Keyv 5.0.0 cannot be imported.
 const loaded = require("keyv");
 const Keyv = loaded.default ?? loaded;
 
-const nodes = await startPair();
+const nodes = await startNodes(["a", "b"]);
 const open = (node, namespace) => new Keyv({ store: createKeyvStore(node), namespace });
 const [a, b] = nodes.map((node) => open(node, "users"));
 const other = open(nodes[1], "pages");

@@ -10,7 +10,8 @@ import { Controller, Get, Module } from "@nestjs/common";
 import { APP_GUARD, NestFactory } from "@nestjs/core";
 import { Throttle, ThrottlerGuard, ThrottlerModule } from "@nestjs/throttler";
 import { askInTurn, HOUR_MS, isHours, passedThenRefused } from "./support/limited.mjs";
-import { startNodes, untilShared } from "./support/limited.mjs";
+import { startNodes } from "./support/nodes.mjs";
+import { untilShared } from "./support/limited.mjs";
 
 const { version } = createRequire(import.meta.url)("@nestjs/throttler/package.json");
 const hasBlocks = Number.parseInt(version, 10) >= 6;

@@ -5,8 +5,8 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createCoordinator } from "@hearsay/adapters/node-cron";
-import { createNode } from "hearsay";
 import cron from "node-cron";
+import { startNodes } from "./support/nodes.mjs";
 
 /** For each time of the task: the instances that have run it, and those that have left it to another. */
 const times = new Map();
@@ -24,16 +24,8 @@ async function untilDecidedBy(count) {
   for (const [, { ran }] of [...times].filter(isDecided)) assert.equal(ran.length, 1);
 }
 
-const nodes = [];
-const coordinators = [];
-for (const name of ["a", "b", "c"]) {
-  const seeds = nodes.map(({ address }) => address);
-  const node = createNode({ name, bind: "127.0.0.1:0", seeds });
-  await node.start();
-  await node.ready();
-  nodes.push(node);
-  coordinators.push(createCoordinator(node));
-}
+const nodes = await startNodes();
+const coordinators = nodes.map((node) => createCoordinator(node));
 
 // One process has one global coordinator, so the others are options of their tasks.
 cron.setRunCoordinator(coordinators[0]);

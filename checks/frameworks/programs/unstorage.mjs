@@ -5,9 +5,10 @@
 import assert from "node:assert/strict";
 import { createDriver } from "@hearsay/adapters/unstorage";
 import { createStorage } from "unstorage";
-import { closeAll, nextRejection, shows, startPair } from "./support/stored.mjs";
+import { closeAll, startNodes } from "./support/nodes.mjs";
+import { nextRejection, shows } from "./support/stored.mjs";
 
-const nodes = await startPair();
+const nodes = await startNodes(["a", "b"]);
 const drivers = nodes.map((node) => createDriver(node));
 const [a, b] = drivers.map((driver) => createStorage().mount("data", driver));
 await Promise.all(drivers.map((driver) => driver.ready()));

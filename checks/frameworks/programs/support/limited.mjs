@@ -1,30 +1,11 @@
 /**
- * What the programs for rate limits share: three nodes on loopback, and requests to their servers.
+ * What the programs for rate limits share: requests to their servers.
  * @module
  */
-import { setTimeout as sleep } from "node:timers/promises";
-import { createNode } from "hearsay";
+import { until } from "./nodes.mjs";
 
 /** No window ends while a program runs. */
 export const HOUR_MS = 3_600_000;
-
-/** Three nodes that know each other. */
-export async function startNodes() {
-  const nodes = [];
-  for (const name of ["a", "b", "c"]) {
-    const seeds = nodes.map(({ address }) => address);
-    const node = createNode({ name, bind: "127.0.0.1:0", seeds });
-    await node.start();
-    await node.ready();
-    nodes.push(node);
-  }
-  return nodes;
-}
-
-/** Waits until a condition holds. The runner's time limit ends a wait in vain. */
-export async function until(condition) {
-  while (!(await condition())) await sleep(20);
-}
 
 /**
  * Waits until the instances count together: on a busy machine, that can take longer than first hits wait.

@@ -7,24 +7,6 @@ import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { createNode } from "hearsay";
-
-/** Two nodes on loopback that know each other. */
-export async function startPair() {
-  const nodes = [];
-  for (const name of ["a", "b"]) {
-    const seeds = nodes.map(({ address }) => address);
-    const node = createNode({ name, bind: "127.0.0.1:0", seeds });
-    await node.start();
-    await node.ready();
-    nodes.push(node);
-  }
-  return nodes;
-}
-
-export function closeAll(nodes) {
-  return Promise.all(nodes.map((node) => node.close()));
-}
 
 /**
  * Waits until `read` gives a value. On a busy machine, a write can pass over a silent node; tests in virtual time show that it is
