@@ -4,7 +4,6 @@
  */
 import type { NodeReport } from "hearsay";
 import { CommandError, UsageError } from "@hearsay/terminal";
-import { printable } from "@hearsay/terminal/printable";
 import { isAggregate, isAggregates } from "../answers/aggregates.ts";
 import type { Form } from "../answers/form.ts";
 import { isKeys } from "../answers/keys.ts";
@@ -19,7 +18,6 @@ import {
   isWritten,
 } from "../answers/maps.ts";
 import {
-  isError,
   isExplanation,
   isGone,
   isJoined,
@@ -39,16 +37,13 @@ import type { EntryJson } from "../http/map-json.ts";
 import type { MemberJson } from "../http/member-json.ts";
 import type { SerfQueryBody } from "../http/serf-routes.ts";
 import type { OverlayJson, TopicJson } from "../http/topic-routes.ts";
-import { readPages, UnreadableAnswer } from "./key-pages.ts";
-import { jsonOf, request } from "./request.ts";
+import { AgentConnection, ANSWER_MS } from "./agent-connection.ts";
+import { readPages } from "./key-pages.ts";
+import { jsonOf } from "./request.ts";
 import type { AgentAnswer } from "./request.ts";
 
-/** A process that does nothing else answers at once. */
-const AWAKE_MS = 5000;
 /** Some seconds for each sixteen members. */
 const EXAMINATION_MS = 60_000;
-/** Leaving and joining may take some seconds; nothing takes longer than this. */
-const TIMEOUT_MS = 15_000;
 
 /** What of the state of members is watched; all, if nothing is said. */
 export interface StateWatch {
@@ -56,73 +51,64 @@ export interface StateWatch {
   readonly key?: string;
 }
 
-export class AgentClient {
-  /** `host:port` or a URL. */
-  readonly at: string;
-  readonly #token: string | undefined;
-
-  constructor(at: string, token?: string) {
-    this.at = at;
-    this.#token = token;
-  }
-
+export class AgentClient extends AgentConnection {
   async members(): Promise<MemberJson[]> {
-    return (await this.#call("GET", "/v1/members", isMembers)).members;
+    return (await this.call("GET", "/v1/members", isMembers)).members;
   }
 
   explain(name: string): Promise<Of<typeof isExplanation>> {
     const path = `/v1/members/${segment(name)}/explain`;
-    return this.#call("GET", path, isExplanation);
+    return this.call("GET", path, isExplanation);
   }
 
   self(): Promise<MemberJson> {
-    return this.#call("GET", "/v1/self", isMember);
+    return this.call("GET", "/v1/self", isMember);
   }
 
   stats(): Promise<Record<string, unknown>> {
-    return this.#call("GET", "/v1/stats", isStats);
+    return this.call("GET", "/v1/stats", isStats);
   }
 
   join(addresses: readonly string[]): Promise<Of<typeof isJoined>> {
-    return this.#call("POST", "/v1/join", isJoined, { addresses });
+    return this.call("POST", "/v1/join", isJoined, { addresses });
   }
 
   changeTags(
     set: Readonly<Record<string, string>>,
     remove: readonly string[],
   ): Promise<MemberJson> {
-    return this.#call("PATCH", "/v1/tags", isMember, { set, delete: remove });
+    return this.call("PATCH", "/v1/tags", isMember, { set, delete: remove });
   }
 
   keys(): Promise<KeysJson> {
-    return this.#call("GET", "/v1/keys", isKeys);
+    return this.call("GET", "/v1/keys", isKeys);
   }
 
   /** `key` in base64. */
   installKey(key: string): Promise<KeysJson> {
-    return this.#call("POST", "/v1/keys", isKeys, { key });
+    return this.call("POST", "/v1/keys", isKeys, { key });
   }
 
   useKey(fingerprint: string): Promise<KeysJson> {
-    return this.#call("PUT", "/v1/keys/primary", isKeys, { fingerprint });
+    return this.call("PUT", "/v1/keys/primary", isKeys, { fingerprint });
   }
 
   removeKey(fingerprint: string): Promise<KeysJson> {
-    return this.#call("DELETE", `/v1/keys/${fingerprint}`, isKeys);
+    return this.call("DELETE", `/v1/keys/${fingerprint}`, isKeys);
   }
 
   forceLeave(name: string): Promise<Of<typeof isGone>> {
     const path = `/v1/members/${segment(name)}/force-leave`;
-    return this.#call("POST", path, isGone);
+    return this.call("POST", path, isGone);
   }
 
   topics(): Promise<{ topics: TopicJson[] }> {
-    return this.#call("GET", "/v1/topics", isTopics);
+    return this.call("GET", "/v1/topics", isTopics);
   }
 
   publish(topic: string, payload: Uint8Array): Promise<Of<typeof isPublished>> {
     const path = `/v1/topics/${segment(topic)}`;
-    return this.#call("POST", path, isPublished, payload);
+    return this.call("POST", path, isPublished, payload);
   }
 
   sendSerfEvent(
@@ -131,31 +117,31 @@ export class AgentClient {
     coalesce: boolean,
   ): Promise<Of<typeof isSerfEvent>> {
     const path = `/v1/serf/events/${segment(name)}?coalesce=${coalesce}`;
-    return this.#call("POST", path, isSerfEvent, payload);
+    return this.call("POST", path, isSerfEvent, payload);
   }
 
   askSerfQuery(name: string, query: SerfQueryBody): Promise<Of<typeof isSerfAnswers>> {
     const path = `/v1/serf/queries/${segment(name)}`;
-    const signal = AbortSignal.timeout((query.timeoutMs ?? 0) + TIMEOUT_MS);
-    return this.#call("POST", path, isSerfAnswers, query, signal);
+    const signal = AbortSignal.timeout((query.timeoutMs ?? 0) + ANSWER_MS);
+    return this.call("POST", path, isSerfAnswers, query, signal);
   }
 
   distances(from?: string, to?: string): Promise<Of<typeof isDistances>> {
-    return this.#call("GET", `/v1/serf/rtt${queryText({ from, to })}`, isDistances);
+    return this.call("GET", `/v1/serf/rtt${queryText({ from, to })}`, isDistances);
   }
 
   /** The publications as a stream, until `stop`. */
   messages(topic: string, stop: AbortSignal): Promise<AgentAnswer> {
-    return this.#follow(`/v1/topics/${segment(topic)}/messages`, stop);
+    return this.follow(`/v1/topics/${segment(topic)}/messages`, stop);
   }
 
   /** The stream of what happens, until `stop`: after an event that was seen, or from the members on. */
   events(stop: AbortSignal, lastId?: string): Promise<AgentAnswer> {
-    return this.#follow("/v1/events", stop, lastId);
+    return this.follow("/v1/events", stop, lastId);
   }
 
   maps(): Promise<Of<typeof isMaps>> {
-    return this.#call("GET", "/v1/maps", isMaps);
+    return this.call("GET", "/v1/maps", isMaps);
   }
 
   /** Here and below, `conflict` is what a map must be, or becomes if it is opened by this. */
@@ -166,7 +152,7 @@ export class AgentClient {
   ): Promise<Of<typeof isEntries>> {
     const read = async (page: PageQuery) => {
       const path = `/v1/maps/${segment(map)}${queryText({ conflict, ...page })}`;
-      const { entries, next } = await this.#call("GET", path, isEntries);
+      const { entries, next } = await this.call("GET", path, isEntries);
       return { items: entries, next };
     };
     const { items, next } = await readPages<EntryJson>(which, ({ key }) => key, read);
@@ -180,8 +166,8 @@ export class AgentClient {
     how: { readonly conflict: string | undefined; readonly latest: true | undefined },
   ): Promise<[Of<typeof isValue>, etag: string | undefined]> {
     if (how.latest) await this.#needUpdates();
-    const answer = await this.#request("GET", `${keyPath(map, key)}${queryText(how)}`);
-    return [await this.#read(answer, isValue), answer.etag];
+    const answer = await this.request("GET", `${keyPath(map, key)}${queryText(how)}`);
+    return [await this.read(answer, isValue), answer.etag];
   }
 
   /** Sets a key, or deletes it if the value is `undefined`. Waits until so many other nodes have it. */
@@ -196,7 +182,7 @@ export class AgentClient {
     if (Object.keys(conditions).length > 0) await this.#needUpdates();
     const body = value === undefined ? undefined : Buffer.from(JSON.stringify(value));
     const method = body === undefined ? "DELETE" : "PUT";
-    return this.#read(await this.#request(method, path, body, undefined, conditions), isWritten);
+    return this.read(await this.request(method, path, body, undefined, conditions), isWritten);
   }
 
   addToKey(
@@ -205,28 +191,28 @@ export class AgentClient {
     amount: number,
     how: Omit<WriteQuery, "copies">,
   ): Promise<Of<typeof isAdded>> {
-    return this.#call("POST", `${keyPath(map, key)}/add${queryText(how)}`, isAdded, { amount });
+    return this.call("POST", `${keyPath(map, key)}/add${queryText(how)}`, isAdded, { amount });
   }
 
   /** The stream of what changes, until `stop`. */
   mapChanges(map: string, stop: AbortSignal, conflict?: string): Promise<AgentAnswer> {
     const path = `/v1/maps/${segment(map)}/changes${queryText({ conflict })}`;
-    return this.#follow(path, stop);
+    return this.follow(path, stop);
   }
 
   counter(counter: string): Promise<Of<typeof isCounter>> {
-    return this.#call("GET", `/v1/counters/${segment(counter)}`, isCounter);
+    return this.call("GET", `/v1/counters/${segment(counter)}`, isCounter);
   }
 
   count(counter: string, amount: number, copies: number | "all"): Promise<Of<typeof isCounter>> {
     const path = `/v1/counters/${segment(counter)}${queryText({ copies })}`;
-    return this.#call("POST", path, isCounter, { amount });
+    return this.call("POST", path, isCounter, { amount });
   }
 
   async elements(set: string, which: PageQuery): Promise<Of<typeof isSet>> {
     const read = async (page: PageQuery) => {
       const path = `/v1/sets/${segment(set)}${queryText(page)}`;
-      const { elements, next } = await this.#call("GET", path, isSet);
+      const { elements, next } = await this.call("GET", path, isSet);
       return { items: elements, next };
     };
     const { items, next } = await readPages<string>(which, (element) => element, read);
@@ -242,75 +228,63 @@ export class AgentClient {
   ): Promise<Of<typeof isElement>> {
     const where = `/v1/sets/${segment(set)}/elements/${segment(element)}`;
     const method = verb === "add" ? "PUT" : "DELETE";
-    return this.#call(method, `${where}${queryText(how)}`, isElement);
+    return this.call(method, `${where}${queryText(how)}`, isElement);
   }
 
   aggregates(): Promise<Of<typeof isAggregates>> {
-    return this.#call("GET", "/v1/aggregates", isAggregates);
+    return this.call("GET", "/v1/aggregates", isAggregates);
   }
 
   /** The next result: some seconds. */
   aggregate(name: string): Promise<AggregateJson> {
-    return this.#call("POST", `/v1/aggregates/${segment(name)}`, isAggregate);
+    return this.call("POST", `/v1/aggregates/${segment(name)}`, isAggregate);
   }
 
   /** The stream of results, until `stop`. */
   results(aggregate: string, stop: AbortSignal): Promise<AgentAnswer> {
-    return this.#follow(`/v1/aggregates/${segment(aggregate)}/results`, stop);
+    return this.follow(`/v1/aggregates/${segment(aggregate)}/results`, stop);
   }
 
   stateMembers(): Promise<Of<typeof isState>> {
-    return this.#call("GET", "/v1/state", isState);
+    return this.call("GET", "/v1/state", isState);
   }
 
   memberState(member: string): Promise<Of<typeof isMemberState>> {
     const path = `/v1/state/members/${segment(member)}`;
-    return this.#call("GET", path, isMemberState);
+    return this.call("GET", path, isMemberState);
   }
 
   memberKey(member: string, key: string): Promise<Of<typeof isStateKey>> {
     const path = `/v1/state/members/${segment(member)}/${segment(key)}`;
-    return this.#call("GET", path, isStateKey);
+    return this.call("GET", path, isStateKey);
   }
 
   setStateKey(key: string, value: unknown, ttlMs?: number): Promise<Of<typeof isStateWritten>> {
     const query = ttlMs === undefined ? "" : `?ttlMs=${ttlMs}`;
     const path = `/v1/state/keys/${segment(key)}${query}`;
-    return this.#call("PUT", path, isStateWritten, Buffer.from(JSON.stringify(value)));
+    return this.call("PUT", path, isStateWritten, Buffer.from(JSON.stringify(value)));
   }
 
   deleteStateKey(key: string): Promise<Of<typeof isStateWritten>> {
     const path = `/v1/state/keys/${segment(key)}`;
-    return this.#call("DELETE", path, isStateWritten);
+    return this.call("DELETE", path, isStateWritten);
   }
 
   /** The stream of what changes, until `stop`. */
   stateChanges(watch: StateWatch, stop: AbortSignal): Promise<AgentAnswer> {
     const query = new URLSearchParams({ ...watch }).toString();
-    return this.#follow(`/v1/state/changes?${query}`, stop);
+    return this.follow(`/v1/state/changes?${query}`, stop);
   }
 
   overlay(): Promise<OverlayJson> {
-    return this.#call("GET", "/v1/overlay", isOverlay);
-  }
-
-  /** Whether the process answers at all. @throws CommandError if there is none */
-  async isAwake(): Promise<boolean> {
-    try {
-      const signal = AbortSignal.timeout(AWAKE_MS);
-      await jsonOf(await request(this.at, { method: "GET", path: "/health", signal }));
-      return true;
-    } catch (error) {
-      if ((error as Error).name === "TimeoutError") return false;
-      throw noAgent(this.at, error);
-    }
+    return this.call("GET", "/v1/overlay", isOverlay);
   }
 
   /** `undefined` if the agent is too slow to finish. */
   async examine(): Promise<NodeReport | undefined> {
     const signal = AbortSignal.timeout(EXAMINATION_MS);
     try {
-      return reportFrom(await this.#call("POST", "/v1/examination", isReport, undefined, signal));
+      return reportFrom(await this.call("POST", "/v1/examination", isReport, undefined, signal));
     } catch (error) {
       if (signal.aborted) return undefined;
       throw error;
@@ -318,96 +292,16 @@ export class AgentClient {
   }
 
   leave(): Promise<{ told: boolean }> {
-    return this.#call("POST", "/v1/leave", isLeft);
-  }
-
-  /** Any route with an answer in JSON. @throws CommandError */
-  call<T>(
-    method: string,
-    path: string,
-    form: Form<T>,
-    body?: object | Uint8Array,
-    signal?: AbortSignal,
-  ): Promise<T> {
-    return this.#call(method, path, form, body, signal);
-  }
-
-  /** Any route with a stream, until `stop`. @throws CommandError, with the agent's code as its `cause` */
-  async stream(
-    method: string,
-    path: string,
-    stop: AbortSignal,
-    body?: object | Uint8Array,
-  ): Promise<AgentAnswer> {
-    const answer = await this.#request(method, path, body, stop);
-    return answer.type === "text/event-stream" ? answer : this.#refused(await jsonOf(answer));
-  }
-
-  async #follow(path: string, stop: AbortSignal, lastId?: string): Promise<AgentAnswer> {
-    const headers = lastId === undefined ? {} : { "last-event-id": lastId };
-    const answer = await this.#request("GET", path, undefined, stop, headers);
-    if (answer.type === "text/event-stream") return answer;
-    return this.#refused(await jsonOf(answer));
-  }
-
-  /** @throws CommandError with one line that says what to do */
-  async #call<T>(
-    method: string,
-    path: string,
-    form: Form<T>,
-    body?: object | Uint8Array,
-    signal: AbortSignal = AbortSignal.timeout(TIMEOUT_MS),
-  ): Promise<T> {
-    return this.#read(await this.#request(method, path, body, signal), form);
+    return this.call("POST", "/v1/leave", isLeft);
   }
 
   /** An agent of an earlier version would ignore a condition, and write. It shows that by ignoring one that none can check. */
   async #needUpdates(): Promise<void> {
-    const answer = await this.#request("GET", "/health", undefined, undefined, { "if-match": "*" });
+    const answer = await this.request("GET", "/health", undefined, undefined, { "if-match": "*" });
     await jsonOf(answer);
     if (answer.status !== 200) return;
     const what = "has no conditional writes, and cannot ask a map's owner";
     throw new CommandError(`the agent at ${this.at} ${what}; upgrade it`);
-  }
-
-  async #read<T>(answer: AgentAnswer, form: Form<T>): Promise<T> {
-    const json = await jsonOf(answer);
-    if (answer.status < 200 || answer.status >= 300) return this.#refused(json);
-    if (form(json)) return json;
-    throw new UnreadableAnswer(`what answers at ${this.at} is not a hearsay agent of this version`);
-  }
-
-  #refused(json: unknown): never {
-    if (!isError(json)) throw notAnAgent(this.at);
-    const { code, message } = json.error;
-    if (code === "ERR_TOKEN") throw new CommandError(`the agent at ${this.at} ${TOKEN_ADVICE}`);
-    throw new CommandError(printable(message), { cause: code });
-  }
-
-  async #request(
-    method: string,
-    path: string,
-    body?: object | Uint8Array,
-    signal: AbortSignal = AbortSignal.timeout(TIMEOUT_MS),
-    more: Readonly<Record<string, string>> = {},
-  ): Promise<AgentAnswer> {
-    const isBytes = body instanceof Uint8Array;
-    const type = isBytes ? "application/octet-stream" : "application/json";
-    const sent = isBytes ? body : JSON.stringify(body);
-    const headers = {
-      ...more,
-      ...(this.#token !== undefined && { authorization: `Bearer ${this.#token}` }),
-      ...(sent !== undefined && {
-        "content-type": type,
-        "content-length": Buffer.byteLength(sent),
-      }),
-    };
-    const rest = sent === undefined ? {} : { body: sent };
-    try {
-      return await request(this.at, { method, path, signal, headers, ...rest });
-    } catch (error) {
-      throw noAgent(this.at, error);
-    }
   }
 }
 
@@ -439,21 +333,4 @@ export function queryText(values: object): string {
 
 function keyPath(map: string, key: string): string {
   return `/v1/maps/${segment(map)}/keys/${segment(key)}`;
-}
-
-function notAnAgent(at: string): CommandError {
-  return new CommandError(`what answers at ${at} is not a hearsay agent`);
-}
-
-function noAgent(at: string, error: unknown): CommandError {
-  return new CommandError(`no agent answers at ${at} (${whyNot(error)}); ${ADVICE}`);
-}
-
-const ADVICE = "start one with `hearsay agent`, or say where its HTTP API is with --http";
-const TOKEN_ADVICE = "wants its token, by --http-token-file or HEARSAY_HTTP_TOKEN";
-
-function whyNot(error: unknown): string {
-  const { code, message, name } = error as NodeJS.ErrnoException;
-  if (name === "TimeoutError") return `no answer within ${TIMEOUT_MS / 1000} s`;
-  return code ?? message;
 }

@@ -1,0 +1,125 @@
+/**
+ * Requests to an agent, whatever the route: the token, time limits, and refusals as sentences.
+ * @module
+ */
+import { CommandError } from "@hearsay/terminal";
+import { printable } from "@hearsay/terminal/printable";
+import type { Form } from "../answers/form.ts";
+import { isError } from "../answers/members.ts";
+import { UnreadableAnswer } from "./key-pages.ts";
+import { jsonOf, request } from "./request.ts";
+import type { AgentAnswer } from "./request.ts";
+
+/** A process that does nothing else answers at once. */
+const AWAKE_MS = 5000;
+/** Leaving and joining may take some seconds; nothing takes longer than this. */
+export const ANSWER_MS = 15_000;
+
+export class AgentConnection {
+  /** `host:port` or a URL. */
+  readonly at: string;
+  readonly #token: string | undefined;
+
+  constructor(at: string, token?: string) {
+    this.at = at;
+    this.#token = token;
+  }
+
+  /** Whether the process answers at all. @throws CommandError if there is none */
+  async isAwake(): Promise<boolean> {
+    try {
+      const signal = AbortSignal.timeout(AWAKE_MS);
+      await jsonOf(await request(this.at, { method: "GET", path: "/health", signal }));
+      return true;
+    } catch (error) {
+      if ((error as Error).name === "TimeoutError") return false;
+      throw noAgent(this.at, error);
+    }
+  }
+
+  /** Any route with a stream, until `stop`. @throws CommandError, with the agent's code as its `cause` */
+  async stream(
+    method: string,
+    path: string,
+    stop: AbortSignal,
+    body?: object | Uint8Array,
+  ): Promise<AgentAnswer> {
+    const answer = await this.request(method, path, body, stop);
+    return answer.type === "text/event-stream" ? answer : this.#refused(await jsonOf(answer));
+  }
+
+  protected async follow(path: string, stop: AbortSignal, lastId?: string): Promise<AgentAnswer> {
+    const headers = lastId === undefined ? {} : { "last-event-id": lastId };
+    const answer = await this.request("GET", path, undefined, stop, headers);
+    if (answer.type === "text/event-stream") return answer;
+    return this.#refused(await jsonOf(answer));
+  }
+
+  /** Any route with an answer in JSON. @throws CommandError with one line that says what to do */
+  async call<T>(
+    method: string,
+    path: string,
+    form: Form<T>,
+    body?: object | Uint8Array,
+    signal: AbortSignal = AbortSignal.timeout(ANSWER_MS),
+  ): Promise<T> {
+    return this.read(await this.request(method, path, body, signal), form);
+  }
+
+  protected async read<T>(answer: AgentAnswer, form: Form<T>): Promise<T> {
+    const json = await jsonOf(answer);
+    if (answer.status < 200 || answer.status >= 300) return this.#refused(json);
+    if (form(json)) return json;
+    throw new UnreadableAnswer(`what answers at ${this.at} is not a hearsay agent of this version`);
+  }
+
+  #refused(json: unknown): never {
+    if (!isError(json)) throw notAnAgent(this.at);
+    const { code, message } = json.error;
+    if (code === "ERR_TOKEN") throw new CommandError(`the agent at ${this.at} ${TOKEN_ADVICE}`);
+    throw new CommandError(printable(message), { cause: code });
+  }
+
+  protected async request(
+    method: string,
+    path: string,
+    body?: object | Uint8Array,
+    signal: AbortSignal = AbortSignal.timeout(ANSWER_MS),
+    more: Readonly<Record<string, string>> = {},
+  ): Promise<AgentAnswer> {
+    const isBytes = body instanceof Uint8Array;
+    const type = isBytes ? "application/octet-stream" : "application/json";
+    const sent = isBytes ? body : JSON.stringify(body);
+    const headers = {
+      ...more,
+      ...(this.#token !== undefined && { authorization: `Bearer ${this.#token}` }),
+      ...(sent !== undefined && {
+        "content-type": type,
+        "content-length": Buffer.byteLength(sent),
+      }),
+    };
+    const rest = sent === undefined ? {} : { body: sent };
+    try {
+      return await request(this.at, { method, path, signal, headers, ...rest });
+    } catch (error) {
+      throw noAgent(this.at, error);
+    }
+  }
+}
+
+function notAnAgent(at: string): CommandError {
+  return new CommandError(`what answers at ${at} is not a hearsay agent`);
+}
+
+function noAgent(at: string, error: unknown): CommandError {
+  return new CommandError(`no agent answers at ${at} (${whyNot(error)}); ${ADVICE}`);
+}
+
+const ADVICE = "start one with `hearsay agent`, or say where its HTTP API is with --http";
+const TOKEN_ADVICE = "wants its token, by --http-token-file or HEARSAY_HTTP_TOKEN";
+
+function whyNot(error: unknown): string {
+  const { code, message, name } = error as NodeJS.ErrnoException;
+  if (name === "TimeoutError") return `no answer within ${ANSWER_MS / 1000} s`;
+  return code ?? message;
+}
