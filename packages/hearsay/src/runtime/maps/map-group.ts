@@ -2,8 +2,8 @@
  * The holders of one map, as a group of agreement. Its coordinator owns all keys of the map.
  *
  * The group has the policy and the tags of the ring "hearsay.maps", and begins with the first update on any holder. With a policy,
- * it begins only where that ring may act, so no cut makes two of it. A map with a policy of its own needs no such guard: its
- * group begins when it is opened, as any ring does.
+ * it begins only where that ring may act, so no cut makes two of it. A map with a policy of its own does not wait for that ring: its
+ * group begins when the map is opened.
  *
  * Members of 9fb040c know no groups. While one lives, keys have their owners in that ring, with a timed gap between two owners.
  * @module
