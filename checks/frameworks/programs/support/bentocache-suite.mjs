@@ -6,9 +6,9 @@ import { hearsayDriver } from "@hearsay/adapters/bentocache";
 import { assert } from "@japa/assert";
 import { configure, run, test } from "@japa/runner";
 import { registerCacheDriverTestSuite } from "bentocache/test_suite";
-import { closeAll, startPair } from "./stored.mjs";
+import { closeAll, startNodes } from "./nodes.mjs";
 
-const nodes = await startPair();
+const nodes = await startNodes(["a", "b"]);
 await Promise.all(nodes.map((node) => hearsayDriver(node).ready()));
 let count = 0;
 const createDriver = (config) => hearsayDriver(nodes[count++ % 2]).factory(config);

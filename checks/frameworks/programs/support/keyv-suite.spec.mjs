@@ -6,9 +6,9 @@ import { createKeyvStore } from "@hearsay/adapters/keyv";
 import keyvTestSuite, { keyvIteratorTests } from "@keyv/test-suite";
 import { Keyv } from "keyv";
 import * as vitest from "vitest";
-import { closeAll, startPair } from "./stored.mjs";
+import { closeAll, startNodes } from "./nodes.mjs";
 
-const nodes = await startPair();
+const nodes = await startNodes(["a", "b"]);
 let count = 0;
 const store = () => createKeyvStore(nodes[count++ % 2]);
 
