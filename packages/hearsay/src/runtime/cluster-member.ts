@@ -61,7 +61,7 @@ export class ClusterMember<Metadata> {
 
   /** What `ready()` would resolve with now; `undefined` if it would wait. */
   get readyBy(): ReadyBy | undefined {
-    return this.#life.facets.readiness.by;
+    return this.#life.subsystems.readiness.by;
   }
 
   /** One sentence: this node's name and address, whether it encrypts, how it finds others, and why. */
@@ -257,7 +257,7 @@ export class ClusterMember<Metadata> {
    * @throws HearsayError `ERR_STATE` if the node stops before; the signal's reason if it is aborted
    */
   ready(options: AbortOptions = {}): Promise<ReadyBy> {
-    return this.#life.facets.readiness.ready(options);
+    return this.#life.subsystems.readiness.ready(options);
   }
 
   /**
@@ -369,7 +369,7 @@ export class ClusterMember<Metadata> {
    * @throws HearsayError `ERR_STATE`
    */
   halts(options: AbortOptions = {}): Promise<ReportedHalt[]> {
-    return abortable(() => this.#life.facets.need("halts").gather(), options);
+    return abortable(() => this.#life.subsystems.need("halts").gather(), options);
   }
 
   /**

@@ -4,7 +4,7 @@
  *     node.ts  cluster-member.ts      HearsayNode: all its methods, with their documentation
  *     methods                         the work behind these methods
  *     topics  maps  aggregates  serf  ownership  singles
- *                                     parts of a node that start and stop with it; facets/ connects them
+ *                                     parts of a node that start and stop with it; subsystems/ connects them
  *     lifecycle                       start and the way out; what a node's machine is made of
  *     options                         checked options of a node
  *     events                          from the machine to the application: events, results of commands, troubles

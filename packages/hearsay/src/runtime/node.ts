@@ -6,7 +6,7 @@
  * a method throw: it is an event, a counter or a rejected promise.
  *
  * `ClusterMember` has what concerns members, messages and events. Here is what members share: topics, requests, maps, aggregates,
- * state, rings and jobs. This class is their interface and documentation; the work is done in `Facets`.
+ * state, rings and jobs. This class is their interface and documentation; the work is done in `Subsystems`.
  * @module
  */
 import type { Aggregate } from "./aggregates/aggregate.ts";
@@ -69,7 +69,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
     name: string | RequestDefinition<Value, Answer>,
     fn: RequestHandler<Value, Answer>,
   ): Unsubscribe {
-    return this.#life.facets.need("requests").handle(...nameAndHandler(name, fn));
+    return this.#life.subsystems.need("requests").handle(...nameAndHandler(name, fn));
   }
 
   /**
@@ -85,7 +85,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
     value?: NoInfer<Value>,
     options: RequestOptions = {},
   ): Promise<Answer> {
-    const requests = this.#life.facets.need("requests");
+    const requests = this.#life.subsystems.need("requests");
     return checkedRequest(name, value, (text) => requests.request(text, key, value, options));
   }
 
@@ -101,7 +101,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
     value?: NoInfer<Value>,
     options: RequestOptions = {},
   ): AsyncIterableIterator<Part> {
-    const requests = this.#life.facets.need("requests");
+    const requests = this.#life.subsystems.need("requests");
     return checkedStream(name, value, (text) => requests.stream(text, key, value, options));
   }
 
@@ -118,7 +118,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
     value?: NoInfer<Value>,
     options: RequestOptions = {},
   ): Promise<Answer> {
-    const requests = this.#life.facets.need("requests");
+    const requests = this.#life.subsystems.need("requests");
     return checkedRequest(name, value, (text) => requests.requestTo(member, text, value, options));
   }
 
@@ -134,7 +134,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
     value?: NoInfer<Value>,
     options: RequestOptions = {},
   ): AsyncIterableIterator<Part> {
-    const requests = this.#life.facets.need("requests");
+    const requests = this.#life.subsystems.need("requests");
     return checkedStream(name, value, (text) => requests.streamFrom(member, text, value, options));
   }
 
@@ -144,7 +144,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    * @throws HearsayError `ERR_OPTION`, also for a name that is open already; `ERR_QUEUE_FULL` for too many, `ERR_STATE` after `stop`
    */
   channel<T = unknown>(name: string, listener: ChannelListener<T> = {}): ReliableChannel<T> {
-    return this.#life.facets.need("channels").open(name, listener);
+    return this.#life.subsystems.need("channels").open(name, listener);
   }
 
   /**
@@ -152,7 +152,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    * @throws HearsayError `ERR_OPTION`; `ERR_STATE` for a first room after `stop`
    */
   presence<Meta = unknown>(room: string): Presence<Meta> {
-    return new Presence(room, this.#life.facets.need("presence"));
+    return new Presence(room, this.#life.subsystems.need("presence"));
   }
 
   /**
@@ -165,12 +165,12 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
     name: string | ValueDefinition<"topic", T>,
     options: TopicOptions<T> = {},
   ): Topic<T> {
-    return this.#life.facets.need("topics").open(...nameAndOptions("topic", name, options));
+    return this.#life.subsystems.need("topics").open(...nameAndOptions("topic", name, options));
   }
 
   /** The topics that this node has opened or knows of, with their counters. */
   topics(): TopicView[] {
-    return this.#life.facets.topics?.views() ?? [];
+    return this.#life.subsystems.topics?.views() ?? [];
   }
 
   /** The links of the overlay, for floods and older nodes, and whether they carry payloads or announcements. */
@@ -187,12 +187,12 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    * for too many, `ERR_STATE` with the option `aggregates: false`
    */
   aggregate(name: string, value: AggregateValue, options: AggregateOptions = {}): Aggregate {
-    return this.#life.facets.need("aggregates").define(name, value, options);
+    return this.#life.subsystems.need("aggregates").define(name, value, options);
   }
 
   /** The aggregates that are defined here. */
   aggregates(): Aggregate[] {
-    return this.#life.facets.aggregates?.all() ?? [];
+    return this.#life.subsystems.aggregates?.all() ?? [];
   }
 
   /**
@@ -205,7 +205,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
     name: string | ValueDefinition<"map", V>,
     options: MapOptions<V> = {},
   ): ReplicatedMap<V> {
-    return this.#life.facets.need("maps").map(...nameAndOptions("map", name, options));
+    return this.#life.subsystems.need("maps").map(...nameAndOptions("map", name, options));
   }
 
   /**
@@ -214,7 +214,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    * @throws HearsayError as `map` does
    */
   set(name: string): ReplicatedSet {
-    return this.#life.facets.need("maps").set(name);
+    return this.#life.subsystems.need("maps").set(name);
   }
 
   /**
@@ -222,7 +222,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    * @throws HearsayError as `map` does
    */
   counter(name: string): ReplicatedCounter {
-    return this.#life.facets.need("maps").counter(name);
+    return this.#life.subsystems.need("maps").counter(name);
   }
 
   /**
@@ -231,7 +231,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    * @throws HearsayError `ERR_STATE` with the option `state: false`
    */
   get state(): NodeState {
-    return this.#life.facets.need("state");
+    return this.#life.subsystems.need("state");
   }
 
   /**
@@ -239,7 +239,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    * @throws HearsayError `ERR_STATE` when `applicationVersions` names another application than Serf
    */
   get serf(): NodeSerf {
-    return this.#life.facets.need("serf");
+    return this.#life.subsystems.need("serf");
   }
 
   /**
@@ -250,7 +250,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    * `ERR_QUEUE_FULL` for too many
    */
   ring(name: string, options: RingOptions = {}): Ring {
-    return this.#life.facets.need("rings").open(name, options);
+    return this.#life.subsystems.need("rings").open(name, options);
   }
 
   /**
@@ -260,7 +260,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    *   option `requests: false`
    */
   single(name: string, fn: SingleFunction, options: SingleOptions = {}): SingleJob {
-    return this.#life.facets.need("singles").add(name, fn, options);
+    return this.#life.subsystems.need("singles").add(name, fn, options);
   }
 
   /**
@@ -274,32 +274,32 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
     fn: (run: SingleRun) => Result | Promise<Result>,
     options: LockOptions = {},
   ): Promise<Result> {
-    return this.#life.facets.need("locks").run(name, fn, options);
+    return this.#life.subsystems.need("locks").run(name, fn, options);
   }
 
   /** The rings that this node has open, also those of jobs and locks: their views, and why one has halted. */
   rings(): RingView[] {
-    return this.#life.facets.need("rings").views();
+    return this.#life.subsystems.need("rings").views();
   }
 
   /** @internal The agent opens rings for as long as its clients are connected. */
   get openRings(): Pick<Rings, "open" | "find" | "followed" | "lend" | "takeBack"> {
-    return this.#life.facets.need("rings");
+    return this.#life.subsystems.need("rings");
   }
 
   /** The jobs that this node takes part in, and who runs them. */
   jobs(): JobView[] {
-    return this.#life.facets.need("singles").views();
+    return this.#life.subsystems.need("singles").views();
   }
 
   /** The maps, sets and counters that this node has open. */
   maps(): MapView[] {
-    return this.#life.facets.maps?.views() ?? [];
+    return this.#life.subsystems.maps?.views() ?? [];
   }
 
   /** @internal The agent makes the views one by one: each names all holders. */
   heldMaps(): { readonly name: string; view(): MapView }[] {
-    return this.#life.facets.maps?.held() ?? [];
+    return this.#life.subsystems.maps?.held() ?? [];
   }
 
   /**
@@ -309,6 +309,6 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    */
   async hasMap(name: string): Promise<boolean> {
     this.#life.need();
-    return this.#life.facets.need("maps").has(name);
+    return this.#life.subsystems.need("maps").has(name);
   }
 }

@@ -15,7 +15,7 @@ import { HearsayError, optionError } from "../../kernel/index.ts";
 import type { NodeEvent } from "../../kernel/index.ts";
 import { Aggregate } from "./aggregate.ts";
 import type { EventBuffer } from "../events/emitter.ts";
-import type { Facet } from "../facets/facet.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
 
 /** Options of averaging, the same on every node. */
 export type AggregatesOptions = Partial<AveragingConfig>;
@@ -58,7 +58,7 @@ interface Defined {
   readonly options: AggregateOptions;
 }
 
-export class Aggregates implements Facet {
+export class Aggregates implements Subsystem {
   readonly #ports: AggregatesPorts;
   readonly #defined = new Map<string, Defined>();
   /** Why there are no further results: the node was stopped. */

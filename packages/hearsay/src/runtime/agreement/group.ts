@@ -12,14 +12,14 @@ import { HearsayError, NO_PEER } from "../../kernel/index.ts";
 import type { PeerId } from "../../kernel/index.ts";
 import { hasTags, Rendezvous, weightOf } from "../../ownership/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
-import type { FacetHost } from "../facets/facet-host.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Readiness } from "../ownership/readiness.ts";
 import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
 import type { VoterFile } from "./voter-file.ts";
 
 export interface GroupPorts {
-  readonly host: FacetHost;
+  readonly host: SubsystemHost;
   readonly clock: Clock;
   readonly readiness: Pick<Readiness, "by">;
   /** `undefined` if its votes are kept in memory only. */

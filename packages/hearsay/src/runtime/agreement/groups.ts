@@ -7,8 +7,8 @@ import { HearsayError } from "../../kernel/index.ts";
 import type { NodeEvent } from "../../kernel/index.ts";
 import type { MemberEvent } from "../../membership/index.ts";
 import type { SnapshotStore } from "../../replication/index.ts";
-import type { Facet } from "../facets/facet.ts";
-import type { FacetHost } from "../facets/facet-host.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Readiness } from "../ownership/readiness.ts";
 import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
@@ -17,7 +17,7 @@ import { Group } from "./group.ts";
 import { VoterFile } from "./voter-file.ts";
 
 export interface GroupsPorts {
-  readonly host: FacetHost;
+  readonly host: SubsystemHost;
   readonly clock: Clock;
   readonly readiness: Pick<Readiness, "by">;
   readonly store: SnapshotStore | undefined;
@@ -48,7 +48,7 @@ const EVENTS: ReadonlySet<string> = new Set<AgreementEvent["type"]>([
   "memberDismissed",
 ]);
 
-export class Groups implements Facet {
+export class Groups implements Subsystem {
   readonly #ports: GroupsPorts;
   readonly #entries = new Map<string, Entry>();
   readonly #dismissals = new Map<number, (isKnown: boolean) => void>();

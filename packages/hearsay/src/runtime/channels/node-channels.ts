@@ -7,8 +7,8 @@ import type { ChannelsCommand, ChannelsEvent } from "../../channels/index.ts";
 import type { LinkBrokenEvent } from "../../composition/index.ts";
 import { checkNames, HearsayError, later, optionError, Throttle } from "../../kernel/index.ts";
 import type { NodeEvent } from "../../kernel/index.ts";
-import type { Facet } from "../facets/facet.ts";
-import type { FacetHost } from "../facets/facet-host.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Readiness } from "../ownership/readiness.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
@@ -17,7 +17,7 @@ import type { ChannelListener } from "./listener-calls.ts";
 import { ReliableChannel } from "./reliable-channel.ts";
 
 export interface NodeChannelsPorts {
-  readonly host: FacetHost;
+  readonly host: SubsystemHost;
   readonly clock: Pick<Clock, "now" | "wake">;
   readonly readiness: Readiness;
   readonly requests: NodeRequests | undefined;
@@ -45,7 +45,7 @@ export interface ChannelStats {
   readonly lost: number;
 }
 
-export class NodeChannels implements Facet {
+export class NodeChannels implements Subsystem {
   readonly #ports: NodeChannelsPorts;
   readonly #open = new Map<string, ReliableChannel<never>>();
   readonly #flushes = new Map<number, (isAcknowledged: boolean) => void>();

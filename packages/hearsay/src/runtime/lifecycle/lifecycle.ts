@@ -16,7 +16,7 @@ import type { ConflictEvent } from "../../membership/index.ts";
 import type { Ports } from "../host/clock.ts";
 import type { Driver } from "../host/driver.ts";
 import { Emitter } from "../events/emitter.ts";
-import { Facets } from "../facets/facets.ts";
+import { Subsystems } from "../subsystems/subsystems.ts";
 import { asHearsayEvent, payloadBytes } from "../events/node-events.ts";
 import type { HearsayEvent } from "../events/node-events.ts";
 import { composeWire } from "./node-wire.ts";
@@ -45,7 +45,7 @@ type Options = Omit<ResolvedNodeOptions, "metadataCodec">;
 export class Lifecycle implements EndingNode {
   readonly wire: NodeWire;
   readonly emitter: Emitter<HearsayEvent>;
-  readonly facets: Facets;
+  readonly subsystems: Subsystems;
   readonly wayOut: WayOut;
   readonly #options: Options;
   readonly #ports: Ports;
@@ -69,7 +69,7 @@ export class Lifecycle implements EndingNode {
       else this.threw(`a listener of ${type}`, error);
     }, payloadBytes);
     this.#troubles = new Troubles(this.emitter, options.logger, ports, !!options.discovery);
-    this.facets = new Facets(options, ports, this);
+    this.subsystems = new Subsystems(options, ports, this);
     this.wayOut = new WayOut(this, ports.clock);
   }
 
@@ -142,7 +142,7 @@ export class Lifecycle implements EndingNode {
     const running = this.#running;
     if (result.contacted.length > 0 && running?.membership.acquaintances().length) {
       running.seeds.joinedByHand?.();
-      this.facets.readiness.become("joined");
+      this.subsystems.readiness.become("joined");
     }
     return result;
   }
@@ -157,7 +157,7 @@ export class Lifecycle implements EndingNode {
   }
 
   firstJoin(): Promise<void> | undefined {
-    return this.facets.readiness.firstJoin();
+    return this.subsystems.readiness.firstJoin();
   }
 
   trouble(error: Error): void {
@@ -196,7 +196,7 @@ export class Lifecycle implements EndingNode {
   }
 
   #asHost(): NodeHost {
-    const { readiness } = this.facets;
+    const { readiness } = this.subsystems;
     const { clock } = this.#ports;
     const startedAt = clock.now();
     return {
@@ -227,7 +227,7 @@ export class Lifecycle implements EndingNode {
     const { withdraw } = seeds;
     if (withdraw !== undefined) this.wayOut.onClose("discovery", () => withdraw.call(seeds));
     seeds.start();
-    this.facets.start();
+    this.subsystems.start();
     this.#hasRun = true;
     if (this.#options.closeOnSignals && !this.#isStopped()) this.#heedSignals();
   }
@@ -275,8 +275,8 @@ export class Lifecycle implements EndingNode {
     const running = this.#running;
     this.#running = undefined;
     running?.seeds.stop();
-    // Before the sockets close: a timer of a facet would find no node.
-    this.facets.close(stopped());
+    // Before the sockets close: a timer of a subsystem would find no node.
+    this.subsystems.close(stopped());
     await this.#driver?.stop();
   }
 
@@ -306,7 +306,7 @@ export class Lifecycle implements EndingNode {
   #onEvent(event: NodeEvent): void {
     if (settle(event as Outcome, this.#commands)) return;
     if (event.type === "seedsWanted") return void this.#running?.seeds.wanted();
-    if (this.facets.deliver(event)) return;
+    if (this.subsystems.deliver(event)) return;
     const told = asHearsayEvent(event);
     this.emitter.emit(told);
     if (told.type === "conflict") this.#onConflict(told);

@@ -20,8 +20,8 @@
  */
 import { HearsayError } from "../../kernel/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
-import type { FacetHost } from "../facets/facet-host.ts";
-import type { Facets } from "../facets/facets.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import type { Subsystems } from "../subsystems/subsystems.ts";
 import type { Clock } from "../host/clock.ts";
 import { DEFAULT_CLOSE_TIMEOUT_MS } from "../options/node-options.ts";
 import { FIRST_JOIN_MS } from "../ownership/readiness.ts";
@@ -33,11 +33,11 @@ import { Ending } from "./ending.ts";
 import type { Work } from "./work.ts";
 
 /** What the way out does with its node. */
-export interface EndingNode extends FacetHost {
-  readonly facets: Facets;
+export interface EndingNode extends SubsystemHost {
+  readonly subsystems: Subsystems;
   /** From now on it cannot start. */
   halt(): void;
-  /** Ends the facets at once, and resolves when the sockets are closed. */
+  /** Ends the subsystems at once, and resolves when the sockets are closed. */
   release(): Promise<void>;
   /** Rejects the commands that are open, and ends the events. */
   finish(): void;
@@ -140,7 +140,7 @@ export class WayOut {
     await this.#handOn(ending, this.#limit("handOn"));
     const joined = this.#node.firstJoin();
     if (joined !== undefined) await this.#deadline.wait(joined, this.#limit("handOn", JOIN_MS));
-    this.#node.facets.need("rings").leave();
+    this.#node.subsystems.need("rings").leave();
     await ending.work(this.#handlers(), this.#limit("laterWork", CONFIRM_MS));
     const limit = this.#limit("keys", CONFIRM_MS);
     await Promise.all([this.#leaveViews(ending, limit), this.#handOn(ending, limit)]);
@@ -155,7 +155,7 @@ export class WayOut {
     // Without jobs, the node has given up its keys when `leave` returns.
     if (jobs !== undefined) await jobs;
     this.#node.need();
-    this.#node.facets.need("rings").leave();
+    this.#node.subsystems.need("rings").leave();
     await Promise.all([
       this.#leaveViews(ending, this.#limit("keys", CONFIRM_MS)),
       this.#handOnPublications(ending, this.#limit("keys", CONFIRM_MS)),
@@ -183,7 +183,7 @@ export class WayOut {
     ]);
     await this.#handOnWrites(ending, this.#limit("lastWrites", LAST_WRITES_MS + this.#joinMs));
     this.#node.halt();
-    const saved = this.#node.facets.maps?.save();
+    const saved = this.#node.subsystems.maps?.save();
     if (saved === undefined || (await this.#deadline.wait(saved, this.#limit("snapshots")))) return;
     ending.cut(["the snapshots of maps"]);
   }
@@ -213,8 +213,8 @@ export class WayOut {
   }
 
   #endJobs(ending: Ending): Promise<void> | undefined {
-    const { facets } = this.#node;
-    const jobs = [...facets.need("singles").endAll(), ...facets.need("locks").endAll()];
+    const { subsystems } = this.#node;
+    const jobs = [...subsystems.need("singles").endAll(), ...subsystems.need("locks").endAll()];
     if (jobs.length === 0) return undefined;
     // A job that waits for this run must not keep the others from starting it.
     return this.#endWork(ending, jobs, this.#limit("work"), (job) => job.giveUp());
@@ -222,7 +222,7 @@ export class WayOut {
 
   /** The node takes part in its own removal, so that it costs the others no vote. */
   async #leaveViews(ending: Ending, limit: Limit): Promise<void> {
-    const groups = this.#node.facets.need("groups");
+    const groups = this.#node.subsystems.need("groups");
     const left = groups.leave();
     if (left === undefined) return;
     if (!(await this.#deadline.wait(left, limit))) {
@@ -231,7 +231,7 @@ export class WayOut {
       );
     }
     // The last member of a ring tells all others that it is over.
-    const channels = this.#node.facets.need("channels");
+    const channels = this.#node.subsystems.need("channels");
     const flushes = channels.unflushed().map((member) => channels.flush(member));
     await this.#deadline.wait(Promise.all(flushes), this.#limit("answers", LAST_WRITES_MS));
   }
@@ -239,7 +239,7 @@ export class WayOut {
   /** A slow handler takes no further keys: what it began now would be cut short. Those requests wait for the next owner. */
   async #endHandlers(ending: Ending, handlers: readonly Work[]): Promise<void> {
     const slow = await ending.work(handlers, this.#limit("slowHandlers"));
-    this.#node.facets.requests?.handlers.refuseKeys(slow);
+    this.#node.subsystems.requests?.handlers.refuseKeys(slow);
     await this.#endWork(ending, slow, this.#limit("work"));
   }
 
@@ -270,32 +270,32 @@ export class WayOut {
       this.#handOnPublications(ending, limit),
       this.#flushSessions(ending, limit),
       // What is left is named when the channels close, after the last handler.
-      this.#deadline.wait(this.#node.facets.need("channels").handOn(), limit),
+      this.#deadline.wait(this.#node.subsystems.need("channels").handOn(), limit),
       this.#handOnWrites(ending, limit),
     ]);
   }
 
   async #handOnPublications(ending: Ending, limit: Limit): Promise<void> {
-    const { topics } = this.#node.facets;
+    const { topics } = this.#node.subsystems;
     if (topics === undefined || (await this.#deadline.wait(topics.handOn(), limit))) return;
     ending.cut(topics.unconfirmed());
   }
 
   async #flushSessions(ending: Ending, limit: Limit): Promise<void> {
-    const channels = this.#node.facets.need("channels");
+    const channels = this.#node.subsystems.need("channels");
     const flushes = channels.unflushed().map((member) => channels.flush(member));
     if (await this.#deadline.wait(Promise.all(flushes), limit)) return;
     ending.cut(channels.unflushed().map((member) => `messages to ${member}`));
   }
 
   async #endChannels(ending: Ending, limit: Limit): Promise<void> {
-    const channels = this.#node.facets.need("channels");
+    const channels = this.#node.subsystems.need("channels");
     if (await this.#deadline.wait(channels.closeAll(), limit)) return;
     ending.cut(channels.names.map((name) => `channel ${JSON.stringify(name)}`));
   }
 
   async #handOnWrites(ending: Ending, limit: Limit): Promise<void> {
-    const unconfirmed = this.#node.facets.maps?.handOn(this.#deadline.leftMs(limit));
+    const unconfirmed = this.#node.subsystems.maps?.handOn(this.#deadline.leftMs(limit));
     if (unconfirmed === undefined) return;
     // It keeps its limit by itself, and only then knows the names.
     const isDone = await this.#deadline.wait(unconfirmed, this.#limit("snapshots"));
@@ -307,7 +307,7 @@ export class WayOut {
   async #sayGoodbye(ending: Ending): Promise<boolean> {
     const node = this.#node;
     const { serf } = node.need();
-    node.facets.aggregates?.leave();
+    node.subsystems.aggregates?.leave();
     if (serf !== undefined) {
       // Serf agents consider a member failed if its leave was not announced before.
       const announced = node.request("serf", (id) => ({ type: "announceLeave", id }));
@@ -321,7 +321,7 @@ export class WayOut {
   }
 
   async #sendLastAnswers(ending: Ending, limit: Limit): Promise<void> {
-    const { requests } = this.#node.facets;
+    const { requests } = this.#node.subsystems;
     if (requests === undefined) return;
     const seen = new Set<Work>();
     const fresh = (): Work[] => this.#handlers().filter((work) => !seen.has(work));
@@ -361,7 +361,7 @@ export class WayOut {
 
   /** The running handlers, without those that only wait for the end of a job. */
   #handlers(): Work[] {
-    return this.#node.facets.requests?.handlers.running(SINGLE_REQUESTS) ?? [];
+    return this.#node.subsystems.requests?.handlers.running(SINGLE_REQUESTS) ?? [];
   }
 
   #limit(step: keyof typeof UNTIL_MS, ownMs?: number): Limit {

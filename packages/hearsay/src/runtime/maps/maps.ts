@@ -17,7 +17,7 @@ import {
 } from "../../replication/index.ts";
 import type { MapEvent, KindNames } from "../../replication/index.ts";
 import type { EventBuffer } from "../events/emitter.ts";
-import type { Facet } from "../facets/facet.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
 import { ClockReports } from "./clock-reports.ts";
 import { ReplicatedCounter } from "./counter.ts";
@@ -64,7 +64,7 @@ const HELD_MS = 60_000;
 const HOLD_AGAIN_MS = 1000;
 const TWO_32 = 0x1_0000_0000;
 
-export class Maps implements Facet {
+export class Maps implements Subsystem {
   readonly #ports: MapsPorts;
   readonly #hosted: HostedMaps;
   readonly #writes: MapWrites;

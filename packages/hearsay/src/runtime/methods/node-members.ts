@@ -83,7 +83,7 @@ export class NodeMembers<Metadata> {
   }
 
   async forceLeave(name: string): Promise<void> {
-    const groups = this.#life.facets.need("groups");
+    const groups = this.#life.subsystems.need("groups");
     try {
       await this.#life.request("membership", (id) => ({ type: "forceLeave", id, name }));
       void groups.dismiss(name);
@@ -183,10 +183,10 @@ export class NodeMembers<Metadata> {
       },
     });
     await nextTurn(clock);
-    const halts = await life.facets
+    const halts = await life.subsystems
       .need("halts")
       .gather(MAX_TRIED, (names, ask) => paced(names, clock, ask));
-    const { maps } = life.facets;
+    const { maps } = life.subsystems;
     return {
       ...report,
       snapshots: maps?.snapshots?.troubles ?? [],

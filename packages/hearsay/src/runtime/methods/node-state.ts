@@ -22,7 +22,7 @@ import type {
 } from "../../state/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
-import type { Facet } from "../facets/facet.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
 import { checkPayload, copyOf } from "./payload.ts";
 import { jsonEncoding } from "../topics/topic-encoding.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
@@ -84,7 +84,7 @@ export interface NodeStatePorts {
 const SET_OPTIONS: Readonly<Record<keyof StateSetOptions, true>> = { ttlMs: true };
 const MOST_TTL_MS = 0x100_0000_0000;
 
-export class NodeState implements Facet {
+export class NodeState implements Subsystem {
   readonly #config: StateConfig;
   readonly #encoding: TopicEncoding<unknown>;
   readonly #ports: NodeStatePorts;

@@ -60,7 +60,7 @@ const NO_TRAFFIC: NodeStats & DriverStats = {
 };
 
 export function statsOf(
-  { running, facets, emitter }: Lifecycle,
+  { running, subsystems, emitter }: Lifecycle,
   now: Instant,
   { isListed }: ResolvedSerfOptions,
 ): HearsayStats {
@@ -69,7 +69,7 @@ export function statsOf(
   for (const member of running?.membership.gone(now) ?? []) {
     if (isListed(member, now)) gone[member.state === "dead" ? "dead" : "left"]++;
   }
-  const rings = facets.need("rings");
+  const rings = subsystems.need("rings");
   const leased = running ? rings.views().filter(({ policy }) => policy !== "all") : [];
   const held = leased.filter(({ halt }) => halt === undefined).length;
   return {
@@ -77,13 +77,13 @@ export function statsOf(
     members,
     gone,
     missedEvents: emitter.missed,
-    undecodable: facets.undecodable,
-    snapshots: facets.maps?.snapshots?.stats ?? NO_SNAPSHOTS,
+    undecodable: subsystems.undecodable,
+    snapshots: subsystems.maps?.snapshots?.stats ?? NO_SNAPSHOTS,
     rings: { open: rings.size, halted: running ? rings.halts().length : 0 },
-    jobs: facets.need("singles").stats,
+    jobs: subsystems.need("singles").stats,
     leases: { held, missing: leased.length - held },
-    maps: facets.maps?.stats ?? { open: 0, loading: 0 },
-    requests: facets.requests?.stats ?? { made: 0, failed: 0, open: 0, received: 0 },
-    channels: facets.need("channels").stats,
+    maps: subsystems.maps?.stats ?? { open: 0, loading: 0 },
+    requests: subsystems.requests?.stats ?? { made: 0, failed: 0, open: 0, received: 0 },
+    channels: subsystems.need("channels").stats,
   };
 }

@@ -7,7 +7,7 @@
  */
 import type { ReportedHalt } from "../../diagnosis/index.ts";
 import type { MemberView } from "../../membership/index.ts";
-import type { Facet } from "../facets/facet.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 
 /** A halt, without the member that has it. */
@@ -31,7 +31,7 @@ const MAX_ASKED_FOR_HALTS = 16;
 const MAX_TOLD_HALTS = 64;
 const LONGEST_TEXT = 8192;
 
-export class Halts implements Facet {
+export class Halts implements Subsystem {
   readonly #ports: HaltsPorts;
   #isAnswering = false;
   #halted: ReadonlySet<string> = new Set();

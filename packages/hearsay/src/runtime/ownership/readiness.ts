@@ -10,7 +10,7 @@
 import { later, untilAborted } from "../../kernel/index.ts";
 import type { AbortOptions, NodeEvent } from "../../kernel/index.ts";
 import type { MemberEvent } from "../../membership/index.ts";
-import type { Facet } from "../facets/facet.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { Clock } from "../host/clock.ts";
 import type { ReadyBy, ReadyEvent } from "../events/node-events.ts";
 import { Gate } from "./gate.ts";
@@ -29,7 +29,7 @@ export interface ReadinessPorts {
 /** How long a message for all members waits for the node's first attempt to join. */
 export const FIRST_JOIN_MS = 2000;
 
-export class Readiness implements Facet {
+export class Readiness implements Subsystem {
   readonly #ports: ReadinessPorts;
   readonly #gate = new Gate();
   #by: ReadyBy | undefined;

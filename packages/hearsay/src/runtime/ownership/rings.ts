@@ -9,7 +9,7 @@
 import { HearsayError } from "../../kernel/index.ts";
 import type { NodeEvent } from "../../kernel/index.ts";
 import type { MemberView, MembershipConfig } from "../../membership/index.ts";
-import type { Facet } from "../facets/facet.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
 import { Attendance } from "./attendance.ts";
 import type { PresentNode } from "./attendance.ts";
 import type { OwnHalt } from "./halts.ts";
@@ -48,7 +48,7 @@ const MEMBER_CHANGES: ReadonlySet<string> = new Set<string>([
   "update",
 ]);
 
-export class Rings implements Facet {
+export class Rings implements Subsystem {
   /** Groups that are listed with the rings: those of maps. */
   readonly others: Set<{ readonly view: RingView | undefined }> = new Set();
   readonly attendance: Attendance;

@@ -12,8 +12,8 @@ import { HearsayError } from "../../kernel/index.ts";
 import type { NodeChannels } from "../channels/node-channels.ts";
 import type { ReliableChannel } from "../channels/reliable-channel.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
-import type { Facet } from "../facets/facet.ts";
-import type { FacetHost } from "../facets/facet-host.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import { memoryOf, PresenceTable } from "./presence-table.ts";
 import type { PresenceEntry, PresenceChange } from "./presence-table.ts";
 
@@ -34,10 +34,10 @@ const MAX_TRACKED_BYTES: number = 32 << 20;
 const MESSAGE_BYTES: number = 256 << 10;
 
 /** @internal */
-export class NodePresence implements Facet {
+export class NodePresence implements Subsystem {
   readonly table: PresenceTable = new PresenceTable((room) => this.#watchers.has(room));
   readonly #self: string;
-  readonly #host: Pick<FacetHost, "trouble" | "threw">;
+  readonly #host: Pick<SubsystemHost, "trouble" | "threw">;
   readonly #channels: NodeChannels;
   readonly #watchers = new Map<string, Set<Watcher>>();
   /** The members that are up, each with whether all its entries have come. */
@@ -53,7 +53,11 @@ export class NodePresence implements Facet {
   #isDue = false;
   #error: Error | undefined;
 
-  constructor(self: string, host: Pick<FacetHost, "trouble" | "threw">, channels: NodeChannels) {
+  constructor(
+    self: string,
+    host: Pick<SubsystemHost, "trouble" | "threw">,
+    channels: NodeChannels,
+  ) {
     this.#self = self;
     this.#host = host;
     this.#channels = channels;

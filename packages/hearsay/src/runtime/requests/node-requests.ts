@@ -15,7 +15,7 @@ import { MAX_HANDLER_BYTES, MAX_REQUEST_KEY_BYTES } from "../../requests/index.t
 import type { RequestCommand, RequestFailed, RequestRoute } from "../../requests/index.ts";
 import type { RequestsCommand, RequestsEvent } from "../../requests/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
-import type { Facet } from "../facets/facet.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { Ring } from "../ownership/ring.ts";
 import { AnswerStream } from "./answer-stream.ts";
 import { Handlers } from "./handlers.ts";
@@ -81,7 +81,7 @@ const PASSING: ReadonlySet<unknown> = new Set<NoOwnerReason>([
   "handover",
 ]);
 
-export class NodeRequests implements Facet {
+export class NodeRequests implements Subsystem {
   readonly handlers: Handlers;
   readonly #ports: NodeRequestsPorts;
   readonly #open = new IdTable<OpenRequest>();

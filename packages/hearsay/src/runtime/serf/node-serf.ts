@@ -34,8 +34,8 @@ import type {
 } from "../../serf/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
-import type { Facet } from "../facets/facet.ts";
-import type { FacetHost } from "../facets/facet-host.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import { checkFlag, checkSerfName, checkQueryOptions } from "./call-options.ts";
 import type { SerfQueryOptions } from "./call-options.ts";
 import { SerfKeys } from "./serf-keys.ts";
@@ -79,16 +79,16 @@ export type SerfNotice = SerfUserEvent | SerfQuestion;
 
 const TENANT = "serf";
 
-export class NodeSerf implements Facet {
+export class NodeSerf implements Subsystem {
   /** Changes the keys of all members, unlike `node.keys`. */
   readonly keys: SerfKeys;
-  readonly #host: FacetHost;
+  readonly #host: SubsystemHost;
   readonly #matchPattern: PatternMatcher | undefined;
   readonly #emitter: Emitter<SerfNotice>;
   readonly #queries = new Map<number, SerfQuery>();
 
   constructor(
-    host: FacetHost,
+    host: SubsystemHost,
     encryption: KeyRules | undefined,
     matchPattern: PatternMatcher | undefined,
   ) {

@@ -8,7 +8,7 @@ import { checkInteger, checkNames, checkSignal, HearsayError } from "../../kerne
 import { later, optionError } from "../../kernel/index.ts";
 import type { AbortOptions } from "../../kernel/index.ts";
 import type { Group, ClaimHandle } from "../agreement/group.ts";
-import type { Facet } from "../facets/facet.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { Clock } from "../host/clock.ts";
 import { Work } from "../lifecycle/work.ts";
 import type { RingOptions } from "../ownership/ring-options.ts";
@@ -46,7 +46,7 @@ const NAMES: Readonly<Record<keyof LockOptions, true>> = {
   signal: true,
 };
 
-export class Locks implements Facet {
+export class Locks implements Subsystem {
   readonly #ports: LocksPorts;
   readonly #calls = new Set<LockCall>();
   #isOver = false;

@@ -3,7 +3,7 @@
  * @module
  */
 import { HearsayError, optionError } from "../../kernel/index.ts";
-import type { Facet } from "../facets/facet.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Work } from "../lifecycle/work.ts";
 import type { OwnHalt } from "../ownership/halts.ts";
@@ -42,7 +42,7 @@ export interface SinglesPorts {
 /** Jobs of a node that run on one member. More are refused with `ERR_QUEUE_FULL`. */
 const MAX_SINGLES = 1024;
 
-export class Singles implements Facet {
+export class Singles implements Subsystem {
   readonly #ports: SinglesPorts;
   readonly #jobs = new Map<string, SingleJob>();
   #isListening = false;

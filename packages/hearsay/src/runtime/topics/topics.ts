@@ -7,7 +7,7 @@ import { HearsayError, optionError } from "../../kernel/index.ts";
 import type { Instant, NodeEvent } from "../../kernel/index.ts";
 import type { MessagesLost, RunReceived } from "../../pubsub/index.ts";
 import type { EventBuffer } from "../events/emitter.ts";
-import type { Facet } from "../facets/facet.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
 import { Publications } from "./publications.ts";
 import type { PublicationsPorts } from "./publications.ts";
 import { Topic } from "./topic.ts";
@@ -47,7 +47,7 @@ interface Expectant {
 /** A topic, whatever its type. */
 type OpenTopic = Omit<Topic, "publish" | "subscribe" | "messages" | typeof Symbol.asyncIterator>;
 
-export class Topics implements Facet {
+export class Topics implements Subsystem {
   readonly #ports: TopicsPorts;
   readonly #open = new Map<string, OpenTopic>();
   /** Messages that have come by on topics that are not open here. */

@@ -4,7 +4,7 @@
  */
 import type { NodeEvent } from "../../kernel/index.ts";
 
-export interface Facet {
+export interface Subsystem {
   /** The node runs: from now on commands arrive. */
   start(): void;
   /** Takes an event of the node's machine; false if it is none of its own. */

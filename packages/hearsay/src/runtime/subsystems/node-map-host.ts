@@ -7,7 +7,7 @@ import type { Instant } from "../../kernel/index.ts";
 import { numbered } from "../../replication/index.ts";
 import type { MapCommand, MapStore, SnapshotStore } from "../../replication/index.ts";
 import type { Ports } from "../host/clock.ts";
-import type { FacetHost } from "./facet-host.ts";
+import type { SubsystemHost } from "./subsystem-host.ts";
 import type { WritingHost } from "../maps/map-writes.ts";
 import { Snapshots } from "../maps/snapshots.ts";
 
@@ -16,14 +16,14 @@ const TENANT = "antiEntropy";
 
 export class NodeMapHost implements WritingHost {
   readonly snapshots: Snapshots | undefined;
-  readonly #node: FacetHost;
+  readonly #node: SubsystemHost;
   readonly #clock: Ports["clock"];
   readonly #hasSeeds: boolean;
   /** The wall clock when the monotonic one was 0, for hosts that have no more than the second of their boot. */
   readonly #wallOrigin: number;
 
   constructor(
-    node: FacetHost,
+    node: SubsystemHost,
     { clock, crc32 }: Ports,
     hasSeeds: boolean,
     store: SnapshotStore | undefined,

@@ -1,5 +1,5 @@
 /**
- * Makes the facets of a node, each with what it asks of the node.
+ * Makes the subsystems of a node, each with what it asks of the node.
  * @module
  */
 import { HearsayError, later } from "../../kernel/index.ts";
@@ -15,7 +15,7 @@ import type { TopicCarrier } from "../topics/outlet.ts";
 import type { RunningNode } from "../lifecycle/running-node.ts";
 import type { Ports } from "../host/clock.ts";
 import { NodeChannels } from "../channels/node-channels.ts";
-import type { FacetHost } from "./facet-host.ts";
+import type { SubsystemHost } from "./subsystem-host.ts";
 import { Maps, withinHeap } from "../maps/index.ts";
 import type { ResolvedMaps } from "../maps/index.ts";
 import { UPDATE_REQUESTS } from "../maps/update-ports.ts";
@@ -36,10 +36,10 @@ import { pubSubPortsOf } from "../topics/pub-sub-ports.ts";
 import type { PubSubPorts } from "../topics/pub-sub-ports.ts";
 import { Topics } from "../topics/topics.ts";
 
-export type FacetOptions = Omit<CheckedNodeOptions, "metadataCodec">;
+export type SubsystemOptions = Omit<CheckedNodeOptions, "metadataCodec">;
 
-/** A facet that the options leave out is not made. */
-export interface MadeFacets {
+/** A subsystem that the options leave out is not made. */
+export interface MadeSubsystems {
   readonly topics: Topics | undefined;
   readonly aggregates: Aggregates | undefined;
   readonly state: NodeState | undefined;
@@ -59,12 +59,12 @@ export interface MadeFacets {
 /** Reports a message or a value that its encoding did not read. */
 type Undecodable = (what: Readonly<Record<string, unknown>>, words: string) => void;
 
-export function makeFacets(
-  options: FacetOptions,
+export function makeSubsystems(
+  options: SubsystemOptions,
   ports: Ports,
-  host: FacetHost,
+  host: SubsystemHost,
   undecodable: Undecodable,
-): MadeFacets {
+): MadeSubsystems {
   const { topics, aggregates, state, maps, requests } = options;
   const place = maps?.snapshots;
   const store = typeof place === "string" ? ports.snapshots?.(place) : place;
@@ -131,9 +131,9 @@ function noRequests(): never {
 }
 
 function makeTopics(
-  { name: self, eventBuffer, topics }: FacetOptions,
+  { name: self, eventBuffer, topics }: SubsystemOptions,
   { clock, rng }: Ports,
-  host: FacetHost,
+  host: SubsystemHost,
   undecodable: Undecodable,
   channels: NodeChannels,
 ): Topics {
@@ -200,9 +200,9 @@ function carrierOf(
 }
 
 function makeAggregates(
-  { eventBuffer }: FacetOptions,
+  { eventBuffer }: SubsystemOptions,
   { clock }: Ports,
-  host: FacetHost,
+  host: SubsystemHost,
 ): Aggregates {
   return new Aggregates({
     command: (command) => host.running?.driver.command("averaging", command),
@@ -215,8 +215,8 @@ function makeAggregates(
 }
 
 function makeRequests(
-  { name: self, tracing }: FacetOptions,
-  host: FacetHost,
+  { name: self, tracing }: SubsystemOptions,
+  host: SubsystemHost,
   rings: Rings,
 ): NodeRequests {
   const machine = (): Requests => host.need().requests as Requests;
@@ -234,10 +234,10 @@ function makeRequests(
 }
 
 function makeState(
-  { logger, eventBuffer }: FacetOptions,
+  { logger, eventBuffer }: SubsystemOptions,
   options: StateOptions,
   { clock }: Ports,
-  host: FacetHost,
+  host: SubsystemHost,
   undecodable: Undecodable,
 ): NodeState {
   return new NodeState(options, {
@@ -257,11 +257,11 @@ function makeState(
 }
 
 function makeMaps(
-  { eventBuffer, seeds, discovery }: FacetOptions,
+  { eventBuffer, seeds, discovery }: SubsystemOptions,
   options: ResolvedMaps,
   store: SnapshotStore | undefined,
   ports: Ports,
-  host: FacetHost,
+  host: SubsystemHost,
   undecodable: Undecodable,
 ): Maps {
   const mapHost = new NodeMapHost(host, ports, seeds.length > 0 || !!discovery, store);

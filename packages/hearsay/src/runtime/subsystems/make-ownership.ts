@@ -11,7 +11,7 @@ import { UPDATE_REQUESTS } from "../maps/update-ports.ts";
 import { Readiness } from "../ownership/readiness.ts";
 import { Rings } from "../ownership/rings.ts";
 import type { RingsPorts } from "../ownership/rings.ts";
-import type { FacetHost } from "./facet-host.ts";
+import type { SubsystemHost } from "./subsystem-host.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 
 type Options = Pick<
@@ -22,7 +22,7 @@ type Options = Pick<
 export function makeOwnership(
   { name, seeds, discovery, aloneAfterMs, eventBuffer, membership: asked }: Options,
   { clock }: Ports,
-  host: FacetHost,
+  host: SubsystemHost,
   store: SnapshotStore | undefined,
   { requests, halted }: Pick<RingsPorts, "requests" | "halted">,
 ): { readonly readiness: Readiness; readonly groups: Groups; readonly rings: Rings } {

@@ -1,5 +1,5 @@
 /**
- * The facets of a node: what an application holds of it beside its members.
+ * The subsystems of a node: what an application holds of it beside its members.
  *
  *     node.topic ────▶ Topics ────┐            ┌──▶ commands ──▶ driver ──▶ machine
  *     node.aggregate ▶ Aggregates ┼──▶ host ───┤
@@ -17,10 +17,10 @@ import { HearsayError, Throttle } from "../../kernel/index.ts";
 import type { NodeEvent } from "../../kernel/index.ts";
 import type { Aggregates } from "../aggregates/aggregates.ts";
 import type { Ports } from "../host/clock.ts";
-import type { Facet } from "./facet.ts";
-import type { FacetHost } from "./facet-host.ts";
-import { makeFacets } from "./make-facets.ts";
-import type { FacetOptions, MadeFacets } from "./make-facets.ts";
+import type { Subsystem } from "./subsystem.ts";
+import type { SubsystemHost } from "./subsystem-host.ts";
+import { makeSubsystems } from "./make-subsystems.ts";
+import type { SubsystemOptions, MadeSubsystems } from "./make-subsystems.ts";
 import type { Maps } from "../maps/index.ts";
 import type { Readiness } from "../ownership/readiness.ts";
 import type { Topics } from "../topics/topics.ts";
@@ -30,22 +30,22 @@ const REPEAT_MS = 60_000;
 /** Ways of breaking a schema that are reported in a minute; values that break it in further ways are only counted. */
 const MAX_KINDS = 16;
 
-export class Facets {
-  readonly #made: MadeFacets;
-  readonly #all: readonly Facet[];
+export class Subsystems {
+  readonly #made: MadeSubsystems;
+  readonly #all: readonly Subsystem[];
   #undecodable = 0;
 
-  constructor(options: FacetOptions, ports: Ports, host: FacetHost) {
+  constructor(options: SubsystemOptions, ports: Ports, host: SubsystemHost) {
     const invalid = new Throttle(REPEAT_MS, MAX_KINDS);
-    this.#made = makeFacets(options, ports, host, (what, words) => {
+    this.#made = makeSubsystems(options, ports, host, (what, words) => {
       const { err } = what;
       this.#undecodable++;
       if (!(err instanceof HearsayError) || err.code !== "ERR_INVALID") {
         options.logger.warn(what, words);
       } else if (invalid.passes(err.message, ports.clock.now())) host.trouble(err);
     });
-    const facets: readonly (Facet | undefined)[] = Object.values(this.#made);
-    this.#all = facets.filter((facet) => facet !== undefined);
+    const subsystems: readonly (Subsystem | undefined)[] = Object.values(this.#made);
+    this.#all = subsystems.filter((subsystem) => subsystem !== undefined);
   }
 
   /** Messages and values that their encoding did not read. */
@@ -69,14 +69,14 @@ export class Facets {
     return this.#made.maps;
   }
 
-  get requests(): MadeFacets["requests"] {
+  get requests(): MadeSubsystems["requests"] {
     return this.#made.requests;
   }
 
-  /** @throws HearsayError `ERR_STATE` for a facet that the options leave out */
-  need<Name extends keyof MadeFacets>(name: Name): NonNullable<MadeFacets[Name]> {
-    const facet = this.#made[name];
-    if (facet !== undefined) return facet;
+  /** @throws HearsayError `ERR_STATE` for a subsystem that the options leave out */
+  need<Name extends keyof MadeSubsystems>(name: Name): NonNullable<MadeSubsystems[Name]> {
+    const subsystem = this.#made[name];
+    if (subsystem !== undefined) return subsystem;
     const reason =
       name === "serf"
         ? "the option `applicationVersions` names another application"
@@ -85,14 +85,14 @@ export class Facets {
   }
 
   start(): void {
-    for (const facet of this.#all) facet.start();
+    for (const subsystem of this.#all) subsystem.start();
   }
 
   deliver(event: NodeEvent): boolean {
-    return this.#all.some((facet) => facet.deliver(event));
+    return this.#all.some((subsystem) => subsystem.deliver(event));
   }
 
   close(error: Error): void {
-    for (const facet of this.#all) facet.close(error);
+    for (const subsystem of this.#all) subsystem.close(error);
   }
 }

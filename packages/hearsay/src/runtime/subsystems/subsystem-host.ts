@@ -1,5 +1,5 @@
 /**
- * The node behind its facets: what they ask of it, while it runs and before.
+ * The node behind its subsystems: what they ask of it, while it runs and before.
  * @module
  */
 import type { Command } from "../../kernel/index.ts";
@@ -7,7 +7,7 @@ import type { HearsayEvent } from "../events/node-events.ts";
 import type { NodeWire } from "../lifecycle/node-wire.ts";
 import type { RunningNode } from "../lifecycle/running-node.ts";
 
-export interface FacetHost {
+export interface SubsystemHost {
   readonly wire: NodeWire;
   /** While it runs. */
   readonly running: RunningNode | undefined;
