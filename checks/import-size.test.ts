@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { expect, test } from "vitest";
 
-const MOST_BYTES = 385_000;
+const MAX_BYTES = 385_000;
 
 test("an import of the library reads three files of limited size, and no protocols", () => {
   const files = new Set([new URL("../packages/hearsay/dist/index.js", import.meta.url).href]);
@@ -21,6 +21,6 @@ test("an import of the library reads three files of limited size, and no protoco
   }
   const names = Array.from(files, (file) => basename(file));
   expect(names.toSorted()).toEqual(["index.js", "main-node.js", "main.js"]);
-  expect(read.length).toBeLessThan(MOST_BYTES);
+  expect(read.length).toBeLessThan(MAX_BYTES);
   expect(read.match(/\P{ASCII}/gu)).toBeNull();
 });

@@ -32,7 +32,7 @@ import { root } from "./sources.mjs";
 
 const folders = ["packages/hearsay", "packages/lab", "packages/agent", "packages/adapters"];
 const minutes = 60_000;
-const MOST_PAGE_KB = 150;
+const MAX_PAGE_KB = 150;
 const MAX_PACKED_BYTES = 1_000_000;
 
 /** @param {Assertions} assertions */
@@ -48,8 +48,8 @@ async function checkTarballs(assertions) {
     for (const packed of packages) await inspect(packed, assertions);
     const pageKb = compressedKb(join(root, "packages/agent/dist/page"));
     assertions.that(
-      pageKb > 0 && pageKb <= MOST_PAGE_KB,
-      `the agent's page has at most ${MOST_PAGE_KB} KB, compressed`,
+      pageKb > 0 && pageKb <= MAX_PAGE_KB,
+      `the agent's page has at most ${MAX_PAGE_KB} KB, compressed`,
       `it has ${pageKb.toFixed(1)} KB`,
     );
     const [library, lab, agent, adapters] = packages;

@@ -22,7 +22,7 @@ const [KEY, NEXT_KEY] = ["MDEyMzQ1Njc4OWFiY2RlZg==", "EREREREREREREREREREREQ=="]
 const RPC_KEY = "sesame";
 
 /** 512 bytes when encoded. */
-const MOST_TAGS = { k: "x".repeat(505) };
+const MAX_TAGS = { k: "x".repeat(505) };
 
 const isMissing = lacksSerf || lacksNamespaces || lacksProgram("curl");
 
@@ -47,7 +47,7 @@ describe.skipIf(isMissing)("an agent with Serf's files in a container", () => {
     theirs = await SerfAgent.startWithin("theirs", place, `-encrypt=${KEY}`);
     mkdirSync(join(folder, "etc"));
     const files = {
-      tags: MOST_TAGS,
+      tags: MAX_TAGS,
       "etc/keyring": [KEY],
       "serf.json": {
         node_name: "ours",
@@ -89,7 +89,7 @@ describe.skipIf(isMissing)("an agent with Serf's files in a container", () => {
 
   test("joins a seed with a name, and Serf sees 512 bytes of tags", async () => {
     await until("Serf lists it", 20_000, async () => (await theirs.member("ours")) !== undefined);
-    expect((await theirs.member("ours"))?.tags).toMatchObject(MOST_TAGS);
+    expect((await theirs.member("ours"))?.tags).toMatchObject(MAX_TAGS);
   });
 
   test("takes IPv4 at [::], and seeds with a name by RPC and HTTP", async () => {

@@ -15,7 +15,7 @@
 
 /** Files that take less are not listed as slow. */
 const SLOW_MS = 5000;
-const MOST_LISTED = 5;
+const MAX_LISTED = 5;
 /** At the end of a log, where the details of more would push the first out of sight. */
 export const MAX_NAMED_FAILURES = 20;
 
@@ -124,6 +124,6 @@ export function slowest(modules) {
     })
     .filter(({ ms }) => ms >= SLOW_MS)
     .toSorted((a, b) => b.ms - a.ms)
-    .slice(0, MOST_LISTED)
+    .slice(0, MAX_LISTED)
     .map(({ file, ms }) => `${(ms / 1000).toFixed(1).padStart(6)} s  ${file}`);
 }

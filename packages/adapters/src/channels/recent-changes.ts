@@ -17,9 +17,9 @@ const BEFORE_LOSS_MS = 60_000;
 /** Two instances that see each other for the first time have met in a shorter time than this, ms. */
 const BEFORE_MEETING_MS = 10_000;
 /** Changes that are remembered, one for each key. Of more, the oldest is forgotten. */
-const MOST_CHANGES = 100_000;
+const MAX_CHANGES = 100_000;
 /** Instances whose loss is remembered. */
-const MOST_LOST = 1000;
+const MAX_LOST = 1000;
 
 export class RecentChanges<T> {
   readonly #now: () => number;
@@ -37,12 +37,12 @@ export class RecentChanges<T> {
     const at = this.#now();
     this.#changes.delete(key);
     this.#changes.set(key, { at, notice });
-    if (this.#changes.size > MOST_CHANGES) deleteFirst(this.#changes);
+    if (this.#changes.size > MAX_CHANGES) deleteFirst(this.#changes);
   }
 
   lose(instance: string): void {
     this.#lost.set(instance, this.#now());
-    if (this.#lost.size > MOST_LOST) deleteFirst(this.#lost);
+    if (this.#lost.size > MAX_LOST) deleteFirst(this.#lost);
   }
 
   isLost(instance: string): boolean {

@@ -25,7 +25,7 @@ const STORE_OPTIONS: Readonly<Record<keyof SharedStoreOptions, true>> = {
   maxBytes: true,
 };
 /** With the name of its adapter, it fits into the name of a map. */
-const MOST_NAME_BYTES = 48;
+const MAX_NAME_BYTES = 48;
 /** Half of what the maps of a node may take in a container of 512 MiB. */
 const DEFAULT_BYTES: number = 32 << 20;
 
@@ -42,8 +42,8 @@ export function resolveStoreOptions(
   }
   checkNames(options, { ...STORE_OPTIONS, ...further });
   const { name = "cache", maxBytes = DEFAULT_BYTES } = options;
-  if (typeof name !== "string" || name === "" || Buffer.byteLength(name) > MOST_NAME_BYTES) {
-    throw optionError("name", `text of 1 to ${MOST_NAME_BYTES} bytes`, name);
+  if (typeof name !== "string" || name === "" || Buffer.byteLength(name) > MAX_NAME_BYTES) {
+    throw optionError("name", `text of 1 to ${MAX_NAME_BYTES} bytes`, name);
   }
   checkInteger("maxBytes", maxBytes, 1024, Number.MAX_SAFE_INTEGER);
   return { name, maxBytes };

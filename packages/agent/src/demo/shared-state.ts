@@ -9,7 +9,7 @@ import type { StateChangeJson } from "../http/state-routes.ts";
 export const DEMO_KEY = "pid";
 
 /** So many are named; of more it is said how many there are. */
-const MOST_NAMED = 5;
+const MAX_NAMED = 5;
 
 /** Running processes by name, and ended ones; paused ones are neither. */
 export interface Processes {
@@ -63,6 +63,6 @@ export function stateWords(state: SharedState, processes: Processes): string {
   const where =
     behind.length === 0 ? `the same at all ${running.size}` : `not yet at ${behind.join(", ")}`;
   const named = [...running].map(([name, pid]) => `${name}=${pid}`).join(" ");
-  const what = running.size > MOST_NAMED ? `of ${running.size} members` : named;
+  const what = running.size > MAX_NAMED ? `of ${running.size} members` : named;
   return `state ${DEMO_KEY}: ${what}, ${where}`;
 }

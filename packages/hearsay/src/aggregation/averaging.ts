@@ -38,7 +38,7 @@ import type { AveragingCommand, Contribution } from "./contribution.ts";
 import { Course } from "./course.ts";
 import type { SavedCourse } from "./course.ts";
 import { isValue } from "./limits.ts";
-import { AVERAGING_CHANNEL, AVERAGING_MESSAGES, MAX_AGGREGATE_NAME, MOST_WANTED } from "./wire.ts";
+import { AVERAGING_CHANNEL, AVERAGING_MESSAGES, MAX_AGGREGATE_NAME, MAX_WANTED } from "./wire.ts";
 import type { AveragingMessage, Elsewhere, Exchange } from "./wire.ts";
 
 /** Options of `Averaging`. */
@@ -231,7 +231,7 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
 
   /** The application wants the next results. */
   #onWish(course: Course, now: Instant, rng: Rng): void {
-    course.want(course.nextEpoch + MOST_WANTED);
+    course.want(course.nextEpoch + MAX_WANTED);
     if (!course.isAsleep) return;
     course.wait(course.nextEpoch);
     course.wakeOthers();

@@ -31,7 +31,7 @@ import { CourseRow } from "./course-row.ts";
 import { isHolding } from "./limits.ts";
 import { addLists, areShares, halfDifference, NO_LISTS } from "./lists.ts";
 import type { Lists } from "./lists.ts";
-import { MOST_WANTED } from "./wire.ts";
+import { MAX_WANTED } from "./wire.ts";
 import type { Exchange, Holding } from "./wire.ts";
 
 /** How far sums of a bounded number may be beyond its bounds, relative to them. */
@@ -216,5 +216,5 @@ export class CourseMean extends CourseRow {
 
 /** As many epochs after this one as a message may ask for. */
 export function wantedOf(epochs: number): number {
-  return Math.min(MOST_WANTED, Math.max(0, epochs));
+  return Math.min(MAX_WANTED, Math.max(0, epochs));
 }

@@ -48,7 +48,7 @@ import { LARGEST_VALUE } from "./limits.ts";
 import { listsOf } from "./lists.ts";
 import type { Lists } from "./lists.ts";
 import { estimatedSize } from "./peaks.ts";
-import { MOST_WANTED } from "./wire.ts";
+import { MAX_WANTED } from "./wire.ts";
 import type { Exchange } from "./wire.ts";
 
 /**
@@ -164,7 +164,7 @@ export class Course extends CourseMean {
     this.set(EXCHANGES, 0);
     this.set(DIFFERENCE, -1);
     record.unanswered = NONE;
-    if (onDemand !== true) this.set(WANTED_UNTIL, epoch + MOST_WANTED);
+    if (onDemand !== true) this.set(WANTED_UNTIL, epoch + MAX_WANTED);
     if (record.absent === undefined) return;
     forgetSome(record.absent);
     this.flag(HAS_ABSENT, record.absent.size > 0);

@@ -32,10 +32,10 @@ export const PUSH_SUM_CHANNEL: Channel = registeredChannel("pushSum");
  */
 export const MAX_AGGREGATE_NAME = 64;
 /** As many cycles as an epoch may have. */
-const MOST_CYCLES = 1000;
+const MAX_CYCLES = 1000;
 
 /** Epochs ahead that are wanted at most: a wish is renewed, or lapses. */
-export const MOST_WANTED = 2;
+export const MAX_WANTED = 2;
 
 /** A node's estimate in an epoch, or a change to it. */
 export interface Holding {
@@ -108,14 +108,14 @@ const SQUARE = within(-LARGEST_VALUE * LARGEST_VALUE, LARGEST_VALUE * LARGEST_VA
 // A change may be negative, and, if exchanges have crossed, an estimate, too.
 const SHARE = within(-1, 1);
 const NAME = text(MAX_AGGREGATE_NAME);
-const CYCLE = int(0, MOST_CYCLES);
+const CYCLE = int(0, MAX_CYCLES);
 
 const EXCHANGE = {
   aggregate: NAME,
   number: uint32(),
   epoch: uint32(),
   cycle: CYCLE,
-  wanted: int(0, MOST_WANTED),
+  wanted: int(0, MAX_WANTED),
   weight: SHARE,
   mean: VALUE,
   square: SQUARE,

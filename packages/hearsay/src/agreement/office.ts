@@ -26,7 +26,7 @@ interface Inheritance {
 }
 
 /** Voters that an announcement names. */
-const MOST_WITNESSES = 5;
+const MAX_WITNESSES = 5;
 
 /** With an arbiter there is only one history. */
 const ARBITRATED_LINEAGE = 1;
@@ -114,7 +114,7 @@ export function publish(
 export function witnessesOf({ ring: { rule, ledger } }: RingStep): string[] {
   if (rule === "all" || rule === "arbiter" || ledger === undefined) return [];
   const voters = ledger.members.filter(({ isVoter }) => isVoter);
-  return voters.slice(0, MOST_WITNESSES).map(({ name }) => name);
+  return voters.slice(0, MAX_WITNESSES).map(({ name }) => name);
 }
 
 function newLead(now: Instant, inheritedEndAt: Instant, floor: number, hasBeats: boolean): Lead {

@@ -11,7 +11,7 @@ import type { RingStep } from "./ring-state.ts";
 import { sendStatus } from "./statements.ts";
 
 /** Places in the line of founders that are told apart. */
-const MOST_RANKS = 64;
+const MAX_RANKS = 64;
 
 /** It is no coordinator, candidate or follower any more. Its lease goes on. */
 export function becomeOrphan(step: RingStep, waitMs = 0): void {
@@ -85,8 +85,8 @@ export function isStranded({ ring, timing, now }: RingStep): boolean {
 export function rankOf({ ring, roster, self }: RingStep): number {
   if (ring.ledger === undefined) {
     const all = [self, ...roster.listeners].map((name) => ({ name, weight: 1 }));
-    const rank = new Rendezvous(all).owners(ring.name, MOST_RANKS).indexOf(self);
-    return rank === -1 ? MOST_RANKS : rank;
+    const rank = new Rendezvous(all).owners(ring.name, MAX_RANKS).indexOf(self);
+    return rank === -1 ? MAX_RANKS : rank;
   }
   const line = ring.ledger.members.filter(({ name, isVoter }) => isVoter && !roster.isGone(name));
   const rank = line.findIndex(({ seat }) => seat === ring.seat);

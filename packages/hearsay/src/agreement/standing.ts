@@ -19,7 +19,8 @@ export interface Halt extends Refused<SideRefusal | "notReady"> {
   readonly missing: readonly string[];
 }
 
-const MOST_LISTED = 5;
+/** Names in a sentence about a halt. The others are counted. */
+const MAX_LISTED = 5;
 const REMOVE = "Bring them back. If they have ended for good, remove each with forceLeave";
 const CONNECT =
   "If it lasts, check that the members can reach each other by TCP, and that none hangs";
@@ -105,6 +106,6 @@ function whyOf(rule: QuorumRule): SideRefusal {
 }
 
 function listed(names: readonly string[]): string {
-  const shown = names.slice(0, MOST_LISTED).join(", ");
-  return names.length > MOST_LISTED ? `${shown} and ${names.length - MOST_LISTED} more` : shown;
+  const shown = names.slice(0, MAX_LISTED).join(", ");
+  return names.length > MAX_LISTED ? `${shown} and ${names.length - MAX_LISTED} more` : shown;
 }

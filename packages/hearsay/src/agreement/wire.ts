@@ -181,14 +181,16 @@ export interface VoterState extends OfTerm<"voterState"> {
   readonly ticks: readonly Grant[];
 }
 
-const MOST_MEMBERS = 65_536;
-const MOST_RECORDS: number = 1 << 22;
+/** Members in a list of a ring. A message with more is dropped. */
+const MAX_MEMBERS = 65_536;
+/** Records in a message about a ledger. A message with more is dropped. */
+const MAX_RECORDS: number = 1 << 22;
 const RECORD_BYTES: number = 64 << 20;
 
 /** Terms, versions and tokens grow from what a peer has sent, and must still be integers that can be written. */
-const MOST_COUNT: number = Number.MAX_SAFE_INTEGER - 0x100_0000_0000;
+const MAX_COUNT: number = Number.MAX_SAFE_INTEGER - 0x100_0000_0000;
 
-const count = int(0, MOST_COUNT);
+const count = int(0, MAX_COUNT);
 /** NaN would differ from itself, so the coordinator would publish it for ever. */
 const weight: Field<number> = {
   ...float64(),
@@ -200,7 +202,7 @@ const weight: Field<number> = {
 };
 const name = text(1024);
 const rule = text(16);
-const names = list(name, MOST_MEMBERS);
+const names = list(name, MAX_MEMBERS);
 const key = text(MAX_CLAIM_KEY_BYTES + "lock:".length);
 const ring = text(MAX_GROUP_BYTES);
 const head = { ring, term: count };
@@ -240,12 +242,12 @@ const entry = record<LedgerRecord>({ key: text(RECORD_BYTES), value: bytes(RECOR
 const change = record<LedgerChange>({
   position,
   baseId: count,
-  prior: optional(list(member, MOST_MEMBERS)),
-  members: list(member, MOST_MEMBERS),
-  removed: list(count, MOST_MEMBERS),
+  prior: optional(list(member, MAX_MEMBERS)),
+  members: list(member, MAX_MEMBERS),
+  removed: list(count, MAX_MEMBERS),
   grants: list(grant, MAX_GRANTS),
   released: list(key, MAX_GRANTS),
-  records: list(entry, MOST_RECORDS),
+  records: list(entry, MAX_RECORDS),
   lastToken: count,
   elders: names,
 });

@@ -22,7 +22,7 @@ export type Merged = "newer" | "old" | "unknownMember" | "farAhead";
  */
 const LARGEST_OF_CLOCKS = 406_000_000_000;
 /** Greater ones that are more than this ahead are refused: a liar could use up the numbers. */
-const MOST_AHEAD = 2_147_483_648;
+const MAX_AHEAD = 2_147_483_648;
 
 export interface HeartbeatRow {
   readonly name: string;
@@ -147,7 +147,7 @@ export class HeartbeatTable {
 }
 
 function isFarAhead(heartbeat: number, known: number): boolean {
-  return heartbeat > Math.max(LARGEST_OF_CLOCKS, known + MOST_AHEAD);
+  return heartbeat > Math.max(LARGEST_OF_CLOCKS, known + MAX_AHEAD);
 }
 
 function copyOf(row: HeartbeatRow): HeartbeatRow {

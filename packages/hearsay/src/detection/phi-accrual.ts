@@ -31,7 +31,7 @@ export function normalPhi(silenceMs: number, meanMs: number, deviationMs: number
 
 /** The silence after which φ has a value, in the normal model. */
 export function normalSilence(phi: number, meanMs: number, deviationMs: number): number {
-  let [low, high] = [LEAST_DEVIATIONS, MOST_DEVIATIONS];
+  let [low, high] = [LEAST_DEVIATIONS, MAX_DEVIATIONS];
   for (let i = 0; i < HALVINGS; i++) {
     const middle = (low + high) / 2;
     if (normalTail(middle) < phi) low = middle;
@@ -74,7 +74,8 @@ interface SavedPeer {
 const LEARNT_PHI = 8;
 /** Deviations from the mean at which φ is less than any threshold, and more. */
 const LEAST_DEVIATIONS = -10;
-const MOST_DEVIATIONS = 100;
+/** Deviations from the mean at which the search for a threshold of φ ends. */
+const MAX_DEVIATIONS = 100;
 /** Until no double lies between two bounds. */
 const HALVINGS = 64;
 /** Part of the initial interval by which the first two intervals differ from it. */

@@ -75,7 +75,7 @@ const NO_MEMBERS: Refused<NoOwnerReason> = {
 export const NO_VIEW: OwnerView = { owners: new Rendezvous([]), refusal: NOT_READY };
 
 /** Heavier members get no more than members of this weight, which keeps shares comparable. */
-const MOST_WEIGHT = 1_000_000;
+const MAX_WEIGHT = 1_000_000;
 
 /**
  * The members that can own keys. Suspects are included: most of them are alive, and their keys
@@ -122,5 +122,5 @@ export function hasTags({ tags: own }: OwningMember, { tags }: OwnerRules): bool
 export function weightOf({ tags }: OwningMember, { weightTag }: OwnerRules): number {
   const text = weightTag === undefined ? undefined : tags.get(weightTag);
   const weight = text === undefined || text.trim() === "" ? 1 : Number(text);
-  return weight >= 0 ? Math.min(weight, MOST_WEIGHT) : 1;
+  return weight >= 0 ? Math.min(weight, MAX_WEIGHT) : 1;
 }

@@ -31,7 +31,7 @@ const GAP: Refused<NoOwnerReason> = {
 };
 
 /** Number of earlier views that are kept for a gap. */
-const MOST_EARLIER = 16;
+const MAX_EARLIER = 16;
 
 export class Succession {
   readonly #settleMs: number;
@@ -65,7 +65,7 @@ export class Succession {
     if (before !== undefined && before.view !== view) added.push({ view: before.view, until: now });
     next.push(...added.filter((each) => this.#counts(each, now)));
     this.#cameAt = cameAt;
-    this.#earlier = next.length > MOST_EARLIER ? shortened(next) : next;
+    this.#earlier = next.length > MAX_EARLIER ? shortened(next) : next;
     this.#holding = { view, earlier: this.#earlier.map((each) => each.view) };
     return this.#holding;
   }

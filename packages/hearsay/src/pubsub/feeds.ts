@@ -15,7 +15,8 @@ import type { TopicStreams } from "./streams.ts";
 import type { PubSubTurn } from "./turn.ts";
 import type { RunMessage } from "./wire.ts";
 
-const MOST_HOPS = 0xffff;
+/** Hops that a message counts. After more, the count stays. */
+const MAX_HOPS = 0xffff;
 
 export class Feeds {
   readonly #streams: TopicStreams;
@@ -147,7 +148,7 @@ function messageOf(stream: TopicStream, run: KeptRun, feed: StreamFeed, now: Ins
     count: run.count,
     number: run.number,
     ageMs: ageOf(run.publishedAt, now),
-    hops: Math.min(run.hops + 1, MOST_HOPS),
+    hops: Math.min(run.hops + 1, MAX_HOPS),
     askAfterMs: stream.askAfterMs,
     isTree: feed.isTree,
     reach: feed.reach,

@@ -19,7 +19,8 @@ import type { PubSubTurn } from "./turn.ts";
 
 /** A stream that has not grown between two looks has paused. One that never does is announced at every tenth look. */
 const LOOK_MS = 100;
-const MOST_LOOKS = 10;
+/** Looks at a stream that keeps growing. Then it is announced all the same. */
+const MAX_LOOKS = 10;
 
 export interface LazyPushConfig {
   readonly announceEveryMs: number;
@@ -138,7 +139,7 @@ export class LazyPush {
       const stream = this.#streams.get(id);
       const hasPaused = stream?.head === watched.head;
       watched.head = stream?.head ?? 0;
-      if (!hasPaused && ++watched.looks < MOST_LOOKS) continue;
+      if (!hasPaused && ++watched.looks < MAX_LOOKS) continue;
       this.#watched.delete(id);
       if (stream === undefined) continue;
       const publisher = this.#directPublisher(stream);

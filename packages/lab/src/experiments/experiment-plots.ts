@@ -20,7 +20,7 @@ import { figure, finiteOrNone, summary } from "../figures/statistics.ts";
 import { treePicture } from "./tree-picture.ts";
 
 /** Whole numbers up to this many get a column each. Other values are grouped. */
-const MOST_COLUMNS = 64;
+const MAX_COLUMNS = 64;
 const COLUMNS = 32;
 /** A histogram needs at least this many values. */
 const FEW = 8;
@@ -95,7 +95,7 @@ function histogram(title: string, of: string, cells: readonly MeasuredCell[]): P
     [Infinity, -Infinity],
   ) as [number, number];
   const areWhole = flat.every((value) => Number.isInteger(value));
-  const isNarrow = areWhole && most - least < MOST_COLUMNS;
+  const isNarrow = areWhole && most - least < MAX_COLUMNS;
   const width = isNarrow ? 1 : roundStep((most - least) / COLUMNS);
   const first = isNarrow ? least : Math.floor(least / width) * width;
   const count = Math.floor((most - first) / width) + 1;

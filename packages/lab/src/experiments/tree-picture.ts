@@ -8,7 +8,7 @@ import { treeLayout } from "../figures/tree-layout.ts";
 const SIZE = 800;
 const RADIUS = 380;
 /** More show nothing and weigh much: of a larger tree, the picture has only the inner rings. */
-const MOST_NODES = 3000;
+const MAX_NODES = 3000;
 
 /** @param parents the parent of each node; -1 for the root and for nodes without one */
 export function treePicture(title: string, parents: readonly number[]): Picture | undefined {
@@ -54,7 +54,7 @@ function shownRings(rings: readonly (readonly number[])[]): number {
   let [shown, nodes] = [0, 0];
   for (const { length } of rings) {
     nodes += length;
-    if (nodes > MOST_NODES && shown > 1) break;
+    if (nodes > MAX_NODES && shown > 1) break;
     shown++;
   }
   return shown;

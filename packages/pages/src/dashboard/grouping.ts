@@ -12,7 +12,7 @@ export interface Group {
 
 /** Tags that most people group by, the most usual one first. */
 const USUAL = ["role", "service", "app", "zone", "az", "dc", "region", "env"];
-const MOST_GROUPS = 12;
+const MAX_GROUPS = 12;
 
 const STATES: readonly MemberJson["state"][] = ["suspect", "dead", "alive", "left"];
 const { compare } = new Intl.Collator(undefined, { numeric: true });
@@ -34,7 +34,7 @@ export function groupingTags(members: readonly MemberJson[]): string[] {
   };
   return [...values]
     .filter(([, { all, count }]) => all.size > 1 || count < members.length)
-    .filter(([, { all }]) => all.size <= MOST_GROUPS && all.size < members.length)
+    .filter(([, { all }]) => all.size <= MAX_GROUPS && all.size < members.length)
     .map(([key]) => key)
     .toSorted((a, b) => rank(a) - rank(b) || compare(a, b));
 }

@@ -7,7 +7,7 @@ import { figure, nameList } from "../parts/amounts.ts";
 import type { TimeLineEntry } from "../parts/time-line.tsx";
 import { eventEntry } from "./event-entry.ts";
 
-const MOST_LINES = 5;
+const MAX_LINES = 5;
 /** A longer pause between two events of one kind begins a new line. */
 const TOGETHER_MS = 30_000;
 
@@ -51,7 +51,7 @@ export function latestEntries(events: readonly EventJson[], isWhole: boolean): T
     open.set(event.type, line);
   }
   const knownFrom = isWhole ? -Infinity : Date.parse(events.at(-1)?.at ?? "");
-  return lines.slice(0, MOST_LINES).map(({ newest, names, oldestAt }) => {
+  return lines.slice(0, MAX_LINES).map(({ newest, names, oldestAt }) => {
     const entry = eventEntry(newest);
     if (names.size < 2) return entry;
     const least = oldestAt - knownFrom <= TOGETHER_MS ? "At least " : "";

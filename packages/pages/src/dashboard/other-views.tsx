@@ -13,10 +13,10 @@ import { askJson } from "./api.ts";
 import { differences } from "./view-differences.ts";
 
 /** Number of members that the page asks. In larger clusters, these are spread evenly over the list. */
-const MOST_ASKED = 12;
+const MAX_ASKED = 12;
 /** Two long lists at once would hold up the agent. So a second request begins only if the first takes this long. */
 const SLOW_MS = 500;
-const MOST_SENTENCES = 2;
+const MAX_SENTENCES = 2;
 /** The page waits this long before it compares, because news needs a moment to reach all nodes. */
 const PATIENCE_MS = 5000;
 
@@ -40,7 +40,7 @@ export function OtherViews({ observer, members, trouble }: OtherViewsProps) {
   const others = alive.filter((name) => name !== observer);
   const compare = async (): Promise<void> => {
     setResult("asking");
-    const step = Math.max(1, Math.ceil(others.length / MOST_ASKED));
+    const step = Math.max(1, Math.ceil(others.length / MAX_ASKED));
     const asked = others.filter((_, i) => i % step === 0);
     const views: ViewJson[] = [];
     const silent: string[] = [];
@@ -77,13 +77,13 @@ export function OtherViews({ observer, members, trouble }: OtherViewsProps) {
   return (
     <section aria-busy={isAsking}>
       <h2>What others see</h2>
-      {told?.sentences.slice(0, MOST_SENTENCES).map((sentence) => (
+      {told?.sentences.slice(0, MAX_SENTENCES).map((sentence) => (
         <p key={sentence}>{sentence}</p>
       ))}
-      {told && told.sentences.length > MOST_SENTENCES && (
+      {told && told.sentences.length > MAX_SENTENCES && (
         <details>
-          <summary>{told.sentences.length - MOST_SENTENCES} more</summary>
-          {told.sentences.slice(MOST_SENTENCES).map((sentence) => (
+          <summary>{told.sentences.length - MAX_SENTENCES} more</summary>
+          {told.sentences.slice(MAX_SENTENCES).map((sentence) => (
             <p key={sentence}>{sentence}</p>
           ))}
         </details>

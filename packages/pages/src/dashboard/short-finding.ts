@@ -6,10 +6,10 @@ import type { Finding } from "hearsay";
 import { nameList } from "../parts/amounts.ts";
 
 /** A finding lists the first few members that it is about. */
-const MOST_LISTED = 5;
+const MAX_LISTED = 5;
 
 export function shortSentence({ sentence, about }: Pick<Finding, "sentence" | "about">): string {
-  const more = about.length > MOST_LISTED ? ` and ${about.length - MOST_LISTED} more` : "";
+  const more = about.length > MAX_LISTED ? ` and ${about.length - MAX_LISTED} more` : "";
   if (about.length < 3) return sentence;
-  return sentence.replace(about.slice(0, MOST_LISTED).join(", ") + more, () => nameList(about));
+  return sentence.replace(about.slice(0, MAX_LISTED).join(", ") + more, () => nameList(about));
 }

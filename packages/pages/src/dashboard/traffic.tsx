@@ -11,7 +11,7 @@ import { PagedTable, Section } from "./paged-table.tsx";
 import { useAnswer } from "./use-answer.ts";
 
 const EVERY_MS = 1000;
-const MOST_SAMPLES = 300;
+const MAX_SAMPLES = 300;
 /** The table has the mean of so many samples, because gossip comes in bursts. */
 const MEAN_OF = 10;
 
@@ -41,7 +41,7 @@ export function Traffic() {
     setSamples((old) => {
       // Counters begin anew when the agent restarts.
       const isNew = stats.totalBytesSent < (old.at(-1)?.stats.totalBytesSent ?? 0);
-      return [...(isNew ? [] : old.slice(1 - MOST_SAMPLES)), { at: Date.now() / 1000, stats }];
+      return [...(isNew ? [] : old.slice(1 - MAX_SAMPLES)), { at: Date.now() / 1000, stats }];
     });
   }, [stats]);
   const [first, last] = [samples.at(-MEAN_OF) ?? samples[0], samples.at(-1)];

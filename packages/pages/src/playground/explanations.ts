@@ -18,9 +18,9 @@ interface Note extends Pick<Explanation, "suspicion" | "lost" | "localHealth"> {
 }
 
 /** A node's suspicions beyond this number have a history, but no confirmations. */
-const MOST_FOLLOWED = 8;
+const MAX_FOLLOWED = 8;
 /** As many changes of a member as a node remembers. */
-const MOST_ENTRIES = 16;
+const MAX_ENTRIES = 16;
 
 export class Explanations {
   readonly #cluster: () => Cluster | undefined;
@@ -36,7 +36,7 @@ export class Explanations {
   event({ node, event }: WorldEvent): void {
     if (event.type !== "suspect") return;
     const suspects = this.#followed.get(node) ?? new Set();
-    if (suspects.size < MOST_FOLLOWED) suspects.add((event as MembershipEvent).member.name);
+    if (suspects.size < MAX_FOLLOWED) suspects.add((event as MembershipEvent).member.name);
     this.#followed.set(node, suspects);
   }
 
@@ -102,7 +102,7 @@ export class Explanations {
         name: about,
         observer,
         member,
-        history: history.slice(-MOST_ENTRIES),
+        history: history.slice(-MAX_ENTRIES),
         suspicion,
         lost: member.state === "dead" ? lost : undefined,
         forgottenUpTo: undefined,

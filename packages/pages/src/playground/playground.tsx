@@ -18,7 +18,7 @@ import { TimeBar } from "./time-bar.tsx";
 import { CHAPTERS, CONTENTS, FREE, LOAD } from "./tour.ts";
 import { useTravel } from "./use-travel.ts";
 import type { Travel } from "./use-travel.ts";
-import { MOST_ROWS, Views } from "./views.tsx";
+import { MAX_ROWS, Views } from "./views.tsx";
 
 /** Duration of the step to the next frame, whatever time passes in the story. */
 const STEP_MS = 1800;
@@ -166,7 +166,7 @@ export function Playground() {
               names={run.names}
               moment={momentOf(run, at)}
               views={
-                marked !== undefined && run.names.length > MOST_ROWS
+                marked !== undefined && run.names.length > MAX_ROWS
                   ? viewsOf(run, marked, at)
                   : undefined
               }

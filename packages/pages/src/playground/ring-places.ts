@@ -10,9 +10,9 @@ export interface RingPlaces {
 }
 
 /** With more nodes than this, the circles are too small for names. */
-const MOST_NAMED = 24;
+const MAX_NAMED = 24;
 /** With more nodes than this, the ring is too small for them. */
-const MOST_IN_RING = 80;
+const MAX_IN_RING = 80;
 /** The angle between two seeds of a sunflower, which fills a disc evenly. */
 const GOLDEN = Math.PI * (3 - Math.sqrt(5));
 /** The disc is a little wider than high, like the picture. */
@@ -24,7 +24,7 @@ export function ringPlaces(
   radius: number,
 ): RingPlaces {
   const count = names.length;
-  const isDisc = count > MOST_IN_RING;
+  const isDisc = count > MAX_IN_RING;
   const placeOf = (i: number): readonly [number, number] => {
     const turn = (isDisc ? GOLDEN * i : (2 * Math.PI * i) / count) - Math.PI / 2;
     const far = isDisc ? radius * Math.sqrt((i + 0.5) / count) : radius;
@@ -32,6 +32,6 @@ export function ringPlaces(
   };
   return {
     places: new Map(names.map((name, i) => [name, placeOf(i)])),
-    size: isDisc ? (0.6 * radius) / Math.sqrt(count) : count > MOST_NAMED ? 7 : 25,
+    size: isDisc ? (0.6 * radius) / Math.sqrt(count) : count > MAX_NAMED ? 7 : 25,
   };
 }

@@ -27,8 +27,8 @@ export interface CrowdRun {
   readonly file: string;
 }
 
-const MOST_NODES = 1000;
-const MOST_ROUNDS = 500;
+const MAX_NODES = 1000;
+const MAX_ROUNDS = 500;
 
 /** @throws HearsayError for a line that cannot be read or carried out, or is beyond the limits of a page */
 export function runCrowd(text: string): CrowdRun {
@@ -36,8 +36,8 @@ export function runCrowd(text: string): CrowdRun {
   const marks: CrowdMark[] = [];
   const spans: RunSpan[] = [];
   const story = new CrowdStory((moment) => {
-    if (moment.states.length > MOST_NODES) throw tooMuch(`${MOST_NODES} nodes in a crowd`);
-    if (moment.round > MOST_ROUNDS) throw tooMuch(`${MOST_ROUNDS} rounds`);
+    if (moment.states.length > MAX_NODES) throw tooMuch(`${MAX_NODES} nodes in a crowd`);
+    if (moment.round > MAX_ROUNDS) throw tooMuch(`${MAX_ROUNDS} rounds`);
     moments[moment.round] = moment;
   });
   const file = runScenarioWith(text, {

@@ -67,9 +67,9 @@ export interface StoryRun {
 }
 
 /** Limits of the page. Use the command line for larger runs. */
-export const MOST_NODES = 500;
-export const MOST_RUN_MS = 300_000;
-const MOST_PACKETS = 400_000;
+export const MAX_NODES = 500;
+export const MAX_RUN_MS = 300_000;
+const MAX_PACKETS = 400_000;
 
 /** Counters of the network that grow if the last datagram will not arrive. */
 const LOSSES = ["lost", "cut", "blocked", "overflowed", "oversized"];
@@ -107,7 +107,7 @@ export function runStory(text: string): readonly [run: StoryRun, explain: Explai
         const world = runner.cluster?.world;
         if (world === undefined) return;
         settle();
-        if (packets.length >= MOST_PACKETS) throw tooMuch(`${MOST_PACKETS} packets`);
+        if (packets.length >= MAX_PACKETS) throw tooMuch(`${MAX_PACKETS} packets`);
         packets.push({
           at: world.now - runner.startedAt,
           from: node,
@@ -185,11 +185,11 @@ function checkLimits(text: string): void {
   let ms = 0;
   for (const line of commandLines(text)) {
     const command = parseCommand(line);
-    if (command.type === "cluster" && command.names.length > MOST_NODES)
-      throw tooMuch(`${MOST_NODES} nodes`);
+    if (command.type === "cluster" && command.names.length > MAX_NODES)
+      throw tooMuch(`${MAX_NODES} nodes`);
     if (command.type === "run") ms += command.ms;
     if (command.type === "runUntilAgreed") ms += command.maxMs;
-    if (ms > MOST_RUN_MS) throw tooMuch(`${MOST_RUN_MS / 1000} s`);
+    if (ms > MAX_RUN_MS) throw tooMuch(`${MAX_RUN_MS / 1000} s`);
   }
 }
 

@@ -14,10 +14,10 @@ const RADIUS = 205;
 /** Circles smaller than this have no names in them. */
 const LEAST_NAMED = 16;
 /** Of more packets than this, the latest are drawn. */
-const MOST_PACKETS = 1000;
+const MAX_PACKETS = 1000;
 
 /** Of more packets than this, each is drawn smaller. */
-const MOST_LARGE = 100;
+const MAX_LARGE = 100;
 
 /** Messages that only occur in indirect probes. News travels in all packets. */
 const ASKS = new Set(["indirectPing", "nack"]);
@@ -94,7 +94,7 @@ interface PacketsProps {
 function Packets({ moment: { packets, down }, at, places }: PacketsProps) {
   const ways: Record<LineType, string> = { packet: "", ask: "", lost: "" };
   const dots: Record<LineType, string> = { packet: "", ask: "", lost: "" };
-  for (const packet of packets.slice(-MOST_PACKETS)) {
+  for (const packet of packets.slice(-MAX_PACKETS)) {
     const [start, end] = [places.get(packet.from), places.get(packet.to)];
     if (start === undefined || end === undefined) continue;
     const type = typeOf(packet, down);
@@ -105,7 +105,7 @@ function Packets({ moment: { packets, down }, at, places }: PacketsProps) {
     dots[type] += `M${x} ${y}h0`;
   }
   return (
-    <g class={packets.length > MOST_LARGE ? "packets many" : "packets"}>
+    <g class={packets.length > MAX_LARGE ? "packets many" : "packets"}>
       {LINES.map(([type]) => (
         <path key={type} class={type} d={ways[type]} />
       ))}

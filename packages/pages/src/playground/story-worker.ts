@@ -55,13 +55,13 @@ const { ask } = openWorker();
 
 /** The latest runs: users who compare scenarios switch between them. */
 const runs = new Map<string, Promise<Run>>();
-const MOST_RUNS = 12;
+const MAX_RUNS = 12;
 
 export function runText(text: string): Promise<Run> {
   const run = runs.get(text) ?? ask<Run>({ type: "run", text });
   runs.set(text, run);
   const [oldest] = runs.keys();
-  if (runs.size > MOST_RUNS && oldest !== undefined) runs.delete(oldest);
+  if (runs.size > MAX_RUNS && oldest !== undefined) runs.delete(oldest);
   return run;
 }
 

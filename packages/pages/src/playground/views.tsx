@@ -8,7 +8,7 @@ import { Reasons } from "./reasons.tsx";
 import type { StoryRun } from "./run-story.ts";
 
 /** With more nodes than this, the views of one member are shown, not of all. */
-export const MOST_ROWS = 16;
+export const MAX_ROWS = 16;
 /** With this number of rows or fewer, cells are larger. */
 const FEW_ROWS = 6;
 
@@ -28,7 +28,7 @@ export function Views(props: ViewsProps) {
   const { run, at, story, onAsk } = props;
   const { names } = run;
   const [asked, ask] = useState<readonly [observer: string, about: string]>();
-  if (names.length > MOST_ROWS) return <ViewsOfOne {...props} />;
+  if (names.length > MAX_ROWS) return <ViewsOfOne {...props} />;
   const { down } = momentOf(run, at);
   const views = new Map(names.map((about) => [about, viewsOf(run, about, at)]));
   return (

@@ -59,8 +59,8 @@ export interface Call extends Message {
 export type RumorMessage = Rumors | Feedback | Call;
 
 /** As much as k may be. */
-const MOST_COUNTED = 1_000_000;
-const COUNTER = int(0, MOST_COUNTED);
+const MAX_COUNTED = 1_000_000;
+const COUNTER = int(0, MAX_COUNTED);
 const RUMOR = record<Rumor>({ ...PUBLICATION_FIELDS, counter: COUNTER });
 const VERDICTS: Field<readonly Verdict[]> = list(
   record<Verdict>({ ...PUBLICATION_ID_FIELDS, verdict: int(0, 2) }),
@@ -86,5 +86,5 @@ export const PACKET_OVERHEAD: number =
 
 /** Bytes that a rumor takes in a packet, whatever its hops and its counter come to. */
 export function rumorSize(rumor: Rumor): number {
-  return RUMOR.sizeOf({ ...rumor, hops: MAX_HOPS, counter: MOST_COUNTED });
+  return RUMOR.sizeOf({ ...rumor, hops: MAX_HOPS, counter: MAX_COUNTED });
 }

@@ -87,7 +87,7 @@ export class Sessions {
     const reassembly = this.#reassembly;
     this.#parts = parts;
     this.#isUsed = uses.length > 0;
-    this.#room = Math.min(FRAME_BYTES, parts.maxFrameBytes) - wire.MOST_HEADER_BYTES;
+    this.#room = Math.min(FRAME_BYTES, parts.maxFrameBytes) - wire.MAX_HEADER_BYTES;
     this.#pool = pool;
     this.#sender = sender;
     this.#shares = shares;

@@ -38,7 +38,7 @@ export const DROPPED = 4;
 export const SESSION_HEADER_BYTES = 18;
 export const PIECE_HEADER_BYTES = 8;
 /** The same with the longest header of a relay before it. */
-export const MOST_HEADER_BYTES: number = SESSION_HEADER_BYTES + 3 + 255;
+export const MAX_HEADER_BYTES: number = SESSION_HEADER_BYTES + 3 + 255;
 
 const CONTINUES = 0x8000_0000;
 

@@ -25,7 +25,7 @@ import type { UpdatedMap, UpdatingNode } from "./update-ports.ts";
 export const GROUP_PREFIX: string = `${UPDATE_REQUESTS}/`;
 
 /** Units of a long key that decide on its owner among members of 9fb040c. */
-const MOST_UNITS = 80;
+const MAX_UNITS = 80;
 
 export class MapGroup {
   readonly group: Group;
@@ -174,5 +174,5 @@ export class MapGroup {
 
 /** The key of a request. Among members of 9fb040c, it decides on the owner. */
 export function ownedKey(key: string): string {
-  return cutText(` ${key}`, MOST_UNITS);
+  return cutText(` ${key}`, MAX_UNITS);
 }

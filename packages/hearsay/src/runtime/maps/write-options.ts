@@ -37,7 +37,8 @@ export interface SetOptions extends WriteOptions {
 }
 
 const SET_OPTIONS: Readonly<Record<keyof SetOptions, true>> = { ...WRITE_OPTIONS, ttlMs: true };
-const MOST_TTL_MS = 31_536_000_000;
+/** Time to live of an entry, in ms: a year. A longer one is refused. */
+const MAX_TTL_MS = 31_536_000_000;
 
 /** Options of a write, checked. */
 export interface CheckedWriteOptions extends AbortOptions {
@@ -79,5 +80,5 @@ function checked({ copies, timeoutMs, ttlMs, signal }: SetOptions): CheckedWrite
 
 /** @throws HearsayError `ERR_OPTION` */
 export function checkTtl(ttlMs: number): void {
-  checkInteger("ttlMs", ttlMs, 1, MOST_TTL_MS);
+  checkInteger("ttlMs", ttlMs, 1, MAX_TTL_MS);
 }

@@ -82,7 +82,8 @@ export interface NodeStatePorts {
 }
 
 const SET_OPTIONS: Readonly<Record<keyof StateSetOptions, true>> = { ttlMs: true };
-const MOST_TTL_MS = 0x100_0000_0000;
+/** Time to live of a key of state, in ms. A longer one is refused. */
+const MAX_TTL_MS = 0x100_0000_0000;
 
 export class NodeState implements Subsystem {
   readonly #config: StateConfig;
@@ -111,8 +112,8 @@ export class NodeState implements Subsystem {
     const { ttlMs } = options;
     const { maxKeyBytes, maxValueBytes } = this.#config;
     checkKey(key, maxKeyBytes);
-    if (ttlMs !== undefined && !(Number.isInteger(ttlMs) && ttlMs > 0 && ttlMs <= MOST_TTL_MS)) {
-      throw optionError("ttlMs", `a whole number in 1..${MOST_TTL_MS}`, ttlMs);
+    if (ttlMs !== undefined && !(Number.isInteger(ttlMs) && ttlMs > 0 && ttlMs <= MAX_TTL_MS)) {
+      throw optionError("ttlMs", `a whole number in 1..${MAX_TTL_MS}`, ttlMs);
     }
     const bytes = this.#encode(key, value);
     checkPayload(bytes, maxValueBytes, "keep it elsewhere, and where it is in the state");

@@ -7,7 +7,8 @@
 import { later } from "../../kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
 
-const MOST_AT_ONCE = 16;
+/** Members that an examination asks at once. The others wait. */
+const MAX_AT_ONCE = 16;
 /** Between two further workers. If the packets that wait then take half as long again, the process is busy. */
 const STAGGER_MS = 100;
 
@@ -35,7 +36,7 @@ export async function paced<T>(
       workers.push(worker);
     }
     const next = later(clock.now(), STAGGER_MS);
-    if (workers.length === MOST_AT_ONCE || waiting.length === 0) return;
+    if (workers.length === MAX_AT_ONCE || waiting.length === 0) return;
     cancel = clock.wake(next, () => clock.afterIo(() => addWorker(next)));
   };
   addWorker(Infinity);

@@ -20,7 +20,7 @@ export interface IntroductionPorts {
 }
 
 /** A node that joins more members than this leaves it to gossip. */
-const MOST_MET = 9;
+const MAX_MET = 9;
 /** How long a node is new. */
 const NEW_MS = 5000;
 
@@ -54,7 +54,7 @@ export class Introductions {
 
   #meet(): void {
     const others = this.#ports.others();
-    if (others.length > MOST_MET) return;
+    if (others.length > MAX_MET) return;
     const strangers = others.filter(({ name }) => !this.#met.has(name));
     for (const { name } of strangers) this.#met.add(name);
     if (strangers.length > 0) this.#ports.meet(strangers);

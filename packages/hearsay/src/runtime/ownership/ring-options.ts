@@ -50,7 +50,8 @@ export interface ResolvedRingOptions extends OwnerRules {
 }
 
 const POLICIES: ReadonlySet<unknown> = new Set<RingPolicy>(["all", "majority", "oldest", "none"]);
-const MOST_QUORUM = 65_536;
+/** The quorum of a policy. A larger one is refused. */
+const MAX_QUORUM = 65_536;
 
 /** Bytes of a ring's name. Longer ones are refused with `ERR_OPTION`. */
 const MAX_RING_BYTES = 128;
@@ -96,7 +97,7 @@ function ruleOf(policy: RingPolicy): QuorumRule {
   }
   if ("swap" in policy) throw optionError("policy", "{ arbiter }", "the arbiter itself");
   checkNames(policy, { quorum: true }, "policy");
-  checkInteger("policy.quorum", policy.quorum, 1, MOST_QUORUM);
+  checkInteger("policy.quorum", policy.quorum, 1, MAX_QUORUM);
   return policy.quorum;
 }
 

@@ -74,7 +74,7 @@ const PAUSED: Refused<NoOwnerReason> = {
 };
 
 /** Owners that one call returns. */
-const MOST_OWNERS = 65_536;
+const MAX_OWNERS = 65_536;
 
 export class Ring {
   /** The name that the ring was opened with. */
@@ -121,7 +121,7 @@ export class Ring {
    * @throws HearsayError as `owner` does
    */
   owners(key: string, count: number): string[] {
-    checkInteger("count", count, 1, MOST_OWNERS);
+    checkInteger("count", count, 1, MAX_OWNERS);
     this.owner(key);
     return this.#hold().view.owners.owners(key, count);
   }

@@ -8,7 +8,7 @@ import type { Ring } from "../ownership/ring.ts";
 const FIRST_COUNT = 4;
 const GROWTH = 4;
 /** What `ring.owners` takes. */
-const MOST_COUNT = 65_536;
+const MAX_COUNT = 65_536;
 
 /**
  * The owner of a key and those next in line, up to the first for which `isLast` holds.
@@ -23,6 +23,6 @@ export function keyLineOf(
     const members = ring.owners(key, count);
     const last = members.findIndex((member, rank) => rank >= seen && isLast(member, rank));
     if (last !== -1) return { members: members.slice(0, last + 1), isWhole: false };
-    if (members.length < count || count >= MOST_COUNT) return { members, isWhole: true };
+    if (members.length < count || count >= MAX_COUNT) return { members, isWhole: true };
   }
 }

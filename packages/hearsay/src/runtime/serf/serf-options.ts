@@ -57,7 +57,7 @@ const NAMES = {
 const LEAST_BYTES = 64;
 
 /** Serf's `UserEventSizeLimit` goes no further. */
-const MOST_BYTES = 9216;
+const MAX_BYTES = 9216;
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveSerfOptions(options: SerfOptions): ResolvedSerfOptions {
@@ -70,7 +70,7 @@ export function resolveSerfOptions(options: SerfOptions): ResolvedSerfOptions {
   }
   const { coordinates = false, ...limits } = config;
   for (const [name, value] of Object.entries(limits)) {
-    checkInteger(`serf.${name}`, value, LEAST_BYTES, MOST_BYTES);
+    checkInteger(`serf.${name}`, value, LEAST_BYTES, MAX_BYTES);
   }
   if (typeof coordinates !== "boolean") {
     throw optionError("serf.coordinates", "true or false", coordinates);

@@ -12,7 +12,7 @@ const OLDEST_PROTOCOL = 2;
 /**
  * More nodes than the largest plan starts with, so that a storm of joins cannot grow without end.
  */
-const MOST_RUNNING = 300;
+const MAX_RUNNING = 300;
 
 const crash: Fault = {
   name: "crash",
@@ -46,7 +46,7 @@ const restart: Fault = {
 const newcomer: Fault = {
   name: "newcomer",
   commands: (stage, rng) => {
-    if (stage.running.length >= MOST_RUNNING) return [];
+    if (stage.running.length >= MAX_RUNNING) return [];
     // Several at once are a storm of joins.
     const names = Array.from({ length: rng.below(4) === 0 ? 8 : 1 }, () => stage.newcomer());
     for (const name of names) stage.set(name, "live");

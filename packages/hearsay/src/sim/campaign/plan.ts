@@ -48,7 +48,7 @@ export interface Plan {
   readonly faults: readonly string[];
 }
 
-const MOST_NODES = 1024;
+const MAX_NODES = 1024;
 const PRESETS: readonly MembershipPreset[] = ["local", "local", "local", "lan"];
 /** One seed of so many has keys and labels. */
 const SEALED_OF = 8;
@@ -98,7 +98,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   if (!(Number.isInteger(least) && Number.isInteger(most) && 2 <= least && least <= most)) {
     throw optionError("nodes", "two whole numbers of 2 or more, the lesser first", [least, most]);
   }
-  if (most > MOST_NODES) throw optionError("nodes", `at most ${MOST_NODES}`, most);
+  if (most > MAX_NODES) throw optionError("nodes", `at most ${MAX_NODES}`, most);
   const rng = new Sfc32(seed);
   const nodes = nodesOf(least, most, rng);
   const preset = PRESETS[rng.below(PRESETS.length)] as MembershipPreset;

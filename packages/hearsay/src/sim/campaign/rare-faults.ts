@@ -12,8 +12,8 @@ import type { Rng } from "../../kernel/index.ts";
 import { LEAST_LIVE } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 
-const MOST_SWIZZLED = 6;
-const MOST_NAMESAKES = 2;
+const MAX_SWIZZLED = 6;
+const MAX_NAMESAKES = 2;
 /**
  * Time between two clogs and between two unclogs. All together take seconds, and some are shorter
  * than a probe.
@@ -23,7 +23,7 @@ const STEPS_MS = [100, 300, 1000, 2000] as const;
 const swizzle: Fault = {
   name: "swizzle",
   commands: (stage, rng) => {
-    const names = stage.some(stage.all, MOST_SWIZZLED);
+    const names = stage.some(stage.all, MAX_SWIZZLED);
     const clogs = shuffled(names, rng).map((name) => `clog ${name}`);
     const unclogs = shuffled(names, rng).map((name) => `unclog ${name}`);
     const all = [...clogs, ...unclogs];
@@ -39,7 +39,7 @@ const swizzle: Fault = {
 const namesake: Fault = {
   name: "namesake",
   commands: (stage) => {
-    if (stage.live.length <= LEAST_LIVE || stage.strangers.length >= MOST_NAMESAKES) return [];
+    if (stage.live.length <= LEAST_LIVE || stage.strangers.length >= MAX_NAMESAKES) return [];
     const [name, claimed, via] = [stage.stranger(), stage.one(stage.live), stage.one(stage.live)];
     stage.set(name, "stranger");
     return [`add ${name} as ${claimed}`, ...stage.keysOf([name]), `join ${name} ${via}`];

@@ -5,7 +5,7 @@
 import { LEAST_LIVE } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 
-const MOST_STRANGERS = 3;
+const MAX_STRANGERS = 3;
 
 const rotation: Fault = {
   name: "rotation",
@@ -41,7 +41,7 @@ const stranger: Fault = {
   name: "stranger",
   isOfSecrets: true,
   commands: (stage, rng) => {
-    if (stage.strangers.length >= MOST_STRANGERS || stage.live.length === 0) return [];
+    if (stage.strangers.length >= MAX_STRANGERS || stage.live.length === 0) return [];
     const name = stage.stranger();
     stage.set(name, "stranger");
     const kinds = [`keys ${name} only none`, `keys ${name} only stolen`, `label ${name} dc3`];

@@ -76,7 +76,7 @@ const leave: Fault = {
 const newcomer: Fault = {
   name: "newcomer",
   commands: (stage) => {
-    if (stage.running.length >= MOST_RUNNING) return [];
+    if (stage.running.length >= MAX_RUNNING) return [];
     const name = stage.newcomer();
     stage.set(name, "live");
     return [`add ${name}`];
@@ -90,7 +90,7 @@ function ofDisks(name: string, state: string): Fault {
   };
 }
 
-const MOST_RUNNING = 16;
+const MAX_RUNNING = 16;
 
 /** Faults of a trial that names none. */
 const USUAL: readonly Fault[] = [

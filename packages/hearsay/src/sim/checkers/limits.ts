@@ -11,8 +11,8 @@ const { queue: QUEUE, maxLinks: MAX_LINKS, maxAcceptedStreams } = resolveComposi
 /**
  * Streams that a node opens at the same time: joins, state exchanges, healing, and pings over TCP.
  */
-const MOST_DIALED = 512;
-const MAX_STREAMS = maxAcceptedStreams + MAX_LINKS + MOST_DIALED;
+const MAX_DIALED = 512;
+const MAX_STREAMS = maxAcceptedStreams + MAX_LINKS + MAX_DIALED;
 
 /** Queues, streams, links and the tables of membership are within their limits. */
 export class Limits implements Checker {

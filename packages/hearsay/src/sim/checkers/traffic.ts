@@ -25,7 +25,7 @@ const MS_PER_SECOND = 1000;
 /** Clocks can be up to half too fast. */
 const FASTEST = 1.5;
 /** Ms of its rate that a node can save. */
-const MOST_SAVED_MS = 2000;
+const MAX_SAVED_MS = 2000;
 /**
  * Datagrams that one datagram can cause: an ack and answers to accusations, or a forwarded ping and
  * a nack.
@@ -34,7 +34,7 @@ const ANSWERS = 3;
 /** Last calls to one suspect in a probe interval. */
 const LAST_CALLS = 10;
 /** Addresses of one join in a scenario: stored by the application, or named by a command. */
-const MOST_ADDRESSES = 8;
+const MAX_ADDRESSES = 8;
 
 export class Traffic implements Checker {
   readonly name = "traffic";
@@ -108,7 +108,7 @@ class Account {
     this.#rates = rates;
     this.#at = now;
     this.datagrams = rates.mostDatagrams;
-    this.streams = rates.streamsOfCommand + rates.streamsPerMs * MOST_SAVED_MS;
+    this.streams = rates.streamsOfCommand + rates.streamsPerMs * MAX_SAVED_MS;
   }
 
   earn(now: number): void {
@@ -116,7 +116,7 @@ class Account {
     const ms = now - this.#at;
     this.#at = now;
     this.datagrams = Math.min(this.datagrams + ms * datagramsPerMs, mostDatagrams);
-    const most = streamsOfCommand + MOST_SAVED_MS * streamsPerMs;
+    const most = streamsOfCommand + MAX_SAVED_MS * streamsPerMs;
     this.streams = Math.min(this.streams + ms * streamsPerMs, most);
   }
 
@@ -132,7 +132,7 @@ class Account {
 
   take(): void {
     this.streams += this.#rates.streamsOfCommand;
-    this.datagrams += MOST_ADDRESSES;
+    this.datagrams += MAX_ADDRESSES;
   }
 }
 
@@ -147,10 +147,10 @@ function ratesOf(config: MembershipConfig): Rates {
   const round = gossipNodes + 1 + indirectChecks + reconnectNodes;
   return {
     datagramsPerMs,
-    mostDatagrams: Math.max(MOST_SAVED_MS * datagramsPerMs, round),
+    mostDatagrams: Math.max(MAX_SAVED_MS * datagramsPerMs, round),
     streamsPerMs: FASTEST * (exchanges + lost + 1 / probeIntervalMs),
     callsPerMs: (FASTEST * LAST_CALLS) / probeIntervalMs,
-    streamsOfCommand: MOST_ADDRESSES * joinTries,
+    streamsOfCommand: MAX_ADDRESSES * joinTries,
   };
 }
 

@@ -11,9 +11,9 @@ import type { VirtualPlatform } from "./virtual-platform.ts";
 
 const NODES = sized(60, 150);
 /** Messages that a node gets from the first step until a second after the last. */
-const MOST_MESSAGES = 80;
+const MAX_MESSAGES = 80;
 /** The coordinator, and others that stand for election. */
-const MOST_BUSY = 3;
+const MAX_BUSY = 3;
 
 test("all nodes open a ring at once, and its coordinator crashes", async () => {
   const cluster = new VirtualCluster({ network: { latencyMs: [1, 5] } });
@@ -40,8 +40,8 @@ test("all nodes open a ring at once, and its coordinator crashes", async () => {
       { within: withinMs },
     );
     await cluster.sleep("1s");
-    const busy = [...received.values()].filter((count) => count > MOST_MESSAGES);
-    expect(busy.length, `${name}: ${busy.join()}`).toBeLessThanOrEqual(MOST_BUSY);
+    const busy = [...received.values()].filter((count) => count > MAX_MESSAGES);
+    expect(busy.length, `${name}: ${busy.join()}`).toBeLessThanOrEqual(MAX_BUSY);
   }
 
   for (const name of ["majority", "arbiter"] as const) {

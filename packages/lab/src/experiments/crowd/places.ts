@@ -49,14 +49,14 @@ export const PLACE_MEASURES = {
 } as const;
 
 /** Each node has a weight for each other. */
-const MOST_WEIGHED = 2000;
+const MAX_WEIGHED = 2000;
 
 /** @returns nothing if every node is as near as any other */
 export function placesOf(parameters: PlaceParameters, rng: Rng): Places | undefined {
   const { n, topology, choice } = parameters;
   if (choice !== "neighbours") {
     if (topology === "all") throw optionError("topology", `a graph, for ${choice}`, topology);
-    if (n > MOST_WEIGHED) throw optionError("n", `at most ${MOST_WEIGHED}, for ${choice}`, n);
+    if (n > MAX_WEIGHED) throw optionError("n", `at most ${MAX_WEIGHED}, for ${choice}`, n);
   }
   return topology === "all"
     ? undefined

@@ -44,8 +44,8 @@ const FAULTY_MS = 8000;
 /** Within this time, a whole network must settle. */
 const SETTLING_MS = 20_000;
 /** Steps take no time, so nodes that answer each other for ever would hang the search. */
-const MOST_STEPS = 5000;
-const MOST_FORKS = 200;
+const MAX_STEPS = 5000;
+const MAX_FORKS = 200;
 
 export function search(scope: Scope, machine: Machine): Finding {
   return new Search(scope, machine).run();
@@ -89,7 +89,7 @@ class Search {
     let hasRested = false;
     this.#paths++;
     for (let step = 0; !world.around.isVoid; step++) {
-      if (step > MOST_STEPS || this.#story.length > MOST_FORKS)
+      if (step > MAX_STEPS || this.#story.length > MAX_FORKS)
         throw new Violation("it comes to rest", "nodes answer each other without end");
       if (isAnyOrder) world.network.sort();
       const { next } = world.network;

@@ -28,9 +28,9 @@ type Act = (scene: Scene) => string[];
 
 const PAUSES_MS = [0, 3, 10, 100, 500, 1000, 1600, 2500, 4000, 7000] as const;
 /** A deployment of a large cluster is cut short. */
-const MOST_DEPLOYED = 8;
+const MAX_DEPLOYED = 8;
 /** Two clocks then differ by less than a fifth, which agreement assumes. */
-const MOST_DRIFT_PERCENT = 8;
+const MAX_DRIFT_PERCENT = 8;
 
 const pick = <T>(rng: Rng, all: readonly T[]): T => all[rng.below(all.length)] as T;
 
@@ -63,7 +63,7 @@ const deploy: Act = (scene) => {
   const style = rng.below(6);
   const names = rng.below(2) === 0 ? stage.live : stage.live.toReversed();
   const lines: string[] = [];
-  for (const name of names.slice(0, MOST_DEPLOYED)) {
+  for (const name of names.slice(0, MAX_DEPLOYED)) {
     if (!stage.live.includes(name)) continue;
     if (style < 4)
       lines.push(...end(scene, how, [name]), "run 500ms", ...start(scene, name, style));
@@ -82,7 +82,7 @@ const scale: Act = (scene) => {
   const last = stage.one(stage.live);
   const others = stage.live.filter((name) => name !== last);
   const how = pick(rng, ["leave", "stop", "close"]);
-  const isAtOnce = others.length > MOST_DEPLOYED || rng.below(2) === 0;
+  const isAtOnce = others.length > MAX_DEPLOYED || rng.below(2) === 0;
   const down = isAtOnce
     ? end(scene, how, others)
     : others.flatMap((name) => end(scene, how, [name]).concat("run 1000ms"));
@@ -149,7 +149,7 @@ const FAULTS: Readonly<Record<string, Act>> = {
   drift: ({ stage, rng }) => {
     const fast = stage.some(stage.all, stage.all.length - 1);
     const slow = stage.all.filter((name) => !fast.includes(name));
-    const percent = MOST_DRIFT_PERCENT >> rng.below(2);
+    const percent = MAX_DRIFT_PERCENT >> rng.below(2);
     return [`drift ${fast.join(" ")} ${percent}%`, `drift ${slow.join(" ")} -${percent}%`];
   },
   disk: ({ stage, rng, setup }) => {
