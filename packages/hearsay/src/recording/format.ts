@@ -23,7 +23,7 @@ import { writePlain } from "./plain-text.ts";
  * Raised with every change of this format, of what a machine saves, and of what it does with an input: a
  * recording is run again by the code that made it.
  */
-export const RECORDING_VERSION = 22;
+export const RECORDING_VERSION = 23;
 
 /** Recordings from this version on are read, to be shown; only those of the present one are run again. */
 export const OLDEST_READABLE_VERSION = 8;
