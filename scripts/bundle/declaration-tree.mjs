@@ -53,8 +53,12 @@ export class DeclarationTree {
       for (const [name, one] of this.exportsOf(other)) found.set(name, one);
     }
     for (const [name, link] of exported) {
-      const { declaration, isType } = this.#follow(path, link);
-      found.set(name, { declaration, isType: isType || link.isType, comment: link.comment });
+      const { declaration, isType, comment } = this.#follow(path, link);
+      found.set(name, {
+        declaration,
+        isType: isType || link.isType,
+        comment: link.comment || comment,
+      });
     }
     for (const [name, declaration] of declared) {
       if (!declaration.isExported) continue;

@@ -54,7 +54,7 @@ export async function bundleLibrary() {
     { name: await sharedFiles(), debugName: "shared", includeDependenciesRecursively: false },
   ];
   for (const [format, folder, input] of /** @type {const} */ ([
-    ["esm", dist, { ...entries, index: entry(DEFERRED), whole: entry("loading/whole") }],
+    ["esm", dist, { ...entries, index: entry(DEFERRED), whole: entry("index") }],
     ["cjs", join(dist, "cjs"), entries],
   ])) {
     const build = await open(input);

@@ -3,6 +3,8 @@
  * @see docs/arbiters.md
  * @module
  */
+
+/** @tier stable */
 export type { Arbiter, ArbiterRecord } from "../kernel/index.ts";
 export { kubernetesArbiter } from "../node/arbiters/kubernetes.ts";
 export type { KubernetesArbiterOptions } from "../node/services/kubernetes-options.ts";

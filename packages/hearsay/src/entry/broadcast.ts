@@ -2,4 +2,63 @@
  * `hearsay/broadcast`: what one node publishes, all receive: Plumtree, rumors, mail, flood, repair, order.
  * @module
  */
-export * from "../broadcast/index.ts";
+
+/** @tier stable */
+export type { Skipped } from "../broadcast/index.ts";
+
+/** @tier building-block */
+export {
+  branchesOf,
+  Coordinated,
+  DirectMail,
+  Flood,
+  MAIL_DEFAULTS,
+  Ordered,
+  Plumtree,
+  PLUMTREE_DEFAULTS,
+  RecentLog,
+  Repaired,
+  resolveMailConfig,
+  resolvePlumtreeConfig,
+  resolveRumorConfig,
+  resolveTreeConfig,
+  RUMOR_DEFAULTS,
+  RumorMongering,
+  SpanningTree,
+  TREE_DEFAULTS,
+} from "../broadcast/index.ts";
+export type {
+  Broadcaster,
+  CoordinatedOptions,
+  Delivered,
+  FetchedPublication,
+  FloodOptions,
+  MailConfig,
+  MailOptions,
+  OrderCommand,
+  OrderOptions,
+  PlumtreeConfig,
+  PlumtreeOptions,
+  Publication,
+  PublicationId,
+  PublishCommand,
+  RecentLogLimits,
+  Reconcilable,
+  RepairOptions,
+  RumorConfig,
+  RumorExpiry,
+  RumorOptions,
+  SpanningTreeOptions,
+  TreeConfig,
+} from "../broadcast/index.ts";
+
+/** @tier internal */
+export {
+  MAIL_CHANNEL,
+  MAX_PAYLOAD_BYTES,
+  MAX_TOPIC_BYTES,
+  resolveOrderOptions,
+  resolveRepairConfig,
+  RUMOR_CHANNEL,
+} from "../broadcast/index.ts";
+export type { HeldPublication, LogDigest, RumorMessage } from "../broadcast/index.ts";

@@ -2,4 +2,34 @@
  * `hearsay/composition`: the node as one machine: protocols that share packets, links and streams.
  * @module
  */
-export * from "../composition/index.ts";
+
+/** @tier building-block */
+export {
+  NodeMachine,
+  Packet,
+  PeerTable,
+  RecordedNodeEffects,
+  resolveCompositionConfig,
+} from "../composition/index.ts";
+export type {
+  BrokenLink,
+  CompositionConfig,
+  LinkBrokenEvent,
+  NodeEffect,
+  NodeEffects,
+  NodeInput,
+  NodeMachineOptions,
+  NodeStats,
+  QueueStats,
+  StreamInput,
+} from "../composition/index.ts";
+
+/** @tier internal */
+export {
+  borrowedLetter,
+  EXCHANGE_OPENER,
+  LINK_OPENER,
+  MAX_PEERS,
+  Outgoing,
+} from "../composition/index.ts";
+export type { SavedNode, SavedPeers } from "../composition/index.ts";

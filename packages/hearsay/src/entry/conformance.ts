@@ -2,6 +2,36 @@
  * `hearsay/conformance`: suites for transports, samplers, lattices, arbiters and protocols of your own.
  * @module
  */
-export * from "../conformance/index.ts";
-/** @internal For the fuzzer. */
+
+/** @tier stable */
+export {
+  arbiterConformance,
+  datagramConformance,
+  discoveryConformance,
+  latticeConformance,
+  samplerConformance,
+  streamConformance,
+  tenantConformance,
+  transportConformance,
+} from "../conformance/index.ts";
+export type {
+  ArbiterCase,
+  ArbiterStage,
+  ArbiterSubject,
+  DiscoveryCase,
+  DiscoveryStage,
+  DiscoverySubject,
+  LatticeCase,
+  LatticeReplica,
+  LatticeSubject,
+  SamplerCase,
+  SamplerStage,
+  SamplerSubject,
+  TenantCase,
+  TenantSubject,
+  TransportCase,
+  TransportSubject,
+} from "../conformance/index.ts";
+
+/** @tier private For the fuzzer. */
 export { AgreementProtocol } from "../agreement/index.ts";

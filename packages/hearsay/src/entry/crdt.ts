@@ -2,7 +2,73 @@
  * `hearsay/crdt`: counters, sets, registers and maps that merge.
  * @module
  */
-export * from "../crdt/index.ts";
+
+/** @tier building-block */
+export {
+  CausalStability,
+  contextField,
+  CRDT_DEFAULTS,
+  deltaField,
+  DotSet,
+  GCounter,
+  GSet,
+  HybridClock,
+  LWWMap,
+  LWWRegister,
+  MVRegister,
+  NO_DELTA,
+  ORMap,
+  ORSet,
+  PNCounter,
+  resolveCrdtLimits,
+  stampCount,
+  stampMs,
+  stampOf,
+  VersionedMap,
+} from "../crdt/index.ts";
+export type {
+  CrdtLimits,
+  CrdtOptions,
+  Delta,
+  DeltaCrdt,
+  Dot,
+  DotRuns,
+  HybridClockOptions,
+  Lattice,
+  LWWOptions,
+  MergeOutcome,
+  RefusalReason,
+  Refusals,
+  Row,
+  RowObserver,
+  RowsOutcome,
+  Sibling,
+  ValueField,
+  ValueOptions,
+  Versioned,
+} from "../crdt/index.ts";
+
+/** @tier internal */
+export {
+  emptiedRow,
+  joinSaved,
+  MERGE_ROOM,
+  readSnapshot,
+  rowsField,
+  siblingField,
+  SNAPSHOT_FORMAT,
+  snapshotPieces,
+  sumRow,
+} from "../crdt/index.ts";
+export type {
+  AbsorbedSum,
+  AgedRow,
+  ReplacedWrite,
+  SavedStability,
+  Snapshot,
+  SnapshotForm,
+  SnapshotHead,
+} from "../crdt/index.ts";
 
 // The suites have moved to `hearsay/conformance`.
 export {

@@ -2,7 +2,57 @@
  * `hearsay/detection`: second opinions on failures: phi accrual, heartbeats, gems.
  * @module
  */
-export * from "../detection/index.ts";
+
+/** @tier stable */
+export type {
+  DetectionEvent,
+  DetectionOptions,
+  Judgement,
+  JudgementEvent,
+  PhiConfig,
+} from "../detection/index.ts";
+
+/** @tier building-block */
+export {
+  AwakeClock,
+  exponentialPhi,
+  exponentialSilence,
+  HeartbeatDetection,
+  normalPhi,
+  normalSilence,
+  PHI_DEFAULTS,
+  PhiDetector,
+  resolveDetectionConfig,
+  resolvePhiConfig,
+  TimeoutDetector,
+} from "../detection/index.ts";
+export type {
+  Consensus,
+  DetectionConfig,
+  DetectorName,
+  Heard,
+  HeartbeatDetectionOptions,
+  PhiModel,
+  PhiStatistics,
+  SilenceDetector,
+  Silent,
+  Told,
+} from "../detection/index.ts";
+
+/** @tier internal */
+export {
+  HEARTBEAT_CHANNEL,
+  HEARTBEAT_MESSAGES,
+  LARGEST_HEARTBEAT,
+  MAX_SUSPECTS,
+} from "../detection/index.ts";
+export type {
+  Heartbeat,
+  HeartbeatMessage,
+  Heartbeats,
+  SuspectRow,
+  SuspicionReport,
+} from "../detection/index.ts";
 
 // Names that another module gives another meaning.
 export type {

@@ -3,6 +3,8 @@
  * @see docs/discovery.md
  * @module
  */
+
+/** @tier stable */
 export type { Discovery, DiscoveryQuery } from "../kernel/index.ts";
 export { dnsDiscovery } from "../node/discovery/dns.ts";
 export type { DnsDiscoveryOptions } from "../node/discovery/dns.ts";

@@ -17,6 +17,7 @@ import type { Construct } from "../node/process-nodes.ts";
 import { HearsayNode, resolveNodeOptions } from "../runtime/index.ts";
 import type { NodeOptions } from "../runtime/index.ts";
 
+/** @tier stable */
 export { quantileOf } from "../aggregation/index.ts";
 export type { Aggregated, AggregateResult, SketchData } from "../aggregation/index.ts";
 export type {

@@ -2,4 +2,24 @@
  * `hearsay/node`: sockets, clock, entropy and names of Node.js.
  * @module
  */
-export * from "../node/index.ts";
+
+/** @tier building-block */
+export {
+  DnsResolver,
+  entropyRng,
+  nativeCrc32,
+  nodeAead,
+  NodeClock,
+  nodePorts,
+  PooledNonces,
+  SnapshotFiles,
+  tcpAlone,
+  TcpStreams,
+  UdpDatagrams,
+  udpTcp,
+} from "../node/index.ts";
+export type { Lookup, TcpOptions, UdpOptions, UdpTcpOptions } from "../node/index.ts";
+
+/** @tier internal */
+export { advertisableAddress, chooseAddress } from "../node/index.ts";
+export type { AdvertisedAddress } from "../node/index.ts";

@@ -2,7 +2,47 @@
  * `hearsay/recording`: inputs and outputs of a machine, stored and run again.
  * @module
  */
-export * from "../recording/index.ts";
+
+/** @tier building-block */
+export {
+  DEFAULT_RECORDING_BYTES,
+  OLDEST_READABLE_VERSION,
+  readRecording,
+  Recorder,
+  RECORDING_VERSION,
+  RecordingError,
+  Replayer,
+} from "../recording/index.ts";
+export type {
+  BytesDigest,
+  Difference,
+  HeadRecord,
+  InputRecord,
+  MakeReplayed,
+  RecordedInput,
+  RecordedNode,
+  RecordedOutput,
+  Recording,
+  RecordingOptions,
+  RecordingRecord,
+  RecordingSink,
+  ReplayedNode,
+  ReplayOptions,
+  ReplayStep,
+  StateRecord,
+} from "../recording/index.ts";
+
+/** @tier internal */
+export {
+  Answers,
+  handled,
+  headOf,
+  lineOf,
+  Outputs,
+  readPlain,
+  stateOf,
+  writePlain,
+} from "../recording/index.ts";
 
 // Names that another module gives another meaning.
 export type {

@@ -2,4 +2,57 @@
  * `hearsay/replication`: the stores behind shared maps, sets and counters, for hosts and tools of your own.
  * @module
  */
-export * from "../replication/index.ts";
+
+/** @tier stable */
+export type { KindLabel, SnapshotStore } from "../replication/index.ts";
+
+/** @tier building-block */
+export type { MapsConfig } from "../replication/index.ts";
+
+/** @tier internal */
+export {
+  ASK_MS,
+  checkStoreName,
+  HostedMap,
+  HostedMaps,
+  KIND_NAMES,
+  kindOf,
+  KINDS,
+  LAST_WRITER,
+  MANY_WRITES,
+  mapMachine,
+  mapMaker,
+  MapStore,
+  mapValue,
+  mutationOf,
+  numbered,
+  OBSERVED_REMOVE,
+  OWN_SUMS,
+  readMapSnapshot,
+  readStoreName,
+  RecentWrites,
+  replicaOfSum,
+  storeNameOf,
+  writeMapSnapshot,
+} from "../replication/index.ts";
+export type {
+  AwaitedCopies,
+  HostedMapOptions,
+  HostedMapsOptions,
+  KindNames,
+  LastWriterMap,
+  MapCommand,
+  MapEvent,
+  MapHost,
+  MapKind,
+  MapMachineContext,
+  MapMutation,
+  MapRowChange,
+  MapSnapshots,
+  MapStoreConfig,
+  MapStoreOptions,
+  MapWrite,
+  ObservedRemoveMap,
+  SharedCrdt,
+  SnapshotRead,
+} from "../replication/index.ts";

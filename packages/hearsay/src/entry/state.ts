@@ -2,7 +2,33 @@
  * `hearsay/state`: keys that each member owns, read by all.
  * @module
  */
-export * from "../state/index.ts";
+
+/** @tier stable */
+export type { DeltaOrder, StateLoss } from "../state/index.ts";
+
+/** @tier building-block */
+export { resolveStateConfig, STATE_DEFAULTS, ThreeWayExchange } from "../state/index.ts";
+export type {
+  StateChanged,
+  StateCommand,
+  StateConfig,
+  StateDefended,
+  StateRow,
+  ThreeWayExchangeOptions,
+} from "../state/index.ts";
+
+/** @tier internal */
+export { GossipTargets, LEAST_PACKET_BYTES, STATE_CHANNEL } from "../state/index.ts";
+export type {
+  DeltaEntry,
+  OwnerDelta,
+  StateAck,
+  StateAck2,
+  StateDigest,
+  StateMessage,
+  StateSyn,
+  TargetPorts,
+} from "../state/index.ts";
 
 // Names that another module gives another meaning.
 export type {

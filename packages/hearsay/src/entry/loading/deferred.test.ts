@@ -1,8 +1,8 @@
 import { expect, test, vi } from "vitest";
 import { nodePorts } from "../../node/index.ts";
 import { HearsayNode, resolveNodeOptions } from "../../runtime/index.ts";
+import * as whole from "../index.ts";
 import * as deferred from "./deferred.ts";
-import * as whole from "./whole.ts";
 
 const bind = "127.0.0.1:0";
 

@@ -8,7 +8,35 @@ import type { Construct } from "../../node/process-nodes.ts";
 import { checkNodeOptions, HearsayNode } from "../../runtime/index.ts";
 import type { Engine, NodeOptions } from "../../runtime/index.ts";
 
-export * from "../index.ts";
+// Not from ../index.ts: Node would load that as a further file.
+export { quantileOf } from "../../aggregation/index.ts";
+export { diagnose, FINDING_CODES } from "../../diagnosis/index.ts";
+export { HearsayError } from "../../kernel/index.ts";
+export { explainInWords } from "../../membership/index.ts";
+export {
+  Aggregate,
+  bytesEncoding,
+  defineMap,
+  defineRequest,
+  defineTopic,
+  HearsayNode,
+  NodeSerf,
+  NodeState,
+  jsonEncoding,
+  Presence,
+  ReliableChannel,
+  ReplicatedCounter,
+  ReplicatedMap,
+  ReplicatedSet,
+  Ring,
+  RequestError,
+  SerfAnswer,
+  SingleJob,
+  SerfKeys,
+  SerfQuery,
+  textEncoding,
+  Topic,
+} from "../../runtime/index.ts";
 export { createDeferredNode as createNode, sharedDeferredNode as sharedNode };
 
 async function engine(): Promise<Engine> {

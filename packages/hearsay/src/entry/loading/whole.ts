@@ -1,5 +1,0 @@
-/**
- * `hearsay` as bundlers import it. Nothing is loaded later, so their output can stay one file.
- * @module
- */
-export * from "../index.ts";
