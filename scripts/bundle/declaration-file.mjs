@@ -1,5 +1,7 @@
 /**
  * Reads a declaration file: what it declares, what it imports, and what it exports of other files.
+ *
+ * In an entry point, a comment `@tier NAME` gives its tier to all exports up to the next such comment (docs/stability.md).
  * @module
  */
 import { posix } from "node:path";
@@ -8,11 +10,13 @@ import { parseSync } from "rolldown/utils";
 /**
  * @typedef {import("@oxc-project/types").Statement | import("@oxc-project/types").Declaration} Node
  * @typedef {import("@oxc-project/types").ModuleExportName} Name
+ * @typedef {typeof TIERS[number]} Tier
  *
  * @typedef {object} Declaration All that declares one name in one file: overloads, or a type and a value.
  * @property {string} name
  * @property {DeclarationFile} file
  * @property {boolean} isExported
+ * @property {Tier | undefined} tier
  * @property {Statement[]} statements
  *
  * @typedef {object} Statement
@@ -23,12 +27,14 @@ import { parseSync } from "rolldown/utils";
  * @typedef {object} Word
  * @property {number} at
  * @property {string} name
+ * @property {boolean} isInternal Whether it stands in a member that is marked `@internal`.
  *
  * @typedef {object} Link A name of another file.
  * @property {string} from
  * @property {string} name
  * @property {boolean} isType Whether it is passed on as a type alone.
  * @property {string} comment
+ * @property {Tier | undefined} [tier]
  *
  * @typedef {object} DeclarationFile
  * @property {string} path
@@ -37,6 +43,9 @@ import { parseSync } from "rolldown/utils";
  * @property {Map<string, Link>} exported What it exports of other files.
  * @property {string[]} everythingOf Files of which it exports everything.
  */
+
+/** The most public one first. */
+export const TIERS = /** @type {const} */ (["stable", "building-block", "internal", "private"]);
 
 /**
  * @param {string} path
@@ -62,13 +71,21 @@ export function readDeclarations(path, source) {
   const commentBefore = (/** @type {{ start: number, end: number }} */ node) => {
     const comment = comments.findLast((one) => one.start >= end && one.end <= node.start);
     ({ end } = node);
-    return comment?.value.includes("@module") === true ? undefined : comment;
+    return /@module|@tier/u.test(comment?.value ?? "") ? undefined : comment;
   };
+  const internalStarts = new Set(
+    comments
+      .filter(({ value }) => /@internal\b/u.test(value))
+      .map((comment) => comment.end + source.slice(comment.end).search(/\S/u)),
+  );
+  const headings = comments.filter(({ value }) => value.includes("@tier"));
 
   for (const node of program.body) {
+    const tier = tierOf(headings.findLast((one) => one.end <= node.start)?.value, path);
     if (node.type === "ImportDeclaration") {
       const from = resolve(node.source.value);
-      for (const specifier of node.specifiers) {
+      // Names of other packages are not followed.
+      for (const specifier of node.source.value.startsWith(".") ? node.specifiers : []) {
         if (specifier.type !== "ImportSpecifier") throw new Error(`${path}: import each by name`);
         const name = nameOf(specifier.imported);
         imported.set(specifier.local.name, { from, name, isType: false, comment: "" });
@@ -82,7 +99,7 @@ export function readDeclarations(path, source) {
         const note = commentBefore(specifier);
         const comment = note === undefined ? "" : source.slice(note.start, note.end);
         const isType = node.exportKind === "type";
-        const link = { from, name: nameOf(specifier.local), isType, comment };
+        const link = { from, name: nameOf(specifier.local), isType, comment, tier };
         exported.set(nameOf(specifier.exported), link);
       }
     } else {
@@ -92,17 +109,31 @@ export function readDeclarations(path, source) {
       const start = commentBefore(node)?.start ?? node.start;
       const text = source.slice(start, node.end);
       const isType = /^TS(?:Interface|TypeAlias)Declaration$/u.test(declaration.type);
-      const words = wordsOf(declaration, start);
+      const words = wordsOf(declaration, start, internalStarts);
       const isExported = declaration !== node;
       for (const name of namesOf(declaration, path)) {
         const known = declared.get(name);
-        if (known !== undefined) known.statements.push({ text, isType, words });
-        else declared.set(name, { name, file, isExported, statements: [{ text, isType, words }] });
+        const statements = [...(known?.statements ?? []), { text, isType, words }];
+        declared.set(name, { name, file, isExported, tier, statements });
       }
     }
     ({ end } = node);
   }
   return file;
+}
+
+/**
+ * @param {string | undefined} heading
+ * @param {string} path
+ * @returns {Tier | undefined}
+ */
+function tierOf(heading, path) {
+  if (heading === undefined) return undefined;
+  const name = /@tier (?<name>\S*)/u.exec(heading)?.groups?.["name"];
+  const tier = TIERS.find((one) => one === name);
+  if (tier === undefined)
+    throw new Error(`${path}: expected @tier ${TIERS.join(" or ")}, got ${name}`);
+  return tier;
 }
 
 /** @param {Name} name */
@@ -129,11 +160,12 @@ const PROPERTIES = new Set(["key", "label", "property"]);
 /**
  * @param {unknown} node
  * @param {number} start
+ * @param {ReadonlySet<unknown>} internalStarts Where members begin that are marked `@internal`.
  * @returns {Word[]}
  */
-function wordsOf(node, start) {
+function wordsOf(node, start, internalStarts) {
   if (typeof node !== "object" || node === null) return [];
-  if (Array.isArray(node)) return node.flatMap((one) => wordsOf(one, start));
+  if (Array.isArray(node)) return node.flatMap((one) => wordsOf(one, start, internalStarts));
   const {
     type,
     name,
@@ -142,10 +174,12 @@ function wordsOf(node, start) {
   } = /** @type {Partial<Record<string, unknown>>} */ (node);
   const own =
     type === "Identifier" && typeof name === "string" && typeof at === "number"
-      ? [{ at: at - start, name }]
+      ? [{ at: at - start, name, isInternal: false }]
       : [];
   const inner = Object.entries(node).flatMap(([key, value]) => {
-    return PROPERTIES.has(key) && computed !== true ? [] : wordsOf(value, start);
+    return PROPERTIES.has(key) && computed !== true ? [] : wordsOf(value, start, internalStarts);
   });
-  return [...own, ...inner].sort((a, b) => a.at - b.at);
+  const words = [...own, ...inner].sort((a, b) => a.at - b.at);
+  if (internalStarts.has(at)) for (const word of words) word.isInternal = true;
+  return words;
 }

@@ -19,6 +19,7 @@ import { readDeclarations } from "./declaration-file.mjs";
  * @property {Declaration} declaration
  * @property {boolean} isType Whether programs may use it as a type alone.
  * @property {string} comment Of the export alone, such as that a name is deprecated.
+ * @property {import("./declaration-file.mjs").Tier | undefined} tier As the exporting file gives it.
  */
 
 export const COMMENTS = /\/\*\*(?:(?!\*\/)[^])*\*\/\n?/gu;
@@ -58,12 +59,13 @@ export class DeclarationTree {
         declaration,
         isType: isType || link.isType,
         comment: link.comment || comment,
+        tier: link.tier,
       });
     }
     for (const [name, declaration] of declared) {
       if (!declaration.isExported) continue;
       const isType = declaration.statements.every((statement) => statement.isType);
-      found.set(name, { declaration, isType, comment: "" });
+      found.set(name, { declaration, isType, comment: "", tier: declaration.tier });
     }
     this.#exports.set(path, found);
     return found;
@@ -103,7 +105,8 @@ export class DeclarationTree {
   }
 
   /**
-   * What a program can meet in an editor: the exports and what they refer to, but for classes that are neither exported nor extended.
+   * What a program can meet in an editor: these exports and what their public members refer to. Of other classes, only base classes
+   * count.
    * @param {Iterable<Declaration>} exported
    * @returns {Set<Declaration>}
    */
@@ -112,8 +115,8 @@ export class DeclarationTree {
     // A set grows while it is walked.
     for (const { file, statements } of shown) {
       for (const { text, words } of statements) {
-        for (const { at, name } of words) {
-          const other = this.#find(file, name);
+        for (const { at, name, isInternal } of words) {
+          const other = isInternal ? undefined : this.#find(file, name);
           const isClass = other?.statements.some((one) => CLASS.test(one.text));
           if (other && (!isClass || text.endsWith("extends ", at))) shown.add(other);
         }
@@ -124,10 +127,10 @@ export class DeclarationTree {
 
   /**
    * @param {ReadonlyMap<Declaration, string>} named
-   * @param {ReadonlySet<Declaration>} shown The others lose their comments.
+   * @param {(text: string, declaration: Declaration) => string} edit Changes each statement.
    * @returns {string} All that is kept, as one file.
    */
-  print(named, shown) {
+  print(named, edit) {
     const texts = this.#sorted().flatMap((declaration) => {
       const { file, statements } = declaration;
       return statements.map(({ text, words }) => {
@@ -137,7 +140,7 @@ export class DeclarationTree {
           const now = (other && named.get(other)) ?? name;
           if (now !== name) renamed = renamed.slice(0, at) + now + renamed.slice(at + name.length);
         }
-        return shown.has(declaration) ? renamed : renamed.replaceAll(COMMENTS, "");
+        return edit(renamed, declaration);
       });
     });
     return `${texts.join("\n")}\nexport {};\n`;

@@ -12,6 +12,7 @@
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { asDeprecated, withHiddenMembers } from "./declaration-hiding.mjs";
 import { COMMENTS, DeclarationTree } from "./declaration-tree.mjs";
 
 /**
@@ -21,12 +22,23 @@ import { COMMENTS, DeclarationTree } from "./declaration-tree.mjs";
  */
 export function writeDeclarations(from, dist, names) {
   const tree = new DeclarationTree(from);
-  const subpaths = names.map((name) => ({ name, exported: tree.exportsOf(`entry/${name}.d.ts`) }));
-  const all = subpaths.flatMap(({ exported }) => [...exported.values()]);
-  for (const { declaration } of all) tree.need(declaration);
-  const named = tree.nameAll(all.map(({ declaration }) => declaration));
-  const shown = tree.shownWith(all.map(({ declaration }) => declaration));
-  write(join(dist, "types/hearsay.d.ts"), `${LIBRARIES}${compact(tree.print(named, shown))}`);
+  const subpaths = names.map((name) => ({ name, exported: publishedBy(tree, name) }));
+  const all = subpaths.flatMap(({ exported }) => exported.map(([, one]) => one));
+  const declarations = all.map(({ declaration }) => declaration);
+  for (const declaration of declarations) tree.need(declaration);
+  const named = tree.nameAll(declarations);
+  // A declaration is internal if each subpath that exports it says so.
+  const offered = new Set(
+    all.filter(({ tier }) => tier !== "internal").map(({ declaration }) => declaration),
+  );
+  const internal = new Set(declarations.filter((declaration) => !offered.has(declaration)));
+  const shown = tree.shownWith(offered);
+  const whole = tree.print(named, (text, declaration) => {
+    const kept = shown.has(declaration) ? text : text.replaceAll(COMMENTS, "");
+    return internal.has(declaration) ? asDeprecated(kept) : kept;
+  });
+  const unindented = withHiddenMembers(whole).replaceAll(/^ +/gmu, "");
+  write(join(dist, "types/hearsay.d.ts"), `${LIBRARIES}${unindented}`);
   for (const { name, exported } of subpaths) {
     /** @type {{ values: string[], types: string[] }} */
     const lists = { values: [], types: [] };
@@ -47,18 +59,20 @@ export type { ${lists.types.join(", ")} } from "../hearsay.js";
 }
 
 /**
- * Drops what no editor shows to a user: the words on internal names, and the indentation of lines.
- * @param {string} text
+ * The exports of a subpath, without those of the tier `private`: our own packages compile against the sources.
+ * @param {DeclarationTree} tree
+ * @param {string} subpath
  */
-function compact(text) {
-  return text
-    .replaceAll(COMMENTS, (comment) =>
-      /@internal\b/u.test(comment) ? "/** @internal */\n" : comment,
-    )
-    .replaceAll(/^ +/gmu, "");
+function publishedBy(tree, subpath) {
+  const exported = [...tree.exportsOf(`entry/${subpath}.d.ts`)];
+  const [lacking] = exported.find(([, { tier }]) => tier === undefined) ?? [];
+  if (lacking !== undefined) {
+    throw new Error(`entry/${subpath}.ts: ${lacking} has no tier; export it below a comment @tier`);
+  }
+  return exported.filter(([, { tier }]) => tier !== "private");
 }
 
-/** The parts of the language that the declarations speak of, for programs whose `target` is older. */
+/** The parts of the language that the declarations use, for programs whose `target` is older. */
 const LIBRARIES = ["es2020", "esnext.disposable"]
   .map((name) => `/// <reference lib="${name}" />\n`)
   .join("");

@@ -146,6 +146,7 @@ export type {
   TransportListener,
   TransportStream,
   Unsubscribe,
+  WireOptions,
 } from "../runtime/index.ts";
 export type { MapsConfig } from "../replication/index.ts";
 
@@ -176,7 +177,6 @@ export type {
   Engine,
   ResolvedMaps,
   ResolvedNodeOptions,
-  WireOptions,
 } from "../runtime/index.ts";
 
 // Names that have moved to `hearsay/replication`.

@@ -146,7 +146,11 @@ function section({ title, intro, from }: Group): string {
   const methods = from.flatMap(([path, name]) => methodsOf(`hearsay/src/${path}`, name));
   expect(methods.length, `${title} needs documented methods`).toBeGreaterThan(0);
   const rows = methods.map(({ call, meaning, throws }: DocumentedMethod) => {
-    return [`\`${call}\``, throws === "" ? meaning : `${meaning}<br>_Throws_ ${throws}`];
+    const does = throws === "" ? meaning : `${meaning}<br>_Throws_ ${throws}`;
+    return [
+      `\`${call}\``,
+      does.replace(" @advanced", "<br>_Advanced: editors do not suggest it._"),
+    ];
   });
   return [`## ${title}`, intro, table(["call", "does"], rows)].join("\n\n");
 }

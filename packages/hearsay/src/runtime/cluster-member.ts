@@ -1,5 +1,5 @@
 /**
- * A node as a member of a cluster: its life, the other members, messages to them, and events.
+ * A node as a member of a cluster: its start and end, the other members, messages to them, and events.
  *
  * This class is the interface and its documentation. The work is done in
  *
@@ -30,9 +30,9 @@ import { statsOf } from "./methods/node-stats.ts";
 import type { HearsayStats } from "./methods/node-stats.ts";
 import type { JoinResult } from "./lifecycle/seeds.ts";
 
-/** What `HearsayNode` can do without the data that members share. */
+/** The half of `HearsayNode` that concerns members, messages and events. */
 export class ClusterMember<Metadata> {
-  /** The keys of this node. They can change while it runs. */
+  /** The encryption keys of this node. They can change while it runs. */
   readonly keys: NodeKeys;
   readonly #options: CheckedNodeOptions<Metadata>;
   readonly #clock: Ports["clock"];
@@ -78,7 +78,7 @@ export class ClusterMember<Metadata> {
    * Opens the sockets, and then contacts the seeds in the background until one answers. Publications, and Serf's events and
    * queries, wait for the first attempt, for two seconds at most.
    * @throws HearsayError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_UNAVAILABLE`, `ERR_SOCKET`,
-   * `ERR_STATE`, or `ERR_TENANT` if two protocols of the node want the same name or letter
+   * `ERR_STATE`, or `ERR_TENANT` if two protocols of the node want the same name or channel id
    */
   start(): Promise<void> {
     return this.#life.start();
@@ -87,7 +87,7 @@ export class ClusterMember<Metadata> {
   /**
    * Contacts members of a cluster and exchanges state with each; both clusters become one.
    * @param targets `host[:port]`, names resolved to all their addresses
-   * @param options a `signal` ends the wait; members may join all the same
+   * @param options a `signal` ends the wait; the join goes on
    * @returns the members that answered, and those that did not
    * @throws HearsayError `ERR_JOIN` if no member answered, `ERR_STATE`
    */
@@ -96,9 +96,9 @@ export class ClusterMember<Metadata> {
   }
 
   /**
-   * Ends the node in order: ends adapters, jobs and handlers, hands on what only this node has, leaves the cluster, and stops. One
-   * `trouble` names what the deadline has cut short. You can call it at any time, twice, and from a handler or a job.
-   * @param options `timeoutMs` replaces the option `closeTimeoutMs`; a `signal` ends the wait, and the node closes all the same
+   * Shuts the node down gracefully: ends adapters, jobs and handlers, hands over the data that only this node has, leaves the cluster, and
+   * stops. If the time runs out, one `trouble` event names the unfinished parts. You can call it at any time, twice, and from a handler or a job.
+   * @param options `timeoutMs` replaces the option `closeTimeoutMs`; a `signal` ends the wait, but the node still closes
    * @throws HearsayError `ERR_OPTION`
    */
   async close(options: AbortOptions & { readonly timeoutMs?: number } = {}): Promise<void> {
@@ -122,18 +122,17 @@ export class ClusterMember<Metadata> {
   }
 
   /**
-   * Leaves the cluster: other nodes see `leave`, not `fail`. Resolves when the news was sent often
-   * enough, and the requests of others that this node handles are answered, or after a limit of
-   * time; `false` if no other member got the news. The sockets stay open until `stop`.
-   * @param options a `signal` ends the wait; the node leaves all the same
+   * Leaves the cluster: other nodes see `leave`, not `fail`. Resolves when the leave was gossiped and the running
+   * request handlers have answered, or after a timeout. The result is `false` if no other member got the news. The sockets stay open until `stop`.
+   * @param options a `signal` ends the wait, but the node still leaves
    */
   leave(options: AbortOptions = {}): Promise<boolean> {
     return abortable(() => this.#life.wayOut.leave(), options);
   }
 
   /**
-   * Closes everything. Without `leave` before it, the others notice by themselves. Idempotent. During `close` it waits for that.
-   * @param options a `signal` ends the wait, such as for a job that takes long to end; the node stops all the same
+   * Closes everything. Without `leave` before it, the others detect a failure. Idempotent. If `close` is running, it waits for its end.
+   * @param options a `signal` ends the wait, such as for a job that takes long to end, but the node still stops
    */
   stop(options: AbortOptions = {}): Promise<void> {
     return abortable(() => this.#life.wayOut.stop(), options);
@@ -144,8 +143,8 @@ export class ClusterMember<Metadata> {
   }
 
   /**
-   * All known members with this node: alive, suspect, and for half a minute dead and left ones.
-   * With `gone`, members that died or left are listed for 24 hours (the option
+   * All known members, including this node. Those that died or left stay in the list for half a minute.
+   * With `gone`, they are listed for 24 hours (the option
    * `membership.goneMs`). Ordered by name. Empty while the node does not run.
    */
   members({ gone = false }: { readonly gone?: boolean } = {}): MemberView[] {
@@ -160,8 +159,8 @@ export class ClusterMember<Metadata> {
 
   /**
    * Removes a dead member that will not come back: all nodes list it as `left`, and stop trying to
-   * reach it. If it is alive after all, it refutes that and stays. Rings no longer wait for it, however
-   * long ago it has died. Resolves when the news is on its way.
+   * reach it. If it is alive after all, it refutes that and stays. Rings no longer wait for it, no matter
+   * how long ago it died. Resolves when the news is on its way.
    * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_STATE` if the member is alive
    */
   forceLeave(name: string, options: AbortOptions = {}): Promise<void> {
@@ -193,17 +192,19 @@ export class ClusterMember<Metadata> {
   /**
    * Asks a member for the names of the members that it sees alive. Unlike a join, this changes neither side.
    * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_JOIN` if it sends no list, `ERR_QUEUE_FULL`, `ERR_STATE`
+   * @advanced
    */
   seenBy(name: string, options: AbortOptions = {}): Promise<string[]> {
     return abortable(() => this.#members.seenBy(name, this.#options.membership), options);
   }
 
   /**
-   * Puts up to 512 bytes on each answer to pings of members, as memberlist's ping delegates do.
+   * Adds up to 512 bytes to each ack that this node sends for a ping, as memberlist's ping delegates do.
    * `undefined` removes them. Members get them within about one probe; with the option `membership:
    * { probeEvents: true }` they arrive as events `probed`. Serf's agents log a warning about
    * payloads that are not their coordinates.
    * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
+   * @advanced
    */
   setAckPayload(payload: Uint8Array | undefined): void {
     this.#members.setAckPayload(payload);
@@ -234,7 +235,7 @@ export class ClusterMember<Metadata> {
 
   /**
    * Sends bytes to one member: best effort in one datagram, or reliably over a stream.
-   * @param options a `signal` ends the wait; the message may arrive all the same
+   * @param options a `signal` ends the wait, but the message may still arrive
    * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_PEER_INCAPABLE`, `ERR_MESSAGE_TOO_LARGE`,
    *   `ERR_QUEUE_FULL`, `ERR_SEND`, `ERR_STATE`
    */
@@ -252,8 +253,8 @@ export class ClusterMember<Metadata> {
   }
 
   /**
-   * Resolves when this node knows its cluster, and says how: it has `joined` others, or is the `first` node, because it has no seeds or
-   * is the only one of them, or is `alone`, because no seed has answered within the option `aloneAfterMs`.
+   * Resolves when this node knows its cluster. The result is `joined` if it has joined others, `first` if it has no seeds but itself,
+   * and `alone` if no seed has answered within the option `aloneAfterMs`.
    * @throws HearsayError `ERR_STATE` if the node stops before; the signal's reason if it is aborted
    */
   ready(options: AbortOptions = {}): Promise<ReadyBy> {
@@ -264,12 +265,16 @@ export class ClusterMember<Metadata> {
    * The verdicts of the second failure detector (option `detection`). They can differ from the
    * states of members.
    * @throws HearsayError `ERR_STATE` without the option
+   * @advanced
    */
   judgements(): Judgement[] {
     return this.#members.detection().judgements(this.#clock.now());
   }
 
-  /** The verdict about one member; `undefined` if it is not watched. */
+  /**
+   * The verdict about one member; `undefined` if it is not watched.
+   * @advanced
+   */
   judgement(name: string): Judgement | undefined {
     return this.#members.detection().judgement(name, this.#clock.now());
   }
@@ -279,6 +284,7 @@ export class ClusterMember<Metadata> {
    * @param tenant the protocol's `name`
    * @param command plain data, so that it can be recorded
    * @throws HearsayError `ERR_OPTION` if no protocol of your own has this name, `ERR_STATE`
+   * @advanced
    */
   command<C extends Command>(tenant: string, command: C): void {
     const { driver, ownTenants } = this.#life.need();
@@ -297,7 +303,7 @@ export class ClusterMember<Metadata> {
     return this.#life.emitter.on(type, listener);
   }
 
-  /** Calls back for the next event of a type alone. `events.once` and `events.on` of Node.js take a node, too. */
+  /** Calls `listener` once, for the next event of a type. `events.once` and `events.on` of Node.js also accept a node. */
   once<T extends HearsayEvent["type"]>(
     type: T,
     listener: (event: Extract<HearsayEvent, { type: T }>) => void,
@@ -313,7 +319,10 @@ export class ClusterMember<Metadata> {
     this.#life.emitter.off(type, listener);
   }
 
-  /** The same as `off`, under the name by which `events.once` of Node.js calls it. */
+  /**
+   * The same as `off`, under the name by which `events.once` of Node.js calls it.
+   * @advanced
+   */
   removeListener<T extends HearsayEvent["type"]>(
     type: T,
     listener: (event: Extract<HearsayEvent, { type: T }>) => void,
@@ -321,18 +330,27 @@ export class ClusterMember<Metadata> {
     this.off(type, listener);
   }
 
-  /** The same as `on`, for functions that take an `EventTarget`, such as `events.once` of Node.js. `on` knows the types of events. */
+  /**
+   * The same as `on`, for functions that take an `EventTarget`, such as `events.once` of Node.js. `on` knows the types of events.
+   * @advanced
+   */
   addEventListener(type: string, listener: any, options?: any): void {
     const isOnce = options?.once === true;
     this.#life.emitter[isOnce ? "once" : "on"](type as HearsayEvent["type"], listener);
   }
 
-  /** The same as `off`, for functions that take an `EventTarget`. */
+  /**
+   * The same as `off`, for functions that take an `EventTarget`.
+   * @advanced
+   */
   removeEventListener(type: string, listener: any): void {
     this.#life.emitter.off(type as HearsayEvent["type"], listener);
   }
 
-  /** Gives listeners and readers an event that has not happened: for tests of your program. */
+  /**
+   * Emits an event that you made up, for tests of your program.
+   * @advanced
+   */
   dispatchEvent(event: any): boolean {
     this.#life.emitter.emit(event);
     return true;
@@ -342,7 +360,7 @@ export class ClusterMember<Metadata> {
    * All events from now on, for `for await`. Ends with `stop`. If the reader is slower than
    * `buffer` allows, the oldest are dropped, and an event `missed` has their number, which also
    * counts in `stats().missedEvents`.
-   * @param options a reader that `isPassive` only observes: troubles still become warnings of the process
+   * @param options with `isPassive`, the reader does not count as a listener, so `trouble` events still become warnings of the process
    * @param buffer what differs from the option `eventBuffer`
    * @throws HearsayError `ERR_OPTION`
    */
@@ -358,6 +376,7 @@ export class ClusterMember<Metadata> {
    * Tests the connections to other members, and returns a report for `diagnose`, with the packets
    * that this node has refused. Takes some seconds.
    * @throws HearsayError `ERR_STATE`, `ERR_QUEUE_FULL`
+   * @advanced
    */
   examine(options: AbortOptions = {}): Promise<NodeReport> {
     return abortable(() => this.#members.examine(), options);
@@ -367,6 +386,7 @@ export class ClusterMember<Metadata> {
    * The halted rings and the jobs without a runner, of this node and of other members. It needs no ring of its own. Each call asks
    * the next 16 members, and again those that had a halt, and takes up to 2 s.
    * @throws HearsayError `ERR_STATE`
+   * @advanced
    */
   halts(options: AbortOptions = {}): Promise<ReportedHalt[]> {
     return abortable(() => this.#life.subsystems.need("halts").gather(), options);

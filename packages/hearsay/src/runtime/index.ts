@@ -5,9 +5,9 @@
  *     methods                         the work behind these methods
  *     topics  maps  aggregates  serf  ownership  singles
  *                                     parts of a node that start and stop with it; subsystems/ connects them
- *     lifecycle                       start and the way out; what a node's machine is made of
+ *     lifecycle                       start and shutdown; the protocols of a node's machine
  *     options                         checked options of a node
- *     events                          from the machine to the application: events, results of commands, troubles
+ *     events                          from the machine to the application: events, results of commands, warnings
  *     host                            the driver; the contracts of transport and clock
  *
  * @module

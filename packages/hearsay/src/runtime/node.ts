@@ -2,11 +2,11 @@
  * A member of a cluster, as an application holds it.
  *
  * Made by `createNode`; `start` opens the sockets. Methods that need the cluster reject or throw a
- * `HearsayError` `ERR_STATE` before `start` and after `stop`. Nothing a peer or the network does ever makes
- * a method throw: it is an event, a counter or a rejected promise.
+ * `HearsayError` `ERR_STATE` before `start` and after `stop`. A fault of a peer or of the network never makes
+ * a method throw: it becomes an event, a counter or a rejected promise.
  *
- * `ClusterMember` has what concerns members, messages and events. Here is what members share: topics, requests, maps, aggregates,
- * state, rings and jobs. This class is their interface and documentation; the work is done in `Subsystems`.
+ * The base class `ClusterMember` has the methods for members, messages and events. This class adds topics, requests, maps,
+ * aggregates, state, rings and jobs. It is their interface and documentation; the work is done in `Subsystems`.
  * @module
  */
 import type { Aggregate } from "./aggregates/aggregate.ts";
@@ -47,7 +47,17 @@ import {
 } from "./definitions/defined-calls.ts";
 import type { RequestDefinition, ValueDefinition } from "./definitions/definitions.ts";
 
-/** `Metadata` is the type of the application's own value about each node; see `NodeOptions.metadata`. */
+/**
+ * A member of a cluster, made by `createNode`. Most programs need these methods:
+ *
+ * - start and end: `start`, `ready`, `close`
+ * - who is alive: `members`, `on`
+ * - messages: `topic`, `request`, `handle`
+ * - shared data: `map`, `set`, `counter`, `presence`
+ * - one at a time: `single`, `lock`, `ring`
+ *
+ * `Metadata` is the type of your own value about each node; see `NodeOptions.metadata`.
+ */
 export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
   readonly #life: Lifecycle;
 
@@ -75,9 +85,9 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
   /**
    * Asks the member that owns `key` in the ring `name`, and resolves with the answer of its handler. If the owner dies or changes
    * before the handler has begun, the request goes to the next one. The handler runs once at most, unless the option `retry` is set.
-   * Members without the handler are passed over, unless the ring has a policy other than `"all"`.
+   * Members without the handler are skipped, unless the ring has a policy other than `"all"`.
    * @throws RequestError as `requestTo`; `ERR_NO_HANDLER` if no member can serve the key; `ERR_TIMEOUT` also if no owner can be reached in time
-   * @throws HearsayError `ERR_NO_OWNER` if this node may name no owner, `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
+   * @throws HearsayError `ERR_NO_OWNER` if the ring's policy allows this node no owner, `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
    */
   request<Answer = unknown, Value = unknown>(
     name: string | RequestDefinition<Value, Answer>,
@@ -140,7 +150,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
 
   /**
    * Opens a channel to the other members that have this name open. Each value arrives once and in the order of its sender, and a
-   * slow receiver makes the sender wait.
+   * slow receiver makes the sender wait (back-pressure).
    * @throws HearsayError `ERR_OPTION`, also for a name that is open already; `ERR_QUEUE_FULL` for too many, `ERR_STATE` after `stop`
    */
   channel<T = unknown>(name: string, listener: ChannelListener<T> = {}): ReliableChannel<T> {
@@ -173,7 +183,10 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
     return this.#life.subsystems.topics?.views() ?? [];
   }
 
-  /** The links of the overlay, for floods and older nodes, and whether they carry payloads or announcements. */
+  /**
+   * The links of the overlay, for floods and for nodes of 9fb040c, and whether they carry payloads or announcements.
+   * @advanced
+   */
   overlay(): OverlayView | undefined {
     const { broadcast, machine } = this.#life.need();
     return broadcast?.view((peer) => machine.linkBacklogOf(peer));
@@ -255,7 +268,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
 
   /**
    * Runs a function on one of the members that call this with the same name. Another one starts it when that member dies, leaves, or is
-   * cut off. `fn` gets a `signal` that aborts when it must end, and a `token` that grows with each run.
+   * cut off. `fn` gets a `signal` that aborts when it must end, and a fencing `token` that grows with each run.
    * @throws HearsayError `ERR_OPTION`, also for a name that has a function here; `ERR_QUEUE_FULL` for too many; `ERR_STATE` with the
    *   option `requests: false`
    */
@@ -297,7 +310,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
     return this.#life.subsystems.maps?.views() ?? [];
   }
 
-  /** @internal The agent makes the views one by one: each names all holders. */
+  /** @internal Lets the agent make the views one by one, because each view lists all replicas. */
   heldMaps(): { readonly name: string; view(): MapView }[] {
     return this.#life.subsystems.maps?.held() ?? [];
   }
