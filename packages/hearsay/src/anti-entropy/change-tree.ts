@@ -105,12 +105,11 @@ export class ChangeTree {
 
   /** All holders, in the order in which they are asked for a copy. */
   candidates(store: string): PeerId[] {
-    const rankOf = (peer: PeerId): number =>
-      2 * Number(this.#doubted.has(peer)) + Number(this.#holders.isNear(peer));
-    return this.#holders
-      .treeOf(store)
-      .successors(Infinity)
-      .sort((a, b) => rankOf(a) - rankOf(b));
+    const byRank: PeerId[][] = [[], [], [], []];
+    for (const peer of this.#holders.treeOf(store).successors(Infinity)) {
+      byRank[2 * Number(this.#doubted.has(peer)) + Number(this.#holders.isNear(peer))]?.push(peer);
+    }
+    return byRank.flat();
   }
 
   /** Keeps a change until `resend`. */

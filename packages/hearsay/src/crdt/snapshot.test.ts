@@ -46,6 +46,14 @@ describe("a snapshot", () => {
     expect(again.tombstones).toBe(1);
   });
 
+  test("of large values has small pieces too", () => {
+    const map = mapOf(0);
+    for (let i = 0; i < 20; i++) map.set(`key ${i}`, "x".repeat(60_000), 1000);
+    const sizes = Array.from(snapshotPieces(map.save(), HEAD, FORM), ({ length }) => length);
+    expect(Math.max(...sizes)).toBeLessThan(330_000);
+    expect(restored(bytesOf(map)).size).toBe(20);
+  });
+
   test("of an empty map is one, too", () => {
     expect(readSnapshot(bytesOf(mapOf(0)), FORM)).toMatchObject({ damage: undefined });
   });

@@ -65,8 +65,8 @@ export interface SnapshotForm<V> {
 
 const MAGIC = encodeUtf8("hsmap\n");
 const RECORD_HEAD_BYTES = 9;
-/** Rows of one record: few enough that to make one is no pause. */
-const RECORD_ROWS = 256;
+/** A record ends after so many rows, or bytes of values. Our choice: making one takes about 1 ms. */
+const RECORD = { rows: 256, bytes: 256 << 10 } as const;
 /** Bytes of one record of a snapshot. A longer one counts as damaged. */
 const MAX_RECORD_BYTES = 268_435_456;
 /** Bytes of the name in a snapshot. A longer one counts as damaged. */
@@ -90,8 +90,15 @@ export function* snapshotPieces<V>(
   const { crc32 = tableCrc32 } = form;
   yield new Uint8Array([...MAGIC, SNAPSHOT_FORMAT]);
   yield recordOf("head", HEAD, head, crc32);
-  for (let i = 0; i < saved.rows.length; i += RECORD_ROWS) {
-    const rows = saved.rows.slice(i, i + RECORD_ROWS);
+  const field = form.value(form.limits.maxValueBytes);
+  for (let next = 0; next < saved.rows.length;) {
+    const first = next;
+    const end = Math.min(first + RECORD.rows, saved.rows.length);
+    for (let bytes = 0; next < end && bytes < RECORD.bytes; next++) {
+      const value = saved.rows[next]?.value;
+      if (value !== undefined) bytes += field.sizeOf(value);
+    }
+    const rows = saved.rows.slice(first, next);
     yield recordOf("rows", delta, { context: DotSet.of(rows).toRuns(), rows, floor: 0 }, crc32);
   }
   const { context, floor } = saved;

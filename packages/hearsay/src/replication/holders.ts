@@ -18,6 +18,10 @@ export class Holders {
     return [...this.#heardAt.keys()];
   }
 
+  get size(): number {
+    return this.#heardAt.size;
+  }
+
   /** When the last message came; 0 if there was none. */
   get heardAt(): Instant {
     return this.#latest;

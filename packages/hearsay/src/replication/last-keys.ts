@@ -1,7 +1,7 @@
 /**
  * The keys that perhaps only this node has, and how far they are handed on when its store ends.
  *
- *     written without copies ──────────────┬── begin ──▶ a ticket for each key ── confirmed ──▶ none waits
+ *     written without copies ──────────────┬── begin ──▶ unsent ── a ticket for each key ── confirmed ──▶ none waits
  *     copies, asked for or confirmed here ─┘
  *
  * A node that confirms a key takes charge of it, and a node that ends confirms nothing. So a key moves from node to node until it is
@@ -18,6 +18,7 @@ export interface SavedLastKeys {
   readonly written: SavedRecentKeys;
   readonly copied: SavedRecentKeys;
   readonly waiting: readonly (readonly [ticket: number, isWritten: boolean])[];
+  readonly unsent: readonly (readonly [keys: readonly string[], areWritten: boolean])[];
   readonly tickets: number;
   readonly unlistedAt: number;
 }
@@ -34,6 +35,8 @@ export class LastKeys {
   readonly #heardAt: () => Instant;
   /** By ticket: whether the key is a recent one of `written`. */
   readonly #waiting = new Map<number, boolean>();
+  /** The same for keys that have no ticket yet. A key can be in several sets: to unite them would take a long turn. */
+  #unsent: (readonly [keys: Set<string>, areWritten: boolean])[] = [];
   #tickets = 0;
   #unlistedAt = -Infinity;
 
@@ -56,13 +59,26 @@ export class LastKeys {
 
   /** Whether keys wait for their copy. */
   get isWaiting(): boolean {
-    return this.#waiting.size > 0;
+    return this.#waiting.size > 0 || this.hasUnsent;
+  }
+
+  get hasUnsent(): boolean {
+    return this.#unsent.some(([keys]) => keys.size > 0);
   }
 
   /** The outcome if the hand-over ended now. */
   get outcome(): HandedOn {
     const isListed = this.#heardAt() - this.#unlistedAt > RECENT_WRITE_MS;
-    const unconfirmed = [...this.#waiting.values()].filter((isWritten) => isWritten).length;
+    let unconfirmed = [...this.#waiting.values()].filter(Boolean).length;
+    const counted: Set<string>[] = [];
+    for (const [keys, areWritten] of this.#unsent) {
+      if (!areWritten) continue;
+      unconfirmed += counted.reduce(
+        (rest, one) => rest.filter((key) => !one.has(key)),
+        [...keys],
+      ).length;
+      counted.push(keys);
+    }
     return { isComplete: isListed && !this.isWaiting, unconfirmed };
   }
 
@@ -71,13 +87,28 @@ export class LastKeys {
     this.#unlistedAt = now;
   }
 
-  /** The keys wait for a copy from now on. Returns their tickets. */
-  begin(exists: (key: string) => boolean, { rng }: StoreTurn): ReadonlyMap<string, number> {
+  /** The keys wait for a copy from now on. */
+  begin({ rng }: StoreTurn): void {
     // An earlier run of this node may still get confirmations.
     if (this.#tickets === 0) this.#tickets = FIRST_TICKET + rng.below(TWO_32);
     const [written, copied] = [this.written.take(), this.copied.take()];
-    const keys = new Set([...written.recent, ...copied.recent, ...written.aged, ...copied.aged]);
-    return new Map([...keys].filter(exists).map((key) => [key, this.add(written.recent.has(key))]));
+    for (const keys of written.recent) this.#unsent.push([keys, true]);
+    for (const keys of [...copied.recent, written.aged, copied.aged])
+      this.#unsent.push([keys, false]);
+  }
+
+  /** Removes each key from the unsent ones when the caller reads it. */
+  *takeUnsent(): Iterable<readonly [key: string, isWritten: boolean]> {
+    for (const [keys] of this.#unsent) {
+      for (const key of keys) {
+        let isWritten = false;
+        for (const [other, areWritten] of this.#unsent) {
+          if (other.delete(key) && areWritten) isWritten = true;
+        }
+        yield [key, isWritten];
+      }
+    }
+    this.#unsent = [];
   }
 
   /** After `begin`: one more confirmation is needed. Returns its ticket. */
@@ -98,8 +129,9 @@ export class LastKeys {
   /** Nothing waits any more. Returns the tickets that did. */
   end(now: Instant): readonly number[] {
     const tickets = [...this.#waiting.keys()];
+    if (this.isWaiting) this.unlisted(now);
     this.#waiting.clear();
-    if (tickets.length > 0) this.unlisted(now);
+    this.#unsent = [];
     return tickets;
   }
 
@@ -108,15 +140,17 @@ export class LastKeys {
       written: this.written.save(),
       copied: this.copied.save(),
       waiting: [...this.#waiting],
+      unsent: this.#unsent.map(([keys, areWritten]) => [[...keys], areWritten]),
       tickets: this.#tickets,
       unlistedAt: this.#unlistedAt,
     };
   }
 
-  restore({ written, copied, waiting, tickets, unlistedAt }: SavedLastKeys): void {
+  restore({ written, copied, waiting, unsent, tickets, unlistedAt }: SavedLastKeys): void {
     this.written.restore(written);
     this.copied.restore(copied);
     for (const [ticket, isWritten] of waiting) this.#waiting.set(ticket, isWritten);
+    this.#unsent = unsent.map(([keys, areWritten]) => [new Set(keys), areWritten]);
     this.#tickets = tickets;
     this.#unlistedAt = unlistedAt;
   }

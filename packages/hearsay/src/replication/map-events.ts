@@ -55,9 +55,10 @@ export type MapMutation =
   | { readonly type: "spread"; readonly isMany?: boolean }
   /**
    * The store is about to end: it confirms nothing more, and asks for one copy of its latest keys. `mapHandedOn` follows. With
-   * `needsHolder`, another node must also confirm that it holds the map.
+   * `needsHolder`, another node must also confirm that it holds the map. With `isSliced`, it sends only some keys: the caller repeats
+   * it for the rest, and sends `ending` itself.
    */
-  | { readonly type: "handOn"; readonly needsHolder: boolean }
+  | { readonly type: "handOn"; readonly needsHolder: boolean; readonly isSliced?: boolean }
   /** The present rows of a key wait for copies, and are sent with the next `offer`. @deprecated Use `handOn`. */
   | { readonly type: "await"; readonly key: string; readonly awaited: AwaitedCopies }
   /** Sends these writes once more; `peers` is not read. @deprecated The machine asks further members by itself. */

@@ -210,6 +210,11 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     return this.#holders.names;
   }
 
+  /** @internal */
+  get hasHolders(): boolean {
+    return this.#holders.size > 0;
+  }
+
   /** When another node that holds the map has last sent a message; 0 if there was none. */
   get heardAt(): Instant {
     return this.#holders.heardAt;
@@ -348,7 +353,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
 
   /** A holder has sent a message that shows its wall clock. */
   heard(holder: string, wallMs: number, { now, wallMs: ours, ...turn }: StoreTurn): void {
-    if (!this.isInStep && this.holders.length === 0) this.#time.follow();
+    if (!this.isInStep && !this.hasHolders) this.#time.follow();
     this.#time.heard(holder, wallMs, now);
     this.#holders.heard(holder, now);
     const { offMs } = this.#time.read(ours, now);

@@ -63,6 +63,9 @@ export type OwnMutation = Exclude<
   AgreedMutation | { readonly type: "load" | "takeUp" }
 >;
 
+/** One slice of a hand-over. Our choice: encoding it for a dozen peers takes about 1 ms. */
+const SLICE = { keys: 128, bytes: 32 << 10 } as const;
+
 export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
   wanted: StoreCopies["wanted"];
   isEnding = false;
@@ -75,7 +78,9 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     },
     unplaced: (number, ending, isAnswered, turn) => {
       if (this.#awaited.ticketsOf(number).some((ticket) => this.last.has(ticket))) {
-        if (isAnswered) this.#endHandOn(turn, ending > 0);
+        // A replica that ends, or that is not complete yet, still gets the other slices.
+        const isTaken = ending > 0 || this.#awaited.keysOf(number).size === 0;
+        if (isAnswered && !(isTaken && this.last.hasUnsent)) this.#endHandOn(turn, ending > 0);
         return;
       }
       // When a whole cluster ends, its last writes must not wait for a node that stays.
@@ -117,7 +122,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
         this.#spread(turn, asked.isMany);
         return undefined;
       case "handOn":
-        this.#handOn(asked.needsHolder, turn);
+        this.#handOn(asked.needsHolder, asked.isSliced === true, turn);
         return undefined;
       case "giveUp":
         this.#endHandOn(turn);
@@ -244,19 +249,26 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     this.#awaited.add(awaited, key, row);
   }
 
-  #handOn(needsHolder: boolean, turn: StoreTurn): void {
-    this.isEnding = true;
+  #handOn(needsHolder: boolean, isSliced: boolean, turn: StoreTurn): void {
+    if (!isSliced) this.isEnding = true;
     this.#spread(turn, false);
-    const { map } = this.#store;
-    const keys = this.last.begin((key) => map.rowsAt(key).length > 0, turn);
-    for (const [key, ticket] of keys) {
-      this.#awaited.add({ ticket, copies: 1 }, key, map.rowsAt(key)[0]);
+    const { map, kind } = this.#store;
+    this.last.begin(turn);
+    let [keys, bytes] = [0, 0];
+    for (const [key, isWritten] of this.last.takeUnsent()) {
+      const rows = map.rowsAt(key);
+      if (rows.length === 0) continue;
+      const ticket = this.last.add(isWritten);
+      this.#awaited.add({ ticket, copies: 1 }, key, rows[0]);
       this.#gathered.add(key, ticket);
+      keys++;
+      for (const { value } of rows) bytes += key.length + kind.sizeOf(value);
+      if (isSliced && (keys >= SLICE.keys || bytes >= SLICE.bytes)) break;
     }
     const probe = needsHolder ? this.last.add(false) : undefined;
     if (probe !== undefined) this.#awaited.add({ ticket: probe, copies: 1 });
     if (!this.last.isWaiting) return this.#endHandOn(turn);
-    this.#spread(turn, keys.size >= MANY_WRITES, true);
+    this.#spread(turn, keys >= MANY_WRITES, true);
     if (probe === undefined || !this.last.has(probe)) return;
     turn.spread(this.#deltaOf([]), { ticket: probe, copies: 1, isLast: true });
   }

@@ -30,7 +30,7 @@ export class RecentKeys {
   readonly #overflowed: (now: Instant) => void;
   #aged: readonly string[] = [];
   /** Two generations, so that old keys are dropped together. */
-  #older: ReadonlySet<string> = new Set();
+  #older = new Set<string>();
   #newer = new Set<string>();
   /** When the newer generation began. */
   #since = -Infinity;
@@ -68,10 +68,10 @@ export class RecentKeys {
   }
 
   /** Returns the keys, and forgets them. */
-  take(): { readonly recent: ReadonlySet<string>; readonly aged: readonly string[] } {
-    const keys = new Set([...this.#older, ...this.#newer]);
-    if (!this.hasRecent) this.#age(keys);
-    const taken = { recent: this.hasRecent ? keys : new Set<string>(), aged: this.#aged };
+  take(): { readonly recent: readonly Set<string>[]; readonly aged: Set<string> } {
+    const generations = [this.#older, this.#newer];
+    if (!this.hasRecent) for (const keys of generations) this.#age(keys);
+    const taken = { recent: this.hasRecent ? generations : [], aged: new Set(this.#aged) };
     this.restore({ aged: [], older: [], newer: [], since: -Infinity, lastAt: -Infinity });
     return taken;
   }
@@ -90,6 +90,10 @@ export class RecentKeys {
   }
 
   #age(keys: ReadonlySet<string>): void {
-    this.#aged = this.hasAny ? [...new Set([...this.#aged, ...keys])].slice(-MAX_AGED_WRITES) : [];
+    // Half of these may be aged already.
+    const latest = [...keys].slice(-2 * MAX_AGED_WRITES);
+    this.#aged = this.hasAny
+      ? [...new Set([...this.#aged, ...latest])].slice(-MAX_AGED_WRITES)
+      : [];
   }
 }

@@ -6,6 +6,7 @@
 import { mutationOf } from "../../replication/index.ts";
 import type { HandedOn, MapMutation } from "../../replication/index.ts";
 import type { MapWrites, WritingHost } from "./map-writes.ts";
+import { WorkSlices } from "./work-slices.ts";
 
 export interface LastWritesPorts {
   readonly host: WritingHost;
@@ -17,6 +18,8 @@ type Waiter = (outcome: HandedOn, isLate?: boolean) => void;
 
 /** The longest wait for keys that have probably spread, or that no other node is known to want. Members that hang do not decline. */
 const SHORT_WAIT_MS = 250;
+/** Shares of a turn: for a look at a map, and for one slice of its keys. Our choice: a turn then takes a few ms. */
+const SHARES = { check: 1 / 64, slice: 1 / 4 } as const;
 const NOT_ASKED: HandedOn = { isComplete: false, unconfirmed: 0 };
 
 export class LastWrites {
@@ -24,10 +27,12 @@ export class LastWrites {
   readonly #writes: MapWrites;
   /** By store. A map can be closed while its node ends. */
   readonly #waiters = new Map<string, Set<Waiter>>();
+  readonly #slices: WorkSlices;
 
   constructor(ports: LastWritesPorts, writes: MapWrites) {
     this.#ports = ports;
     this.#writes = writes;
+    this.#slices = new WorkSlices((callback) => ports.host.nextTurn(callback));
   }
 
   /** Whether a store has something to hand on. */
@@ -38,7 +43,7 @@ export class LastWrites {
   /** Whether another node holds a store, or has done so lately. */
   isShared(store: string): boolean {
     const { host } = this.#ports;
-    return (host.store(store)?.holders.length ?? 0) > 0 || host.holdersOf(store).length > 0;
+    return host.store(store)?.hasHolders === true || host.isListed(store);
   }
 
   /** A store that is about to end confirms no write of others. */
@@ -53,41 +58,18 @@ export class LastWrites {
    * node must also confirm that it holds the map.
    */
   handOn(name: string, limitMs: number, needsHolder = false): Promise<HandedOn> {
-    const { host, firstJoin } = this.#ports;
     this.#writes.spread();
     this.setEnding(name, true);
-    const store = host.store(name);
-    if (store === undefined || !(needsHolder || this.hasAny(name)))
-      return Promise.resolve(NOT_ASKED);
-    const { search, copies } = store;
-    const wasShared = this.isShared(name);
-    const isShared = wasShared || search.isOn || copies.last.copied.hasAny;
-    const isUrgent = needsHolder || (isShared && copies.last.hasRecent);
-    const joined = firstJoin();
-    const waiters = this.#waiters.get(name) ?? new Set();
-    this.#waiters.set(name, waiters);
-    let isLastMember = false;
+    if (!needsHolder && !this.hasAny(name)) return Promise.resolve(NOT_ASKED);
     return new Promise((resolve) => {
-      const waiter: Waiter = (outcome, isLate = false) => {
-        cancel();
-        waiters.delete(waiter);
-        if (waiters.size === 0) this.#waiters.delete(name);
-        // A map that only this node holds is no trouble, and neither is the end of the last member.
-        const mayBeShared = wasShared || this.isShared(name) || (isLate && search.isOn);
-        resolve(mayBeShared && !isLastMember ? outcome : { ...outcome, unconfirmed: 0 });
-      };
-      const begin = (): void => {
-        isLastMember = host.others === 0;
-        if (waiters.has(waiter)) this.#mutate(name, { type: "handOn", needsHolder });
-      };
-      const ms = isUrgent || joined !== undefined ? limitMs : Math.min(limitMs, SHORT_WAIT_MS);
-      const cancel = host.after(ms, () => {
-        waiter({ ...copies.last.outcome, isComplete: false }, true);
-        if (waiters.size === 0) this.#mutate(name, { type: "giveUp" });
-      });
-      waiters.add(waiter);
-      if (joined === undefined) begin();
-      else void joined.then(begin);
+      this.#slices.add(SHARES.slice, () => this.#begin(name, limitMs, needsHolder, resolve));
+    });
+  }
+
+  /** The same for one of all the maps of a node that ends. */
+  handOnInTurn(name: string, limitMs: number): Promise<HandedOn> {
+    return new Promise((resolve) => {
+      this.#slices.add(SHARES.check, () => resolve(this.handOn(name, limitMs)));
     });
   }
 
@@ -106,8 +88,57 @@ export class LastWrites {
     for (const store of this.#waiters.keys()) this.handedOn(store, NOT_ASKED);
   }
 
-  #mutate(store: string, mutation: MapMutation): void {
+  /** The time limit counts from here, so each map sends at least its first slice. */
+  #begin(
+    name: string,
+    limitMs: number,
+    needsHolder: boolean,
+    resolve: (outcome: HandedOn) => void,
+  ): void {
+    const { host, firstJoin } = this.#ports;
+    const store = host.store(name);
+    if (store === undefined) return resolve(NOT_ASKED);
+    const { search, copies } = store;
+    const wasShared = this.isShared(name);
+    const isShared = wasShared || search.isOn || copies.last.copied.hasAny;
+    const isUrgent = needsHolder || (isShared && copies.last.hasRecent);
+    const joined = firstJoin();
+    const waiters = this.#waiters.get(name) ?? new Set();
+    this.#waiters.set(name, waiters);
+    let isLastMember = false;
+    const waiter: Waiter = (outcome, isLate = false) => {
+      cancel();
+      waiters.delete(waiter);
+      if (waiters.size === 0) this.#waiters.delete(name);
+      // A map that only this node holds is no trouble, and neither is the end of the last member.
+      const mayBeShared = wasShared || this.isShared(name) || (isLate && search.isOn);
+      resolve(mayBeShared && !isLastMember ? outcome : { ...outcome, unconfirmed: 0 });
+    };
+    const send = (isFirst: boolean): void => {
+      if (!waiters.has(waiter)) return;
+      if (isFirst) isLastMember = isShared && !host.isListed(name) && host.others === 0;
+      const slice = {
+        type: "handOn",
+        needsHolder: isFirst && needsHolder,
+        isSliced: true,
+      } as const;
+      this.#mutate(name, slice, (error) => {
+        if (error !== undefined || host.store(name)?.copies.last.hasUnsent !== true) return;
+        this.#slices.add(SHARES.slice, () => send(false));
+      });
+    };
+    const ms = isUrgent || joined !== undefined ? limitMs : Math.min(limitMs, SHORT_WAIT_MS);
+    const cancel = host.after(ms, () => {
+      waiter({ ...copies.last.outcome, isComplete: false }, true);
+      if (waiters.size === 0) this.#mutate(name, { type: "giveUp" });
+    });
+    waiters.add(waiter);
+    if (joined === undefined) send(true);
+    else void joined.then(() => this.#slices.add(SHARES.slice, () => send(true)));
+  }
+
+  #mutate(store: string, mutation: MapMutation, done?: (error?: Error) => void): void {
     const { host } = this.#ports;
-    host.command(mutationOf(host, store, mutation));
+    host.command(mutationOf(host, store, mutation), done);
   }
 }

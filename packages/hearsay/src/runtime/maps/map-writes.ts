@@ -27,6 +27,8 @@ export interface WritingHost extends MapHost {
   nextTurn(callback: () => void): void;
   /** The other living members that have a store open. */
   holdersOf(store: string): string[];
+  /** Whether the directory lists another living member that has a store open. */
+  isListed(store: string): boolean;
   /** The stores that other members have open, but for those of older versions. */
   readonly listedStores: Iterable<string>;
   /** Whether a member of an older version lives, which does not say what it has open. */

@@ -236,7 +236,7 @@ export class Maps implements Subsystem {
   async handOn(limitMs: number): Promise<readonly string[]> {
     this.#isEnding = true;
     const handOn = async (store: string): Promise<string[]> => {
-      const { unconfirmed } = await this.#lastWrites.handOn(store, limitMs);
+      const { unconfirmed } = await this.#lastWrites.handOnInTurn(store, limitMs);
       // A map that is being closed reports for itself.
       return unconfirmed > 0 && this.#open.has(store) ? [shownName(store)] : [];
     };

@@ -56,6 +56,10 @@ export class NodeMapHost implements WritingHost {
     return (this.#node.running?.antiEntropy?.unlistedMembers.length ?? 0) > 0;
   }
 
+  isListed(store: string): boolean {
+    return (this.#node.running?.directory.membersWith("store", store).length ?? 0) > 0;
+  }
+
   holdersOf(store: string): string[] {
     const machine = this.#node.running?.antiEntropy;
     if (machine === undefined) return [];
