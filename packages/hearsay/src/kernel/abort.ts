@@ -1,5 +1,5 @@
 /**
- * Waiting that a caller can end.
+ * Waits that the caller can abort with an `AbortSignal`.
  * @module
  */
 import { optionError } from "./errors.ts";
@@ -12,7 +12,7 @@ export interface AbortSignalLike {
   readonly reason?: unknown;
   /** Calls back when the caller no longer waits. */
   addEventListener(type: "abort", listener: () => void): void;
-  /** Takes the listener off again. */
+  /** Removes the listener. */
   removeEventListener(type: "abort", listener: () => void): void;
 }
 
@@ -23,8 +23,8 @@ export interface AbortOptions {
 }
 
 /**
- * Makes a call that the caller can stop to wait for. If the signal is aborted already, nothing is called.
- * @throws HearsayError `ERR_OPTION` for a signal that is none
+ * Makes an abortable call. If the signal is already aborted, nothing is called.
+ * @throws HearsayError `ERR_OPTION` if `signal` is not an `AbortSignal`
  */
 export function abortable<T>(call: () => Promise<T>, { signal }: AbortOptions): Promise<T> {
   return signal === undefined ? call() : unlessAborted(call, signal);

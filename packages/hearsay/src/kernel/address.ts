@@ -16,7 +16,7 @@ import { HearsayError } from "./errors.ts";
 /** `ip:port` in canonical form; made by `parseAddress` and `formatAddress` alone. */
 export type Address = Brand<string, "Address">;
 
-/** Greatest port. */
+/** Ports have 16 bits. */
 const MAX_PORT = 65535;
 
 /** Text for 4 or 16 raw bytes and a port, or `undefined` for any other length. */
@@ -27,17 +27,17 @@ export function formatAddress(ip: Uint8Array, port: number): Address | undefined
   return short === ip ? (`[${formatIpv6(ip)}]:${port}` as Address) : formatAddress(short, port);
 }
 
-/** Before an IPv4 address in its 16-byte form. */
+/** Prefix of an IPv4-mapped IPv6 address (RFC 4291 §2.5.5.2). */
 const MAPPED_PREFIX = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff];
 
-/** The 4 bytes of an IPv4 address in its 16-byte form; any other as it is. */
+/** The 4 bytes of an IPv4-mapped address; any other address is unchanged. */
 export function shortIp(ip: Uint8Array): Uint8Array {
   const isMapped = ip.length === 16 && MAPPED_PREFIX.every((byte, i) => byte === ip[i]);
   return isMapped ? ip.subarray(MAPPED_PREFIX.length) : ip;
 }
 
 /**
- * Reads `1.2.3.4:80` or `[::1]:80`; host names are the resolver's matter.
+ * Parses `1.2.3.4:80` or `[::1]:80`. It does not resolve host names.
  * @throws HearsayError `ERR_ADDRESS`
  */
 export function parseAddress(text: string): Address {
@@ -59,7 +59,7 @@ export function addressBytes(address: Address): Uint8Array {
   return parseIp(addressHost(address)) ?? new Uint8Array(0);
 }
 
-/** An address as messages name it. Made once and shared: not to be changed. */
+/** An address in its wire form. The object is shared: do not change it. */
 export interface AddressParts {
   /** 4 or 16 bytes. */
   readonly ip: Uint8Array;
@@ -71,7 +71,7 @@ export function addressParts(address: Address): AddressParts {
   return { ip: addressBytes(address), port: addressPort(address) };
 }
 
-/** Whether a message names the address with these parts. */
+/** Whether `ip` and `port` equal `parts`. */
 export function isNamed(parts: AddressParts, ip: Uint8Array, port: number): boolean {
   if (parts.port !== port || parts.ip.length !== ip.length) return false;
   if (parts.ip === ip) return true;
@@ -79,7 +79,7 @@ export function isNamed(parts: AddressParts, ip: Uint8Array, port: number): bool
   return true;
 }
 
-/** The IP as sockets take it: no brackets. */
+/** The IP address without brackets, as sockets take it. */
 export function addressHost(address: Address): string {
   const colon = address.lastIndexOf(":");
   return address.charCodeAt(0) === 0x5b ? address.slice(1, colon - 1) : address.slice(0, colon);

@@ -1,11 +1,12 @@
 /**
- * The contract of an arbiter: a store outside the cluster that decides which side of a cut network acts.
+ * The contract of an arbiter: a store outside the cluster that prevents split brain. It decides
+ * which side of a partition may act.
  * @see docs/arbiters.md
  * @module
  */
 import type { AbortOptions } from "./abort.ts";
 
-/** What an arbiter has under a name. */
+/** The record that an arbiter stores under a name. */
 export interface ArbiterRecord {
   /** Differs from all earlier versions of this name. */
   readonly version: string;

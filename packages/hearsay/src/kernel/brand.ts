@@ -1,7 +1,4 @@
 declare const brand: unique symbol;
 
-/**
- * A primitive that TypeScript does not let you mistake for another. We brand the values that meet in
- * one signature, and nothing else.
- */
+/** A primitive that TypeScript does not let you mistake for another. */
 export type Brand<Base, Name extends string> = Base & { readonly [brand]: Name };

@@ -1,5 +1,5 @@
 /**
- * The registry of channel letters: which protocol has which.
+ * The registry of channel letters: the ids of protocols on the wire.
  *
  * A letter must mean the same protocol at every node of a cluster: it selects the reader of a message, and in a
  * member's `hs` tag it says that the member runs the protocol. A new protocol of hearsay takes a letter here, and

@@ -1,24 +1,28 @@
 /**
- * Channels: one letter for a tenant's messages, one bit for the capability to read them.
+ * Channel ids: a letter marks a tenant's messages, and a bit marks the capability to read them.
  * @module
  */
 import { registeredChannel } from "./channel-registry.ts";
 import { optionError } from "./errors.ts";
 import type { Channel, ChannelSet } from "./ids.ts";
 
+/** The ASCII letters `a` to `z`. */
 const FIRST = 0x61;
 const COUNT = 26;
-/** The small letters are all taken. Capabilities go on with `A` to `E`, which versions up to 9fb040c pass over. */
+/**
+ * All small letters are taken. Further capabilities use `A` to `E`, which 9fb040c and earlier
+ * ignore. Five more bits fill a 31-bit integer.
+ */
 const FIRST_CAPITAL = 0x41;
 const CAPITALS = 5;
 
 /** The capability of nodes that have a directory. @internal */
 export const HAS_DIRECTORY = "A" as Channel;
 
-/** Shown by a node with discovery until it knows its cluster. @internal */
+/** Set by a node with discovery until it has found its cluster. @internal */
 export const IS_FORMING = "B" as Channel;
 
-/** The place of a letter in a set; -1 for any other character. */
+/** The bit of a letter in a set; -1 for any other character. */
 function bitOf(code: number): number {
   if (code >= FIRST) return code < FIRST + COUNT ? code - FIRST : -1;
   const capital = code - FIRST_CAPITAL;
@@ -40,12 +44,11 @@ export function channelBit(letter: Channel): ChannelSet {
 }
 
 /**
- * A node with this letter reads no datagrams and sends none: it is reached by streams alone. No tenant has it for a
- * channel.
+ * The capability of a node that uses only streams, and no datagrams. No tenant has this channel.
  */
 export const STREAMS_ONLY: Channel = registeredChannel("streamsOnly");
 
-/** Reads a capability tag such as `"mt"`; letters of versions to come are ignored. */
+/** Parses a capability tag such as `"mt"`. Unknown letters are ignored. */
 export function parseChannels(tag: string): ChannelSet {
   let set = 0;
   for (let i = 0; i < tag.length && i < COUNT + CAPITALS; i++) {
@@ -70,7 +73,7 @@ export function includesChannels(set: ChannelSet, needed: ChannelSet): boolean {
   return (set & needed) === needed;
 }
 
-/** Both sets together. */
+/** The union of two sets. */
 export function joinChannels(a: ChannelSet, b: ChannelSet): ChannelSet {
   return (a | b) as ChannelSet;
 }

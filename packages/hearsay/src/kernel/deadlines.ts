@@ -1,9 +1,8 @@
 /**
  * Many deadlines, one `next`: a binary heap with a row for each key.
  *
- * Parts that wait for several things (relays, suspicions, streams) keep them here and show the
- * earliest as their own deadline. Equal instants come out in the order in which they were set, so
- * that no trace hangs on the heap's shape.
+ * Parts that wait for several things keep their timers here. Equal deadlines expire in the order in
+ * which they were set, so runs are deterministic.
  * @module
  */
 import { NEVER } from "./time.ts";
@@ -21,7 +20,10 @@ export class Deadlines<K> {
   readonly #heap: Row<K>[] = [];
   #order = 0;
 
-  /** The earliest deadline, or `NEVER`; for others to read. A field: it is looked up at every input. */
+  /**
+   * The earliest deadline, or `NEVER`. Read-only for callers; a field, because every input reads
+   * it.
+   */
   next: Instant = NEVER;
 
   /** Number of deadlines. */
@@ -63,13 +65,13 @@ export class Deadlines<K> {
     return true;
   }
 
-  /** All of them, in the order in which they come out: what sets them again in this order has the same. */
+  /** All deadlines in order of expiry. Setting them in this order restores the heap. */
   entries(): [key: K, at: Instant][] {
     const rows = [...this.#heap].sort((a, b) => (before(a, b) ? -1 : 1));
     return rows.map(({ key, at }) => [key, at]);
   }
 
-  /** Takes out the earliest key that is due, or `undefined` if none is. */
+  /** Removes and returns the earliest key that is due, or `undefined`. */
   takeDue(now: Instant): K | undefined {
     if (this.next > now || this.#heap.length === 0) return undefined;
     const { key } = this.#heap[0] as Row<K>;

@@ -1,5 +1,5 @@
 /**
- * The network's doing: bytes that are not what they claim to be.
+ * Errors for invalid bytes from the network.
  * @module
  */
 import { HearsayError } from "./errors.ts";
@@ -19,29 +19,28 @@ export type DecodeReason =
   | "notUtf8"
   | "badChecksum"
   | "badCompression"
-  /** A label that is not ours; none, where ours is configured; one, where none belongs. */
+  /** The label differs from this node's, is missing, or is not expected. */
   | "wrongLabel"
   | "missingLabel"
   | "unexpectedLabel"
-  /** Encrypted, and we have no keys. */
+  /** Encrypted, and this node has no keys. */
   | "encrypted"
-  /** Not encrypted, and we insist. */
+  /** Not encrypted, and this node requires encryption. */
   | "notEncrypted"
-  /** Encrypted with a key that we do not have, for another label, or forged. */
+  /** Encrypted with an unknown key or for another label, or forged. */
   | "undecryptable"
   | "badPadding"
   | "unsupported";
 
-/** V8's, where one may set it: how many calls an error remembers. Elsewhere errors remember them when they are thrown. */
+/** V8's limit on the length of stack traces. Other engines lack it. */
 const traces = Error as { stackTraceLimit?: number };
 const canBeSpared = Object.getOwnPropertyDescriptor(Error, "stackTraceLimit")?.writable === true;
 
 /**
- * Ends the reading of one message. Thrown by decoders alone and caught in the one place that counts
- * it; no state has changed by then.
+ * Ends the decoding of one message. Only decoders throw it, before any state has changed; the node
+ * catches and counts it.
  *
- * It has no stack, because a stack costs more than everything else that is done about a hostile
- * packet, and the attacker chooses how many there are.
+ * It has no stack trace: that would be the largest cost of a hostile packet.
  */
 export class DecodeError extends HearsayError {
   override readonly name = "DecodeError";

@@ -4,16 +4,16 @@
  *     tenant ── declare ──▶ directory ── to all members ──▶ their directories ── changed ──▶ their tenants
  *     tenant ◀─ settled ─── directory ◀─ their answers ────┘
  *
- * The directory sleeps until a tenant of some node needs it.
+ * The directory sends nothing until a tenant of some node needs it.
  * @see docs/protocols/directory.md
  * @module
  */
 import type { PeerId } from "./ids.ts";
 
-/** Names of two kinds never meet. @internal */
+/** Topics and stores have separate namespaces. @internal */
 export type DirectoryKind = "topic" | "store";
 
-/** Where members stand, seen from this node. @internal */
+/** The zones and ring positions of members, relative to this node. @internal */
 export interface MemberPlaces {
   /** The zone of this node; empty without one. */
   readonly zone: string;
@@ -30,7 +30,10 @@ export interface DirectoryView extends MemberPlaces {
   readonly hasOthers: boolean;
   /** Whether this node has asked all members for their names, and has the answers. It asks at `wake` or `declare`. */
   readonly isComplete: boolean;
-  /** Living members that were silent when this node asked, and whose names it has not learnt since. They may have any name open. */
+  /**
+   * Living members that did not answer this node, so their names are unknown. They may have any
+   * name open.
+   */
   readonly unheard: readonly PeerId[];
   /** The other living members that have this name open. The list is not changed later. */
   membersWith(kind: DirectoryKind, name: string): readonly PeerId[];
@@ -39,13 +42,13 @@ export interface DirectoryView extends MemberPlaces {
   /** The living member with this name, if it has a directory. */
   member(name: string): PeerId | undefined;
   /**
-   * Whether every member that answers knows what this node has declared of this name, and this node knows each of them that has
-   * it open. It turns false again when a node that was alone finds others.
+   * Whether all members that answer have this node's declaration of the name, and this node has
+   * theirs. It turns false again when a node that was alone finds others.
    */
   isSettled(kind: DirectoryKind, name: string): boolean;
 }
 
-/** What `handleDirectory` of a tenant receives; a tenant passes over what is not meant for it. @internal */
+/** The inputs of `handleDirectory`. A tenant ignores those that are not for it. @internal */
 export type DirectoryInput =
   /** For the directory: this node has opened or closed a name. */
   | {
@@ -57,8 +60,8 @@ export type DirectoryInput =
   /** For the directory: a tenant wants the names of all members, and declares none. */
   | { readonly type: "wake" }
   /**
-   * A member has opened or closed names, or has come or gone with them. One that has restarted, or has opened a name anew, is
-   * reported again. `membersWith` shows it already.
+   * A member has opened or closed names, or has joined or gone with them. A restart or a reopened
+   * name is reported again. `membersWith` already includes the change.
    */
   | {
       readonly type: "changed";

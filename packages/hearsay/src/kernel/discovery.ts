@@ -1,5 +1,5 @@
 /**
- * The contract of a provider: whatever can list the instances of a program.
+ * The contract of a discovery provider, which lists the instances of a program.
  * @see docs/discovery.md
  * @module
  */
@@ -24,8 +24,8 @@ export interface Discovery {
   /** Names it in messages, such as `the DNS name app.internal`. */
   readonly name: string;
   /**
-   * Whether `find` enters the asker before it lists. Of two instances that start at once, one then finds the other, so a node that
-   * finds only itself need not wait. @default false
+   * Whether `find` registers the caller before it lists. Of two instances that start at once, one
+   * then finds the other, so a node that finds only itself need not wait. @default false
    */
   readonly isRegistry?: boolean;
   /**

@@ -1,9 +1,8 @@
 /**
- * Three kinds of trouble, never mixed.
+ * Three kinds of errors.
  *
- * - The network's doing is a counted drop reason: `DecodeError` ends the reading of one message and
- *   goes no further than the place that counts it.
- * - The caller's doing throws a `HearsayError` with a stable `code`.
+ * - Invalid input from the network is dropped and counted (`DecodeError`).
+ * - A mistake of the caller throws a `HearsayError` with a stable `code`.
  * - A bug of hearsay throws an `Error` whose message starts with `BUG:`.
  * @module
  */
@@ -31,13 +30,16 @@ export type ErrorCode =
   | "ERR_RESOLVE"
   /** None of the given members answered. The message has a reason for each; `hearsay doctor` finds blocked ports and wrong keys. */
   | "ERR_JOIN"
-  /** The provider of `discovery` fails, hangs or gives nonsense, or instances cannot find each other here. The message has the cure. */
+  /**
+   * The provider of `discovery` fails, hangs or returns invalid data, or instances cannot find each
+   * other here. See the message.
+   */
   | "ERR_DISCOVERY"
   /** Tags and metadata together exceed 512 bytes. Shorten them, or put the data into `node.state`. */
   | "ERR_META_TOO_LARGE"
-  /** A payload exceeds the limit of its way. Split it, or send it reliably or on a topic. */
+  /** A payload exceeds its size limit. Split it, or send it reliably or on a topic. */
   | "ERR_MESSAGE_TOO_LARGE"
-  /** Too much waits, or is open, already. Wait for earlier calls to finish, then try again. */
+  /** A queue is full, or too much is open. Wait for earlier calls to finish, then try again. */
   | "ERR_QUEUE_FULL"
   /** No member has this name. `node.members()` lists them. */
   | "ERR_UNKNOWN_MEMBER"
@@ -59,7 +61,10 @@ export type ErrorCode =
   | "ERR_RECORDING"
   /** A snapshot of a map could not be written or read. Check the disk; the node goes on without it. */
   | "ERR_SNAPSHOT"
-  /** An arbiter cannot be reached, or refuses a call. The message names the cure, such as a missing grant. A swap may have taken effect. */
+  /**
+   * An arbiter cannot be reached, or refuses a call. The message names the fix, such as a missing
+   * grant. A swap may have taken effect.
+   */
   | "ERR_ARBITER"
   /** The clock of this node, or of another one, is wrong. Synchronize the machines, for example by NTP. */
   | "ERR_CLOCK"
@@ -71,11 +76,17 @@ export type ErrorCode =
   | "ERR_KIND"
   /** This node names no owner for a key: it has not joined its cluster yet, or no member may own keys. The message says which. */
   | "ERR_NO_OWNER"
-  /** No member may act in a ring, as far as this node sees, or a job has no runner. The message has the reason and the cure. */
+  /**
+   * No member may act in a ring, as far as this node sees, or a job has no runner. The message has
+   * the reason and the fix.
+   */
   | "ERR_HALTED"
   /** A lock or a job was taken from this node while its function ran. Another member may have it: stop at once. */
   | "ERR_LEASE_LOST"
-  /** A ring goes on without all that its members had agreed on. Check the latest updates of maps, and what jobs have written. */
+  /**
+   * A ring has lost the state that its members had agreed on. Check the latest updates of maps, and
+   * what jobs have written.
+   */
   | "ERR_MEMORY_LOST"
   /** Two protocols of a node want the same name or channel letter. Choose a free one; the message lists them. */
   | "ERR_TENANT"
@@ -96,7 +107,7 @@ export type ErrorCode =
   /** Two nodes have the same name. Give one of them another. */
   | "ERR_NAME_TAKEN";
 
-/** What a `HearsayError` says beside its message: the same facts, for programs. */
+/** The facts of a `HearsayError`'s message, as fields. */
 export interface ErrorDetails {
   /** The option or argument at fault. */
   readonly option?: string;
@@ -125,7 +136,7 @@ export class HearsayError extends Error {
   }
 }
 
-/** A value given by the caller breaks a rule: says the option, the rule and the value. */
+/** The error for an invalid option: it names the option, the rule and the value. */
 export function optionError(option: string, expected: string, received: unknown): HearsayError {
   const shown = typeof received === "string" ? JSON.stringify(received) : String(received);
   return new HearsayError("ERR_OPTION", `${option}: expected ${expected}, got ${shown}`, {
@@ -135,7 +146,7 @@ export function optionError(option: string, expected: string, received: unknown)
   });
 }
 
-/** Throws a bug report unless `condition` holds. For our own mistakes, never for input. */
+/** Asserts an invariant of hearsay itself. Never use it to check input. */
 export function invariant(condition: boolean, message: string): asserts condition {
   if (!condition) throw new Error(`BUG: ${message}`);
 }

@@ -1,16 +1,15 @@
 /**
  * A queue: first in, first out.
  *
- * A `Map` keeps the places of its deleted entries for a while, and finding its first entry passes
- * over all of them. With thousands of entries that costs more than all else that is done for a
- * message.
+ * A `Map` is no substitute: finding its first entry scans the recently deleted ones. With thousands
+ * of entries, that is the largest cost of a message.
  * @module
  */
 
 /** @internal */
 export class Fifo<T> implements Iterable<T> {
   #items: (T | undefined)[] = [];
-  /** Where the first one is. */
+  /** Index of the first item. */
   #head = 0;
 
   get size(): number {

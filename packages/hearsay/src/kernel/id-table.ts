@@ -1,12 +1,13 @@
 /**
- * Short-lived rows by numbers that count up, such as open requests.
+ * A table of short-lived rows with increasing ids, such as pending requests.
  *
- * A `Map` that gains and loses thousands of rows a second makes new tables all the time, and each old table keeps its rows and the
- * next table alive. The collector then moves every row to the old generation, in pauses of milliseconds. Here a row lies in the slot
- * that the last bits of its number name; only one that finds its slot taken goes to a `Map`.
+ * A `Map` that gains and loses thousands of rows a second keeps reallocating, and its old tables
+ * keep the rows alive. That causes pauses of the garbage collector. Here the low bits of an id
+ * select a slot; only collisions go to a `Map`.
  * @module
  */
 
+/** Our choice: small, since most tables stay nearly empty. It must be a power of two. */
 const FIRST_SLOTS = 8;
 
 /** @internal */
@@ -45,7 +46,7 @@ export class IdTable<Row> {
     return true;
   }
 
-  /** A list of all, by number. */
+  /** All rows, sorted by id. */
   entries(): [id: number, row: Row][] {
     const all = [...this.#others];
     for (const [slot, row] of this.#rows.entries()) {

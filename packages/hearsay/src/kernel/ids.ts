@@ -11,12 +11,12 @@ import type { Brand } from "./brand.ts";
 export type PeerId = Brand<number, "PeerId">;
 
 /**
- * Bytes of a node's name in UTF-8; Serf's limit. memberlist has none. Longer ones are invalid
+ * Bytes of a node's name in UTF-8: Serf's `MaxNodeNameLength`. Longer ones are invalid
  * (`tooLarge`).
  */
 export const MAX_NAME_BYTES = 128;
 
-/** Stands where a `PeerId` could, when the sender is only an address. */
+/** The `PeerId` of a sender that is known only by its address. */
 export const NO_PEER: PeerId = -1 as PeerId;
 
 /**
@@ -28,15 +28,17 @@ export type ExchangeId = Brand<number, "ExchangeId">;
 /** One stream of one node, as the host knows it. Dialed: positive. Accepted: negative. */
 export type StreamId = Brand<number, "StreamId">;
 
-/** How often a member has spoken up for itself; 32 bits, only the member itself raises it. */
+/**
+ * SWIM's incarnation number: the version of a member's claims. Only the member raises it; 32 bits.
+ */
 export type Incarnation = Brand<number, "Incarnation">;
 
 /** Wrapping 32-bit number that pairs an ack with its ping. */
 export type ProbeSeq = Brand<number, "ProbeSeq">;
 
 /**
- * A lower-case letter that names a tenant's messages on the wire and its capability in a member's
- * `hs` tag. Tenants with memberlist's own message types have none.
+ * A channel id: a lower-case letter that marks a tenant's messages on the wire, and its capability
+ * in a member's `hs` tag. Tenants with memberlist's own message types have none.
  */
 export type Channel = Brand<string, "Channel">;
 

@@ -1,5 +1,5 @@
 /**
- * The shared vocabulary: time, randomness, ids, errors and the contracts between rooms.
+ * The shared vocabulary: time, randomness, ids, errors and the contracts between layers.
  * @module
  */
 export * from "./abort.ts";

@@ -1,5 +1,5 @@
 /**
- * The living members by name, as the signals of membership report them: for protocols whose callers name a member.
+ * The living members by name, built from the signals of membership.
  * @module
  */
 import type { PeerId } from "./ids.ts";
@@ -29,7 +29,7 @@ export class LivingMembers {
     return this.#byName.get(name);
   }
 
-  /** Takes note of members that come and go; give it every signal. */
+  /** Tracks members that join and go. Pass it every signal. */
   handle(signal: NodeSignal): void {
     if (signal.type !== "peerUp" && signal.type !== "peerDown") return;
     const { type, peer } = signal;
@@ -39,18 +39,18 @@ export class LivingMembers {
     else if (this.#byName.get(name) === peer) this.#byName.delete(name);
   }
 
-  /** All of them, for a recording. */
+  /** The members as plain data. */
   save(): ReadonlyMap<string, PeerId> {
     return new Map(this.#byName);
   }
 
-  /** Puts them back into an empty object. */
+  /** Restores them into an empty object. */
   restore(saved: ReadonlyMap<string, PeerId>): void {
     for (const [name, peer] of saved) this.#byName.set(name, peer);
   }
 }
 
-/** Says that no living member has this name. @internal */
+/** The error message for an unknown member. @internal */
 export function unknownMemberWords(name: string): string {
   return `no live member is named ${JSON.stringify(name)}`;
 }

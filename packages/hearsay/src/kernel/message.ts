@@ -1,5 +1,5 @@
 /**
- * Messages as values, and the contract of what puts them on the wire.
+ * Messages as values, and the contract of their codecs.
  * @module
  */
 
@@ -24,7 +24,7 @@ export interface MessageType<M extends Message = Message> {
   /** Writes prefix and body at `offset`; returns where they end. Needs `sizeOf(message)` bytes. */
   encodeInto(message: M, target: Uint8Array, offset: number): number;
   /**
-   * Reads a body in `bytes[start, end)`, the prefix already passed.
+   * Decodes the body in `bytes[start, end)`, which excludes the prefix.
    * @throws DecodeError when the bytes are not such a message
    */
   decode(bytes: Uint8Array, start: number, end: number): M;

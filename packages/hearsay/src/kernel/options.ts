@@ -1,5 +1,5 @@
 /**
- * Rules that options must keep, checked once at the edge.
+ * Validation of options.
  * @module
  */
 import { HearsayError, optionError } from "./errors.ts";
@@ -25,7 +25,8 @@ export function withDefaults<T extends object>(defaults: T, given: Partial<T>): 
 }
 
 /**
- * Every option exists: `known` has a property for each that does. A misspelt one would be ignored without a word.
+ * Checks that `known` has a property for each given option, so that a misspelt one is not silently
+ * ignored.
  * @param group the option that these belong to, if they belong to one
  * @throws HearsayError `ERR_OPTION`, with the known name that is nearest; never with the value, which may be a key
  */
@@ -45,7 +46,7 @@ export function checkNames(given: object, known: object, group?: string): void {
   }
 }
 
-/** The one of `names` that is a slip of the keyboard away, or has the same words in it. */
+/** The one of `names` that is closest to a misspelt `name`, if any is close. */
 export function nearestName(name: string, names: readonly string[]): string | undefined {
   const wanted = name.toLowerCase();
   const ranked = names
@@ -61,7 +62,7 @@ export function nearestName(name: string, names: readonly string[]): string | un
   });
 }
 
-/** Letters to add, to take away, to change, or to swap with the next. */
+/** Edit distance: insertions, deletions, substitutions and swaps of neighbours. */
 function distanceOf(a: string, b: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, i) => i);

@@ -7,41 +7,41 @@ import type { Channel, ChannelSet, PeerId } from "./ids.ts";
 import type { Rng } from "./random.ts";
 
 /**
- * Names and addresses as small integers, shared by all tenants of a node; in the simulator, by all
- * nodes of a world. A row exists while a tenant retains it. Data of a tenant about a peer is a
- * column of its own beside this table, indexed by `slotOf(peer)`.
+ * The peer table: it interns a name and an address as a small integer. All tenants of a node share
+ * it; in the simulator, all nodes do. Rows are reference-counted. A tenant keeps its own data about
+ * peers in an array indexed by `slotOf(peer)`.
  */
 export interface Peers {
-  /** The peer with this name at this address, made if need be, retained once for the caller. */
+  /** Finds or creates the peer with this name and address, and retains it for the caller. */
   intern(name: string, address: Address): PeerId;
   /** Keeps the row of a peer until `release`. */
   retain(peer: PeerId): void;
-  /** Gives up one hold; with the last one the row is freed and its `PeerId` is never valid again. */
+  /** Drops one reference. The last one frees the row, and its `PeerId` becomes invalid. */
   release(peer: PeerId): void;
-  /** Whether the row behind `peer` is still that peer. */
+  /** Whether `peer` is still valid. */
   has(peer: PeerId): boolean;
   /**
    * The latest peer interned at `address`, or `NO_PEER`: an address does not prove the sender's
    * identity.
    */
   at(address: Address): PeerId;
-  /** The peers with this name, one at each address that it has been at: the first, or `NO_PEER`. */
+  /** The first peer with this name, or `NO_PEER`. A name has one peer for each of its addresses. */
   firstNamed(name: string): PeerId;
-  /** The one after `peer`, or `NO_PEER`. */
+  /** The next peer with the same name, or `NO_PEER`. */
   nextNamed(peer: PeerId): PeerId;
-  /** Index for a tenant's own column; reused when the row is freed. */
+  /** Index for a tenant's own array; reused when the row is freed. */
   slotOf(peer: PeerId): number;
   /** The name of a peer. */
   nameOf(peer: PeerId): string;
   /** The address of a peer. */
   addressOf(peer: PeerId): Address;
-  /** The same, as messages name it. */
+  /** The address in its wire form. */
   partsOf(peer: PeerId): AddressParts;
   /** The protocols that a peer runs. */
   channelsOf(peer: PeerId): ChannelSet;
   /** Whether a peer runs the protocol of this channel. */
   understands(peer: PeerId, channel: Channel): boolean;
-  /** Learnt from metadata or a hello. */
+  /** Sets the channels, from metadata or a handshake. */
   setChannels(peer: PeerId, channels: ChannelSet): void;
   /** Whether packets to this peer may have a checksum. */
   checksums(peer: PeerId): boolean;
@@ -49,13 +49,10 @@ export interface Peers {
   setChecksums(peer: PeerId, understood: boolean): void;
 }
 
-/** Peers to talk to. Full membership, partial views and, in simulation, an oracle are all this. */
+/** A source of random peers: the full membership, a partial view, or a simulator's oracle. */
 export interface PeerSampler {
   /** How many there are to choose from. */
   readonly size: number;
-  /**
-   * Up to `count` distinct peers, uniform at random, none of them `except`. The array is the
-   * caller's to keep.
-   */
+  /** Up to `count` distinct random peers, without `except`. The caller owns the array. */
   sample(count: number, except: PeerId, rng: Rng): PeerId[];
 }

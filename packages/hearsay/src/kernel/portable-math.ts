@@ -1,9 +1,9 @@
 /**
  * Logarithm and exponential with the same bits in every engine.
  *
- * `Math.log` and `Math.exp` differ in the last bit between engines, and one bit is enough for two runs of a
- * seed to part. These use `+ − × ÷` alone, which IEEE 754 rounds exactly, and are right but for the last
- * bits themselves.
+ * `Math.log` and `Math.exp` differ in the last bit between engines, so two runs of one seed could
+ * diverge. These functions use only `+ − × ÷`, which IEEE 754 rounds exactly. Only their last bits
+ * are inexact.
  *
  *     ln(x)     x = m · 2^e, √½ <= m < √2;    e · ln 2 + 2 · artanh((m − 1) / (m + 1))
  *     exp(x)    x = k · ln 2 + r, |r| <= ½ ln 2;    2^k · (1 + r + r²/2! + …)
@@ -11,17 +11,19 @@
  * @module
  */
 
-/** The first 32 bits of ln 2, which multiply with whole numbers up to 2^20 exactly, and the rest. */
+/** ln 2 in two parts. The first has 32 bits, so its products with integers up to 2^20 are exact. */
 const LN2_HIGH = 0.6931471803691238;
 const LN2_LOW = 1.9082149292705877e-10;
 /** 2^64. */
 const LARGEST = 18_446_744_073_709_551_616;
-/** `2^(2^i)`, by which a number comes near to one in few steps. */
+/** `2^(2^i)`, to scale a number towards 1 in few steps. */
 const POWERS: readonly number[] = [2, 4, 16, 256, 65_536, 4_294_967_296, LARGEST];
 /** The first term left out is below 2^-54 of the sum. */
 const LN_TERMS = 23;
 const EXP_TERMS = 14;
-/** Beyond these, `exp` is infinite or nothing. */
+/**
+ * About ln of the largest and the smallest normal double. Beyond them, `exp` is `Infinity` or 0.
+ */
 const EXP_MOST = 709.78;
 const EXP_LEAST = -708.39;
 

@@ -1,5 +1,5 @@
 /**
- * Seeded randomness. The machines take a source as an argument and know no other.
+ * Seeded randomness: the only kind that machines use.
  * @module
  */
 import { invariant } from "./errors.ts";
@@ -8,15 +8,19 @@ import { invariant } from "./errors.ts";
 export interface Rng {
   /** Uniform integer in `[0, bound)`; `bound` must be in `1..2**32`. */
   below(bound: number): number;
-  /** Uniform in `[0, 1)`, 32 bits fine. */
+  /** Uniform in `[0, 1)`, with 32 bits of precision. */
   unit(): number;
-  /** A source of its own for a part of the program, independent of how often this one is used after. */
+  /** A new source that is independent of later draws from this one. */
   fork(): Rng;
 }
 
 /** The state of an `Sfc32`. */
 export type SavedRng = readonly [a: number, b: number, c: number, counter: number];
 
+/**
+ * Our choice: outputs discarded after seeding, so that similar seeds diverge. Changing it changes
+ * every seeded run.
+ */
 const WARM_UP_ROUNDS = 12;
 const TWO_32 = 4294967296;
 
@@ -46,7 +50,8 @@ export class Sfc32 implements Rng {
     const limit = Math.floor(TWO_32 / bound) * bound;
     let value = this.#next();
     while (value >= limit) value = this.#next();
-    // Unsigned, or engines would keep it as a double, and so each field that it ever comes to.
+    // `>>> 0` keeps the result an integer. Otherwise engines store it, and every field that
+    // receives it, as a double.
     return (value - Math.floor(value / bound) * bound) >>> 0;
   }
 
@@ -59,7 +64,7 @@ export class Sfc32 implements Rng {
     return [this.#a, this.#b, this.#c, this.#counter];
   }
 
-  /** Goes on where the source that was saved stood. */
+  /** Restores a saved state. */
   restore([a, b, c, counter]: SavedRng): void {
     this.#a = a;
     this.#b = b;
@@ -82,7 +87,7 @@ export class Sfc32 implements Rng {
   }
 }
 
-/** A list or a typed array, of which entries change places. */
+/** An array or a typed array. */
 interface Sortable<T> {
   readonly length: number;
   [index: number]: T;

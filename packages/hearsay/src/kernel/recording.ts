@@ -1,5 +1,5 @@
 /**
- * The recording adapter: what a tenant asks for, as an array.
+ * Records the effects of a tenant in an array.
  *
  * For tests, tutorials, and programs that need effects as a list.
  * @module

@@ -1,11 +1,11 @@
 /**
- * How often a piece of news is sent, for all protocols with news.
+ * The retransmit limit of gossip, for all protocols.
  * @module
  */
 
 /**
- * memberlist's retransmit limit, `mult * ceil(log10(n + 1))`, in whole numbers: the last bit of
- * Go's logarithm differs between engines.
+ * memberlist's `retransmitLimit`, `mult * ceil(log10(n + 1))`. It uses integers, because the last
+ * bit of a logarithm differs between engines.
  */
 export function retransmitLimit(mult: number, n: number): number {
   // For whole n, ceil(log10(n + 1)) is the count of decimal digits of n, and 0 for 0.

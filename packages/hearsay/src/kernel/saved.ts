@@ -1,6 +1,5 @@
 /**
- * What a machine writes out of itself, so that another one with the same options can go on where it
- * stood.
+ * A snapshot of a machine's state, from which another machine with the same options can continue.
  *
  *     machine ── save ──▶ plain data ──▶ file, test, another process ──▶ restore ──▶ fresh machine
  *

@@ -1,5 +1,5 @@
 /**
- * Which of an origin's broadcasts have been seen.
+ * Duplicate detection: a sliding window over the broadcasts of each origin.
  *
  *     number   … 7  8  9  10  11  12          highest = 12
  *     seen     … ■  ■  □   ■   ■   ■
@@ -11,6 +11,7 @@
  */
 import type { Instant } from "./time.ts";
 
+// Our choice: 128 bytes for each origin. A broadcast that is overtaken by more is lost.
 /** Broadcasts of one origin that are remembered. */
 export const SEEN_WINDOW = 1024;
 
@@ -27,10 +28,7 @@ export interface SavedSeenWindow {
 export class SeenWindow {
   readonly epoch: number;
   #highest = 0;
-  /**
-   * The first word, until a higher number comes: most nodes get only a few broadcasts of most
-   * origins.
-   */
+  /** The first 32 bits, until a higher number arrives: most origins send only a few broadcasts. */
   #first = 0;
   #words: Uint32Array | undefined;
 
@@ -55,7 +53,7 @@ export class SeenWindow {
     return true;
   }
 
-  /** Whether `mark` would say no. */
+  /** Whether `mark` would return false. */
   has(number: number): boolean {
     if (number > this.#highest) return false;
     if (number <= this.#highest - SEEN_WINDOW) return true;
@@ -63,21 +61,21 @@ export class SeenWindow {
     return (word & (1 << (number & 31))) !== 0;
   }
 
-  /** The state, to be written down. */
+  /** The state as plain data. */
   save(): SavedSeenWindow {
     const bits = [...(this.#words ?? new Uint32Array(WORDS))];
     if (this.#words === undefined) bits[0] = this.#first >>> 0;
     return { epoch: this.epoch, highest: this.#highest, bits };
   }
 
-  /** Of a window of the same epoch that has seen nothing. */
+  /** Restores a saved state into an empty window of the same epoch. */
   restore({ highest, bits }: SavedSeenWindow): void {
     this.#highest = highest;
     this.#first = bits[0] ?? 0;
     if (highest >= 32) this.#words = Uint32Array.from(bits);
   }
 
-  /** Clears the places that numbers up to `number` will take. */
+  /** Clears the bits that numbers up to `number` will reuse. */
   #advance(number: number): void {
     if (number >= 32) {
       const words = (this.#words ??= Uint32Array.of(this.#first, ...new Uint32Array(WORDS - 1)));
@@ -93,10 +91,9 @@ export class SeenWindow {
   }
 }
 
-/**
- * Ms for which an origin must have been silent before it may be given up for another: longer than any broadcast
- * travels. Forgotten while its broadcasts still travel, it would be new again, and go round for ever.
- */
+// Our choice: longer than any broadcast travels. An origin that is evicted earlier would count as
+// new again, and its broadcasts would circulate for ever.
+/** Ms of silence after which an origin may be evicted for another. */
 export const ORIGIN_SILENT_MS = 60_000;
 
 /** Whether a message was seen before. */
@@ -104,7 +101,7 @@ export type Sighting = "new" | "repeated" | "tooManyOrigins";
 
 /** @internal */
 export interface SavedSeenOrigins {
-  /** The one that has been silent longest first. */
+  /** Least recently seen first. */
   readonly windows: readonly {
     readonly origin: string;
     readonly at: Instant;
@@ -117,17 +114,19 @@ export interface SavedSeenOrigins {
 interface OriginRow {
   readonly origin: string;
   window: SeenWindow;
-  /** Of the run before: an origin that crashes and is back at once has broadcasts of both on their way. */
+  /**
+   * The window of the previous run: after a quick restart, broadcasts of both runs are in flight.
+   */
   former: SeenWindow | undefined;
   at: Instant;
 }
 
-/** The windows of a bounded number of origins; one that has been silent for long makes room. */
+/** The windows of a bounded number of origins. An origin that is long silent can be evicted. */
 export class SeenOrigins {
   readonly #max: number;
-  /** The one that has been silent longest first; made when there are two. */
+  /** Least recently seen first. Created when there is a second origin. */
   #others: Map<string, OriginRow> | undefined;
-  /** The one that was seen last, which is often seen again: it is found without a search. */
+  /** The origin that was seen last. It often repeats, so it is found without a lookup. */
   #last: OriginRow | undefined;
   #givenUp = 0;
 
@@ -140,7 +139,7 @@ export class SeenOrigins {
     return (this.#others?.size ?? 0) + (this.#last === undefined ? 0 : 1);
   }
 
-  /** Origins that were given up for others. */
+  /** Origins that were evicted. */
   get givenUp(): number {
     return this.#givenUp;
   }
@@ -154,7 +153,10 @@ export class SeenOrigins {
     return window.epoch > epoch || window.has(number);
   }
 
-  /** Whether this broadcast is new; remembers it. Those of earlier runs of the origin than the last two never are. */
+  /**
+   * Records a broadcast, and returns whether it is new. Only the origin's last two runs can have
+   * new ones.
+   */
   see(origin: string, epoch: number, number: number, now: Instant): Sighting {
     const last = this.#last;
     const known = last?.origin === origin ? last : this.#others?.get(origin);
@@ -167,7 +169,7 @@ export class SeenOrigins {
     return window.mark(number) ? "new" : "repeated";
   }
 
-  /** The state, to be written down. */
+  /** The state as plain data. */
   save(): SavedSeenOrigins {
     const rows = [...(this.#others?.values() ?? [])];
     if (this.#last !== undefined) rows.push(this.#last);
@@ -177,7 +179,7 @@ export class SeenOrigins {
     return { windows, givenUp: this.#givenUp };
   }
 
-  /** Takes up a saved state, in a fresh object with the same options. */
+  /** Restores a saved state into a new object with the same options. */
   restore({ windows, givenUp }: SavedSeenOrigins): void {
     for (const { origin, at, window, former } of windows) {
       this.#follow({ origin, at, window: restored(window), former: former && restored(former) });
@@ -185,7 +187,7 @@ export class SeenOrigins {
     this.#givenUp = givenUp;
   }
 
-  /** Makes a row the last. */
+  /** Marks a row as the most recently seen. */
   #follow(row: OriginRow): void {
     this.#others?.delete(row.origin);
     const last = this.#last;

@@ -1,22 +1,27 @@
 /**
- * The contract of sessions: the one reliable, ordered way to each peer. Programs know it as `node.channel`.
+ * The contract of sessions: reliable, ordered delivery to each peer. Programs know it as
+ * `node.channel`.
  *
- * A session is a conversation with one process of a peer. It outlives its connections, and goes through a third member while the
- * direct link is broken. What a tenant posts arrives once and in the order of its flow, or the tenant gets `sessionDown`. What has
- * arrived by then is a beginning of what was posted, without a gap. The next `post` begins a new session.
+ * A session is with one process of a peer. It outlives connections, and uses a third member as a
+ * relay while the direct link is broken. A posted message arrives once and in the order of its
+ * flow, or the tenant gets `sessionDown`. The messages that have arrived by then are a prefix of
+ * those posted. The next `post` begins a new session.
  * @see docs/protocols/sessions.md
  * @module
  */
 import type { PeerId } from "./ids.ts";
 
-/** The flow for short messages that steer others: no later message of any flow overtakes them. */
+/** The flow for short control messages: no later message of any flow overtakes them. */
 export const CONTROL_FLOW = 0;
 /** The flow of a `post` that names none. */
 export const MAIN_FLOW = 1;
 
 /** What a tenant that uses sessions declares in its `wire`. */
 export interface SessionUse {
-  /** Bytes for one peer that are not acknowledged yet, from which on the tenant gets `sessionFull`. */
+  /**
+   * Back-pressure: the tenant gets `sessionFull` when so many bytes for one peer are
+   * unacknowledged.
+   */
   readonly fullBytes: number;
   /**
    * Whether peers without sessions (9fb040c and earlier) read these messages on a link. They then get them there, unnumbered, and
@@ -44,7 +49,7 @@ export type SessionEnd =
 
 /** What `handleSession` of a tenant receives. */
 export type SessionInput =
-  /** Once, to each tenant that has used the session. All else of the session is void: no `flushed` or `sessionFree` follows. */
+  /** Sent once to each tenant that has used the session. No `flushed` or `sessionFree` follows. */
   | {
       readonly type: "sessionDown";
       readonly peer: PeerId;
@@ -56,7 +61,10 @@ export type SessionInput =
   | { readonly type: "sessionFull"; readonly peer: PeerId }
   /** After `sessionFull`: half of them have been acknowledged. */
   | { readonly type: "sessionFree"; readonly peer: PeerId }
-  /** The answer to `flush`. A peer without sessions acknowledges nothing: then all has only been handed to its link. */
+  /**
+   * The answer to `flush`. A peer without sessions does not acknowledge: the messages were only
+   * written to its link.
+   */
   | {
       readonly type: "flushed";
       readonly peer: PeerId;

@@ -1,17 +1,21 @@
 /**
- * Small arrays of bytes as parts of one buffer.
+ * A slab allocator: small byte arrays as views of one buffer.
  *
- * An array with a buffer of its own costs ten times as much as copying a short message, because the
- * engine allocates, counts and frees each buffer. A part is given out once, so its bytes never
- * change. A buffer lives as long as one of its parts: use a slab for data that is released at about
- * the same time.
+ * Allocating a buffer costs ten times as much as copying a short message. A view is handed out only
+ * once. A buffer lives as long as any of its views, so use one slab for data with a similar
+ * lifetime.
  * @module
  */
+/** Our choice: a larger slab allocates less often, but one live view pins more memory. */
 const SLAB_BYTES = 16_384;
-/** Data of more than this share of a slab gets a buffer of its own. */
+/**
+ * Our choice: data above 1/16 of a slab gets its own buffer, so at most that much of a slab is
+ * wasted.
+ */
 const PARTS = 16;
 
-/** For slabs that a burst of messages passes through as one. @internal */
+// Our choice: the size of one frame of a session.
+/** For slabs that hold a burst of messages. @internal */
 export const BURST_SLAB_BYTES: number = 64 << 10;
 
 export class Slab {
@@ -36,7 +40,7 @@ export class Slab {
     return room;
   }
 
-  /** The same bytes in a part of their own. */
+  /** Copies `bytes` into the slab. */
   copyOf(bytes: Uint8Array): Uint8Array {
     const copy = this.room(bytes.length);
     copy.set(bytes);

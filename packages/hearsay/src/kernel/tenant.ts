@@ -1,12 +1,12 @@
 /**
- * The contract of a protocol that lives in a node.
+ * The contract of a protocol that runs in a node, called a tenant.
  *
  *     host ──NodeInput──▶ composition ──TenantInput──▶ tenant
  *     host ◀─NodeEffects─ composition ◀TenantEffects── tenant
  *
- * A tenant is a pure machine: the same inputs at the same times with the same randomness make the
- * same calls on `TenantEffects`, in every world. It owns its timers and shows the earliest as
- * `deadline`. It never calls another tenant; `NodeSignal`s connect them.
+ * A tenant is a deterministic state machine without I/O. The same inputs, times and random numbers
+ * cause the same calls on `TenantEffects`. It never calls another tenant; `NodeSignal`s connect
+ * them.
  *
  * Effects return nothing: a return value would be an input that no recording has.
  * @module
@@ -22,75 +22,81 @@ import type { StreamPart } from "./stream-part.ts";
 import type { Instant } from "./time.ts";
 
 /**
- * A list of tenants is a `Tenant[]`: a tenant of any messages and commands fits, because its members are methods. The
- * composition gives each tenant only messages of its own `wire` and commands under its own name.
+ * A protocol. It must have `name`, `wire`, `deadline` and `handle`. The other members are optional:
+ * `save` and `restore` for recordings, `handleSession` for sessions, `audience` and `isForAnother`
+ * for a membership protocol.
+ *
+ * The first input is `start`. For each input, `handle` does this, in order:
+ *
+ * 1. It updates its state. It may ignore any type of input that it does not need.
+ * 2. It calls `effects`. Inputs that they cause arrive after `handle` has returned.
+ * 3. It leaves its earliest timer in `deadline`, which the node reads next.
+ *
+ * A tenant receives only the messages of its `wire`, and the commands under its `name`.
  */
 export interface Tenant<M extends Message = Message, C extends Command = Command> {
-  /** Stable name: of its commands, counters and traces. */
+  /** Stable name, used in commands, counters and traces. */
   readonly name: string;
   readonly wire: TenantWire<M>;
-  /** When `timeout` must next be delivered; read again after every `handle`. */
+  /** When the tenant needs the next `timeout`; `NEVER` for none. */
   readonly deadline: Instant;
-  /**
-   * For a tenant that knows the members, such as membership: which peers may get news of all
-   * tenants.
-   */
+  /** Which peers may receive the gossip of all tenants. */
   readonly audience?: Audience;
   /**
-   * Whether a message was meant for another node that had this address before. Then the rest of its
-   * packet is not read, because it could introduce another cluster.
+   * Whether a message is for an earlier node at this address. The node then drops the rest of the
+   * packet, which could merge two clusters.
    */
   isForAnother?(message: M): boolean;
   /**
-   * Applies one input. Early timeouts are no-ops; late ones never blame a peer.
-   * Never re-entered: what it asks for is done after it has returned.
+   * Handles one input; never re-entered. An early `timeout` must do nothing, and a late one must
+   * not blame a peer.
    */
   handle(input: TenantInput<M, C>, now: Instant, rng: Rng, effects: TenantEffects<M>): void;
-  /** Applies news of a session, under the rules of `handle`. Needed with `wire.sessions`. */
+  /** Handles an event of a session, like `handle`. Required with `wire.sessions`. */
   handleSession?(input: SessionInput, now: Instant, rng: Rng, effects: SessionEffects<M>): void;
-  /** Applies an input of or for the directory, under the rules of `handle`. @internal */
+  /** Handles an input of or for the directory, like `handle`. @internal */
   handleDirectory?(
     input: DirectoryInput,
     now: Instant,
     rng: Rng,
     effects: DirectoryEffects<M>,
   ): void;
-  /** All of its state between two inputs. A node with a tenant that has no `save` cannot be written out. */
+  /** Returns the whole state as plain data. Without it, the node cannot be recorded. */
   save?(): Saved;
   /**
-   * Goes on where the tenant stood that was saved: called in place of `start`, on a fresh tenant with the same
-   * options, when the peer table has been restored already.
+   * Restores a saved state. Called in place of `start`, on a new tenant with the same options,
+   * after the peer table is restored.
    */
   restore?(saved: Saved): void;
 }
 
-/** Which peers can get news. */
+/** Which peers may receive gossip. */
 export interface Audience {
   /** Whether any peer reads these channels. */
   hasReaders(channels: ChannelSet): boolean;
   /**
-   * Whether this peer may get news. Not if it may be gone: another node may have its address, and
-   * news would connect two clusters.
+   * Whether this peer may receive gossip. Not if it may be gone: a node of another cluster may have
+   * its address.
    */
   hears(peer: PeerId): boolean;
   /**
-   * A message of this tenant that names the receiver of the packet, before the news; `undefined` if
-   * the peer does not read it.
+   * A message that names the packet's receiver, sent before the gossip; `undefined` if the peer
+   * cannot read it.
    */
   addressee(peer: PeerId): Message | undefined;
 }
 
 /** The messages and streams of a tenant. */
 export interface TenantWire<M extends Message = Message> {
-  /** Letter of its messages and of its capability; none for memberlist's own types. */
+  /** Its channel letter; none for memberlist's own message types. */
   readonly channel?: Channel;
-  /** Letters that say more of what it reads; no messages go by them. A node that lacks them is spoken to as before. */
+  /** Further letters that announce optional features. They carry no messages. */
   readonly capabilities?: readonly Channel[] | undefined;
   /** The messages it sends and reads in packets and on links. */
   readonly messages: readonly MessageType<M>[];
   /**
-   * First bytes of memberlist's streams that it answers. A tenant with this list reads and writes
-   * whole streams; for others, the composition adds and removes an opening with the channel.
+   * First bytes of the memberlist streams that it answers, raw. Without this list, the node
+   * prefixes its streams with the channel.
    */
   readonly streams?: readonly number[];
   /**
@@ -99,23 +105,25 @@ export interface TenantWire<M extends Message = Message> {
    */
   readonly share?: "guaranteed" | "shared";
   /**
-   * Which peers its news is for. `present`: nothing is kept while no peer can read it, and a
-   * message without a key, which reports an event, is not sent to peers that come later. @default
+   * Which peers get its gossip. `present`: nothing is queued while no peer can read it, and peers
+   * that join later get no messages without a key.
+   * @default
    * "anybody": it waits for any peer
    */
   readonly newsFor?: "present" | "anybody";
   /**
-   * Whether its messages on links are never dropped for want of room: it waits for `linkFree` when it has sent much.
+   * Whether it applies back-pressure itself, by waiting for `linkFree`. Its messages on links are
+   * then never dropped for lack of room.
    * @default false
    */
   readonly isPaced?: boolean;
   /** For a tenant that posts messages: see `SessionEffects`. */
   readonly sessions?: SessionUse;
-  /** Limits of its queue of news. @default those of the composition's option `queue` */
+  /** Limits of its gossip queue. @default those of the composition's option `queue` */
   readonly queue?: QueueLimits | undefined;
 }
 
-/** What a queue of news holds at most; of more, what has been sent most often is dropped and counted. */
+/** Limits of a gossip queue. */
 export interface QueueLimits {
   /**
    * Messages that wait. Beyond it, the one sent most often is dropped, then the oldest, then the
@@ -131,7 +139,7 @@ export interface Command {
   readonly type: string;
 }
 
-/** How a message came. */
+/** How a message arrived. */
 export type Carrier = "datagram" | "link";
 
 /** Why a stream or link ended early. */
@@ -168,15 +176,15 @@ export type TenantInput<M extends Message = Message, C extends Command = Command
    */
   | { readonly type: "spent"; readonly key: string }
   /**
-   * Whether any tenant has offered news that still waits to be sent; sent when it changes, and true
-   * at first. A tenant that gossips on a timer can stop the timer meanwhile.
+   * Whether any tenant has gossip queued; true at first, and sent on each change. A tenant can stop
+   * its gossip timer while it is false.
    */
   | { readonly type: "news"; readonly waiting: boolean }
   | ExchangeInput
-  /** A kept stream to `peer` is up; hellos have been exchanged. */
+  /** A link (a persistent stream) to `peer` has finished its handshake. */
   | { readonly type: "linkUp"; readonly peer: PeerId }
   | { readonly type: "linkDown"; readonly peer: PeerId; readonly reason: StreamFailure | "closed" }
-  /** Once after `awaitLink`: all that was sent on the link to `peer` has been handed on. */
+  /** Once after `awaitLink`: the link to `peer` has drained. */
   | { readonly type: "linkFree"; readonly peer: PeerId };
 
 /** One stream with one request and at most one reply. */
@@ -188,7 +196,7 @@ export type ExchangeInput =
       readonly type: "chunk";
       readonly exchange: ExchangeId;
       readonly bytes: Uint8Array;
-      /** The same as a value, where the other side wrote it as one and nothing has cut it up. */
+      /** The same data unencoded, if it was written as a part and arrived whole. */
       readonly part?: StreamPart;
     }
   /** The written data has been sent; write the next part now. */
@@ -200,43 +208,41 @@ export type ExchangeInput =
 
 /** What a protocol asks of its node: messages, streams, links, events. */
 export interface TenantEffects<M extends Message = Message> {
-  /**
-   * One datagram with this message, and a second one behind it if the two belong together; the packer
-   * fills the rest of it.
-   */
+  /** Sends a datagram with one or two messages. The node fills the rest with gossip. */
   send(peer: PeerId, message: M, second?: M): void;
   /**
-   * The same for an address that may not be a peer's; the packet only contains what every
-   * memberlist node reads. Always a datagram, unless one of the two has none. With `"alone"` it
-   * contains nothing else: an answer to a packet with an unknown sender.
+   * The same to an address. The packet holds only what memberlist reads, and is a datagram unless
+   * one side is `streamsOnly`. `"alone"` adds no gossip: use it to answer an unknown sender.
    */
   sendTo(address: Address, message: M, more?: "alone" | M): void;
-  /** A packet of offered messages alone, if there is anything for this peer. */
+  /** Sends a packet of queued gossip, if there is any for this peer. */
   gossip(peer: PeerId): void;
   /**
-   * Puts a message into this tenant's queue, to ride on `transmits` packets at most. An earlier offer
-   * with the same non-empty `key` is replaced. Peers that lack the tenant's channel are passed over.
+   * Queues a message as gossip, to be piggybacked on at most `transmits` packets. It replaces one
+   * with the same non-empty `key`. Peers that lack the tenant's channel are skipped.
    */
   offer(message: M, transmits: number, key: string): void;
 
-  /** Opens a stream; `opened` or `failed` follows. `exchange` is a fresh number of the tenant's. */
+  /**
+   * Opens a stream; `opened` or `failed` follows. The tenant chooses a new number for `exchange`.
+   */
   dial(exchange: ExchangeId, to: Address): void;
   /** Sends bytes on an exchange. */
   write(exchange: ExchangeId, bytes: Uint8Array): void;
-  /** The same of a part, which must not change any more. */
+  /** Sends a part, which must not change afterwards. */
   writePart(exchange: ExchangeId, part: StreamPart): void;
-  /** Sends all that was written, then ends our side. */
+  /** Sends all that was written, then closes this side. */
   finish(exchange: ExchangeId): void;
   /** Drops the stream at once; no `failed` follows. */
   abort(exchange: ExchangeId): void;
 
-  /** Wants a kept stream to a peer of our own kind; `linkUp` or `linkDown` follows. */
+  /** Requests a link to a hearsay peer; `linkUp` or `linkDown` follows. */
   link(peer: PeerId): void;
   /** Sends on the link, in order; dropped and counted if there is none. */
   sendLinked(peer: PeerId, message: M): void;
   /** Asks for `linkFree`; nothing comes if the link goes down before. */
   awaitLink(peer: PeerId): void;
-  /** Gives up the wish for the link; it closes when no tenant holds it. */
+  /** Releases the link. It closes when no tenant holds it. */
   unlink(peer: PeerId): void;
 
   /** Sends a signal to the other tenants, after this `handle`. */
@@ -247,7 +253,7 @@ export interface TenantEffects<M extends Message = Message> {
   drop(reason: string): void;
 }
 
-/** The effects that a node gives to each of its tenants. A tenant that uses sessions declares its `handle` with these. */
+/** The effects of a tenant that uses sessions: declare `handle` with this type. */
 export interface SessionEffects<M extends Message = Message> extends TenantEffects<M> {
   /**
    * Sends a message of any size up to 64 MiB. It arrives as the input `message`, with `isPosted`. Flows take turns, so a long one
@@ -261,13 +267,13 @@ export interface SessionEffects<M extends Message = Message> extends TenantEffec
   /** Asks for `flushed` when the peer has read all that any tenant has posted to it, or has sent on the link that is up. */
   flush(peer: PeerId, ticket: number): void;
   /**
-   * Says whether this tenant waits for something from the peer. Meanwhile the link is kept if there is room, so that the end of the
-   * peer's process is noticed at once.
+   * Sets whether this tenant waits for the peer. Meanwhile the link stays open if there is room, so
+   * that a crash is noticed at once.
    */
   expect(peer: PeerId, isExpected: boolean): void;
 }
 
-/** The effects that a node gives to each of its tenants, for one that uses the directory. @internal */
+/** The effects of a tenant that uses the directory. @internal */
 export interface DirectoryEffects<M extends Message = Message> extends SessionEffects<M> {
   /** Sends an input to `handleDirectory` of the other tenants, after this `handle`. */
   signalDirectory(input: DirectoryInput): void;
@@ -282,13 +288,13 @@ export type NodeSignal =
       readonly reason: "failed" | "left" | "moved" | "forgotten";
     }
   | { readonly type: "channelsLearnt"; readonly peer: PeerId }
-  /** A stream has brought an answer of this peer, and no packet has; packets to it come through again. */
+  /** The peer answered over TCP but not over UDP; or UDP works again. */
   | { readonly type: "packetsLost"; readonly peer: PeerId }
   | { readonly type: "packetsPass"; readonly peer: PeerId }
   /**
-   * A state exchange with `peer` is over and merged. `application` is what the application of the other side has put into its
-   * state; `joining` says that this node has asked for the state in order to join, and `healing` that no join was wanted: it looks
-   * for lost members and seeds by itself.
+   * A state exchange with `peer` was merged. `application` is the other side's user state.
+   * `joining`: this node asked in order to join. `healing`: it was looking for lost members or
+   * seeds.
    */
   | {
       readonly type: "stateMerged";
@@ -305,21 +311,26 @@ export type NodeSignal =
       readonly payload: Uint8Array | undefined;
     }
   /**
-   * Others know an earlier run of this node that began no sooner than this one, by our clock. From now on this run counts as begun
-   * at `epoch`, or what it says would pass for old. `peer` is this node itself.
+   * Others know an earlier run of this node with a start time that is not older. This run now uses
+   * `epoch`, so that its messages count as newer. `peer` is this node.
    */
   | { readonly type: "outdated"; readonly peer: PeerId; readonly epoch: number }
-  /** The application says that a member has left for good: it is not dead, and is asked for no more. */
+  /**
+   * The application reports that a member has left for good, so the node stops trying to reach it.
+   */
   | {
       readonly type: "departed";
       readonly peer: PeerId;
       readonly name: string;
-      /** Members that are gone do not list it either. */
+      /** Also removes it from the list of gone members. */
       readonly prune?: true;
     }
-  /** A member may have more news for us than it gossips in time. With `isStale`, gossip is over, and only its whole state has them. */
+  /**
+   * A member may have more gossip queued than it can send in time. With `isStale`, only a state
+   * exchange still has it.
+   */
   | { readonly type: "backlog"; readonly peer: PeerId; readonly isStale?: true }
-  /** An overlay of this name keeps a link to the peer, or does so no more. */
+  /** The overlay of this name has added or removed the peer as a neighbour. */
   | { readonly type: "neighbourUp"; readonly peer: PeerId; readonly overlay: string }
   | { readonly type: "neighbourDown"; readonly peer: PeerId; readonly overlay: string };
 

@@ -1,6 +1,6 @@
 /**
- * At most one per key and interval, and at most so many keys in an interval: bounds both how often something is
- * done and how much is remembered of it.
+ * A rate limiter: each key passes once an interval, and only so many keys pass. That also bounds
+ * its memory.
  * @module
  */
 import type { Instant } from "./time.ts";
@@ -8,7 +8,7 @@ import type { Instant } from "./time.ts";
 export class Throttle {
   readonly #intervalMs: number;
   readonly #maxKeys: number;
-  /** When each key was last let through; oldest first, none older than an interval for long. */
+  /** When each key last passed, oldest first. `passes` removes expired entries. */
   readonly #passed = new Map<string, Instant>();
 
   constructor(intervalMs: number, maxKeys: number) {
@@ -21,7 +21,7 @@ export class Throttle {
     return this.#passed.size;
   }
 
-  /** Whether `key` may pass now; if so, it has. */
+  /** Whether `key` may pass now. If so, it is recorded. */
   passes(key: string, now: Instant): boolean {
     for (const [oldest, at] of this.#passed) {
       if (now - at < this.#intervalMs) break;
@@ -37,7 +37,7 @@ export class Throttle {
     return new Map(this.#passed);
   }
 
-  /** Goes on from what `save` has returned. */
+  /** Restores a saved state. */
   restore(saved: ReadonlyMap<string, Instant>): void {
     for (const [key, at] of saved) this.#passed.set(key, at);
   }
