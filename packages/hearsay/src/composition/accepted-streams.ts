@@ -1,11 +1,11 @@
 /**
- * The places for streams that others have opened.
+ * Limits on the streams that others have opened.
  *
  *     accepted ──first byte──┬─ an exchange, such as a join ──▶ keeps its place until it ends
  *                            └─ a link ───────────────────────▶ gives it up: links have a limit of their own
  *
- * Until its first byte, a link looks like any stream. So there is one more place of that kind for each member: when all members dial
- * at once, a join still finds room.
+ * Until its first byte, a link looks like any other stream. So each member adds one slot for such
+ * streams: when all members dial at once, a join still finds room.
  * @module
  */
 import { addressHost } from "../kernel/index.ts";
@@ -18,7 +18,7 @@ export interface AcceptedLimits {
   readonly maxAcceptedPerSource: number;
 }
 
-/** Counts streams, in all and by the IP address that they are from. */
+/** Counts streams, in total and by source IP address. */
 export class AcceptedStreams {
   readonly #limits: AcceptedLimits;
   readonly #bySource = new Map<string, number>();
@@ -28,7 +28,9 @@ export class AcceptedStreams {
     this.#limits = limits;
   }
 
-  /** Why there is no place for another stream from there, with `extra` places beyond the limits. */
+  /**
+   * The drop reason if no further stream from `from` fits, with `extra` slots beyond the limits.
+   */
   refusal(from: Address, extra: number): string | undefined {
     const { maxAcceptedStreams, maxAcceptedPerSource } = this.#limits;
     if (this.#all >= maxAcceptedStreams + extra) return "tooManyStreams";
@@ -36,7 +38,7 @@ export class AcceptedStreams {
     return fromThere >= maxAcceptedPerSource + extra ? "tooManyOfOneSource" : undefined;
   }
 
-  /** Another stream from there, or one less. */
+  /** Adds or removes one stream of this source. */
   count(from: Address, change: 1 | -1): void {
     this.#all += change;
     const source = addressHost(from);

@@ -20,11 +20,15 @@ export interface CompositionConfig extends StreamsConfig, LinksConfig {
    */
   readonly streamsOnly: boolean;
   /**
-   * Limits of each protocol's queue of news, unless it has its own. @default 4096 messages, 1 MiB
+   * Limits of each protocol's gossip queue, unless it has its own. @default 4096 messages, 1 MiB
    */
   readonly queue: TransmitQueueLimits;
 }
 
+// `packetBytes` is memberlist's `UDPBufferSize`, `streamTimeoutMs` its `TCPTimeout`, and
+// `maxAcceptedStreams` its `maxPushPullRequests`. `queue.maxMessages` is Serf's `MaxQueueDepth`.
+// The rest is our choice: higher limits allow larger bursts, and let peers hold more memory and
+// sockets. One source may take three quarters of the accepted streams.
 const DEFAULTS: CompositionConfig = {
   packetBytes: 1400,
   streamsOnly: false,
@@ -38,7 +42,10 @@ const DEFAULTS: CompositionConfig = {
   maxLinkBacklogBytes: 4 << 20,
 };
 
-/** A node then has a link to every peer that it contacts. */
+/**
+ * Our choice: eight times as many streams, because the node has a link to every peer that it
+ * contacts.
+ */
 const STREAMS_ONLY_DEFAULTS: CompositionConfig = {
   ...DEFAULTS,
   maxAcceptedStreams: 1024,

@@ -1,11 +1,11 @@
 /**
- * Congestion: whether links have taken so much that applications should wait before they send more.
+ * Back-pressure on links: whether so much is unsent that applications should wait.
  *
- *     flowing ──it holds much──▶ congested ──all is handed on──▶ flowing
- *                                    └─ not within a second, and other links flow ─▶ left behind, until all is handed on
+ * flowing ──above the high-water mark──▶ congested ──drained──▶ flowing
+ *                                               └─ not within a second, and other links flow ─▶ ignored until it drains
  *
- * A peer that is paused or too slow must not hold up all others. What its link does not take is dropped and counted; it fetches
- * that when it can.
+ * A paused or slow peer must not block all others. Messages that do not fit its link are dropped
+ * and counted, and it fetches them later.
  *
  * @module
  */
@@ -13,24 +13,30 @@ import type { Instant, NodeEvent } from "../kernel/index.ts";
 import type { Link } from "./link.ts";
 import type { Turn } from "./turn.ts";
 
-/** A link that had taken too much has handed on all of it. */
+/** A congested link has drained. */
 export interface LinksDrained extends NodeEvent {
   readonly type: "linksDrained";
 }
 
 const LINKS_DRAINED: LinksDrained = { type: "linksDrained" };
 
-/** A link that holds more than this, or than half of what it may, is congested. */
+/**
+ * A link is congested above this, or above half of its limit. Our choice: four socket writes of 64
+ * KiB; more adds latency, less makes senders wait more often.
+ */
 const MUCH_BYTES: number = 256 << 10;
-/** How long a congested link is waited for while others flow, ms. */
+/**
+ * Ms for which senders wait for a congested link while others flow. Our choice: longer loses fewer
+ * messages of a slow peer, but stalls all others.
+ */
 const PATIENCE_MS = 1000;
 
 export class Congestion {
   readonly #maxBacklogBytes: number;
   readonly #muchBytes: number;
-  /** Links that are congested, each with when it began. */
+  /** The congested links, and since when. */
   readonly #congested = new Map<Link, Instant>();
-  /** Bytes that all links have taken and not handed on. */
+  /** Unsent bytes of all links. */
   #backlogBytes = 0;
 
   constructor(maxBacklogBytes: number) {
@@ -43,7 +49,7 @@ export class Congestion {
     return this.#congested.size > 0;
   }
 
-  /** Whether there is a link to wait for, with so many links up. */
+  /** Whether senders should wait. `links` is the number of links. */
   isWaitedFor(now: Instant, links: number): boolean {
     if (this.#congested.size === 0) return false;
     if (this.#congested.size >= links) return true;
@@ -60,7 +66,7 @@ export class Congestion {
     return link.backlogBytes + bytes <= this.#maxBacklogBytes;
   }
 
-  /** The link's backlog is this many bytes now. */
+  /** Sets the unsent bytes of a link. */
   update(link: Link, backlogBytes: number, turn: Turn): void {
     this.#backlogBytes += backlogBytes - link.backlogBytes;
     link.backlogBytes = backlogBytes;
@@ -74,7 +80,7 @@ export class Congestion {
     }
   }
 
-  /** A link was read back as it was saved. */
+  /** Counts a restored link. */
   restore(link: Link, now: Instant): void {
     if (link.congested) this.#congested.set(link, now);
     this.#backlogBytes += link.backlogBytes;

@@ -1,5 +1,6 @@
 /**
- * The call of `handle` that is under way, and the inputs that tenants cause each other in it.
+ * The running call of `NodeMachine.handle`. It delivers inputs to tenants, and queues those that
+ * they cause.
  *
  *     deliver ──no tenant is busy──▶ handled at once
  *        └────── one is ───────────▶ queue ──it returns──▶ handled in order
@@ -17,7 +18,8 @@ import type { Turn } from "./turn.ts";
 
 /**
  * Inputs that the protocols of a node cause each other in one step. More means that they signal
- * each other in a circle: the input is lost, and `trouble` reports a bug.
+ * each other in a circle: the input is lost, and `trouble` reports a bug. Our choice: far above any
+ * real burst.
  */
 const MAX_PENDING_INPUTS = 1 << 22;
 
@@ -31,7 +33,7 @@ interface Pending {
   readonly input: Input;
 }
 
-/** One object serves all calls. */
+/** One object is reused for all calls. */
 export class CurrentTurn implements Turn {
   now: Instant = NEVER;
   rng!: Rng;
@@ -40,10 +42,10 @@ export class CurrentTurn implements Turn {
   /** Index: tenant. */
   readonly desks: TenantDesk[] = [];
   readonly #tenants: readonly Tenant[];
-  /** When each tenant wants its timeout: read after it has handled something, since nothing else changes it. */
+  /** Each tenant's deadline. It only changes while the tenant handles an input. */
   readonly #deadlines: Float64Array;
   readonly #pending: Pending[] = [];
-  /** Whether there are any: asked for at each input, and hardly ever so. */
+  /** Whether `#pending` has entries. A field, because every input checks it. */
   #hasPending = false;
   #draining = false;
 
@@ -63,7 +65,7 @@ export class CurrentTurn implements Turn {
     return this.#deadlines[tenant] as Instant;
   }
 
-  /** The tenants have been read back. */
+  /** Reads the deadlines of restored tenants. */
   restored(): void {
     for (const [i, { deadline }] of this.#tenants.entries()) this.#deadlines[i] = deadline;
   }
@@ -75,7 +77,7 @@ export class CurrentTurn implements Turn {
     this.host = host;
   }
 
-  /** Outside of any tenant the input is handled at once; inside, when that tenant has returned. */
+  /** Delivers the input at once, or queues it while a tenant is running. */
   deliver(tenant: number, input: Input): void {
     if (this.#draining) {
       invariant(this.#pending.length < MAX_PENDING_INPUTS, "tenants signal each other without end");
@@ -119,7 +121,7 @@ export class CurrentTurn implements Turn {
     this.#draining = false;
   }
 
-  /** Grows while it is drained. */
+  /** The queue can grow during the loop. */
   #drain(): void {
     for (let i = 0; i < this.#pending.length; i++) {
       const { tenant, input } = this.#pending[i] as Pending;

@@ -51,14 +51,14 @@ export class Exchanges implements StreamOwner {
     const stream = this.#streams().dial(this, to, raw, turn);
     this.#remember(stream, { tenant, id });
     if (raw || wire.channel === undefined) return;
-    // At once, so that a tenant that writes before the stream is open comes after it.
+    // Written at once, because the tenant may write before the stream is open.
     const opener = Uint8Array.of(EXCHANGE_OPENER, wire.channel.charCodeAt(0));
     this.#streams().write(stream, opener, turn);
   }
 
-  /** An accepted stream turns out to be for `tenant`. */
+  /** Gives an accepted stream to `tenant`. */
   accept(stream: StreamId, tenant: number, from: Address, turn: Turn): void {
-    // Accepted streams are numbered below zero, where no tenant numbers its own.
+    // Accepted streams have negative ids, so they never collide with a tenant's own.
     const id = stream as number as ExchangeId;
     this.#remember(stream, { tenant, id });
     turn.deliver(tenant, { type: "accepted", exchange: id, from });
@@ -115,7 +115,7 @@ export class Exchanges implements StreamOwner {
     this.#forget(stream);
   }
 
-  /** The streams of exchanges, with the tenant and its number of each. */
+  /** The stream, tenant and id of each exchange. */
   save(): SavedExchange[] {
     return [...this.#byStream].map(([stream, { tenant, id }]) => [stream, tenant, id]);
   }

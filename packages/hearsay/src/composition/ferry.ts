@@ -1,24 +1,22 @@
 /**
- * The ferry: packets on links, for peers that datagrams do not reach.
+ * The TCP fallback: sends packets on links to peers that datagrams do not reach.
  *
  *     packet ─▶ which way? ─┬─ as a datagram ────────────▶ host
  *                           ├─ link is up ───────────────▶ frame [E3][packet]
  *                           └─ link is on its way ───────▶ waits for it, 32 packets at most
  *
- *     an answer                     goes the way that the question came
- *     this node is `streamsOnly`    all go on links; where none can be, they are lost, and counted
- *     the peer is                   (its letter is `z`) on a link
- *     a tenant says `packetsLost`   on a link, until it says `packetsPass`
- *     else                          as a datagram
+ * an answer                       goes the way that the request came
+ *     this node is `streamsOnly`      on a link; without one it is dropped and counted
+ *     the peer is `streamsOnly`       on a link
+ *     after the signal `packetsLost`  on a link, until `packetsPass`
+ *     else                            as a datagram
  *
- * No tenant need know: what it sends as a datagram may be lost either way. Links are dialed when
- * there is something to send, shared with the tenants that hold them, and let go of when they have
- * carried nothing for a minute. Where no more links may be, the one that has carried nothing for
- * longest makes room.
+ * Tenants do not notice, because a packet may be lost either way. Links are dialed on demand,
+ * shared with tenants, and released after an idle minute. At the limit of links, the least recently
+ * used one is released.
  *
- * A link over a dead connection takes packets and brings none. When that is found out
- * (`packetsLost` of a peer that is ferried to already, `peerDown`), it is dropped, and the next
- * packet dials anew.
+ * A dead connection accepts packets and delivers none. So `peerDown`, or a second `packetsLost`,
+ * drops the link, and the next packet dials again.
  * @see docs/decisions/0013-packets-on-links.md, docs/tcp-only.md
  * @module
  */
@@ -32,12 +30,18 @@ import type { Turn } from "./turn.ts";
 /** First byte of a frame that holds a packet; channels' messages begin with 08. */
 export const PACKET_FRAME = 0xe3;
 
-/** In the place of a tenant's index, where the ferry holds a link. */
+/** The holder id of the TCP fallback. Tenants use their index. */
 export const FERRY = -1;
 
-/** A link that has carried no packet for this time is released. */
+/**
+ * A link that has carried no packet for this time is released. Our choice: longer saves dials, and
+ * keeps more sockets open.
+ */
 const IDLE_MS = 60_000;
-/** Packets that wait for one link to open. Later ones are lost (`ferryFull`). */
+/**
+ * Packets that wait for one link to open. Later ones are lost (`ferryFull`). Our choice: packets
+ * may be lost anyway, and old ones are of little use.
+ */
 const MAX_WAITING = 32;
 
 interface Crossing {
@@ -63,16 +67,18 @@ export class Ferry {
   readonly #streamsOnly: boolean;
   readonly #peers: Peers;
   readonly #links: Links;
-  /** Peers that datagrams do not reach: few nodes have any, and the set is read for each packet. */
+  /**
+   * Peers that datagrams do not reach. Usually `undefined`, which is fast to check for each packet.
+   */
   #lost: Set<PeerId> | undefined;
-  /** The one used least lately first. */
+  /** Least recently used first. */
   readonly #crossings = new Map<PeerId, Crossing>();
-  /** The sender of the present message, and whether it came on a link. */
+  /** The sender of the message being handled, and whether it came on a link. */
   #asker: PeerId = NO_PEER;
   #askedOnLink = false;
-  /** When `timeout` must next be called. A field: it is looked up at every input. */
+  /** When `timeout` must next be called. A field, because every input reads it. */
   deadline: Instant = NEVER;
-  /** Bytes of the packets that were no datagrams. */
+  /** Bytes of the packets that were not sent as datagrams. */
   bytesSent = 0;
   bytesReceived = 0;
 
@@ -82,13 +88,13 @@ export class Ferry {
     this.#links = links;
   }
 
-  /** From here on, messages to `peer` are answers; `NO_PEER` without a request. */
+  /** From now on, packets to `peer` count as answers. `NO_PEER` resets that. */
   hear(peer: PeerId, onLink: boolean): void {
     this.#asker = peer;
     this.#askedOnLink = onLink;
   }
 
-  /** Sends a packet the way that reaches the peer; `peer` may be `NO_PEER`. */
+  /** Sends a packet as a datagram or on a link. `peer` may be `NO_PEER`. */
   send(to: Address, peer: PeerId, packet: Packet, checksum: boolean, turn: Turn): void {
     const passenger = this.#passenger(to, peer);
     if (passenger === NO_PEER && !this.#streamsOnly) {
@@ -120,13 +126,13 @@ export class Ferry {
     }
   }
 
-  /** A link is up, ours or another's: what waits for it goes out. */
+  /** Sends the packets that waited for this link. */
   linkUp(peer: PeerId, turn: Turn): void {
     const waiting = this.#crossings.get(peer)?.waiting.splice(0) ?? [];
     for (const frame of waiting) this.#links.writer.sendFramed(peer, frame, false, turn);
   }
 
-  /** A link is gone, or did not come up: what waits for it is lost, as packets may be. */
+  /** Drops the packets that waited for this link. */
   linkDown(peer: PeerId, turn: Turn): void {
     const waiting = this.#crossings.get(peer)?.waiting.splice(0) ?? [];
     for (const _ of waiting) turn.drop("noLink");
@@ -179,7 +185,7 @@ export class Ferry {
     this.#lost.add(peer);
   }
 
-  /** Whether one of the two knows no datagrams. */
+  /** Whether this node or the peer uses no datagrams. */
   #goesByNature(peer: PeerId): boolean {
     return this.#streamsOnly || this.#peers.understands(peer, STREAMS_ONLY);
   }

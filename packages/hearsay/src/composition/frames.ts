@@ -1,5 +1,6 @@
 /**
- * Frames on a link: `[length u32 be][message]`, the length checked before a byte is kept.
+ * Length-prefixed frames on a link: `[length u32 be][message]`. The length is checked before
+ * anything is stored.
  * @module
  */
 import { BURST_SLAB_BYTES, DecodeError, Slab } from "../kernel/index.ts";
@@ -23,7 +24,7 @@ export function frame(bytes: Uint8Array): Uint8Array {
   return frameOf(bytes.length, (target, offset) => target.set(bytes, offset));
 }
 
-/** What has come of a frame that is not whole yet. */
+/** The received part of an incomplete frame. */
 export interface SavedFrame {
   readonly header: Uint8Array;
   readonly body: Uint8Array | undefined;
@@ -42,8 +43,8 @@ export class FrameReader {
   }
 
   /**
-   * Reads on; calls `each` for every frame that is now whole, until it returns false. The bytes are valid only during
-   * that call: a frame that has come in one piece is a view of the chunk.
+   * Calls `each` for every frame that is now complete, until it returns false. The bytes may be a
+   * view of `chunk`, so they are valid only during that call.
    * @throws DecodeError `tooLarge` or `empty`
    */
   push(chunk: Uint8Array, each: (bytes: Uint8Array) => boolean): void {
@@ -102,7 +103,7 @@ export class FrameReader {
 
   #begin(available: number): void {
     const length = this.#length;
-    // A claimed length is not yet a reason to allocate it.
+    // The length is untrusted, so memory grows only as data arrives.
     this.#body = new Uint8Array(Math.min(length, Math.max(available, 1024)));
     this.#bodyLength = 0;
   }

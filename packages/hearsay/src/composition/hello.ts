@@ -1,6 +1,6 @@
 /**
- * The first frame on a link, each way: the sender's name and address, the channels that it
- * reads, and whether it has sessions.
+ * The handshake of a link: the first frame in each direction. It has the sender's name, address and
+ * channels, and whether it has sessions.
  * @module
  */
 import { bool, bytes, fixedBytes, Reader, record, text, uint16, Writer } from "../codec/index.ts";
@@ -22,7 +22,10 @@ export interface Hello {
   readonly channels: ChannelSet;
   /** False for 9fb040c and earlier. */
   readonly hasSessions?: boolean;
-  /** A first frame of a session. It is read as if it came behind the hello, where an old node would refuse it. */
+  /**
+   * The first frame of a session. It is inside the hello, because 9fb040c would refuse it as a
+   * frame of its own.
+   */
   readonly opening?: Uint8Array | undefined;
 }
 
@@ -37,10 +40,13 @@ interface HelloRecord {
 
 /** Channels in a hello: the letters from a to z and from A to E. */
 const MAX_CHANNELS = 31;
-/** Bytes of the frame in a hello. Longer ones are invalid (`tooLarge`). */
+/**
+ * Bytes of the frame in a hello. Longer ones are invalid (`tooLarge`). Our choice: today's frame
+ * has 18 bytes; the rest is room to grow.
+ */
 const MAX_OPENING_BYTES = 256;
 
-/** New fields are added at the end; old nodes skip them. */
+/** Add new fields at the end: nodes skip fields that they do not know. */
 const HELLO: Field<HelloRecord> = record<HelloRecord>({
   name: text(MAX_NAME_BYTES),
   ip: fixedBytes(4, 16),

@@ -21,15 +21,15 @@ export type NodeInput =
   | { readonly type: "start" }
   /** The node's `deadline` has come. */
   | { readonly type: "timeout" }
-  /** The plain bytes of one datagram, its envelope opened. Valid only during `handle`. */
+  /** One datagram without its envelope. Valid only during `handle`. */
   | { readonly type: "datagram"; readonly from: Address; readonly bytes: Uint8Array }
-  /** The same, never encoded: a simulator's short cut. */
+  /** The same, unencoded: a shortcut of the simulator. */
   | { readonly type: "packet"; readonly from: Address; readonly packet: Packet }
   | {
       readonly type: "command";
       readonly tenant: string;
       readonly command: Command;
-      /** Another input follows at once. What this one posts waits for it, so that many messages share a frame. */
+      /** Another input follows at once. Posted messages wait for it, so that they share a frame. */
       readonly isOneOfMany?: boolean;
     }
   /** No further command follows at once. */
@@ -46,10 +46,10 @@ export type StreamInput =
       readonly type: "chunk";
       readonly stream: StreamId;
       readonly bytes: Uint8Array;
-      /** The same, never encoded: a simulator's short cut. */
+      /** The same, unencoded: a shortcut of the simulator. */
       readonly part?: StreamPart;
     }
-  /** All that was written has been handed on; there is room for more. */
+  /** The written data has been sent; there is room for more. */
   | { readonly type: "writable"; readonly stream: StreamId }
   | { readonly type: "ended"; readonly stream: StreamId }
   | { readonly type: "failed"; readonly stream: StreamId; readonly reason: StreamFailure };
@@ -60,14 +60,14 @@ export interface NodeEffects {
   datagram(to: Address, peer: PeerId, packet: Packet, checksum: boolean): void;
   /** Opens a stream; `opened` or `failed` follows. */
   open(stream: StreamId, to: Address): void;
-  /** The bytes are the host's from here on. May come before `opened`: the host keeps them. */
+  /** The host owns the bytes from now on, and buffers them until `opened`. */
   write(stream: StreamId, bytes: Uint8Array): void;
-  /** The same of a part; hosts that always want bytes leave it out. */
+  /** Writes a part unencoded. Without this method, the host gets bytes. */
   writePart?(stream: StreamId, part: StreamPart): void;
-  /** Ends our side when all is written; the stream is gone when the other side has ended, too. */
+  /** Closes this side after the written data. The stream is gone when both sides have ended. */
   finish(stream: StreamId): void;
   /** Drops the stream; no input about it follows. */
   abort(stream: StreamId): void;
-  /** Something for the application. */
+  /** An event for the application. */
   notify(event: NodeEvent): void;
 }

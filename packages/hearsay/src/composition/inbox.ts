@@ -2,7 +2,7 @@
  * The inbox: from a received packet to the tenant that reads each of its messages.
  *
  *     datagram ─▶ layers ─┐
- *     link ─▶ ferried ────┴─▶ WireRegistry ─▶ decode ─▶ tenant
+ *     link ─▶ packet ─────┴─▶ WireRegistry ─▶ decode ─▶ tenant
  *          ├▶ one message ───▶
  *          └▶ Sessions ──────▶
  *
@@ -37,16 +37,16 @@ export class Inbox {
   readonly #registry: WireRegistry;
   readonly #ferry: Ferry;
   readonly #turn: Turn;
-  /** Of every datagram; one object serves all. */
+  /** Reused for every datagram. */
   readonly #layers: LayerSink = {
     message: (bytes, start, end) => this.#readMessage(bytes, start, end),
     drop: (reason) => this.#turn.drop(reason),
   };
-  /** Where the datagram at hand is from. */
+  /** The source of the current datagram. */
   #from = "" as Address;
   /** Whether the present packet was meant for another node that had this address before. */
   #isForAnother = false;
-  /** The peer that sent it on a link, if it was no datagram. */
+  /** The sender of the current packet if it came on a link, else `NO_PEER`. */
   #ferriedBy: PeerId = NO_PEER;
 
   constructor({ tenants, peers, registry, ferry, turn }: InboxParts) {
@@ -65,7 +65,7 @@ export class Inbox {
     readLayers(bytes, DEFAULT_LAYER_LIMITS, this.#layers);
   }
 
-  /** A packet that was never encoded: a simulator has handed it over. */
+  /** An unencoded packet from the simulator. */
   packet(from: Address, packet: Packet): void {
     this.packetsReceived++;
     this.bytesReceived += packet.size;
@@ -86,7 +86,7 @@ export class Inbox {
     this.#ferriedBy = NO_PEER;
   }
 
-  /** A message of a session. One that cannot be read costs no other. */
+  /** A message of a session. An unreadable one is dropped, and the session continues. */
   posted(peer: PeerId, bytes: Uint8Array): void {
     let tenant: number;
     let message: Message;
@@ -105,7 +105,7 @@ export class Inbox {
     this.#turn.deliver(tenant, { type: "message", message, from, peer, carrier, isPosted: true });
   }
 
-  /** One message of a datagram: the one place where reading it may fail. */
+  /** Decodes one message of a datagram, or counts it as dropped. */
   #readMessage(bytes: Uint8Array, start: number, end: number): void {
     let tenant: number;
     let message: Message;
@@ -126,7 +126,7 @@ export class Inbox {
     else this.#deliver(claim.tenant, message, from);
   }
 
-  /** A message on a link. Those of channels alone go there without a packet around them. */
+  /** A message on a link, outside a packet. Only tenants with a channel send those. */
   #readLinked(peer: PeerId, bytes: Uint8Array): void {
     const { tenant, type } = this.#registry.claim(bytes, 0, bytes.length);
     if (this.#tenants[tenant]?.wire.channel === undefined) {

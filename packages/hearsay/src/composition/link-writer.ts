@@ -1,6 +1,6 @@
 /**
- * Writes messages on links, and counts what each link has taken and not handed on. `links.ts` decides
- * which link a peer has.
+ * Writes messages on links, and counts the unsent bytes of each. `links.ts` decides which link a
+ * peer has.
  * @module
  */
 import type { Instant, PeerId } from "../kernel/index.ts";
@@ -23,7 +23,7 @@ export class LinkWriter {
   readonly #byPeer: ReadonlyMap<PeerId, Link>;
   readonly #streams: () => Streams;
   readonly #congestion: Congestion;
-  /** The last message that was sent, as a frame: it is made once for all links that it goes to. */
+  /** The last message and its frame, so that a message to several peers is encoded once. */
   #framed: { readonly outgoing: Outgoing; readonly bytes: Uint8Array } | undefined;
 
   constructor(config: LinkWriterConfig, byPeer: ReadonlyMap<PeerId, Link>, streams: () => Streams) {
@@ -38,22 +38,22 @@ export class LinkWriter {
     return this.#congestion.isCongested;
   }
 
-  /** The same, but for links that hold up all others: those are left behind after a while. */
+  /** Like `isCongested`, but it ignores a slow link after a while if others flow. */
   isWaitedFor(now: Instant): boolean {
     return this.#congestion.isWaitedFor(now, this.#byPeer.size);
   }
 
-  /** Bytes that were sent to a peer and not handed on yet. */
+  /** Unsent bytes on the link to a peer. */
   backlogOf(peer: PeerId): number {
     return this.#byPeer.get(peer)?.backlogBytes ?? 0;
   }
 
-  /** Bytes that were sent on links and not handed on yet. */
+  /** Unsent bytes on all links. */
   get backlogBytes(): number {
     return this.#congestion.backlogBytes;
   }
 
-  /** Sends on the link if it is up and its backlog has room; a paced tenant keeps its own share of that small. */
+  /** Sends if the link is up and has room. A paced tenant limits itself, so it always has room. */
   send(peer: PeerId, outgoing: Outgoing, isPaced: boolean, turn: Turn): void {
     const { size } = outgoing;
     const link = this.#roomFor(peer, size, isPaced, turn);
@@ -65,29 +65,32 @@ export class LinkWriter {
     this.#streams().write(link.stream, this.#framed.bytes, turn);
   }
 
-  /** The same of a whole frame, with its length. */
+  /** The same for a complete frame, with its length prefix. */
   sendFramed(peer: PeerId, framed: Uint8Array, isPaced: boolean, turn: Turn): void {
     const link = this.#roomFor(peer, framed.length - HEADER_BYTES, isPaced, turn);
     if (link !== undefined) this.#streams().write(link.stream, framed, turn);
   }
 
-  /** `tenant` wants to know when all that was sent has been handed on. */
+  /** Sends `linkFree` to `tenant` when the link has drained. */
   awaitFree(tenant: number, peer: PeerId): void {
     const link = this.#byPeer.get(peer);
     if (link?.up === true) link.awaiting.add(tenant);
   }
 
-  /** The link has handed on all that it had taken, or is gone. */
+  /** The link has drained, or is gone. */
   empty(link: Link, turn: Turn): void {
     this.#congestion.update(link, 0, turn);
   }
 
-  /** A link was read back as it was saved. */
+  /** Counts a restored link. */
   restore(link: Link): void {
     this.#congestion.restore(link, link.upAt);
   }
 
-  /** The link to a peer, with so many bytes more in its backlog; `undefined` if it does not take them. */
+  /**
+   * Adds `size` to the backlog of the peer's link, and returns the link. Counts a drop if it does
+   * not fit.
+   */
   #roomFor(peer: PeerId, size: number, isPaced: boolean, turn: Turn): Link | undefined {
     const link = this.#byPeer.get(peer);
     const isUp = link?.up === true;

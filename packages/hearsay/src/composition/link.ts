@@ -11,7 +11,7 @@ export interface SavedLink {
   readonly stream: StreamId;
   readonly dialed: boolean;
   readonly frames: SavedFrame;
-  /** Tenants and the ferry. */
+  /** Indexes of tenants, `TCP_FALLBACK` and `SESSIONS`. */
   readonly holders: readonly number[];
   readonly awaiting: readonly number[];
   readonly peer: PeerId | undefined;
@@ -28,16 +28,16 @@ export class Link {
   readonly dialed: boolean;
   readonly frames: FrameReader;
   readonly holders: Set<number> = new Set();
-  /** Tenants that want to know when all that was sent has been handed on. */
+  /** Tenants that wait for `linkFree`. */
   readonly awaiting: Set<number> = new Set();
-  /** Known from the start when we dialed, else from the hello on. Retained once while it is set. */
+  /** Known from the start if this node dialed, else after the hello. Retained while it is set. */
   peer: PeerId | undefined;
   channels: ChannelSet = NO_CHANNELS;
   hasSessions = false;
   up = false;
   upAt: Instant = NEVER;
   backlogBytes = 0;
-  /** Has taken more than half of what it may, and has not gone down to nothing since. */
+  /** It has passed the high-water mark, and has not drained since. */
   congested = false;
 
   constructor(stream: StreamId, dialed: boolean, maxFrameBytes: number) {

@@ -1,16 +1,16 @@
 /**
- * Links: kept streams between two nodes of our own kind, shared by all tenants.
+ * Links: persistent streams between two hearsay nodes, shared by all tenants.
  *
  *     dialer    E1 [hello] ──────────▶            hello: name, address, channels
  *                          ◀────────── [hello]    acceptor
  *               ◀──── [message] [message] … ────▶
  *
- * One link for each peer. If both dial at once, the dial of the node with the lesser name is kept:
- * the other node uses it instead of its own, and the lesser one keeps the other's as a spare until
- * its own is up or has failed. A hello from a peer whose link is already up means that the peer has
- * lost its end: the new stream replaces the old one. But streams do not wait for each other, so
- * such a hello may have crossed the answer to the own dial a moment ago. Then it is a spare, too,
- * and its end is on the way.
+ * Each peer has one link. If both nodes dial at once, the dial of the node with the smaller name
+ * wins. That node keeps the other's stream as a spare until its own is up or has failed.
+ *
+ * A hello from a peer whose link is already up means that the peer has lost its end, so the new
+ * stream replaces the old one. The exception is a hello just after this node's own dial came up. It
+ * may be a late simultaneous dial, so it becomes a spare, too.
  *
  * A link lives while a tenant on either side holds it; it is closed by the side that dialed.
  * @module
@@ -56,18 +56,18 @@ export type LinkInput = Extract<TenantInput, { readonly type: "linkUp" | "linkDo
 export interface LinkEvents {
   up(peer: PeerId, turn: Turn): void;
   down(peer: PeerId, reason: StreamFailure | "closed", turn: Turn): void;
-  /** For a tenant or the ferry that holds a link or wants one. */
+  /** Reports to one holder of a link: a tenant, the TCP fallback or the sessions. */
   tell(holder: number, input: LinkInput, turn: Turn): void;
   message(peer: PeerId, bytes: Uint8Array, turn: Turn): void;
   /** A frame to go with the hello of a dial. */
   opening(peer: PeerId): Uint8Array | undefined;
-  /** There are as many links as may be, and another is wanted: one that can be spared may be closed now. */
+  /** The limit of links is reached and another is wanted: close one that is not needed. */
   makeRoom(): void;
 }
 
 /**
- * How long after the own dial is up a dial of the peer may still be one that it made before it knew
- * of that.
+ * How long after this node's dial is up a dial of the peer still counts as simultaneous. Our
+ * choice: it covers one TCP retransmission. Longer delays the link of a restarted peer.
  */
 const CROSSING_MS = 2000;
 
@@ -85,9 +85,9 @@ export class Links implements StreamOwner {
   readonly #streams: () => Streams;
   readonly #events: LinkEvents;
   readonly #byStream = new Map<StreamId, Link>();
-  /** The one link for each peer, up or on its way. */
+  /** The one link of each peer, up or being opened. */
   readonly #byPeer = new Map<PeerId, Link>();
-  /** Accepted links that wait for the end of our own dial to the same peer. */
+  /** Accepted links that wait for the result of this node's dial to the same peer. */
   readonly #spares = new Map<PeerId, Link>();
 
   constructor(
@@ -105,12 +105,12 @@ export class Links implements StreamOwner {
     this.#events = events;
   }
 
-  /** Links that are up or on their way. */
+  /** Links that are up or being opened. */
   get size(): number {
     return this.#byStream.size;
   }
 
-  /** Whether no further link may be. */
+  /** Whether `maxLinks` is reached. */
   get isFull(): boolean {
     return this.#byStream.size >= this.#config.maxLinks;
   }
@@ -135,12 +135,12 @@ export class Links implements StreamOwner {
     return holders !== undefined && holders.size === (holders.has(holder) ? 1 : 0);
   }
 
-  /** As `hold`, for a link that is there, and without an event. */
+  /** Like `hold`, but it never dials and reports nothing. */
   keep(holder: number, peer: PeerId): void {
     this.#byPeer.get(peer)?.holders.add(holder);
   }
 
-  /** `holder`, a tenant or the ferry, wants a link to `peer`. */
+  /** Takes a reference to the link to `peer`, and dials if there is none. */
   hold(holder: number, peer: PeerId, turn: Turn): void {
     const known = this.#byPeer.get(peer);
     if (known !== undefined) {
@@ -163,14 +163,14 @@ export class Links implements StreamOwner {
     this.#byPeer.set(peer, link);
   }
 
-  /** `holder` no longer wants it. */
+  /** Drops the reference of `holder`. */
   release(holder: number, peer: PeerId, turn: Turn): void {
     const link = this.#byPeer.get(peer);
     if (link === undefined || !link.holders.delete(holder)) return;
     if (link.holders.size === 0 && link.dialed) this.close(peer, turn);
   }
 
-  /** Closes the link behind what was sent on it, with all its holders. */
+  /** Closes the link for all holders, after the data that was written. */
   close(peer: PeerId, turn: Turn): void {
     const link = this.#byPeer.get(peer);
     if (link === undefined) return;
@@ -179,7 +179,7 @@ export class Links implements StreamOwner {
     this.#end(link, "closed", turn);
   }
 
-  /** Drops the link with all its holders: it no longer works. */
+  /** Aborts a broken link for all holders. */
   drop(peer: PeerId, turn: Turn): void {
     const link = this.#byPeer.get(peer);
     if (link === undefined) return;
@@ -270,7 +270,7 @@ export class Links implements StreamOwner {
     if (isRead) this.#events.message(link.peer as PeerId, hello.opening, turn);
   }
 
-  /** The peer that we dialed answers. */
+  /** The dialed peer answers. */
   #onAnswer(link: Link, hello: Hello, turn: Turn): void {
     const peer = link.peer as PeerId;
     if (hello.name !== this.#peers.nameOf(peer)) {
@@ -305,7 +305,7 @@ export class Links implements StreamOwner {
     this.#raise(link, peer, turn);
   }
 
-  /** Whether our own dial is to be kept, because the peer's may have been under way at the same time. */
+  /** Whether the two dials may be simultaneous, and this node's wins. */
   #mayCross(ours: Link, hello: Hello, { now }: Turn): boolean {
     if (!ours.dialed || this.#self.name > hello.name) return false;
     return !ours.up || now < later(ours.upAt, CROSSING_MS);
@@ -319,7 +319,7 @@ export class Links implements StreamOwner {
     this.#events.up(peer, turn);
   }
 
-  /** Takes a link out of the books and drops its stream. */
+  /** Aborts a link without an event. */
   #discard(link: Link, turn: Turn): void {
     this.#streams().abort(link.stream, turn);
     this.#forget(link, turn);
@@ -340,7 +340,7 @@ export class Links implements StreamOwner {
     }
   }
 
-  /** Our own dial failed, or was lost again, but the peer's had come through: it is the link now. */
+  /** This node's dial has failed or ended, so the peer's spare becomes the link. */
   #promote(spare: Link, failed: Link, peer: PeerId, turn: Turn): void {
     for (const holder of failed.holders) spare.holders.add(holder);
     this.#spares.delete(peer);

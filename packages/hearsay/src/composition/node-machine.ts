@@ -1,5 +1,5 @@
 /**
- * A node: tenants under one roof, as one pure machine.
+ * A node: the machines of several protocols (tenants), combined into one pure machine.
  *
  *                    datagram · packet · stream inputs · timeout · command
  *                                        │ handle
@@ -10,9 +10,7 @@
  *     │           other tenants ◀─ queue ─┴─ signal        notify ──────────┼─▶ notify
  *     └──────────────────────────────────────────────────────────────────────┘
  *
- * A protocol is added by putting its tenant into the list; nothing here knows any by name. The tenants'
- * timers and the streams' make the one `deadline`. Inputs that tenants cause each other are queued and
- * handled before `handle` returns; no tenant is ever re-entered.
+ * To add a protocol, put its tenant into the list. `handle` lists the duties for one input.
  * @module
  */
 import {
@@ -60,11 +58,11 @@ import { WireRegistry } from "./wire-registry.ts";
 export interface NodeMachineOptions {
   /** The name of this node. */
   readonly name: string;
-  /** Where others reach us. */
+  /** The address at which others reach this node. */
   readonly address: Address;
   /** The table of peers, which all protocols of a node share. */
   readonly peers: PeerTable;
-  /** In this order they see inputs that concern all. */
+  /** Inputs for all tenants are delivered in this order. */
   readonly tenants: readonly Tenant[];
   /** Bytes that the envelope adds to each datagram. @default 0 */
   readonly envelopeBytes?: number;
@@ -87,7 +85,7 @@ export class NodeMachine {
   readonly #ferry: Ferry;
   readonly #sessions: Sessions;
   readonly #turn: CurrentTurn;
-  /** The latest news for tenants, or their default: see `news`. */
+  /** The value of `waiting` in the last input `news`. */
   #newsTold = true;
 
   constructor(options: NodeMachineOptions) {
@@ -162,7 +160,7 @@ export class NodeMachine {
     };
   }
 
-  /** Reports the length of each tenant's queue, for callers that read `stats` after every step. */
+  /** Reports the length of each tenant's queue. Cheaper than `stats`. */
   eachQueue(visit: (tenant: string, messages: number, bytes: number) => void): void {
     this.#outbox.eachQueue(visit);
   }
@@ -184,22 +182,22 @@ export class NodeMachine {
     return this.#links.writer.isCongested;
   }
 
-  /** Whether publishers should wait, because a link has taken too much and may flow again. */
+  /** Whether publishers should wait for a congested link. */
   isWaitedFor(now: Instant): boolean {
     return this.#links.writer.isWaitedFor(now);
   }
 
-  /** Bytes that were sent to a peer on its link and not handed on yet. */
+  /** Unsent bytes on the link to a peer. */
   linkBacklogOf(peer: PeerId): number {
     return this.#links.writer.backlogOf(peer);
   }
 
-  /** Bytes that were sent on links and not handed on yet. */
+  /** Unsent bytes on all links. */
   get linkBacklogBytes(): number {
     return this.#links.writer.backlogBytes;
   }
 
-  /** Living members that this node reaches only through a third one, as far as it talks to them. @internal */
+  /** Living members that sessions reach only through a relay. @internal */
   brokenLinks(): BrokenLink[] {
     return this.#sessions.brokenLinks();
   }
@@ -209,7 +207,19 @@ export class NodeMachine {
     return this.#sessions.unflushed();
   }
 
-  /** Applies one input; everything that it causes inside the node is done when this returns. */
+  /**
+   * Handles one input, in this order:
+   *
+   * 1. The input goes to its tenant. A `timeout` goes to streams, TCP fallback, sessions, and then
+   *    the tenants that are due.
+   * 2. A tenant's effects reach the host at once. Inputs that they cause are queued, and delivered
+   *    when the tenant has returned.
+   * 3. Sessions send what was posted.
+   * 4. If the gossip queues have become empty or non-empty, all tenants get `news`.
+   * 5. The peer table frees released rows.
+   *
+   * Then the host reads `deadline`.
+   */
   handle(input: NodeInput, now: Instant, rng: Rng, host: NodeEffects): void {
     const turn = this.#turn;
     turn.begin(now, rng, host);
@@ -257,7 +267,7 @@ export class NodeMachine {
   }
 
   /**
-   * All of its state between two inputs, with that of its tenants, but for the peer table, which may be shared.
+   * The state of the node and its tenants, without the peer table, which may be shared.
    * @throws HearsayError `ERR_STATE` if a tenant has no `save`
    */
   save(): SavedNode {
@@ -278,8 +288,8 @@ export class NodeMachine {
   }
 
   /**
-   * Goes on where the node stood that was saved, in place of `start`: of a fresh node with the same options, when
-   * its peer table has been restored.
+   * Restores a saved state in place of `start`. It needs a new node with the same options, and a
+   * restored peer table.
    * @throws HearsayError `ERR_STATE` if the tenants are others, or one has no `restore`
    */
   restore(saved: SavedNode): void {
@@ -299,7 +309,7 @@ export class NodeMachine {
     this.#sessions.restore(saved.sessions);
   }
 
-  /** A tenant that learns of news may offer some, or send the last of it. */
+  /** Loops, because a tenant that gets `news` may offer gossip, or send the last of it. */
   #tellOfNews(turn: Turn): void {
     for (let told = this.#newsTold; told !== this.#outbox.hasNews; told = this.#newsTold) {
       this.#newsTold = !told;
@@ -327,7 +337,7 @@ export class NodeMachine {
     else this.#inbox.frame(peer, bytes);
   }
 
-  /** All tenants that use links get their events. */
+  /** Reports a link to the sessions, the TCP fallback, and every tenant with a channel. */
   #onLink(input: LinkInput, turn: Turn): void {
     this.#sessions.handleLink(input, true);
     this.#tellHolder(FERRY, input, turn);

@@ -1,5 +1,5 @@
 /**
- * Everything that leaves in packets, and the queues that fill them.
+ * Sends all packets, and holds the gossip queues that fill them.
  * @module
  */
 import { TYPE_BYTE } from "../codec/index.ts";
@@ -26,7 +26,7 @@ import type { Turn } from "./turn.ts";
 import type { WireRegistry } from "./wire-registry.ts";
 
 export interface OutboxConfig {
-  /** What the envelope leaves of a datagram. */
+  /** Bytes of a datagram without its envelope. */
   readonly packetBytes: number;
   readonly queue: TransmitQueueLimits;
 }
@@ -44,13 +44,13 @@ export class Outbox {
   readonly #registry: WireRegistry;
   readonly #peers: Peers;
   readonly #ferry: Pick<Ferry, "send">;
-  /** Index: tenant, as in all that follow. */
+  /** Indexed by tenant, like the arrays below. */
   readonly #queues: readonly TransmitQueue[];
-  /** What a receiver must understand to be given the tenant's news. */
+  /** The channel that a receiver needs for the tenant's gossip. */
   readonly #channels: readonly ChannelSet[];
   /** The known members, if a tenant has them. */
   readonly #audience: Audience | undefined;
-  /** The tenant that knows. */
+  /** Index of the tenant that has `audience`. */
   readonly #herald: number;
   /** Tenants whose news is only for present members. */
   readonly #forPresent: readonly number[];
@@ -59,7 +59,7 @@ export class Outbox {
   readonly #packer: Packer;
   packetsSent = 0;
   bytesSent = 0;
-  /** Whether anything waits in any queue: asked for each packet, so it is known rather than found out. */
+  /** Whether any queue has gossip. Cached, because every packet checks it. */
   hasNews = false;
 
   constructor(
@@ -102,7 +102,7 @@ export class Outbox {
     this.#lookForNews();
   }
 
-  /** A peer came or went: news without possible receivers is given up. */
+  /** A peer has joined or gone: drops the gossip that no peer can read. */
   handleSignal(signal: NodeSignal, turn: Turn): void {
     const { type, peer } = signal;
     if (type !== "peerUp" && type !== "peerDown" && type !== "channelsLearnt") return;
@@ -136,8 +136,8 @@ export class Outbox {
   }
 
   /**
-   * This message without news, for an unverified sender. Otherwise a small packet with a forged
-   * address could cause a large one, and news for strangers would count as sent to members.
+   * Sends a message without gossip, to an unverified sender. This prevents amplification attacks,
+   * and gossip to non-members would count as sent.
    */
   sendAlone(tenant: number, to: Address, message: Message, turn: Turn): void {
     const packet = new Packet(new Outgoing(this.#registry.typeOf(tenant, message), message));
@@ -216,7 +216,8 @@ export class Outbox {
   ): Packet | undefined {
     const channels = peer === NO_PEER ? NO_CHANNELS : this.#peers.channelsOf(peer);
     const hears = this.#audience?.hears(peer) ?? true;
-    // A ping contains the name, and the sender of a request is present.
+    // A probe needs no addressee message: a ping names its target, and an answer goes to a node
+    // that has just asked.
     const isAddressed = !hears || second !== undefined || isProbe(first?.wire.prefix[0]);
     const addressee = isAddressed ? undefined : this.#addresseeOf(peer);
     const packet = this.#packer.fill(

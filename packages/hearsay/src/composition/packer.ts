@@ -3,9 +3,9 @@
  *
  *     ├─ the message sent ─┤├─ half for the guaranteed ─┤├─ a share each for the others ─┤
  *
- * Competing queues share by deficit round robin (Shreedhar and Varghese 1995): space that a queue
- * could not use, because its next message was too large, is added to its next share, so that no
- * size of message starves. Space that no share can use goes to any queue with a message that fits.
+ * Competing queues share by deficit round robin (Shreedhar and Varghese 1995). If a queue's next
+ * message is too large, its unused space is added to its next share, so large messages do not
+ * starve. Leftover space goes to any queue with a message that fits.
  * @module
  */
 import { MAX_COMPOUND_PARTS } from "../codec/index.ts";
@@ -34,7 +34,7 @@ export class Packer {
   readonly #deficits: number[];
   #packets = 0;
 
-  /** `packetBytes` is what the envelope leaves of a datagram. */
+  /** `packetBytes` is the size of a datagram without its envelope. */
   constructor(lanes: readonly PackerLane[], packetBytes: number) {
     this.#lanes = lanes;
     this.#packetBytes = packetBytes;
@@ -42,10 +42,10 @@ export class Packer {
   }
 
   /**
-   * A packet for `to` that starts with `first`, if given, and carries as much news as fits. `readable[i]` says
-   * whether the receiver understands lane `i`. `spent(i)` collects keys that lane `i` is done with.
-   * `second` goes right behind `first`, or not at all if the two do not fit. `undefined` when there is
-   * nothing to send.
+   * Builds a packet for `to`: `first` if given, `second` if it fits, then as much gossip as fits.
+   * Returns `undefined` if there is nothing to send.
+   * @param readable whether the receiver can read a tenant's gossip
+   * @param spent collects the keys that a tenant's queue has sent for the last time
    */
   fill(
     to: PeerId,
@@ -105,7 +105,7 @@ export class Packer {
     return (this.#lanes[lane] as PackerLane).queue.take(draft, budget, spent(lane));
   }
 
-  /** Lanes with something to say to this receiver, the guaranteed ones first. */
+  /** Tenants with gossip for this receiver, the guaranteed ones first. */
   #activeLanes(readable: (lane: number) => boolean): number[] {
     const active: number[] = [];
     for (const share of ["guaranteed", "shared"] as const) {

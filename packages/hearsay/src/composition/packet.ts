@@ -8,7 +8,7 @@
 import { compoundHeaderSize, writeCompoundHeader } from "../codec/index.ts";
 import type { Message, MessageType } from "../kernel/index.ts";
 
-/** One message to send. It may ride in several packets. */
+/** One message to send. It may be in several packets. */
 export class Outgoing {
   readonly wire: MessageType;
   readonly message: Message;
@@ -28,9 +28,7 @@ export class Outgoing {
     return bytes;
   }
 
-  /**
-   * Writes the message at `offset`; returns where it ends. Its bytes are not kept: most messages ride in one packet.
-   */
+  /** Writes the message at `offset`, and returns where it ends. The bytes are not cached. */
   encodeInto(target: Uint8Array, offset: number): number {
     return this.wire.encodeInto(this.message, target, offset);
   }
@@ -38,7 +36,7 @@ export class Outgoing {
 
 const NO_MORE: readonly Outgoing[] = [];
 
-/** Most packets are one message: those need no list. */
+/** A packet of one or more messages. */
 export class Packet {
   readonly first: Outgoing;
   readonly more: readonly Outgoing[];
@@ -71,7 +69,7 @@ export class Packet {
   }
 }
 
-/** Bytes that a packet of `parts` messages costs beside them. */
+/** Header bytes of a packet with `parts` messages. */
 export function packetOverhead(parts: number): number {
   return parts > 1 ? compoundHeaderSize(parts) : 0;
 }

@@ -13,13 +13,16 @@
 import { addressParts, channelBit, invariant, NO_CHANNELS, NO_PEER } from "../kernel/index.ts";
 import type { Address, AddressParts, Channel, ChannelSet, PeerId, Peers } from "../kernel/index.ts";
 
+// Our choice: 20 + 11 bits keep a `PeerId` a small integer, and hold a million peers.
 const SLOT_BITS = 20;
 const SLOT_MASK = (1 << SLOT_BITS) - 1;
 const GENERATIONS = 1 << 11;
-/** Some 250 addresses. */
+/**
+ * Bytes of one buffer of IP addresses. Our choice: 256 IPv4 addresses; one live row pins it all.
+ */
 const IPS_BYTES = 1 << 10;
 
-/** Peers in a table at the same time. */
+/** Peers in a table at the same time: the slot has 20 bits. */
 export const MAX_PEERS: number = 1 << SLOT_BITS;
 
 class Row {
@@ -27,7 +30,7 @@ class Row {
   generation = 0;
   holds = 0;
   used = false;
-  /** Another with the same name. */
+  /** The next row with the same name. */
   namesake: Row | undefined;
   /** The peer that had the same address before. */
   housemate: Row | undefined;
@@ -56,7 +59,7 @@ interface SavedPeer {
   readonly address: Address;
   readonly channels: ChannelSet;
   readonly checksums: boolean;
-  /** Their slots. */
+  /** Slots of the two linked rows. */
   readonly namesake: number | undefined;
   readonly housemate: number | undefined;
 }
@@ -74,12 +77,12 @@ export interface SavedPeers {
 export class PeerTable implements Peers {
   readonly #rows: Row[] = [];
   readonly #free: Row[] = [];
-  /** Rows that had no hold when they were last let go. */
+  /** Rows whose reference count has reached 0 since the last `sweep`. */
   readonly #released: Row[] = [];
-  /** IPs side by side: for each an array with memory of its own would take fifty times what it holds. */
+  /** A shared buffer for IP addresses: a buffer for each would take fifty times their size. */
   #ips = new Uint8Array(0);
   #ipsUsed = 0;
-  /** The first of each name; its namesakes hang on it. */
+  /** The head of each name's linked list of rows. */
   readonly #byName = new Map<string, Row>();
   readonly #byAddress = new Map<Address, Row>();
 
@@ -118,8 +121,8 @@ export class PeerTable implements Peers {
   }
 
   /**
-   * Frees unused rows. The node does it at the end of a turn: until then, tenants can still read
-   * the name of a peer.
+   * Frees unused rows. The node calls it after each input, so tenants can still read a released
+   * peer until then.
    */
   sweep(): void {
     while (this.#released.length > 0) {
@@ -187,7 +190,7 @@ export class PeerTable implements Peers {
     this.#row(peer).checksums = understood;
   }
 
-  /** The state, to be written down. */
+  /** The state as plain data. */
   save(): SavedPeers {
     const rows = this.#rows.map((row) => {
       const { generation, holds, used, name, address, channels, checksums } = row;
@@ -200,7 +203,7 @@ export class PeerTable implements Peers {
     return { rows, free, released, byAddress };
   }
 
-  /** Becomes the table that was saved; whatever was in it before is gone. */
+  /** Replaces the contents with a saved state. */
   restore(saved: SavedPeers): void {
     for (const list of [this.#rows, this.#free, this.#released]) list.length = 0;
     this.#byName.clear();
@@ -236,7 +239,7 @@ export class PeerTable implements Peers {
   }
 
   /**
-   * The peer before it is the latest again: a peer that was only mentioned takes no address away.
+   * Gives the address back to the previous peer, so that a briefly interned peer does not hide it.
    */
   #dropAddress(row: Row): void {
     const latest = this.#byAddress.get(row.address);

@@ -1,5 +1,5 @@
 /**
- * The recording adapter: what a node asks of its host, as an array.
+ * Records the effects of a node machine in an array.
  *
  * For tests, tutorials, and programs that need effects as a list.
  * @module

@@ -1,5 +1,5 @@
 /**
- * A node as it is written out: see `kernel/saved.ts`.
+ * The saved state of a node: see `kernel/saved.ts`.
  * @module
  */
 import { HearsayError } from "../kernel/index.ts";

@@ -6,7 +6,7 @@
 export interface QueueStats {
   readonly messages: number;
   readonly bytes: number;
-  /** Messages that a full queue threw out. */
+  /** Messages dropped because the queue was full. */
   readonly dropped: number;
 }
 
@@ -24,7 +24,7 @@ export interface NodeStats {
   readonly totalBytesSent: number;
   readonly totalBytesReceived: number;
   readonly messagesReceived: number;
-  /** Omitted operations, by reason. */
+  /** Dropped messages and skipped operations, by reason. */
   readonly drops: Readonly<Record<string, number>>;
   /** Queue of each tenant, by its name. */
   readonly queues: Readonly<Record<string, QueueStats>>;

@@ -19,7 +19,7 @@ export interface StreamOwner {
   failed(stream: StreamId, reason: StreamFailure, turn: Turn): void;
 }
 
-/** The owner of accepted streams. */
+/** The two possible owners of an accepted stream. */
 export interface StreamAcceptors {
   readonly exchanges: StreamOwner & {
     accept(stream: StreamId, tenant: number, from: Address, turn: Turn): void;

@@ -49,7 +49,7 @@ export class StreamRouter {
     stream.compressible = false;
   }
 
-  /** Hands a part to its owner as it is; false if its bytes must be looked at first. */
+  /** Passes a part to the owner unencoded. Returns false if its bytes are needed. */
   part(stream: Stream, part: StreamPart, turn: Turn): boolean {
     if (stream.inflater !== undefined || stream.head.length > 0) return false;
     if (stream.owner === undefined) {
@@ -64,7 +64,7 @@ export class StreamRouter {
     return true;
   }
 
-  /** Bytes that nothing is wrapped around any more. */
+  /** Routes decompressed bytes. */
   #onPlain(stream: Stream, bytes: Uint8Array, turn: Turn): void {
     if (bytes.length === 0 || stream.isGone) return;
     if (stream.owner !== undefined) return stream.owner.chunk(stream.id, bytes, turn);

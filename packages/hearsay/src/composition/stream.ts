@@ -22,17 +22,17 @@ export interface SavedStream {
 export class Stream {
   readonly id: StreamId;
   readonly from: Address;
-  /** When it is dropped at the latest, unless it is kept. */
+  /** The end of its lifetime. Links have none. */
   readonly endsAt: Instant;
   owner: StreamOwner | undefined;
-  /** Whether memberlist's compression may stand around what we read. */
+  /** Whether the data may begin with memberlist's compression wrapper. */
   compressible: boolean;
   inflater: StreamInflater | undefined;
   /** Opener bytes of an accepted stream that is not yet owned. */
   readonly head: number[] = [];
   finished = false;
   ended = false;
-  /** It has ended: what still comes on it is dropped. */
+  /** It has ended, so further data is dropped. */
   isGone = false;
 
   constructor(

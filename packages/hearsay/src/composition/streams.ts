@@ -1,12 +1,11 @@
 /**
- * All streams of a node: each has an owner, and a time by which it is done.
+ * All streams of a node, with their owners and timeouts.
  *
  *     dialed      by an exchange or a link, which owns it from the first moment
  *     accepted    owned once its first bytes are read: see `stream-router.ts`
  *
- * A stream that stays silent for `streamTimeoutMs` is dropped, at either end, and so is one that is
- * not finished after `streamLifeMs`, even if it is busy: otherwise a peer could hold it for ever
- * with a byte now and then. A stream that its owner keeps, a link, may live longer.
+ * A stream is dropped after `streamTimeoutMs` of silence, and after `streamLifeMs` even if it is
+ * busy. Otherwise a peer could hold it for ever with an occasional byte. Links have neither limit.
  * @module
  */
 import { assertNever, DecodeError, Deadlines, earlier, later } from "../kernel/index.ts";
@@ -45,7 +44,7 @@ export class Streams {
   readonly #rows = new Map<StreamId, Stream>();
   readonly #silence = new Deadlines<StreamId>();
   #dialed = 0;
-  /** Accepted streams that are no links, as far as is known; and the exchanges among them. */
+  /** Accepted streams that are not known to be links, and the exchanges among them. */
   readonly #accepted: AcceptedStreams;
   readonly #exchanges: AcceptedStreams;
   readonly #expectedLinks: () => number;
@@ -112,7 +111,7 @@ export class Streams {
     turn.host.abort(id);
   }
 
-  /** From here on silence is no fault. */
+  /** Removes the stream's timeouts: it is a link. */
   keep(id: StreamId): void {
     this.#silence.delete(id);
   }
@@ -140,7 +139,7 @@ export class Streams {
     }
   }
 
-  /** Drops what has been silent, or there, for too long. */
+  /** Drops the streams that have timed out. */
   timeout(turn: Turn): void {
     for (;;) {
       const id = this.#silence.takeDue(turn.now);
@@ -220,7 +219,7 @@ export class Streams {
     this.#silence.set(stream.id, earlier(silentUntil, stream.endsAt));
   }
 
-  /** A stream takes its place, or gives it up. */
+  /** Adds an accepted stream to the counts, or removes it. */
   #count({ id, from, owner }: Stream, change: 1 | -1): void {
     if (id > 0 || owner === this.#acceptors.links) return;
     this.#accepted.count(from, change);
@@ -259,7 +258,7 @@ export class Streams {
     stream.owner?.failed(stream.id, reason, turn);
   }
 
-  /** Takes the stream out of the books; false if it was out already. */
+  /** Removes the stream. Returns false if it was already removed. */
   #forget(stream: Stream): boolean {
     if (!this.#rows.delete(stream.id)) return false;
     stream.isGone = true;

@@ -1,5 +1,5 @@
 /**
- * Tenants that cannot live in one node: two of one name, or two that read the same bytes.
+ * Finds conflicts between tenants: two with one name, or two that read the same bytes.
  *
  * The list of tenants is the caller's, so a conflict is the caller's error: `ERR_TENANT`.
  * @module
@@ -10,7 +10,7 @@ import type { Channel, Tenant } from "../kernel/index.ts";
 /** @throws HearsayError `ERR_TENANT` if two tenants want the same name, letter, message or stream */
 export function checkConflicts(tenants: readonly Tenant[]): void {
   const letters = new Owners();
-  // Says "reads no datagrams" of the whole node.
+  // Reserved: this letter is a capability of the whole node.
   letters.add(STREAMS_ONLY, "hearsay");
   const names = new Owners();
   const messages = new Owners();
@@ -31,8 +31,8 @@ export function checkConflicts(tenants: readonly Tenant[]): void {
 }
 
 /**
- * A tenant of a program that has the letter of a protocol of hearsay's which its node does not run. It works as long as no
- * member runs that protocol; where one does, each of the two reads the other's messages.
+ * The error for a program's tenant that uses a letter of one of hearsay's protocols. If any member
+ * runs that protocol, the two misread each other's messages.
  */
 export function borrowedLetter({ name, wire: { channel } }: Tenant): HearsayError | undefined {
   const protocol = channel && protocolOf(channel);
@@ -44,7 +44,7 @@ export function borrowedLetter({ name, wire: { channel } }: Tenant): HearsayErro
   return tenantError(message, `one of the letters ${free}`, channel);
 }
 
-/** Which tenant has something that only one can have. */
+/** Maps a name, letter or prefix to the one tenant that has it. */
 class Owners {
   readonly #names = new Map<string, string>();
 

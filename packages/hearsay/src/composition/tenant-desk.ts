@@ -1,5 +1,5 @@
 /**
- * What one tenant sees of its node: `TenantEffects`, bound to the tenant and to the turn.
+ * The implementation of `TenantEffects`: one object for each tenant, bound to its index.
  * @module
  */
 import { BURST_SLAB_BYTES, MAIN_FLOW, NO_PEER, Slab } from "../kernel/index.ts";
@@ -24,7 +24,7 @@ import type { Sessions } from "./sessions/sessions.ts";
 import type { Turn } from "./turn.ts";
 import type { WireRegistry } from "./wire-registry.ts";
 
-/** The parts of a node that tenants reach through their desks. */
+/** The parts of a node that effects reach. */
 export interface DeskParts {
   readonly tenants: number;
   readonly peers: Peers;
@@ -53,9 +53,9 @@ export class TenantDesk implements DirectoryEffects {
   readonly #sessions: Sessions;
   readonly #turn: Turn;
   readonly #isPaced: boolean;
-  /** The last message that was sent on a link: most go to several peers. */
+  /** The last message that was sent on a link. Cached, because most go to several peers. */
   #linked: Outgoing | undefined;
-  /** The same of posted messages: all their sessions keep the same bytes. */
+  /** The last posted message. All sessions that send it share its bytes. */
   #posted: Message | undefined;
   #postedBytes: Uint8Array | undefined;
 

@@ -1,5 +1,6 @@
 /**
- * What one tenant wants spread: each message rides on up to `transmits` packets.
+ * The gossip queue of one tenant, like memberlist's `TransmitLimitedQueue`. Each message is
+ * piggybacked on up to `transmits` packets.
  *
  *     sent 0 times   [900 B] [120 B, newer] [120 B, older] [40 B]
  *     sent 1 time    [300 B] [60 B]
@@ -33,7 +34,7 @@ class Entry extends Outgoing {
   sent = 0;
   /** The last packet that it was put into. */
   packet = -1;
-  /** Kept from the second packet on: news that is sent often is encoded twice at most. */
+  /** Cached at the second send, so a message is encoded at most twice. */
   #encoded: Uint8Array | undefined;
   #isWritten = false;
 
@@ -56,7 +57,7 @@ class Entry extends Outgoing {
   }
 }
 
-/** A message as it is saved, of a queue of the tenant's. */
+/** A queued message in a saved state. */
 export interface SavedNews {
   readonly message: Message;
   readonly key: string;
@@ -83,8 +84,8 @@ export class TransmitQueue {
   #order = 0;
   #dropped = 0;
   /**
-   * Peers that came while messages waited, and the position in the order after which messages are
-   * for them.
+   * Peers that joined while messages were queued, each with the `order` of the first event that it
+   * may get.
    */
   readonly #newcomers = new Map<PeerId, number>();
 
@@ -100,15 +101,12 @@ export class TransmitQueue {
     return this.#bytes;
   }
 
-  /** Messages that were thrown out, or never let in, because the queue was full. */
+  /** Messages dropped because the queue was full. */
   get dropped(): number {
     return this.#dropped;
   }
 
-  /**
-   * Adds a message. A full queue makes room by dropping what has been sent most often: it has had the
-   * best chance to be known already.
-   */
+  /** Adds a message. A full queue drops the most often sent one, which peers most likely have. */
   offer(wire: MessageType, message: Message, transmits: number, key: string): void {
     const replaced = key === "" ? undefined : this.#byKey.get(key);
     if (replaced !== undefined) this.#remove(replaced);
@@ -125,7 +123,7 @@ export class TransmitQueue {
     }
   }
 
-  /** From here on the peer is present: it does not get earlier events. */
+  /** A peer has joined. It does not get queued messages without a key, which are past events. */
   welcome(peer: PeerId): void {
     if (this.#length > 0) this.#newcomers.set(peer, this.#order);
   }
@@ -134,7 +132,7 @@ export class TransmitQueue {
     this.#newcomers.delete(peer);
   }
 
-  /** Gives up all that waits; returns the keys of it. */
+  /** Empties the queue, and returns the keys of its messages. */
   clear(): string[] {
     const keys = [...this.#byKey.keys()];
     this.#buckets.length = 0;
@@ -146,9 +144,8 @@ export class TransmitQueue {
   }
 
   /**
-   * Takes messages into the packet with this number, none of them twice, spending at most `budget` bytes.
-   * Returns the bytes spent. Keys of messages that have now been sent as often as they may go to
-   * `spent`.
+   * Adds up to `budget` bytes of messages to the packet, and returns the bytes used. The keys of
+   * messages that were sent for the last time go to `spent`.
    */
   take(packet: PacketDraft, budget: number, spent: string[]): number {
     const since = this.#newcomers.get(packet.to) ?? 0;
@@ -156,7 +153,7 @@ export class TransmitQueue {
     let left = budget;
     for (const bucket of this.#buckets) {
       let at = 0;
-      // Most sent messages are adjacent, and leave their bucket together.
+      // Taken messages are usually adjacent, so one splice removes a whole run.
       let run = 0;
       while (packet.parts.length < packet.maxParts) {
         const next = firstFitting(bucket, at, left - packet.perPart);
@@ -195,7 +192,7 @@ export class TransmitQueue {
     return { news, order: this.#order, dropped: this.#dropped, newcomers };
   }
 
-  /** Fills a queue that is empty; `typeOf` knows how the tenant writes a message. */
+  /** Restores a saved state into an empty queue. `typeOf` finds the codec of a message. */
   restore(saved: SavedTransmitQueue, typeOf: (message: Message) => MessageType): void {
     for (const { message, key, transmits, order, sent, packet } of saved.news) {
       const entry = new Entry(typeOf(message), message, key, transmits, order);
@@ -208,7 +205,7 @@ export class TransmitQueue {
     for (const [peer, order] of saved.newcomers) this.#newcomers.set(peer, order);
   }
 
-  /** What has left its bucket goes to the next, those of one bucket together, or is spent. */
+  /** Moves sent entries to their next bucket, or removes them after their last transmission. */
   #markSent(taken: readonly Entry[], spent: string[]): void {
     let run: Entry[] = [];
     for (const entry of taken) {
@@ -227,7 +224,7 @@ export class TransmitQueue {
     if (run.length > 0) this.#place(run);
   }
 
-  /** Puts entries that are in the order of their bucket into it. */
+  /** Inserts a sorted run of entries into its bucket. */
   #place(run: readonly Entry[]): void {
     const first = run[0] as Entry;
     const last = run.at(-1) as Entry;
@@ -255,7 +252,7 @@ export class TransmitQueue {
     this.#forget(entry);
   }
 
-  /** Strikes an entry off the books that is in no bucket any more. */
+  /** Updates the totals for an entry that has left its bucket. */
   #forget(entry: Entry): void {
     if (this.#byKey.get(entry.key) === entry) this.#byKey.delete(entry.key);
     this.#length--;
@@ -272,7 +269,7 @@ export class TransmitQueue {
   }
 }
 
-/** Where `entry` stands, or would stand, in its bucket. */
+/** Binary search for the index of `entry` in its bucket. */
 function position(bucket: readonly Entry[], entry: Entry): number {
   let low = 0;
   let high = bucket.length;

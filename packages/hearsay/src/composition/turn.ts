@@ -1,5 +1,5 @@
 /**
- * One call of the node machine, as its parts see it.
+ * The context of one call of `NodeMachine.handle`, as the node's parts see it.
  * @module
  */
 import type { DirectoryInput, Instant, Rng, SessionInput, TenantInput } from "../kernel/index.ts";
@@ -9,13 +9,13 @@ export interface Turn {
   readonly now: Instant;
   readonly rng: Rng;
   readonly host: NodeEffects;
-  /** Queues an input for the tenant with this index; it is handled before the turn is over. */
+  /** Delivers an input to the tenant with this index, before the call ends. */
   deliver(tenant: number, input: TenantInput): void;
-  /** The same for news of a session. */
+  /** The same for an event of a session. */
   inform(tenant: number, input: SessionInput): void;
-  /** Queues an input of or for the directory, for all tenants that read such, but the sender. */
+  /** Delivers an input to `handleDirectory` of all tenants except the sender. */
   informOfDirectory(sender: number, input: DirectoryInput): void;
-  /** Hands on the inputs that `work` queues only when all are queued. */
+  /** Queues all inputs that `work` delivers, and handles them when it has returned. */
   together(work: () => void): void;
   /** Counts something that was not done. */
   drop(reason: string): void;

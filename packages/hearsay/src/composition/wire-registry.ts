@@ -13,7 +13,7 @@ import { checkConflicts } from "./tenant-conflicts.ts";
 
 const BYTE_VALUES = 0x100;
 
-/** A message that has found its reader. */
+/** The tenant that reads a message, and the message's codec. */
 export interface Claim {
   /** Index of the tenant. */
   readonly tenant: number;
@@ -23,7 +23,9 @@ export interface Claim {
 export class WireRegistry {
   /** Channels of all tenants: this node's capability tag. */
   readonly channels: ChannelSet;
-  /** memberlist's own types, by their one byte: nearly all messages, and looked up for each. */
+  /**
+   * memberlist's own types, by their type byte. An array, because nearly all messages are of these.
+   */
   readonly #byByte: (Claim | undefined)[] = Array.from({ length: BYTE_VALUES }, () => undefined);
   /** Tenants' messages, by letter and kind, and an application's by kind. */
   readonly #byChannel = new Map<number, Claim>();
@@ -58,13 +60,16 @@ export class WireRegistry {
     this.#wires = tenants.map(({ wire }) => wire);
   }
 
-  /** The one for these tenants: nodes with the same wires share it, as nearly all nodes of a world do. */
+  /**
+   * A registry for these tenants. Nodes with the same tenants share one, which saves memory in
+   * simulations.
+   */
   static of(tenants: readonly Tenant[]): WireRegistry {
     if (latest === undefined || !latest.#isOf(tenants)) latest = new WireRegistry(tenants);
     return latest;
   }
 
-  /** How `tenant` writes `message`. */
+  /** The codec of a tenant's message. */
   typeOf(tenant: number, message: Message): MessageType {
     const type = this.#byMessageType[tenant]?.get(message.type);
     if (type !== undefined) return type;
@@ -127,7 +132,7 @@ export class WireRegistry {
   }
 }
 
-/** Nothing in it ever changes, and it knows no tenant. */
+/** Safe to share: a registry is immutable, and holds no tenant. */
 let latest: WireRegistry | undefined;
 
 function areSame<T>(some: readonly T[], others: readonly T[]): boolean {

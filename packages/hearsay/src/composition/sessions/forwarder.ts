@@ -1,10 +1,10 @@
 /**
- * Passes on the frames of two members whose own link is broken.
+ * The relay: forwards frames between two members whose own link is broken.
  *
  *     a ── forward to b ──▶ this node ── forwarded from a ──▶ b
  *       ◀── unreachable, dropped ──┘
  *
- * A relay keeps none of their data, and may drop any frame: the two ends send again. It dials only members.
+ * A relay stores no data, and may drop any frame: the two ends retransmit. It dials only members.
  * @module
  */
 import { NO_PEER } from "../../kernel/index.ts";
@@ -23,7 +23,10 @@ import {
 } from "./wire.ts";
 
 const NO_FRAME = new Uint8Array(0);
-/** Dials under way for other members. In a partition they hang, and without a limit each node would dial every member behind it. */
+/**
+ * Running dials for other members. Our choice: in a partition they hang, and without a limit each
+ * node would dial every unreachable member.
+ */
 const MAX_RELAY_DIALS = 8;
 
 export type SavedForwarder = readonly (readonly [
@@ -36,7 +39,7 @@ export class Forwarder {
   readonly #links: Links;
   readonly #pool: LinkPool;
   readonly #turn: Turn;
-  /** By receiver: those that send to it through this node, each with its latest ping that has no answer yet. */
+  /** For each receiver: its senders, each with its latest unanswered ping. */
   readonly #senders = new Map<PeerId, Map<PeerId, Uint8Array | undefined>>();
 
   constructor(peers: Peers, links: Links, pool: LinkPool, turn: Turn) {
@@ -62,8 +65,8 @@ export class Forwarder {
   }
 
   /**
-   * The link to a peer has ended, perhaps with its process. Senders learn that before they send more. A ping may have gone into the
-   * link after a crash: a dial tells.
+   * The link to a peer has ended, perhaps because it crashed. Senders get `dropped`. For those with
+   * an unanswered ping, a new dial finds out whether the peer lives.
    */
   linkEnded(to: PeerId): void {
     for (const others of this.#senders.values()) others.delete(to);
@@ -77,7 +80,7 @@ export class Forwarder {
     else this.#senders.delete(to);
   }
 
-  /** The link to a peer is up, or will not come. */
+  /** The dial to a peer has succeeded or failed. */
   linkDecided(to: PeerId): void {
     const senders = this.#senders.get(to);
     for (const [from, ping] of senders ?? []) {

@@ -1,8 +1,9 @@
 /**
- * Reads the frames of sessions: finds their session, drops what has come before, and acknowledges the rest.
+ * Reads the frames of sessions: finds their session, drops duplicates, and acknowledges the rest.
  *
- * Each end of a session has a number, drawn by lot, and a frame counts only at the end that it names. So neither a new process nor a
- * node that has given a session up takes a piece a second time: it answers `reset`. Data is sent only when both numbers are known.
+ * Each end of a session has a random id, and accepts only frames that name it. A new process, or a
+ * node that has ended the session, answers `reset`. So no piece is delivered twice. Data is sent
+ * only when both ids are known.
  * @see RFC 9293, 3.5.1, half-open connections
  * @module
  */
@@ -28,7 +29,11 @@ import {
 } from "./wire.ts";
 import type { Header } from "./wire.ts";
 
-/** An acknowledgement waits so long for an answer that it can ride on, unless so many bytes have come. A `flush` gets one at once. */
+/**
+ * Delayed acknowledgements: one waits so long for data to piggyback on, unless so many bytes have
+ * arrived. A `flush` gets one at once. Our choice: a tenth of `STALL_MS`, and an eighth of
+ * `WINDOW_BYTES`, so that the sender never waits for it.
+ */
 const ACK_DELAY_MS = 100;
 const ACK_BYTES: number = 128 << 10;
 
@@ -39,7 +44,7 @@ export interface ReceiverParts {
   readonly shares: Shares;
   readonly reassembly: Reassembly;
   readonly turn: Turn;
-  /** A new session, if there may be one more. */
+  /** Begins a session, unless the limit is reached. */
   accept(peer: PeerId): Session | undefined;
   wake(session: Session): void;
   end(session: Session, reason: SessionEnd): void;
@@ -55,7 +60,7 @@ export interface SavedReceiver {
 export class FrameReceiver {
   deadline: Instant = NEVER;
   readonly #parts: ReceiverParts;
-  /** Peers that may wait for an acknowledgement. */
+  /** Peers with a delayed acknowledgement. */
   readonly #owing = new Set<PeerId>();
 
   constructor(parts: ReceiverParts) {
@@ -82,7 +87,7 @@ export class FrameReceiver {
     }
   }
 
-  /** Sends the acknowledgements that have found no ride. */
+  /** Sends the delayed acknowledgements. */
   timeout(): void {
     this.deadline = NEVER;
     for (const peer of this.#owing) {
@@ -101,7 +106,7 @@ export class FrameReceiver {
     this.deadline = deadline;
   }
 
-  /** The session that a frame belongs to. If there is none, the sender learns that. */
+  /** The session of a frame. If there is none, the sender gets `reset` or a ping. */
   #sessionOf(peer: PeerId, route: PeerId, { kind, from, to }: Header): Session | undefined {
     const { sessions, sender, accept } = this.#parts;
     const isOpening = to === 0 && kind === SESSION_PING;
@@ -112,7 +117,8 @@ export class FrameReceiver {
     }
     if (kind === RESET) return undefined;
     if (to !== 0) sender.sendAs(peer, route, { kind: RESET, from: to, to: from, ...NO_COUNTS });
-    // An opening may be late, so it ends no session: the answer to this ping tells. After a reset, the peer has room for ours.
+    // An opening frame may be stale, so it ends no session: the answer to this ping decides. After
+    // a reset, the peer can accept this node's session.
     if (session && (isOpening || session.otherId === 0)) {
       sender.send(session, route, SESSION_PING, session.queue.acknowledged);
     }
@@ -136,7 +142,7 @@ export class FrameReceiver {
     const repeats = session.received - unwrap(first, session.received);
     if (repeats < 0) return turn.drop("pieceAfterGap");
     const { peer } = session;
-    // The peer has found that the link is broken, and a way round.
+    // The peer has switched to a relay, because the direct link is broken.
     const isDetour = route !== peer && repeats < pieces.length && !isRelayed(session);
     if (isDetour) routes.take(session, route);
     session.usedAt = turn.now;

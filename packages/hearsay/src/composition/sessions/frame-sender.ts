@@ -26,7 +26,7 @@ export class FrameSender {
     this.#turn = turn;
   }
 
-  /** Sends a frame of a session. It acknowledges what has come. */
+  /** Sends a frame of a session. Every frame also acknowledges the received pieces. */
   send(
     session: Session,
     route: PeerId,

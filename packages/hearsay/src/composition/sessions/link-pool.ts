@@ -4,7 +4,8 @@
  *     want ──there is room──▶ dialed ──▶ used ──idle for a minute, or its place is needed──▶ closed
  *       └───there is none──▶ waits for its turn
  *
- * Closing a link loses nothing, so any link can make room: an idle one at once, a busy one when it has had its turn.
+ * Closing a link loses no message. So an idle link can be closed at once, and a busy one after its
+ * time slice.
  * @module
  */
 import { earlier, later, NEVER } from "../../kernel/index.ts";
@@ -12,12 +13,18 @@ import type { Instant, PeerId, Peers } from "../../kernel/index.ts";
 import type { Links } from "../links.ts";
 import type { Turn } from "../turn.ts";
 
-/** In the place of a tenant's index, where sessions hold a link. */
+/** The holder id of the sessions. Tenants use their index. */
 export const SESSIONS = -2;
 
-/** A link that has carried nothing for this time is closed, unless something is expected. */
+/**
+ * A link that has carried nothing for this time is closed, unless something is expected. Our
+ * choice: longer saves dials, and keeps more sockets open.
+ */
 export const IDLE_MS = 60_000;
-/** How long a busy link keeps its place while others wait: enough for a dial and some round trips between continents. */
+/**
+ * How long a busy link stays open while others wait. Our choice: enough for a dial and some round
+ * trips between continents.
+ */
 const TURN_MS = 1500;
 
 /** How much a session needs its link, least first. `pinned` is never closed. */
@@ -30,12 +37,12 @@ export interface PoolUser {
 }
 
 interface UsedLink {
-  /** Whether it was dialed for sessions, and counts for their limit. */
+  /** Whether it was dialed for sessions, and counts against their limit. */
   isHeld: boolean;
   /** When it was dialed, and then when it came up. */
   since: Instant;
   usedAt: Instant;
-  /** It carries frames of another pair of nodes, or to a relay, and counts as busy until then. */
+  /** It counts as busy until then, because it carries relayed frames. */
   relaysUntil: number;
 }
 
@@ -46,7 +53,7 @@ export interface SavedLinkPool {
 }
 
 export class LinkPool {
-  /** When a link that is waited for has had its turn. */
+  /** When the next time slice ends, if a peer waits for a link. */
   deadline: Instant = NEVER;
   readonly #maxHeld: number;
   readonly #peers: Peers;
@@ -89,7 +96,7 @@ export class LinkPool {
     if (isRelayed) link.relaysUntil = link.usedAt + TURN_MS;
   }
 
-  /** Keeps a link that is up when the tenant that has dialed it lets go of it. */
+  /** Keeps a link open after the tenant that dialed it has released it. */
   keep(peer: PeerId): void {
     this.touch(peer, false);
     this.#links.keep(SESSIONS, peer);
@@ -100,7 +107,7 @@ export class LinkPool {
     const link = this.#used.get(peer);
     if (link === undefined) return;
     link.since = link.usedAt = this.#turn.now;
-    // The peer's dial has come first.
+    // The peer's dial has won.
     if (!this.#links.isDialed(peer)) this.#setHeld(link, false);
   }
 
@@ -120,7 +127,7 @@ export class LinkPool {
     this.linkDown(peer);
   }
 
-  /** Dials for those that wait, as far as there is room or room can be made. */
+  /** Dials the waiting peers, and closes other links for them if needed. */
   serve(): void {
     this.deadline = NEVER;
     if (this.#waiting.size === 0) return;
@@ -133,7 +140,7 @@ export class LinkPool {
     }
   }
 
-  /** The node has as many links as it may, and needs another. */
+  /** Closes one link, because the node has reached `maxLinks`. */
   makeRoom(): void {
     this.#closeOne(false);
   }
@@ -174,7 +181,10 @@ export class LinkPool {
     if (this.#waiting.delete(peer)) this.#peers.release(peer);
   }
 
-  /** Gives up the link that is needed least: one of those dialed for sessions, or else any that only they use. */
+  /**
+   * Closes the least needed link. With `isOfHeld`, it must be one that was dialed for sessions;
+   * otherwise any that only sessions use.
+   */
   #closeOne(isOfHeld: boolean): boolean {
     const { now } = this.#turn;
     let best: { peer: PeerId; need: number; usedAt: Instant } | undefined;
@@ -195,7 +205,7 @@ export class LinkPool {
     return best !== undefined;
   }
 
-  /** A link that the peer has dialed is left to the peer, unless its place is needed. */
+  /** A link that the peer has dialed is closed only if its slot is needed. */
   #close(peer: PeerId, isPlaceNeeded: boolean): void {
     const links = this.#links;
     if (links.isOnlyFor(SESSIONS, peer) && (isPlaceNeeded || links.isDialed(peer))) {

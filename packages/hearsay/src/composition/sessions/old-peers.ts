@@ -19,7 +19,7 @@ export interface OldPeersParts {
   readonly turn: Turn;
 }
 
-/** Hands messages to the link while `hasRoom` says so. */
+/** Writes whole messages to the link while `hasRoom` returns true. */
 export function sendToOldPeer(
   session: Session,
   { links, pool, shares, turn }: OldPeersParts,

@@ -1,12 +1,15 @@
 /**
- * Puts messages together again that came in several pieces, for all sessions of a node.
+ * Reassembles messages that were split into pieces, for all sessions of a node.
  * @module
  */
 import type { PeerId } from "../../kernel/index.ts";
 import { BOOKKEEPING_BYTES } from "./send-queue.ts";
 import type { Piece } from "./wire.ts";
 
-/** Bytes of all messages that have come in part. A session that brings more is ended (`tooManyParts`). */
+/**
+ * Bytes of all incomplete messages. A session that exceeds it is ended (`tooManyParts`). Our
+ * choice: 16 messages of the largest size, 64 MiB.
+ */
 const MAX_PARTIAL_BYTES: number = 1 << 30;
 
 export type SavedReassembly = readonly (readonly [PeerId, number, readonly Uint8Array[]])[];

@@ -6,8 +6,8 @@
  *       └─refused, or no pong for a second──▶ ping through three members ──▶ pong ──▶ relayed ──pong on the peer's link──▶ direct
  *                                                  └─refused, and they cannot reach it either──▶ the session ends
  *
- * A ping follows the pieces on its route, so its pong tells exactly whether some were lost. Nothing is sent again on a guess, and
- * silence ends no session: that is left to the failure detector.
+ * A ping follows the pieces on its route, so its pong shows exactly whether some were lost. Nothing
+ * is retransmitted on a timeout alone. Silence ends no session: the failure detector does that.
  * @module
  */
 import { Deadlines, later, NO_PEER } from "../../kernel/index.ts";
@@ -24,22 +24,32 @@ import { SESSION_PING } from "./wire.ts";
 
 /** Silence after which other routes are tried: TCP's first retransmission timeout (RFC 6298). */
 const STALL_MS = 1000;
-/** The pause between two rounds of a search doubles up to this. */
+/**
+ * Longest pause between two rounds of a search for a route. Our choice: longer sends less in a
+ * partition, but notices its end later.
+ */
 const LONGEST_ROUND_MS = 4000;
-/** The shortest time between two dials of one peer, so that a link that always breaks costs little. */
+/**
+ * Shortest time between two dials of one peer. Our choice: too short to notice, but a link that
+ * always breaks costs at most 50 dials a second.
+ */
 const REDIAL_MS = 20;
-/** Members that are asked in each round, as many as SWIM asks to probe. */
+/** Relays that are asked in each round: memberlist's `IndirectChecks`. */
 const RELAYS = 3;
 /**
- * A node with so many links asks only their members, for about as long as a death takes to be known. In a partition it has many
- * sessions that search, and would open a link to every member.
+ * A node with so many links asks only linked members, for so many rounds. Otherwise a partition
+ * would make it dial every member. Our choice: three times `RELAYS`, and about the time to detect a
+ * death.
  */
 const AMPLE_LINKS = 9;
 const LINKED_ROUNDS = 10;
-/** Round trips through a relay without one on the direct link, after which that counts as broken. A busy peer needs two for a dial. */
+/**
+ * Checks in which only the relay answers, after which the direct link counts as broken. Our choice:
+ * a busy peer needs two for a dial.
+ */
 const BROKEN_LOOKS = 3;
 
-/** A living member answers only through a third one. */
+/** A living member answers only through a relay. */
 export interface BrokenLink {
   readonly member: string;
   readonly relay: string;
@@ -71,7 +81,7 @@ export interface SavedRoutes {
 export class Routes {
   readonly #parts: RoutesParts;
   readonly #timers = new Deadlines<PeerId>();
-  /** Sessions that use other members' links, or have asked for that. */
+  /** Sessions that use a relay, or have asked for one. */
   readonly #detoured = new Set<Session>();
 
   constructor(parts: RoutesParts) {
@@ -97,7 +107,7 @@ export class Routes {
     this.#round(session, session.search);
   }
 
-  /** Pieces are under way, and were not before. */
+  /** Starts the stall timer, when pieces are sent after a pause. */
   watch(session: Session): void {
     session.progressAt = this.#parts.turn.now;
     if (this.#timers.get(session.peer) === Infinity) this.#lookIn(session, STALL_MS);
@@ -109,7 +119,7 @@ export class Routes {
     if (session.search !== undefined && session.route !== NO_PEER) this.#found(session);
   }
 
-  /** A pong has come on a route. `isLacking`: the peer lacks pieces that were sent ahead of the ping. */
+  /** A pong has arrived on a route. `isLacking`: pieces that were sent before the ping are lost. */
   pong(session: Session, route: PeerId, isLacking: boolean): void {
     if (route === session.route) {
       if (isLacking) session.queue.rewind();
@@ -118,7 +128,7 @@ export class Routes {
     } else if (route === session.peer || session.search !== undefined) this.take(session, route);
   }
 
-  /** Sends on this route from now on, first all that is not acknowledged. */
+  /** Switches to this route, and retransmits all unacknowledged pieces. */
   take(session: Session, route: PeerId): void {
     if (route === session.peer) session.relayedLooks = 0;
     session.route = route;
@@ -152,7 +162,10 @@ export class Routes {
     for (const other of this.#detoured) if (other !== session) this.relayFailed(other, peer, false);
   }
 
-  /** A member cannot pass on frames of this session. `isWitness`: because it does not reach the peer. */
+  /**
+   * A relay cannot forward frames of this session. `isUnreachable`: it cannot reach the peer
+   * either.
+   */
   relayFailed(session: Session, relay: PeerId, isWitness: boolean): void {
     const { search } = session;
     if (session.route === relay) {
@@ -226,7 +239,7 @@ export class Routes {
     this.#lookIn(session, Math.min(STALL_MS * Math.max(1, search.round++), LONGEST_ROUND_MS));
   }
 
-  /** While frames go through a relay. */
+  /** While a relay is in use: tests whether the direct link works again. */
   #tryDirect(session: Session): void {
     const { turn, pool, links } = this.#parts;
     if (later(session.usedAt, IDLE_MS) <= turn.now) {
@@ -237,7 +250,7 @@ export class Routes {
     if (counts && ++session.relayedLooks === BROKEN_LOOKS) {
       const event: LinkBrokenEvent = { type: "linkBroken", ...this.#brokenLink(session) };
       turn.host.notify(event);
-      // TCP would take minutes to give it up, and as long to notice a repair.
+      // TCP would take minutes to give up the connection, or to notice a repair.
       if (links.isUp(session.peer)) links.drop(session.peer, turn);
     }
     session.hasRelayedPong = false;
@@ -249,12 +262,12 @@ export class Routes {
   #dialFailed(session: Session, search: RouteSearch, failure?: StreamFailure | "closed"): void {
     const { turn, links, end } = this.#parts;
     if (failure === "overLimit" && links.isFull && links.size === 0) return end(session, failure);
-    // With the last two, another node has the address now.
+    // `malformed` and `undecryptable` mean that another node has the address now.
     const isRefused =
       failure === "refused" || failure === "malformed" || failure === "undecryptable";
     const wasRefused = search.isRefused;
     search.isRefused = isRefused;
-    // A peer that has no room now is dialed by many: they must not all come back at once.
+    // Jitter, so that the many nodes that an overloaded peer has rejected do not redial at once.
     if (!isRefused) {
       const spreadMs = Math.min(4 * REDIAL_MS * search.round, STALL_MS);
       return this.#lookIn(session, REDIAL_MS + turn.rng.below(spreadMs + 1));
@@ -266,7 +279,7 @@ export class Routes {
     else if (!wasRefused) this.#lookIn(session, STALL_MS);
   }
 
-  /** Members with a link first, while they last: they answer soonest. */
+  /** Prefers members that already have a link: they answer soonest. */
   #askRelays(session: Session, search: RouteSearch): void {
     const { members, links, peers, turn } = this.#parts;
     const others = [...members].filter((peer) => {

@@ -1,7 +1,7 @@
 /**
  * What one end of a session has to send, until the other end has acknowledged it.
  *
- *     flow ─ message, message ─┐                  acknowledged │ under way │ to send again
+ *     flow ─ message, message ─┐                  acknowledged │ in flight │ to send again
  *     flow ─ message ──────────┼─ take turns ─▶ pieces ────────┴───────────┴──▶ cursor
  *     flow ─ message, … ───────┘
  *
@@ -12,11 +12,20 @@ import { CONTROL_FLOW } from "../../kernel/index.ts";
 import { PIECE_HEADER_BYTES } from "./wire.ts";
 import type { Piece } from "./wire.ts";
 
-/** What a message costs in memory beside its bytes, about. */
+/**
+ * Memory of a message beside its bytes. Our estimate of its objects; it also limits the number of
+ * tiny messages.
+ */
 export const BOOKKEEPING_BYTES = 128;
-/** Bytes under way, from which on a sender waits for acknowledgements: 10 MB a second at a round trip of 100 ms. */
+/**
+ * The send window: unacknowledged bytes at which a sender waits. Our choice: 10 MB a second at a
+ * round trip of 100 ms.
+ */
 const WINDOW_BYTES: number = 1 << 20;
-/** Flows of one tenant. The number of a flow on the wire has the tenant's index above them. */
+/**
+ * Flows of one tenant. A flow's number on the wire has 32 bits, and the top 8 are the tenant's
+ * index.
+ */
 const FLOWS: number = 1 << 24;
 
 const NO_BYTES = new Uint8Array(0);
@@ -25,9 +34,9 @@ const NO_BYTES = new Uint8Array(0);
 export interface Posted {
   readonly tenant: number;
   readonly ticket: number;
-  /** Counts the messages of the session. */
+  /** Its sequence number in the session. */
   readonly order: number;
-  /** What is left of it. */
+  /** The bytes that are not sent yet. */
   bytes: Uint8Array;
   isBegun: boolean;
   next: Posted | undefined;
@@ -48,7 +57,7 @@ interface Flow {
 interface Flush {
   readonly tenant: number;
   readonly ticket: number;
-  /** Of the last message before it. */
+  /** `order` of the last message before it. */
   readonly order: number;
 }
 
@@ -60,7 +69,7 @@ export interface SavedSendQueue {
 }
 
 export class SendQueue {
-  /** Those with messages; the first one has its turn. */
+  /** Flows with messages, in round-robin order. */
   #flows: Flow[] = [];
   #flushes: Flush[] = [];
   /** Pieces that are not acknowledged. */
@@ -104,7 +113,7 @@ export class SendQueue {
     this.#flushes.push({ tenant, ticket, order: this.#posted });
   }
 
-  /** Takes out a message of which nothing has been sent. */
+  /** Removes a message, if no piece of it has been sent. */
   recall(tenant: number, flowOfTenant: number, ticket: number): Posted | undefined {
     const flow = this.#flowOf(tenant * FLOWS + flowOfTenant);
     let before: Posted | undefined;
@@ -117,7 +126,7 @@ export class SendQueue {
     return posted;
   }
 
-  /** Takes out the messages of a tenant that wait, and returns their tickets. */
+  /** Removes the queued messages of a tenant, and returns their tickets. */
   abandon(tenant: number): number[] {
     const own = this.#flows.filter(({ first }) => first.tenant === tenant);
     this.#flows = this.#flows.filter(({ first }) => first.tenant !== tenant);
@@ -146,7 +155,7 @@ export class SendQueue {
     return piece;
   }
 
-  /** The other end has so many pieces. Returns those that are news. */
+  /** The peer has received `count` pieces in total. Returns the newly acknowledged ones. */
   acknowledge(count: number): readonly SentPiece[] {
     const news = count - this.#acknowledged;
     if (news <= 0 || news > this.#sent.length) return [];
@@ -157,7 +166,7 @@ export class SendQueue {
     return pieces;
   }
 
-  /** Sends all again that is not acknowledged. */
+  /** Go-back-N: sends all unacknowledged pieces again. */
   rewind(): void {
     this.#cursor = this.#acknowledged;
   }
@@ -194,7 +203,7 @@ export class SendQueue {
     else this.#flows.push({ number, first: posted, last: posted });
   }
 
-  /** Numbers the next piece. */
+  /** Cuts the next piece, and keeps it for retransmission. */
   #cut(room: number): SentPiece {
     const piece = this.#endOfFlush() ?? this.#pieceOf(this.#flows[0] as Flow, room);
     this.#sent.push(piece);

@@ -7,9 +7,9 @@ import type { Instant, PeerId } from "../../kernel/index.ts";
 import { SendQueue } from "./send-queue.ts";
 import type { SavedSendQueue } from "./send-queue.ts";
 
-/** What one tenant has in a session. */
+/** One tenant's use of a session. */
 export interface TenantShare {
-  /** Of its messages that are not acknowledged. */
+  /** Its unacknowledged bytes. */
   bytes: number;
   /** It has got `sessionFull`, and not yet `sessionFree`. */
   isFull: boolean;
@@ -24,21 +24,21 @@ export interface RouteSearch {
   isRefused: boolean;
   /** Members that were asked to pass on a ping, and have not failed. */
   relays: readonly PeerId[];
-  /** Whether one of them has said that it cannot reach the peer either. */
+  /** Whether a relay has reported that it cannot reach the peer either. */
   hasWitness: boolean;
 }
 
 interface SessionState {
   readonly peer: PeerId;
-  /** The number of this end, drawn by lot. */
+  /** The random id of this end. */
   readonly id: number;
-  /** The number of the other end; 0 until it has been heard. It never changes after that. */
+  /** The id of the other end; 0 until it is known. It never changes after that. */
   otherId: number;
-  /** The peer has no sessions. */
+  /** The peer has no sessions: see `peers-of-9fb040c.ts`. */
   isOld: boolean;
-  /** Pieces that have come. */
+  /** Number of received pieces. */
   received: number;
-  /** Bytes of those that are not acknowledged yet, and the route that they came on. */
+  /** Received bytes that are not acknowledged yet, and the route that they came on. */
   owedBytes: number;
   owedOn: PeerId;
   /** The link that pieces are sent on: the peer's, or a relay's. `NO_PEER` while none is known to work. */
@@ -48,16 +48,19 @@ interface SessionState {
   dialedAt: number;
   /** When the peer last acknowledged something, or the wait for that began. */
   progressAt: Instant;
-  /** When a piece last went or came. */
+  /** When a piece was last sent or received. */
   usedAt: Instant;
-  /** The link has ended without a word while something is expected: the peer may have crashed. */
+  /** The link has ended unannounced while something is expected: the peer may have crashed. */
   isInDoubt: boolean;
-  /** One end has said that it closes the link on purpose. */
+  /** One end has announced that it closes the link on purpose. */
   isResting: boolean;
-  /** Whether the relay has brought a pong since the last look, and how many looks found one while the direct link brought none. */
+  /**
+   * Whether a pong came through the relay since the last check, and in how many checks only the
+   * relay answered.
+   */
   hasRelayedPong: boolean;
   relayedLooks: number;
-  /** Whether it is in the list of those to look at before the turn ends. */
+  /** Whether the next `Sessions.settle` will advance it. */
   isDue: boolean;
 }
 

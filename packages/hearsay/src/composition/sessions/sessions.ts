@@ -5,7 +5,8 @@
  *                         ▲                                                                  │
  *                         └────────────────────── acknowledgement ───────────────────────────┘
  *
- * Tenants and links call in at any moment, so those calls only take note. `settle` does the work when the node has handled its input.
+ * Tenants and links can call at any time, so those calls only queue work. `settle` does it when the
+ * node has handled its input.
  * @see docs/protocols/sessions.md, docs/decisions/0030-sessions-outlive-links.md
  * @module
  */
@@ -37,19 +38,28 @@ export interface SessionsParts {
   readonly deliver: (peer: PeerId, message: Uint8Array) => void;
 }
 
-/** Bytes of a frame of pieces: one read of a socket. */
+/** Bytes of a data frame: what Node.js reads from a socket at once. */
 const FRAME_BYTES: number = 64 << 10;
-/** A link with so many unsent bytes gets no more pieces: half of what makes topics wait for it. */
+/**
+ * A link with so many unsent bytes gets no more pieces. Half of `HIGH_WATER_BYTES`, so that
+ * sessions alone do not congest it.
+ */
 const LINK_BYTES: number = 128 << 10;
-/** Sessions beyond one for each member. Peers that want another get no answer (`tooManySessions`). */
+/**
+ * Sessions beyond one for each member. Peers that want another get no answer (`tooManySessions`).
+ * Our choice: it bounds the memory that non-members can take.
+ */
 const MAX_STRANGERS = 1024;
-/** Links that are dialed for sessions, unless a tenant names a limit. */
+/**
+ * Links that are dialed for sessions, unless a tenant sets a limit. Half of the default `maxLinks`,
+ * which leaves room for links that peers dial.
+ */
 const DEFAULT_LINKS = 512;
 
 export class Sessions {
   readonly #parts: SessionsParts;
   readonly #sessions = new Map<PeerId, Session>();
-  /** Living members. A node without tenants that use sessions keeps none: a simulated world has millions of such rows. */
+  /** Living members. Empty if no tenant uses sessions, which saves memory in large simulations. */
   readonly #members = new Set<PeerId>();
   readonly #isUsed: boolean;
   /** Bytes of the pieces in one frame. */
@@ -61,10 +71,10 @@ export class Sessions {
   readonly #routes: Routes;
   readonly #receiver: FrameReceiver;
   readonly #forwarder: Forwarder;
-  /** What `settle` has to do. */
+  /** Work for `settle`. */
   readonly #noted: (() => void)[] = [];
   readonly #due: Session[] = [];
-  /** Sessions that wait for a link to send what it has. */
+  /** Sessions that wait for a link to drain. */
   readonly #blocked = new Set<Session>();
   #sweepAt: Instant = NEVER;
 
@@ -165,7 +175,7 @@ export class Sessions {
     return frame;
   }
 
-  /** `wasUp`: a link that is down had been up. */
+  /** `wasUp` distinguishes a link that has ended from a dial that has failed. */
   handleLink(input: LinkInput, wasUp: boolean): void {
     if (this.#sessions.size === 0 && this.#pool.isEmpty) return;
     if (input.type === "linkUp") this.#pool.linkUp(input.peer);
@@ -205,7 +215,7 @@ export class Sessions {
   }
 
   /**
-   * Sends what can be sent, and does all else that the input has left to do.
+   * Does the deferred work, and sends what can be sent.
    * @param mayWait another input follows at once
    */
   settle(mayWait: boolean): void {
@@ -274,7 +284,8 @@ export class Sessions {
   #end(session: Session, reason: SessionEnd): void {
     const { peer, route } = session;
     if (this.#sessions.get(peer) !== session) return;
-    // A process that was only paused reads this behind the last pieces, and does not begin what they ask for.
+    // A paused process reads the reset right after the last pieces, so it does not start the work
+    // that they request.
     if (reason !== "replaced") {
       this.#sender.send(session, route === NO_PEER ? peer : route, wire.RESET);
     }
@@ -326,7 +337,7 @@ export class Sessions {
     sendToOldPeer(session, parts, () => this.#hasRoom(session, session.peer));
   }
 
-  /** If not, the session goes on when the link has sent all that it has. */
+  /** If the link has no room, the session continues when it has drained. */
   #hasRoom(session: Session, link: PeerId): boolean {
     const { links } = this.#parts;
     if (links.writer.backlogOf(link) < LINK_BYTES) return true;
@@ -353,7 +364,7 @@ export class Sessions {
   #onDeath(peer: PeerId): void {
     const session = this.#sessions.get(peer);
     if (session !== undefined) this.#end(session, "dead");
-    // The end of the link tells an old peer what `reset` tells a new one.
+    // A peer of 9fb040c cannot read `reset`. Closing the link has the same effect.
     if (session?.isOld === true) this.#parts.links.close(peer, this.#parts.turn);
     this.#forwarder.forget(peer);
     if (this.#sessions.has(peer)) return;

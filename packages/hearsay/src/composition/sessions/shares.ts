@@ -1,5 +1,6 @@
 /**
- * The books of each tenant in a session: what it has posted and is not acknowledged yet, and what it is told about that.
+ * Back-pressure in sessions: counts each tenant's unacknowledged bytes, and sends it `sessionFull`,
+ * `sessionFree`, `flushed` and `sessionDown`.
  * @module
  */
 import { invariant } from "../../kernel/index.ts";
@@ -9,7 +10,10 @@ import { BOOKKEEPING_BYTES } from "./send-queue.ts";
 import type { SentPiece } from "./send-queue.ts";
 import type { Session, TenantShare } from "./session.ts";
 
-/** Bytes that a protocol may post to one peer beyond twice its own limit. More end the session (`overLimit`). */
+/**
+ * Bytes that a protocol may post to one peer beyond twice its own limit. More end the session
+ * (`overLimit`). Our choice: two messages of the largest size, 64 MiB.
+ */
 const MAX_OVERDRAFT_BYTES: number = 128 << 20;
 
 export class Shares {
@@ -47,7 +51,7 @@ export class Shares {
     return share.bytes <= 2 * fullBytes + MAX_OVERDRAFT_BYTES;
   }
 
-  /** A message, or a piece of one, waits no longer. */
+  /** Stops counting a message or a piece. */
   remove(session: Session, tenant: number, bytes: number, isLast: boolean): void {
     const share = this.of(session, tenant);
     share.bytes -= isLast ? BOOKKEEPING_BYTES + bytes : bytes;
@@ -56,7 +60,9 @@ export class Shares {
     this.#turn.inform(tenant, { type: "sessionFree", peer: session.peer });
   }
 
-  /** The peer has this piece; or, if it has no sessions, its link has. */
+  /**
+   * The peer has acknowledged this piece. For a peer of 9fb040c, it was only written to the link.
+   */
   settle(session: Session, { tenant, ticket, bytes, isLast }: SentPiece): void {
     if (bytes.length > 0) return this.remove(session, tenant, bytes.length, isLast);
     const { peer, isOld } = session;

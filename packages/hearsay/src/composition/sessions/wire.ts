@@ -37,7 +37,7 @@ export const DROPPED = 4;
 
 export const SESSION_HEADER_BYTES = 18;
 export const PIECE_HEADER_BYTES = 8;
-/** The same with the longest header of a relay before it. */
+/** Bytes of a session's header, with the longest header of a relay: 3 bytes and a name. */
 export const MAX_HEADER_BYTES: number = SESSION_HEADER_BYTES + 3 + 255;
 
 const CONTINUES = 0x8000_0000;
@@ -118,7 +118,7 @@ export function readPieces(frame: Uint8Array): Piece[] {
   return pieces;
 }
 
-/** The count nearest to `near` that has these 32 bits. */
+/** Undoes the 32-bit wrap-around: the count nearest to `near` with these low bits. */
 export function unwrap(wrapped: number, near: number): number {
   return near + ((wrapped - near) | 0);
 }
