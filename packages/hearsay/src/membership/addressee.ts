@@ -1,12 +1,11 @@
 /**
- * The receiver for which a packet with news is meant.
+ * The addressee message: it names the intended receiver of a packet with gossip.
  *
  *     datagram   08 6e 01 [to]        the first message of the packet, or the one behind its first
  *
- * An address is no identity: when a member has crashed, a node of another cluster may have its
- * address before other members notice. That node reads that the packet is for another receiver, and
- * ignores its news, which would connect the two clusters. Only nodes with the letter get this
- * message; others read their news as before.
+ * When a member has crashed, a node of another cluster may take its address before the others
+ * notice. That node sees that the packet is not for it, and ignores the gossip, which would merge
+ * the two clusters. Only nodes with the capability `ADDRESSED` get this message.
  * @module
  */
 import { channelMessage, uint32 } from "../codec/index.ts";
@@ -14,7 +13,7 @@ import type { WireMessage } from "../codec/index.ts";
 import { registeredChannel } from "../kernel/index.ts";
 import type { Channel } from "../kernel/index.ts";
 
-/** Nodes with this letter read the receiver of packets. */
+/** The capability to read addressee messages. */
 export const ADDRESSED: Channel = registeredChannel("addressed");
 
 export interface Addressee {

@@ -1,10 +1,10 @@
 /**
- * What the application asks of this node: to join, to leave, to carry other tags.
+ * The commands of membership, such as join, leave and set tags.
  *
  *     leave, setTags    announced ──▶ spent (sent as often as it may be) · no other member is alive · timeout
  *
- * News of this node has one place in the queue, its name: the latest replaces what was there, and
- * when it is sent, commands that waited for earlier news end as well.
+ * The gossip queue has one entry for this node, keyed by its name. A newer claim replaces it. When
+ * it is sent, all commands that wait for this or an earlier claim finish.
  * @module
  */
 import { assertNever, earlier, HearsayError, NO_CHANNELS, optionError } from "../kernel/index.ts";
@@ -37,6 +37,7 @@ import type { Tags } from "./tags.ts";
 
 /**
  * Running joins, and as many leaves and changes of tags. More are refused with `ERR_QUEUE_FULL`.
+ * Our choice: only a loop that does not await reaches it.
  */
 const MAX_WAITING_COMMANDS = 256;
 
@@ -154,7 +155,7 @@ export class Commands {
     if (key === this.#needs.local.member.name) this.#settleAll();
   }
 
-  /** The application knows that a member has left which this node considers dead. */
+  /** The application reports that a dead member has in fact left. */
   handleDeparted(name: string, now: Instant, prune = false): void {
     const { table, lost, gone, local } = this.#needs;
     const member = table.get(name);
@@ -163,7 +164,7 @@ export class Commands {
     if (prune && (member === undefined || member.state === "left")) gone.prune(name, member, now);
   }
 
-  /** Ends waits that have become pointless or too long. */
+  /** Finishes the waiting commands if they have timed out, or no other member is alive. */
   settle(now: Instant): void {
     if (!this.isWaiting) return;
     const { table } = this.#needs;
@@ -233,8 +234,8 @@ export class Commands {
   }
 
   /**
-   * A leave in the name of the member, as memberlist's nodes understand it: those that consider it
-   * suspect or alive then list it as left. hearsay nodes do so even if they consider it dead.
+   * Sends a leave on behalf of the member. memberlist's nodes then list it as left if they consider
+   * it suspect or alive; hearsay nodes also if they consider it dead.
    */
   #forceLeave(id: number, name: string, now: Instant): void {
     this.#refuseAfterLeave("forceLeave");

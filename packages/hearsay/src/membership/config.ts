@@ -1,9 +1,8 @@
 /**
  * Options of membership, and presets for common situations.
  *
- * Two halves that are never mixed: `ClusterOptions` must be the same on every node, because a node
- * that waits for less than the others accuses them; `NodeOptions` are limits that each node sets
- * for itself.
+ * `ClusterOptions` must be the same on every node, because a node with shorter timeouts accuses the
+ * others. `MembershipNodeOptions` are limits that each node sets for itself.
  *
  * The presets are memberlist's own for a local network, the internet and one machine, so that a
  * node behaves like Go peers; only `local` sends news as often as the others (docs/decisions/0008).
@@ -63,7 +62,7 @@ export interface ClusterOptions {
   readonly deadNodeReclaimMs: number;
 }
 
-/** Values that each node may choose for itself: bounds on its memory, its work and its patience. */
+/** Limits on memory, work and time that each node may choose for itself. */
 export interface MembershipNodeOptions {
   /**
    * Members in the list, this node included. More are refused (`tooManyMembers`). 1..1,048,576.
@@ -128,12 +127,17 @@ export interface MembershipConfig
 /** A situation with known good values. */
 export type MembershipPreset = "lan" | "wan" | "local" | "tiny";
 
-/** What an application may say; everything it leaves out comes from the preset. */
+/** Options as an application gives them. The preset supplies the rest. */
 export interface MembershipOptions extends Partial<MembershipConfig> {
   /** The preset to which the other options are changes. @default "lan" */
   readonly preset?: MembershipPreset;
 }
 
+// From `probeIntervalMs` to `deadNodeReclaimMs`: memberlist's `DefaultLANConfig`. `streamTimeoutMs`
+// is its `TCPTimeout`, `maxStateBytes` its `maxDecompressedBytes`, and `maxInboundExchanges` what
+// its `maxPushPullRequests` (128) admits. `leaveTimeoutMs` and `updateTimeoutMs` are Serf's
+// `BroadcastTimeout`. `maxInboundBytes` holds two of the largest states. The other limits are our
+// choice: higher ones allow more at once, and take more memory.
 const LAN: MembershipConfig = {
   ...LIFEGUARD,
   ...HEALING,
@@ -164,6 +168,8 @@ const LAN: MembershipConfig = {
   probeEvents: false,
 };
 
+// memberlist's `DefaultWANConfig`. `reconnectIntervalMs` is Serf's `ReconnectInterval`.
+// `lateWakeUpMs` is our choice: see its documentation.
 const WAN: MembershipConfig = {
   ...LAN,
   probeIntervalMs: 5000,
@@ -178,6 +184,8 @@ const WAN: MembershipConfig = {
   streamTimeoutMs: 30_000,
 };
 
+// memberlist's `DefaultLocalConfig`, without its `RetransmitMult` of 2 (decision 0008). Our choice:
+// `lateWakeUpMs` is half the probe timeout, and `reconnectIntervalMs` half that of `lan`.
 const LOCAL: MembershipConfig = {
   ...LAN,
   probeTimeoutMs: 200,
@@ -191,6 +199,7 @@ const LOCAL: MembershipConfig = {
   streamTimeoutMs: 1000,
 };
 
+// Our choice: so small that tests reach every limit.
 const TINY: MembershipConfig = {
   ...LOCAL,
   probeIntervalMs: 100,
@@ -230,7 +239,7 @@ const TINY: MembershipConfig = {
   updateTimeoutMs: 200,
 };
 
-/** The presets whole, to read and to compare with. */
+/** All values of each preset. */
 export const MEMBERSHIP_PRESETS: Readonly<Record<MembershipPreset, MembershipConfig>> = {
   lan: LAN,
   wan: WAN,
@@ -257,7 +266,10 @@ const SWITCHES: Readonly<Record<Switch, true>> = {
   probeEvents: true,
 };
 
-/** Whole numbers, each with its least and greatest value. */
+/**
+ * Minimum and maximum of each integer option. Our choice: wide, to catch only wrong units and
+ * typos.
+ */
 const RANGES: Readonly<Record<NumericOption, readonly [least: number, most: number]>> = {
   probeIntervalMs: [1, 3_600_000],
   probeTimeoutMs: [1, 3_600_000],
@@ -327,8 +339,5 @@ export function resolveMembershipConfig(options: MembershipOptions = {}): Member
   return Object.freeze(config);
 }
 
-/**
- * A resolved configuration is not resolved again: the nodes of a world share one, which stays in
- * the caches.
- */
+/** Resolved configurations are reused, so the nodes of a simulation share one object. */
 const RESOLVED = /* @__PURE__ */ new WeakSet<MembershipOptions>();

@@ -1,5 +1,5 @@
 /**
- * The call of `Membership.handle` that is under way: its arguments, for the parts that send.
+ * The arguments of the running call of `Membership.handle`, for the parts that send.
  * @module
  */
 import { NEVER } from "../kernel/index.ts";
@@ -7,11 +7,15 @@ import type { Instant, Rng, TenantEffects } from "../kernel/index.ts";
 import type { MembershipMessage } from "./wire.ts";
 
 export class CurrentCall {
-  // A number from the first on: a field that was ever anything else gets a box of its own at each call.
+  // Initialised with a number: V8 would box the value at each call if the field had ever held
+  // another type.
   now: Instant = NEVER;
   rng!: Rng;
   effects!: TenantEffects<MembershipMessage>;
-  /** Whether every member has been sent news of ourselves during this call, instead of by gossip. */
+  /**
+   * Whether this call has sent a claim about this node directly to every member, instead of by
+   * gossip.
+   */
   hasToldOfSelf = false;
 
   begin(now: Instant, rng: Rng, effects: TenantEffects<MembershipMessage>): void {

@@ -16,7 +16,7 @@ interface MemberEventOf<Type extends string> {
   readonly type: Type;
   /** The member after the event. */
   readonly member: MemberView;
-  /** Set where it is this node itself: its own start is a `join`, too. */
+  /** Set if the member is this node. Its own start is a `join`, too. */
   readonly isSelf?: true;
   readonly reason: Reason;
   /** On the host's monotonic clock. */
@@ -52,9 +52,9 @@ export interface ConflictEvent extends MemberEventOf<"conflict"> {
 export interface ProbedEvent {
   readonly type: "probed";
   readonly member: MemberView;
-  /** From our ping to its ack. */
+  /** From the ping to its ack. */
   readonly rttMs: number;
-  /** What its application has put on its acks; `undefined` for nothing. */
+  /** The member's ack payload, if it has one. */
   readonly payload: Uint8Array | undefined;
   /** On the host's monotonic clock. */
   readonly at: Instant;
@@ -76,35 +76,35 @@ export type MembershipCommand =
   /** Exchanges the whole state with the nodes at these addresses. Outcome: `joined`. */
   | { readonly type: "join"; readonly id: number; readonly addresses: readonly Address[] }
   /**
-   * The present addresses of the seeds: some that are no members are asked for their state. No
+   * The current addresses of the seeds. The node exchanges state with some that are not members. No
    * outcome.
    */
   | { readonly type: "askSeeds"; readonly addresses: readonly Address[] }
-  /** Says goodbye, once and for all: a node that comes back is a new machine. Outcome: `leaveDone`. */
+  /** Leaves the cluster for good: to come back, make a new machine. Outcome: `leaveDone`. */
   | { readonly type: "leave"; readonly id: number }
   /**
-   * Declares a suspect or dead member gone for good: all hold it for left and ask for it no more. It comes
-   * back as any that has left does, if it lives after all. Outcome: `forcedOut`.
+   * Marks a suspect or dead member as left, so all stop trying to reach it. If it lives, it can
+   * rejoin. Outcome: `forcedOut`.
    */
   | { readonly type: "forceLeave"; readonly id: number; readonly name: string }
-  /** Tries what gets through to a member, and which way. Outcome: `pathTried`. */
+  /** Tests which packets and streams reach a member. Outcome: `pathTried`. */
   | {
       readonly type: "tryPath";
       readonly id: number;
       readonly name: string;
-      /** Large pings are so many bytes smaller than they may be. @default 26 */
+      /** Bytes by which large pings stay below the largest packet. @default 26 */
       readonly lessBytes?: number;
     }
   /** Pings a member once, now. Outcome: `pinged`. */
   | { readonly type: "ping"; readonly id: number; readonly name: string }
   /**
-   * What rides on our acks to the pings of members from now on, at most `MAX_OWN_ACK_PAYLOAD_BYTES`: more
-   * is a counted drop and changes nothing. The bytes are the tenant's from here on. No outcome.
+   * Sets the payload of acks to members. More than `MAX_OWN_ACK_PAYLOAD_BYTES` is dropped and
+   * counted. Do not change the bytes afterwards. No outcome.
    */
   | { readonly type: "setAckPayload"; readonly payload: Uint8Array | undefined }
   /** This node knows its cluster now. No outcome. @internal */
   | { readonly type: "formed" }
-  /** Replaces our own tags. Outcome: `tagsSet`. */
+  /** Replaces this node's tags. Outcome: `tagsSet`. */
   | { readonly type: "setTags"; readonly id: number; readonly tags: Tags };
 
 /** Why an address was not joined. */
@@ -115,7 +115,7 @@ export type JoinFailure =
   | "timedOut"
   | "overLimit"
   | "stopped"
-  /** What the peer says could not be opened: its label, keys or encryption differ from ours. */
+  /** The peer's label, keys or encryption differ from this node's. */
   | "undecryptable"
   /** The peer ended the stream before its state was whole. */
   | "closed"
@@ -125,9 +125,9 @@ export type JoinFailure =
   | "malformed"
   /** The node there belongs to another cluster. */
   | "otherCluster"
-  /** The versions of the two clusters do not go together. */
+  /** The versions of the two clusters are incompatible. */
   | "incompatible"
-  /** Our own application has turned the other cluster away. */
+  /** This node's `admitMerge` has refused the other cluster. */
   | "vetoed";
 
 /** An address that could not be joined, and why. */

@@ -1,5 +1,5 @@
 /**
- * Everything that a node can say of why a member is what it is.
+ * Collects all that a node knows about why a member has its state.
  * @module
  */
 import { later } from "../kernel/index.ts";
@@ -22,27 +22,27 @@ export interface RunningSuspicion {
   readonly confirmedBy: readonly string[];
   /** Confirmations that shrink it to its shortest. */
   readonly confirmationsNeeded: number;
-  /** When the member is declared dead, unless it refutes, is confirmed, or we are late. */
+  /** When the member is declared dead, unless it refutes or the timeout changes. */
   readonly deadline: Instant;
-  /** Time added because we were late ourselves. */
+  /** Time added because this node was late itself. */
   readonly excusedMs: number;
 }
 
-/** Plain data; `explainInWords` makes sentences of it. */
+/** Plain data; `explainInWords` turns it into sentences. */
 export interface Explanation {
   readonly name: string;
-  /** The node that explains: "we" in its sentences. */
+  /** The node that explains. */
   readonly observer: string;
   /** The row, unless it is forgotten. */
   readonly member: MemberView | undefined;
   /** Its latest changes, oldest first. */
   readonly history: readonly HistoryEntry[];
   readonly suspicion: RunningSuspicion | undefined;
-  /** Asked for now and then, because it died and may come back. */
+  /** Set if it is dead and the node still tries to reach it. */
   readonly lost: LostMember | undefined;
-  /** Claims up to this incarnation wake it no more. */
+  /** Claims up to this incarnation are ignored. */
   readonly forgottenUpTo: Incarnation | undefined;
-  /** How slow we take ourselves to be; 0 is not at all. */
+  /** Lifeguard's local health score; 0 is healthy. */
   readonly localHealth: number;
 }
 

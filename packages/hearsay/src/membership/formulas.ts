@@ -16,8 +16,8 @@ export function suspicionTimeout(mult: number, n: number, intervalMs: number): n
 }
 
 /**
- * What a suspicion that shrinks has left of its time after `confirmations` of `needed`: all of it at first,
- * the least of it when all have come, and in between the logarithm of their number's share.
+ * The suspicion timeout after `confirmations` of `needed`. It falls logarithmically from `maxMs` to
+ * `minMs`.
  * @see Lifeguard §III.B
  */
 export function shrunkTimeout(
@@ -28,7 +28,7 @@ export function shrunkTimeout(
 ): number {
   if (confirmations >= needed) return minMs;
   const share = logarithm(confirmations + 1) / logarithm(needed + 1);
-  // Go's last bit may miss a whole millisecond from either side; a millionth of one decides for it.
+  // Rounding can put an exact millisecond just below its value, so a millionth is added.
   const ms = Math.floor(maxMs - share * (maxMs - minMs) + 1e-6);
   return Math.max(minMs, ms);
 }
@@ -42,7 +42,7 @@ export function suspicionScale(n: number): number {
     thousands += 1000;
   }
   if (n <= power) return thousands;
-  // The last step that n / power reaches.
+  // Binary search for the last step that n / power reaches.
   let low = 0;
   let high = STEPS.length;
   while (high - low > 1) {
@@ -53,7 +53,10 @@ export function suspicionScale(n: number): number {
   return thousands + low;
 }
 
-/** `1` up to 32 members, then one more with each doubling: the factor on the push/pull interval. */
+/**
+ * The factor on the push/pull interval: 1 up to 32 members (memberlist's `pushPullScaleThreshold`),
+ * then one more with each doubling.
+ */
 export function pushPullScale(n: number): number {
   let scale = 1;
   for (let limit = 32; n > limit; limit *= 2) scale++;

@@ -64,7 +64,11 @@ export interface HealingOptions {
   readonly conflictIntervalMs: number;
 }
 
-/** For a local network. */
+/**
+ * Defaults for a local network. `goneMs` is Serf's `TombstoneTimeout`, and `reconnectTimeoutMs` its
+ * `ReconnectTimeout`. The rest is our choice: shorter intervals heal sooner but send more, and
+ * higher limits remember more but take more memory.
+ */
 export const HEALING: HealingOptions = {
   maxForgotten: 16_384,
   forgottenMs: 86_400_000,

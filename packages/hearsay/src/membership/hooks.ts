@@ -1,5 +1,5 @@
 /**
- * Hooks with which an application decides who becomes a member.
+ * Hooks with which an application decides which nodes become members.
  *
  * The machine calls them synchronously, and their answers are part of its behaviour: an answer must
  * depend on the arguments alone, be quick, and not throw. With a hook that uses the clock or a

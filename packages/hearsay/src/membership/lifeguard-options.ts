@@ -2,8 +2,8 @@
  * Options of Lifeguard and of plain SWIM's parts: each part has a switch, because papers and users
  * compare them.
  *
- * All off is plain SWIM on memberlist's wire. Nodes with different switches understand each other, but
- * a cluster is as patient as its least patient member.
+ * With all switches off, it is plain SWIM on memberlist's wire. Nodes with different switches work
+ * together, but the node with the shortest timeouts decides when a member is dead.
  * @see docs/protocols/lifeguard.md, switches
  * @module
  */
@@ -59,7 +59,10 @@ export interface LifeguardOptions {
   readonly piggyback: boolean;
 }
 
-/** Lifeguard whole, for a local network. */
+/**
+ * All of Lifeguard, for a local network. 8 and 6 are memberlist's `AwarenessMaxMultiplier` and
+ * `SuspicionMaxTimeoutMult`. `lateWakeUpMs` is our choice: half the probe timeout.
+ */
 export const LIFEGUARD: LifeguardOptions = {
   awarenessMaxMultiplier: 8,
   awarenessScalesTimeout: true,

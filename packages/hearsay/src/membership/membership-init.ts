@@ -1,5 +1,5 @@
 /**
- * What a membership is made of.
+ * Options of the constructor of `Membership`.
  * @module
  */
 import type { Address, Incarnation, Instant, Peers } from "../kernel/index.ts";
@@ -11,7 +11,7 @@ import type { ApplicationVersions } from "./versions.ts";
 export interface MembershipInit extends MembershipHooks {
   /** Unique in the cluster, 1 to 128 bytes. */
   readonly name: string;
-  /** Where others reach us. */
+  /** The address at which others reach this node. */
   readonly address: Address;
   readonly peers: Peers;
   /** Metadata for other members; without the capability tag, 512 bytes encoded. @default none */
@@ -21,24 +21,32 @@ export interface MembershipInit extends MembershipHooks {
   /** @default memberlist's local network */
   readonly config?: MembershipOptions;
   /**
-   * Wall-clock seconds at boot: then whatever an earlier run has left behind in the heads of others is
-   * older. 1..2**32-1.
+   * Wall-clock seconds at boot, so that it exceeds the incarnation of an earlier run. 1..2**32-1.
    */
   readonly firstIncarnation: Incarnation;
   readonly now: Instant;
   /** @default a Serf agent's: 2 to 5, 4 */
   readonly applicationVersions?: ApplicationVersions | undefined;
-  /** The latest version of memberlist's protocol that we say we understand: less among simulated peers. @default 5 */
+  /** The highest version of memberlist's protocol that this node announces. @default 5 */
   readonly protocol?: number | undefined;
-  /** Bytes that messages may have in one packet: a trial sends one that is as large. @default 1384 */
+  /** Bytes of messages in one packet: the size that `tryPath` tests. @default 1384 */
   readonly packetBytes?: number | undefined;
   /** Whether the host answers `seedsWanted` with `askSeeds`. @default false */
   readonly hasSeeds?: boolean;
-  /** Whether the node tells others that it does not know its cluster, until the command `formed`. @default false @internal */
+  /**
+   * Whether the node announces that it has not found its cluster, until the command `formed`.
+   * @default false @internal
+   */
   readonly isForming?: boolean | undefined;
-  /** What the application puts into each state that we send: Serf's clocks and recent events. @default nothing */
+  /**
+   * The user state of each state exchange, such as Serf's clocks and recent events.
+   * @default nothing
+   */
   readonly applicationState?: (() => Uint8Array | undefined) | undefined;
-  /** What acks to members carry while `setAckPayload` has set nothing: Serf's coordinates. @default nothing */
+  /**
+   * The payload of acks until `setAckPayload` sets one, such as Serf's coordinates.
+   * @default nothing
+   */
   readonly ackPayload?: (() => Uint8Array | undefined) | undefined;
   /** Whether a member may live at an address. @default anywhere */
   readonly allows?: ((address: Address) => boolean) | undefined;

@@ -7,9 +7,9 @@
  *     AliveClaims, DeathClaims, Suspicions, …      NewsSender        claims/
  *     PushPull, Joins, Healer                      StateExchanges    exchange/
  *
- * A part knows members and times, and asks for effects. The class beside it writes memberlist's messages, and reports results
- * to the part that they concern. A folder may use what stands in a folder above its own in this list, never below; what
- * has to go the other way is a function that is given here.
+ * A part has the rules and timers, and calls effects. The class beside it writes memberlist's
+ * messages, and reports results to the part. A folder may import only from the folders above it in
+ * this list. Calls in the other direction are callbacks, which this file supplies.
  * @module
  */
 import type { Address, ProbeSeq } from "../kernel/index.ts";
@@ -55,7 +55,7 @@ import { Ways } from "./probing/ways.ts";
 import type { MembershipParts } from "./saved-membership.ts";
 import { ownVersions } from "./versions.ts";
 
-/** Some parts keep nothing from one input to the next: they are only used. */
+/** All parts: those with state (`MembershipParts`), and the stateless ones. */
 export interface MadeParts extends MembershipParts {
   readonly config: MembershipConfig;
   readonly call: CurrentCall;
@@ -82,7 +82,7 @@ type Probes = Pick<
 > & { readonly ways: Ways };
 type Exchanging = Pick<MadeParts, "pushPull" | "joins" | "healer">;
 
-/** What an Ethernet packet has room for, with some to spare. */
+/** memberlist's `UDPBufferSize` of 1400, less 16 bytes of margin. */
 const DEFAULT_PACKET_BYTES = 1384;
 
 /** @throws HearsayError `ERR_OPTION`, `ERR_META_TOO_LARGE` */
@@ -102,8 +102,8 @@ export function makeParts(
   const exchanging = makeExchanging(init, config, members, ways, numbers);
   const { pushPull, joins, healer } = exchanging;
 
-  // Written out, here and below: V8 makes a slow dictionary of an object that is spread from
-  // several others. With a thousand nodes, that took a twentieth of all time.
+  // The fields are listed, here and below, because V8 makes a slow dictionary of an object that is
+  // spread from several others. With a thousand nodes, that took a twentieth of all time.
   const call = new CurrentCall();
   const pingSender = new PingSender(config, init.packetBytes ?? DEFAULT_PACKET_BYTES, {
     call,

@@ -4,13 +4,13 @@
  *     input                   part                           folder
  *     timer, ack, nack        Prober ── unreachable ──┐      probing/     does a member answer?
  *     ping, indirect ping     Responder, Relay        │
- *     suspect, dead           DeathClaims ◀───────────┘      claims/      what is said of members, and what we accept
+ *     suspect, dead           DeathClaims ◀───────────┘      claims/      which claims about members are accepted
  *     alive                   AliveClaims ◀─┐
  *     push/pull               PushPull ─────┘                exchange/    whole states: repair, joins, healing
  *                                                            members/     the table that all of them read
  *
- * This class hands each input to its part and shows one deadline. The rules are in the parts, which `membership-parts.ts`
- * makes and connects.
+ * This class has the queries, the fast path of an idle node, and the one deadline.
+ * `input-dispatch.ts` gives all other inputs to their parts, which have the rules.
  * @see SWIM (Das, Gupta, Motivala 2002); docs/protocols/swim.md
  * @module
  */
@@ -61,8 +61,12 @@ import { MEMBERSHIP_MESSAGES, MEMBERSHIP_STREAMS } from "./wire.ts";
 import type { Dead, MembershipMessage, Suspect } from "./wire.ts";
 import { channelsIn, FORMING } from "./tags.ts";
 
+/** The first probe number is below this. Our choice: numbers below 128 take one byte in msgpack. */
 const FIRST_SEQS = 32;
-/** Numbers begin again here: more bytes would travel with every probe, and so many are never under way. */
+/**
+ * Probe numbers wrap here. Our choice: larger ones take two more bytes, and so many probes never
+ * run at once.
+ */
 const LAST_SEQ = 0xffff;
 
 interface SavedMembership extends SavedParts {
@@ -88,7 +92,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
   readonly #ownName: string;
   readonly #ownMark: number;
   readonly #parts: MadeParts;
-  // What each input needs has a field of its own.
+  // The fast path has its parts in fields, which saves a lookup.
   readonly #call: CurrentCall;
   readonly #table: MemberTable;
   readonly #prober: Prober;
@@ -97,9 +101,9 @@ export class Membership implements Tenant<Read, MembershipCommand> {
   readonly #pathTrials: PathTrials;
   readonly #selfDistrust: SelfDistrust;
   #seq = 0;
-  /** When `timeout` must next be delivered: the earliest of the parts, looked up once an input. */
+  /** When `timeout` must next be delivered: the earliest deadline of the parts. */
   deadline: Instant = NEVER;
-  /** The earliest of the parts but the prober. */
+  /** The earliest deadline of all parts except the prober. */
   #othersDeadline: Instant = NEVER;
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_META_TOO_LARGE` */
@@ -119,12 +123,12 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     this.#selfDistrust = parts.selfDistrust;
   }
 
-  /** Other bearers of a member's name that were met lately. */
+  /** Recent name conflicts. */
   conflicts(): readonly Conflict[] {
     return this.#parts.aliveClaims.conflicts();
   }
 
-  /** Whether we are reached by streams alone. */
+  /** Whether this node uses only streams, and no datagrams. */
   get streamsOnly(): boolean {
     return this.#peers.understands(this.#parts.local.member.peer, STREAMS_ONLY);
   }
@@ -138,22 +142,22 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     return this.#table;
   }
 
-  /** Ourselves as the others see us. */
+  /** This node, as the others see it. */
   get local(): MemberView {
     return viewOf(this.#parts.local.member);
   }
 
-  /** Our state alone, without a copy of all the rest. */
+  /** This node's state, without a copy of its row. */
   get state(): MemberState {
     return this.#parts.local.member.state;
   }
 
-  /** Our incarnation alone. */
+  /** This node's incarnation. */
   get incarnation(): Incarnation {
     return this.#parts.local.member.incarnation;
   }
 
-  /** How slow we take ourselves to be: 0 is not at all, `awarenessMaxMultiplier - 1` is the most. */
+  /** Lifeguard's local health score: from 0 (healthy) to `awarenessMaxMultiplier - 1`. */
   get localHealth(): number {
     return this.#parts.health.score;
   }
@@ -163,12 +167,12 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     return this.#responder.ackPayload !== undefined;
   }
 
-  /** Members known, ourselves and those lately gone included. */
+  /** Known members, with this node and the recently gone ones. */
   get memberCount(): number {
     return this.#table.known;
   }
 
-  /** Alive members, ourselves included until we leave. */
+  /** Alive members, with this node until it leaves. */
   get aliveCount(): number {
     return this.#table.size + (this.#parts.local.isLeaving ? 0 : 1);
   }
@@ -219,7 +223,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     return this.#parts.gone.all(now).sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** The state of the member with this name alone. */
+  /** The state of the member with this name. */
   stateOf(name: string): MemberState | undefined {
     return this.#table.get(name)?.state;
   }
@@ -230,12 +234,12 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     return member === undefined ? undefined : viewOf(member);
   }
 
-  /** The metadata of a member as it is kept: the same object until it changes. @internal */
+  /** The stored metadata of a member: the same object until it changes. @internal */
   metaOf(name: string): Uint8Array | undefined {
     return this.#table.get(name)?.meta;
   }
 
-  /** Why the member with this name is what it is, as far as we remember; `undefined` if we know nothing of it. */
+  /** Why a member has its state; `undefined` if nothing is known of it. */
   explain(name: string, now: Instant): Explanation | undefined {
     return explain(name, now, this.#parts);
   }
@@ -273,7 +277,10 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     this.deadline = this.#earliest();
   }
 
-  /** Handles nearly all inputs of a node at rest: an ack to its probe, a ping, the next probe. Returns whether this was one. */
+  /**
+   * Handles the inputs of an idle node: an ack to its probe, a ping, the next probe. Returns
+   * whether nothing is left to do.
+   */
   #handleAtRest(input: Input, now: Instant, rng: Rng): boolean {
     const isEarly = now < this.#othersDeadline;
     if (input.type === "timeout") {
@@ -291,7 +298,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     return isPing;
   }
 
-  /** A trial needs to know which datagrams arrive. */
+  /** Reports datagrams to the running path trials. */
   #listen(input: Input): void {
     if (input.type !== "message" || input.carrier !== "datagram") return;
     this.#pathTrials.hear(input.peer, this.#pingSender);
@@ -337,8 +344,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
   #start(channels: ChannelSet, now: Instant, rng: Rng): void {
     const { commands, gossiper, pushPull, healer, transitions, news } = this.#parts;
     commands.setChannels(channels);
-    // An ack that is on its way to an earlier run of this node should not find its number here. That run has
-    // most likely come further than this, and a small number is short in every probe.
+    // Random, so that a late ack to an earlier run is unlikely to match a probe of this one.
     this.#seq = rng.below(FIRST_SEQS);
     this.#prober.start(now, rng);
     gossiper.start(now, rng);
@@ -388,7 +394,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     if (seq !== NOBODYS_SEQ) effects.drop("lateAck");
   }
 
-  /** Members fill their acks with news. */
+  /** Pings a member, because it fills its ack with queued gossip. */
   #fetchNews({ peer, isStale }: Extract<NodeSignal, { type: "backlog" }>, now: Instant): void {
     const member = this.#table.byPeer(peer);
     if (member === undefined) return;
@@ -396,7 +402,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     else this.#pingSender.fetchNews(member);
   }
 
-  /** Whether this accuses us of what we have contradicted already. */
+  /** Whether this is an accusation that this node has already refuted. */
   #isTakenBack({ node, incarnation }: Suspect | Dead): boolean {
     const { member, isLeaving } = this.#parts.local;
     return node === member.name && incarnation < member.incarnation && !isLeaving;
@@ -407,7 +413,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     return earlier(this.#othersDeadline, this.#prober.deadline);
   }
 
-  /** Gives back the peers of members that have been forgotten. */
+  /** Moves forgotten members to the gone list and the tombstones, and releases their peers. */
   #releaseForgotten(now: Instant): void {
     const { forgotten, gone, news } = this.#parts;
     for (const member of this.#table.takeForgotten()) {

@@ -1,12 +1,12 @@
 /**
- * The parts of membership that wait for a time. A part with a deadline stands in both functions.
+ * The timers of membership's parts. A part with a deadline must be in both functions.
  * @module
  */
 import { earlier } from "../kernel/index.ts";
 import type { Instant, Rng } from "../kernel/index.ts";
 import type { MadeParts } from "./membership-parts.ts";
 
-/** When the first of them is due; the prober is not among them, because a node at rest asks it alone. */
+/** The earliest deadline, without the prober's, which the fast path reads separately. */
 export function earliestOf(parts: MadeParts): Instant {
   const { gossiper, relay, suspicions, pushPull, takeovers, healer, joins, pings } = parts;
   const { pathTrials, commands } = parts;
@@ -21,7 +21,7 @@ export function earliestOf(parts: MadeParts): Instant {
   return commands.isWaiting ? earlier(deadline, commands.deadline) : deadline;
 }
 
-/** Lets each do what is due. Commands are settled after every input. */
+/** Runs the timers that are due. Commands are settled after every input instead. */
 export function handleTimeouts(parts: MadeParts, now: Instant, rng: Rng): void {
   const { relay, prober, suspicions, takeovers, gossiper, pushPull, healer, joins, pings } = parts;
   const { pathTrials, responder, pingSender, news, exchanges } = parts;

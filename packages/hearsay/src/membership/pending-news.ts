@@ -23,13 +23,13 @@ export class PendingNews {
     return this.#ids.length;
   }
 
-  /** The command `id` waits from now on; earlier ones that still wait are done when it is. */
+  /** Adds a waiting command. All waiting commands share its new deadline. */
   await(id: number, timeoutMs: number, now: Instant): void {
     this.#ids.push(id);
     this.deadline = later(now, timeoutMs);
   }
 
-  /** Takes the commands that wait: they are done, one way or another. */
+  /** Removes and returns the waiting commands. */
   take(): readonly number[] {
     const ids = this.#ids;
     this.#ids = [];

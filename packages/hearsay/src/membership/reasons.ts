@@ -2,19 +2,18 @@
  * The reasons of a member's state: each change has the node that reported it, or what this node saw
  * itself.
  *
- * Later steps add to these records; nothing is taken away from them. `words.ts` makes sentences of
- * them.
+ * Later versions may add fields, but remove none. `descriptions.ts` turns reasons into sentences.
  * @module
  */
 import type { Address, Incarnation, Instant, ProbeSeq } from "../kernel/index.ts";
 import type { TcpPingResult } from "./probing/tcp-pinger.ts";
 
-/** The sender of a piece of news: neither its subject nor its origin. */
+/** The node that passed a claim to this one. It need not be the claim's subject or origin. */
 export interface Informant {
   readonly via: "gossip" | "pushPull";
   /** The source of the packet or stream; an address proves no identity. */
   readonly address: Address;
-  /** The member at that address, if we know one. */
+  /** The member at that address, if one is known. */
   readonly name: string | undefined;
 }
 
@@ -24,7 +23,7 @@ export type Reason =
   | { readonly type: "started" }
   /** The first claim of a member, or a higher incarnation of one that was gone. */
   | { readonly type: "heardAlive"; readonly from: Informant }
-  /** The member has taken back a suspicion of `was` by a higher incarnation. */
+  /** The member has refuted a suspicion of incarnation `was`. */
   | { readonly type: "refuted"; readonly was: Incarnation; readonly from: Informant }
   /**
    * This node has refuted a claim about itself: that it is suspect or dead, or something that it
@@ -33,7 +32,7 @@ export type Reason =
   | {
       readonly type: "refuting";
       readonly claim: "suspect" | "dead" | "alive";
-      /** The incarnation that it was said of. */
+      /** The incarnation in that claim. */
       readonly was: Incarnation;
       /** The origin, if the claim names it. */
       readonly by: string | undefined;
@@ -43,31 +42,31 @@ export type Reason =
   | { readonly type: "moved"; readonly previous: Address; readonly from: Informant }
   /** The member has changed its tags. */
   | { readonly type: "tagsChanged"; readonly from: Informant }
-  /** We have changed our own. */
+  /** This node has changed its tags. */
   | { readonly type: "tagsSet" }
-  /** Our own probe had no answer, nor had the members that we asked to try. */
+  /** This node's probe got no answer, directly or through relays. */
   | {
       readonly type: "probeFailed";
       readonly seq: ProbeSeq;
       readonly startedAt: Instant;
-      /** What it had for a direct ack, and for any. */
+      /** The timeout for a direct ack, and for the whole round. */
       readonly timeoutMs: number;
       readonly intervalMs: number;
       /** Names of the members asked. */
       readonly relays: readonly string[];
-      /** How many of them were to say that they had no answer either, and how many did. */
+      /** Nacks that were requested from the relays, and nacks that arrived. */
       readonly nacksExpected: number;
       readonly nacksReceived: number;
-      /** What became of the ping over a stream. */
+      /** The result of the TCP ping. */
       readonly tcp: TcpPingResult;
-      /** How slow we took ourselves to be when we asked; 0 is not at all. */
+      /** The local health score when the round began; 0 is healthy. */
       readonly localHealth: number;
-      /** Time added because we were late ourselves. */
+      /** Time added because this node was late itself. */
       readonly excusedMs: number;
     }
   /** Another node suspects it. */
   | { readonly type: "accused"; readonly by: string; readonly from: Informant }
-  /** A state exchange said so. A state of `dead` is only suspicion to us: the member may refute. */
+  /** A state exchange reported it. `dead` counts only as a suspicion, so the member may refute. */
   | {
       readonly type: "toldByState";
       readonly state: "suspect" | "dead";
@@ -83,14 +82,14 @@ export type Reason =
       readonly confirmedBy: readonly string[];
       readonly confirmationsNeeded: number;
       readonly timeoutMs: number;
-      /** Time added because we were late ourselves. */
+      /** Time added because this node was late itself. */
       readonly excusedMs: number;
     }
-  /** The suspicion of another node has ended. */
+  /** Another node has declared it dead. */
   | { readonly type: "declaredDead"; readonly by: string; readonly from: Informant }
-  /** It said goodbye. */
+  /** It has announced its leave. */
   | { readonly type: "left"; readonly from: Informant }
-  /** We said goodbye ourselves. */
+  /** This node leaves. */
   | { readonly type: "leaving" }
   /** An operator has declared it gone. */
   | { readonly type: "forcedOut" }

@@ -1,8 +1,8 @@
 /**
- * Membership as it is written out: each part saves itself, this puts them together.
+ * Saves and restores all parts of membership.
  *
- * Rows of members are objects that parts hold in common; written out, they are names, and found again in the table,
- * which is read back first.
+ * Parts share the rows of members. They save them as names, and look them up in the table, which is
+ * restored first.
  * @see kernel/saved.ts
  * @module
  */
@@ -32,7 +32,7 @@ import type { SavedSelfDistrust, SelfDistrust } from "./probing/self-distrust.ts
 import type { SavedTcpPinger, TcpPinger } from "./probing/tcp-pinger.ts";
 import type { SavedUdpWatch, UdpWatch } from "./probing/udp-watch.ts";
 
-/** Everything in membership that keeps anything from one input to the next. */
+/** The parts of membership that have state. */
 export interface MembershipParts {
   readonly table: MemberTable;
   readonly local: LocalMember;

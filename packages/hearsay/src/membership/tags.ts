@@ -26,8 +26,8 @@ import { MAX_META_RECEIVED_BYTES } from "./wire.ts";
 export type Tags = ReadonlyMap<string, string>;
 
 /**
- * Bytes of this node's tags and metadata, encoded, without the tag `hs`; memberlist's limit. More
- * are refused with `ERR_META_TOO_LARGE`.
+ * Bytes of this node's tags and metadata, encoded, without the tag `hs`: memberlist's
+ * `MetaMaxSize`. More are refused with `ERR_META_TOO_LARGE`.
  */
 export const MAX_META_BYTES = 512;
 
@@ -40,13 +40,17 @@ export const FORMING: ChannelSet = /* @__PURE__ */ channelBit(IS_FORMING);
 /** Key of the tag that names the member's cluster. */
 export const CLUSTER_TAG = "hc";
 
+// Our choice: an eighth of `MAX_META_BYTES`, which it shares with the tags.
 /** Bytes of the name of a cluster in UTF-8. */
 export const MAX_CLUSTER_BYTES = 64;
 
-/** Key that a legacy role is found under. */
+/** The tag under which Serf shows metadata that is a bare role. */
 const ROLE_TAG = "role";
 
-/** Distinguishes a map of tags from a legacy role: no UTF-8 text starts with it. */
+/**
+ * Serf's `tagMagicByte`. It distinguishes a map of tags from a bare role: no UTF-8 text starts with
+ * it.
+ */
 const TAGS_BYTE = 0xff;
 
 /** Tags of a member. Each has at least two bytes. */
@@ -59,7 +63,8 @@ const TAGS: Field<Tags> = textMap(MAX_TAGS, MAX_META_RECEIVED_BYTES);
  * @throws HearsayError `ERR_META_TOO_LARGE` beyond `MAX_META_BYTES`
  */
 export function encodeTags(tags: Tags): Uint8Array {
-  // All tags that fit in Serf fit here. memberlist holds only its own node to the limit.
+  // The tag `hs` does not count, so all tags that fit in Serf fit here. memberlist checks the limit
+  // only for its own node.
   const size = 1 + TAGS.sizeOf(new Map([...tags].filter(([key]) => key !== CAPABILITY_TAG)));
   if (size > MAX_META_BYTES) {
     const expected = `tags of at most ${MAX_META_BYTES} bytes encoded`;
@@ -77,9 +82,8 @@ export function encodeTags(tags: Tags): Uint8Array {
 }
 
 /**
- * The tags in `meta`. Like Serf, takes metadata without the leading 0xFF for a role, no metadata for an
- * empty one.
- * @throws DecodeError for metadata of another application; the member itself is none the worse for it
+ * The tags in `meta`. As in Serf, metadata without the leading 0xFF is the tag `role`.
+ * @throws DecodeError for metadata in another format
  */
 export function decodeTags(meta: Uint8Array | undefined): Tags {
   if (meta === undefined || meta[0] !== TAGS_BYTE) {
@@ -88,18 +92,18 @@ export function decodeTags(meta: Uint8Array | undefined): Tags {
   return TAGS.read(new Reader(meta, 1));
 }
 
-/** The channels that a member's metadata says it reads; none in metadata that is not ours to read. */
+/** The channels that a member's metadata announces; none if it has another format. */
 export function channelsIn(meta: Uint8Array | undefined): ChannelSet {
   const letters = ownTag(meta, CAPABILITY_TAG);
   return letters === undefined ? NO_CHANNELS : parseChannels(letters);
 }
 
-/** The name of the cluster that a member says it belongs to, if it says one. */
+/** The cluster name in a member's metadata, if there is one. */
 export function clusterIn(meta: Uint8Array | undefined): string | undefined {
   return ownTag(meta, CLUSTER_TAG);
 }
 
-/** `undefined` in metadata that is not ours to read. */
+/** `undefined` if the metadata has another format. */
 function ownTag(meta: Uint8Array | undefined, key: string): string | undefined {
   if (meta === undefined || meta[0] !== TAGS_BYTE) return undefined;
   try {

@@ -2,7 +2,7 @@
  * Version vectors: the versions of memberlist's protocol, and of its application, that a member
  * supports.
  *
- *     01 05 02 │ 02 05 04      least, most and current protocol │ the same of the application (Serf's)
+ *     01 05 02 │ 02 05 04      minimum, maximum and current protocol │ the same of the application (Serf's)
  *
  * hearsay sends those of a Serf agent, so that no peer considers it outdated. It uses version 4 of
  * Serf, not 5: agents up to 0.8.0 do not know 5, and would refuse it. A peer's features depend on
@@ -14,7 +14,10 @@ import { checkInteger } from "../kernel/index.ts";
 import { equalBytes } from "./members/member.ts";
 import { VERSION_BYTES } from "./wire.ts";
 
-/** What we say of ourselves. */
+/**
+ * memberlist's `ProtocolVersionMin`, `ProtocolVersionMax` and `ProtocolVersion2Compatible`; then
+ * Serf's minimum, maximum and default.
+ */
 export const OWN_VERSIONS: Uint8Array = /* @__PURE__ */ Uint8Array.of(1, 5, 2, 2, 5, 4);
 
 /**
@@ -34,12 +37,12 @@ export function areSerfs(application: ApplicationVersions | undefined): boolean 
   return application === undefined || (application.least === least && application.most === most);
 }
 
-/** The latest version of memberlist's protocol that there is, and that we understand. */
+/** The latest version of memberlist's protocol: its `ProtocolVersionMax`. */
 export const LATEST_PROTOCOL = 5;
 
 /**
  * The vector of a node whose application has these versions; by default a Serf agent's.
- * @param protocol the latest version of memberlist's protocol that we say we understand
+ * @param protocol the highest version of memberlist's protocol to announce
  */
 export function ownVersions(
   application: ApplicationVersions | undefined,
@@ -59,13 +62,14 @@ export function ownVersions(
   return Uint8Array.of(...OWN_VERSIONS.subarray(0, APPLICATION), least, most, current);
 }
 
-/** The place of each version in the vector. */
+/** The index of each version in the vector. */
 const LEAST = 0;
 const MOST = 1;
 const CURRENT = 2;
-/** How much further on the application's versions are. */
+/** Offset of the application's versions. */
 const APPLICATION = 3;
 
+// The protocol versions that introduced these features; memberlist compares `PMax` with them.
 const KNOWS_TCP_PINGS = 3;
 const KNOWS_NACKS = 4;
 const KNOWS_CHECKSUMS = 5;
@@ -81,7 +85,7 @@ export function areSound(versions: Uint8Array): boolean {
   return least > 0 && most > 0 && least <= most;
 }
 
-/** The same vector, but for the most usual one always the same object: there is one in each row. */
+/** Returns `OWN_VERSIONS` for an equal vector, so that rows share one array. */
 export function sharedVersions(versions: Uint8Array): Uint8Array {
   return equalBytes(versions, OWN_VERSIONS) ? OWN_VERSIONS : versions;
 }
@@ -91,7 +95,7 @@ export function knowsTcpPings(versions: Uint8Array): boolean {
   return (versions[MOST] ?? 0) >= KNOWS_TCP_PINGS;
 }
 
-/** Whether a relay with these versions answers "no answer". */
+/** Whether a relay with these versions sends nacks. */
 export function knowsNacks(versions: Uint8Array): boolean {
   return (versions[MOST] ?? 0) >= KNOWS_NACKS;
 }

@@ -29,6 +29,8 @@ import type { Field, WireMessage } from "../codec/index.ts";
 import { MAX_NAME_BYTES } from "../kernel/index.ts";
 import type { Incarnation, Message, MessageType, ProbeSeq } from "../kernel/index.ts";
 
+// Our choice, here and for the next three: a few times what peers send, which bounds the memory of
+// hostile input.
 /** Bytes of received metadata. Senders have 512, but Go's receivers accept any length. */
 export const MAX_META_RECEIVED_BYTES = 2048;
 
@@ -44,15 +46,15 @@ export const MAX_OWN_ACK_PAYLOAD_BYTES = 512;
 /** Bytes of the text of a received error reply. */
 export const MAX_ERROR_BYTES = 1024;
 
-/** Members in one push/pull; memberlist's own limit. */
+/** Members in one push/pull: memberlist's `maxPushStateNodes`. */
 export const MAX_PUSH_PULL_NODES = 1_048_576;
 
-/** Bytes of user state in one push/pull; memberlist's own limit. */
+/** Bytes of user state in one push/pull: memberlist's `maxPushStateBytes`. */
 export const MAX_USER_STATE_BYTES: number = 20 * 1024 * 1024;
 
 /**
- * Length of the version vector: PMin, PMax, PCur, DMin, DMax, DCur. One to five bytes crash old peers, so
- * they are refused and never passed on; none at all is read as none.
+ * Length of the version vector: PMin, PMax, PCur, DMin, DMax, DCur. One to five bytes crash
+ * memberlist 0.2.2, so they are refused. An empty vector is read.
  */
 export const VERSION_BYTES = 6;
 
@@ -71,7 +73,7 @@ export interface Ping extends Message {
   readonly sourceNode: string;
 }
 
-/** Please ping `node` for me. */
+/** Asks the receiver to ping `node` for the sender. */
 export interface IndirectPing extends Message {
   readonly type: "indirectPing";
   readonly seq: ProbeSeq;
@@ -128,7 +130,7 @@ export interface Alive extends Message {
   readonly port: number;
   /** `undefined` is Go's nil. */
   readonly meta: Uint8Array | undefined;
-  /** Six bytes, or none from a peer that says nothing of its versions. */
+  /** Six bytes, or none if the peer sends no versions. */
   readonly versions: Uint8Array;
 }
 
@@ -145,7 +147,7 @@ export type MembershipMessage = Ping | IndirectPing | Ack | Nack | Suspect | Dea
 export interface PushPullHeader {
   readonly nodes: number;
   readonly userStateBytes: number;
-  /** Whether the dialer joins, rather than compares notes. */
+  /** Whether this is a join, and not a periodic exchange. */
   readonly join: boolean;
 }
 
@@ -158,9 +160,9 @@ export interface PushNodeState {
   /** `undefined` is Go's nil. */
   readonly meta: Uint8Array | undefined;
   readonly incarnation: Incarnation;
-  /** One of `NODE_STATE`, or what versions to come will add. */
+  /** One of `NODE_STATE`, or a value of a later version. */
   readonly state: number;
-  /** Six bytes, or none from a peer that says nothing of its versions. */
+  /** Six bytes, or none if the peer sends no versions. */
   readonly versions: Uint8Array;
 }
 
@@ -244,7 +246,7 @@ export const ALIVE: WireMessage<Alive> = memberlistMessage<Alive>(TYPE_BYTE.aliv
   versions: named("Vsn", optionalFixedBytes(VERSION_BYTES)),
 });
 
-/** Sent on streams alone, so it is none of `MEMBERSHIP_MESSAGES`. */
+/** Sent only on streams, so it is not in `MEMBERSHIP_MESSAGES`. */
 export const ERROR_REPLY: WireMessage<ErrorReply> = memberlistMessage<ErrorReply>(
   TYPE_BYTE.err,
   "err",
@@ -282,16 +284,17 @@ export const PUSH_NODE_STATE: Field<PushNodeState> = struct<PushNodeState>({
   versions: named("Vsn", optionalFixedBytes(VERSION_BYTES)),
 });
 
+// Our choice: twice `MAX_META_RECEIVED_BYTES`, the largest field.
 /** Bytes of a header or row on a stream, with room for fields of later versions. */
 export const MAX_STREAM_STRUCT_BYTES = 4096;
 
 /** First bytes of the streams that membership answers, once any compression has been taken off. */
 export const MEMBERSHIP_STREAMS: readonly number[] = [TYPE_BYTE.ping, TYPE_BYTE.pushPull];
 
-// A node at rest sends nothing but pings and acks. To count them by their tables was a twelfth of what that costs a
-// simulated node: each field is of another kind, and is found by a name that the compiler does not know.
+// An idle node sends only pings and acks, so their sizes are computed by hand. The generic tables
+// took a twelfth of a simulated node's time.
 
-/** Of a type byte and the header of a map. */
+/** Bytes of the type byte and the map header. */
 const HEAD_BYTES = 2;
 
 /** Bytes of a key: its name and a header. */
@@ -302,7 +305,7 @@ const PAYLOAD_KEY = 1 + "Payload".length;
 
 function sizeOfPing({ seq, node, sourceAddr, sourcePort, sourceNode }: Ping): number {
   let size = HEAD_BYTES + SEQ_KEY + SEQ.sizeOf(seq) + NODE_KEY + NAME.sizeOf(node);
-  // The names of all three are of one length.
+  // The three keys have the same length.
   if (sourceAddr.length > 0) size += SOURCE_KEY + SOURCE.sizeOf(sourceAddr);
   if (sourcePort !== 0) size += SOURCE_KEY + PORT.sizeOf(sourcePort);
   if (sourceNode !== "") size += SOURCE_KEY + NAME.sizeOf(sourceNode);

@@ -46,14 +46,14 @@ export function reasonWords(reason: Reason): string {
     case "nameTaken":
       return `another node uses its name (${source(reason.from)})`;
     default:
-      // A reason that a newer library knows and this one does not is still better than none.
+      // A reason of a newer library is shown by its type.
       return (reason as { type: string }).type;
   }
 }
 
 /**
- * What a node knows of a member, one sentence each: what it is, how it came to that, latest last, and what
- * will happen next. `now` is on the clock of the explanation's times.
+ * An explanation as sentences: the member's state, its history, and what happens next. `now` is on
+ * the same clock as the explanation.
  */
 export function explainInWords(explanation: Explanation, now: Instant): string[] {
   const { name, history, suspicion, localHealth } = explanation;
@@ -160,7 +160,7 @@ function confirmed(names: readonly string[]): string {
   return names.length === 0 ? "" : `, confirmed by ${names.join(", ")}`;
 }
 
-/** Where news comes from, as the end of a sentence. */
+/** The source of a claim, as the end of a sentence. */
 function by(from: Informant): string {
   return from.via === "gossip" ? `from ${nameOf(from)}` : `through a ${source(from)}`;
 }
@@ -171,7 +171,7 @@ function source(from: Informant): string {
     : `state exchange with ${nameOf(from)}`;
 }
 
-/** The opener of an exchange used a random port. */
+/** A dialed stream has a random source port, so only its host is shown. */
 function nameOf({ via, name, address }: Informant): string {
   return name ?? (via === "gossip" ? address : addressHost(address));
 }

@@ -4,11 +4,11 @@
  *     an unknown name             joins
  *     a higher incarnation        is news of the member: it refutes, has other tags, or comes back
  *     a known name elsewhere      has moved, or is a second node of this name: see `takeovers.ts`
- *     our own name                is refuted, unless it is what we have said
+ *     our own name                is refuted, unless this node has sent it
  *
- * Every accepted claim is passed on. A claim that changes nothing is dropped without a count: most
- * gossip arrives more than once. `death-claims.ts` has the claims against members, `transitions.ts`
- * what becomes of a member.
+ * Every accepted claim is gossiped on. A claim that changes nothing is not counted as a drop,
+ * because most gossip arrives more than once. `death-claims.ts` has the claims against members, and
+ * `transitions.ts` the changes of state.
  * @see SWIM §4.2; docs/protocols/swim.md, states
  * @module
  */
@@ -34,11 +34,14 @@ export type AliveClaimsConfig = Pick<
   "deadNodeReclaimMs" | "maxNameBytes" | "probeIntervalMs" | "conflictIntervalMs"
 >;
 
-/** Name conflicts reported in one `conflictIntervalMs`. `nameConflict` counts all. */
+/**
+ * Name conflicts reported in one `conflictIntervalMs`. `nameConflict` counts all. Our choice: it
+ * bounds memory and events.
+ */
 const MAX_CONFLICTS = 256;
 /**
  * Members informed in one `probeIntervalMs` that others consider them dead. The others are informed
- * later.
+ * later. Our choice: it limits the packets that stale or forged claims can cause.
  */
 const MAX_NOTICES = 16;
 
@@ -49,7 +52,7 @@ export interface AliveClaimsNeeds {
   readonly transitions: Transitions;
   readonly forgotten: Forgotten;
   readonly takeovers: Pick<Takeovers, "examine">;
-  /** Whether a member may live there. @default anywhere */
+  /** Decides whether a node may be a member. @default yes */
   readonly admit?: MembershipHooks["admit"];
   readonly admitMerge?: MembershipHooks["admitMerge"];
   readonly allows?: ((address: Address) => boolean) | undefined;
@@ -62,7 +65,7 @@ export interface AliveClaimsEffects extends TransitionsEffects, Pick<TakeoversEf
   tellAccused(address: Address, claim: Suspect): void;
 }
 
-/** Another bearer of a member's name. */
+/** A second node that uses a member's name. */
 export interface Conflict {
   readonly name: string;
   readonly claimed: Address;
@@ -141,8 +144,9 @@ export class AliveClaims {
   }
 
   /**
-   * What a member that we ask for the first time knows of us is of an earlier run. If that began in the same second, or our clock was
-   * set back since, it is contradicted, however true it sounds.
+   * Handles this node's own row in the first state that it receives, which is about an earlier run.
+   * If that run's incarnation is not lower (a restart within a second, or a clock that was set
+   * back), this node refutes it.
    */
   hearOfEarlierRun(
     incarnation: Incarnation,
@@ -155,7 +159,7 @@ export class AliveClaims {
     this.#transitions.refute("alive", incarnation, undefined, teller, now, effects);
   }
 
-  /** The notices of about the last `conflictIntervalMs`. */
+  /** The conflicts of about the last `conflictIntervalMs`. */
   conflicts(): readonly Conflict[] {
     return [...this.#conflicts.save()].map(([key, at]) => {
       const split = key.lastIndexOf(" ");
@@ -172,7 +176,7 @@ export class AliveClaims {
     this.#conflicts.restore(conflicts);
   }
 
-  /** Nearly always the one where we know the member to be: then no text is made. */
+  /** The claim's address. Usually it is the member's known one, so no string is built. */
   #addressIn({ addr, port }: Alive, member: Member | undefined): Address | undefined {
     if (member !== undefined && isNamed(this.#peers.partsOf(member.peer), addr, port)) {
       return member.address;
@@ -180,7 +184,9 @@ export class AliveClaims {
     return formatAddress(addr, port === 0 ? addressPort(this.#local.member.address) : port);
   }
 
-  /** It is known now whether the name is answered for where it was. */
+  /**
+   * A takeover was verified. `answered`: a node with this name has answered at the pinged address.
+   */
   handleExamined(
     takeover: Takeover,
     answered: boolean,
@@ -192,7 +198,7 @@ export class AliveClaims {
     if (member === undefined) return;
     if (answered) return this.#reportConflict(member, claimed, teller, now, effects);
     if (member === this.#local.member) {
-      // Our own past, from before our clock was set back.
+      // The claim is about an earlier run of this node, from before its clock was set back.
       if (claim.incarnation >= member.incarnation && !this.#local.isLeaving) {
         const was = claim.incarnation;
         this.#transitions.refute("alive", was, undefined, teller, now, effects);
@@ -211,7 +217,8 @@ export class AliveClaims {
     rng: Rng,
     effects: AliveClaimsEffects,
   ): void {
-    // memberlist keeps a useless dead record of a node that claims incarnation 0; we keep nothing.
+    // memberlist keeps a dead record of a node that claims incarnation 0. That has no use, so
+    // hearsay keeps none.
     if (claim.incarnation === 0) return effects.drop("zeroIncarnation");
     const { node: name } = claim;
     if (name === "" || utf8Size(name) > this.#config.maxNameBytes) return effects.drop("badName");
@@ -229,9 +236,9 @@ export class AliveClaims {
   }
 
   /**
-   * The member is gone, or a node that counts from the beginning has its name, as memberlist's do,
-   * at 1. It must learn what others claim about it, or its own claims stay ignored; then it uses a
-   * higher incarnation.
+   * The claim is about a gone member, and its incarnation is too low. It may be from a restarted
+   * node: memberlist's start at 1. That node gets a suspicion, so that it refutes with a higher
+   * incarnation.
    */
   #disbelieve(
     { node }: Alive,
@@ -244,7 +251,7 @@ export class AliveClaims {
     effects.tellAccused(address, this.#local.suspicionOf(node, last));
   }
 
-  /** Why this may be no member, as it is counted. */
+  /** The drop reason, if this node may not be a member. */
   #refusalOf(claim: Alive, address: Address): "otherCluster" | "vetoed" | undefined {
     const ours = this.#cluster;
     if (ours !== undefined && (clusterIn(claim.meta) ?? ours) !== ours) return "otherCluster";
@@ -252,7 +259,10 @@ export class AliveClaims {
     return this.#admit(candidateOf({ ...claim, name: claim.node }, address)) ? undefined : "vetoed";
   }
 
-  /** Clusters can meet by gossip, too: a stranger reports an unknown member. */
+  /**
+   * Applies `admitMerge` when a non-member gossips about an unknown member: clusters can merge that
+   * way, too.
+   */
   #admitsFrom(claim: Alive, address: Address, { via, address: from }: Teller): boolean {
     if (this.#admitMerge === undefined || via === "pushPull") return true;
     if (this.#table.at(from) !== undefined) return true;
@@ -260,9 +270,8 @@ export class AliveClaims {
   }
 
   /**
-   * Whether another address may take the name without a check; never called for this node while it
-   * leaves. An incarnation no newer than the end may be old gossip about a member that lived there,
-   * and revives no member.
+   * Whether another address may take the name without a ping. It needs a higher incarnation,
+   * because stale gossip must not revive a member.
    */
   #mayMove(member: Member, { incarnation }: Alive, now: Instant): boolean {
     const { deadNodeReclaimMs } = this.#config;
@@ -273,8 +282,8 @@ export class AliveClaims {
   }
 
   /**
-   * Older news than what we know proves nothing: a member that has moved is spoken of at its old address
-   * for a while. Newer news is a restart elsewhere or a second bearer of the name, and is looked into.
+   * A claim with an old incarnation proves nothing: gossip has a moved member's old address for a
+   * while. A higher incarnation means a restart elsewhere or a name conflict, and is verified.
    */
   #hearOfOtherAddress(
     member: Member,
@@ -306,7 +315,7 @@ export class AliveClaims {
     }
   }
 
-  /** Two nodes answer to one name: reported from time to time, and stops neither of them. */
+  /** Reports a name conflict, once an interval. Both nodes keep running. */
   #reportConflict(
     member: Member,
     claimed: Address,

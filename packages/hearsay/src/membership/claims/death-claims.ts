@@ -1,17 +1,17 @@
 /**
  * Claims that a member is suspect or dead, or has left: here it is decided when a member counts as dead.
  *
- *     our own probe fails                    suspect
+ *     a probe of this node fails             suspect
  *     another member suspects it             suspect; the first such claims shorten the suspicion
  *     a state exchange says suspect, dead    suspect
  *     the suspicion expires                  dead
  *     another member declares it dead        dead
  *     it says so itself, or an operator      left
- *     any of it about ourselves              is refuted, with a higher incarnation
+ *     any of it about this node              is refuted, with a higher incarnation
  *
- * A claim counts unless it is about an older incarnation than the one that we know. Every accepted claim is passed on.
- * A member with a higher incarnation is alive again (`alive-claims.ts`).
- * `suspicion.ts` has the time that a suspect has to refute, `transitions.ts` what becomes of a member.
+ * A claim counts unless its incarnation is older than the known one. Every accepted claim is
+ * gossiped on. A member with a higher incarnation is alive again (`alive-claims.ts`).
+ * `suspicion.ts` has the timeout of a suspect, and `transitions.ts` the changes of state.
  * @see SWIM §4.2; docs/protocols/swim.md, states
  * @module
  */
@@ -60,7 +60,7 @@ export class DeathClaims {
     this.#gone = needs.gone;
   }
 
-  /** Our own probe of `target` has failed. */
+  /** This node's probe of `target` has failed. */
   handleUnreachable(
     target: Member,
     round: ProbeRound,
@@ -144,7 +144,10 @@ export class DeathClaims {
     transitions.fail(member, claim, reason, now, effects);
   }
 
-  /** The member that this claim makes suspect, if it does. */
+  /**
+   * The member that this claim makes suspect. For one that is already suspect, the claim is a
+   * confirmation.
+   */
   #accusable(claim: Suspect, now: Instant, effects: TransitionsEffects): Member | undefined {
     const member = this.#table.get(claim.node);
     if (member === undefined || claim.incarnation < member.incarnation) return undefined;
@@ -169,8 +172,8 @@ export class DeathClaims {
   }
 
   /**
-   * An unknown node has left. If this node still tries to reach it, it stops. If it never knew it,
-   * the news of its join may still be on the way, and must not make it a member.
+   * A node that is not in the table has left. This node stops trying to reach it, and keeps a
+   * tombstone, so that a late claim of its join does not add it.
    */
   #hearFarewell(claim: Dead, teller: Teller, now: Instant, effects: TransitionsEffects): void {
     const { node, from, incarnation } = claim;

@@ -1,15 +1,14 @@
 /**
- * Gossip on a clock of its own: every interval, a packet of news to some members at random.
+ * The gossip timer: in each interval, it sends a packet of gossip to some random members.
  *
  *     start ─▶ tick ─▶ tick ─▶ tick ┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄▶ tick ─▶
  *                          ▲ no news waits      ▲ news: it goes with the next tick
  *
- * While no news waits the clock stands still: most nodes have nothing to say most of the time, and
- * a wake-up costs more than everything else that a node at rest does. It goes on in step, as if it
- * had never stood.
+ * The timer stops while no gossip is queued, because wake-ups are the largest cost of an idle node.
+ * It resumes in its old phase.
  *
- * Suspect and recently dead members are among them, and get the claims against them: a member
- * declared dead in error learns of it this way, and refutes.
+ * Suspect and recently dead members are targets, too. They get the claims against them, so that a
+ * living one can refute.
  * @see docs/protocols/swim.md, dissemination
  * @module
  */

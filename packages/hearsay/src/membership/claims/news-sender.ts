@@ -1,10 +1,11 @@
 /**
- * Sends news: each accepted claim, to all members.
+ * Disseminates each accepted claim to all members.
  *
  *     piggyback        the claim waits in a queue and rides on packets: gossip
  *     no piggyback     the node that has made the claim sends it to every member, once
  *
- * News about a member goes to the member itself, too, if it may not have got it: it can refute then.
+ * A member also gets the claims about itself directly if it may have missed them, so that it can
+ * refute.
  * @see SWIM §3 and §4.1; docs/protocols/swim.md, dissemination
  * @module
  */
@@ -65,9 +66,9 @@ export class NewsSender
   }
 
   /**
-   * A member that no packets reach gets the whole state instead; the news counts as sent, or it
-   * would wait for ever. A suspect or dead member only gets the claim against it, so that it can
-   * refute it: another node may have its address.
+   * A member that packets do not reach gets a state exchange instead. The gossip still counts as
+   * sent, or it would stay queued for ever. A suspect or dead member gets only the claim against
+   * it, because another node may have its address.
    */
   gossip(target: Member): void {
     if (target.state !== "alive") {
@@ -82,8 +83,8 @@ export class NewsSender
   }
 
   /**
-   * This node learned of members by a state exchange: without gossip, no other node announces this
-   * node to them.
+   * Without piggybacking: announces this node to all members after a state exchange, because no
+   * other node does.
    */
   greet(): void {
     const { member } = this.#needs.local;
@@ -91,8 +92,8 @@ export class NewsSender
   }
 
   /**
-   * This node has just joined another one. Until a third one knows of it, it is lost if the other stops, and packets between the two may
-   * use up the news. So it tells some others directly.
+   * Announces this node directly to some members, after it has joined `other`. Otherwise packets to
+   * `other` could use up the announcement, and a crash of `other` would isolate this node.
    */
   introduce(other: Address): void {
     const { table, local } = this.#needs;
@@ -106,9 +107,8 @@ export class NewsSender
   }
 
   /**
-   * A node that repeats an accusation which this node has refuted has missed the refutation, and no
-   * other node will repeat that. Only members are answered, because the address of a packet proves
-   * nothing.
+   * Sends the refutation again to a member that repeats a refuted accusation. Non-members get no
+   * answer, because source addresses can be forged.
    */
   remind(from: Address): void {
     const accuser = this.#needs.table.at(from);
@@ -136,7 +136,7 @@ export class NewsSender
     this.#needs.aliveClaims.handleExamined(takeover, answered, this.#call.now, this);
   }
 
-  /** An accused member that lives may have been too slow to answer. */
+  /** A refutation is a sign that this node is slow, so its local health score rises. */
   refuted(): void {
     this.#needs.health.change(1);
   }

@@ -1,5 +1,5 @@
 /**
- * Suspicions: each gives a member some time to say that it is alive.
+ * Suspicion timers: each gives a member time to refute.
  *
  *     start ──▶ running ──last calls──▶ called ──timeout──▶ expired (the member is declared dead)
  *                │  ▲└──────────────────────┴──cancel: the member has refuted, or another node was faster
@@ -7,13 +7,14 @@
  *
  *     0 confirmations   ├───────────────── longest ─────────────────┤
  *     1                 ├────── … ──────┤
- *     all needed        ├─ least ─┤
+ *     all needed        ├── min ──┤
  *
- * A single accuser may be slow itself and gets time to find that out; several independent ones are
- * right. Before the end, the suspect itself gets the suspicion again: the news may have ended
- * before a broken connection was repaired, or the refutation may be lost. If hundreds are suspected
- * at once, as when a network splits, each gets fewer of these calls, or none: ten packets to each
- * would be a storm.
+ * A single accuser may be slow itself, so the timeout starts long. Independent confirmations
+ * shorten it.
+ *
+ * Just before the timeout, the suspect gets the suspicion directly several times ("last calls").
+ * The gossip or the refutation may have been lost. When hundreds are suspected at once, as in a
+ * partition, each gets fewer last calls or none.
  * @see SWIM §4.2; Lifeguard §III.B; docs/protocols/lifeguard.md, suspicion
  * @module
  */
@@ -35,19 +36,19 @@ export type SuspicionConfig = Pick<
 
 export interface Suspicion {
   readonly startedAt: Instant;
-  /** All the time that it has, as of now: shrinks with each confirmation. */
+  /** The current timeout. It shrinks with each confirmation. */
   readonly timeoutMs: number;
-  /** What it shrinks to. */
+  /** The timeout with all confirmations. */
   readonly minTimeoutMs: number;
-  /** What it began with. */
+  /** The timeout without confirmations. */
   readonly maxTimeoutMs: number;
   /** The first accuser. */
   readonly by: string;
   /** Further accusers in the order of their reports; at most as many as are needed. */
   readonly confirmedBy: readonly string[];
-  /** Confirmations that shrink it to its least. */
+  /** Confirmations that shrink the timeout to its minimum. */
   readonly confirmationsNeeded: number;
-  /** Time added because we were late ourselves. */
+  /** Time added because this node was late itself. */
   readonly excusedMs: number;
 }
 
@@ -56,7 +57,7 @@ interface RunningSuspicion extends Suspicion {
   confirmationsNeeded: number;
   excusedMs: number;
   readonly confirmedBy: string[];
-  /** Does not expire before. */
+  /** The suspicion does not expire before this time. */
   heldUntil: Instant;
   callsLeft: number;
 }
@@ -65,7 +66,7 @@ export interface SuspicionEffects {
   /** The member will soon be declared dead: time for the next last call. */
   lastCall(member: Member): void;
   expired(member: Member, suspicion: Suspicion): void;
-  /** Counts a call that was not made. */
+  /** Counts a skipped last call. */
   drop(reason: string): void;
 }
 
@@ -84,7 +85,7 @@ export class Suspicions {
   readonly #config: SuspicionConfig;
   readonly #running = new Map<Member, RunningSuspicion>();
   readonly #deadlines = new Deadlines<Member>();
-  /** Last calls in the probe interval that began then. */
+  /** Start of the current probe interval, and the last calls made in it. */
   #callsSince: Instant = -Infinity as Instant;
   #callsMade = 0;
 
@@ -111,7 +112,7 @@ export class Suspicions {
     return this.#running.get(member);
   }
 
-  /** Begins to suspect `member` in a cluster of `living` members, the suspect and ourselves included. */
+  /** Begins to suspect `member`. `living` includes the suspect and this node. */
   start(member: Member, by: string, living: number, now: Instant): void {
     const { suspicion, suspicionMult, suspicionMaxTimeoutMult, probeIntervalMs } = this.#config;
     const confirmationsNeeded = this.#confirmationsNeeded(living);
@@ -134,8 +135,8 @@ export class Suspicions {
   }
 
   /**
-   * `by` suspects the same member. Returns whether to pass that on: only the first accusers that
-   * are needed count, each once, whichever node reports them.
+   * `by` suspects the member, too. Returns whether this is a new and needed confirmation, which is
+   * gossiped on.
    */
   confirm(member: Member, by: string, now: Instant): boolean {
     const suspicion = this.#running.get(member);
@@ -148,8 +149,8 @@ export class Suspicions {
   }
 
   /**
-   * A member is gone, and `living` are left. Where too few are left to confirm, a suspicion waits for no confirmation any
-   * more.
+   * A member is gone, and `living` are left. If too few are left to confirm, all suspicions get
+   * their minimum timeout.
    */
   handleFewer(living: number, now: Instant): void {
     if (this.#running.size === 0 || this.#confirmationsNeeded(living) > 0) return;
@@ -166,8 +167,8 @@ export class Suspicions {
   }
 
   /**
-   * We were `lateMs` late ourselves: every suspicion gets that time back, and at least its shortest
-   * timeout from now on. The refutation may have been lost with what our socket could not hold.
+   * This node was `lateMs` late. Every suspicion is extended by that, and lasts at least its
+   * minimum timeout from now: the socket may have dropped the refutation.
    */
   excuse(lateMs: number, now: Instant): void {
     for (const [member, suspicion] of this.#running) {
@@ -214,8 +215,8 @@ export class Suspicions {
   }
 
   /**
-   * Whether this one is to be made: all of them where few are suspected, where many are only so many of each, evenly and
-   * with the last among them, and never more in a probe interval than there may be; if so, it is taken.
+   * Rate limit of last calls; a call that passes is counted. With many suspects, each gets an
+   * evenly spaced subset of its calls, which includes the final one.
    */
   #mayCall({ callsLeft }: RunningSuspicion, now: Instant): boolean {
     const each = Math.max(1, Math.floor(MAX_LAST_CALLS / this.#running.size));
@@ -229,7 +230,7 @@ export class Suspicions {
     return true;
   }
 
-  /** Shortens the timeout to what the confirmations leave of it; the last calls are made all the same. */
+  /** Shortens the timeout for the confirmations, but leaves time for the remaining last calls. */
   #shrink(member: Member, suspicion: RunningSuspicion, now: Instant): void {
     const { confirmedBy, confirmationsNeeded, minTimeoutMs, maxTimeoutMs } = suspicion;
     const calledUntil = later(now, suspicion.callsLeft * this.#callMs);
@@ -263,7 +264,7 @@ export class Suspicions {
     return this.#config.probeIntervalMs / LAST_CALLS;
   }
 
-  /** None in a cluster too small to have that many besides us and the suspect. */
+  /** memberlist's rule: `suspicionMult - 2`, or none if the cluster has too few other members. */
   #confirmationsNeeded(living: number): number {
     const { confirmations, suspicionMult } = this.#config;
     const needed = suspicionMult - 2;
@@ -271,8 +272,12 @@ export class Suspicions {
   }
 }
 
-/** Even if three packets in ten are lost, all calls or their answers are in one case of a thousand. */
+/**
+ * Last calls to one suspect. Our choice: with 30 % packet loss, all ten round trips fail once in a
+ * thousand times (0.51^10).
+ */
 const LAST_CALLS = 10;
+// Our choice: all calls for about 50 suspects, and no storm of packets in a partition.
 /**
  * Last calls of a node in one probe interval, to all suspects together. Further ones are not sent
  * (`tooManyLastCalls`), and the suspicion continues.

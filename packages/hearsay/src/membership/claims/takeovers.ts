@@ -4,13 +4,12 @@
  *     claim ──▶ ping the old address, by name, up to three times ──ack──▶ two nodes have one name: a conflict
  *                                                                └─silence─▶ the member has moved
  *
- * A process that returns on another host, or a container with another address, is an ordinary
- * restart. Waiting until its former self is declared dead and forgotten would keep it out for
- * minutes. Two processes with one name are a mistake, and the second must not replace the first. A
- * ping to the old address distinguishes the two cases.
+ * A process that returns at another address is an ordinary restart. Waiting until its old entry is
+ * dead and forgotten would keep it out for minutes. But a second process with the same name must
+ * not replace the first. A ping to the old address distinguishes the two cases.
  *
- * For the own name, the claimed address is pinged: if the clock of this node was set back while it
- * was down, others report it with a higher incarnation at the address of its former self.
+ * For this node's own name, the claimed address is pinged. If its clock was set back while it was
+ * down, others report its old address with a higher incarnation.
  * @see docs/protocols/healing.md, moves and conflicts
  * @module
  */
@@ -22,21 +21,27 @@ import type { Teller } from "./transitions.ts";
 
 export type TakeoversConfig = Pick<MembershipConfig, "probeTimeoutMs" | "probeIntervalMs">;
 
-/** Pings to the old address: that all are lost is rare. */
+/**
+ * Pings to the old address. Our choice: more make a wrong move rarer, but each delays a restart by
+ * a probe timeout.
+ */
 const PINGS = 3;
 /**
  * Members with a claimed new address that are checked at the same time. Others wait for the next
- * claim (`takeoverWaits`).
+ * claim (`takeoverWaits`). Our choice: it limits the pings that forged claims can cause.
  */
 const MAX_TAKEOVERS = 64;
-/** Probe intervals between two examinations of one claim. */
+/**
+ * Probe intervals between two verifications of one claim. Our choice: gossip repeats a claim for a
+ * few intervals.
+ */
 const QUIET_INTERVALS = 5;
 
 export interface Takeover {
   readonly claim: Alive;
-  /** Where the claim says that the member is. */
+  /** The address in the claim. */
   readonly claimed: Address;
-  /** The address that is asked for a node of this name. */
+  /** The address that is pinged. */
   readonly asked: Address;
   readonly teller: Teller;
 }
@@ -55,7 +60,7 @@ export interface SavedTakeovers {
 export interface TakeoversEffects {
   /** A ping to the node at the address, which answers only if it has that name. */
   pingAt(address: Address, name: string, seq: ProbeSeq): void;
-  /** The name is answered for at the address that was asked, or not. */
+  /** The result: whether a node with this name has answered. */
   examined(takeover: Takeover, answered: boolean): void;
   drop(reason: string): void;
 }
@@ -79,7 +84,9 @@ export class Takeovers {
     return this.#deadlines.next;
   }
 
-  /** Asks, unless the same is being asked or was a moment ago. `examined` follows. */
+  /**
+   * Starts a verification, unless one for this claim is running or was recent. `verified` follows.
+   */
   examine(takeover: Takeover, now: Instant, effects: Omit<TakeoversEffects, "examined">): void {
     const { claim, claimed } = takeover;
     if (this.#seqByName.has(claim.node)) return;
@@ -91,7 +98,7 @@ export class Takeovers {
     this.#ping(examination, now, effects);
   }
 
-  /** An ack that may be for us; returns whether it was. */
+  /** Returns whether the ack answers a ping of this part. */
   handleAck(seq: ProbeSeq, effects: TakeoversEffects): boolean {
     const examination = this.#bySeq.get(seq);
     if (examination === undefined) return false;
@@ -113,7 +120,7 @@ export class Takeovers {
     }
   }
 
-  /** We were late ourselves by `lateMs`: the answers may be waiting in our socket. */
+  /** This node was `lateMs` late, so the answers may still wait in its socket. */
   excuse(lateMs: number, now: Instant): void {
     const { probeTimeoutMs } = this.#config;
     for (const seq of this.#bySeq.keys()) {

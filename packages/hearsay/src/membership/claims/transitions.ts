@@ -1,5 +1,5 @@
 /**
- * What becomes of a member once a claim is accepted.
+ * The changes of a member's state, once a claim is accepted.
  *
  * Each transition first updates the row, the peer and the timers, and reports last: to other
  * members by gossip, to other tenants by a signal, to the application by an event. `alive-claims.ts`
@@ -46,7 +46,7 @@ export interface TransitionsEffects extends Pick<TenantEffects, "notify" | "sign
   refuted(): void;
 }
 
-/** How a claim reached us. */
+/** The way and the address by which a claim arrived. */
 export type Teller = Pick<Informant, "via" | "address">;
 
 type Refuting = Extract<Reason, { readonly type: "refuting" }>;
@@ -72,7 +72,7 @@ export class Transitions {
     this.#history = history;
   }
 
-  /** Takes in a member that we do not know. */
+  /** Adds an unknown member. */
   join(
     claim: Alive,
     address: Address,
@@ -91,7 +91,7 @@ export class Transitions {
     this.#tell("join", member, reason, now, effects);
   }
 
-  /** The member is at another address: it was gone and comes back there, or has been started anew. */
+  /** The member has restarted or returned at another address. */
   move(
     member: Member,
     claim: Alive,
@@ -209,7 +209,7 @@ export class Transitions {
     this.#tell("alive", self, reason, now, effects);
   }
 
-  /** Two nodes answer to one name: reported and remembered; nothing changes. */
+  /** Reports a name conflict, and records it in the history. No state changes. */
   conflict(
     member: Member,
     claimed: Address,
@@ -232,7 +232,7 @@ export class Transitions {
     this.#tell("join", self, self.reason, now, effects);
   }
 
-  /** Gives ourselves new metadata; false if there is no incarnation left to say it under. */
+  /** Sets this node's metadata. Returns false if the incarnations are exhausted. */
   updateSelf(meta: Uint8Array, now: Instant, effects: TransitionsEffects): boolean {
     const self = this.#local.member;
     if (!this.#local.raiseAbove(0)) return false;
@@ -244,7 +244,7 @@ export class Transitions {
     return true;
   }
 
-  /** Says goodbye. */
+  /** Announces that this node leaves. */
   leave(now: Instant, effects: TransitionsEffects): void {
     const self = this.#local.member;
     const { incarnation, name } = self;
@@ -258,16 +258,13 @@ export class Transitions {
   informant({ via, address }: Teller): Informant {
     const name = this.#table.at(address)?.name;
     const last = this.#lastInformant;
-    // A packet or a state contains much news: its sender is created once.
+    // A packet or a state has many claims, which share one object for their sender.
     if (last?.address === address && last.via === via && last.name === name) return last;
     this.#lastInformant = { via, address, name };
     return this.#lastInformant;
   }
 
-  /**
-   * The reason of a member that is alive because another node reports it: one object for all claims
-   * of a packet or state.
-   */
+  /** The reason `heardAlive`. All claims of a packet or state share one object. */
   heardFrom(teller: Teller): Reason {
     const from = this.informant(teller);
     if (this.#lastHeard?.from !== from) this.#lastHeard = { type: "heardAlive", from };
@@ -281,7 +278,7 @@ export class Transitions {
     this.#suspicions.handleFewer(this.#table.living, now);
   }
 
-  /** Puts what metadata and versions say into the peer table. */
+  /** Copies the member's channels and checksum support into the peer table. */
   #learnFeatures({ peer, meta, versions }: Member): void {
     this.#peers.setChannels(peer, channelsIn(meta));
     this.#peers.setChecksums(peer, knowsChecksums(versions));

@@ -1,12 +1,11 @@
 /**
- * The forgotten: names of members that were gone for so long that their rows were given up.
+ * Tombstones: the last incarnation of each member that was removed from the table.
  *
  *     dead, left ──gossipToTheDeadMs──▶ forgotten: name → incarnation ──forgottenMs, or too many──▶ unknown
  *
- * Without this memory, a member that is gone for good could return as a ghost: a node that missed
- * the news reports it as alive, one that has forgotten it accepts it as new, and the two inform
- * each other for ever. So a claim under an incarnation that is known to be over is ignored, with or
- * without a row.
+ * Without them, a member that is gone could return as a ghost. A node that missed its death reports
+ * it as alive, and a node that has forgotten it accepts it as new, again and again. So claims up to
+ * the incarnation of a tombstone are ignored.
  * @see docs/protocols/healing.md, no ghosts
  * @module
  */
@@ -33,10 +32,7 @@ export class Forgotten {
     return this.#epitaphs.size;
   }
 
-  /**
-   * No member of this name lives under `incarnation` or below. Beyond the limit, the oldest entry
-   * is removed; returns whether one was.
-   */
+  /** Adds a tombstone. Returns whether the oldest was evicted for it. */
   remember(name: string, incarnation: Incarnation, now: Instant): boolean {
     const { maxForgotten, forgottenMs } = this.#config;
     this.#epitaphs.delete(name);
@@ -64,7 +60,7 @@ export class Forgotten {
     for (const [name, epitaph] of saved) this.#epitaphs.set(name, epitaph);
   }
 
-  /** The member is back, or its name has another bearer. */
+  /** A member with this name has joined. */
   recall(name: string): void {
     this.#epitaphs.delete(name);
   }

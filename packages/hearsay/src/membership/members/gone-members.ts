@@ -1,9 +1,9 @@
 /**
- * Members that died or left lately, for people, long after the member table has forgotten them.
+ * The list of members that died or left recently. It outlasts their rows in the member table.
  *
  *     dead, left ──gossipToTheDeadMs──▶ forgotten by the table, listed here ──goneMs, or back again──▶ not listed
  *
- * This list is for the application only: it costs a row for each member, and no time.
+ * Only the application reads this list; the protocol does not.
  * @module
  */
 import { NO_PEER } from "../../kernel/index.ts";
@@ -20,7 +20,7 @@ type GoneMember = Pick<
   Member,
   "said" | "address" | "incarnation" | "state" | "stateChangedAt" | "reason"
 > & {
-  /** An operator wants to see it no more. */
+  /** An operator has hidden it. */
   readonly pruned?: true;
 };
 
@@ -37,7 +37,7 @@ export class GoneMembers {
     return this.#byName.size;
   }
 
-  /** The table has forgotten this member. Of too many the one that is listed longest is given up; returns whether one was. */
+  /** Adds a member that the table has forgotten. Returns whether the oldest was evicted for it. */
   add(
     { said, address, incarnation, state, stateChangedAt, reason }: Member,
     now: Instant,
@@ -66,10 +66,7 @@ export class GoneMembers {
     this.#byName.set(name, { ...gone, incarnation, state: "left", stateChangedAt: now, reason });
   }
 
-  /**
-   * Removes a member from the list, which the table may still have. It is listed again when it
-   * returns.
-   */
+  /** Hides a member, also if the table still has it. It is listed again when it rejoins. */
   prune(name: string, member: Member | undefined, now: Instant): void {
     if (member !== undefined) this.add(member, now);
     const gone = this.#byName.get(name);

@@ -29,12 +29,12 @@ export interface HistoryEntry {
 /** Most members have changed once, when they joined: one entry needs no list around it. */
 type Ring = HistoryEntry | HistoryEntry[];
 
-/** What an entry takes beside the names in its reason, generously. */
+/** Memory of an entry without the names in its reason. Our estimate, on the high side. */
 const ENTRY_BYTES = 256;
 
 export class History {
   readonly #config: HistoryConfig;
-  /** The member that has changed last comes last. */
+  /** Least recently changed first. */
   readonly #rings = new Map<string, Ring>();
   #bytes = 0;
 
@@ -42,7 +42,7 @@ export class History {
     this.#config = config;
   }
 
-  /** Members that there is something to say of. */
+  /** Members that have a history. */
   get size(): number {
     return this.#rings.size;
   }
@@ -56,7 +56,7 @@ export class History {
     return entriesOf(this.#rings.get(name)).slice();
   }
 
-  /** Returns how many members were left out for it. */
+  /** Returns the number of members whose history was evicted for it. */
   record(name: string, entry: HistoryEntry): number {
     const { historyEntries, maxHistoryBytes } = this.#config;
     if (historyEntries === 0) return 0;

@@ -15,7 +15,7 @@ export const LAST_INCARNATION = 0xffff_ffff;
 
 export class LocalMember {
   readonly member: Member;
-  /** A member has told us what it knew before it knew of this run. */
+  /** Whether this run has received its first state in a join, which may describe an earlier run. */
   hasAsked = false;
   /** This node has left: it no longer refutes claims. */
   isLeaving = false;
@@ -24,14 +24,14 @@ export class LocalMember {
     this.member = member;
   }
 
-  /** The answer to nodes that consider this node alive after it has left; nothing before. */
+  /** After this node has left: its answer to nodes that still consider it alive. */
   get farewell(): Dead | undefined {
     if (!this.isLeaving) return undefined;
     const { name, incarnation } = this.member;
     return { type: "dead", incarnation, node: name, from: name };
   }
 
-  /** What we say when we suspect a member ourselves. */
+  /** This node's claim that a member is suspect. */
   suspicionOf(node: string, incarnation: Incarnation): Suspect {
     return { type: "suspect", incarnation, node, from: this.member.name };
   }
@@ -58,7 +58,7 @@ export class LocalMember {
 }
 
 /**
- * A name that can stand in messages.
+ * Checks a node's name.
  * @throws HearsayError `ERR_OPTION`
  */
 export function checkName(name: string, maxBytes: number): string {
@@ -80,7 +80,8 @@ export function checkIncarnation(incarnation: Incarnation): Incarnation {
 }
 
 /**
- * Our metadata: the application's tags, the channels that our tenants read, and the name of our cluster.
+ * This node's metadata: the application's tags, the channels of its tenants, and the cluster's
+ * name.
  * @throws HearsayError `ERR_OPTION`, `ERR_META_TOO_LARGE`
  */
 export function ownMeta(tags: Tags, channels: ChannelSet, cluster?: string): Uint8Array {

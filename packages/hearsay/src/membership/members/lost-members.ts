@@ -1,6 +1,5 @@
 /**
- * The lost: members that were declared dead and may come back, with the address at which to ask for
- * them.
+ * Lost members: those that were declared dead, and that the node still tries to reach.
  *
  *     dead ──▶ lost ──▶ alive again, left, or at another address: no longer
  *                └───── reconnectTimeoutMs is over, or too many: the longest lost are given up, but for a few
@@ -24,12 +23,15 @@ export interface LostMember {
   readonly address: Address;
   readonly incarnation: Incarnation;
   readonly lostAt: Instant;
-  /** How often it was asked for, and when last. */
+  /** Attempts to reach it, and the time of the last. */
   readonly tries: number;
   readonly triedAt: Instant | undefined;
 }
 
-/** Not given up, however long ago they were lost. */
+/**
+ * So many never expire. Our choice: enough that one probably returns, and few enough to contact for
+ * ever.
+ */
 const KEPT_LOST = 5;
 
 export interface SavedLostMembers {
@@ -39,7 +41,7 @@ export interface SavedLostMembers {
 
 export class LostMembers {
   readonly #config: LostMembersConfig;
-  /** The next to be asked for first. */
+  /** In the order of the next attempts. */
   readonly #byName = new Map<string, LostMember>();
   #losses = 0;
 
@@ -51,7 +53,7 @@ export class LostMembers {
     return this.#byName.size;
   }
 
-  /** Rises with every loss. */
+  /** Number of deaths so far. */
   get losses(): number {
     return this.#losses;
   }
@@ -60,7 +62,7 @@ export class LostMembers {
     return this.#byName.get(name);
   }
 
-  /** The member was declared dead. Of too many the longest lost is given up; returns whether one was. */
+  /** Adds a dead member. Returns whether the longest lost one was evicted for it. */
   add({ name, address, incarnation }: Member, now: Instant): boolean {
     this.#losses++;
     this.#byName.delete(name);
@@ -77,7 +79,7 @@ export class LostMembers {
     return this.#byName.delete(name);
   }
 
-  /** Up to `count` of them to be asked for now: all have a turn before one has another. */
+  /** Up to `count` members to contact now, in round-robin order. */
   take(count: number, now: Instant): LostMember[] {
     const { reconnectTimeoutMs } = this.#config;
     const taken: LostMember[] = [];
@@ -104,8 +106,9 @@ export class LostMembers {
   }
 
   /**
-   * As rows of a state: a node that considers one of them alive will probe it, and it will refute.
-   * Peers check the versions of dead members, too, so the rows have this node's.
+   * The lost members as dead rows for a state exchange. A node that considers one alive then
+   * suspects it, so it refutes. The rows have this node's versions, because peers check those of
+   * dead members, too.
    */
   rows(versions: Uint8Array): TellableMember[] {
     return [...this.#byName.values()].map(({ name, address, incarnation }) => {

@@ -36,6 +36,9 @@ export type MemberTableConfig = Pick<
   "maxMembers" | "gossipToTheDeadMs" | "gossipNodes"
 >;
 
+/**
+ * Spare slots when the index grows, beyond a quarter more. Our choice: small clusters grow it once.
+ */
 const FIRST_SLOTS = 8;
 
 type SavedMember = Pick<
@@ -45,7 +48,7 @@ type SavedMember = Pick<
 
 export interface SavedMemberTable {
   readonly members: readonly SavedMember[];
-  /** Places in `members`, as in `probeOrder`. */
+  /** Indexes into `members`, like `probeOrder`. */
   readonly byState: readonly number[];
   readonly ends: readonly number[];
   readonly probeOrder: readonly number[];
@@ -60,17 +63,17 @@ export class MemberTable implements Audience, PeerSampler {
   /** Index: slot of the peer. */
   readonly #bySlot: (Member | undefined)[] = [];
   /**
-   * The peers of the rows: rows are spread over the memory, and most messages only need the
-   * identity. Same index.
+   * The peer of each slot. Most messages only need this, and a compact array has fewer cache misses
+   * than rows.
    */
   #peerBySlot = new Int32Array(0);
   readonly #byState = new StateOrder();
   #probeOrder: Member[] = [];
   #probeNext = 0;
   #forgotten: readonly Member[] = NOBODY;
-  /** Whether all members ever known had the most usual versions. */
+  /** Whether every member so far has had `OWN_VERSIONS`. */
   areAlike = true;
-  /** Of the latest member: many have the same. */
+  /** The latest member's metadata. Members with equal metadata share the array. */
   #lastMeta = NO_META;
 
   constructor(config: MemberTableConfig, peers: Peers) {
@@ -106,7 +109,8 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   get(name: string): Member | undefined {
-    // Names are found in the peers' table: a map for each node would be most of what a member costs.
+    // Looks the name up in the shared peer table: a map in each node would be most of a member's
+    // memory.
     const peers = this.#peers;
     for (let peer = peers.firstNamed(name); peer !== NO_PEER; peer = peers.nextNamed(peer)) {
       const member = this.byPeer(peer);
@@ -134,8 +138,9 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   /**
-   * The alive do. A suspect or dead member may have refuted, or another node may be at its address. Where
-   * no gossip tells it what it is accused of, it learns that from the news on pings and acks.
+   * Only alive members get gossip, because another node may have the address of a suspect or dead
+   * one. With `gossipNodes` 0, all do: pings and acks are then their only way to learn of an
+   * accusation.
    */
   hears(peer: PeerId): boolean {
     const member = this.byPeer(peer);
@@ -166,7 +171,7 @@ export class MemberTable implements Audience, PeerSampler {
   /** Adds this node. */
   addSelf(said: Alive, address: Address, reason: Reason, now: Instant): Member {
     const peer = this.#peers.intern(said.node, address);
-    // The peer's own text: each claim that is read makes another one.
+    // Uses the peer table's string, so that rows share it.
     const home = this.#peers.addressOf(peer);
     const member = new Member(this.wordsOf(said, peer), peer, home, reason, now);
     this.#remember(member);
@@ -192,8 +197,8 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   /**
-   * The claim of `peer` about itself, for its row: as it came, or an equal object that shares
-   * common values with others. Each node has one for each member.
+   * The claim, or an equal copy that shares its name, address, metadata and versions with other
+   * rows. This saves memory, because each node stores one for each member.
    */
   wordsOf(claim: Alive, peer: PeerId): Alive {
     const { ip, port } = this.#peers.partsOf(peer);
@@ -214,7 +219,7 @@ export class MemberTable implements Audience, PeerSampler {
     return { type, incarnation, node: this.#peers.nameOf(peer), ...shared };
   }
 
-  /** Gives the member another address; returns the peer that it was, still held by the caller. */
+  /** Gives the member another address. Returns its previous peer, which the caller must release. */
   move(member: Member, address: Address): PeerId {
     const previous = member.peer;
     this.#leave(previous);
@@ -246,7 +251,7 @@ export class MemberTable implements Audience, PeerSampler {
     return this.#forgotten !== NOBODY;
   }
 
-  /** Members forgotten since the last call; their peers are the caller's to release. */
+  /** Members forgotten since the last call. The caller must release their peers. */
   takeForgotten(): readonly Member[] {
     const forgotten = this.#forgotten;
     this.#forgotten = NOBODY;
@@ -257,7 +262,7 @@ export class MemberTable implements Audience, PeerSampler {
     return this.#byState.sample(count, except, rng);
   }
 
-  /** Up to `count` alive members to ping `target` for us. */
+  /** Up to `count` alive members for an indirect probe of `target`. */
   relays(target: Member, count: number, rng: Rng): Member[] {
     return this.#byState.choose("alive", count, rng, (member) => member !== target);
   }
@@ -294,7 +299,7 @@ export class MemberTable implements Audience, PeerSampler {
     };
   }
 
-  /** Of a table that only has this node. */
+  /** Restores a saved state into a table that has only this node. */
   restore(saved: SavedMemberTable): void {
     const [self] = this.#all;
     this.#all = [];

@@ -1,5 +1,5 @@
 /**
- * A member: the row that we keep, and the copy that we show.
+ * A member: its row in the table, and the copy that applications get.
  *
  * Rows are small, because each node has one for each member: nothing in them is made before it is
  * needed, and common values (no metadata, the usual versions) are shared.
@@ -24,21 +24,21 @@ export type MemberState = "alive" | "suspect" | "dead" | "left";
 export const NO_META: Uint8Array = /* @__PURE__ */ new Uint8Array(0);
 
 export class Member {
-  // What probes and exchanges of states look at comes first: these five lie in one or two lines of a cache, and
-  // where there are a million rows each line is waited for.
+  // Probes and state exchanges read these five fields. They come first, so that they share one or
+  // two cache lines.
   peer: PeerId;
   /** The member's claim about itself as received: passed on unchanged, and never modified. */
   said: Alive;
-  /** That of the last word on it, be it others'. */
+  /** The incarnation of the latest accepted claim about it, from any node. */
   incarnation: Incarnation;
   state: MemberState = "alive";
-  /** Bytes of its row in a state, once they have been counted; 0 is not yet. */
+  /** Cached size of its row in a state exchange; 0 if unknown. */
   rowBytes = 0;
   address: Address;
   stateChangedAt: Instant;
   /** Why it has this state. */
   reason: Reason;
-  /** Place in the table's order by state; the table's alone. */
+  /** Its index in `StateOrder`, which owns this field. */
   index = -1;
 
   constructor(said: Alive, peer: PeerId, address: Address, reason: Reason, now: Instant) {
@@ -54,13 +54,13 @@ export class Member {
     return this.said.node;
   }
 
-  /** It has said something new of itself. */
+  /** Stores a new claim of the member about itself. */
   say(said: Alive): void {
     this.said = said;
     this.date(said.incarnation);
   }
 
-  /** A claim about the member, under this incarnation. */
+  /** Also invalidates `rowBytes`. */
   date(incarnation: Incarnation): void {
     this.incarnation = incarnation;
     this.rowBytes = 0;
@@ -83,21 +83,21 @@ export type FindMember = (name: string) => Member;
 export type TellableMember = Pick<Member, "said" | "incarnation" | "state"> &
   Partial<Pick<Member, "rowBytes" | "peer">>;
 
-/** A member as it was at one moment: a copy that nothing changes any more. */
+/** An immutable snapshot of a member. */
 export interface MemberView {
   readonly name: string;
   readonly address: Address;
-  /** `NO_PEER` of one that is long gone. */
+  /** `NO_PEER` if the member is long gone. */
   readonly peer: PeerId;
   readonly state: MemberState;
   readonly incarnation: Incarnation;
   readonly stateChangedAt: Instant;
   readonly reason: Reason;
-  /** Without our own tags. Empty when the metadata is none or another application's. */
+  /** Without hearsay's own tags. Empty if the metadata is missing or has another format. */
   readonly tags: Tags;
   readonly meta: Uint8Array;
   readonly versions: Uint8Array;
-  /** The channels it reads: none unless it is of our kind. */
+  /** The channels that it reads; none unless it is a hearsay node. */
   readonly channels: ChannelSet;
 }
 
@@ -106,7 +106,10 @@ type Viewed = Pick<
   "name" | "address" | "peer" | "state" | "incarnation" | "stateChangedAt" | "reason" | "versions"
 > & { readonly meta: Uint8Array | undefined };
 
-/** Longer metadata is read only once: a thousand members with a hundred tags each would hold the event loop. */
+/**
+ * Longer metadata is decoded once and cached: a thousand members with a hundred tags each would
+ * block the event loop. Our choice: for shorter metadata, a cache entry costs more than it saves.
+ */
 const SHORT_META_BYTES = 64;
 const readMetas = /* @__PURE__ */ new WeakMap<Uint8Array, readonly [Tags, ChannelSet]>();
 
@@ -129,7 +132,7 @@ export function viewOf(member: Viewed): MemberView {
   };
 }
 
-/** Whether two pieces of metadata are the same; nil and no bytes are. */
+/** Whether two byte arrays are equal. `undefined` equals an empty one. */
 export function equalBytes(a: Uint8Array | undefined, b: Uint8Array): boolean {
   if (a === undefined || a.length !== b.length) return (a?.length ?? 0) === b.length;
   for (let i = 0; i < b.length; i++) {
@@ -138,7 +141,9 @@ export function equalBytes(a: Uint8Array | undefined, b: Uint8Array): boolean {
   return true;
 }
 
-/** Whether two pieces of metadata differ only in that their member has come to know its cluster, which is no news for programs. */
+/**
+ * Whether the metadata differs only in the capability `FORMING`. Programs get no event for that.
+ */
 export function hasOnlyFormed(before: Uint8Array | undefined, after: Uint8Array): boolean {
   if (before === undefined || (channelsIn(before) ^ channelsIn(after)) !== FORMING) return false;
   const [old, present] = [tagsOf(before), tagsOf(after)];
@@ -147,7 +152,7 @@ export function hasOnlyFormed(before: Uint8Array | undefined, after: Uint8Array)
 
 const NO_TAGS: Tags = /* @__PURE__ */ new Map<string, string>();
 
-/** The tags in metadata, without our own; none if it is none or another application's. */
+/** The tags in metadata, without hearsay's own. Empty if the metadata has another format. */
 export function tagsOf(meta: Uint8Array): Tags {
   if (meta.length === 0) return NO_TAGS;
   try {

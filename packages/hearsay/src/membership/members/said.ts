@@ -1,5 +1,5 @@
 /**
- * Makes a member's claims about itself that were not received.
+ * Builds the alive claim of a member locally.
  * @module
  */
 import { addressParts } from "../../kernel/index.ts";
@@ -8,7 +8,7 @@ import { OWN_VERSIONS } from "../versions.ts";
 import type { Alive } from "../wire.ts";
 import { NO_META } from "./member.ts";
 
-/** The words of a member without metadata. */
+/** An alive claim without metadata. */
 export function saidAt(
   name: string,
   address: Address,

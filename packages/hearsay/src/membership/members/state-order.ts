@@ -1,10 +1,10 @@
 /**
- * Members in the order of their states, so that some can be chosen at random from the first groups.
+ * Members grouped by state in one array, for fast random choice among the first groups.
  *
  *     alive ┊ suspect ┊ dead ┊ left
  *
- * A change of state costs one swap for each border that the member crosses. Choosing `k` members costs `k` swaps, which are
- * taken back at the end: it changes nothing.
+ * A change of state costs one swap for each border that the member crosses. Choosing `k` members
+ * costs `k` swaps, which are undone afterwards.
  * @module
  */
 import type { PeerId, Rng } from "../../kernel/index.ts";
@@ -17,7 +17,7 @@ export class StateOrder {
   readonly #members: Member[] = [];
   /** Where each group ends. */
   readonly #ends = [0, 0, 0, 0];
-  /** Places of those that are drawn and not yet put back. */
+  /** The swaps of the current draw, to undo them. */
   readonly #swaps: number[] = [];
 
   get alive(): number {
@@ -105,7 +105,7 @@ export class StateOrder {
     return { members: this.#members, ends: [...this.#ends] };
   }
 
-  /** Of an empty order. */
+  /** Restores a saved state into an empty order. */
   restore(members: readonly Member[], ends: readonly number[]): void {
     for (const [index, member] of members.entries()) {
       member.index = index;
@@ -138,8 +138,7 @@ export class StateOrder {
   }
 
   /**
-   * One of those from place `drawn` to `end`, put at that place until all are put back: Fisher and Yates, for as many
-   * steps as are needed.
+   * One step of a Fisher-Yates shuffle: swaps a random member of `[drawn, end)` to index `drawn`.
    */
   #draw(drawn: number, end: number, rng: Rng): Member {
     const place = drawn + rng.below(end - drawn);

@@ -1,10 +1,10 @@
 /**
- * Local health: how far this node distrusts itself before it distrusts others.
+ * Local health (memberlist's awareness): a score of how slow this node seems to be itself.
  *
- *     0 ──────────────▶ most
- *     well              slow: probes wait this many times longer, and one time more
+ * 0 ──────────────▶ max
+ *     healthy           slow: probes wait score + 1 times as long
  *
- * The score rises when our own slowness would explain what we see, and falls with each probe that succeeds.
+ * The score rises with each sign that this node is slow, and falls with each successful probe.
  * @see Lifeguard §III.A; docs/protocols/lifeguard.md, local health
  * @module
  */
@@ -18,7 +18,7 @@ export class LocalHealth {
     this.#most = multiplier - 1;
   }
 
-  /** 0 is well. */
+  /** 0 is healthy. */
   get score(): number {
     return this.#score;
   }

@@ -1,16 +1,15 @@
 /**
- * Trials of the way to a member: what gets through, of what size, and which way.
+ * Path trials: tests of which packets and streams reach a member, for `hearsay doctor`.
  *
  *     trying      small pings, large pings, a ping over TCP ──all answered, or time is up──▶ listening or done
- *     listening   does any datagram of the member reach us? It is asked to ping us, if a link leads there
+ *     listening   does any datagram of the member arrive? If there is a link, it is asked for a ping
  *
- * A probe finds out whether a member lives, and uses any way. A trial tests the way: its pings are
- * always datagrams, and relays do not help. It never changes the member's state; but a member that
- * only the stream has reached counts as blocked from then on, as in a probe.
+ * A probe tests whether a member lives, by any route. A trial tests the direct path: it sends
+ * datagrams, and uses no relays. It never changes the member's state. But if only TCP reaches the
+ * member, UDP counts as blocked from then on, as after a probe.
  *
- * A large ping is a ping with an unneeded ack behind it, which fills the packet. A member that is
- * asked to ping the sender does so by datagram: this shows whether its datagrams arrive here,
- * although the datagrams of this node do not reach it.
+ * A large ping is a ping and a padding ack, which fills the packet. A member that is asked to ping
+ * this node uses a datagram. That tests the reverse direction when the forward one is blocked.
  * @see docs/doctor.md
  * @module
  */
@@ -22,17 +21,24 @@ import type { TcpPingResult } from "./tcp-pinger.ts";
 
 export type PathTrialsConfig = Pick<MembershipConfig, "probeTimeoutMs" | "probeIntervalMs">;
 
+// Our choice: each trial sends 20 packets at once, and opens a connection.
 /** Running trials of connections to members. More are refused with `ERR_QUEUE_FULL`. */
 export const MAX_TRIALS = 64;
-/** Pings of each size: that most of them are lost by chance is rare. */
+/** Pings of each size. Our choice: enough to distinguish a blocked path from random loss. */
 const PINGS = 10;
-/** Probe timeouts until pings count as lost. */
+/** Probe timeouts until pings count as lost. Our choice: a trial should report loss, not delay. */
 const PATIENCE = 2;
-/** Until a stream does: TCP itself tries again after one second and after three. */
+/**
+ * Ms until a TCP ping counts as lost. It covers TCP's retransmissions after one and three seconds
+ * (RFC 6298).
+ */
 const STREAM_PATIENCE_MS = 4000;
-/** Least time to listen for a ping that the member was asked for: a link may have to be dialed first. */
+/** Shortest wait for a requested ping. Our choice: time to dial a link first. */
 const ASKED_MS = 1000;
-/** Longest time to listen for a probe of the member's own. */
+/**
+ * Longest wait for a member's own probe. Our choice: it keeps `hearsay doctor` quick, but misses
+ * probes in larger clusters.
+ */
 const LISTEN_MS = 5000;
 
 export interface TriedCount {
@@ -46,13 +52,13 @@ export interface PathTried {
   readonly id: number;
   readonly name: string;
   readonly address: Address;
-  /** None are sent where one of the two knows no datagrams. */
+  /** None are sent if one side is `streamsOnly`. */
   readonly packets: TriedCount;
   readonly largePackets: TriedCount;
   readonly rttMs: number | undefined;
-  /** `taken` is a connection over which nothing has come. */
+  /** `taken`: the connection was accepted, but no data came. */
   readonly stream: TcpPingResult | "taken";
-  /** Whether a datagram of the member has reached us meanwhile. */
+  /** Whether a datagram of the member has arrived meanwhile. */
   readonly heard: boolean;
 }
 
@@ -62,19 +68,19 @@ export interface PathTrialsNeeds {
   living(): number;
   /** The member of this name: it may be forgotten while a trial is under way. */
   member(name: string): Member | undefined;
-  /** Whether datagrams are out of the question. */
+  /** Whether this node or the member uses no datagrams. */
   areStreamsOnly(member: Member): boolean;
 }
 
 export interface PathTrialsEffects {
-  /** A ping as a datagram, in a packet of its own size or in one as large as may be. */
+  /** Sends a ping as a datagram. With `large`, the packet is padded to the largest size. */
   tryPing(target: Member, seq: ProbeSeq, large: boolean, lessBytes?: number): void;
   tcpPing(target: Member, seq: ProbeSeq): void;
-  /** Ends the ping over TCP; returns whether its connection had come about. */
+  /** Ends the TCP ping, and returns whether it had connected. */
   endTrialStream(seq: ProbeSeq): boolean;
-  /** Only the stream has reached the member: from here on packets go there on a link, if they did not already. */
+  /** Only TCP has reached the member, so packets to it use a link from now on. */
   foundBlocked(target: Member): void;
-  /** Asks the member to send us a datagram, if packets get there at all. */
+  /** Asks the member, on a link, to send a datagram to this node. */
   askBack(target: Member): void;
   notify(event: PathTried): void;
 }
@@ -110,7 +116,7 @@ export class PathTrials {
   readonly #needs: PathTrialsNeeds;
   readonly #trials = new Map<number, Trial>();
   readonly #deadlines = new Deadlines<number>();
-  /** Trials under way. A field: it is looked up at every input. */
+  /** Running trials. A field, because every input reads it. */
   size = 0;
 
   constructor(config: PathTrialsConfig, needs: PathTrialsNeeds) {
@@ -163,7 +169,7 @@ export class PathTrials {
     effects.tcpPing(member, trial.streamSeq);
   }
 
-  /** An ack that may be for a trial; returns whether it was. */
+  /** Returns whether the ack answers a ping of this part. */
   handleAck(seq: ProbeSeq, now: Instant, effects: PathTrialsEffects): boolean {
     for (const trial of this.#trials.values()) {
       const isSmall = trial.small.delete(seq);
@@ -176,12 +182,12 @@ export class PathTrials {
     return false;
   }
 
-  /** What has come of a ping over TCP that may be a trial's; returns whether it was. */
+  /** Returns whether the TCP ping belongs to a trial. */
   handleTcpPinged(seq: ProbeSeq, result: TcpPingResult, effects: PathTrialsEffects): boolean {
     for (const trial of this.#trials.values()) {
       if (trial.streamSeq !== seq) continue;
       trial.stream = result;
-      // The time for packets may be over, and the trial have waited for this alone.
+      // The timeout for packets may have passed while the trial waited for TCP.
       if (!trial.isListening) this.#deadlines.set(trial.id, this.#packetsDue(trial));
       this.#settle(trial, effects);
       return true;
@@ -189,7 +195,7 @@ export class PathTrials {
     return false;
   }
 
-  /** A datagram of a peer has reached us. */
+  /** A datagram of a peer has arrived. */
   hear(peer: PeerId, effects: PathTrialsEffects): void {
     for (const trial of this.#trials.values()) {
       if (trial.peer !== peer) continue;
@@ -215,7 +221,7 @@ export class PathTrials {
     }
   }
 
-  /** We were `lateMs` late ourselves: the answers may still wait in our socket. */
+  /** This node was `lateMs` late, so the answers may still wait in its socket. */
   excuse(lateMs: number): void {
     for (const id of this.#trials.keys()) {
       this.#deadlines.set(id, later(this.#deadlines.get(id), lateMs));
@@ -245,7 +251,7 @@ export class PathTrials {
     return later(startedAt, PATIENCE * this.#config.probeTimeoutMs);
   }
 
-  /** Nothing has come as a datagram. Is it the way there, or the way back? */
+  /** No ping was answered. Finds out whether datagrams arrive in the reverse direction. */
   #listen(trial: Trial, now: Instant, effects: PathTrialsEffects): void {
     const { probeIntervalMs, probeTimeoutMs } = this.#config;
     const member = this.#needs.member(trial.name);
@@ -257,7 +263,7 @@ export class PathTrials {
       const patienceMs = Math.max(PATIENCE * probeTimeoutMs, ASKED_MS);
       this.#deadlines.set(trial.id, later(now, patienceMs));
     } else {
-      // There is no helper; but the member probes each of the others in turn.
+      // The member cannot be asked, but it probes each member once a cycle.
       const turnMs = this.#needs.living() * probeIntervalMs;
       this.#deadlines.set(trial.id, later(now, Math.min(turnMs, LISTEN_MS)));
     }

@@ -35,16 +35,19 @@ export interface PingSenderNeeds {
   readonly pathTrials: PathTrials;
   /** A number that no other probe of this node has. */
   nextSeq(): ProbeSeq;
-  /** An ack has come over TCP that is neither the prober's nor a trial's. */
+  /** Passes on a TCP ack that belongs neither to the prober nor to a trial. */
   acked(seq: ProbeSeq): void;
   /** No probe of this round was answered. */
   unreachable(target: Member, round: ProbeRound): void;
 }
 
-/** What an ack and a compound take beside the payload, less the room that a packet has beyond its largest message. */
+/**
+ * Bytes that a large ping leaves free: the headers of compound and ack, and by default 26 more. Our
+ * choice: together 40, a margin so that the ping always fits.
+ */
 const LARGE_PING_MARGIN_BYTES = 14;
 const USUAL_LESS_BYTES = 26;
-/** For acks that answer no question. */
+/** The number of pings and acks that nothing waits for. Probe numbers never reach it. */
 export const NOBODYS_SEQ = 0xffff_ffff as ProbeSeq;
 
 export class PingSender
@@ -56,7 +59,7 @@ export class PingSender
   readonly #call: CurrentCall;
   readonly #ways: Ways;
   readonly #udpWatch: UdpWatch;
-  /** Our address, in the form in which messages name it. */
+  /** This node's name and address in their wire form. */
   readonly #source: Pick<Ping, "sourceAddr" | "sourcePort" | "sourceNode">;
 
   /** `packetBytes` is what messages may have in one packet. */
@@ -76,8 +79,8 @@ export class PingSender
   }
 
   /**
-   * Lifeguard's buddy system: a ping to a suspect contains the suspicion, so that it can refute at
-   * once. Gossip may have informed all others and ended.
+   * Lifeguard's buddy system: a ping to a suspect contains the suspicion, so that it can refute
+   * even if gossip has missed it.
    */
   ping(target: Member, seq: ProbeSeq): void {
     if (!this.#ways.carryPackets(target)) return this.tcpPing(target, seq);
@@ -88,7 +91,10 @@ export class PingSender
     if (this.#udpWatch.isBlocked(target)) this.#tryDatagram(target);
   }
 
-  /** A ping for the news on its ack. It brings none: a member with so much news is busy. */
+  /**
+   * Pings a member to fetch the gossip on its ack. The ping carries none, because that member is
+   * busy.
+   */
   fetchNews(target: Member): void {
     if (!this.#ways.carryPackets(target)) return;
     this.#call.effects.sendTo(target.address, this.#pingOf(target.name, NOBODYS_SEQ), "alone");
@@ -113,7 +119,7 @@ export class PingSender
     else this.#needs.tcpPinger.ping(address, ping, this.#call.effects);
   }
 
-  /** The same as a datagram, whatever is known of the way. */
+  /** Like `pingAt`, but always as a datagram. */
   pingByDatagram(address: Address, name: string, seq: ProbeSeq): void {
     this.#call.effects.sendTo(address, this.#pingOf(name, seq));
   }
@@ -139,7 +145,7 @@ export class PingSender
     this.#needs.tcpPinger.end(seq, this.#call.effects);
   }
 
-  // Trials of the way to a member.
+  // Path trials.
 
   tryPing(target: Member, seq: ProbeSeq, large: boolean, lessBytes?: number): void {
     const ping = this.#pingOf(target.name, seq);
@@ -158,7 +164,7 @@ export class PingSender
     return wasOpen;
   }
 
-  /** Toward members of our kind alone: the question goes on a link. */
+  /** Works only with hearsay nodes, because the request goes on a link. */
   askBack(target: Member): void {
     if (!this.#udpWatch.isBlocked(target)) return;
     this.pingRequest(target, this.#needs.local.member, this.#needs.nextSeq(), false);
@@ -179,7 +185,7 @@ export class PingSender
     if (!this.#ways.areStreamsOnly(target)) {
       return this.#udpWatch.handleRescue(target, this.#call.now, this);
     }
-    // No firewall is to blame, but the link that should have brought the ack.
+    // UDP is not in use, so it is not blocked: the link that should have brought the ack is stuck.
     this.drop("linkStuck");
     this.signal({ type: "packetsLost", peer: target.peer });
   }
@@ -207,7 +213,7 @@ export class PingSender
     this.#call.effects.drop(reason);
   }
 
-  /** Whether datagrams come through again. */
+  /** Tests whether datagrams reach the member again. */
   #tryDatagram(target: Member): void {
     const seq = this.#needs.nextSeq();
     this.#udpWatch.handleTrial(target, seq);
@@ -224,7 +230,7 @@ export class PingSender
   }
 }
 
-/** Zeros would be compressed to a small packet. */
+/** Zeros would be compressed to a small packet. The generator is the LCG of Numerical Recipes. */
 function fillWithNoise(bytes: Uint8Array): void {
   for (let i = 0, state = 1; i < bytes.length; i++) {
     state = Math.imul(state, 1_664_525) + 1_013_904_223;

@@ -1,5 +1,5 @@
 /**
- * Pings that the application asks for: how long does it take to a member and back?
+ * Pings that the application requests, to measure the round-trip time to a member.
  *
  *     ping ──▶ waiting ──ack──▶ pinged, with the round-trip time and what rode on the ack
  *                 └── probeTimeoutMs is over ──▶ commandFailed, ERR_TIMEOUT
@@ -16,6 +16,7 @@ import type { Member } from "../members/member.ts";
 
 export type PingsConfig = Pick<MembershipConfig, "probeTimeoutMs">;
 
+// Our choice: it bounds the burst of packets that a program can cause.
 /** Running calls of `ping`. More are refused with `ERR_QUEUE_FULL`. */
 export const MAX_PINGS = 256;
 
@@ -62,7 +63,7 @@ export class Pings {
     effects.ping(target, seq);
   }
 
-  /** An ack that may be for us; returns whether it was. */
+  /** Returns whether the ack answers a ping of this part. */
   handleAck(
     seq: ProbeSeq,
     payload: Uint8Array | undefined,
@@ -97,7 +98,7 @@ export class Pings {
     for (const [seq, at] of deadlines) this.#deadlines.set(seq, at);
   }
 
-  /** We were `lateMs` late ourselves: the answers may still wait in our socket. */
+  /** This node was `lateMs` late, so the answers may still wait in its socket. */
   excuse(lateMs: number): void {
     for (const seq of this.#waiting.keys()) {
       this.#deadlines.set(seq, later(this.#deadlines.get(seq), lateMs));

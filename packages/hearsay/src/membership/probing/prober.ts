@@ -8,17 +8,17 @@
  * The first round begins as soon as this node has joined another one. All others keep their random
  * times:
  *
- *     start      joined                lot             lot + interval
+ *     start      joined           random start    random start + interval
  *       ├──────────┼─────────────────────┼──────────────────┼────▶
  *                  first round           second             third
  *
- * Interval and timeout are multiplied by local health when the round begins, and then stay. Budgets
- * run from `now`, not from a plan; after a late wake-up they are extended.
+ * Local health scales the interval and the timeout when a round begins. Timeouts run from `now`,
+ * not from a schedule, and a late wake-up extends them.
  *
- * An ack counts when its number is that of the round under way, wherever it comes from: a direct
- * one and one through a relay look alike, and peers with several addresses answer from any of them.
- * A stream's ack counts only when the time is up: until then a packet may prove that packets get
- * through. But where none do, the direct ping is one over a stream, and its ack counts at once.
+ * An ack counts if it has the current round's number, whatever its source: it may come through a
+ * relay, or from another address of the peer. A TCP ack counts only at the end of the round,
+ * because a UDP ack may still arrive. If the target gets no packets at all, the direct ping uses
+ * TCP, and its ack counts at once.
  * @see SWIM §3.1; Lifeguard §III.A; docs/protocols/swim.md, lifeguard.md; decision 0017
  * @module
  */
@@ -41,7 +41,7 @@ export type ProberConfig = Pick<
   | "probeEvents"
 >;
 
-/** What a prober needs of its surroundings. */
+/** The dependencies of a prober. */
 export interface ProberNeeds {
   readonly health: LocalHealth;
   /** The next member to probe, or `undefined` if there is none. */
@@ -52,14 +52,14 @@ export interface ProberNeeds {
   nextSeq(): ProbeSeq;
 }
 
-/** What a prober asks for. */
+/** The effects of a prober. */
 export interface ProberEffects {
   ping(target: Member, seq: ProbeSeq): void;
   pingRequest(relay: Member, target: Member, seq: ProbeSeq, wantsNack: boolean): void;
   /** A ping over a stream; `handleTcpPinged` follows unless `endTcpPing` comes first. */
   tcpPing(target: Member, seq: ProbeSeq): void;
   endTcpPing(seq: ProbeSeq): void;
-  /** The target has answered in time, and we were not late meanwhile. Only with `probeEvents`. */
+  /** The target has answered in time, and this node was not late. Only with `probeEvents`. */
   probed(target: Member, rttMs: number, payload: Uint8Array | undefined): void;
   /** No node has had an answer from the target, which had this incarnation when the round began. */
   unreachable(target: Member, round: ProbeRound): void;
@@ -67,22 +67,22 @@ export interface ProberEffects {
   reachableByTcp(target: Member, round: ProbeRound): void;
 }
 
-/** What there is to say of a round that no packet has ended. */
+/** The facts of a round that got no ack in a packet. */
 export interface ProbeRound {
   readonly incarnation: Incarnation;
   readonly seq: ProbeSeq;
   readonly startedAt: Instant;
-  /** What the target had for a direct ack, and what for any. */
+  /** The timeout for a direct ack, and for the whole round. */
   readonly timeoutMs: number;
   readonly intervalMs: number;
-  /** Local health when the round began; 0 is well. */
+  /** The local health score when the round began; 0 is healthy. */
   readonly localHealth: number;
   readonly relays: readonly Member[];
-  /** How many of them were asked to say "no answer", and how many have. */
+  /** Nacks that were requested from the relays, and nacks that arrived. */
   readonly nacksExpected: number;
   readonly nacksReceived: number;
   readonly tcp: TcpPingResult;
-  /** Time added because we were late ourselves. */
+  /** Time added because this node was late itself. */
   readonly excusedMs: number;
 }
 
@@ -124,12 +124,12 @@ export class Prober {
   #seq = 0 as ProbeSeq;
   #relays: readonly Member[] = NOBODY;
   #nacksExpected = 0;
-  /** Where nacks have come from: a packet that the network doubles is one nack. */
+  /** The sources of nacks, so that a duplicated packet counts once. */
   #nackedBy: readonly Address[] = NOWHERE;
   #tcp: TcpPingResult = "notTried";
   /** Whether no member was probed yet. */
   #isUntried = true;
-  /** Where the lot has put a round that began before it; `NEVER` for all but the first. */
+  /** The random start time, while the first round runs ahead of it. Otherwise `NEVER`. */
   #turn: Instant = NEVER;
 
   constructor(config: ProberConfig, needs: ProberNeeds) {
@@ -148,9 +148,8 @@ export class Prober {
   }
 
   /**
-   * This node has joined another one: if it has probed no member yet, the first round begins now.
-   * That is one packet after an exchange of many, and shows at once whether packets get through.
-   * Later rounds keep their random times.
+   * This node has joined another one. If it has not probed yet, it does so now, which shows at once
+   * whether packets get through. Later rounds keep their random times.
    */
   handleJoined(now: Instant): void {
     if (!this.#isUntried || this.#turn !== NEVER || this.deadline === NEVER) return;
@@ -164,7 +163,7 @@ export class Prober {
     this.deadline = NEVER;
   }
 
-  /** An ack that may be for us; returns whether it was. */
+  /** Returns whether the ack answers a ping of this part. */
   handleAck(
     seq: ProbeSeq,
     payload: Uint8Array | undefined,
@@ -179,7 +178,10 @@ export class Prober {
     return true;
   }
 
-  /** A relay says that it had no answer: it is well, and so is our way to it and back. */
+  /**
+   * A relay reports that it got no answer. That shows that this node and its path to the relay
+   * work.
+   */
   handleNack(seq: ProbeSeq, from: Address): void {
     if (this.#phase !== "indirect" || seq !== this.#seq) return;
     const isNew = !this.#nackedBy.includes(from);
@@ -188,8 +190,8 @@ export class Prober {
   }
 
   /**
-   * What has come of a ping over a stream that may be ours; returns whether it was. Where the direct ping was one,
-   * because no packets reach the target, an answer ends the round.
+   * Returns whether the TCP ping belongs to this round. If it was the direct ping, an answer ends
+   * the round.
    */
   handleTcpPinged(seq: ProbeSeq, result: TcpPingResult, now: Instant): boolean {
     if (this.#phase === "idle" || seq !== this.#seq) return false;
@@ -199,8 +201,8 @@ export class Prober {
   }
 
   /**
-   * We were `lateMs` late ourselves: the round under way gets that time back, and a timeout at least, for
-   * an answer that our socket could not hold.
+   * This node was `lateMs` late. The round is extended by that, and lasts at least one more
+   * timeout: the socket may have dropped the ack.
    */
   excuse(lateMs: number, now: Instant): void {
     if (this.#phase === "idle") return;
@@ -341,7 +343,7 @@ export class Prober {
     this.#target = undefined;
     this.deadline = later(this.#startedAt, this.#intervalMs + this.#excusedMs);
     if (this.#turn === NEVER) return;
-    // The first round may have lasted until after its turn.
+    // The first round may have lasted beyond the random start time.
     while (this.#turn < now) this.#turn = later(this.#turn, this.#intervalMs);
     this.deadline = this.#turn;
     this.#turn = NEVER;

@@ -1,14 +1,14 @@
 /**
- * The helper's side of an indirect probe.
+ * The relay's side of an indirect probe.
  *
  *     requester ──ask #7──▶ us ──ping #41──▶ target
  *               ◀──ack #7── us ◀──ack #41──
  *               ◀──nack #7─ us    … nothing for 80 % of the time
  *
- * The nack says: I am well and so is my way to you; it is the target that is silent. It goes out early, because
- * a nack that arrives when the requester has given its verdict counts as none: at 80 % of the probe
- * timeout, or of what the timeout leaves of the interval if that is shorter. An ack that comes between the
- * nack and the timeout is still passed on.
+ * A nack shows the requester that the relay is reachable, and only the target is silent. It must
+ * arrive before the requester's round ends. So it is sent at 80 % of the probe timeout, or of the
+ * rest of the interval if that is shorter. An ack after the nack is still forwarded until the
+ * timeout.
  * @see SWIM §3.1, Lifeguard §III.A
  * @module
  */
@@ -21,7 +21,7 @@ export type RelayConfig = Pick<
   "probeIntervalMs" | "probeTimeoutMs" | "maxRelays"
 >;
 
-/** Share of the requester's patience after which a nack is sent. */
+/** Share of the requester's timeout after which a nack is sent. Our choice: the rest is time for the nack to arrive. */
 const NACK_AFTER = 0.8;
 
 export interface RelayRequest {
@@ -61,7 +61,7 @@ export interface SavedRelay {
 export class Relay {
   readonly #config: RelayConfig;
   readonly #needs: RelayNeeds;
-  /** Key: our own number. */
+  /** By the number of this node's ping. */
   readonly #errands = new Map<ProbeSeq, Errand>();
   readonly #deadlines = new Deadlines<ProbeSeq>();
 
@@ -75,7 +75,7 @@ export class Relay {
     return this.#deadlines.next;
   }
 
-  /** Errands under way. */
+  /** Running indirect probes. */
   get size(): number {
     return this.#errands.size;
   }
@@ -92,7 +92,7 @@ export class Relay {
     effects.relayPing(request.target, request.targetName, seq, isForItself);
   }
 
-  /** An ack that may be for us; returns whether it was. */
+  /** Returns whether the ack answers a ping of this part. */
   handleAck(seq: ProbeSeq, effects: RelayEffects): boolean {
     const errand = this.#errands.get(seq);
     if (errand === undefined) return false;
@@ -116,7 +116,7 @@ export class Relay {
     }
   }
 
-  /** We were `lateMs` late ourselves: the targets' answers may still wait in our socket. */
+  /** This node was `lateMs` late, so the answers may still wait in its socket. */
   excuse(lateMs: number): void {
     for (const [seq, errand] of this.#errands) {
       errand.endsAt = later(errand.endsAt, lateMs);

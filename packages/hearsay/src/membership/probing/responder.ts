@@ -4,8 +4,8 @@
  *     ping            ──▶ ack, to the sender
  *     indirect ping   ──▶ Relay ──▶ ping ──▶ ack or nack, to the node that asked
  *
- * The address of a packet proves nothing, and one in a message still less. So no node can use this
- * one to send packets to a stranger: an answer goes to the source of the packet, or to a member.
+ * Source addresses can be forged, and so can addresses in messages. To prevent reflection attacks,
+ * an answer goes only to the source of the packet, or to a member.
  * @see docs/protocols/swim.md
  * @module
  */
@@ -26,7 +26,7 @@ export interface ResponderNeeds {
   readonly local: LocalMember;
   readonly relay: Relay;
   readonly pingSender: Pick<PingSender, "pingAt" | "pingByDatagram">;
-  /** For acks while the application has set nothing. */
+  /** The ack payload while the application has set none. */
   readonly defaultPayload?: (() => Uint8Array | undefined) | undefined;
 }
 
@@ -70,8 +70,7 @@ export class Responder implements RelayEffects {
     const target = formatAddress(request.target, port);
     if (target === undefined) return this.drop("badAddress");
     const replyTo = this.#replyAddress(request, from);
-    // A stranger must not be pinged because a message asks for it. This node is healthy and has no
-    // answer: a nack.
+    // A request must not make this node ping a non-member. It answers with a nack.
     if (this.#table.at(target) === undefined) {
       this.drop("relayToStranger");
       if (wantsNack) this.relayNack(replyTo, seq);
@@ -123,16 +122,15 @@ export class Responder implements RelayEffects {
   }
 
   /**
-   * The payload on acks is for members: a small packet with a forged address must not cause a large
-   * one, and strangers must learn nothing. A node that pings this one after its leave has missed
-   * the leave, and no other node can inform it, because the others have forgotten this one.
+   * Only members get the payload, which prevents amplification and leaks. After this node has left,
+   * the ack also carries its leave: the sender has missed it, and the others no longer gossip it.
    */
   #ack(member: PeerId, seq: ProbeSeq): void {
     const ack: Ack = { type: "ack", seq, payload: this.#ackPayload ?? this.#defaultPayload?.() };
     this.#call.effects.send(member, ack, this.#local.farewell);
   }
 
-  /** To the node at the address, as far as known. */
+  /** Acks to an address, which may be a member's. */
   #ackTo(to: Address, seq: ProbeSeq): void {
     const member = this.#table.at(to);
     if (member !== undefined) return this.#ack(member.peer, seq);

@@ -1,14 +1,13 @@
 /**
- * Self-distrust: a node that was asleep does not judge what it has missed.
+ * Self-distrust: a node that was paused does not blame others for what it has missed.
  *
- *     deadline          now
- *        ├──── late ─────┤   the budget of every probe, suspicion and exchange under way moves along
- *        │    asleep     ├─── a probe timeout, a suspicion's least time: no accusation before
+ * deadline          now
+ *        ├──── late ─────┤   every running probe, suspicion and exchange is extended by this
+ *        │    paused     ├─── no accusation for a probe timeout, or a suspicion's minimum timeout
  *
- * A process that is stopped, swapped out or busy wakes up late. Everything that it waited for seems
- * overdue, although the process itself was away. Its lateness shows that, without a timer that
- * samples the clock. It is checked at every input, because after a pause the data in the sockets is
- * read before the timer rings.
+ * A process that is stopped, swapped out or busy wakes up late, and all its timeouts seem to have
+ * expired. The lateness itself shows the pause, so no extra timer is needed. Every input checks it,
+ * because after a pause the sockets are read before the timer fires.
  * @see docs/protocols/lifeguard.md, self-distrust
  * @module
  */
@@ -19,7 +18,7 @@ import type { LocalHealth } from "./local-health.ts";
 
 export type SelfDistrustConfig = Pick<MembershipConfig, "selfDistrust" | "lateWakeUpMs">;
 
-/** A part that holds budgets of time for others. */
+/** A part with timeouts for other members. */
 export interface Excusing {
   /** Gives all pending probes and suspicions the `lateMs` by which this node was late. */
   excuse(lateMs: number, now: Instant): void;
@@ -36,11 +35,11 @@ export interface SavedSelfDistrust {
 }
 
 export class SelfDistrust {
-  /** Later than this is too late. */
+  /** Lateness above this counts as a pause. */
   readonly #allowedMs: number;
   readonly #health: LocalHealth;
   readonly #parts: readonly Excusing[];
-  /** The deadline that we have seen last, and since when we should have been awake for it. */
+  /** The last deadline, and when it became due. */
   #deadline: Instant = NEVER;
   #dueAt: Instant = NEVER;
   #lastInputAt = -Infinity as Instant;
@@ -52,8 +51,8 @@ export class SelfDistrust {
   }
 
   /**
-   * An input has come at `now`; before it, the node was to be woken at `deadline`. A deadline that was in
-   * the past when it was set has been due since then. Returns whether we were late, and budgets have moved.
+   * Checks whether this input is late for `deadline`, and if so extends all timeouts and returns
+   * true. A deadline that was set in the past counts from the input that set it.
    */
   handleInput(deadline: Instant, now: Instant, effects: SelfDistrustEffects): boolean {
     if (deadline !== this.#deadline) {

@@ -1,12 +1,12 @@
 /**
  * The ping over TCP: the last attempt of a probe whose packets get no answer.
  *
- *     dial ──opened──▶ ping ──▶ ack with our number        answered
+ *     dial ──opened──▶ ping ──▶ ack with its number        answered
  *       └── refused, reset, another number, an error       why not
  *
- * A path that drops UDP, or all but small packets, would make all nodes declare a healthy member
- * dead. A node without datagrams contacts memberlist's members and strangers only this way. A ping
- * ends with its round, or when its stream has been silent for too long.
+ * Without it, a path that drops UDP or large packets would get a healthy member declared dead. A
+ * `streamsOnly` node pings memberlist's nodes and non-members only this way. A ping ends with its
+ * round, or when its stream times out.
  * @see docs/wire/memberlist.md, ping over TCP; docs/protocols/lifeguard.md, TCP ping
  * @module
  */
@@ -24,7 +24,7 @@ import type {
 import { ACK, MAX_STREAM_STRUCT_BYTES, PING } from "../wire.ts";
 import type { Ack, Ping } from "../wire.ts";
 
-/** What became of the ping over a stream, if there was one. */
+/** The result of a TCP ping. */
 export type TcpPingResult =
   | "notTried"
   /** Nothing had come when the time was up. */
@@ -36,12 +36,15 @@ export type TcpPingResult =
 
 export type TcpPingerEffects = Pick<TenantEffects, "dial" | "write" | "finish" | "abort" | "drop">;
 
-/** Takes the results of pings. */
+/** Receives the results of pings. */
 export interface TcpPingReports {
   tcpPinged(seq: ProbeSeq, result: TcpPingResult): void;
 }
 
-/** Exchanges of state are numbered from 1 and will never come near. */
+/**
+ * Exchange ids of TCP pings start at 2^40. Those of state exchanges start at 1, and never get
+ * there.
+ */
 const FIRST_EXCHANGE = 0x100_0000_0000;
 
 interface Attempt {
@@ -57,21 +60,23 @@ export interface SavedTcpPinger {
   readonly attempts: readonly {
     readonly exchange: ExchangeId;
     readonly ping: Ping;
-    /** What has come and is not read yet. */
+    /** Received bytes that are not decoded yet. */
     readonly read: Uint8Array;
     readonly hasType: boolean;
     readonly isOpen: boolean;
   }[];
 }
 
-/** Running pings over TCP. More are not sent (`tooManyTcpPings`). */
+/**
+ * Running pings over TCP. More are not sent (`tooManyTcpPings`). Our choice: each takes a socket.
+ */
 const MAX_ATTEMPTS = 64;
 
 export class TcpPinger {
   #dialed = FIRST_EXCHANGE;
   readonly #attempts = new Map<ExchangeId, Attempt>();
 
-  /** Whether inputs of this exchange are for us. */
+  /** Whether this exchange is a TCP ping. */
   owns(exchange: ExchangeId): boolean {
     return exchange > FIRST_EXCHANGE;
   }
@@ -85,14 +90,14 @@ export class TcpPinger {
     effects.dial(exchange, to);
   }
 
-  /** Whether the connection for this ping has come about. */
+  /** Whether this ping has connected. */
   isOpen(seq: ProbeSeq): boolean {
     return [...this.#attempts.values()].some(({ ping, isOpen }) => ping.seq === seq && isOpen);
   }
 
   /**
-   * The answer to this ping is no longer needed. The other side may answer all the same: after a
-   * reset it would report an error, where memberlist just closes.
+   * Ends a ping whose answer is no longer needed. An open stream is closed and not reset, because a
+   * reset would make the other side report an error.
    */
   end(seq: ProbeSeq, effects: Pick<TenantEffects, "abort" | "finish">): void {
     for (const [exchange, { ping, isOpen }] of this.#attempts) {

@@ -2,7 +2,7 @@
  * Finds members that datagrams do not reach, although streams do.
  *
  *     passes ──a probe that a stream alone has answered──▶ blocked ──a trial is answered──▶ passes
- *              told: udpBlocked                              │  ▲    told: udpRestored
+ *              event udpBlocked                              │  ▲    event udpRestored
  *              packetsLost: packets go on a link             └──┘ at each probe a trial: a ping as a datagram
  *
  * Such a member is alive and stays so, but a person should check a firewall. A hearsay node gets
@@ -32,7 +32,10 @@ export interface UdpRestoredEvent extends NodeEvent {
   readonly at: Instant;
 }
 
-/** Least time between two events `udpBlocked` about one member. */
+/**
+ * Shortest time between two events `udpBlocked` about one member. Our choice: a reminder that does
+ * not flood a log.
+ */
 export const UDP_BLOCKED_EVERY_MS = 600_000;
 
 export interface UdpWatchEffects extends Pick<TenantEffects, "signal" | "drop"> {
@@ -41,7 +44,7 @@ export interface UdpWatchEffects extends Pick<TenantEffects, "signal" | "drop"> 
 
 interface Blocked {
   readonly member: Member;
-  /** Whether the application was informed, and so needs the end, too. */
+  /** Whether `udpBlocked` was emitted, so that `udpRestored` must follow. */
   told: boolean;
 }
 
@@ -51,7 +54,7 @@ interface Trial {
 }
 
 export interface SavedUdpWatch {
-  /** When to report again, and which member. */
+  /** By member name: when it may be reported again. */
   readonly tellAgainAt: ReadonlyMap<string, Instant>;
   readonly blocked: readonly { readonly name: string; readonly told: boolean }[];
   readonly trial: Trial | undefined;
@@ -60,9 +63,9 @@ export interface SavedUdpWatch {
 export class UdpWatch {
   /** When to report a member again. Held weakly: forgotten members need no place here. */
   readonly #tellAgainAt = new WeakMap<Member, Instant>();
-  /** Nearly no node ever has any, and it is asked at each probe. */
+  /** Usually `undefined`, which is fast to check at each probe. */
   #blocked: Map<PeerId, Blocked> | undefined;
-  /** The latest: there is one round of probing at a time. */
+  /** Only the latest is kept, because one probe runs at a time. */
   #trial: Trial | undefined;
 
   isBlocked({ peer }: Member): boolean {
@@ -87,12 +90,12 @@ export class UdpWatch {
     effects.notify({ type: "udpBlocked", member: viewOf(member), at: now });
   }
 
-  /** A ping with this number goes to a member that is blocked, as a datagram. */
+  /** Records a test ping that is sent as a datagram to a blocked member. */
   handleTrial({ peer }: Member, seq: ProbeSeq): void {
     this.#trial = { seq, peer };
   }
 
-  /** An ack that may be of the trial; returns whether it was. */
+  /** Returns whether the ack answers a ping of this part. */
   handleAck(seq: ProbeSeq, now: Instant, effects: UdpWatchEffects): boolean {
     if (this.#trial?.seq !== seq) return false;
     const { peer } = this.#trial;
@@ -106,7 +109,7 @@ export class UdpWatch {
     return true;
   }
 
-  /** The member is gone, or at another address: what we know of the way to it is worth nothing. */
+  /** The member is gone or has moved, so its path is unknown again. */
   handleDown(peer: PeerId): void {
     this.#blocked?.delete(peer);
   }

@@ -1,12 +1,14 @@
 /**
- * Which way leads to a member.
+ * Whether packets can reach a member, and how.
  *
- *     we read datagrams   the member does       as datagrams, unless they get lost: then on a link, if it is of our kind
- *                         the member does not   on a link
- *     we do not           it is of our kind     on a link
- *                         it is memberlist's    no packets at all: pings over TCP, state exchanges in place of gossip
+ * this node has UDP   the member has UDP          as datagrams; if those get lost, on a link to a
+ * hearsay node
+ *                         the member is streamsOnly   on a link
+ *     it is streamsOnly   a hearsay node              on a link
+ *                         a memberlist node           no packets: TCP pings, and state exchanges in place of gossip
  *
- * Which packets go on links is the composition's affair; here stands what else must be done.
+ * `composition/tcp-fallback.ts` sends packets on links. Membership only handles the last case
+ * itself.
  * @see docs/tcp-only.md
  * @module
  */
@@ -24,17 +26,17 @@ export class Ways {
     this.#self = local.member;
   }
 
-  /** Whether we are reached by streams alone. */
+  /** Whether this node uses only streams, and no datagrams. */
   get streamsOnly(): boolean {
     return this.#peers.understands(this.#self.peer, STREAMS_ONLY);
   }
 
-  /** Whether packets get to the member, be it on a link. */
+  /** Whether packets reach the member, as datagrams or on a link. */
   carryPackets({ peer }: Member): boolean {
     return !this.streamsOnly || this.#peers.channelsOf(peer) !== NO_CHANNELS;
   }
 
-  /** Whether datagrams between us and the member are out of the question. */
+  /** Whether this node or the member uses no datagrams. */
   areStreamsOnly({ peer }: Member): boolean {
     return this.streamsOnly || this.#peers.understands(peer, STREAMS_ONLY);
   }
