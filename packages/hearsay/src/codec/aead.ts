@@ -1,5 +1,5 @@
 /**
- * The ports that encryption stands on: a cipher, and a source of nonces. Here nothing knows how they work.
+ * The interfaces that encryption needs from the host: a cipher, and a source of nonces.
  *
  *     ┌────────────┬───────────────────────┬──────────┐
  *     │ nonce (12) │ plaintext, ciphertext │ tag (16) │      one stretch of a buffer
@@ -9,10 +9,10 @@
  * @module
  */
 
-/** Length of an AES-GCM nonce. */
+/** Length of an AES-GCM nonce: memberlist's `nonceSize`. */
 export const NONCE_BYTES = 12;
 
-/** Length of an AES-GCM tag. */
+/** Length of an AES-GCM tag: memberlist's `tagSize`. */
 export const TAG_BYTES = 16;
 
 /** AES-GCM, by the length of the key: 16, 24 or 32 bytes for AES-128, -192 or -256. */
@@ -21,13 +21,13 @@ export interface Aead {
   importKey(bytes: Uint8Array): AeadKey;
 }
 
-/** Calls return when they are done: an envelope cannot wait. */
+/** An imported key. Its methods are synchronous. */
 export interface AeadKey {
   /** Identifies a key without revealing it: the first 16 hex digits of its SHA-256. */
   readonly fingerprint: string;
   /**
-   * Encrypts `buffer[start, end)` where it is, with the nonce in the 12 bytes before, and writes the tag
-   * into the 16 bytes behind. `aad` is protected, too, but not sent.
+   * Encrypts `buffer[start, end)` in place. The nonce is in the 12 bytes before, and the tag goes
+   * into the 16 bytes after. `aad` is authenticated, but not sent.
    */
   seal(buffer: Uint8Array, start: number, end: number, aad: Uint8Array): void;
   /** The plaintext of `bytes[start, end)`, its nonce before and its tag behind it; `undefined` if forged. */

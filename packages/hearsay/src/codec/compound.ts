@@ -9,8 +9,8 @@ import { invariant } from "../kernel/index.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 
 /**
- * Most messages that we put into one compound. The count is a byte, but memberlist before 0.2.4 doubles it
- * in eight bits and reads garbage from 128 on.
+ * Messages in one sent compound. The count is a byte, but memberlist before 0.2.4 misreads 128 and
+ * more.
  */
 export const MAX_COMPOUND_PARTS = 127;
 
@@ -33,7 +33,7 @@ export function writeCompoundHeader(
   target[at++] = TYPE_BYTE.compound;
   target[at++] = sizes.length;
   for (const size of sizes) {
-    // Old peers crash on a message of no bytes.
+    // memberlist before 0.2.4 crashes on an empty message.
     invariant(size > 0 && size <= MAX_PART_BYTES, `a message of ${size} bytes in a compound`);
     target[at++] = size >> 8;
     target[at++] = size;

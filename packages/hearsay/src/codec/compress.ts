@@ -16,7 +16,7 @@ import { named, struct } from "./struct.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 import { Writer } from "./writer.ts";
 
-/** The one algorithm that memberlist has. */
+/** memberlist's `lzwAlgo`, its only algorithm. */
 export const LZW_ALGORITHM = 0;
 
 interface Compressed {
@@ -55,12 +55,15 @@ export function decompress(
   const { algorithm, body } = COMPRESSED.read(new Reader(bytes, start, end));
   checkAlgorithm(algorithm);
   const plain = decodeLzw(body, 0, body.length, maxBytes);
-  // Old peers crash on it, so honest nodes never send it.
+  // memberlist up to 0.6.0 crashes on this, so honest nodes never send it.
   if (plain.length === 0) throw new DecodeError("empty", "compression of nothing");
   return plain;
 }
 
-/** `plain` in its wrapper, type byte first. Never wrap nothing: it crashes old peers. */
+/**
+ * Compresses `plain` into a wrapper, type byte first. An empty `plain` crashes memberlist up to
+ * 0.6.0.
+ */
 export function compress(plain: Uint8Array): Uint8Array {
   const compressed: Compressed = { algorithm: LZW_ALGORITHM, body: encodeLzw(plain) };
   const writer = new Writer(new Uint8Array(1 + COMPRESSED.sizeOf(compressed)));

@@ -5,7 +5,7 @@
 import { compress } from "./compress.ts";
 import type { Envelope } from "./envelope.ts";
 
-/** Around the checksum, which is of the compressed packet. Readers need nothing of the kind. */
+/** Compresses before the checksum is computed. `readLayers` decompresses. */
 export class CompressingEnvelope implements Envelope {
   readonly headroomBytes: number;
   readonly overheadBytes: number;

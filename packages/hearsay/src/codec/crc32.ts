@@ -3,13 +3,13 @@
  * @module
  */
 
-/** The checksum as a port: a host with a faster one (zlib's) hands that in. */
+/** A CRC-32 function. A host can pass a faster one, such as zlib's. */
 export type Crc32 = (bytes: Uint8Array) => number;
 
 /** The reflected form of the polynomial 0x04c11db7. */
 const POLYNOMIAL = 0xedb88320;
 
-/** Made at the first use: most hosts hand in a checksum of their own. */
+/** Built at first use, because most hosts pass their own function. */
 let table: Uint32Array | undefined;
 
 /** Unsigned 32 bits. `crc32` of the ASCII digits 1 to 9 is 0xcbf43926. */

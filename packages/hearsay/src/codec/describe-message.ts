@@ -18,7 +18,7 @@ import { TYPE_BYTE } from "./type-byte.ts";
 /** The tags in a member's metadata. */
 export type TagsOf = (meta: Uint8Array) => ReadonlyMap<string, string>;
 
-/** Members in one push/pull; memberlist's own limit. */
+/** Members in one push/pull: memberlist's `maxPushStateNodes`. */
 const MAX_NODES = 1_048_576;
 
 /** Messages that are one struct. */
@@ -43,7 +43,7 @@ const STREAM_STRUCTS: ReadonlySet<number> = new Set<number>([
 const MISPLACED: ReadonlySet<number | undefined> = new Set<number>(Object.values(TYPE_BYTE));
 
 /**
- * A packet with a wrong checksum.
+ * Describes a packet without its checksum.
  * @throws DecodeError
  */
 export function describeMessage(packet: Uint8Array, tagsOf: TagsOf | undefined): Description {

@@ -20,7 +20,7 @@ import { bytes } from "./field.ts";
 import * as read from "./msgpack-read.ts";
 import type { Reader } from "./reader.ts";
 
-/** How a field is read; nil is `null` in each. */
+/** The type of a field. nil is `null` for all types. */
 export type DescribedKind =
   | "text"
   | "bytes"
@@ -37,7 +37,7 @@ export type DescribedTable = Readonly<Record<string, DescribedKind>>;
 export interface DescribedStruct {
   readonly keyOrder: readonly string[];
   readonly fields: Description;
-  /** Bytes of the fields that are some, as they were. */
+  /** The raw bytes of the fields that hold bytes. */
   readonly raw: ReadonlyMap<string, Uint8Array>;
 }
 
@@ -129,7 +129,7 @@ const MAX_ENTRIES = 1024;
 
 const BYTES = /* @__PURE__ */ bytes(Infinity);
 
-/** Length of a version vector; old peers crash on a shorter one that is not empty. */
+/** Length of a version vector. memberlist 0.2.2 crashes on a shorter one that is not empty. */
 const VERSION_BYTES = 6;
 
 function describeField(

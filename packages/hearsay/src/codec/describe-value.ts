@@ -36,7 +36,8 @@ export interface Description {
 
 export function hexOf(bytes: Uint8Array): string {
   const parts: string[] = [];
-  // Text made of codes is one piece; made of digits, one by one, it would be a tree of a node each.
+  // Builds the text from character codes. Concatenation would make a rope with a node for each
+  // digit.
   for (let at = 0; at < bytes.length; at += HEX_STEP) {
     const codes: number[] = [];
     for (const byte of bytes.subarray(at, at + HEX_STEP)) {
@@ -47,7 +48,7 @@ export function hexOf(bytes: Uint8Array): string {
   return parts.join("");
 }
 
-/** Bytes; with their text, if it is printable ASCII through and through. */
+/** Bytes as hex, and as text if all are printable ASCII. */
 export function describeBytes(bytes: Uint8Array): Description {
   const $hex = hexOf(bytes);
   const isPrintable = bytes.length > 0 && bytes.every((byte) => byte >= 0x20 && byte < 0x7f);
@@ -102,7 +103,9 @@ export function describeUnknown(reader: Reader, depth = 0): DescribedValue {
   return describeScalar(reader, head);
 }
 
-/** Bytes made hex at a time. */
+/**
+ * Bytes converted at a time. Our choice: few enough to pass as arguments without a stack overflow.
+ */
 const HEX_STEP = 4096;
 
 /** The codes of the characters 0 to 9 and a to f. */
@@ -160,7 +163,7 @@ function describeExtension(reader: Reader, length: number): Description {
   return { $ext: type, $hex: hexOf(reader.view(length)) };
 }
 
-/** JSON has no word for these numbers. */
+/** JSON cannot represent `NaN` and the infinities, so they become text. */
 function finite(value: number): number | string {
   return Number.isFinite(value) ? value : String(value);
 }

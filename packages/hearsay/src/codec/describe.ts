@@ -4,10 +4,9 @@
  *     F4 label ▸ 00|01 encrypted ▸ 0C checksum ▸ compress ▸ compound ▸ messages      a packet
  *     F4 label ▸ 0A encrypted ▸ compress ▸ one message                               a stream
  *
- * Shows everything under its name on the wire, and reads what users and their protocols send as
- * bytes. A node drops a message that it cannot read and goes on; this is all or nothing, so that
- * nothing is overlooked. Bounded like a node's reading: `DEFAULT_LAYER_LIMITS` for packets,
- * memberlist's own limits for streams.
+ * Fields have their names on the wire, and user messages are shown as bytes. Unlike a node, this
+ * throws at the first unreadable message. The limits are a node's: `DEFAULT_LAYER_LIMITS` for
+ * packets, and memberlist's for streams.
  * @see docs/wire/memberlist.md
  * @module
  */
@@ -37,8 +36,8 @@ export interface DescribeOptions {
   /** Keys for encrypted packets. @default none: encrypted packets are an error */
   readonly keys?: readonly DescribeKey[];
   /**
-   * The label of the cluster: another one is an error. Where the bytes have none, as the answer on a stream,
-   * it is what encryption authenticates. @default whatever label the bytes have
+   * The expected label. If the bytes have none, as in a stream's answer, it is only used to
+   * decrypt. @default whatever label the bytes have
    */
   readonly label?: string;
   /** The tags in the metadata of a member, to be shown beside it; may throw a `DecodeError`. @default not shown */
@@ -103,7 +102,8 @@ function describeSealedPacket(
   label: Uint8Array,
   options: DescribeOptions,
 ): Description {
-  // Versions look like pings and indirect pings: what a key opens was encrypted, what it does not may be plain.
+  // The encryption versions 0 and 1 are also the type bytes of pings. So this tries to decrypt
+  // first, and then to read plain bytes.
   const maySeal = bytes.length >= MIN_SEALED_BYTES && (bytes[0] as number) <= 1;
   const { keys = [], tagsOf } = options;
   let refusal: DecodeError | undefined;
@@ -149,7 +149,7 @@ function describeSealedStream(
   return { ...frame, ...about, inner: describeStreamMessage(plain, tagsOf) };
 }
 
-/** Reasons after which bytes may be plain after all. */
+/** Errors of decryption after which the bytes may still be a plain packet. */
 const UNOPENED: ReadonlySet<string> = new Set(["undecryptable", "encrypted", "truncated"]);
 
 interface Opened {

@@ -1,11 +1,10 @@
 /**
- * What goes around a packet before it is a datagram.
+ * The envelope of a packet: checksum, compression, encryption and label.
  *
  *     0C  crc32 be  packet        to peers whose PMax is 5 or more
  *     packet                      to all others; receivers accept both
  *
- * Others go around this one: `LabelledEnvelope` ▸ `SealedEnvelope` ▸ `CompressingEnvelope` ▸ `PlainEnvelope`.
- * Nothing else has to know.
+ * Envelopes nest: `LabelledEnvelope` ▸ `SealedEnvelope` ▸ `CompressingEnvelope` ▸ `PlainEnvelope`.
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
@@ -38,7 +37,7 @@ const CRC_BYTES = 5;
 /** Shortest encrypted payload: version, nonce, tag. */
 const MIN_ENCRYPTED_BYTES = 29;
 
-/** No secrets: a checksum at most. */
+/** An envelope without encryption. It adds at most a checksum. */
 export class PlainEnvelope implements Envelope {
   readonly headroomBytes: number = CRC_BYTES;
   readonly overheadBytes: number = CRC_BYTES;
@@ -86,9 +85,8 @@ export class PlainEnvelope implements Envelope {
 }
 
 /**
- * Encrypted packets start with a version, 0 or 1, then random bytes; a ping or an indirect ping
- * with the same byte, then a struct. In six cases of seven, an operator gets "encrypted" instead of
- * "malformed".
+ * An encrypted packet starts with 0 or 1 and random bytes; a ping starts with the same byte and a
+ * struct. This heuristic reports "encrypted" instead of "malformed" in six cases of seven.
  */
 function looksEncrypted(datagram: Uint8Array): boolean {
   if (datagram.length < MIN_ENCRYPTED_BYTES || (datagram[0] as number) > 1) return false;

@@ -1,9 +1,8 @@
 /**
  * Field descriptions: one object knows how a value is read, written and measured.
  *
- * Messages are tables of these (`message.ts`), so that decoding, encoding and the exact size of a message
- * cannot disagree. Every maker that could be asked for a lot of memory takes a limit, and the limit is
- * compared with what the bytes claim before anything is made.
+ * Messages are tables of these (`message.ts`), so decoding, encoding and size cannot disagree.
+ * Every field of variable size takes a limit, which is checked before memory is allocated.
  * @module
  */
 import {
@@ -32,11 +31,11 @@ export interface Field<T> {
   write(writer: Writer, value: T): void;
   /** Exact bytes that `write` takes. */
   sizeOf(value: T): number;
-  /** Whether a field that may be left out is left out. */
+  /** Whether an omittable field omits this value. */
   isEmpty(value: T): boolean;
 }
 
-/** An integer in `[min, max]`. `beyond` is what one outside is counted as. */
+/** An integer in `[min, max]`. `beyond` is the drop reason for others. */
 export function int<T extends number = number>(
   min: number = Number.MIN_SAFE_INTEGER,
   max: number = Number.MAX_SAFE_INTEGER,
@@ -164,7 +163,7 @@ export function optionalFixedBytes(...lengths: readonly number[]): Field<Uint8Ar
   };
 }
 
-/** An address: 4 or 16 bytes of IP and two of port, the greater first. A port of 0 is malformed. */
+/** An address: 4 or 16 bytes of IP, then the port, big-endian. Port 0 is malformed. */
 export function address(): Field<Address> {
   const raw = fixedBytes(6, 18);
   return {
@@ -194,7 +193,7 @@ function rawAddress(value: Address): Uint8Array {
   return raw;
 }
 
-/** Text by text. */
+/** A map from text to text. */
 export function textMap(maxEntries: number, maxBytes: number): Field<ReadonlyMap<string, string>> {
   return mapOf(text(maxBytes), maxEntries, maxBytes);
 }
@@ -293,13 +292,13 @@ function readText(reader: Reader, maxBytes: number): string {
 }
 
 /**
- * Names and topics come again and again. The same string for each costs less than a new one, and a map finds it sooner. Each
- * text has one place here, by its length and last bytes.
+ * A cache of recent strings, because names and topics repeat. A reused string needs no allocation
+ * and no new hash. The slot is a hash of the length and the last two bytes.
  */
 const RECENT: string[] = /* @__PURE__ */ Array.from({ length: 256 }, () => "");
 /**
  * Bytes of a name or topic that is kept as a string, as the latest 256 are. Longer ones are decoded
- * each time.
+ * each time. Our choice: it covers usual names, and keeps the cache at 16 KiB.
  */
 const MAX_RECENT_LENGTH = 64;
 
@@ -308,7 +307,10 @@ function slotOf(source: Uint8Array, end: number, length: number): number {
   return (length > 1 ? last + 31 * (source[end - 2] as number) + 7 * length : last) & 0xff;
 }
 
-/** Whether the bytes from `start` on are this text: one that is not ASCII has fewer letters than bytes. */
+/**
+ * Whether the bytes at `start` equal `known`. The caller has compared the lengths, which rules out
+ * non-ASCII text.
+ */
 function isAscii(known: string, source: Uint8Array, start: number): boolean {
   for (let i = 0; i < known.length; i++) {
     if (known.charCodeAt(i) !== source[start + i]) return false;

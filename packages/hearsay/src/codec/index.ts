@@ -1,5 +1,5 @@
 /**
- * The wire: messages as tables of fields, packet layers, envelopes, streams. Pure; ports come from outside.
+ * The wire format: messages as tables of fields, packet layers, envelopes and streams.
  * @module
  */
 export * from "./aead.ts";

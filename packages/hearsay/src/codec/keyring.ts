@@ -1,5 +1,5 @@
 /**
- * The keys of a cluster: one that we encrypt with, and more that we can read.
+ * The keys of a cluster: a primary key that encrypts, and further keys that only decrypt.
  *
  *     rotation, on every node in turn     install new ─▶ use new ─▶ remove old
  *
@@ -11,6 +11,7 @@ import { HearsayError } from "../kernel/index.ts";
 import type { Aead, AeadKey } from "./aead.ts";
 import { decodeBase64 } from "./base64.ts";
 
+// Our choice: a rotation needs two or three, and each key adds to the cost of a forged packet.
 /** Keys of a keyring. A packet that no key decrypts costs one attempt with each. */
 export const MAX_KEYS = 16;
 
@@ -23,7 +24,7 @@ export interface KeyView {
   readonly fingerprint: string;
   /** 16, 24 or 32. */
   readonly bytes: number;
-  /** Whether it is the one that we encrypt with. */
+  /** Whether it is the key that encrypts. */
   readonly primary: boolean;
 }
 
@@ -70,7 +71,7 @@ export class Keyring {
     this.#successors = this.#successors.slice(0, place);
   };
 
-  /** The key that we encrypt with. */
+  /** The key that encrypts. */
   get primary(): AeadKey {
     return this.#keys[0] as AeadKey;
   }
@@ -87,7 +88,7 @@ export class Keyring {
     });
   }
 
-  /** The keys themselves, the primary first: for members that hold them already. */
+  /** The raw keys, the primary first. Show them only to members. */
   secrets(): Uint8Array[] {
     return this.#rows.map(({ bytes }) => Uint8Array.from(bytes));
   }

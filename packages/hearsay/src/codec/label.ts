@@ -1,5 +1,5 @@
 /**
- * Labels keep clusters apart that share a network: a packet with another label is not for us.
+ * Labels separate clusters that share a network: a node drops packets with another label.
  *
  *     F4  length (1-255)  label        before a packet, and before what the dialer of a stream writes
  *
@@ -12,14 +12,14 @@ import { NO_BYTES } from "./field.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 import { utf8Size, writeUtf8 } from "./utf8.ts";
 
-/** Bytes of a label. */
+/** Bytes of a label: memberlist's `LabelMaxSize`. */
 export const MAX_LABEL_BYTES = 255;
 
 const HEADER_BYTES = 2;
 
 /** The label that packets must have. */
 export interface LabelRule {
-  /** Our label; empty for none. */
+  /** This node's label; empty for none. */
   readonly label: Uint8Array;
   /**
    * Whether a proxy has checked and removed the label. A label that is still there is then

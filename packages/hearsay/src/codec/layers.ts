@@ -25,6 +25,7 @@ export interface LayerLimits {
   readonly inflatedBytes: number;
 }
 
+// Our choice: a few times what honest peers send, which bounds the work of one hostile packet.
 /** The defaults of `LayerLimits`. */
 export const DEFAULT_LAYER_LIMITS: LayerLimits = {
   depth: 4,
@@ -58,7 +59,7 @@ class LayerReader {
     this.#sink = sink;
   }
 
-  /** Reads one layer or message; `false` when the packet has used up what it may cost. */
+  /** Reads one layer or message. Returns `false` when the packet has exceeded its limits. */
   read(bytes: Uint8Array, start: number, end: number, depth: number): boolean {
     if (start >= end) return this.#drop("empty");
     switch (bytes[start]) {
@@ -104,7 +105,7 @@ class LayerReader {
       plain = decompress(bytes, start, end, this.#inflatedLeft);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      // What a failed attempt has made counts as all that it might have made.
+      // A failed decompression uses up the whole budget, because its work is unknown.
       if (error.reason === "tooLarge" || error.reason === "badCompression") this.#inflatedLeft = 0;
       return this.#drop(error.reason);
     }

@@ -1,5 +1,5 @@
 /**
- * A field that is made at its first use: a program that imports the library would wait for all of them, and uses some.
+ * A field that is built at first use, so that importing the library stays fast.
  * @module
  */
 import type { Field } from "./field.ts";

@@ -15,7 +15,7 @@ import { NO_BYTES } from "./field.ts";
 const CLEAR = 256;
 const END = 257;
 const FIRST_WIDTH = 9;
-/** Bits of the longest LZW code. */
+/** Bits of the longest code in Go's `compress/lzw`. */
 const MAX_WIDTH = 12;
 const TABLE_SIZE = 1 << MAX_WIDTH;
 const NONE = -1;
@@ -23,7 +23,7 @@ const NONE = -1;
 export interface SavedLzwDecoder {
   readonly prefix: readonly number[];
   readonly suffix: Uint8Array;
-  /** What has not been handed out. */
+  /** Output that has not been read yet. */
   readonly expansion: Uint8Array;
   readonly bits: number;
   readonly bitCount: number;
@@ -55,7 +55,7 @@ export class LzwDecoder {
   #last = NONE;
   #ended = false;
 
-  /** Between two inputs: all that was fed has been read. */
+  /** Call it only when all input has been read. */
   save(): SavedLzwDecoder {
     const [known, at] = [this.#next + 1, this.#expansionAt];
     return {
@@ -84,7 +84,7 @@ export class LzwDecoder {
     this.#ended = saved.ended;
   }
 
-  /** Hands in `input[start, end)`, to stay untouched until `read` asks for more. */
+  /** Sets the next input. It must not change until `read` has used it up. */
   feed(input: Uint8Array, start = 0, end: number = input.length): void {
     invariant(this.#inputAt === this.#inputEnd, "LZW input fed before the last was read");
     this.#input = input;
@@ -195,7 +195,8 @@ export function decodeLzw(
 ): Uint8Array {
   const decoder = new LzwDecoder();
   decoder.feed(bytes, start, end);
-  // Gossip shrinks to a half or a third; a bomb has to earn every doubling.
+  // Gossip compresses to a half or a third. The buffer only doubles when it is full, which limits
+  // decompression bombs.
   let output = new Uint8Array(Math.min(maxBytes + 1, 4 * (end - start) + 64));
   let length = 0;
   for (;;) {

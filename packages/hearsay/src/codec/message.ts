@@ -28,8 +28,8 @@ export interface WireMessage<M extends Message = Message> extends MessageType<M>
 }
 
 /**
- * A message of memberlist's own: `fields` in the order in which Go declares them. `sizeOf`, for those that are sent
- * all the time, counts the same bytes as the table would, and sooner.
+ * A message of memberlist, with `fields` in the order of Go's declaration. `sizeOf` is an optional
+ * faster way to compute its size.
  *
  * @example
  *     const NACK: WireMessage<Nack> = memberlistMessage<Nack>(TYPE_BYTE.nack, "nack", {
@@ -58,7 +58,7 @@ export function applicationMessage<M extends Message>(
   return new TableMessage<M>(type, [TYPE_BYTE.user, kind], body);
 }
 
-/** The body of a message that is sent all the time, written out by hand: the same bytes as by its table, and sooner. */
+/** A hand-written codec for a frequent message. It must make the same bytes as the table. */
 export type FastBody<M> = Pick<Field<M>, "read" | "write" | "sizeOf">;
 
 /**
@@ -79,7 +79,7 @@ export function channelMessage<M extends Message>(
   return new TableMessage<M>(type, prefix, fast === undefined ? table : fast(table));
 }
 
-// One of each serves all messages: while one is read or written, no other is.
+// Shared by all messages, because encoding and decoding never nest.
 const WRITER = /* @__PURE__ */ new Writer(NO_BYTES);
 const READER = /* @__PURE__ */ new Reader(NO_BYTES);
 

@@ -1,5 +1,6 @@
 /**
- * Reading msgpack as Go's memberlist does: both dialects, and everything its decoder lets pass.
+ * Reads msgpack as Go's memberlist does: the old and the new format, and all else that its decoder
+ * accepts.
  *
  *     a0-bf d9 da db | c4 c5 c6   text and bytes alike, in every form
  *     00-7f cc-cf | e0-ff d0-d3   integers, signed or not, in any width
@@ -18,10 +19,10 @@ import type { Reader } from "./reader.ts";
 /** First byte of msgpack's nil. */
 export const NIL = 0xc0;
 
-/** Levels of arrays and maps in an unknown field. */
+/** Levels of arrays and maps in an unknown field. Our choice: no known message nests so deeply. */
 export const MAX_SKIPPED_DEPTH = 16;
 
-/** Whether the next value is nil; if so, it is passed. */
+/** Whether the next value is nil. If so, it is consumed. */
 export function readNil(reader: Reader): boolean {
   const isNil = reader.at < reader.end && reader.bytes[reader.at] === NIL;
   if (isNil) reader.at++;
@@ -61,8 +62,8 @@ export function readFloat64(reader: Reader): number {
 }
 
 /**
- * Passes the header of text or bytes and returns their length, which is at most `max` and there to be
- * read; -1 for nil.
+ * Reads the header of text or bytes, and returns their length; -1 for nil. The length is at most
+ * `max`, and the bytes are available.
  */
 export function readRawHeader(reader: Reader, max: number): number {
   const head = reader.uint8();
@@ -72,7 +73,7 @@ export function readRawHeader(reader: Reader, max: number): number {
   return length;
 }
 
-/** As `readRawHeader`, of any length, with what it announces perhaps still on its way. */
+/** Like `readRawHeader`, but without a limit, and the bytes need not have arrived. */
 export function readRawLength(reader: Reader, head: number): number {
   if ((head & 0xe0) === 0xa0) return head & 0x1f;
   switch (head) {
@@ -125,10 +126,7 @@ export function readMapHeader(reader: Reader, max: number): number {
   return count;
 }
 
-/**
- * Passes one value of any kind. Keeps count in a short array of its own, so that a nest of arrays costs
- * neither stack nor memory.
- */
+/** Skips one value of any type. It does not recurse, so deep nesting cannot overflow the stack. */
 export function skipValue(reader: Reader): void {
   // How many values are still open at each level.
   const open: number[] = [1];
@@ -149,7 +147,7 @@ export function skipValue(reader: Reader): void {
   }
 }
 
-/** Passes a scalar, or the header of a container: returns the values inside. */
+/** Skips a scalar or the header of a container. Returns the number of values inside. */
 function skipHead(reader: Reader): number {
   const head = reader.uint8();
   if (head < 0x80 || head >= 0xe0) return 0;

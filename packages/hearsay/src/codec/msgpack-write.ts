@@ -1,10 +1,10 @@
 /**
  * Writing msgpack as Go's memberlist 0.2 does (go-msgpack 0.5.5), which every version reads.
  *
- * - Text and bytes are "raw": fixstr, str16, str32. Old peers take neither str8 for a key nor bin for
- *   text, so we write none of them.
+ * - Text and bytes are "raw": fixstr, str16, str32. That version reads neither str8 as a key nor
+ *   bin as text.
  * - Integers take the smallest unsigned form, negative ones the smallest signed form.
- * - Floating point numbers take eight bytes always.
+ * - Floating point numbers always take eight bytes.
  * @module
  */
 import { invariant } from "../kernel/index.ts";

@@ -1,5 +1,5 @@
 /**
- * A cursor over bytes that came from elsewhere.
+ * A cursor over untrusted bytes.
  *
  *     ┌──────────┬──────────────────┬─────────┐
  *     │ read     │ to read          │ not ours│
@@ -16,7 +16,7 @@ export class Reader {
   bytes: Uint8Array;
   end: number;
   at: number;
-  /** After `truncated`: where the bytes would have to reach for the reading to get further. */
+  /** After `truncated`: the end that the failed read would have needed. */
   wantedEnd = 0;
 
   constructor(bytes: Uint8Array, start = 0, end: number = bytes.length) {
@@ -38,7 +38,7 @@ export class Reader {
     return this.end - this.at;
   }
 
-  /** Claims that `count` more bytes are there. */
+  /** Throws `truncated` unless `count` more bytes are available. */
   need(count: number): void {
     if (this.at + count > this.end) this.#truncated(count);
   }

@@ -1,10 +1,10 @@
 /**
- * Packets that only the holders of a key can read or make.
+ * Encrypts and authenticates packets.
  *
  *     [payload [ CRC ] packet ]           the whole datagram, or what a label is around
  *
- * Opening tries every key; sealing uses the primary, in place. What it does not protect from is a packet
- * that was recorded and comes again: see docs/encryption.md.
+ * Opening tries every key; sealing uses the primary, in place. It does not prevent replay attacks:
+ * see docs/encryption.md.
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
@@ -25,11 +25,11 @@ import { TYPE_BYTE } from "./type-byte.ts";
 export interface Sealing {
   readonly keyring: Keyring;
   readonly nonces: NonceSource;
-  /** What we send; both are read. 0 is for clusters of memberlist's protocol 1. */
+  /** The version to send; both are read. 0 is for clusters of memberlist's protocol 1. */
   readonly version: PayloadVersion;
   /** Whether packets without encryption are refused; memberlist calls it GossipVerifyIncoming. */
   readonly verifyIncoming: boolean;
-  /** Whether we encrypt what we send; memberlist calls it GossipVerifyOutgoing. */
+  /** Whether sent data is encrypted; memberlist calls it GossipVerifyOutgoing. */
   readonly verifyOutgoing: boolean;
 }
 
@@ -40,7 +40,7 @@ export class SealedEnvelope implements Envelope {
   readonly #label: Uint8Array;
   readonly #inner: Envelope;
 
-  /** `label` is authenticated with every packet; what goes before the packet is `LabelledEnvelope`'s. */
+  /** `label` is authenticated with every packet. `LabelledEnvelope` writes it. */
   constructor(sealing: Sealing, label: Uint8Array, inner: Envelope) {
     const { verifyOutgoing, version } = sealing;
     this.#sealing = sealing;
@@ -80,11 +80,12 @@ export class SealedEnvelope implements Envelope {
   }
 }
 
-/** The most helpful of the reasons that a packet could not be opened. */
+/** The most helpful reason why a packet could not be decrypted. */
 function refusalOf(datagram: Uint8Array, error: DecodeError): DecodeError {
   const [first = 0, second = 0, third = 0, ...name] = datagram.subarray(0, 7);
   if (first === TYPE_BYTE.label) return new DecodeError("unexpectedLabel", "a labelled packet");
-  // Types 0 and 1 look like versions; then come a small map and the name of a field, which a nonce hardly ever spells.
+  // Types 0 and 1 look like encryption versions. A plain message goes on with a small map and a
+  // field name, which a random nonce hardly ever matches.
   const isName = /^[A-Z][A-Za-z]{3}$/u.test(String.fromCharCode(...name));
   const isNamedMap = (second & 0xf0) === 0x80 && (third & 0xe0) === 0xa0 && isName;
   const isPlain = first > 1 ? first <= TYPE_BYTE.err : isNamedMap;

@@ -13,6 +13,7 @@ import type { AeadKey, NonceSource } from "./aead.ts";
 
 export type PayloadVersion = 0 | 1;
 
+/** The block size of AES. */
 const BLOCK_BYTES = 16;
 
 /** Bytes before the ciphertext. */
@@ -55,8 +56,8 @@ export function sealPayload(
 }
 
 /**
- * The plaintext of the payload in `bytes[start, end)`, the first of `keys` that opens it being the right one.
- * May be empty, which no message is.
+ * Decrypts the payload in `bytes[start, end)` with the first of `keys` that fits. The result may be
+ * empty.
  * @throws DecodeError `empty`, `unsupported`, `truncated`, `undecryptable`, `badPadding`
  */
 export function openPayload(
@@ -86,7 +87,8 @@ export function openPayload(
 }
 
 /**
- * Its sender has a key, so this is an error of a peer and no attack; it is refused all the same.
+ * Removes the PKCS #7 padding. The payload is authenticated, so bad padding is a peer's bug and not
+ * an attack.
  */
 function unpadded(plain: Uint8Array): Uint8Array {
   const { length } = plain;

@@ -1,5 +1,5 @@
 /**
- * Encryption of our own streams, which live long: a sequence of frames each way.
+ * Encryption of long-lived streams between hearsay nodes: a sequence of frames in each direction.
  *
  *     E2  id (12)                              once, before the first frame of a side
  *     more|last  length u32 be  payload        payload: memberlist's, version 1; at most 64 KiB of plaintext
@@ -21,6 +21,7 @@ import { PAYLOAD_HEAD_BYTES, payloadSize, sealPayload } from "./sealed-payload.t
 import type { StreamRole } from "./stream-speech.ts";
 import { STREAM_OPENER } from "./type-byte.ts";
 
+// Our choice: one read of a socket. A frame is buffered whole before it is decrypted.
 /** Bytes of plaintext in an encrypted frame between hearsay nodes. */
 export const MAX_SEALED_PART_BYTES: number = 64 * 1024;
 
@@ -72,7 +73,7 @@ export class SequenceWriter {
   readonly #numbers: SequenceNumbers;
   #started = false;
 
-  /** Without `dialerId` we are the dialer. */
+  /** Without `dialerId`, this side is the dialer. */
   constructor(
     keyring: Keyring,
     nonces: NonceSource,
@@ -86,12 +87,12 @@ export class SequenceWriter {
     this.#numbers = new SequenceNumbers(side, this.id, dialerId ?? this.id, label);
   }
 
-  /** Frames for `plain`, what must be before them included. */
+  /** The frames for `plain`, after the opener if they are the first. */
   frames(plain: Uint8Array): Uint8Array {
     return this.#write(plain, MORE_FRAMES);
   }
 
-  /** The frame that says that no more will come. */
+  /** The last frame. */
   end(): Uint8Array {
     return this.#write(NO_BYTES, LAST_FRAME);
   }

@@ -1,6 +1,5 @@
 /**
- * What goes around the bytes of a stream: a label before what the dialer writes, encryption around all that
- * each side says.
+ * The envelope of a stream: a label before the dialer's data, and encryption in both directions.
  * @see stream-opener.ts, stream-sealer.ts, docs/encryption.md
  * @module
  */
@@ -33,7 +32,7 @@ export class StreamEnvelope {
     this.#sealing = sealing;
   }
 
-  /** Whether streams go as they are. */
+  /** Whether streams have neither label nor encryption. */
   get isPlain(): boolean {
     return this.#sealing === undefined && this.#rule.label.length === 0;
   }
@@ -63,7 +62,8 @@ export class WrappedStream {
   }
 
   /**
-   * Plaintext made readable by `chunk`: a view of it or bytes of its own, empty while a frame is not whole.
+   * The plaintext that `chunk` completes, which may be a view of it. Empty while a frame is
+   * incomplete.
    * @throws DecodeError
    */
   open(chunk: Uint8Array): Uint8Array {
@@ -72,21 +72,21 @@ export class WrappedStream {
 
   /**
    * The other side has ended.
-   * @throws DecodeError `truncated` if it had more to say
+   * @throws DecodeError `truncated` if its last frame is missing
    */
   ended(): void {
     this.#opener.ended();
   }
 
   /**
-   * What to send for `bytes` now, which stay unchanged from here on: perhaps themselves, empty while they are
-   * collected into a frame. `undefined` when they are more than a frame may hold: the stream is of no use.
+   * The data to send for `bytes`, which must not change afterwards. Empty while a frame is being
+   * collected. `undefined` if the frame is too large: abort the stream then.
    */
   seal(bytes: Uint8Array): Uint8Array | undefined {
     return this.#sealer.seal(bytes);
   }
 
-  /** What to send before our end; often nothing. */
+  /** The data to send before closing; often empty. */
   finish(): Uint8Array {
     return this.#sealer.finish();
   }

@@ -1,10 +1,10 @@
 /**
- * Takes memberlist's compression off a stream while it arrives.
+ * Decompresses a memberlist stream as it arrives.
  *
  *     09  82  a4 "Algo" 00  a3 "Buf"  db 01 40 00 00  LZW …   ──▶   06 83 a4 "Join" …
  *
- * Go compresses whatever it sends on a stream, as one value of up to 20 MiB. Here nothing waits for the
- * whole: each chunk is turned into plaintext at once, and reads on like an uncompressed stream.
+ * Go compresses a whole stream message as one value of up to 20 MiB. This class does not buffer it:
+ * each chunk becomes plaintext at once.
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
@@ -25,18 +25,24 @@ import { StreamReader } from "./stream-reader.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 import { decodeUtf8 } from "./utf8.ts";
 
-/** Bytes of a compressed body on a stream; what memberlist accepts as one frame. */
+/** Bytes of a compressed body on a stream: memberlist's `maxPushStateBytes`. */
 export const MAX_COMPRESSED_STREAM_BYTES: number = 20 * 1024 * 1024;
 
-/** Bytes of plaintext from one compressed stream; memberlist's own limit. */
+/** Bytes of plaintext from one compressed stream: memberlist's `maxDecompressedBytes`. */
 export const MAX_INFLATED_STREAM_BYTES: number = 40 * 1024 * 1024;
 
-/** Fields of a compression wrapper. No version has as many. */
+/** Fields of a compression wrapper. Our choice: memberlist sends two. */
 const MAX_WRAPPER_FIELDS = 16;
-/** Bytes of a field of a compression wrapper, except for the body. */
+/**
+ * Bytes of a field of a compression wrapper, except for the body. Our choice: memberlist's need
+ * under ten.
+ */
 const MAX_WRAPPER_FIELD_BYTES = 256;
 
-/** Most plaintext handed out at a time. */
+/**
+ * Bytes of plaintext that are passed on at a time. Our choice: each stream has a buffer of this
+ * size.
+ */
 const SLICE_BYTES = 16 * 1024;
 
 const ALGORITHM_FIELD = "Algo";
@@ -106,7 +112,7 @@ export class StreamInflater {
     }
   }
 
-  /** The state, to be written down. */
+  /** The state as plain data. */
   save(): SavedStreamInflater {
     return {
       waiting: this.#waiting.save(),
@@ -120,7 +126,7 @@ export class StreamInflater {
     };
   }
 
-  /** Takes up a saved state, in a fresh object with the same options. */
+  /** Restores a saved state into a new object with the same options. */
   restore(saved: SavedStreamInflater): void {
     this.#waiting.push(saved.waiting);
     this.#decoder.restore(saved.decoder);
@@ -190,7 +196,7 @@ export class StreamInflater {
 
   #nextField(): void {
     this.#phase = this.#fieldsLeft > 0 ? "field" : "done";
-    // Old peers crash on it, so honest nodes never send it.
+    // memberlist up to 0.6.0 crashes on this, so honest nodes never send it.
     if (this.done && this.#inflated === 0) throw new DecodeError("empty", "compression of nothing");
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Received data of a stream, without its envelope.
+ * Removes the label and the encryption from the received data of a stream.
  *
  *     label ─▶ kind ─┬─ other ─▶ plain       as it is
  *                    ├─ 0A ────▶ frame       memberlist's: one payload, then nothing that is read
@@ -28,23 +28,24 @@ import { StreamReader } from "./stream-reader.ts";
 import type { Said, Speech, StreamRole } from "./stream-speech.ts";
 import { STREAM_OPENER, TYPE_BYTE } from "./type-byte.ts";
 
-/** Bytes of payload in an encrypted frame of memberlist; its own limit. */
+/** Bytes of payload in an encrypted frame of memberlist: its `maxPushStateBytes`. */
 export const MAX_SEALED_STREAM_BYTES: number = 20 * 1024 * 1024;
 
+// Our choice: three of the largest frames.
 /**
  * Bytes of all streams of a node that wait to be decrypted. Strangers can cause them. Beyond it,
  * the stream ends (`tooLarge` in `stats().envelopeDrops`).
  */
 export const MAX_UNOPENED_BYTES: number = 64 * 1024 * 1024;
 
-/** What the streams of a node hold in common. */
+/** The undecrypted bytes of all streams of a node. */
 export interface UnopenedBytes {
   count: number;
 }
 
 export class StreamOpener {
   #speech: Speech | undefined;
-  /** Of the other side's sequence. */
+  /** The id of the other side's sequence. */
   #id: Uint8Array = NO_BYTES;
   readonly #role: StreamRole;
   readonly #rule: LabelRule;
@@ -57,7 +58,7 @@ export class StreamOpener {
   #numbers: SequenceNumbers | undefined;
   #counted = 0;
 
-  /** `said` has what a dialer has written. */
+  /** `sent` returns the format that a dialer has written. */
   constructor(
     role: StreamRole,
     rule: LabelRule,
@@ -73,7 +74,7 @@ export class StreamOpener {
     this.#phase = role === "acceptor" ? "label" : "kind";
   }
 
-  /** What the other side says, once it is known. */
+  /** The other side's format, once it is known. */
   get heard(): Said | undefined {
     return this.#speech === undefined ? undefined : { speech: this.#speech, id: this.#id };
   }
@@ -157,7 +158,7 @@ export class StreamOpener {
     if (first === undefined) return undefined;
     const sealing = this.#sealing;
     const isSealed = first === TYPE_BYTE.encrypt || first === STREAM_OPENER.sealed;
-    // After words of our own in plain, any byte is an answer.
+    // After a plain hearsay request, the answer can start with any byte.
     const said = this.#said()?.speech;
     if (said === "own") return this.#take("plain", "own");
     if (first === TYPE_BYTE.label) throw new DecodeError("unexpectedLabel", "a label in an answer");
@@ -202,7 +203,7 @@ export class StreamOpener {
     const aad = this.#header && withLabel(this.#header, this.#rule.label);
     const plain = aad && this.#openWhole(aad);
     if (plain === undefined) return undefined;
-    // Old peers crash on it, so honest nodes never send it.
+    // memberlist crashes on this, so honest nodes never send it.
     if (plain.length === 0) throw new DecodeError("empty", "an encrypted frame around nothing");
     if (plain[0] === STREAM_OPENER.exchange || plain[0] === STREAM_OPENER.link) {
       throw new DecodeError("misplacedType", "a stream of ours in a frame of memberlist's");
@@ -236,7 +237,7 @@ export class StreamOpener {
     throw new DecodeError("tooLarge", `Remote node state is larger than limit (${length})`);
   }
 
-  /** The payload that `#header` announces, opened, once it is there. */
+  /** Decrypts the payload that `#header` announces, once it has arrived. */
   #openWhole(aad: Uint8Array): Uint8Array | undefined {
     const payload = this.#waiting.take(readLength(this.#header as Uint8Array));
     if (payload === undefined) return undefined;
@@ -255,7 +256,7 @@ export function withLabel(header: Uint8Array, label: Uint8Array): Uint8Array {
   return aad;
 }
 
-/** `parts` in one piece; a single one as it is. */
+/** Concatenates `parts`. A single part is not copied. */
 export function joined(parts: readonly Uint8Array[]): Uint8Array {
   if (parts.length < 2) return parts[0] ?? NO_BYTES;
   const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));

@@ -5,20 +5,18 @@
  *                │ taken    │ available       │ free     │ ──▶ items
  *                └──────────┴─────────────────┴──────────┘
  *
- * An item that is not whole yet is read again from its start when more has come. That costs at most
- * `maxItemBytes` a chunk, and nothing while fewer bytes are there than the last try found missing.
+ * An incomplete item is parsed again from its start, once the bytes that it lacked have arrived.
+ * That costs at most `maxItemBytes` for each chunk.
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
 import { NO_BYTES } from "./field.ts";
 import { Reader } from "./reader.ts";
 
-/** A buffer that has grown beyond this is given back when it is empty. */
+/** A larger buffer is freed when it is empty. Our choice: one read of a socket. */
 const KEPT_BUFFER_BYTES = 64 * 1024;
 
-/**
- * As much as engines keep on their heap: the first bytes of most streams, which show their type.
- */
+/** V8 keeps typed arrays of up to 64 bytes on its heap, where they are cheap. */
 const FIRST_BUFFER_BYTES = 64;
 
 type ReadItem = (reader: Reader) => unknown;
@@ -28,11 +26,11 @@ export class StreamReader {
   #buffer = NO_BYTES;
   #start = 0;
   #end = 0;
-  /** The last question that was too early, and how many bytes it takes to get further with it. */
+  /** The last read that lacked bytes, and how many it needs. */
   #asked: ReadItem | undefined;
   #wanted = 0;
 
-  /** `maxBytes` is the most that may wait to be read. */
+  /** `maxBytes` limits the buffered bytes. */
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
@@ -115,7 +113,7 @@ export class StreamReader {
     return taken;
   }
 
-  /** What waits to be read: pushed into a fresh reader, it stands for this one. */
+  /** The buffered bytes. To restore, push them into a new reader. */
   save(): Uint8Array {
     return this.#buffer.slice(this.#start, this.#end);
   }
@@ -132,7 +130,8 @@ export class StreamReader {
     if (this.#end + count <= this.#buffer.length) return;
     const { available } = this;
     const fits = available + count <= this.#buffer.length;
-    // Moving is cheap only when at least as much has been taken since as has to be moved.
+    // Compacts only if at least as many bytes were consumed as must be moved, so the cost is
+    // amortised.
     if (fits && this.#start >= available) this.#buffer.copyWithin(0, this.#start, this.#end);
     else {
       const size = Math.max(FIRST_BUFFER_BYTES, 2 * (available + count));

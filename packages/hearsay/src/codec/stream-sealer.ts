@@ -5,7 +5,7 @@
  *                         ├─ E2 id frame frame …      an exchange or a link between hearsay nodes
  *     acceptor            └─ as it is                 without encryption
  *
- * An acceptor answers in the way in which it was asked.
+ * An acceptor answers in the format of the request.
  * @module
  */
 import { NO_BYTES } from "./field.ts";
@@ -22,10 +22,10 @@ export class StreamSealer {
   readonly #role: StreamRole;
   readonly #label: Uint8Array;
   readonly #sealing: Sealing | undefined;
-  /** Whether memberlist's messages are sealed, and what we dial for. */
+  /** Whether to encrypt memberlist's messages, and the streams that this node dials. */
   readonly #seals: boolean;
   readonly #heard: () => Said | undefined;
-  /** What must go out before anything else. */
+  /** The label, which is sent before all other data. */
   #prefix: Uint8Array;
   #speech: Speech | undefined;
   #sequence: SequenceWriter | undefined;
@@ -33,7 +33,7 @@ export class StreamSealer {
   #collected: Uint8Array[] = [];
   #collectedBytes = 0;
 
-  /** `heard` has the request that an acceptor has received. */
+  /** `received` returns the format of the request that an acceptor has received. */
   constructor(
     role: StreamRole,
     label: Uint8Array,
@@ -48,7 +48,7 @@ export class StreamSealer {
     this.#prefix = role === "dialer" ? labelHeader(label) : NO_BYTES;
   }
 
-  /** What we have begun to say. */
+  /** This side's format, once it has written. */
   get said(): Said | undefined {
     if (this.#speech === undefined) return undefined;
     return { speech: this.#speech, id: this.#sequence?.id ?? NO_BYTES };
@@ -70,9 +70,9 @@ export class StreamSealer {
     return this.#end.push(bytes) ? this.#flush() : NO_BYTES;
   }
 
-  /** What to send when no more is to be said. */
+  /** The data to send before closing. */
   finish(): Uint8Array {
-    // An acceptor that has nothing to say to a sequence says that.
+    // An acceptor that has written nothing still ends an encrypted sequence with a last frame.
     if (this.#role === "acceptor" && this.#speech === undefined && this.#heard() !== undefined) {
       this.#speech = this.#decide(0);
     }

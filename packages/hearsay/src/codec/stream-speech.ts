@@ -3,7 +3,7 @@
  * @module
  */
 
-/** Which side of a stream we are: only the dialer writes a label. */
+/** A side of a stream. Only the dialer writes a label. */
 export type StreamRole = "dialer" | "acceptor";
 
 /**
@@ -15,6 +15,6 @@ export type Speech = "raw" | "own" | "ownSealed";
 /** The format of one side: an answer must have the same. */
 export interface Said {
   readonly speech: Speech;
-  /** Of its sequence. */
+  /** The id of its encrypted sequence. */
   readonly id: Uint8Array;
 }

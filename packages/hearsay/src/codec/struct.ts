@@ -2,7 +2,7 @@
  * Records on the wire, in two layouts made from the same field descriptions.
  *
  *     struct   86 "Addr" … "Incarnation" … "Meta" …      memberlist's: a map, keys in byte order
- *     record   93 … … …                                  ours: an array, in the order of the table
+ *     record   93 … … …                                  hearsay's: an array, in the order of the table
  *
  * Reading is as tolerant as Go's: a struct may come in any order or as an array of its fields; fields that
  * it does not know are skipped, and those that are missing are read as their zero values. A record can
@@ -23,7 +23,7 @@ import type { Writer } from "./writer.ts";
 export interface NamedField<T> {
   readonly name: string;
   readonly field: Field<T>;
-  /** Left out of what we write when it is empty. */
+  /** Whether an empty value is omitted on the wire. */
   readonly omitEmpty: boolean;
 }
 
@@ -49,7 +49,7 @@ export function struct<T extends object>(table: StructTable<T>): Field<T> {
 }
 
 /**
- * An array of fields: the layout of our own messages.
+ * An array of fields: the layout of hearsay's messages.
  * @param added fields at the end that later versions have added: those that are empty are left out
  */
 export function record<T extends object>(table: RecordTable<T>, added = 0): Field<T> {
@@ -67,10 +67,10 @@ export interface Slot {
 
 type Values = Record<string, unknown>;
 
-/** Fields of a struct: the bits of an integer. */
+/** Fields of a struct. Each needs one bit of a 31-bit mask. */
 const MAX_FIELDS = 31;
 
-/** Entries of a received struct. No version of memberlist has as many. */
+/** Entries of a received struct. Our choice: memberlist's structs have fewer than ten. */
 const MAX_STRUCT_ENTRIES = 1024;
 
 export function slots<T>(table: RecordTable<T>): Slot[] {
@@ -209,8 +209,8 @@ export class StructField<T extends object> extends SlotField<T> {
   }
 
   /**
-   * Passes a key; returns its place among ours or -1. Peers of our kind send keys in order, so the search
-   * starts where the last one ended and nearly always ends there too.
+   * Reads a key, and returns its index in `#sorted` or -1. Peers usually send sorted keys, so the
+   * search starts after the previous one.
    */
   #findKey(reader: Reader, next: number): number {
     const sorted = this.#sorted;
@@ -228,7 +228,10 @@ export class StructField<T extends object> extends SlotField<T> {
     });
   }
 
-  /** The header was written for all fields; it has one byte either way, or three. */
+  /**
+   * The header was written with the count of all fields. This corrects it for omitted ones, and
+   * keeps its size.
+   */
   #patchCount(writer: Writer, header: number, count: number): void {
     if (count === this.#sorted.length) return;
     if (this.#sorted.length < 16) writer.bytes[header] = 0x80 | count;
@@ -284,7 +287,7 @@ export class RecordField<T extends object> extends SlotField<T> {
   }
 }
 
-/** Passes `key` if the next bytes are exactly it. */
+/** Consumes `key` if the next bytes equal it. */
 function passKey(reader: Reader, key: Uint8Array): boolean {
   if (reader.at + key.length > reader.end || !startsWith(reader.bytes, reader.at, key, 0))
     return false;

@@ -1,5 +1,5 @@
 /**
- * The first bytes of memberlist's messages and layers.
+ * The first bytes of memberlist's messages and layers: its `messageType`.
  * @module
  */
 
@@ -12,9 +12,9 @@ export const TYPE_BYTE = {
   dead: 5,
   /** Streams only. */
   pushPull: 6,
-  /** A packet of packets. */
+  /** Several messages in one packet. */
   compound: 7,
-  /** Opaque to memberlist: Serf's messages, and those of our tenants. */
+  /** Opaque to memberlist: Serf's messages, and those of tenants. */
   user: 8,
   /** A layer, in packets and streams. */
   compress: 9,
@@ -29,7 +29,7 @@ export const TYPE_BYTE = {
   label: 0xf4,
 } as const;
 
-/** First bytes of streams of our own, which memberlist knows nothing of. */
+/** First bytes of streams between hearsay nodes. memberlist does not use these values. */
 export const STREAM_OPENER = {
   /** An exchange; the letter of its channel follows. */
   exchange: 0xe0,

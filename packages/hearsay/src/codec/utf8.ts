@@ -1,8 +1,8 @@
 /**
  * Strict UTF-8: invalid text is refused, never replaced.
  *
- * A decoder that writes U+FFFD for what it cannot read makes one name out of two, and two nodes of
- * that name would fight for it until an operator notices.
+ * Replacing invalid bytes with U+FFFD could make two different names equal, and their nodes would
+ * conflict.
  * @module
  */
 import { DecodeError, optionError } from "../kernel/index.ts";
@@ -106,7 +106,10 @@ export function decodeUtf8(bytes: Uint8Array, start = 0, end: number = bytes.len
   return text;
 }
 
-/** From this length on, one call for the whole text costs less than joining parts; up to this length, its arguments fit the stack. */
+/**
+ * ASCII text between these lengths is decoded in one call. Our choice: shorter text is as fast in
+ * the loop, and longer text could overflow the stack with its arguments.
+ */
 const LONG_BYTES = 24;
 const CALL_BYTES = 4096;
 

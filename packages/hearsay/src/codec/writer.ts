@@ -45,7 +45,7 @@ export class Writer {
     this.at += 8;
   }
 
-  /** Copies; short runs by hand, since `set` costs more than it saves below some forty bytes. */
+  /** Copies bytes. Up to about 40, a loop is faster than `set`. */
   raw(source: Uint8Array): void {
     const { length } = source;
     if (length <= 40) {
