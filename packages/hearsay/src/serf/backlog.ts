@@ -2,7 +2,7 @@
  * Fetches events that wait in the queue of a Serf agent.
  *
  *     agent ── a packet full of new events ─▶ node
- *     agent ◀── ping ──────────────────────── node     and so on, until a packet brings little new
+ *     agent ◀── ping ──────────────────────── node     and so on, until a packet has few new events
  *     agent ── ack, and further events ─────▶ node
  *
  * An agent gossips a few packets a second, and events that wait too long are too old for the others. But
@@ -15,7 +15,10 @@ import type { Instant, PeerId, TenantEffects } from "../kernel/index.ts";
 import type { LayerMessage } from "./multicast-wire.ts";
 import type { SerfMulticastTree } from "./multicast-tree.ts";
 
-/** Bytes of new events, about half a packet, that are worth a ping. */
+/**
+ * Bytes of new events in one packet that trigger a ping. Our choice: half a packet suggests that
+ * more are queued.
+ */
 const WORTH_BYTES = 700;
 
 /** @internal */
@@ -26,7 +29,7 @@ export interface SavedBacklog {
 
 export class Backlog {
   readonly #tree: SerfMulticastTree;
-  /** Of the new events that have come at the moment `#at`. */
+  /** Bytes of the new events that arrived at the time `#at`. */
   #bytes = 0;
   #at = 0 as Instant;
 

@@ -34,7 +34,10 @@ export type SerfCommand =
       readonly query: string;
       readonly payload: Uint8Array;
     }
-  /** Announces that this node leaves. The outcome comes when all members can know it. */
+  /**
+   * Announces that this node leaves. The outcome follows when the announcement has had time to
+   * spread.
+   */
   | { readonly type: "announceLeave"; readonly id: number }
   /** The first join delivers earlier events, too. */
   | { readonly type: "replay"; readonly id: number }

@@ -21,7 +21,7 @@ export interface SerfLayerOptions {
   readonly config?: Partial<SerfConfig>;
 }
 
-/** Options that differ from Serf's defaults. */
+/** Options of Serf's layer. */
 export interface SerfConfig {
   /** Largest event, encoded. At most 9216, as in Serf; events above 1,300 reach no member by gossip. @default 512 */
   readonly maxEventBytes: number;
@@ -41,6 +41,8 @@ export interface SerfConfig {
   readonly coordinates: boolean;
 }
 
+// Serf's `UserEventSizeLimit`, `QuerySizeLimit` and `BroadcastTimeout`; memberlist's
+// `RetransmitMult`, `GossipInterval`, and `UDPBufferSize` less 16 bytes of margin.
 export const SERF_DEFAULTS: SerfConfig = {
   maxEventBytes: 512,
   maxQueryBytes: 1024,

@@ -26,7 +26,7 @@ import type { Address } from "../kernel/index.ts";
 import type { MemberDescription } from "./intents.ts";
 import { decodeTyped, encodeTyped, SERF_TYPE } from "./wire.ts";
 
-/** Serf's numbers for the states of a member. */
+/** Serf's `MemberStatus`. It has no state for suspects. */
 const STATUS = { alive: 1, suspect: 1, left: 3, dead: 4 } as const;
 
 interface ConflictAnswer {

@@ -9,15 +9,16 @@ import { float64, list, named, Reader, struct, Writer } from "../codec/index.ts"
 import type { Field } from "../codec/index.ts";
 import { DecodeError } from "../kernel/index.ts";
 
-/** Serf's number of dimensions; others are refused. */
+/** Serf's `Dimensionality`. Coordinates with another one are refused. */
 export const DIMENSIONS = 8;
 
-/** Least height, which is also where a node starts. */
+/** The smallest and the initial height, in seconds: Serf's `HeightMin`. */
 export const LEAST_HEIGHT = 10e-6;
 
-/** Greatest error, which is also where a node starts. */
+/** The largest and the initial error of a coordinate: Serf's `VivaldiErrorMax`. */
 export const GREATEST_ERROR = 1.5;
 
+/** Serf's `PingVersion`. */
 const VERSION = 1;
 
 /** The position of a member, in seconds. */

@@ -1,5 +1,5 @@
 /**
- * Finds events that a packet should have brought, and fetches them.
+ * Anti-entropy for user events: finds lost events by digests, and fetches them.
  *
  *     a ── digest: times 40 to 44 have 7 3 · 9 1 ─▶ b     b lacks 41, and a lacks 42
  *     a ◀── event 42 ─────────────────────────────── b
@@ -21,13 +21,19 @@ import type { SeenBuffer } from "./seen-buffer.ts";
 import type { Spreader } from "./spreader.ts";
 import type { UserEvent } from "./wire.ts";
 
-/** Ms between two rounds. */
+/** Ms between two rounds. Our choice: shorter repairs sooner, and sends more digests. */
 const ROUND_MS = 250;
 
-/** Rounds in which an event is compared, from the one after its arrival on. */
+/**
+ * Rounds in which an event is compared, starting after its arrival. Our choice: more miss fewer
+ * events, and send more digests.
+ */
 const ROUNDS = 6;
 
-/** Packets with events that answer one digest. */
+/**
+ * Packets with events that answer one digest. Our choice: it limits the burst; later rounds send
+ * the rest.
+ */
 const MAX_ANSWER_PACKETS = 8;
 
 type Effects = TenantEffects<LayerMessage>;
@@ -45,11 +51,14 @@ export class EventRepair {
   readonly #seen: SeenBuffer<UserEvent>;
   readonly #multicaster: Multicaster;
   deadline: Instant = NEVER;
-  /** The earliest time of the events that came in each of the last rounds, the present one last. */
+  /**
+   * For each of the last rounds, the lowest Lamport time of its new events. The current round is
+   * last.
+   */
   #learnt: number[] = [];
   /** Events from this time on may still be on their way. */
   #settled = 0;
-  /** Rounds since the first event after a rest. */
+  /** Rounds since the timer was started. */
   #round = 0;
 
   constructor(

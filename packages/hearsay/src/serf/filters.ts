@@ -19,6 +19,7 @@ import type { Query } from "./wire.ts";
 /** Whether an expression in RE2's syntax is found anywhere in a text, in linear time; `undefined` for one that it does not understand. */
 export type PatternMatcher = (pattern: string, text: string) => boolean | undefined;
 
+// Our choice, here and below: they bound the work of one query. 1024 is Serf's `QuerySizeLimit`.
 /** Bytes of an expression in a filter of a query. */
 export const MAX_PATTERN_BYTES = 1024;
 
@@ -38,6 +39,7 @@ interface TagFilter {
   readonly pattern: string;
 }
 
+// Serf's `filterNodeType` and `filterTagType`.
 const NODES = 0;
 const TAG = 1;
 
@@ -98,7 +100,10 @@ function readFilter(
   }
 }
 
-/** Finds `undefined` for an expression that is more than plain text, where no matcher is given. */
+/**
+ * A function that matches `pattern`. It returns `undefined` if the pattern needs a matcher and
+ * there is none.
+ */
 function finderOf(
   pattern: string,
   matcher: PatternMatcher | undefined,

@@ -10,13 +10,13 @@
 import type { Instant, NodeSignal, Peers } from "../kernel/index.ts";
 import type { JoinIntent, LeaveIntent } from "./wire.ts";
 
-/**
- * Ms for which an intent of an unknown node is remembered, as in Serf: news of the member may
- * follow.
- */
+/** Ms for which an intent of an unknown node is kept: Serf's `RecentIntentTimeout`. */
 const RECENT_INTENT_MS = 5 * 60_000;
 
-/** Members whose latest join or leave intent is remembered. Beyond it, the oldest is removed. */
+/**
+ * Members whose latest join or leave intent is remembered. Beyond it, the oldest is removed. It
+ * equals the default `maxMembers`.
+ */
 const MAX_INTENTS = 65_536;
 
 /** What this layer needs to know about members. */
@@ -83,8 +83,8 @@ export class Intents {
 
   handleLeave({ node, ltime }: LeaveIntent, isSelfLeaving: boolean, now: Instant): IntentOutcome {
     const last = this.#ltimeOf(node);
-    // Of a leave and a join with one time, each member believes what it hears first. So a leave is refuted that has the time
-    // of our own last word, too.
+    // If a leave and a join have the same time, each member keeps the one that it receives first.
+    // So this node also refutes a leave with the time of its own last join.
     if (node === this.#self && !isSelfLeaving) return ltime < last ? "ignored" : "refute";
     if (ltime <= last) return "ignored";
     this.#remember(node, ltime, true, now);
@@ -94,8 +94,8 @@ export class Intents {
   }
 
   /**
-   * `isOwnWord`: the member itself has sent it. So it is there, also if somebody else has announced its leave with the same time:
-   * it will not refute that once more.
+   * `isFromMember`: the member itself has sent the join. It then wins against a leave with the same
+   * time, because the member will not refute that again.
    */
   handleJoin({ node, ltime }: JoinIntent, now: Instant, isOwnWord = false): IntentOutcome {
     const last = this.#ltimeOf(node);

@@ -1,12 +1,17 @@
 /**
- * The way of a message to all members: a tree that nobody has to build or repair.
+ * A broadcast tree that each node computes from the sorted names of the members.
  *
  *     members by name    a  b  c  d  e  f  g  h  i  j
  *     a sends to               ●        ●        ●       each passes it on, up to the next one
  *     they send to          ●     ●  ●     ●  ●     ●
  *
- * A message comes with a limit. Its receiver passes it on to the members between its own name and
- * the limit, which are fewer each time. So each member gets it once, if all know the same members.
+ * A message comes with a limit. Its receiver forwards it to the members between its own name and
+ * the limit, a range that shrinks with each hop. So each member gets it once, if all know the same
+ * members.
+ *
+ * `multicast/` has the same idea for topics and maps, but splits a ring of hashes from the
+ * directory. This tree must split by name, because its limit is a name on the wire, and its members
+ * include Serf agents.
  * @see El-Ansary et al. 2003, "Efficient Broadcast in Structured P2P Networks"
  * @module
  */
@@ -15,22 +20,31 @@ import type { NodeSignal, PeerId, Rng } from "../kernel/index.ts";
 import type { SerfLayerOptions } from "./config.ts";
 import { SERF_MULTICAST } from "./multicast-wire.ts";
 
-/** Members to which a node sends a message, if each passes it on. */
+/**
+ * Children of a node in the tree. Our choice: two hops reach about 150 members; more children mean
+ * more packets from each sender.
+ */
 const FANOUT = 12;
 
-/** Serf agents that get a message directly; gossip reaches the others. */
+/**
+ * Serf agents that get a message directly; gossip reaches the others. Our choice: it bounds the
+ * burst of one sender.
+ */
 const MAX_PLAIN = 64;
 
-/** Members tried to find one that reads digests. */
+/**
+ * Members tried to find one that reads digests. Our choice: it bounds the search among many Serf
+ * agents.
+ */
 const MAX_TRIED = 64;
 
-/** Its multiples are spread evenly between whole numbers. */
+/** The golden ratio less 1. Its multiples modulo 1 are spread evenly. */
 const GOLDEN_RATIO = 0.618_033_988_75;
 
 /** A receiver. */
 export interface Receiver {
   readonly peer: PeerId;
-  /** Whether it reads multicasts. */
+  /** Whether it cannot read multicasts, like a Serf agent. */
   readonly isPlain: boolean;
   /** It passes the message on to the members between its name and this one. */
   readonly until: string;
@@ -45,7 +59,7 @@ interface Ring {
 
 export class SerfMulticastTree {
   readonly #options: Pick<SerfLayerOptions, "name" | "peers" | "sampler" | "members">;
-  /** The other living members, from the first message after a change on. */
+  /** The other living members. Built on demand after each change. */
   #ring: Ring | undefined;
 
   constructor(options: Pick<SerfLayerOptions, "name" | "peers" | "sampler" | "members">) {
@@ -67,7 +81,10 @@ export class SerfMulticastTree {
     return this.#options.peers.understands(peer, SERF_MULTICAST);
   }
 
-  /** To whom this node sends what has to reach the members before `until`; its own name stands for all. */
+  /**
+   * The receivers of a message for the members before `until`. This node's own name means all
+   * members.
+   */
   receivers(until: string, rng: Rng): Receiver[] {
     const { name: self, members } = this.#options;
     const ring = this.#members();
@@ -79,7 +96,7 @@ export class SerfMulticastTree {
     const receivers: Receiver[] = [];
     let plainLeft = MAX_PLAIN;
     let at = first;
-    // The first part is cut off anywhere, so that each message is passed on by other members.
+    // The first range has a random length, so that different members forward each message.
     for (let next = at + 1 + rng.below(Math.max(1, size)); at < end; next += size) {
       for (; at < Math.min(next, end); at++) {
         const peer = ring.peers[at % count] as PeerId;
@@ -87,7 +104,7 @@ export class SerfMulticastTree {
           if (plainLeft-- > 0) receivers.push({ peer, isPlain: true, until });
           continue;
         }
-        // A suspect may be gone, so nobody depends on it.
+        // A suspect may be dead, so it forwards to no other member.
         const isTrusted = members.stateOf(nameAt(at)) === "alive";
         receivers.push({ peer, isPlain: false, until: nameAt(isTrusted ? next : at + 1) });
         if (isTrusted) at = next - 1;
@@ -97,8 +114,8 @@ export class SerfMulticastTree {
   }
 
   /**
-   * With whom this node compares what it knows. In one round no two nodes choose the same member, and the members
-   * of successive rounds are far apart: one lost packet can have been for several neighbours.
+   * The partner for a digest. No two nodes choose the same member in one round. Partners of
+   * successive rounds are far apart, because neighbours can miss the same packet.
    */
   partner(round: number): PeerId | undefined {
     const { names, peers } = this.#members();
@@ -115,7 +132,7 @@ export class SerfMulticastTree {
   #members(): Ring {
     if (this.#ring !== undefined) return this.#ring;
     const { peers, sampler } = this.#options;
-    // All of them, so it does not matter which random numbers there are.
+    // This samples all members, so the seed does not matter.
     const others = sampler.sample(sampler.size, NO_PEER, new Sfc32(1));
     const rows = others.map((peer) => ({ peer, name: peers.nameOf(peer) }));
     rows.sort((a, b) => (a.name < b.name ? -1 : 1));

@@ -34,10 +34,10 @@ import type { Query, SerfMessage, UserEvent } from "./wire.ts";
 /** A node with this letter reads these messages, and passes multicasts on. */
 export const SERF_MULTICAST: Channel = registeredChannel("serfMulticast");
 
-/** Bytes of the packet in a multicast. */
+/** Bytes of the packet in a multicast: the largest UDP payload. */
 const MAX_MULTICAST_BYTES = 65_507;
 
-/** Lamport times of one digest. */
+/** Lamport times of one digest. Our choice: at one byte each, they fit into one datagram. */
 export const MAX_DIGEST_TIMES = 1024;
 
 /** Events and queries on their way to all members. */
@@ -45,7 +45,10 @@ export interface Multicast extends Message {
   readonly type: "multicast";
   /** The receiver. Another node may have its address by now. */
   readonly to: string;
-  /** The receiver passes the packet on to the members between its own name and this one; to nobody if `undefined`. */
+  /**
+   * The receiver forwards the packet to the members between its own name and this one; to none if
+   * `undefined`.
+   */
   readonly until: string | undefined;
   readonly packet: Uint8Array;
 }
@@ -62,7 +65,7 @@ export interface Digest extends Message {
   readonly since: number;
   /** One byte for each Lamport time from `since` on: a sum over its events, 0 if there is none. */
   readonly marks: Uint8Array;
-  /** Whether it answers a digest, and wants events alone. */
+  /** Whether it answers a digest. The receiver then sends only events. */
   readonly isAnswer: boolean;
 }
 

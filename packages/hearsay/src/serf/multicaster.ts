@@ -16,19 +16,30 @@ import { encodeNews, pack } from "./multicast-wire.ts";
 import type { LayerMessage, Multicast, SerfNews } from "./multicast-wire.ts";
 import { done } from "./outcomes.ts";
 
-/** Ms between two rounds of sending. */
+/**
+ * Ms between two rounds of sending. Our choice: longer packs more messages together, and delays
+ * them more.
+ */
 const ROUND_MS = 20;
 
-/** Packets of one round. Each goes to a dozen members, and the sockets on the way have little room. */
+/**
+ * Packets of one round. Our choice: each goes to a dozen members, and more could overflow socket
+ * buffers.
+ */
 const ROUND_PACKETS = 16;
 
-/** Messages that wait. A program that sends more waits, too. */
+/**
+ * Queued messages above which a program's commands wait (back-pressure). Our choice: a short burst
+ * never waits.
+ */
 const MAX_AHEAD = 1024;
 
-/** Bytes of a packet beside its messages, at most: two names, and what is around them. */
+/**
+ * Bytes of a packet beside its messages, at most: two names of `MAX_NAME_BYTES`, and 16 of headers.
+ */
 const HEADER_BYTES = 272;
 
-/** Bytes of a message beside its own. */
+/** The length prefix of a message in a compound. */
 const LENGTH_BYTES = 2;
 
 type Effects = TenantEffects<LayerMessage>;
@@ -47,7 +58,7 @@ export class Multicaster {
   #waiting: Uint8Array[] = [];
   /** Commands that wait until there is room. */
   #commands: number[] = [];
-  /** Nothing is sent before. */
+  /** Nothing is sent before this time. */
   #nextRound = 0 as Instant;
 
   constructor(
@@ -75,7 +86,7 @@ export class Multicaster {
     this.handleTimeout(now, rng, effects);
   }
 
-  /** A command of the program is done when not too much waits. */
+  /** Back-pressure: a command finishes at once unless the queue is too long. */
   admit(id: number, effects: Effects): void {
     if (this.#waiting.length <= MAX_AHEAD) done(id, effects);
     else this.#commands.push(id);

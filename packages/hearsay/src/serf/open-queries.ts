@@ -6,7 +6,10 @@ import { Deadlines } from "../kernel/index.ts";
 import type { Address, Instant } from "../kernel/index.ts";
 import type { Query } from "./wire.ts";
 
-/** Received queries that can still be answered. Beyond it, the one that ends first is given up. */
+/**
+ * Received queries that can still be answered. Beyond it, the one that ends first is given up. Our
+ * choice: as many as Serf's `MaxQueueDepth`.
+ */
 export const MAX_OPEN_QUERIES = 4096;
 
 /** A query without an answer yet. */

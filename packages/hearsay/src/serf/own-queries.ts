@@ -9,13 +9,22 @@ import { PING_QUERY } from "./internal-queries.ts";
 import { ANSWER_IS_ACK, payloadOf } from "./wire.ts";
 import type { QueryAnswer, Query } from "./wire.ts";
 
-/** Running queries of this node. More are refused with `ERR_QUEUE_FULL`. */
+/**
+ * Running queries of this node. More are refused with `ERR_QUEUE_FULL`. Our choice: each keeps sets
+ * of all members.
+ */
 export const MAX_OWN_QUERIES = 256;
 
-/** Members that get a query again in one round. Gossip reaches the others. */
+/**
+ * Members that get a query again in one round. Gossip reaches the others. Our choice: it bounds the
+ * burst.
+ */
 const MAX_ASKED_AGAIN = 64;
 
-/** Rounds in which it is sent again, evenly over the time of the query. */
+/**
+ * The query's timeout is divided into so many rounds, and it is resent between them. Our choice:
+ * three retries.
+ */
 const ROUNDS = 4;
 
 interface OwnQuery {

@@ -17,13 +17,14 @@ import type { SharedState } from "./shared-state.ts";
 import type { Spreader } from "./spreader.ts";
 import type { JoinIntent, LeaveIntent, SerfMessage } from "./wire.ts";
 
-/** Key of the announcement that this node leaves. */
+/** The gossip key of this node's leave intent. */
 const FAREWELL = "leave";
 
 /**
- * Times of this node's joins are multiples of this, and at least so far ahead. A Serf agent that missed a join with the next time
- * would give its `force-leave` the same time. Others ignore that leave, so it is never refuted, and no state exchange repairs a
- * tie: that agent lists this node as leaving for good.
+ * The Lamport times of this node's joins are multiples of this, and at least so far ahead.
+ * Otherwise a Serf agent that missed the join could give its `force-leave` the same time. Others
+ * ignore such a leave, so it is never refuted, and that agent lists this node as leaving for ever.
+ * Our choice: more than the intents that an agent is likely to miss.
  */
 const JOIN_STEP = 16;
 
@@ -70,8 +71,8 @@ export class SerfPresence {
   }
 
   /**
-   * The latest intents, for a state exchange. A member that is still about to leave is not among them: whoever receives its
-   * time takes it for that of a join, and then ignores the leave itself, which has the same time.
+   * The latest intents, for a state exchange. Members that are still leaving are omitted: the
+   * receiver would take their time for that of a join, and then ignore the leave.
    */
   share(): Pick<SharedState, "statusTimes" | "left"> {
     const hasLeft = (name: string): boolean => this.#options.members.stateOf(name) === "left";
@@ -147,7 +148,10 @@ export class SerfPresence {
     if (hasDeparted) this.#depart(peers.nameOf(signal.peer), effects);
   }
 
-  /** Announces that this node leaves. The command is done when all members can know it. */
+  /**
+   * Announces that this node leaves. The command finishes when the announcement has had time to
+   * spread.
+   */
   leave(id: number, now: Instant, effects: Effects): void {
     if (this.#leaves.length > 0) return void this.#leaves.push(id);
     const isAlone = this.#options.sampler.size === 0;

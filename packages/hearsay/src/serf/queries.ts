@@ -35,9 +35,12 @@ import { CONFLICT_QUERY, INTERNAL_PREFIX, PING_QUERY } from "./internal-queries.
 import { ANSWER, ANSWER_IS_ACK, payloadOf, QUERY, QUERY_FLAG } from "./wire.ts";
 import type { Query, QueryAnswer, Relayed } from "./wire.ts";
 
-/** Longest time of a query. */
+/**
+ * Longest timeout of a received query, in ms. Our choice: a day, so that every open query expires.
+ */
 const DAY_MS = 24 * 3_600_000;
 
+/** Serf's query ids are random numbers of 31 bits. */
 const QUERY_IDS = 0x8000_0000;
 
 /** The part of a query that is remembered after it has passed. */
@@ -163,7 +166,7 @@ export class Queries {
     done(id, effects);
   }
 
-  /** What was asked up to this time was heard before this node was started. */
+  /** Queries up to this time were handled by an earlier run. */
   resume(ltime: number): void {
     this.clock.witness(ltime);
     this.#seen.ignoreBefore(ltime + 1);

@@ -10,13 +10,16 @@
  */
 import type { LamportClock } from "./lamport-clock.ts";
 
-/** Lamport times that are remembered. */
+/** Lamport times that are remembered. Our choice: 16 times Serf's `EventBuffer`. */
 export const SEEN_TIMES = 8192;
 
-/** Bytes of remembered events and queries. Beyond it, the oldest are removed. */
+/**
+ * Bytes of remembered events and queries. Beyond it, the oldest are removed. Our choice:
+ * `SEEN_TIMES` events of Serf's `UserEventSizeLimit`, 512 bytes.
+ */
 const MAX_SEEN_BYTES = 4 << 20;
 
-/** Bytes that an item takes beside its payload. */
+/** Memory of an item beside its payload: our estimate. */
 const ITEM_BYTES = 64;
 
 export interface SeenLimits {
@@ -47,7 +50,7 @@ export interface SavedSeenBuffer<T> {
 interface Slot<T> {
   readonly ltime: number;
   readonly items: T[];
-  /** Of the hashes, each from 1 to 254. */
+  /** Sum of the items' hashes, each from 1 to 254. */
   sum: number;
 }
 
@@ -114,7 +117,9 @@ export class SeenBuffer<T extends Timed> {
     return this.#slotAt(ltime)?.items ?? [];
   }
 
-  /** A byte for the items of one time: 0 for none, and another one if one of them is missing. */
+  /**
+   * A one-byte checksum of the items of one time; 0 for none. It changes if one item is missing.
+   */
   markAt(ltime: number): number {
     const slot = this.#slotAt(ltime);
     return slot === undefined ? 0 : 1 + (slot.sum % 255);

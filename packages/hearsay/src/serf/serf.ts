@@ -64,6 +64,7 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
     messages: MESSAGES,
     capabilities: CAPABILITIES,
     newsFor: "present",
+    // Serf's `MaxQueueDepth`, and as many messages of its `QuerySizeLimit`.
     queue: { maxMessages: 4096, maxBytes: 4 << 20 },
   };
   readonly #options: SerfLayerOptions;
@@ -256,7 +257,8 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
       return this.#presence.handleSignal(signal, effects);
     }
     const { application, joining, healing = false } = signal;
-    // One that looks for lost members was in the cluster all the time.
+    // A node that looks for lost members has been in the cluster before, so this is not its first
+    // join.
     const isFirst = joining && !healing && !this.#hasJoined;
     this.#hasJoined ||= joining;
     this.#mergeState(application, isFirst, now, effects);

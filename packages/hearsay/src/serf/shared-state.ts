@@ -11,10 +11,10 @@ import type { Field } from "../codec/index.ts";
 import { DecodeError, MAX_NAME_BYTES } from "../kernel/index.ts";
 import { encodeTyped, lamportTime, MAX_SERF_PAYLOAD_BYTES, SERF_TYPE } from "./wire.ts";
 
-/** Times of recent events that Serf sends and keeps. */
+/** Lamport times of the events in a state: Serf's `EventBuffer`. */
 export const SHARED_EVENT_TIMES = 512;
 
-/** Members in a received state, and events of one time. */
+/** Members in a received state, and events of one time: memberlist's `maxPushStateNodes`. */
 export const MAX_STATE_ITEMS = 1_048_576;
 
 /** An event in a state. */

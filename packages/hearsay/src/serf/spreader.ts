@@ -21,13 +21,17 @@ import type { SerfMessage } from "./wire.ts";
 const QUERY_TIMEOUT_MULT = 16;
 
 /**
- * These are sent more often than other messages. No state exchange repairs a query, and a Serf agent that misses an intent to
- * leave reports a failure first.
+ * These are sent more often than other messages. No state exchange repairs a query, and a Serf
+ * agent that misses a leave intent reports a failure. Our choice: twice memberlist's
+ * `RetransmitMult`.
  */
 const URGENT: ReadonlySet<SerfMessage["type"]> = new Set(["query", "leaveIntent"]);
 const URGENT_RETRANSMIT_MULT = 8;
 
-/** Rounds of gossip for each digit of the number of members. */
+/**
+ * Rounds of gossip for each digit of the number of members. Our choice: a fanout of 3 multiplies
+ * the informed members by more than ten in three rounds.
+ */
 const SPREADING_ROUNDS = 3;
 
 type Effects = TenantEffects<LayerMessage>;
@@ -65,7 +69,7 @@ export class Spreader {
     this.support(message, effects);
   }
 
-  /** Gossips about an event or a query that comes to hearsay nodes in another way, if there are other members. */
+  /** Gossips a multicast event or query, too, if some members cannot read multicasts. */
   support(message: SerfNews, effects: Effects): void {
     if (this.tree.hasPlain) this.gossip(message, effects);
   }

@@ -1,7 +1,7 @@
 /**
  * User events: each is delivered here once, and passed on.
  *
- *     of the program, or by gossip    launched: no hearsay node has spread it yet
+ *     of the program, or by gossip    this node spreads it
  *     by multicast                    on its way already
  *     of a state, or of a digest      members that lack it find out by digests
  *
@@ -29,7 +29,6 @@ import type { UserEvent } from "./wire.ts";
 export interface SavedUserEvents {
   readonly events: SavedSeenBuffer<UserEvent>;
   readonly repair: SavedEventRepair;
-  /** Recordings of earlier versions lack it. */
   readonly backlog?: SavedBacklog;
 }
 
@@ -120,7 +119,7 @@ export class UserEvents {
     }
   }
 
-  /** What has happened up to this time was delivered before this node was started. */
+  /** Events up to this time were delivered by an earlier run. */
   resume(ltime: number): void {
     this.clock.witness(ltime);
     this.ignoreBefore(ltime + 1);

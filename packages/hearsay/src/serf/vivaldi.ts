@@ -21,13 +21,16 @@ import {
 } from "./coordinate.ts";
 import type { Coordinate } from "./coordinate.ts";
 
+// From Serf's `coordinate.DefaultConfig`: `VivaldiCE`, `VivaldiCC`, `AdjustmentWindowSize`,
+// `LatencyFilterSize` and `GravityRho`.
 const ERROR_SHARE = 0.25;
 const FORCE_SHARE = 0.25;
 const ADJUSTMENTS = 20;
 const SAMPLES = 3;
 const GRAVITY_S = 150;
-/** Smaller values count as zero. */
+/** Smaller values count as zero: Serf's `zeroThreshold`. */
 const ZERO = 1e-6;
+/** Seconds of a round trip. Longer measurements are ignored: Serf's `maxRTT`. */
 const LONGEST_RTT_S = 10;
 
 /** @internal */

@@ -32,19 +32,20 @@ import type { Field, WireMessage } from "../codec/index.ts";
 import { DecodeError, MAX_NAME_BYTES } from "../kernel/index.ts";
 import type { Message, MessageType } from "../kernel/index.ts";
 
+// Our choice: 2^50 leaves room to count on within the safe integers.
 /** Greatest Lamport time that is accepted. */
 export const MAX_LAMPORT_TIME: number = 0x4_0000_0000_0000;
 
 /**
- * Bytes of a received name or payload. Serf itself sends at most 9216 for events and 1024 for
- * queries.
+ * Bytes of a received name or payload: the largest UDP payload. Serf itself sends at most 9216 for
+ * events and 1024 for queries.
  */
 export const MAX_SERF_PAYLOAD_BYTES = 65_507;
 
-/** Filters of one query. */
+/** Filters of one query. No more fit into Serf's `QuerySizeLimit`. */
 export const MAX_FILTERS = 1024;
 
-/** Serf's types of messages. */
+/** Serf's `messageType`. */
 export const SERF_TYPE = {
   leave: 0,
   join: 1,
@@ -268,14 +269,14 @@ export function decodeTyped<T>(type: number, field: Field<T>, payload: Uint8Arra
   }
 }
 
-/** The size as Serf counts it, without memberlist's type byte. */
+/** The answer without memberlist's type byte. */
 function encodeAnswer(answer: QueryAnswer): Uint8Array {
   const whole = new Uint8Array(ANSWER.sizeOf(answer));
   ANSWER.encodeInto(answer, whole, 0);
   return whole.subarray(1);
 }
 
-/** An empty payload. To programs, Go's nil and no bytes are the same. */
+/** The payload; empty for Go's nil. */
 export function payloadOf({ payload }: { readonly payload: Uint8Array | undefined }): Uint8Array {
   return payload ?? NO_BYTES;
 }
