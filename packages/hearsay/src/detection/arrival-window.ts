@@ -3,12 +3,15 @@
  *
  *     ▏103▕ 98▕101▕107▕ 96▏   a ring: the newest takes the place of the oldest
  *
- * Sums are kept, not added up at each question, and added up anew each time that the ring has come round, so that what
- * rounding leaves behind does not grow for weeks.
+ * It keeps running sums, and recomputes them each time the ring wraps, so that rounding errors do
+ * not accumulate.
  * @module
  */
 
-/** Slots that a window begins with; it doubles up to its size. */
+/**
+ * Initial slots; they double up to the window's size. Our choice: small, since each member has a
+ * window.
+ */
 const FIRST_SLOTS = 8;
 
 export interface SavedWindow {
@@ -61,7 +64,10 @@ export class ArrivalWindow {
     return { intervals, next: this.#next, sum: this.#sum, squares: this.#squares };
   }
 
-  /** Of an empty window. The sums come as they were: added up anew, their last bits would be others. */
+  /**
+   * Restores a saved state into an empty window. The sums are copied, because recomputed ones would
+   * differ in the last bits.
+   */
   restore({ intervals, next, sum, squares }: SavedWindow): void {
     for (const interval of intervals) this.add(interval);
     this.#next = next;
@@ -69,7 +75,7 @@ export class ArrivalWindow {
     this.#squares = squares;
   }
 
-  /** The end of the ring: room for more, if there is to be more, or to the beginning. */
+  /** At the end of the ring: grows it, or wraps around if it has its full size. */
   #comeRound(): void {
     const { length } = this.#intervals;
     if (length < this.#size) {

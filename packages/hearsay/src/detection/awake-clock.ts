@@ -1,12 +1,12 @@
 /**
- * Time without that in which we were late ourselves: the guard of detectors against their own
- * pauses.
+ * A clock that stops while this node is paused, so that a detector does not blame members for the
+ * pause.
  *
  *     host's clock    ├──tick──┤├──tick──┤├──tick──┄┄┄ stopped ┄┄┄┄┤├──tick──┤
  *     awake           ├──tick──┤├──tick──┤├──tick──┤                ├──tick──┤
  *
- * A machine knows that it was late when an input comes after its deadline. Its own time stops for
- * as long as it was late, so that no member counts as silent in that time.
+ * An input after the machine's deadline shows a pause. The clock omits the time by which the input
+ * was late.
  * @module
  */
 import { later } from "../kernel/index.ts";
@@ -19,15 +19,18 @@ export interface SavedAwakeClock {
 
 export class AwakeClock {
   #excusedMs = 0;
-  /** How much of it belongs to the deadline that is behind: several inputs may come before the timeout does. */
+  /**
+   * The lateness that was already counted for the current deadline. Several inputs may come before
+   * the timeout.
+   */
   #lateMs = 0;
 
-  /** Time that has been taken out so far. */
+  /** Total time omitted so far. */
   get excusedMs(): number {
     return this.#excusedMs;
   }
 
-  /** Our own time at an input, when the machine's deadline is `deadline`. */
+  /** The clock's time at an input, given the machine's `deadline`. */
   at(now: Instant, deadline: Instant): Instant {
     const lateMs = Math.max(0, now - deadline);
     this.#excusedMs += Math.max(0, lateMs - this.#lateMs);
@@ -35,7 +38,7 @@ export class AwakeClock {
     return this.read(now);
   }
 
-  /** The own time, for callers between two inputs. */
+  /** The clock's time between two inputs. */
   read(now: Instant): Instant {
     return later(now, -this.#excusedMs);
   }
@@ -45,12 +48,12 @@ export class AwakeClock {
     this.#lateMs = 0;
   }
 
-  /** The state, to be written down. */
+  /** The state as plain data. */
   save(): SavedAwakeClock {
     return { excusedMs: this.#excusedMs, lateMs: this.#lateMs };
   }
 
-  /** Takes up a saved state, in a fresh object with the same options. */
+  /** Restores a saved state into a new object with the same options. */
   restore({ excusedMs, lateMs }: SavedAwakeClock): void {
     this.#excusedMs = excusedMs;
     this.#lateMs = lateMs;

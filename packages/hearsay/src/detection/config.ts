@@ -7,7 +7,7 @@ import { resolvePhiConfig } from "./phi-config.ts";
 import type { PhiConfig } from "./phi-config.ts";
 
 /**
- * What says that a member is dead:
+ * The detector that decides when a member is dead:
  *
  * - `heartbeat`: no newer heartbeat of it for `failMs` (van Renesse et al. 1998).
  * - `phi`: a silence that is too unlikely after the known intervals (phi accrual).
@@ -65,6 +65,8 @@ const OPTIONS: Readonly<Record<keyof DetectionConfig, true>> = {
   packetBytes: true,
   maxPackets: true,
 };
+// Our choice, from simulation (docs/protocols/heartbeat.md): a living member is silent for 15
+// rounds about once in three million. GEMS can use less, because all members must agree.
 const FAIL_MS = 15_000;
 const GEMS_FAIL_MS = 10_000;
 
@@ -73,6 +75,8 @@ export function resolveDetectionConfig(options: DetectionOptions = {}): Detectio
   checkNames(options, OPTIONS);
   const { detector = "phi", intervalMs = 1000 } = options;
   if (!DETECTORS.has(detector)) throw optionError("detector", "heartbeat, phi or gems", detector);
+  // One peer a round is the protocol of van Renesse et al. Our choice: a round as long as SWIM's
+  // probe interval, and packets that fit IPv6's smallest MTU. More packets spread large tables sooner.
   const config: DetectionConfig = {
     detector,
     intervalMs,

@@ -7,9 +7,9 @@ import type { DetectorName } from "./config.ts";
 
 interface Facts<Reason> {
   readonly detector: DetectorName;
-  /** Of the member. */
+  /** The member's name. */
   readonly name: string;
-  /** How long nothing had come from it, our own pauses left out. */
+  /** Time without a newer heartbeat, excluding this node's own pauses. */
   readonly silentMs: number;
   readonly reason: Reason;
 }
@@ -27,7 +27,7 @@ export interface Consensus {
   readonly voters: number;
 }
 
-/** This node finds it silent, and another one knows that all do. */
+/** This node finds it silent, and another node reports a consensus. */
 export interface Told {
   readonly type: "told";
   readonly by: string;
@@ -41,13 +41,13 @@ export interface Heard {
 /** The second failure detector has changed its verdict about a member. */
 interface JudgementOf<State extends string, Reason> extends Facts<Reason> {
   readonly type: "judgement";
-  /** As in the member's `Judgement` from now on. */
+  /** The member's new state. */
   readonly state: State;
 }
 
 /** The detector has changed its judgement of a member. */
 export type JudgementEvent =
-  /** Is silent; the others are asked. Only `gems` reports it. */
+  /** It is silent, and the others are asked. Only `gems` reports it. */
   | JudgementOf<"suspected", Silent>
   | JudgementOf<"failed", Silent | Consensus | Told>
   /** Something newer has come from a member that was suspected or had failed. */
@@ -63,7 +63,7 @@ export type DetectionEvent =
   | FormerEventOf<"failed", Silent | Consensus | Told>
   | FormerEventOf<"restored", Heard>;
 
-/** The event by which versions before `judgement` reported the same. */
+/** The event that c5a98ea emitted for the same change. */
 export function formerEvent({
   detector,
   name,

@@ -46,9 +46,12 @@ import type { HeartbeatMessage, Heartbeats } from "./wire.ts";
 
 /** Options of `HeartbeatDetection`. */
 export interface HeartbeatDetectionOptions {
-  /** Our own. */
+  /** The name of this node. */
   readonly name: string;
-  /** Seconds since 1970 at boot: heartbeats begin with the time, so that those of an earlier life are less. */
+  /**
+   * Seconds since 1970 at boot. Heartbeats start from it, so that they exceed those of an earlier
+   * run.
+   */
   readonly epoch: number;
   /** The table of peers, which all protocols of a node share. */
   readonly peers: Peers;
@@ -88,7 +91,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     this.#config = resolveDetectionConfig(config);
     this.#peers = peers;
     this.#sampler = sampler;
-    // A clock may be set back behind the beginning of time.
+    // A wrong clock may be before 1970.
     const firstHeartbeat = Math.max(0, Math.floor((1000 * epoch) / this.#config.intervalMs));
     this.#verdicts = new Verdicts(name, firstHeartbeat, this.#config);
   }
@@ -99,7 +102,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     return Array.from(this.#verdicts.rows, (row) => this.#verdicts.judgementOf(row, awake));
   }
 
-  /** What the detector thinks of a member; `undefined` if it does not watch it. */
+  /** The verdict on a member; `undefined` if it is not watched. */
   judgement(name: string, now: Instant): Judgement | undefined {
     const row = this.#verdicts.get(name);
     return row && this.#verdicts.judgementOf(row, this.#clock.read(now));
@@ -205,7 +208,8 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
       case "peerDown": {
         const row = this.#verdicts.get(this.#peers.nameOf(signal.peer));
         if (row === undefined || row.peer !== signal.peer) return;
-        // What membership takes for dead is judged on: a second opinion is one of its own.
+        // The detector keeps judging a member that membership has declared dead, so that its
+        // opinion is independent.
         if (signal.reason === "failed") row.gone = true;
         else this.#forget(row);
         return;

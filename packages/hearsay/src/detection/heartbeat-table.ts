@@ -17,11 +17,14 @@ import type { Heartbeat, Heartbeats } from "./wire.ts";
 export type Merged = "newer" | "old" | "unknownMember" | "farAhead";
 
 /**
- * The greatest first heartbeat that a clock gives, with rounds of 10 ms, until the year 2098. Clocks may be wrong by decades,
- * ours too, so that up to here all are believed.
+ * The largest first heartbeat that a clock gives until the year 2098, with rounds of 10 ms. Clocks
+ * may be wrong by decades, so all heartbeats up to this are accepted.
  */
 const LARGEST_OF_CLOCKS = 406_000_000_000;
-/** Greater ones that are more than this ahead are refused: a liar could use up the numbers. */
+/**
+ * Larger heartbeats may be this far ahead of the known one. Our choice: 2^31, so that one lie
+ * cannot use up the numbers.
+ */
 const MAX_AHEAD = 2_147_483_648;
 
 export interface HeartbeatRow {
@@ -34,7 +37,7 @@ export interface HeartbeatRow {
   heardAt: Instant;
   /** From here on its failure is no longer reported: T_cleanup. */
   settledAt: Instant;
-  /** Membership has given it up. */
+  /** Membership has declared it dead. */
   gone: boolean;
 }
 
@@ -54,7 +57,7 @@ export class HeartbeatTable {
     this.#heartbeat = Math.min(heartbeat, LARGEST_HEARTBEAT);
   }
 
-  /** Our own. */
+  /** This node's heartbeat. */
   get heartbeat(): number {
     return this.#heartbeat;
   }
@@ -104,7 +107,8 @@ export class HeartbeatTable {
   }
 
   /**
-   * The table in as many messages as it takes, or `most` of them, others in each round. Our own heartbeat is in all.
+   * The table as at most `max` messages; a larger table rotates over the rounds. Each message has
+   * this node's heartbeat.
    */
   messages(packetBytes: number, most: number, round: number): Heartbeats[] {
     const own: Heartbeat = { name: this.self, heartbeat: this.#heartbeat };
@@ -154,7 +158,7 @@ function copyOf(row: HeartbeatRow): HeartbeatRow {
   return { ...row };
 }
 
-/** `most` of these, beginning where the round before has ended. */
+/** At most `max` parts, starting where the previous round has ended. */
 export function inTurn<T>(parts: readonly T[], most: number, round: number): readonly T[] {
   if (parts.length <= most) return parts;
   const first = (round * most) % parts.length;

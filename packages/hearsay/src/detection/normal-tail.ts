@@ -1,5 +1,6 @@
 /**
- * The tail of the normal distribution as a power of ten, far out, too, where the tail itself would be no number any more.
+ * The logarithm of the normal distribution's tail. It also works where the tail itself would
+ * underflow.
  *
  *     Q(z) = P(Z > z)        z < 2.5    1/2 − φ(z) · (z + z³/3 + z⁵/15 + …)
  *                            z >= 2.5   φ(z) / (z + 1/(z + 2/(z + 3/(z + …))))
@@ -12,18 +13,21 @@ import { exp, ln } from "../kernel/index.ts";
 
 /** ln √(2π). */
 const LN_ROOT_TWO_PI = 0.918_938_533_204_672_8;
-/** From here on the fraction converges faster than the series, which loses digits. */
+/**
+ * From here on the continued fraction converges faster than the series, which loses digits. Our
+ * choice, like the limits of the two: enough terms for a double.
+ */
 const FAR = 2.5;
 const FRACTION_TERMS = 100;
 const LEAST_TERM = 1e-18;
 
-/** `−log10 Q(z)`: 0.301 at 0, 15.2 at 8; below 0 it goes to nothing. */
+/** `−log10 Q(z)`: 0.301 at 0, and 15.2 at 8. Below 0 it tends to 0. */
 export function normalTail(z: number): number {
   if (Number.isNaN(z)) return NaN;
   if (z === Infinity) return Infinity;
   const size = Math.abs(z);
   const minusLn = size < FAR ? 0 - ln(near(size)) : far(size);
-  // Up to the opposite tail, the probability is one less that tail.
+  // For negative z, Q(z) = 1 − Q(−z).
   return (z < 0 ? 0 - ln(1 - exp(-minusLn)) : minusLn) / Math.LN10;
 }
 

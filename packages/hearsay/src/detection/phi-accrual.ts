@@ -68,24 +68,33 @@ interface SavedPeer {
 }
 
 /**
- * Silences with a smaller φ are chance, whatever the threshold: without them, the learned intervals
- * would be too short.
+ * Intervals up to this φ are always learned in full; otherwise a low threshold would shorten the
+ * mean. It equals the default threshold.
  */
 const LEARNT_PHI = 8;
-/** Deviations from the mean at which φ is less than any threshold, and more. */
+/** The lower end of the search for a threshold, in deviations from the mean. φ is about 0 there. */
 const LEAST_DEVIATIONS = -10;
-/** Deviations from the mean at which the search for a threshold of φ ends. */
+/**
+ * The upper end of the search for a threshold, in deviations from the mean. φ is above 2000 there,
+ * beyond every threshold.
+ */
 const MAX_DEVIATIONS = 100;
-/** Until no double lies between two bounds. */
+/** Steps of the bisection: more than the 53 bits of a double. */
 const HALVINGS = 64;
-/** Part of the initial interval by which the first two intervals differ from it. */
+/**
+ * The first two intervals differ from the initial one by this share. Our choice: it gives the
+ * window a deviation to start from.
+ */
 const INITIAL_SPREAD = 0.25;
 
 /** Phi accrual over any arrivals; its level is φ. */
 export class PhiDetector implements SilenceDetector {
   readonly #config: PhiConfig;
   readonly #peers = new Map<string, Peer>();
-  /** φ of the longest silence that is learnt whole, and in the normal model by how many deviations it exceeds the mean. */
+  /**
+   * φ of the longest interval that is learned in full, and its distance from the mean in
+   * deviations.
+   */
   readonly #learntPhi: number;
   readonly #deviations: number;
 
@@ -112,14 +121,13 @@ export class PhiDetector implements SilenceDetector {
     const peer = this.#peers.get(name);
     if (peer === undefined) return;
     const silenceMs = now - peer.heardAt;
-    // Signs of life at the same instant count as one. Death is no interval: after an absence of an
-    // hour, the next silence must not need another hour to count. So no more is learned than chance
-    // could explain.
+    // Heartbeats at the same instant count as one. Long intervals are capped, so that an outage of
+    // an hour does not delay the next detection.
     if (silenceMs > 0) peer.intervals.add(Math.min(silenceMs, this.#longestMs(peer)));
     peer.heardAt = now;
   }
 
-  /** Stops to watch a member. */
+  /** Stops watching a member. */
   forget(name: string): void {
     this.#peers.delete(name);
   }
@@ -143,7 +151,7 @@ export class PhiDetector implements SilenceDetector {
     return { intervals: count, meanMs: mean, deviationMs: deviation };
   }
 
-  /** The state, to be written down. */
+  /** The state as plain data. */
   save(): ReadonlyMap<string, SavedPeer> {
     const peers = [...this.#peers].map(([name, { heardAt, intervals }]) => {
       return [name, { heardAt, window: intervals.save() }] as const;
@@ -159,7 +167,7 @@ export class PhiDetector implements SilenceDetector {
     }
   }
 
-  /** As much of a silence as is learnt. */
+  /** The cap on a learned interval. */
   #longestMs({ intervals: { mean, deviation } }: Peer): number {
     return this.#config.model === "exponential"
       ? exponentialSilence(this.#learntPhi, mean)

@@ -27,6 +27,8 @@ export interface PhiConfig {
   readonly leastDeviationMs: number;
 }
 
+// Model, threshold and window are those of Cassandra's `FailureDetector`. The initial interval is
+// one round. The smallest deviation is our choice: a tenth of it.
 /** The defaults of `PhiConfig`. */
 export const PHI_DEFAULTS: PhiConfig = {
   model: "exponential",

@@ -20,13 +20,13 @@ export interface SilenceDetector {
   watch(name: string, now: Instant): void;
   /** A sign of life; ignored for members that are not watched. */
   heard(name: string, now: Instant): void;
-  /** Stops to watch a member. */
+  /** Stops watching a member. */
   forget(name: string): void;
   /** 0 for members that are not watched. Never falls without a sign of life. */
   level(name: string, now: Instant): number;
-  /** The state, to be written down. */
+  /** The state as plain data. */
   save(): Saved;
-  /** Of a fresh detector with the same options. */
+  /** Restores a saved state into a new object with the same options. */
   restore(saved: Saved): void;
 }
 
@@ -48,7 +48,7 @@ export class TimeoutDetector implements SilenceDetector {
     if (this.#heardAt.has(name)) this.#heardAt.set(name, now);
   }
 
-  /** Stops to watch a member. */
+  /** Stops watching a member. */
   forget(name: string): void {
     this.#heardAt.delete(name);
   }
@@ -57,7 +57,7 @@ export class TimeoutDetector implements SilenceDetector {
     return Math.max(0, now - (this.#heardAt.get(name) ?? now));
   }
 
-  /** The state, to be written down. */
+  /** The state as plain data. */
   save(): ReadonlyMap<string, Instant> {
     return new Map(this.#heardAt);
   }

@@ -6,8 +6,8 @@
  *     by b  (stamp 12)          ×        d: a and b agree; c is asked no more, because we suspect it
  *     by us (stamp 14)      ×   ×
  *
- * A row is its owner's alone. Of two versions the one with the later stamp stands, which is the
- * owner's heartbeat when it changed its mind; parts with the same stamp belong together.
+ * Only its owner changes a row. The version with the later stamp wins; the stamp is the owner's
+ * heartbeat at its last change. Parts with the same stamp are merged.
  * @see Subramaniyan et al. 2006, GEMS; Ranganathan et al. 2001, section 3
  * @module
  */
@@ -37,7 +37,7 @@ export class SuspectMatrix {
     this.#keepMs = keepMs;
   }
 
-  /** What `by` says now. */
+  /** Sets the current suspects of `by`. */
   set(by: string, stamp: number, suspects: ReadonlySet<string>, now: Instant): void {
     const known = this.#rows.get(by);
     if (known !== undefined && isSame(known.suspects, suspects)) return;
@@ -77,7 +77,7 @@ export class SuspectMatrix {
     return true;
   }
 
-  /** What it suspects does not matter any more. */
+  /** Removes the suspicions that `by` has. */
   silence(by: string): void {
     this.#rows.delete(by);
   }
@@ -91,7 +91,7 @@ export class SuspectMatrix {
     }
   }
 
-  /** The matrix in as many messages as it takes, or `most` of them, others in each round; none if it is empty. */
+  /** The matrix as at most `max` messages; a larger matrix rotates over the rounds. */
   messages(
     decided: readonly string[],
     packetBytes: number,

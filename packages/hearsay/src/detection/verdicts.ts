@@ -27,7 +27,7 @@ export interface Judgement {
   readonly state: "alive" | "suspected" | "failed";
   /** Its newest heartbeat; `undefined` before the first. */
   readonly heartbeat: number | undefined;
-  /** How long nothing newer has come, our own pauses left out. */
+  /** Time without a newer heartbeat, excluding this node's own pauses. */
   readonly silentMs: number;
   /** The evidence: ms of silence, or φ. */
   readonly level: number;
@@ -44,9 +44,12 @@ export interface SavedVerdicts {
 type Failed = Extract<JudgementEvent, { state: "failed" }>;
 type Counts = Pick<TenantEffects, "drop">;
 
-/** T_cleanup is this many times T_fail. */
+/** T_cleanup is twice T_fail, as in van Renesse et al. 1998. */
 const CLEANUP = 2;
-/** Rows of suspicions may come before the heartbeats that go with them: by as many rounds. */
+/**
+ * Rounds by which a row's stamp may be ahead of its owner's known heartbeat. Our choice: far more
+ * than gossip delays a heartbeat.
+ */
 const STAMPS_AHEAD = 64;
 
 export class Verdicts {
@@ -105,8 +108,8 @@ export class Verdicts {
   }
 
   /**
-   * An own round: the heartbeat rises, and members that are silent for too long are suspected, or
-   * have failed.
+   * One round: raises this node's heartbeat, and suspects or fails the members that are silent for
+   * too long.
    */
   look(now: Instant): JudgementEvent[] {
     this.#table.beat();
@@ -129,7 +132,7 @@ export class Verdicts {
     return events;
   }
 
-  /** What a peer knows; of each member the greater heartbeat stays. */
+  /** Merges a peer's table. The greater heartbeat wins. */
   hear(entries: readonly Heartbeat[], now: Instant, counts: Counts): JudgementEvent[] {
     const events: JudgementEvent[] = [];
     for (const entry of entries) {
@@ -156,7 +159,7 @@ export class Verdicts {
     counts: Counts,
   ): JudgementEvent[] {
     const matrix = this.#matrix;
-    // A node with another detector makes up its mind alone.
+    // A node with another detector ignores them.
     if (matrix === undefined) return [];
     const { suspects, rows, decided } = message;
     const among = suspects.map((name) => {
@@ -179,7 +182,7 @@ export class Verdicts {
     return events;
   }
 
-  /** Our table, in packets; in each round other parts if it is large. */
+  /** This node's table as packets. A large table rotates over the rounds. */
   tables(round: number): Heartbeats[] {
     const { packetBytes, maxPackets } = this.#config;
     return this.#table.messages(packetBytes, maxPackets, round);

@@ -13,14 +13,15 @@ import type { Channel, Message, MessageType } from "../kernel/index.ts";
 
 export const HEARTBEAT_CHANNEL: Channel = registeredChannel("detection");
 
-/** As large as a heartbeat may be: 2^52. */
+/** The largest heartbeat: 2^52, which leaves room within the safe integers. */
 export const LARGEST_HEARTBEAT: number = 4_503_599_627_370_496;
+// Our choice: a row's bits then take at most 32 bytes.
 /**
  * Suspects in one message. Others go in further messages. A message with more is invalid
  * (`tooMany`).
  */
 export const MAX_SUSPECTS = 256;
-/** Heartbeats in one message. The largest datagram has room for fewer. */
+/** Heartbeats in one message: more than fit into the largest datagram. */
 const MAX_ENTRIES = 16_384;
 
 /** The latest heartbeat of a member. */
@@ -38,7 +39,7 @@ export interface Heartbeats extends Message {
 /** The suspicions of one member, among the suspects of the message. */
 export interface SuspectRow {
   readonly by: string;
-  /** Its heartbeat when it last changed its mind. */
+  /** Its heartbeat when it last changed its suspects. */
   readonly stamp: number;
   readonly bits: Uint8Array | undefined;
 }
@@ -67,7 +68,7 @@ export const partSize: {
   readonly name: (name: string) => number;
 } = { entry: ENTRY.sizeOf.bind(ENTRY), row: ROW.sizeOf.bind(ROW), name: NAME.sizeOf };
 
-/** What a message takes beside its parts, at most. */
+/** Upper bound on the prefix and the list headers of a message. */
 export const MESSAGE_BYTES = 16;
 
 /** The messages of the heartbeat detectors. */

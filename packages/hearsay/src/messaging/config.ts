@@ -47,6 +47,9 @@ export interface MessagingConfig {
   readonly maxOrigins: number;
 }
 
+// `datagramBytes` is memberlist's `UDPBufferSize` less 16, and `retransmitMult` its
+// `RetransmitMult`. The limits are our choice: higher ones allow larger bursts, and take more
+// memory.
 const DEFAULTS: MessagingConfig = {
   datagramBytes: 1384,
   reliableBytes: 1 << 20,

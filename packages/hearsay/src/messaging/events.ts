@@ -5,7 +5,7 @@
 import type { Address, ErrorCode, Instant } from "../kernel/index.ts";
 
 export type MessagingCommand =
-  /** `id` comes back in the outcome, a `SendOutcome`. The bytes are the tenant's from here on. */
+  /** The outcome, a `SendOutcome`, repeats `id`. Do not change the bytes afterwards. */
   | {
       readonly type: "send";
       readonly id: number;
@@ -22,7 +22,7 @@ export type MessagingEvent = MessageEvent | SendOutcome;
 /** A message that another member has sent or broadcast. */
 export interface MessageEvent {
   readonly type: "message";
-  /** Name of the sender or origin, as it says. */
+  /** Name of the sender or origin; not verified. */
   readonly from: string;
   readonly address: Address;
   readonly payload: Uint8Array;
@@ -30,7 +30,7 @@ export interface MessageEvent {
   readonly at: Instant;
 }
 
-/** What became of a `send`. */
+/** The outcome of a `send`. */
 export type SendOutcome =
   | { readonly type: "sent"; readonly id: number }
   | {

@@ -8,7 +8,7 @@
  *   it once and passes it on once, to peers that understand it. Best effort: a node that is cut off
  *   meanwhile never gets it.
  *
- * The tenant knows members from signals alone; whatever makes peers known will do.
+ * The tenant learns of members only by signals, so it works with any membership protocol.
  * @module
  */
 import { TYPE_BYTE } from "../codec/index.ts";
@@ -74,7 +74,7 @@ const UNIQUE = "";
 export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
   readonly name = "messaging";
   readonly wire: TenantWire<MessagingMessage>;
-  /** Streams have their deadline in the composition; nothing here waits for a time. */
+  /** It has no timers: the node times out its streams. */
   readonly deadline: Instant = NEVER;
   readonly #name: string;
   /** Distinguishes broadcasts of this run from those of an earlier one. */
@@ -255,7 +255,7 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
   }
 }
 
-/** What msgpack puts before up to 65,535 bytes, more than the nil that stands for none. */
+/** Extra bytes of msgpack's longest raw header (5) over the nil (1) of an empty message. */
 const RAW_HEADER_BYTES = 4;
 
 const NO_PAYLOAD = new Uint8Array(0);

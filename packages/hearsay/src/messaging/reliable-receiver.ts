@@ -1,5 +1,5 @@
 /**
- * Their end of the streams on which others send to us: memberlist's user stream.
+ * Receives reliable messages on memberlist's user streams.
  * @module
  */
 import { StreamReader } from "../codec/index.ts";
@@ -14,7 +14,7 @@ export type ReliableReceiverConfig = Pick<MessagingConfig, "reliableBytes" | "ma
 interface Session {
   readonly from: Address;
   readonly reader: StreamReader;
-  /** Of the message, once its header is read. */
+  /** The length of the message, once its header is read. */
   length: number | undefined;
 }
 
@@ -23,10 +23,10 @@ export interface Received {
   readonly from: Address;
 }
 
-/** Bytes of the header of a reliable message. Today's are shorter. */
+/** Bytes of the header of a reliable message. Our choice: today's has at most 18. */
 const MAX_HEADER_BYTES = 64;
 
-/** A message that is on its way in, and what of it has come. */
+/** A partly received message. */
 export interface SavedReceiving {
   readonly exchange: ExchangeId;
   readonly from: Address;
@@ -48,7 +48,7 @@ export class ReliableReceiver {
     this.#sessions.set(exchange, { from, reader, length: undefined });
   }
 
-  /** Reads on; the message when it is whole. */
+  /** Adds a chunk, and returns the message if it is complete. */
   chunk(
     exchange: ExchangeId,
     bytes: Uint8Array,

@@ -1,5 +1,5 @@
 /**
- * Our end of the streams on which we send: memberlist's user stream.
+ * Sends reliable messages on memberlist's user streams.
  *
  *     dialing ──opened──▶ writing ──ended──▶ sent
  *        └──────failed───────┴──failed──▶ sendFailed

@@ -14,13 +14,13 @@ import type { Channel, MessageType } from "../kernel/index.ts";
 
 export const MESSAGING_CHANNEL: Channel = registeredChannel("messaging");
 
-/** Bytes of a user message on a stream; memberlist's own limit. */
+/** Bytes of a user message on a stream: memberlist's `maxUserMsgBytes`. */
 export const MAX_USER_MESSAGE_BYTES: number = 20 * 1024 * 1024;
 
 /** From one member to another. */
 export interface Direct {
   readonly type: "direct";
-  /** Name of the sender, as the sender says. */
+  /** Name of the sender; not verified. */
   readonly from: string;
   readonly payload: Uint8Array | undefined;
 }

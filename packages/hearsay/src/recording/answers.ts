@@ -1,5 +1,6 @@
 /**
- * What an application answers when a machine asks it in the middle of an input: an input, too.
+ * Records and replays the answers of an application's hooks, such as `admit`. They are inputs of
+ * the machine, too.
  *
  *     recorded   machine ── asks ──▶ application ── yes ──▶ written down ──▶ machine
  *     replayed   machine ── asks ──▶ the next of what was written down ──▶ machine
@@ -13,7 +14,7 @@ type Question<A extends readonly unknown[]> = (...args: A) => boolean;
 export class Answers {
   #answers: boolean[] = [];
 
-  /** The same question; its answers are remembered. */
+  /** Wraps a hook so that its answers are recorded. */
   heard<A extends readonly unknown[]>(ask: Question<A>): Question<A>;
   heard<A extends readonly unknown[]>(ask: Question<A> | undefined): Question<A> | undefined;
   heard<A extends readonly unknown[]>(ask: Question<A> | undefined): Question<A> | undefined {
@@ -37,7 +38,7 @@ export class Answers {
     this.#answers = [...answers];
   }
 
-  /** Answers in the place of the application. */
+  /** Replaces a hook in a replay: returns the next recorded answer. */
   readonly ask = (): boolean => {
     const answer = this.#answers.shift();
     invariant(answer !== undefined, "the machine makes a call that is not in the recording");

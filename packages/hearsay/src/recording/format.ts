@@ -6,9 +6,9 @@
  *     c2f4001d {"record":"input","at":913.5,"input":{…},"out":[…]}  what came, and what the node did with it
  *     …
  *
- * A node's recording has one state and the inputs since. A trace of a world has the records of many nodes in the
- * order of its time, each with the node's name. Text, so that it can be looked through with what there is;
- * a checksum a line, so that a torn or altered file is found out where it is torn.
+ * A node's recording has one state and the inputs since. A trace of a simulated world has the
+ * records of many nodes in time order, each with the node's name. The format is text, so usual
+ * tools can search it. The checksum of each line locates damage.
  * @see docs/recording.md
  * @module
  */
@@ -25,7 +25,10 @@ import { writePlain } from "./plain-text.ts";
  */
 export const RECORDING_VERSION = 23;
 
-/** Recordings from this version on are read, to be shown; only those of the present one are run again. */
+/**
+ * The version of c5a98ea. Recordings from it on can be shown; only those of `RECORDING_VERSION` can
+ * be replayed.
+ */
 export const OLDEST_READABLE_VERSION = 8;
 
 /** The first line of a recording. */
@@ -34,7 +37,7 @@ export interface HeadRecord {
   readonly version: number;
   /** One node, to be run again; or all nodes of a simulated world, to be read. */
   readonly kind: "node" | "world";
-  /** What a machine like that one is made with: the host's affair. Never a key. */
+  /** The host's options for making the same machine. It never contains a key. */
   readonly config: Saved;
   /** Facts for readers: when, where, which program. */
   readonly about: Readonly<Record<string, string>>;
@@ -43,17 +46,17 @@ export interface HeadRecord {
 /** A node between two inputs. */
 export interface StateRecord {
   readonly record: "state";
-  /** In a world. */
+  /** The node's name, in a trace of a world. */
   readonly name?: string;
   readonly at: Instant;
-  /** Which fields there are in `node`: what another build of the library saves differently has another one. */
+  /** A hash of the field names in `node`, to detect a state of another build. */
   readonly shape: string;
   readonly rng: SavedRng;
   readonly peers: SavedPeers;
   readonly node: SavedNode;
 }
 
-/** A node's input as it is recorded: packets in bytes, whatever they were. */
+/** A recorded input. Packets are always stored as bytes. */
 export type RecordedInput =
   | { readonly type: "start" | "timeout" | "burstEnded" }
   | { readonly type: "datagram"; readonly from: Address; readonly bytes: Uint8Array }
@@ -68,14 +71,14 @@ export type RecordedInput =
   | { readonly type: "opened" | "writable" | "ended"; readonly stream: StreamId }
   | { readonly type: "failed"; readonly stream: StreamId; readonly reason: StreamFailure };
 
-/** Bytes by their number and their CRC-32, and themselves if payloads were asked for. */
+/** The length and CRC-32 of some bytes; with the option `payloads`, also the bytes. */
 export interface BytesDigest {
   readonly size: number;
   readonly hash: string;
   readonly bytes?: Uint8Array;
 }
 
-/** Something that the node has asked of its host, in the order in which it has. */
+/** An effect of the node. */
 export type RecordedOutput =
   | {
       readonly type: "datagram";
@@ -88,17 +91,17 @@ export type RecordedOutput =
   | { readonly type: "open"; readonly stream: StreamId; readonly to: Address }
   | { readonly type: "write"; readonly stream: StreamId; readonly content: BytesDigest }
   | { readonly type: "finish" | "abort"; readonly stream: StreamId }
-  /** Something for the application; a change of a member among them, with its reason. */
+  /** An event for the application. */
   | { readonly type: "notify"; readonly event: Saved };
 
 /** One input and what the node did with it. */
 export interface InputRecord {
   readonly record: "input";
-  /** In a world. */
+  /** The node's name, in a trace of a world. */
   readonly name?: string;
   readonly at: Instant;
   readonly input: RecordedInput;
-  /** What the application has said when it was asked, in this order. */
+  /** The answers of the application's hooks, in order. */
   readonly answers?: readonly boolean[];
   readonly out: readonly RecordedOutput[];
   /** Message of the error that ended the input early: a bug. */

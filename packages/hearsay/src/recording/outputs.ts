@@ -1,5 +1,5 @@
 /**
- * What a node asks of its host, written down on its way there.
+ * Records the effects of a node, and passes them on to its host.
  * @module
  */
 import type { NodeEffects, Packet } from "../composition/index.ts";
@@ -12,18 +12,18 @@ export class Outputs implements NodeEffects {
   #host: NodeEffects | undefined;
   #taken: RecordedOutput[] = [];
 
-  /** `payloads` keeps the bytes of everything beside their digests. */
+  /** `payloads` keeps the bytes beside their digests. */
   constructor(payloads: boolean) {
     this.#payloads = payloads;
   }
 
-  /** Questions from now on go to `host`, if there is one. */
+  /** Starts a new list. Effects also go to `host`, if given. */
   begin(host?: NodeEffects): void {
     this.#host = host;
     this.#taken = [];
   }
 
-  /** The questions since `begin`. */
+  /** The effects since `begin`. */
   take(): readonly RecordedOutput[] {
     return this.#taken;
   }
@@ -68,7 +68,7 @@ export class Outputs implements NodeEffects {
     this.#host?.notify(event);
   }
 
-  /** What an application sends another is in the field `payload` of whatever event brings it. */
+  /** Replaces the application's data in an event, the field `payload`, by its digest. */
   #withoutPayload(event: NodeEvent & { readonly payload?: unknown }): Saved {
     const { payload } = event;
     return payload instanceof Uint8Array ? { ...event, payload: this.#digest(payload) } : event;
@@ -80,7 +80,7 @@ export class Outputs implements NodeEffects {
   }
 }
 
-/** A packet as it is before anything is put around it. */
+/** The bytes of a packet without its envelope. */
 export function packetBytes(packet: Packet): Uint8Array {
   const bytes = new Uint8Array(packet.size);
   packet.encodeInto(bytes, 0);

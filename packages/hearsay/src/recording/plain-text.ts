@@ -1,5 +1,5 @@
 /**
- * Plain data as one line of JSON, with what JSON has no words for.
+ * Plain data as one line of JSON, with tags for the values that JSON lacks.
  *
  *     undefined       {"$":"undefined"}          Infinity, -Infinity, NaN, -0    {"$":"Infinity"} …
  *     Uint8Array      {"$bytes":"AQI="}          Map, Set                        {"$map":[[k,v]]}, {"$set":[v]}

@@ -1,5 +1,5 @@
 /**
- * Stands between a host and its machine, and writes down what passes.
+ * Records the inputs and effects between a host and its machine.
  *
  *     host ── input ──▶ Recorder ──▶ machine
  *       ▲                  │ ▲           │
@@ -7,7 +7,7 @@
  *                          ▼
  *     sink    head · state · input · input · …     after `maxBytes`, anew from a fresh state
  *
- * A host that does not record has none: it costs nothing.
+ * A host that does not record has no recorder, and no overhead.
  * @module
  */
 import type { NodeEffects, NodeInput, NodeMachine, PeerTable } from "../composition/index.ts";
@@ -51,10 +51,10 @@ export interface RecordingOptions {
 export interface RecordedNode {
   readonly machine: NodeMachine;
   readonly peers: PeerTable;
-  /** From which the machine alone draws. */
+  /** The source of randomness. Only the machine may use it. */
   readonly rng: Sfc32;
   readonly answers: Answers;
-  /** What a machine like this one is made with. */
+  /** The options for making the same machine. */
   readonly config: Saved;
 }
 
@@ -64,12 +64,12 @@ export class Recorder {
   readonly #head: HeadRecord;
   readonly #maxBytes: number;
   readonly #outputs: Outputs;
-  /** Of inputs, since the last state. */
+  /** Characters of inputs since the last state. */
   #written = Infinity;
 
   /** @throws HearsayError `ERR_STATE` if a tenant of the machine cannot be saved */
   constructor(node: RecordedNode, options: RecordingOptions) {
-    // That it cannot be saved is better found out now than at the first input.
+    // Fails now, and not at the first input, if a tenant cannot be saved.
     node.machine.save();
     this.#node = node;
     this.#sink = options.sink;
@@ -78,7 +78,7 @@ export class Recorder {
     this.#head = headOf("node", node.config, options.about);
   }
 
-  /** The machine draws from the source that is recorded, not from the host's. */
+  /** The machine uses the recorded source of randomness, not the host's. */
   handle(input: NodeInput, now: Instant, _hosts: Rng, host: NodeEffects): void {
     if (this.#written > this.#maxBytes) this.#begin(now);
     const { machine, answers, rng } = this.#node;
@@ -115,7 +115,7 @@ export function stateOf(
   return { record: "state", at, shape, rng: rng.save(), peers: peers.save(), node };
 }
 
-/** Lets the machine handle an input; what there is to write down of it, and what it has thrown. */
+/** Runs one input. Returns its record, and the error if the machine threw one. */
 export function handled(
   machine: NodeMachine,
   input: NodeInput,

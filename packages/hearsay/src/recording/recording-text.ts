@@ -1,5 +1,5 @@
 /**
- * Reads a recording: every line checked before anything is made of it.
+ * Parses a recording, and checks every line.
  * @module
  */
 import {
@@ -22,13 +22,13 @@ export interface Recording {
   readonly tornLine: number | undefined;
 }
 
-/** Text of a line in messages. */
+/** Characters of a line that an error message shows. Our choice: enough to find the line. */
 const SHOWN_CHARS = 40;
 
 /** @throws RecordingError at the first line that is not what it should be */
 export function readRecording(text: string): Recording {
   const lines = text.split("\n");
-  // What follows the last ending is nothing, or torn.
+  // The text after the last line ending is empty, or an incomplete line.
   const rest = lines.pop() as string;
   const [head, ...records] = lines.map((line, i) => parseLine(line, i + 1));
   if (head === undefined) throw new RecordingError(1, "a recording's head", shown(rest));
@@ -69,7 +69,7 @@ function checkHead(head: RecordingRecord): asserts head is HeadRecord {
   }
 }
 
-/** What it holds besides is for the machine, which refuses what it cannot go on from. */
+/** Checks only the common fields. The machine checks the rest when it is restored. */
 function checkRecord(record: RecordingRecord, line: number): void {
   if (record.record === "state") {
     if (typeof record.at === "number" && typeof record.shape === "string") return;

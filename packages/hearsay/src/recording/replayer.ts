@@ -1,6 +1,5 @@
 /**
- * Runs a recording again, in no time: the same machine, from the same state, through the same
- * inputs.
+ * Replays a recording at full speed: the same machine, from the same state, with the same inputs.
  *
  *     state ──▶ fresh machine        input ──▶ machine ──▶ outputs  =?  those that were recorded
  *
@@ -26,16 +25,15 @@ export interface ReplayedNode {
 }
 
 /**
- * Makes a machine like the one that was recorded, fresh. `answers.ask` stands for each question that its
- * application was asked.
+ * Makes a new machine like the recorded one. `answers.ask` replaces each hook of the application.
  */
 export type MakeReplayed = (config: Saved, answers: Answers) => ReplayedNode;
 
-/** Where a replay has parted from its recording. */
+/** The first output in which a replayed step differs from its recording. */
 export interface Difference {
   /** Place in the outputs of the step. */
   readonly index: number;
-  /** In the words of the file; `undefined` for nothing more. */
+  /** As text of the file; `undefined` if that side has no more outputs. */
   readonly recorded: string | undefined;
   readonly replayed: string | undefined;
 }
