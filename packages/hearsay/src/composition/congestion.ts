@@ -11,7 +11,7 @@
  */
 import type { Instant, NodeEvent } from "../kernel/index.ts";
 import type { Link } from "./link.ts";
-import type { Turn } from "./turn.ts";
+import type { NodeCall } from "./node-call.ts";
 
 /** A congested link has drained. */
 export interface LinksDrained extends NodeEvent {
@@ -24,16 +24,16 @@ const LINKS_DRAINED: LinksDrained = { type: "linksDrained" };
  * A link is congested above this, or above half of its limit. Our choice: four socket writes of 64
  * KiB; more adds latency, less makes senders wait more often.
  */
-const MUCH_BYTES: number = 256 << 10;
+const HIGH_WATER_BYTES: number = 256 << 10;
 /**
  * Ms for which senders wait for a congested link while others flow. Our choice: longer loses fewer
  * messages of a slow peer, but stalls all others.
  */
-const PATIENCE_MS = 1000;
+const SLOW_LINK_TIMEOUT_MS = 1000;
 
 export class Congestion {
   readonly #maxBacklogBytes: number;
-  readonly #muchBytes: number;
+  readonly #highWaterBytes: number;
   /** The congested links, and since when. */
   readonly #congested = new Map<Link, Instant>();
   /** Unsent bytes of all links. */
@@ -41,7 +41,7 @@ export class Congestion {
 
   constructor(maxBacklogBytes: number) {
     this.#maxBacklogBytes = maxBacklogBytes;
-    this.#muchBytes = Math.min(MUCH_BYTES, maxBacklogBytes / 2);
+    this.#highWaterBytes = Math.min(HIGH_WATER_BYTES, maxBacklogBytes / 2);
   }
 
   /** Whether any link is congested. */
@@ -53,7 +53,8 @@ export class Congestion {
   isWaitedFor(now: Instant, links: number): boolean {
     if (this.#congested.size === 0) return false;
     if (this.#congested.size >= links) return true;
-    for (const since of this.#congested.values()) if (now - since < PATIENCE_MS) return true;
+    for (const since of this.#congested.values())
+      if (now - since < SLOW_LINK_TIMEOUT_MS) return true;
     return false;
   }
 
@@ -67,16 +68,16 @@ export class Congestion {
   }
 
   /** Sets the unsent bytes of a link. */
-  update(link: Link, backlogBytes: number, turn: Turn): void {
+  update(link: Link, backlogBytes: number, call: NodeCall): void {
     this.#backlogBytes += backlogBytes - link.backlogBytes;
     link.backlogBytes = backlogBytes;
-    const congested = link.congested ? backlogBytes > 0 : backlogBytes > this.#muchBytes;
+    const congested = link.congested ? backlogBytes > 0 : backlogBytes > this.#highWaterBytes;
     if (congested === link.congested) return;
     link.congested = congested;
-    if (congested) this.#congested.set(link, turn.now);
+    if (congested) this.#congested.set(link, call.now);
     else {
       this.#congested.delete(link);
-      turn.host.notify(LINKS_DRAINED);
+      call.host.notify(LINKS_DRAINED);
     }
   }
 

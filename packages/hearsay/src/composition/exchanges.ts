@@ -14,7 +14,7 @@ import type {
 import type { StreamOwner } from "./stream-owner.ts";
 import { EXCHANGE_OPENER } from "./stream-router.ts";
 import type { Streams } from "./streams.ts";
-import type { Turn } from "./turn.ts";
+import type { NodeCall } from "./node-call.ts";
 
 interface Exchange {
   readonly tenant: number;
@@ -45,73 +45,73 @@ export class Exchanges implements StreamOwner {
     this.#byExchange = tenants.map(() => new Map<ExchangeId, StreamId>());
   }
 
-  dial(tenant: number, id: ExchangeId, to: Address, turn: Turn): void {
+  dial(tenant: number, id: ExchangeId, to: Address, call: NodeCall): void {
     const { wire } = this.#tenants[tenant] as Tenant;
     const raw = wire.streams !== undefined;
-    const stream = this.#streams().dial(this, to, raw, turn);
+    const stream = this.#streams().dial(this, to, raw, call);
     this.#remember(stream, { tenant, id });
     if (raw || wire.channel === undefined) return;
     // Written at once, because the tenant may write before the stream is open.
     const opener = Uint8Array.of(EXCHANGE_OPENER, wire.channel.charCodeAt(0));
-    this.#streams().write(stream, opener, turn);
+    this.#streams().write(stream, opener, call);
   }
 
   /** Gives an accepted stream to `tenant`. */
-  accept(stream: StreamId, tenant: number, from: Address, turn: Turn): void {
+  accept(stream: StreamId, tenant: number, from: Address, call: NodeCall): void {
     // Accepted streams have negative ids, so they never collide with a tenant's own.
     const id = stream as number as ExchangeId;
     this.#remember(stream, { tenant, id });
-    turn.deliver(tenant, { type: "accepted", exchange: id, from });
+    call.deliver(tenant, { type: "accepted", exchange: id, from });
   }
 
-  write(tenant: number, id: ExchangeId, bytes: Uint8Array, turn: Turn): void {
+  write(tenant: number, id: ExchangeId, bytes: Uint8Array, call: NodeCall): void {
     const stream = this.#byExchange[tenant]?.get(id);
-    if (stream !== undefined) this.#streams().write(stream, bytes, turn);
+    if (stream !== undefined) this.#streams().write(stream, bytes, call);
   }
 
-  writePart(tenant: number, id: ExchangeId, part: StreamPart, turn: Turn): void {
+  writePart(tenant: number, id: ExchangeId, part: StreamPart, call: NodeCall): void {
     const stream = this.#byExchange[tenant]?.get(id);
-    if (stream !== undefined) this.#streams().writePart(stream, part, turn);
+    if (stream !== undefined) this.#streams().writePart(stream, part, call);
   }
 
-  finish(tenant: number, id: ExchangeId, turn: Turn): void {
+  finish(tenant: number, id: ExchangeId, call: NodeCall): void {
     const stream = this.#byExchange[tenant]?.get(id);
-    if (stream !== undefined) this.#streams().finish(stream, turn);
+    if (stream !== undefined) this.#streams().finish(stream, call);
   }
 
-  abort(tenant: number, id: ExchangeId, turn: Turn): void {
+  abort(tenant: number, id: ExchangeId, call: NodeCall): void {
     const stream = this.#byExchange[tenant]?.get(id);
     if (stream === undefined) return;
-    this.#streams().abort(stream, turn);
+    this.#streams().abort(stream, call);
     this.#forget(stream);
   }
 
-  opened(stream: StreamId, turn: Turn): void {
-    this.#deliver(stream, turn, (exchange) => ({ type: "opened", exchange }));
+  opened(stream: StreamId, call: NodeCall): void {
+    this.#deliver(stream, call, (exchange) => ({ type: "opened", exchange }));
   }
 
-  chunk(stream: StreamId, bytes: Uint8Array, turn: Turn): void {
-    this.#deliver(stream, turn, (exchange) => ({ type: "chunk", exchange, bytes }));
+  chunk(stream: StreamId, bytes: Uint8Array, call: NodeCall): void {
+    this.#deliver(stream, call, (exchange) => ({ type: "chunk", exchange, bytes }));
   }
 
-  part(stream: StreamId, part: StreamPart, turn: Turn): void {
-    this.#deliver(stream, turn, (exchange) => new ExchangePart(exchange, part));
+  part(stream: StreamId, part: StreamPart, call: NodeCall): void {
+    this.#deliver(stream, call, (exchange) => new ExchangePart(exchange, part));
   }
 
-  writable(stream: StreamId, turn: Turn): void {
-    this.#deliver(stream, turn, (exchange) => ({ type: "writable", exchange }));
+  writable(stream: StreamId, call: NodeCall): void {
+    this.#deliver(stream, call, (exchange) => ({ type: "writable", exchange }));
   }
 
-  ended(stream: StreamId, turn: Turn): void {
-    this.#deliver(stream, turn, (exchange) => ({ type: "ended", exchange }));
+  ended(stream: StreamId, call: NodeCall): void {
+    this.#deliver(stream, call, (exchange) => ({ type: "ended", exchange }));
   }
 
   closed(stream: StreamId): void {
     this.#forget(stream);
   }
 
-  failed(stream: StreamId, reason: StreamFailure, turn: Turn): void {
-    this.#deliver(stream, turn, (exchange) => ({ type: "failed", exchange, reason }));
+  failed(stream: StreamId, reason: StreamFailure, call: NodeCall): void {
+    this.#deliver(stream, call, (exchange) => ({ type: "failed", exchange, reason }));
     this.#forget(stream);
   }
 
@@ -126,11 +126,11 @@ export class Exchanges implements StreamOwner {
 
   #deliver(
     stream: StreamId,
-    turn: Turn,
-    input: (exchange: ExchangeId) => Parameters<Turn["deliver"]>[1],
+    call: NodeCall,
+    input: (exchange: ExchangeId) => Parameters<NodeCall["deliver"]>[1],
   ): void {
     const exchange = this.#byStream.get(stream);
-    if (exchange !== undefined) turn.deliver(exchange.tenant, input(exchange.id));
+    if (exchange !== undefined) call.deliver(exchange.tenant, input(exchange.id));
   }
 
   #remember(stream: StreamId, exchange: Exchange): void {

@@ -13,19 +13,19 @@ import { DEFAULT_LAYER_LIMITS, readLayers } from "../codec/index.ts";
 import type { LayerSink } from "../codec/index.ts";
 import { DecodeError, NO_PEER } from "../kernel/index.ts";
 import type { Address, Message, PeerId, Tenant } from "../kernel/index.ts";
-import { PACKET_FRAME } from "./ferry.ts";
-import type { Ferry } from "./ferry.ts";
+import { PACKET_FRAME } from "./tcp-fallback.ts";
+import type { TcpFallback } from "./tcp-fallback.ts";
 import type { Outgoing, Packet } from "./packet.ts";
 import type { PeerTable } from "./peer-table.ts";
-import type { Turn } from "./turn.ts";
+import type { NodeCall } from "./node-call.ts";
 import type { WireRegistry } from "./wire-registry.ts";
 
 export interface InboxParts {
   readonly tenants: readonly Tenant[];
   readonly peers: PeerTable;
   readonly registry: WireRegistry;
-  readonly ferry: Ferry;
-  readonly turn: Turn;
+  readonly fallback: TcpFallback;
+  readonly call: NodeCall;
 }
 
 export class Inbox {
@@ -35,26 +35,26 @@ export class Inbox {
   readonly #tenants: readonly Tenant[];
   readonly #peers: PeerTable;
   readonly #registry: WireRegistry;
-  readonly #ferry: Ferry;
-  readonly #turn: Turn;
+  readonly #fallback: TcpFallback;
+  readonly #call: NodeCall;
   /** Reused for every datagram. */
   readonly #layers: LayerSink = {
     message: (bytes, start, end) => this.#readMessage(bytes, start, end),
-    drop: (reason) => this.#turn.drop(reason),
+    drop: (reason) => this.#call.drop(reason),
   };
   /** The source of the current datagram. */
   #from = "" as Address;
   /** Whether the present packet was meant for another node that had this address before. */
   #isForAnother = false;
   /** The sender of the current packet if it came on a link, else `NO_PEER`. */
-  #ferriedBy: PeerId = NO_PEER;
+  #linkSender: PeerId = NO_PEER;
 
-  constructor({ tenants, peers, registry, ferry, turn }: InboxParts) {
+  constructor({ tenants, peers, registry, fallback, call }: InboxParts) {
     this.#tenants = tenants;
     this.#peers = peers;
     this.#registry = registry;
-    this.#ferry = ferry;
-    this.#turn = turn;
+    this.#fallback = fallback;
+    this.#call = call;
   }
 
   datagram(from: Address, bytes: Uint8Array): void {
@@ -80,10 +80,10 @@ export class Inbox {
    */
   frame(peer: PeerId, bytes: Uint8Array): void {
     if (bytes[0] !== PACKET_FRAME) return this.#readLinked(peer, bytes);
-    this.#ferriedBy = peer;
-    this.#ferry.bytesReceived += bytes.length - 1;
+    this.#linkSender = peer;
+    this.#fallback.bytesReceived += bytes.length - 1;
     this.datagram(this.#peers.addressOf(peer), bytes.subarray(1));
-    this.#ferriedBy = NO_PEER;
+    this.#linkSender = NO_PEER;
   }
 
   /** A message of a session. An unreadable one is dropped, and the session continues. */
@@ -96,13 +96,13 @@ export class Inbox {
       message = claim.type.decode(bytes, claim.type.prefix.length, bytes.length);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      return this.#turn.drop(error.reason);
+      return this.#call.drop(error.reason);
     }
-    if (this.#tenants[tenant]?.wire.sessions === undefined) return this.#turn.drop("misplacedType");
+    if (this.#tenants[tenant]?.wire.sessions === undefined) return this.#call.drop("misplacedType");
     const from = this.#peers.addressOf(peer);
     this.messagesReceived++;
     const carrier = "link";
-    this.#turn.deliver(tenant, { type: "message", message, from, peer, carrier, isPosted: true });
+    this.#call.deliver(tenant, { type: "message", message, from, peer, carrier, isPosted: true });
   }
 
   /** Decodes one message of a datagram, or counts it as dropped. */
@@ -115,14 +115,14 @@ export class Inbox {
       message = claim.type.decode(bytes, start + claim.type.prefix.length, end);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      return this.#turn.drop(error.reason);
+      return this.#call.drop(error.reason);
     }
     this.#deliver(tenant, message, this.#from);
   }
 
   #takePart({ wire, message }: Outgoing, from: Address): void {
     const claim = this.#registry.find(wire.prefix);
-    if (claim === undefined) this.#turn.drop("unknownType");
+    if (claim === undefined) this.#call.drop("unknownType");
     else this.#deliver(claim.tenant, message, from);
   }
 
@@ -135,17 +135,17 @@ export class Inbox {
     const message = type.decode(bytes, type.prefix.length, bytes.length);
     const from = this.#peers.addressOf(peer);
     this.messagesReceived++;
-    this.#turn.deliver(tenant, { type: "message", message, from, peer, carrier: "link" });
+    this.#call.deliver(tenant, { type: "message", message, from, peer, carrier: "link" });
   }
 
   #deliver(tenant: number, message: Message, from: Address): void {
     this.messagesReceived++;
-    if (this.#isForAnother) return this.#turn.drop("newsOfAnother");
+    if (this.#isForAnother) return this.#call.drop("newsOfAnother");
     if (this.#tenants[tenant]?.isForAnother?.(message) === true) this.#isForAnother = true;
-    const isFerried = this.#ferriedBy !== NO_PEER;
-    const peer = isFerried ? this.#ferriedBy : this.#peers.at(from);
-    this.#ferry.hear(peer, isFerried);
-    const carrier = isFerried ? "link" : "datagram";
-    this.#turn.deliver(tenant, { type: "message", message, from, peer, carrier });
+    const isOnLink = this.#linkSender !== NO_PEER;
+    const peer = isOnLink ? this.#linkSender : this.#peers.at(from);
+    this.#fallback.setRequester(peer, isOnLink);
+    const carrier = isOnLink ? "link" : "datagram";
+    this.#call.deliver(tenant, { type: "message", message, from, peer, carrier });
   }
 }

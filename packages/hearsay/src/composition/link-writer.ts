@@ -9,7 +9,7 @@ import { frameOf, HEADER_BYTES } from "./frames.ts";
 import type { Link } from "./link.ts";
 import type { Outgoing } from "./packet.ts";
 import type { Streams } from "./streams.ts";
-import type { Turn } from "./turn.ts";
+import type { NodeCall } from "./node-call.ts";
 
 export interface LinkWriterConfig {
   /** Bytes of the largest message on a link. Larger ones are dropped (`frameTooLarge`). */
@@ -54,21 +54,21 @@ export class LinkWriter {
   }
 
   /** Sends if the link is up and has room. A paced tenant limits itself, so it always has room. */
-  send(peer: PeerId, outgoing: Outgoing, isPaced: boolean, turn: Turn): void {
+  send(peer: PeerId, outgoing: Outgoing, isPaced: boolean, call: NodeCall): void {
     const { size } = outgoing;
-    const link = this.#roomFor(peer, size, isPaced, turn);
+    const link = this.#roomFor(peer, size, isPaced, call);
     if (link === undefined) return;
     if (this.#framed?.outgoing !== outgoing) {
       const bytes = frameOf(size, (target, at) => void outgoing.encodeInto(target, at));
       this.#framed = { outgoing, bytes };
     }
-    this.#streams().write(link.stream, this.#framed.bytes, turn);
+    this.#streams().write(link.stream, this.#framed.bytes, call);
   }
 
   /** The same for a complete frame, with its length prefix. */
-  sendFramed(peer: PeerId, framed: Uint8Array, isPaced: boolean, turn: Turn): void {
-    const link = this.#roomFor(peer, framed.length - HEADER_BYTES, isPaced, turn);
-    if (link !== undefined) this.#streams().write(link.stream, framed, turn);
+  sendFramed(peer: PeerId, framed: Uint8Array, isPaced: boolean, call: NodeCall): void {
+    const link = this.#roomFor(peer, framed.length - HEADER_BYTES, isPaced, call);
+    if (link !== undefined) this.#streams().write(link.stream, framed, call);
   }
 
   /** Sends `linkFree` to `tenant` when the link has drained. */
@@ -78,8 +78,8 @@ export class LinkWriter {
   }
 
   /** The link has drained, or is gone. */
-  empty(link: Link, turn: Turn): void {
-    this.#congestion.update(link, 0, turn);
+  empty(link: Link, call: NodeCall): void {
+    this.#congestion.update(link, 0, call);
   }
 
   /** Counts a restored link. */
@@ -91,16 +91,16 @@ export class LinkWriter {
    * Adds `size` to the backlog of the peer's link, and returns the link. Counts a drop if it does
    * not fit.
    */
-  #roomFor(peer: PeerId, size: number, isPaced: boolean, turn: Turn): Link | undefined {
+  #roomFor(peer: PeerId, size: number, isPaced: boolean, call: NodeCall): Link | undefined {
     const link = this.#byPeer.get(peer);
     const isUp = link?.up === true;
     const fits = isPaced || (isUp && this.#congestion.hasRoom(link, size));
     if (isUp && size <= this.#config.maxFrameBytes && fits) {
-      this.#congestion.update(link, link.backlogBytes + size, turn);
+      this.#congestion.update(link, link.backlogBytes + size, call);
       return link;
     }
     const isTooLarge = size > this.#config.maxFrameBytes;
-    turn.drop(!isUp ? "noLink" : isTooLarge ? "frameTooLarge" : "linkBacklogFull");
+    call.drop(!isUp ? "noLink" : isTooLarge ? "frameTooLarge" : "linkBacklogFull");
     return undefined;
   }
 }

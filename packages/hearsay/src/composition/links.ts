@@ -35,7 +35,7 @@ import type { LinkWriterConfig } from "./link-writer.ts";
 import type { StreamOwner } from "./stream-owner.ts";
 import { LINK_OPENER } from "./stream-router.ts";
 import type { Streams } from "./streams.ts";
-import type { Turn } from "./turn.ts";
+import type { NodeCall } from "./node-call.ts";
 
 export interface LinksConfig extends LinkWriterConfig {
   /** Links, also those being opened. More are closed (`tooManyLinks`). */
@@ -54,11 +54,11 @@ export type LinkInput = Extract<TenantInput, { readonly type: "linkUp" | "linkDo
 
 /** Reports of links to the node machine. */
 export interface LinkEvents {
-  up(peer: PeerId, turn: Turn): void;
-  down(peer: PeerId, reason: StreamFailure | "closed", turn: Turn): void;
+  up(peer: PeerId, call: NodeCall): void;
+  down(peer: PeerId, reason: StreamFailure | "closed", call: NodeCall): void;
   /** Reports to one holder of a link: a tenant, the TCP fallback or the sessions. */
-  tell(holder: number, input: LinkInput, turn: Turn): void;
-  message(peer: PeerId, bytes: Uint8Array, turn: Turn): void;
+  notifyHolder(holder: number, input: LinkInput, call: NodeCall): void;
+  message(peer: PeerId, bytes: Uint8Array, call: NodeCall): void;
   /** A frame to go with the hello of a dial. */
   opening(peer: PeerId): Uint8Array | undefined;
   /** The limit of links is reached and another is wanted: close one that is not needed. */
@@ -141,20 +141,20 @@ export class Links implements StreamOwner {
   }
 
   /** Takes a reference to the link to `peer`, and dials if there is none. */
-  hold(holder: number, peer: PeerId, turn: Turn): void {
+  hold(holder: number, peer: PeerId, call: NodeCall): void {
     const known = this.#byPeer.get(peer);
     if (known !== undefined) {
       known.holders.add(holder);
-      if (known.up) this.#events.tell(holder, { type: "linkUp", peer }, turn);
+      if (known.up) this.#events.notifyHolder(holder, { type: "linkUp", peer }, call);
       return;
     }
     if (this.isFull) this.#events.makeRoom();
     if (this.isFull) {
-      turn.drop("tooManyLinks");
-      this.#events.tell(holder, { type: "linkDown", peer, reason: "overLimit" }, turn);
+      call.drop("tooManyLinks");
+      this.#events.notifyHolder(holder, { type: "linkDown", peer, reason: "overLimit" }, call);
       return;
     }
-    const stream = this.#streams().dial(this, this.#peers.addressOf(peer), false, turn);
+    const stream = this.#streams().dial(this, this.#peers.addressOf(peer), false, call);
     const link = new Link(stream, true, this.#config.maxFrameBytes);
     link.holders.add(holder);
     link.peer = peer;
@@ -164,78 +164,78 @@ export class Links implements StreamOwner {
   }
 
   /** Drops the reference of `holder`. */
-  release(holder: number, peer: PeerId, turn: Turn): void {
+  release(holder: number, peer: PeerId, call: NodeCall): void {
     const link = this.#byPeer.get(peer);
     if (link === undefined || !link.holders.delete(holder)) return;
-    if (link.holders.size === 0 && link.dialed) this.close(peer, turn);
+    if (link.holders.size === 0 && link.dialed) this.close(peer, call);
   }
 
   /** Closes the link for all holders, after the data that was written. */
-  close(peer: PeerId, turn: Turn): void {
+  close(peer: PeerId, call: NodeCall): void {
     const link = this.#byPeer.get(peer);
     if (link === undefined) return;
-    if (link.up) this.#streams().finish(link.stream, turn);
-    else this.#streams().abort(link.stream, turn);
-    this.#end(link, "closed", turn);
+    if (link.up) this.#streams().finish(link.stream, call);
+    else this.#streams().abort(link.stream, call);
+    this.#end(link, "closed", call);
   }
 
   /** Aborts a broken link for all holders. */
-  drop(peer: PeerId, turn: Turn): void {
+  drop(peer: PeerId, call: NodeCall): void {
     const link = this.#byPeer.get(peer);
     if (link === undefined) return;
-    this.#streams().abort(link.stream, turn);
-    this.#end(link, "timedOut", turn);
+    this.#streams().abort(link.stream, call);
+    this.#end(link, "timedOut", call);
   }
 
   /** An accepted stream has opened as a link; its hello follows. */
-  accept(stream: StreamId, turn: Turn): void {
+  accept(stream: StreamId, call: NodeCall): void {
     if (this.isFull) this.#events.makeRoom();
     if (this.isFull) {
-      turn.drop("tooManyLinks");
-      return this.#streams().abort(stream, turn);
+      call.drop("tooManyLinks");
+      return this.#streams().abort(stream, call);
     }
     this.#byStream.set(stream, new Link(stream, false, this.#config.maxFrameBytes));
   }
 
-  opened(stream: StreamId, turn: Turn): void {
-    this.#streams().write(stream, Uint8Array.of(LINK_OPENER), turn);
+  opened(stream: StreamId, call: NodeCall): void {
+    this.#streams().write(stream, Uint8Array.of(LINK_OPENER), call);
     const peer = this.#byStream.get(stream)?.peer;
-    this.#greet(stream, turn, peer === undefined ? undefined : this.#events.opening(peer));
+    this.#sendHello(stream, call, peer === undefined ? undefined : this.#events.opening(peer));
   }
 
-  chunk(stream: StreamId, bytes: Uint8Array, turn: Turn): void {
+  chunk(stream: StreamId, bytes: Uint8Array, call: NodeCall): void {
     const link = this.#byStream.get(stream);
     link?.frames.push(bytes, (body) => {
-      if (link.up) this.#events.message(link.peer as PeerId, body, turn);
-      else this.#onHello(link, readHello(body), turn);
+      if (link.up) this.#events.message(link.peer as PeerId, body, call);
+      else this.#onHello(link, readHello(body), call);
       return this.#byStream.get(stream) === link;
     });
   }
 
-  writable(stream: StreamId, turn: Turn): void {
+  writable(stream: StreamId, call: NodeCall): void {
     const link = this.#byStream.get(stream);
     if (link === undefined) return;
-    this.writer.empty(link, turn);
+    this.writer.empty(link, call);
     if (link.awaiting.size === 0 || link.peer === undefined) return;
     const tenants = [...link.awaiting];
     link.awaiting.clear();
     const free: LinkInput = { type: "linkFree", peer: link.peer };
-    for (const tenant of tenants) this.#events.tell(tenant, free, turn);
+    for (const tenant of tenants) this.#events.notifyHolder(tenant, free, call);
   }
 
-  ended(stream: StreamId, turn: Turn): void {
+  ended(stream: StreamId, call: NodeCall): void {
     const link = this.#byStream.get(stream);
-    this.#streams().finish(stream, turn);
-    if (link !== undefined) this.#end(link, "closed", turn);
+    this.#streams().finish(stream, call);
+    if (link !== undefined) this.#end(link, "closed", call);
   }
 
   closed(): void {
     // A link that has ended on both sides was forgotten when the first side did.
   }
 
-  failed(stream: StreamId, reason: StreamFailure, turn: Turn): void {
+  failed(stream: StreamId, reason: StreamFailure, call: NodeCall): void {
     const link = this.#byStream.get(stream);
-    if (link !== undefined) this.#end(link, reason, turn);
+    if (link !== undefined) this.#end(link, reason, call);
   }
 
   save(): SavedLinks {
@@ -256,102 +256,102 @@ export class Links implements StreamOwner {
     for (const [peer, stream] of spares) this.#spares.set(peer, linkOn(stream));
   }
 
-  #greet(stream: StreamId, turn: Turn, opening?: Uint8Array): void {
+  #sendHello(stream: StreamId, call: NodeCall, opening?: Uint8Array): void {
     const hello = writeHello({ ...this.#self, hasSessions: true, opening });
-    this.#streams().write(stream, frame(hello), turn);
+    this.#streams().write(stream, frame(hello), call);
   }
 
-  #onHello(link: Link, hello: Hello, turn: Turn): void {
+  #onHello(link: Link, hello: Hello, call: NodeCall): void {
     link.channels = hello.channels;
     link.hasSessions = hello.hasSessions === true;
-    if (link.dialed) this.#onAnswer(link, hello, turn);
-    else this.#onGreeting(link, hello, turn);
+    if (link.dialed) this.#onAcceptorHello(link, hello, call);
+    else this.#onDialerHello(link, hello, call);
     const isRead = link.up && hello.opening !== undefined && hello.opening.length > 0;
-    if (isRead) this.#events.message(link.peer as PeerId, hello.opening, turn);
+    if (isRead) this.#events.message(link.peer as PeerId, hello.opening, call);
   }
 
   /** The dialed peer answers. */
-  #onAnswer(link: Link, hello: Hello, turn: Turn): void {
+  #onAcceptorHello(link: Link, hello: Hello, call: NodeCall): void {
     const peer = link.peer as PeerId;
     if (hello.name !== this.#peers.nameOf(peer)) {
       // Another node has this address now; its channels must not be taken for the peer's.
       throw new DecodeError("malformed", `expected a hello of ${this.#peers.nameOf(peer)}`);
     }
     const spare = this.#spares.get(peer);
-    if (spare !== undefined) this.#discard(spare, turn);
-    this.#raise(link, peer, turn);
+    if (spare !== undefined) this.#discard(spare, call);
+    this.#markUp(link, peer, call);
   }
 
   /** A hello of a peer that has dialed this node. */
-  #onGreeting(link: Link, hello: Hello, turn: Turn): void {
+  #onDialerHello(link: Link, hello: Hello, call: NodeCall): void {
     if (hello.name === this.#self.name)
       throw new DecodeError("malformed", "a hello with our own name");
     const peer = this.#peers.intern(hello.name, hello.address);
     link.peer = peer;
     const other = this.#byPeer.get(peer);
-    if (other !== undefined && this.#mayCross(other, hello, turn)) {
+    if (other !== undefined && this.#mayCross(other, hello, call)) {
       const older = this.#spares.get(peer);
-      if (older !== undefined) this.#discard(older, turn);
+      if (older !== undefined) this.#discard(older, call);
       this.#spares.set(peer, link);
       return;
     }
     if (other !== undefined) {
       for (const holder of other.holders) link.holders.add(holder);
-      this.#discard(other, turn);
-      if (other.up) this.#events.down(peer, "closed", turn);
+      this.#discard(other, call);
+      if (other.up) this.#events.down(peer, "closed", call);
     }
     this.#byPeer.set(peer, link);
-    this.#greet(link.stream, turn);
-    this.#raise(link, peer, turn);
+    this.#sendHello(link.stream, call);
+    this.#markUp(link, peer, call);
   }
 
   /** Whether the two dials may be simultaneous, and this node's wins. */
-  #mayCross(ours: Link, hello: Hello, { now }: Turn): boolean {
+  #mayCross(ours: Link, hello: Hello, { now }: NodeCall): boolean {
     if (!ours.dialed || this.#self.name > hello.name) return false;
     return !ours.up || now < later(ours.upAt, CROSSING_MS);
   }
 
-  #raise(link: Link, peer: PeerId, turn: Turn): void {
+  #markUp(link: Link, peer: PeerId, call: NodeCall): void {
     link.up = true;
-    link.upAt = turn.now;
+    link.upAt = call.now;
     this.#streams().keep(link.stream);
     this.#peers.setChannels(peer, link.channels);
-    this.#events.up(peer, turn);
+    this.#events.up(peer, call);
   }
 
   /** Aborts a link without an event. */
-  #discard(link: Link, turn: Turn): void {
-    this.#streams().abort(link.stream, turn);
-    this.#forget(link, turn);
+  #discard(link: Link, call: NodeCall): void {
+    this.#streams().abort(link.stream, call);
+    this.#forget(link, call);
   }
 
   /** The stream of `link` is over. */
-  #end(link: Link, reason: StreamFailure | "closed", turn: Turn): void {
+  #end(link: Link, reason: StreamFailure | "closed", call: NodeCall): void {
     const peer = link.peer;
     const current = peer !== undefined && this.#byPeer.get(peer) === link;
     const spare = current ? this.#spares.get(peer) : undefined;
-    this.#forget(link, turn);
+    this.#forget(link, call);
     if (!current) return;
-    if (link.up) this.#events.down(peer, reason, turn);
-    if (spare !== undefined) return this.#promote(spare, link, peer, turn);
+    if (link.up) this.#events.down(peer, reason, call);
+    if (spare !== undefined) return this.#promote(spare, link, peer, call);
     if (link.up) return;
     for (const holder of link.holders) {
-      this.#events.tell(holder, { type: "linkDown", peer, reason }, turn);
+      this.#events.notifyHolder(holder, { type: "linkDown", peer, reason }, call);
     }
   }
 
   /** This node's dial has failed or ended, so the peer's spare becomes the link. */
-  #promote(spare: Link, failed: Link, peer: PeerId, turn: Turn): void {
+  #promote(spare: Link, failed: Link, peer: PeerId, call: NodeCall): void {
     for (const holder of failed.holders) spare.holders.add(holder);
     this.#spares.delete(peer);
     this.#byPeer.set(peer, spare);
-    this.#greet(spare.stream, turn);
-    this.#raise(spare, peer, turn);
+    this.#sendHello(spare.stream, call);
+    this.#markUp(spare, peer, call);
   }
 
-  #forget(link: Link, turn: Turn): void {
+  #forget(link: Link, call: NodeCall): void {
     this.#byStream.delete(link.stream);
-    this.writer.empty(link, turn);
+    this.writer.empty(link, call);
     const peer = link.peer;
     if (peer === undefined) return;
     if (this.#byPeer.get(peer) === link) this.#byPeer.delete(peer);

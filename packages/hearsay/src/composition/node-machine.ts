@@ -33,9 +33,9 @@ import type {
 } from "../kernel/index.ts";
 import { resolveCompositionConfig } from "./config.ts";
 import type { CompositionConfig } from "./config.ts";
-import { CurrentTurn } from "./current-turn.ts";
+import { CurrentNodeCall } from "./current-node-call.ts";
 import { Exchanges } from "./exchanges.ts";
-import { Ferry, FERRY } from "./ferry.ts";
+import { TcpFallback, TCP_FALLBACK } from "./tcp-fallback.ts";
 import type { NodeEffects, NodeInput } from "./host.ts";
 import { Inbox } from "./inbox.ts";
 import { Links } from "./links.ts";
@@ -50,8 +50,8 @@ import { Sessions } from "./sessions/sessions.ts";
 import { RELAY_FRAME, SESSION_FRAME } from "./sessions/wire.ts";
 import type { NodeStats } from "./stats.ts";
 import { Streams } from "./streams.ts";
-import { TenantDesk } from "./tenant-desk.ts";
-import type { Turn } from "./turn.ts";
+import { BoundEffects } from "./bound-effects.ts";
+import type { NodeCall } from "./node-call.ts";
 import { WireRegistry } from "./wire-registry.ts";
 
 /** Options of `NodeMachine`. */
@@ -82,11 +82,11 @@ export class NodeMachine {
   readonly #streams: Streams;
   readonly #exchanges: Exchanges;
   readonly #links: Links;
-  readonly #ferry: Ferry;
+  readonly #fallback: TcpFallback;
   readonly #sessions: Sessions;
-  readonly #turn: CurrentTurn;
+  readonly #call: CurrentNodeCall;
   /** The value of `waiting` in the last input `news`. */
-  #newsTold = true;
+  #announcedNews = true;
 
   constructor(options: NodeMachineOptions) {
     const { name, address, peers, tenants } = options;
@@ -95,54 +95,54 @@ export class NodeMachine {
     const packetBytes = config.packetBytes - (options.envelopeBytes ?? 0);
     const exchanges = new Exchanges(tenants, () => this.#streams);
     const { streamsOnly } = config;
-    const spoken = registry.channels;
-    const channels = streamsOnly ? joinChannels(spoken, channelBit(STREAMS_ONLY)) : spoken;
+    const ofTenants = registry.channels;
+    const channels = streamsOnly ? joinChannels(ofTenants, channelBit(STREAMS_ONLY)) : ofTenants;
     const self = { name, address, channels };
     const links = new Links(config, self, peers, () => this.#streams, {
-      up: (peer, turn) => this.#onLink({ type: "linkUp", peer }, turn),
-      down: (peer, reason, turn) => this.#onLink({ type: "linkDown", peer, reason }, turn),
-      tell: (holder, input, turn) => this.#tellHolder(holder, input, turn),
+      up: (peer, call) => this.#onLink({ type: "linkUp", peer }, call),
+      down: (peer, reason, call) => this.#onLink({ type: "linkDown", peer, reason }, call),
+      notifyHolder: (holder, input, call) => this.#notifyHolder(holder, input, call),
       message: (peer, bytes) => this.#onFrame(peer, bytes),
       opening: (peer) => this.#sessions.opening(peer),
       makeRoom: () => this.#sessions.makeRoom(),
     });
-    const ferry = new Ferry(streamsOnly, peers, links);
+    const fallback = new TcpFallback(streamsOnly, peers, links);
     const queueing = { packetBytes, queue: config.queue };
-    const outbox = new Outbox(queueing, tenants, registry, peers, ferry);
-    const turn = new CurrentTurn(tenants);
+    const outbox = new Outbox(queueing, tenants, registry, peers, fallback);
+    const call = new CurrentNodeCall(tenants);
     const paced = new Set([...tenants.keys()].filter((i) => tenants[i]?.wire.isPaced));
     const { maxFrameBytes, maxLinks } = config;
     const deliver = (peer: PeerId, bytes: Uint8Array): void => this.#inbox.posted(peer, bytes);
-    const sessions = new Sessions({ tenants, peers, links, turn, maxFrameBytes, deliver });
-    const shared = { peers, registry, outbox, exchanges, links, ferry, sessions, turn, paced };
+    const sessions = new Sessions({ tenants, peers, links, call, maxFrameBytes, deliver });
+    const shared = { peers, registry, outbox, exchanges, links, fallback, sessions, call, paced };
     const parts = { tenants: tenants.length, ...shared };
-    for (const i of tenants.keys()) turn.desks.push(new TenantDesk(i, parts));
+    for (const i of tenants.keys()) call.effects.push(new BoundEffects(i, parts));
     this.name = name;
     this.address = address;
     this.channels = channels;
     this.#peers = peers;
     this.#tenants = tenants;
-    this.#inbox = new Inbox({ tenants, peers, registry, ferry, turn });
+    this.#inbox = new Inbox({ tenants, peers, registry, fallback, call });
     this.#outbox = outbox;
     this.#streams = new Streams(config, registry, { exchanges, links }, () => {
       return Math.min(sessions.members, maxLinks);
     });
     this.#exchanges = exchanges;
     this.#links = links;
-    this.#ferry = ferry;
+    this.#fallback = fallback;
     this.#sessions = sessions;
-    this.#turn = turn;
+    this.#call = call;
   }
 
   /** When the host must next deliver `timeout`; read again after every `handle`. */
   get deadline(): Instant {
-    const shared = earlier(this.#streams.deadline, this.#ferry.deadline);
-    return earlier(earlier(shared, this.#sessions.deadline), this.#turn.deadline);
+    const shared = earlier(this.#streams.deadline, this.#fallback.deadline);
+    return earlier(earlier(shared, this.#sessions.deadline), this.#call.deadline);
   }
 
   /** Counters since the start. */
   stats(): NodeStats {
-    const [streams, ferry] = [this.#streams, this.#ferry];
+    const [streams, fallback] = [this.#streams, this.#fallback];
     return {
       packetsSent: this.#outbox.packetsSent,
       packetsReceived: this.#inbox.packetsReceived,
@@ -150,10 +150,11 @@ export class NodeMachine {
       bytesReceived: this.#inbox.bytesReceived,
       streamBytesSent: streams.bytesSent,
       streamBytesReceived: streams.bytesReceived,
-      totalBytesSent: this.#outbox.bytesSent - ferry.bytesSent + streams.bytesSent,
-      totalBytesReceived: this.#inbox.bytesReceived - ferry.bytesReceived + streams.bytesReceived,
+      totalBytesSent: this.#outbox.bytesSent - fallback.bytesSent + streams.bytesSent,
+      totalBytesReceived:
+        this.#inbox.bytesReceived - fallback.bytesReceived + streams.bytesReceived,
       messagesReceived: this.#inbox.messagesReceived,
-      drops: this.#turn.drops.snapshot(),
+      drops: this.#call.drops.snapshot(),
       queues: this.#outbox.queueStats(),
       streams: this.#streams.size,
       links: this.#links.size,
@@ -221,9 +222,9 @@ export class NodeMachine {
    * Then the host reads `deadline`.
    */
   handle(input: NodeInput, now: Instant, rng: Rng, host: NodeEffects): void {
-    const turn = this.#turn;
-    turn.begin(now, rng, host);
-    this.#ferry.hear(NO_PEER, false);
+    const call = this.#call;
+    call.begin(now, rng, host);
+    this.#fallback.setRequester(NO_PEER, false);
     switch (input.type) {
       case "datagram":
         this.#inbox.datagram(input.from, input.bytes);
@@ -232,7 +233,7 @@ export class NodeMachine {
         this.#inbox.packet(input.from, input.packet);
         break;
       case "timeout":
-        this.#onTimeout(turn);
+        this.#onTimeout(call);
         break;
       case "accepted":
       case "opened":
@@ -240,24 +241,24 @@ export class NodeMachine {
       case "writable":
       case "ended":
       case "failed":
-        this.#streams.handle(input, turn);
+        this.#streams.handle(input, call);
         break;
       case "command": {
         const index = this.#tenants.findIndex((tenant) => tenant.name === input.tenant);
         invariant(index >= 0, `no tenant named ${input.tenant}`);
-        turn.deliver(index, { type: "command", command: input.command });
+        call.deliver(index, { type: "command", command: input.command });
         break;
       }
       case "burstEnded":
         break;
       case "start":
-        this.#toAll({ type: "start", channels: this.channels }, turn);
+        this.#toAll({ type: "start", channels: this.channels }, call);
         break;
       default:
         assertNever(input);
     }
     this.#sessions.settle(input.type === "command" && input.isOneOfMany === true);
-    this.#tellOfNews(turn);
+    this.#announceNews(call);
     this.#peers.sweep();
   }
 
@@ -273,16 +274,16 @@ export class NodeMachine {
   save(): SavedNode {
     return {
       tenants: new Map(this.#tenants.map((tenant) => [tenant.name, saveTenant(tenant)])),
-      newsTold: this.#newsTold,
+      announcedNews: this.#announcedNews,
       packetsReceived: this.#inbox.packetsReceived,
       bytesReceived: this.#inbox.bytesReceived,
       messagesReceived: this.#inbox.messagesReceived,
-      drops: this.#turn.drops.save(),
+      drops: this.#call.drops.save(),
       outbox: this.#outbox.save(),
       streams: this.#streams.save(),
       exchanges: this.#exchanges.save(),
       links: this.#links.save(),
-      ferry: this.#ferry.save(),
+      fallback: this.#fallback.save(),
       sessions: this.#sessions.save(),
     };
   }
@@ -295,39 +296,43 @@ export class NodeMachine {
   restore(saved: SavedNode): void {
     checkTenants(this.#tenants, [...saved.tenants.keys()]);
     for (const tenant of this.#tenants) tenant.restore?.(saved.tenants.get(tenant.name));
-    this.#turn.restored();
-    this.#newsTold = saved.newsTold;
+    this.#call.restored();
+    this.#announcedNews = saved.announcedNews;
     this.#inbox.packetsReceived = saved.packetsReceived;
     this.#inbox.bytesReceived = saved.bytesReceived;
     this.#inbox.messagesReceived = saved.messagesReceived;
-    this.#turn.drops.restore(saved.drops);
+    this.#call.drops.restore(saved.drops);
     this.#outbox.restore(saved.outbox);
     this.#streams.restore(saved.streams);
     this.#exchanges.restore(saved.exchanges);
     this.#links.restore(saved.links);
-    this.#ferry.restore(saved.ferry);
+    this.#fallback.restore(saved.fallback);
     this.#sessions.restore(saved.sessions);
   }
 
   /** Loops, because a tenant that gets `news` may offer gossip, or send the last of it. */
-  #tellOfNews(turn: Turn): void {
-    for (let told = this.#newsTold; told !== this.#outbox.hasNews; told = this.#newsTold) {
-      this.#newsTold = !told;
-      this.#toAll({ type: "news", waiting: !told }, turn);
+  #announceNews(call: NodeCall): void {
+    for (
+      let announced = this.#announcedNews;
+      announced !== this.#outbox.hasNews;
+      announced = this.#announcedNews
+    ) {
+      this.#announcedNews = !announced;
+      this.#toAll({ type: "news", waiting: !announced }, call);
       this.#sessions.settle(false);
     }
   }
 
-  #toAll(input: TenantInput, turn: Turn): void {
-    for (const i of this.#tenants.keys()) turn.deliver(i, input);
+  #toAll(input: TenantInput, call: NodeCall): void {
+    for (const i of this.#tenants.keys()) call.deliver(i, input);
   }
 
-  #onTimeout(turn: Turn): void {
-    if (this.#streams.deadline <= turn.now) this.#streams.timeout(turn);
-    if (this.#ferry.deadline <= turn.now) this.#ferry.timeout(turn);
-    if (this.#sessions.deadline <= turn.now) this.#sessions.timeout();
+  #onTimeout(call: NodeCall): void {
+    if (this.#streams.deadline <= call.now) this.#streams.timeout(call);
+    if (this.#fallback.deadline <= call.now) this.#fallback.timeout(call);
+    if (this.#sessions.deadline <= call.now) this.#sessions.timeout();
     for (let i = 0; i < this.#tenants.length; i++) {
-      if (this.#turn.deadlineOf(i) <= turn.now) turn.deliver(i, TIMEOUT);
+      if (this.#call.deadlineOf(i) <= call.now) call.deliver(i, TIMEOUT);
     }
   }
 
@@ -338,19 +343,19 @@ export class NodeMachine {
   }
 
   /** Reports a link to the sessions, the TCP fallback, and every tenant with a channel. */
-  #onLink(input: LinkInput, turn: Turn): void {
+  #onLink(input: LinkInput, call: NodeCall): void {
     this.#sessions.handleLink(input, true);
-    this.#tellHolder(FERRY, input, turn);
+    this.#notifyHolder(TCP_FALLBACK, input, call);
     for (const [i, { wire }] of this.#tenants.entries()) {
-      if (wire.channel !== undefined) turn.deliver(i, input);
+      if (wire.channel !== undefined) call.deliver(i, input);
     }
   }
 
-  #tellHolder(holder: number, input: LinkInput, turn: Turn): void {
+  #notifyHolder(holder: number, input: LinkInput, call: NodeCall): void {
     if (holder === SESSIONS) this.#sessions.handleLink(input, false);
-    else if (holder !== FERRY) turn.deliver(holder, input);
-    else if (input.type === "linkUp") this.#ferry.linkUp(input.peer, turn);
-    else if (input.type === "linkDown") this.#ferry.linkDown(input.peer, turn);
+    else if (holder !== TCP_FALLBACK) call.deliver(holder, input);
+    else if (input.type === "linkUp") this.#fallback.linkUp(input.peer, call);
+    else if (input.type === "linkDown") this.#fallback.linkDown(input.peer, call);
   }
 }
 

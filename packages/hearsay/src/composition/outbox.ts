@@ -15,14 +15,14 @@ import type {
   Peers,
   Tenant,
 } from "../kernel/index.ts";
-import type { Ferry } from "./ferry.ts";
+import type { TcpFallback } from "./tcp-fallback.ts";
 import { Packer } from "./packer.ts";
 import type { SavedPacker } from "./packer.ts";
 import { Outgoing, Packet } from "./packet.ts";
 import type { QueueStats } from "./stats.ts";
 import { TransmitQueue } from "./transmit-queue.ts";
 import type { SavedTransmitQueue, TransmitQueueLimits } from "./transmit-queue.ts";
-import type { Turn } from "./turn.ts";
+import type { NodeCall } from "./node-call.ts";
 import type { WireRegistry } from "./wire-registry.ts";
 
 export interface OutboxConfig {
@@ -43,7 +43,7 @@ export class Outbox {
   readonly #tenants: readonly Tenant[];
   readonly #registry: WireRegistry;
   readonly #peers: Peers;
-  readonly #ferry: Pick<Ferry, "send">;
+  readonly #fallback: Pick<TcpFallback, "send">;
   /** Indexed by tenant, like the arrays below. */
   readonly #queues: readonly TransmitQueue[];
   /** The channel that a receiver needs for the tenant's gossip. */
@@ -51,7 +51,7 @@ export class Outbox {
   /** The known members, if a tenant has them. */
   readonly #audience: Audience | undefined;
   /** Index of the tenant that has `audience`. */
-  readonly #herald: number;
+  readonly #audienceTenant: number;
   /** Tenants whose news is only for present members. */
   readonly #forPresent: readonly number[];
   /** Keys of messages that the last packet sent for the last time. */
@@ -67,54 +67,54 @@ export class Outbox {
     tenants: readonly Tenant[],
     registry: WireRegistry,
     peers: Peers,
-    ferry: Pick<Ferry, "send">,
+    fallback: Pick<TcpFallback, "send">,
   ) {
-    this.#ferry = ferry;
+    this.#fallback = fallback;
     this.#tenants = tenants;
     this.#registry = registry;
     this.#peers = peers;
     this.#queues = tenants.map(({ wire }) => new TransmitQueue(wire.queue ?? config.queue));
     this.#spent = tenants.map(() => []);
-    this.#herald = tenants.findIndex(({ audience }) => audience !== undefined);
-    this.#audience = tenants[this.#herald]?.audience;
+    this.#audienceTenant = tenants.findIndex(({ audience }) => audience !== undefined);
+    this.#audience = tenants[this.#audienceTenant]?.audience;
     this.#forPresent = [...tenants.keys()].filter((i) => {
       return this.#audience !== undefined && tenants[i]?.wire.newsFor === "present";
     });
     this.#channels = tenants.map(({ wire }) => {
       return wire.channel === undefined ? NO_CHANNELS : channelBit(wire.channel);
     });
-    const lanes = tenants.map(({ wire }, i) => {
+    const queues = tenants.map(({ wire }, i) => {
       return { queue: this.#queues[i] as TransmitQueue, share: wire.share ?? "shared" };
     });
-    this.#packer = new Packer(lanes, config.packetBytes);
+    this.#packer = new Packer(queues, config.packetBytes);
   }
 
   /**
    * Puts news into the queue of `tenant`, unless it is only for present members and there are none.
    */
-  offer(tenant: number, message: Message, transmits: number, key: string, turn: Turn): void {
+  offer(tenant: number, message: Message, transmits: number, key: string, call: NodeCall): void {
     if (this.#forPresent.includes(tenant) && !this.#hasReaders(tenant)) {
-      if (key !== "") turn.deliver(tenant, { type: "spent", key });
+      if (key !== "") call.deliver(tenant, { type: "spent", key });
       return;
     }
     const type = this.#registry.typeOf(tenant, message);
     this.#queues[tenant]?.offer(type, message, transmits, key);
-    this.#lookForNews();
+    this.#updateHasNews();
   }
 
   /** A peer has joined or gone: drops the gossip that no peer can read. */
-  handleSignal(signal: NodeSignal, turn: Turn): void {
+  handleSignal(signal: NodeSignal, call: NodeCall): void {
     const { type, peer } = signal;
     if (type !== "peerUp" && type !== "peerDown" && type !== "channelsLearnt") return;
     if (!this.hasNews) return;
     for (const tenant of this.#forPresent) {
       const queue = this.#queues[tenant] as TransmitQueue;
-      if (type === "peerUp") queue.welcome(peer);
-      else if (type === "peerDown") queue.dismiss(peer);
+      if (type === "peerUp") queue.addPeer(peer);
+      else if (type === "peerDown") queue.removePeer(peer);
       if (queue.length === 0 || this.#hasReaders(tenant)) continue;
-      for (const key of queue.clear()) turn.deliver(tenant, { type: "spent", key });
+      for (const key of queue.clear()) call.deliver(tenant, { type: "spent", key });
     }
-    this.#lookForNews();
+    this.#updateHasNews();
   }
 
   /**
@@ -126,29 +126,29 @@ export class Outbox {
     to: Address,
     peer: PeerId,
     message: Message,
-    turn: Turn,
+    call: NodeCall,
     second?: Message,
   ): void {
     const first = new Outgoing(this.#registry.typeOf(tenant, message), message);
-    if (second === undefined) return this.#transmit(first, to, peer, turn);
+    if (second === undefined) return this.#transmit(first, to, peer, call);
     const type = this.#registry.typeOf(tenant, second);
-    this.#transmit(first, to, peer, turn, new Outgoing(type, second));
+    this.#transmit(first, to, peer, call, new Outgoing(type, second));
   }
 
   /**
    * Sends a message without gossip, to an unverified sender. This prevents amplification attacks,
    * and gossip to non-members would count as sent.
    */
-  sendAlone(tenant: number, to: Address, message: Message, turn: Turn): void {
+  sendAlone(tenant: number, to: Address, message: Message, call: NodeCall): void {
     const packet = new Packet(new Outgoing(this.#registry.typeOf(tenant, message), message));
     this.packetsSent++;
     this.bytesSent += packet.size;
-    this.#ferry.send(to, NO_PEER, packet, false, turn);
+    this.#fallback.send(to, NO_PEER, packet, false, call);
   }
 
   /** A datagram of news alone, if there is any for this peer. */
-  gossip(peer: PeerId, turn: Turn): void {
-    this.#transmit(undefined, this.#peers.addressOf(peer), peer, turn);
+  gossip(peer: PeerId, call: NodeCall): void {
+    this.#transmit(undefined, this.#peers.addressOf(peer), peer, call);
   }
 
   eachQueue(visit: (tenant: string, messages: number, bytes: number) => void): void {
@@ -181,7 +181,7 @@ export class Outbox {
       const typeOf = (message: Message): MessageType => this.#registry.typeOf(tenant, message);
       this.#queues[tenant]?.restore(queue, typeOf);
     }
-    this.#lookForNews();
+    this.#updateHasNews();
     this.#packer.restore(saved.packer);
     this.packetsSent = saved.packetsSent;
     this.bytesSent = saved.bytesSent;
@@ -195,7 +195,7 @@ export class Outbox {
     first: Outgoing | undefined,
     to: Address,
     peer: PeerId,
-    turn: Turn,
+    call: NodeCall,
     second?: Outgoing,
   ): void {
     // Most packets of most nodes are a probe or its answer, without news.
@@ -205,8 +205,8 @@ export class Outbox {
     this.packetsSent++;
     this.bytesSent += packet.size;
     const checksum = peer !== NO_PEER && this.#peers.checksums(peer) && !isLoneProbe(packet);
-    this.#ferry.send(to, peer, packet, checksum, turn);
-    if (!isLone) this.#reportSpent(turn);
+    this.#fallback.send(to, peer, packet, checksum, call);
+    if (!isLone) this.#reportSpent(call);
   }
 
   #fill(
@@ -223,11 +223,11 @@ export class Outbox {
     const packet = this.#packer.fill(
       peer,
       first ?? addressee,
-      (lane) => hears && includesChannels(channels, this.#channels[lane] as ChannelSet),
-      (lane) => this.#spent[lane] as string[],
+      (tenant) => hears && includesChannels(channels, this.#channels[tenant] as ChannelSet),
+      (tenant) => this.#spent[tenant] as string[],
       first === undefined ? undefined : (second ?? addressee),
     );
-    this.#lookForNews();
+    this.#updateHasNews();
     // There was no news for this peer.
     if (addressee !== undefined && packet?.parts.at(-1) === addressee) return lonePacket(first);
     return packet;
@@ -235,18 +235,18 @@ export class Outbox {
 
   #addresseeOf(peer: PeerId): Outgoing | undefined {
     const message = this.#audience?.addressee(peer);
-    return message && new Outgoing(this.#registry.typeOf(this.#herald, message), message);
+    return message && new Outgoing(this.#registry.typeOf(this.#audienceTenant, message), message);
   }
 
-  #lookForNews(): void {
+  #updateHasNews(): void {
     this.hasNews = this.#queues.some((queue) => queue.length > 0);
   }
 
-  #reportSpent(turn: Turn): void {
+  #reportSpent(call: NodeCall): void {
     for (let tenant = 0; tenant < this.#spent.length; tenant++) {
       const keys = this.#spent[tenant] as string[];
       if (keys.length === 0) continue;
-      for (const key of keys) turn.deliver(tenant, { type: "spent", key });
+      for (const key of keys) call.deliver(tenant, { type: "spent", key });
       keys.length = 0;
     }
   }

@@ -10,20 +10,21 @@ const LIMITS = { maxMessages: 10_000, maxBytes: 1 << 24 };
 
 function packerOf(shares: ("guaranteed" | "shared")[], packetBytes: number) {
   const queues = shares.map(() => new TransmitQueue(LIMITS));
-  const lanes = shares.map((share, i) => ({ queue: queues[i] as TransmitQueue, share }));
-  const packer = new Packer(lanes, packetBytes);
+  const queues = shares.map((share, i) => ({ queue: queues[i] as TransmitQueue, share }));
+  const packer = new Packer(queues, packetBytes);
   const spent = shares.map((): string[] => []);
   const fill = (first?: Outgoing, deaf: number[] = [], second?: Outgoing) => {
     return packer.fill(
       NO_PEER,
       first,
-      (lane) => !deaf.includes(lane),
-      (lane) => spent[lane] as string[],
+      (tenant) => !deaf.includes(tenant),
+      (tenant) => spent[tenant] as string[],
       second,
     );
   };
-  const offer = (lane: number, count: number, size: number, transmits = 1) => {
-    for (let i = 0; i < count; i++) queues[lane]?.offer(NEWS, news(`${lane}`, size), transmits, "");
+  const offer = (tenant: number, count: number, size: number, transmits = 1) => {
+    for (let i = 0; i < count; i++)
+      queues[tenant]?.offer(NEWS, news(`${tenant}`, size), transmits, "");
   };
   return { fill, offer, queues };
 }
@@ -120,7 +121,7 @@ describe("sharing", () => {
       fill();
       packets++;
     }
-    // A quarter of each packet is lane 1's: 452 bytes need about two packets' credit.
+    // A quarter of each packet is tenant 1's: 452 bytes need about two packets' credit.
     expect(packets).toBeLessThanOrEqual(8);
   });
 

@@ -13,7 +13,7 @@ import type { PeerId } from "../kernel/index.ts";
 import { Outgoing, Packet, packetOverhead } from "./packet.ts";
 import type { PacketDraft, TransmitQueue } from "./transmit-queue.ts";
 
-export interface PackerLane {
+export interface PackerQueue {
   readonly queue: TransmitQueue;
   readonly share: "guaranteed" | "shared";
 }
@@ -29,16 +29,16 @@ const PART_OVERHEAD = packetOverhead(3) - packetOverhead(2);
 const BASE_OVERHEAD = packetOverhead(2) - 2 * PART_OVERHEAD;
 
 export class Packer {
-  readonly #lanes: readonly PackerLane[];
+  readonly #queues: readonly PackerQueue[];
   readonly #packetBytes: number;
   readonly #deficits: number[];
   #packets = 0;
 
   /** `packetBytes` is the size of a datagram without its envelope. */
-  constructor(lanes: readonly PackerLane[], packetBytes: number) {
-    this.#lanes = lanes;
+  constructor(queues: readonly PackerQueue[], packetBytes: number) {
+    this.#queues = queues;
     this.#packetBytes = packetBytes;
-    this.#deficits = lanes.map(() => 0);
+    this.#deficits = queues.map(() => 0);
   }
 
   /**
@@ -50,8 +50,8 @@ export class Packer {
   fill(
     to: PeerId,
     first: Outgoing | undefined,
-    readable: (lane: number) => boolean,
-    spent: (lane: number) => string[],
+    readable: (tenant: number) => boolean,
+    spent: (tenant: number) => string[],
     second?: Outgoing,
   ): Packet | undefined {
     const parts: Outgoing[] = first === undefined ? [] : [first];
@@ -67,21 +67,21 @@ export class Packer {
       parts.push(second);
       fixed += PART_OVERHEAD + second.size;
     }
-    const active = this.#activeLanes(readable);
+    const active = this.#activeTenants(readable);
     let left = this.#packetBytes - fixed;
     if (active.length > 0 && left > 0) {
       const budget = left;
-      for (const lane of active) {
+      for (const tenant of active) {
         const credit = Math.min(
-          (this.#deficits[lane] as number) + this.#share(lane, active, budget),
+          (this.#deficits[tenant] as number) + this.#share(tenant, active, budget),
           budget,
         );
-        const used = this.#takeFrom(lane, draft, Math.min(credit, left), spent);
+        const used = this.#takeFrom(tenant, draft, Math.min(credit, left), spent);
         left -= used;
-        const emptied = (this.#lanes[lane] as PackerLane).queue.length === 0;
-        this.#deficits[lane] = emptied ? 0 : credit - used;
+        const emptied = (this.#queues[tenant] as PackerQueue).queue.length === 0;
+        this.#deficits[tenant] = emptied ? 0 : credit - used;
       }
-      for (const lane of active) left -= this.#takeFrom(lane, draft, left, spent);
+      for (const tenant of active) left -= this.#takeFrom(tenant, draft, left, spent);
     }
     const [opening, ...others] = parts;
     return opening === undefined ? undefined : new Packet(opening, others);
@@ -97,28 +97,28 @@ export class Packer {
   }
 
   #takeFrom(
-    lane: number,
+    tenant: number,
     draft: PacketDraft,
     budget: number,
-    spent: (lane: number) => string[],
+    spent: (tenant: number) => string[],
   ): number {
-    return (this.#lanes[lane] as PackerLane).queue.take(draft, budget, spent(lane));
+    return (this.#queues[tenant] as PackerQueue).queue.take(draft, budget, spent(tenant));
   }
 
   /** Tenants with gossip for this receiver, the guaranteed ones first. */
-  #activeLanes(readable: (lane: number) => boolean): number[] {
+  #activeTenants(readable: (tenant: number) => boolean): number[] {
     const active: number[] = [];
     for (const share of ["guaranteed", "shared"] as const) {
-      for (const [i, lane] of this.#lanes.entries()) {
-        if (lane.share === share && lane.queue.length > 0 && readable(i)) active.push(i);
+      for (const [i, tenant] of this.#queues.entries()) {
+        if (tenant.share === share && tenant.queue.length > 0 && readable(i)) active.push(i);
       }
     }
     return active;
   }
 
-  #share(lane: number, active: readonly number[], budget: number): number {
-    const own = (this.#lanes[lane] as PackerLane).share;
-    const peers = active.filter((i) => (this.#lanes[i] as PackerLane).share === own).length;
+  #share(tenant: number, active: readonly number[], budget: number): number {
+    const own = (this.#queues[tenant] as PackerQueue).share;
+    const peers = active.filter((i) => (this.#queues[i] as PackerQueue).share === own).length;
     const alone = peers === active.length;
     return Math.floor((alone ? budget : budget / 2) / peers);
   }

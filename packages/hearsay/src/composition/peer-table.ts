@@ -31,9 +31,9 @@ class Row {
   holds = 0;
   used = false;
   /** The next row with the same name. */
-  namesake: Row | undefined;
+  nextWithName: Row | undefined;
   /** The peer that had the same address before. */
-  housemate: Row | undefined;
+  previousAtAddress: Row | undefined;
   name = "";
   address = "" as Address;
   /** Made when they are first asked for. */
@@ -60,8 +60,8 @@ interface SavedPeer {
   readonly channels: ChannelSet;
   readonly checksums: boolean;
   /** Slots of the two linked rows. */
-  readonly namesake: number | undefined;
-  readonly housemate: number | undefined;
+  readonly nextWithName: number | undefined;
+  readonly previousAtAddress: number | undefined;
 }
 
 /** @internal */
@@ -94,15 +94,15 @@ export class PeerTable implements Peers {
   intern(name: string, address: Address): PeerId {
     const first = this.#byName.get(name);
     let row = first;
-    while (row !== undefined && row.address !== address) row = row.namesake;
+    while (row !== undefined && row.address !== address) row = row.nextWithName;
     if (row === undefined) {
       row = this.#claimRow();
       row.used = true;
       row.name = name;
       row.address = address;
-      row.namesake = first;
+      row.nextWithName = first;
       this.#byName.set(name, row);
-      row.housemate = this.#byAddress.get(address);
+      row.previousAtAddress = this.#byAddress.get(address);
       this.#byAddress.set(address, row);
     }
     row.holds++;
@@ -145,7 +145,7 @@ export class PeerTable implements Peers {
   }
 
   nextNamed(peer: PeerId): PeerId {
-    return this.#row(peer).namesake?.id ?? NO_PEER;
+    return this.#row(peer).nextWithName?.id ?? NO_PEER;
   }
 
   slotOf(peer: PeerId): number {
@@ -194,8 +194,21 @@ export class PeerTable implements Peers {
   save(): SavedPeers {
     const rows = this.#rows.map((row) => {
       const { generation, holds, used, name, address, channels, checksums } = row;
-      const [namesake, housemate] = [row.namesake?.slot, row.housemate?.slot];
-      return { generation, holds, used, name, address, channels, checksums, namesake, housemate };
+      const [nextWithName, previousAtAddress] = [
+        row.nextWithName?.slot,
+        row.previousAtAddress?.slot,
+      ];
+      return {
+        generation,
+        holds,
+        used,
+        name,
+        address,
+        channels,
+        checksums,
+        nextWithName,
+        previousAtAddress,
+      };
     });
     const free = this.#free.map(({ slot }) => slot);
     const released = this.#released.map(({ slot }) => slot);
@@ -211,13 +224,13 @@ export class PeerTable implements Peers {
     const slots = saved.rows.keys();
     const rows = Array.from(slots, (slot) => new Row(slot));
     const followers = new Set<number>();
-    for (const [slot, { namesake, housemate, ...fields }] of saved.rows.entries()) {
+    for (const [slot, { nextWithName, previousAtAddress, ...fields }] of saved.rows.entries()) {
       const row = Object.assign(rows[slot] as Row, fields);
-      row.housemate = housemate === undefined ? undefined : rows[housemate];
+      row.previousAtAddress = previousAtAddress === undefined ? undefined : rows[previousAtAddress];
       this.#rows.push(row);
-      if (namesake === undefined) continue;
-      row.namesake = rows[namesake] as Row;
-      followers.add(namesake);
+      if (nextWithName === undefined) continue;
+      row.nextWithName = rows[nextWithName] as Row;
+      followers.add(nextWithName);
     }
     for (const row of rows) {
       if (row.used && !followers.has(row.slot)) this.#byName.set(row.name, row);
@@ -245,22 +258,23 @@ export class PeerTable implements Peers {
     const latest = this.#byAddress.get(row.address);
     if (latest !== row) {
       let after = latest;
-      while (after !== undefined && after.housemate !== row) after = after.housemate;
-      if (after !== undefined) after.housemate = row.housemate;
-    } else if (row.housemate === undefined) this.#byAddress.delete(row.address);
-    else this.#byAddress.set(row.address, row.housemate);
-    row.housemate = undefined;
+      while (after !== undefined && after.previousAtAddress !== row)
+        after = after.previousAtAddress;
+      if (after !== undefined) after.previousAtAddress = row.previousAtAddress;
+    } else if (row.previousAtAddress === undefined) this.#byAddress.delete(row.address);
+    else this.#byAddress.set(row.address, row.previousAtAddress);
+    row.previousAtAddress = undefined;
   }
 
   #dropName(row: Row): void {
     const first = this.#byName.get(row.name);
     if (first !== row) {
       let before = first;
-      while (before !== undefined && before.namesake !== row) before = before.namesake;
-      if (before !== undefined) before.namesake = row.namesake;
-    } else if (row.namesake === undefined) this.#byName.delete(row.name);
-    else this.#byName.set(row.name, row.namesake);
-    row.namesake = undefined;
+      while (before !== undefined && before.nextWithName !== row) before = before.nextWithName;
+      if (before !== undefined) before.nextWithName = row.nextWithName;
+    } else if (row.nextWithName === undefined) this.#byName.delete(row.name);
+    else this.#byName.set(row.name, row.nextWithName);
+    row.nextWithName = undefined;
   }
 
   #packed({ ip, port }: AddressParts): AddressParts {

@@ -5,7 +5,7 @@
 import { HearsayError } from "../kernel/index.ts";
 import type { Saved, Tenant } from "../kernel/index.ts";
 import type { SavedExchange } from "./exchanges.ts";
-import type { SavedFerry } from "./ferry.ts";
+import type { SavedTcpFallback } from "./tcp-fallback.ts";
 import type { SavedLinks } from "./links.ts";
 import type { SavedOutbox } from "./outbox.ts";
 import type { SavedSessions } from "./sessions/saved-sessions.ts";
@@ -14,7 +14,7 @@ import type { SavedStreams } from "./streams.ts";
 export interface SavedNode {
   /** By name, in their order. */
   readonly tenants: ReadonlyMap<string, Saved>;
-  readonly newsTold: boolean;
+  readonly announcedNews: boolean;
   readonly packetsReceived: number;
   readonly bytesReceived: number;
   readonly messagesReceived: number;
@@ -23,7 +23,7 @@ export interface SavedNode {
   readonly streams: SavedStreams;
   readonly exchanges: readonly SavedExchange[];
   readonly links: SavedLinks;
-  readonly ferry: SavedFerry;
+  readonly fallback: SavedTcpFallback;
   readonly sessions: SavedSessions;
 }
 

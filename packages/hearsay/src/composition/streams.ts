@@ -17,7 +17,7 @@ import { Stream } from "./stream.ts";
 import type { SavedStream } from "./stream.ts";
 import type { StreamAcceptors, StreamOwner } from "./stream-owner.ts";
 import { StreamRouter } from "./stream-router.ts";
-import type { Turn } from "./turn.ts";
+import type { NodeCall } from "./node-call.ts";
 import type { WireRegistry } from "./wire-registry.ts";
 
 export interface StreamsConfig extends AcceptedLimits {
@@ -57,8 +57,8 @@ export class Streams {
     expectedLinks: () => number,
   ) {
     this.#config = config;
-    this.#router = new StreamRouter(registry, acceptors, (stream, owner, turn) => {
-      return this.#admit(stream, owner, turn);
+    this.#router = new StreamRouter(registry, acceptors, (stream, owner, call) => {
+      return this.#admit(stream, owner, call);
     });
     this.#acceptors = acceptors;
     this.#accepted = new AcceptedStreams(config);
@@ -75,40 +75,40 @@ export class Streams {
   }
 
   /** Opens a stream. `raw` streams use memberlist's own protocol, which may be compressed. */
-  dial(owner: StreamOwner, to: Address, raw: boolean, turn: Turn): StreamId {
+  dial(owner: StreamOwner, to: Address, raw: boolean, call: NodeCall): StreamId {
     const id = ++this.#dialed as StreamId;
-    this.#add(new Stream({ id, from: to, endsAt: this.#endsAt(turn) }, owner, raw), turn);
-    turn.host.open(id, to);
+    this.#add(new Stream({ id, from: to, endsAt: this.#endsAt(call) }, owner, raw), call);
+    call.host.open(id, to);
     return id;
   }
 
-  write(id: StreamId, bytes: Uint8Array, turn: Turn): void {
+  write(id: StreamId, bytes: Uint8Array, call: NodeCall): void {
     if (this.#rows.get(id)?.finished !== false) return;
     this.bytesSent += bytes.length;
-    turn.host.write(id, bytes);
+    call.host.write(id, bytes);
   }
 
-  writePart(id: StreamId, part: StreamPart, turn: Turn): void {
-    if (turn.host.writePart === undefined) return this.write(id, part.encode(), turn);
+  writePart(id: StreamId, part: StreamPart, call: NodeCall): void {
+    if (call.host.writePart === undefined) return this.write(id, part.encode(), call);
     if (this.#rows.get(id)?.finished !== false) return;
     this.bytesSent += part.size;
-    turn.host.writePart(id, part);
+    call.host.writePart(id, part);
   }
 
-  finish(id: StreamId, turn: Turn): void {
+  finish(id: StreamId, call: NodeCall): void {
     const stream = this.#rows.get(id);
     if (stream === undefined || stream.finished) return;
     stream.finished = true;
-    turn.host.finish(id);
+    call.host.finish(id);
     if (stream.ended) this.#close(stream);
   }
 
   /** Drops the stream without an event for its owner, which asked for it. */
-  abort(id: StreamId, turn: Turn): void {
+  abort(id: StreamId, call: NodeCall): void {
     const stream = this.#rows.get(id);
     if (stream === undefined) return;
     this.#forget(stream);
-    turn.host.abort(id);
+    call.host.abort(id);
   }
 
   /** Removes the stream's timeouts: it is a link. */
@@ -116,36 +116,36 @@ export class Streams {
     this.#silence.delete(id);
   }
 
-  handle(input: StreamInput, turn: Turn): void {
-    if (input.type === "accepted") return this.#onAccepted(input.stream, input.from, turn);
+  handle(input: StreamInput, call: NodeCall): void {
+    if (input.type === "accepted") return this.#onAccepted(input.stream, input.from, call);
     const stream = this.#rows.get(input.stream);
     if (stream === undefined) return;
-    if (this.#silence.get(stream.id) < Infinity) this.#awaitMore(stream, turn);
+    if (this.#silence.get(stream.id) < Infinity) this.#awaitMore(stream, call);
     switch (input.type) {
       case "chunk":
         this.bytesReceived += input.part?.size ?? input.bytes.length;
-        if (input.part !== undefined && this.#router.part(stream, input.part, turn)) return;
-        return this.#onChunk(stream, input.bytes, turn);
+        if (input.part !== undefined && this.#router.part(stream, input.part, call)) return;
+        return this.#onChunk(stream, input.bytes, call);
       case "writable":
-        return stream.owner?.writable(stream.id, turn);
+        return stream.owner?.writable(stream.id, call);
       case "opened":
-        return stream.owner?.opened(stream.id, turn);
+        return stream.owner?.opened(stream.id, call);
       case "ended":
-        return this.#onEnded(stream, turn);
+        return this.#onEnded(stream, call);
       case "failed":
-        return this.#fail(stream, input.reason, turn);
+        return this.#fail(stream, input.reason, call);
       default:
         assertNever(input);
     }
   }
 
   /** Drops the streams that have timed out. */
-  timeout(turn: Turn): void {
+  timeout(call: NodeCall): void {
     for (;;) {
-      const id = this.#silence.takeDue(turn.now);
+      const id = this.#silence.takeDue(call.now);
       if (id === undefined) return;
-      turn.host.abort(id);
-      this.#fail(this.#rows.get(id) as Stream, "timedOut", turn);
+      call.host.abort(id);
+      this.#fail(this.#rows.get(id) as Stream, "timedOut", call);
     }
   }
 
@@ -179,24 +179,24 @@ export class Streams {
     return owner === this.#acceptors.links ? "links" : "exchanges";
   }
 
-  #onAccepted(id: StreamId, from: Address, turn: Turn): void {
+  #onAccepted(id: StreamId, from: Address, call: NodeCall): void {
     const refusal = this.#accepted.refusal(from, this.#expectedLinks());
     if (refusal !== undefined) {
-      turn.drop(refusal);
-      return turn.host.abort(id);
+      call.drop(refusal);
+      return call.host.abort(id);
     }
-    const stream = new Stream({ id, from, endsAt: this.#endsAt(turn) }, undefined, false);
+    const stream = new Stream({ id, from, endsAt: this.#endsAt(call) }, undefined, false);
     this.#count(stream, 1);
-    this.#add(stream, turn);
+    this.#add(stream, call);
   }
 
   /** Gives an accepted stream to the owner that its first bytes name, if that has room. */
-  #admit(stream: Stream, owner: StreamOwner, turn: Turn): boolean {
+  #admit(stream: Stream, owner: StreamOwner, call: NodeCall): boolean {
     const isLink = owner === this.#acceptors.links;
     const refusal = isLink ? undefined : this.#exchanges.refusal(stream.from, 0);
     if (refusal !== undefined) {
-      turn.drop(refusal);
-      this.abort(stream.id, turn);
+      call.drop(refusal);
+      this.abort(stream.id, call);
       return false;
     }
     this.#count(stream, -1);
@@ -205,17 +205,17 @@ export class Streams {
     return true;
   }
 
-  #add(stream: Stream, turn: Turn): void {
+  #add(stream: Stream, call: NodeCall): void {
     this.#rows.set(stream.id, stream);
-    this.#awaitMore(stream, turn);
+    this.#awaitMore(stream, call);
   }
 
-  #endsAt(turn: Turn): Instant {
-    return later(turn.now, this.#config.streamLifeMs);
+  #endsAt(call: NodeCall): Instant {
+    return later(call.now, this.#config.streamLifeMs);
   }
 
-  #awaitMore(stream: Stream, turn: Turn): void {
-    const silentUntil = later(turn.now, this.#config.streamTimeoutMs);
+  #awaitMore(stream: Stream, call: NodeCall): void {
+    const silentUntil = later(call.now, this.#config.streamTimeoutMs);
     this.#silence.set(stream.id, earlier(silentUntil, stream.endsAt));
   }
 
@@ -226,26 +226,26 @@ export class Streams {
     if (owner !== undefined) this.#exchanges.count(from, change);
   }
 
-  #onChunk(stream: Stream, bytes: Uint8Array, turn: Turn): void {
+  #onChunk(stream: Stream, bytes: Uint8Array, call: NodeCall): void {
     if (bytes.length === 0) return;
     try {
-      this.#router.chunk(stream, bytes, turn);
+      this.#router.chunk(stream, bytes, call);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      turn.drop(error.reason);
-      turn.host.abort(stream.id);
-      this.#fail(stream, "malformed", turn);
+      call.drop(error.reason);
+      call.host.abort(stream.id);
+      this.#fail(stream, "malformed", call);
     }
   }
 
-  #onEnded(stream: Stream, turn: Turn): void {
+  #onEnded(stream: Stream, call: NodeCall): void {
     stream.ended = true;
     if (stream.owner === undefined) {
-      turn.host.abort(stream.id);
+      call.host.abort(stream.id);
       this.#forget(stream);
       return;
     }
-    stream.owner.ended(stream.id, turn);
+    stream.owner.ended(stream.id, call);
     if (stream.finished) this.#close(stream);
   }
 
@@ -253,9 +253,9 @@ export class Streams {
     if (this.#forget(stream)) stream.owner?.closed(stream.id);
   }
 
-  #fail(stream: Stream, reason: StreamFailure, turn: Turn): void {
+  #fail(stream: Stream, reason: StreamFailure, call: NodeCall): void {
     this.#forget(stream);
-    stream.owner?.failed(stream.id, reason, turn);
+    stream.owner?.failed(stream.id, reason, call);
   }
 
   /** Removes the stream. Returns false if it was already removed. */

@@ -124,11 +124,11 @@ export class TransmitQueue {
   }
 
   /** A peer has joined. It does not get queued messages without a key, which are past events. */
-  welcome(peer: PeerId): void {
+  addPeer(peer: PeerId): void {
     if (this.#length > 0) this.#newcomers.set(peer, this.#order);
   }
 
-  dismiss(peer: PeerId): void {
+  removePeer(peer: PeerId): void {
     this.#newcomers.delete(peer);
   }
 

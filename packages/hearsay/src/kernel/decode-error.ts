@@ -34,7 +34,7 @@ export type DecodeReason =
 
 /** V8's limit on the length of stack traces. Other engines lack it. */
 const traces = Error as { stackTraceLimit?: number };
-const canBeSpared = Object.getOwnPropertyDescriptor(Error, "stackTraceLimit")?.writable === true;
+const canSkipStack = Object.getOwnPropertyDescriptor(Error, "stackTraceLimit")?.writable === true;
 
 /**
  * Ends the decoding of one message. Only decoders throw it, before any state has changed; the node
@@ -48,9 +48,9 @@ export class DecodeError extends HearsayError {
 
   constructor(reason: DecodeReason, message: string) {
     const limit = traces.stackTraceLimit;
-    if (canBeSpared) traces.stackTraceLimit = 0;
+    if (canSkipStack) traces.stackTraceLimit = 0;
     super("ERR_DECODE", message);
-    if (canBeSpared && limit !== undefined) traces.stackTraceLimit = limit;
+    if (canSkipStack && limit !== undefined) traces.stackTraceLimit = limit;
     this.reason = reason;
   }
 }

@@ -50,7 +50,7 @@ export function checkNames(given: object, known: object, group?: string): void {
 export function nearestName(name: string, names: readonly string[]): string | undefined {
   const wanted = name.toLowerCase();
   const ranked = names
-    .map((known) => ({ known, distance: distanceOf(wanted, known.toLowerCase()) }))
+    .map((known) => ({ known, distance: editDistance(wanted, known.toLowerCase()) }))
     .sort((a, b) => a.distance - b.distance);
   const [best] = ranked;
   if (best !== undefined && best.distance <= Math.max(1, Math.floor(wanted.length / 3))) {
@@ -63,7 +63,7 @@ export function nearestName(name: string, names: readonly string[]): string | un
 }
 
 /** Edit distance: insertions, deletions, substitutions and swaps of neighbours. */
-function distanceOf(a: string, b: string): number {
+function editDistance(a: string, b: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (let i = 1; i <= a.length; i++) {

@@ -24,8 +24,8 @@ const EXP_TERMS = 14;
 /**
  * About ln of the largest and the smallest normal double. Beyond them, `exp` is `Infinity` or 0.
  */
-const EXP_MOST = 709.78;
-const EXP_LEAST = -708.39;
+const EXP_MAX = 709.78;
+const EXP_MIN = -708.39;
 
 /** The natural logarithm; `-Infinity` of 0 and `NaN` of negative numbers. */
 export function ln(x: number): number {
@@ -49,8 +49,8 @@ export function ln(x: number): number {
 
 /** `e` to the power of `x`. */
 export function exp(x: number): number {
-  if (!(x <= EXP_MOST)) return x > EXP_MOST ? Infinity : NaN;
-  if (x < EXP_LEAST) return 0;
+  if (!(x <= EXP_MAX)) return x > EXP_MAX ? Infinity : NaN;
+  if (x < EXP_MIN) return 0;
   const k = Math.round(x / Math.LN2);
   const r = x - k * LN2_HIGH - k * LN2_LOW;
   let sum = 1;

@@ -165,7 +165,7 @@ export class SeenOrigins {
     const window = windowOf(row, epoch);
     if (window === undefined) return "repeated";
     row.at = now;
-    if (row !== last) this.#follow(row);
+    if (row !== last) this.#touch(row);
     return window.mark(number) ? "new" : "repeated";
   }
 
@@ -182,13 +182,13 @@ export class SeenOrigins {
   /** Restores a saved state into a new object with the same options. */
   restore({ windows, givenUp }: SavedSeenOrigins): void {
     for (const { origin, at, window, former } of windows) {
-      this.#follow({ origin, at, window: restored(window), former: former && restored(former) });
+      this.#touch({ origin, at, window: restored(window), former: former && restored(former) });
     }
     this.#givenUp = givenUp;
   }
 
   /** Marks a row as the most recently seen. */
-  #follow(row: OriginRow): void {
+  #touch(row: OriginRow): void {
     this.#others?.delete(row.origin);
     const last = this.#last;
     if (last !== undefined) (this.#others ??= new Map<string, OriginRow>()).set(last.origin, last);

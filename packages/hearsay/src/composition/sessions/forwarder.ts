@@ -11,7 +11,7 @@ import { NO_PEER } from "../../kernel/index.ts";
 import type { PeerId, Peers } from "../../kernel/index.ts";
 import { frameOf } from "../frames.ts";
 import type { Links } from "../links.ts";
-import type { Turn } from "../turn.ts";
+import type { NodeCall } from "../node-call.ts";
 import type { LinkPool } from "./link-pool.ts";
 import {
   DROPPED,
@@ -38,15 +38,15 @@ export class Forwarder {
   readonly #peers: Peers;
   readonly #links: Links;
   readonly #pool: LinkPool;
-  readonly #turn: Turn;
+  readonly #call: NodeCall;
   /** For each receiver: its senders, each with its latest unanswered ping. */
   readonly #senders = new Map<PeerId, Map<PeerId, Uint8Array | undefined>>();
 
-  constructor(peers: Peers, links: Links, pool: LinkPool, turn: Turn) {
+  constructor(peers: Peers, links: Links, pool: LinkPool, call: NodeCall) {
     this.#peers = peers;
     this.#links = links;
     this.#pool = pool;
-    this.#turn = turn;
+    this.#call = call;
   }
 
   /** `to` is the peer with this name, or `NO_PEER`. */
@@ -124,6 +124,6 @@ export class Forwarder {
       target.set(frame, at + header.length);
     });
     this.#pool.touch(peer, true);
-    this.#links.writer.sendFramed(peer, framed, false, this.#turn);
+    this.#links.writer.sendFramed(peer, framed, false, this.#call);
   }
 }

@@ -9,14 +9,14 @@
  */
 import { earlier, later, NEVER, NO_PEER } from "../../kernel/index.ts";
 import type { Instant, PeerId, SessionEnd } from "../../kernel/index.ts";
-import type { Turn } from "../turn.ts";
+import type { NodeCall } from "../node-call.ts";
 import type { FrameSender } from "./frame-sender.ts";
 import type { Reassembly } from "./reassembly.ts";
 import type { Routes } from "./routes.ts";
 import { BOOKKEEPING_BYTES } from "./send-queue.ts";
 import { isRelayed } from "./session.ts";
 import type { Session } from "./session.ts";
-import type { Shares } from "./shares.ts";
+import type { Quotas } from "./quotas.ts";
 import {
   DATA,
   SESSION_PING,
@@ -41,9 +41,9 @@ export interface ReceiverParts {
   readonly sessions: ReadonlyMap<PeerId, Session>;
   readonly sender: FrameSender;
   readonly routes: Routes;
-  readonly shares: Shares;
+  readonly quotas: Quotas;
   readonly reassembly: Reassembly;
-  readonly turn: Turn;
+  readonly call: NodeCall;
   /** Begins a session, unless the limit is reached. */
   accept(peer: PeerId): Session | undefined;
   wake(session: Session): void;
@@ -53,7 +53,7 @@ export interface ReceiverParts {
 }
 
 export interface SavedReceiver {
-  readonly owing: readonly PeerId[];
+  readonly delayedAcks: readonly PeerId[];
   readonly deadline: Instant;
 }
 
@@ -61,7 +61,7 @@ export class FrameReceiver {
   deadline: Instant = NEVER;
   readonly #parts: ReceiverParts;
   /** Peers with a delayed acknowledgement. */
-  readonly #owing = new Set<PeerId>();
+  readonly #delayedAcks = new Set<PeerId>();
 
   constructor(parts: ReceiverParts) {
     this.#parts = parts;
@@ -75,7 +75,7 @@ export class FrameReceiver {
     const session = this.#sessionOf(peer, route, header);
     if (session === undefined) return;
     if (kind === RESET) return this.#parts.end(session, "replaced");
-    session.isResting = kind === REST;
+    session.isClosedOnPurpose = kind === REST;
     if (to !== 0) this.#onAcknowledged(session, header.received);
     const isWorking = route === peer && to !== 0 && kind !== REST;
     if (isWorking && session.route === NO_PEER) routes.take(session, route);
@@ -90,19 +90,19 @@ export class FrameReceiver {
   /** Sends the delayed acknowledgements. */
   timeout(): void {
     this.deadline = NEVER;
-    for (const peer of this.#owing) {
+    for (const peer of this.#delayedAcks) {
       const session = this.#parts.sessions.get(peer);
-      if (session !== undefined && session.owedBytes > 0) this.#acknowledge(session);
+      if (session !== undefined && session.unackedBytes > 0) this.#acknowledge(session);
     }
-    this.#owing.clear();
+    this.#delayedAcks.clear();
   }
 
   save(): SavedReceiver {
-    return { owing: [...this.#owing], deadline: this.deadline };
+    return { delayedAcks: [...this.#delayedAcks], deadline: this.deadline };
   }
 
-  restore({ owing, deadline }: SavedReceiver): void {
-    for (const peer of owing) this.#owing.add(peer);
+  restore({ delayedAcks, deadline }: SavedReceiver): void {
+    for (const peer of delayedAcks) this.#delayedAcks.add(peer);
     this.deadline = deadline;
   }
 
@@ -132,39 +132,39 @@ export class FrameReceiver {
     const pieces = queue.acknowledge(count);
     this.#parts.routes.progress(session);
     if (!queue.isEmpty) this.#parts.wake(session);
-    for (const piece of pieces) this.#parts.shares.settle(session, piece);
+    for (const piece of pieces) this.#parts.quotas.settle(session, piece);
   }
 
   #onData(session: Session, route: PeerId, first: number, frame: Uint8Array): void {
-    const { reassembly, routes, turn, deliver } = this.#parts;
+    const { reassembly, routes, call, deliver } = this.#parts;
     const pieces = readPieces(frame);
     if (pieces.length === 0) return;
     const repeats = session.received - unwrap(first, session.received);
-    if (repeats < 0) return turn.drop("pieceAfterGap");
+    if (repeats < 0) return call.drop("pieceAfterGap");
     const { peer } = session;
     // The peer has switched to a relay, because the direct link is broken.
-    const isDetour = route !== peer && repeats < pieces.length && !isRelayed(session);
-    if (isDetour) routes.take(session, route);
-    session.usedAt = turn.now;
-    session.owedOn = route;
-    session.owedBytes += BOOKKEEPING_BYTES * pieces.length + frame.length;
+    const isNewRelay = route !== peer && repeats < pieces.length && !isRelayed(session);
+    if (isNewRelay) routes.take(session, route);
+    session.usedAt = call.now;
+    session.ackRoute = route;
+    session.unackedBytes += BOOKKEEPING_BYTES * pieces.length + frame.length;
     for (const piece of repeats === 0 ? pieces : pieces.slice(repeats)) {
       session.received++;
-      if (piece.bytes.length === 0) session.owedBytes += ACK_BYTES;
+      if (piece.bytes.length === 0) session.unackedBytes += ACK_BYTES;
       const message = piece.bytes.length === 0 ? undefined : reassembly.add(peer, piece);
       if (message !== undefined) deliver(peer, message);
     }
     if (reassembly.isFull) {
-      turn.drop("tooManyParts");
+      call.drop("tooManyParts");
       return this.#parts.end(session, "overLimit");
     }
-    if (session.owedBytes >= ACK_BYTES) return this.#acknowledge(session);
-    this.#owing.add(peer);
-    this.deadline = earlier(this.deadline, later(turn.now, ACK_DELAY_MS));
+    if (session.unackedBytes >= ACK_BYTES) return this.#acknowledge(session);
+    this.#delayedAcks.add(peer);
+    this.deadline = earlier(this.deadline, later(call.now, ACK_DELAY_MS));
   }
 
   #acknowledge(session: Session): void {
-    this.#parts.sender.send(session, session.owedOn, DATA);
+    this.#parts.sender.send(session, session.ackRoute, DATA);
   }
 }
 

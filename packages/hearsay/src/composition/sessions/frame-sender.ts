@@ -5,7 +5,7 @@
 import type { PeerId, Peers } from "../../kernel/index.ts";
 import { frameOf } from "../frames.ts";
 import type { Links } from "../links.ts";
-import type { Turn } from "../turn.ts";
+import type { NodeCall } from "../node-call.ts";
 import type { LinkPool } from "./link-pool.ts";
 import type { Session } from "./session.ts";
 import { FORWARD, frameSize, relayHeader, writeFrame } from "./wire.ts";
@@ -17,13 +17,13 @@ export class FrameSender {
   readonly #peers: Peers;
   readonly #links: Links;
   readonly #pool: LinkPool;
-  readonly #turn: Turn;
+  readonly #call: NodeCall;
 
-  constructor(peers: Peers, links: Links, pool: LinkPool, turn: Turn) {
+  constructor(peers: Peers, links: Links, pool: LinkPool, call: NodeCall) {
     this.#peers = peers;
     this.#links = links;
     this.#pool = pool;
-    this.#turn = turn;
+    this.#call = call;
   }
 
   /** Sends a frame of a session. Every frame also acknowledges the received pieces. */
@@ -34,7 +34,7 @@ export class FrameSender {
     count = 0,
     pieces: readonly Piece[] = NO_PIECES,
   ): void {
-    if (route === session.owedOn) session.owedBytes = 0;
+    if (route === session.ackRoute) session.unackedBytes = 0;
     this.sendAs(session.peer, route, headerOf(session, kind, count), pieces);
   }
 
@@ -48,7 +48,7 @@ export class FrameSender {
       writeFrame(header, pieces, target, at + start);
     });
     this.#pool.touch(route, relayed !== undefined);
-    this.#links.writer.sendFramed(route, framed, pieces.length > 0, this.#turn);
+    this.#links.writer.sendFramed(route, framed, pieces.length > 0, this.#call);
   }
 }
 

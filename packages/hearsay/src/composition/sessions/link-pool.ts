@@ -11,7 +11,7 @@
 import { earlier, later, NEVER } from "../../kernel/index.ts";
 import type { Instant, PeerId, Peers } from "../../kernel/index.ts";
 import type { Links } from "../links.ts";
-import type { Turn } from "../turn.ts";
+import type { NodeCall } from "../node-call.ts";
 
 /** The holder id of the sessions. Tenants use their index. */
 export const SESSIONS = -2;
@@ -25,7 +25,7 @@ export const IDLE_MS = 60_000;
  * How long a busy link stays open while others wait. Our choice: enough for a dial and some round
  * trips between continents.
  */
-const TURN_MS = 1500;
+const TIME_SLICE_MS = 1500;
 
 /** How much a session needs its link, least first. `pinned` is never closed. */
 export const NEED = { none: 0, expecting: 1, busy: 2, pinned: 3 } as const;
@@ -59,18 +59,18 @@ export class LinkPool {
   readonly #peers: Peers;
   readonly #links: Links;
   readonly #user: PoolUser;
-  readonly #turn: Turn;
+  readonly #call: NodeCall;
   /** Each peer in here is retained once. */
   readonly #used = new Map<PeerId, UsedLink>();
   readonly #waiting = new Set<PeerId>();
   #held = 0;
 
-  constructor(maxHeld: number, peers: Peers, links: Links, user: PoolUser, turn: Turn) {
+  constructor(maxHeld: number, peers: Peers, links: Links, user: PoolUser, call: NodeCall) {
     this.#maxHeld = maxHeld;
     this.#peers = peers;
     this.#links = links;
     this.#user = user;
-    this.#turn = turn;
+    this.#call = call;
   }
 
   get isEmpty(): boolean {
@@ -92,8 +92,8 @@ export class LinkPool {
   /** A link that is up has carried a frame. */
   touch(peer: PeerId, isRelayed: boolean): void {
     const link = this.#used.get(peer) ?? this.#add(peer);
-    link.usedAt = this.#turn.now;
-    if (isRelayed) link.relaysUntil = link.usedAt + TURN_MS;
+    link.usedAt = this.#call.now;
+    if (isRelayed) link.relaysUntil = link.usedAt + TIME_SLICE_MS;
   }
 
   /** Keeps a link open after the tenant that dialed it has released it. */
@@ -103,10 +103,10 @@ export class LinkPool {
   }
 
   linkUp(peer: PeerId): void {
-    this.#unwait(peer);
+    this.#stopWaiting(peer);
     const link = this.#used.get(peer);
     if (link === undefined) return;
-    link.since = link.usedAt = this.#turn.now;
+    link.since = link.usedAt = this.#call.now;
     // The peer's dial has won.
     if (!this.#links.isDialed(peer)) this.#setHeld(link, false);
   }
@@ -122,8 +122,8 @@ export class LinkPool {
 
   /** No session needs the link any more. */
   forget(peer: PeerId): void {
-    this.#unwait(peer);
-    if (this.#used.has(peer)) this.#links.release(SESSIONS, peer, this.#turn);
+    this.#stopWaiting(peer);
+    if (this.#used.has(peer)) this.#links.release(SESSIONS, peer, this.#call);
     this.linkDown(peer);
   }
 
@@ -135,8 +135,8 @@ export class LinkPool {
       if (this.#held >= this.#maxHeld && !this.#closeOne(true)) return;
       if (this.#links.isFull && this.#links.size > 0 && !this.#closeOne(false)) return;
       this.#setHeld(this.#used.get(peer) ?? this.#add(peer), true);
-      this.#unwait(peer);
-      this.#links.hold(SESSIONS, peer, this.#turn);
+      this.#stopWaiting(peer);
+      this.#links.hold(SESSIONS, peer, this.#call);
     }
   }
 
@@ -147,7 +147,7 @@ export class LinkPool {
 
   closeIdle(): void {
     for (const [peer, { usedAt }] of this.#used) {
-      const isIdle = later(usedAt, IDLE_MS) <= this.#turn.now;
+      const isIdle = later(usedAt, IDLE_MS) <= this.#call.now;
       if (isIdle && this.#user.needOf(peer) === NEED.none) this.#close(peer, false);
     }
   }
@@ -165,7 +165,7 @@ export class LinkPool {
   }
 
   #add(peer: PeerId): UsedLink {
-    const { now } = this.#turn;
+    const { now } = this.#call;
     const link = { isHeld: false, since: now, usedAt: now, relaysUntil: -Infinity };
     this.#peers.retain(peer);
     this.#used.set(peer, link);
@@ -177,7 +177,7 @@ export class LinkPool {
     link.isHeld = isHeld;
   }
 
-  #unwait(peer: PeerId): void {
+  #stopWaiting(peer: PeerId): void {
     if (this.#waiting.delete(peer)) this.#peers.release(peer);
   }
 
@@ -186,16 +186,16 @@ export class LinkPool {
    * otherwise any that only sessions use.
    */
   #closeOne(isOfHeld: boolean): boolean {
-    const { now } = this.#turn;
+    const { now } = this.#call;
     let best: { peer: PeerId; need: number; usedAt: Instant } | undefined;
     let soonest = NEVER;
     for (const [peer, link] of this.#used) {
       if (isOfHeld ? !link.isHeld : !this.#links.isOnlyFor(SESSIONS, peer)) continue;
       const isBusy = link.relaysUntil > now || !this.#links.isUp(peer);
       const need = Math.max(this.#user.needOf(peer), isBusy ? NEED.busy : NEED.none);
-      const turnEndsAt = later(link.since, TURN_MS);
+      const sliceEndsAt = later(link.since, TIME_SLICE_MS);
       if (need === NEED.pinned) continue;
-      if (need === NEED.busy && turnEndsAt > now) soonest = earlier(soonest, turnEndsAt);
+      if (need === NEED.busy && sliceEndsAt > now) soonest = earlier(soonest, sliceEndsAt);
       else if (!best || need < best.need || (need === best.need && link.usedAt < best.usedAt)) {
         best = { peer, need, usedAt: link.usedAt };
       }
@@ -210,8 +210,8 @@ export class LinkPool {
     const links = this.#links;
     if (links.isOnlyFor(SESSIONS, peer) && (isPlaceNeeded || links.isDialed(peer))) {
       this.#user.closing(peer);
-      links.close(peer, this.#turn);
-    } else if (isPlaceNeeded || links.isDialed(peer)) links.release(SESSIONS, peer, this.#turn);
+      links.close(peer, this.#call);
+    } else if (isPlaceNeeded || links.isDialed(peer)) links.release(SESSIONS, peer, this.#call);
     else return;
     this.linkDown(peer);
   }

@@ -14,7 +14,7 @@ import { Deadlines, later, NO_PEER } from "../../kernel/index.ts";
 import type { Instant, NodeEvent, PeerId, Peers } from "../../kernel/index.ts";
 import type { SessionEnd, StreamFailure } from "../../kernel/index.ts";
 import type { Links } from "../links.ts";
-import type { Turn } from "../turn.ts";
+import type { NodeCall } from "../node-call.ts";
 import type { FrameSender } from "./frame-sender.ts";
 import { IDLE_MS } from "./link-pool.ts";
 import type { LinkPool } from "./link-pool.ts";
@@ -28,7 +28,7 @@ const STALL_MS = 1000;
  * Longest pause between two rounds of a search for a route. Our choice: longer sends less in a
  * partition, but notices its end later.
  */
-const LONGEST_ROUND_MS = 4000;
+const MAX_ROUND_MS = 4000;
 /**
  * Shortest time between two dials of one peer. Our choice: too short to notice, but a link that
  * always breaks costs at most 50 dials a second.
@@ -41,13 +41,13 @@ const RELAYS = 3;
  * would make it dial every member. Our choice: three times `RELAYS`, and about the time to detect a
  * death.
  */
-const AMPLE_LINKS = 9;
+const ENOUGH_LINKS = 9;
 const LINKED_ROUNDS = 10;
 /**
  * Checks in which only the relay answers, after which the direct link counts as broken. Our choice:
  * a busy peer needs two for a dial.
  */
-const BROKEN_LOOKS = 3;
+const BROKEN_AFTER_CHECKS = 3;
 
 /** A living member answers only through a relay. */
 export interface BrokenLink {
@@ -65,7 +65,7 @@ export interface RoutesParts {
   readonly links: Links;
   readonly pool: LinkPool;
   readonly sender: FrameSender;
-  readonly turn: Turn;
+  readonly call: NodeCall;
   readonly members: ReadonlySet<PeerId>;
   readonly sessions: ReadonlyMap<PeerId, Session>;
   /** The session may be able to send, or may need a route. */
@@ -75,14 +75,14 @@ export interface RoutesParts {
 
 export interface SavedRoutes {
   readonly timers: readonly (readonly [PeerId, Instant])[];
-  readonly detoured: readonly PeerId[];
+  readonly viaRelay: readonly PeerId[];
 }
 
 export class Routes {
   readonly #parts: RoutesParts;
   readonly #timers = new Deadlines<PeerId>();
   /** Sessions that use a relay, or have asked for one. */
-  readonly #detoured = new Set<Session>();
+  readonly #viaRelay = new Set<Session>();
 
   constructor(parts: RoutesParts) {
     this.#parts = parts;
@@ -93,29 +93,31 @@ export class Routes {
   }
 
   brokenLinks(): BrokenLink[] {
-    const isBroken = (one: Session): boolean => isRelayed(one) && one.relayedLooks >= BROKEN_LOOKS;
-    return [...this.#detoured].filter(isBroken).map((session) => this.#brokenLink(session));
+    const isBroken = (one: Session): boolean =>
+      isRelayed(one) && one.relayedChecks >= BROKEN_AFTER_CHECKS;
+    return [...this.#viaRelay].filter(isBroken).map((session) => this.#brokenLink(session));
   }
 
   /** Begins to look for a route. */
   search(session: Session): void {
     if (session.search !== undefined) return;
-    const { now } = this.#parts.turn;
-    session.search = { since: now, round: 0, isRefused: false, relays: [], hasWitness: false };
+    const { now } = this.#parts.call;
+    session.search = { since: now, round: 0, isRefused: false, relays: [], isUnreachable: false };
     const pauseMs = session.dialedAt + REDIAL_MS - now;
-    if (pauseMs > 0 && !this.#parts.links.isUp(session.peer)) return this.#lookIn(session, pauseMs);
+    if (pauseMs > 0 && !this.#parts.links.isUp(session.peer))
+      return this.#checkIn(session, pauseMs);
     this.#round(session, session.search);
   }
 
   /** Starts the stall timer, when pieces are sent after a pause. */
   watch(session: Session): void {
-    session.progressAt = this.#parts.turn.now;
-    if (this.#timers.get(session.peer) === Infinity) this.#lookIn(session, STALL_MS);
+    session.progressAt = this.#parts.call.now;
+    if (this.#timers.get(session.peer) === Infinity) this.#checkIn(session, STALL_MS);
   }
 
   /** The peer has acknowledged more: the route works. */
   progress(session: Session): void {
-    session.progressAt = this.#parts.turn.now;
+    session.progressAt = this.#parts.call.now;
     if (session.search !== undefined && session.route !== NO_PEER) this.#found(session);
   }
 
@@ -130,11 +132,11 @@ export class Routes {
 
   /** Switches to this route, and retransmits all unacknowledged pieces. */
   take(session: Session, route: PeerId): void {
-    if (route === session.peer) session.relayedLooks = 0;
+    if (route === session.peer) session.relayedChecks = 0;
     session.route = route;
     session.hasRelayedPong = true;
     session.isInDoubt = false;
-    session.progressAt = this.#parts.turn.now;
+    session.progressAt = this.#parts.call.now;
     session.queue.rewind();
     this.#found(session);
   }
@@ -145,7 +147,7 @@ export class Routes {
     const session = sessions.get(peer);
     if (session?.search !== undefined) session.search.isRefused = false;
     if (session && (session.search || isRelayed(session))) this.#ping(session, peer);
-    for (const other of this.#detoured) {
+    for (const other of this.#viaRelay) {
       if (other.search?.relays.includes(peer) !== true) continue;
       if (links.hasSessions(peer)) this.#ping(other, peer);
       else this.relayFailed(other, peer, false);
@@ -156,17 +158,17 @@ export class Routes {
   linkDown(peer: PeerId, failure?: StreamFailure | "closed"): void {
     const session = this.#parts.sessions.get(peer);
     if (session?.route === peer) {
-      session.isInDoubt = !session.isResting && isExpecting(session);
+      session.isInDoubt = !session.isClosedOnPurpose && isExpecting(session);
       this.#lose(session);
     } else if (session?.search !== undefined) this.#dialFailed(session, session.search, failure);
-    for (const other of this.#detoured) if (other !== session) this.relayFailed(other, peer, false);
+    for (const other of this.#viaRelay) if (other !== session) this.relayFailed(other, peer, false);
   }
 
   /**
    * A relay cannot forward frames of this session. `isUnreachable`: it cannot reach the peer
    * either.
    */
-  relayFailed(session: Session, relay: PeerId, isWitness: boolean): void {
+  relayFailed(session: Session, relay: PeerId, isUnreachable: boolean): void {
     const { search } = session;
     if (session.route === relay) {
       session.isInDoubt = isExpecting(session);
@@ -174,15 +176,15 @@ export class Routes {
     }
     if (search?.relays.includes(relay) !== true) return;
     search.relays = search.relays.filter((other) => other !== relay);
-    search.hasWitness ||= isWitness;
+    search.isUnreachable ||= isUnreachable;
     if (search.isRefused && search.relays.length === 0) this.#parts.end(session, "refused");
   }
 
   timeout(): void {
     for (;;) {
-      const peer = this.#timers.takeDue(this.#parts.turn.now);
+      const peer = this.#timers.takeDue(this.#parts.call.now);
       if (peer === undefined) return;
-      this.#look(this.#parts.sessions.get(peer) as Session);
+      this.#check(this.#parts.sessions.get(peer) as Session);
     }
   }
 
@@ -190,23 +192,23 @@ export class Routes {
   forget(session: Session): void {
     session.search = undefined;
     this.#timers.delete(session.peer);
-    this.#detoured.delete(session);
+    this.#viaRelay.delete(session);
   }
 
   save(): SavedRoutes {
-    return { timers: this.#timers.entries(), detoured: Array.from(this.#detoured, (s) => s.peer) };
+    return { timers: this.#timers.entries(), viaRelay: Array.from(this.#viaRelay, (s) => s.peer) };
   }
 
-  restore({ timers, detoured }: SavedRoutes): void {
+  restore({ timers, viaRelay }: SavedRoutes): void {
     for (const [peer, at] of timers) this.#timers.set(peer, at);
-    for (const peer of detoured) this.#detoured.add(this.#parts.sessions.get(peer) as Session);
+    for (const peer of viaRelay) this.#viaRelay.add(this.#parts.sessions.get(peer) as Session);
   }
 
   #found(session: Session): void {
     session.search = undefined;
-    if (isRelayed(session)) this.#detoured.add(session);
-    else this.#detoured.delete(session);
-    this.#lookIn(session, STALL_MS);
+    if (isRelayed(session)) this.#viaRelay.add(session);
+    else this.#viaRelay.delete(session);
+    this.#checkIn(session, STALL_MS);
     this.#parts.wake(session);
   }
 
@@ -216,11 +218,11 @@ export class Routes {
     this.#parts.wake(session);
   }
 
-  #look(session: Session): void {
+  #check(session: Session): void {
     const { search, queue, progressAt } = session;
-    const { now } = this.#parts.turn;
+    const { now } = this.#parts.call;
     if (search !== undefined) {
-      if (search.isRefused && search.hasWitness) this.#parts.end(session, "refused");
+      if (search.isRefused && search.isUnreachable) this.#parts.end(session, "refused");
       else if (queue.isEmpty && !session.isInDoubt) this.#lose(session);
       else this.#round(session, search);
     } else if (!queue.isEmpty && later(progressAt, STALL_MS) <= now) this.search(session);
@@ -229,38 +231,38 @@ export class Routes {
   }
 
   #round(session: Session, search: RouteSearch): void {
-    const { turn, pool } = this.#parts;
+    const { call, pool } = this.#parts;
     const hasRoute = session.route !== NO_PEER;
-    const isLate = hasRoute || later(search.since, STALL_MS) <= turn.now;
-    const mayDetour = (isLate || session.relayedLooks > 0) && !pool.isWaiting(session.peer);
+    const isLate = hasRoute || later(search.since, STALL_MS) <= call.now;
+    const mayUseRelay = (isLate || session.relayedChecks > 0) && !pool.isWaiting(session.peer);
     this.#reach(session, session.peer);
     if (isRelayed(session)) this.#ping(session, session.route);
-    if (mayDetour) this.#askRelays(session, search);
-    this.#lookIn(session, Math.min(STALL_MS * Math.max(1, search.round++), LONGEST_ROUND_MS));
+    if (mayUseRelay) this.#askRelays(session, search);
+    this.#checkIn(session, Math.min(STALL_MS * Math.max(1, search.round++), MAX_ROUND_MS));
   }
 
   /** While a relay is in use: tests whether the direct link works again. */
   #tryDirect(session: Session): void {
-    const { turn, pool, links } = this.#parts;
-    if (later(session.usedAt, IDLE_MS) <= turn.now) {
-      session.relayedLooks = 0;
+    const { call, pool, links } = this.#parts;
+    if (later(session.usedAt, IDLE_MS) <= call.now) {
+      session.relayedChecks = 0;
       return this.#lose(session);
     }
     const counts = session.hasRelayedPong && !pool.isWaiting(session.peer);
-    if (counts && ++session.relayedLooks === BROKEN_LOOKS) {
+    if (counts && ++session.relayedChecks === BROKEN_AFTER_CHECKS) {
       const event: LinkBrokenEvent = { type: "linkBroken", ...this.#brokenLink(session) };
-      turn.host.notify(event);
+      call.host.notify(event);
       // TCP would take minutes to give up the connection, or to notice a repair.
-      if (links.isUp(session.peer)) links.drop(session.peer, turn);
+      if (links.isUp(session.peer)) links.drop(session.peer, call);
     }
     session.hasRelayedPong = false;
     this.#reach(session, session.peer);
     this.#ping(session, session.route);
-    this.#lookIn(session, STALL_MS);
+    this.#checkIn(session, STALL_MS);
   }
 
   #dialFailed(session: Session, search: RouteSearch, failure?: StreamFailure | "closed"): void {
-    const { turn, links, end } = this.#parts;
+    const { call, links, end } = this.#parts;
     if (failure === "overLimit" && links.isFull && links.size === 0) return end(session, failure);
     // `malformed` and `undecryptable` mean that another node has the address now.
     const isRefused =
@@ -270,39 +272,39 @@ export class Routes {
     // Jitter, so that the many nodes that an overloaded peer has rejected do not redial at once.
     if (!isRefused) {
       const spreadMs = Math.min(4 * REDIAL_MS * search.round, STALL_MS);
-      return this.#lookIn(session, REDIAL_MS + turn.rng.below(spreadMs + 1));
+      return this.#checkIn(session, REDIAL_MS + call.rng.below(spreadMs + 1));
     }
     if (!this.#parts.members.has(session.peer) && !isRelayed(session))
       return end(session, "refused");
     if (!wasRefused) this.#askRelays(session, search);
     if (search.relays.length === 0 && !isRelayed(session)) end(session, "refused");
-    else if (!wasRefused) this.#lookIn(session, STALL_MS);
+    else if (!wasRefused) this.#checkIn(session, STALL_MS);
   }
 
   /** Prefers members that already have a link: they answer soonest. */
   #askRelays(session: Session, search: RouteSearch): void {
-    const { members, links, peers, turn } = this.#parts;
+    const { members, links, peers, call } = this.#parts;
     const others = [...members].filter((peer) => {
-      const isOld = links.isUp(peer) && !links.hasSessions(peer);
-      return peer !== session.peer && peers.channelsOf(peer) !== 0 && !isOld;
+      const isLegacy = links.isUp(peer) && !links.hasSessions(peer);
+      return peer !== session.peer && peers.channelsOf(peer) !== 0 && !isLegacy;
     });
     const linked = others.filter((peer) => links.isUp(peer));
-    const hasEnough = search.round <= LINKED_ROUNDS && linked.length >= AMPLE_LINKS;
+    const hasEnough = search.round <= LINKED_ROUNDS && linked.length >= ENOUGH_LINKS;
     const choice = hasEnough || (search.round <= 1 && linked.length >= RELAYS) ? linked : others;
     const relays: PeerId[] = [];
     while (relays.length < RELAYS && choice.length > 0) {
-      relays.push(...choice.splice(turn.rng.below(choice.length), 1));
+      relays.push(...choice.splice(call.rng.below(choice.length), 1));
     }
     search.relays = relays;
-    this.#detoured.add(session);
+    this.#viaRelay.add(session);
     for (const relay of relays) this.#reach(session, relay);
   }
 
   /** Pings on a route now, or when its link is up. */
   #reach(session: Session, route: PeerId): void {
-    const { links, pool, turn } = this.#parts;
+    const { links, pool, call } = this.#parts;
     if (links.isUp(route)) return this.#ping(session, route);
-    if (route === session.peer) session.dialedAt = turn.now;
+    if (route === session.peer) session.dialedAt = call.now;
     pool.want(route);
   }
 
@@ -311,8 +313,8 @@ export class Routes {
     this.#parts.sender.send(session, route, SESSION_PING, mark);
   }
 
-  #lookIn(session: Session, ms: number): void {
-    this.#timers.set(session.peer, later(this.#parts.turn.now, ms));
+  #checkIn(session: Session, ms: number): void {
+    this.#timers.set(session.peer, later(this.#parts.call.now, ms));
   }
 
   #brokenLink({ peer, route }: Session): BrokenLink {

@@ -89,7 +89,7 @@ export class SendQueue {
   }
 
   /** Whether pieces wait for an acknowledgement. */
-  get isUnderWay(): boolean {
+  get isInFlight(): boolean {
     return this.#sent.length > 0;
   }
 

@@ -8,7 +8,7 @@ import { SendQueue } from "./send-queue.ts";
 import type { SavedSendQueue } from "./send-queue.ts";
 
 /** One tenant's use of a session. */
-export interface TenantShare {
+export interface TenantQuota {
   /** Its unacknowledged bytes. */
   bytes: number;
   /** It has got `sessionFull`, and not yet `sessionFree`. */
@@ -25,7 +25,7 @@ export interface RouteSearch {
   /** Members that were asked to pass on a ping, and have not failed. */
   relays: readonly PeerId[];
   /** Whether a relay has reported that it cannot reach the peer either. */
-  hasWitness: boolean;
+  isUnreachable: boolean;
 }
 
 interface SessionState {
@@ -35,12 +35,12 @@ interface SessionState {
   /** The id of the other end; 0 until it is known. It never changes after that. */
   otherId: number;
   /** The peer has no sessions: see `peers-of-9fb040c.ts`. */
-  isOld: boolean;
+  isLegacy: boolean;
   /** Number of received pieces. */
   received: number;
   /** Received bytes that are not acknowledged yet, and the route that they came on. */
-  owedBytes: number;
-  owedOn: PeerId;
+  unackedBytes: number;
+  ackRoute: PeerId;
   /** The link that pieces are sent on: the peer's, or a relay's. `NO_PEER` while none is known to work. */
   route: PeerId;
   search: RouteSearch | undefined;
@@ -53,26 +53,26 @@ interface SessionState {
   /** The link has ended unannounced while something is expected: the peer may have crashed. */
   isInDoubt: boolean;
   /** One end has announced that it closes the link on purpose. */
-  isResting: boolean;
+  isClosedOnPurpose: boolean;
   /**
    * Whether a pong came through the relay since the last check, and in how many checks only the
    * relay answered.
    */
   hasRelayedPong: boolean;
-  relayedLooks: number;
+  relayedChecks: number;
   /** Whether the next `Sessions.settle` will advance it. */
   isDue: boolean;
 }
 
 export interface SavedSession extends Readonly<SessionState> {
   readonly queue: SavedSendQueue;
-  readonly shares: ReadonlyMap<number, Readonly<TenantShare>>;
+  readonly quotas: ReadonlyMap<number, Readonly<TenantQuota>>;
 }
 
 export interface Session extends SessionState {
   readonly queue: SendQueue;
   /** By tenant. */
-  readonly shares: Map<number, TenantShare>;
+  readonly quotas: Map<number, TenantQuota>;
 }
 
 export function newSession(peer: PeerId, id: number, now: Instant): Session {
@@ -80,21 +80,21 @@ export function newSession(peer: PeerId, id: number, now: Instant): Session {
     peer,
     id,
     otherId: 0,
-    isOld: false,
+    isLegacy: false,
     received: 0,
-    owedBytes: 0,
-    owedOn: NO_PEER,
+    unackedBytes: 0,
+    ackRoute: NO_PEER,
     route: NO_PEER,
     search: undefined,
     dialedAt: -Infinity,
     progressAt: now,
     usedAt: now,
     isInDoubt: false,
-    isResting: false,
+    isClosedOnPurpose: false,
     hasRelayedPong: false,
-    relayedLooks: 0,
+    relayedChecks: 0,
     queue: new SendQueue(),
-    shares: new Map(),
+    quotas: new Map(),
     isDue: false,
   };
 }
@@ -103,21 +103,21 @@ export function isRelayed({ route, peer }: Session): boolean {
   return route !== NO_PEER && route !== peer;
 }
 
-export function isExpecting({ shares }: Session): boolean {
-  for (const share of shares.values()) if (share.isExpecting) return true;
+export function isExpecting({ quotas }: Session): boolean {
+  for (const quota of quotas.values()) if (quota.isExpecting) return true;
   return false;
 }
 
-export function saveSession({ queue, shares, search, ...state }: Session): SavedSession {
-  return { ...state, search: search && { ...search }, queue: queue.save(), shares: copy(shares) };
+export function saveSession({ queue, quotas, search, ...state }: Session): SavedSession {
+  return { ...state, search: search && { ...search }, queue: queue.save(), quotas: copy(quotas) };
 }
 
-export function restoreSession({ queue, shares, search, ...state }: SavedSession): Session {
+export function restoreSession({ queue, quotas, search, ...state }: SavedSession): Session {
   const session = newSession(state.peer, state.id, state.usedAt);
   session.queue.restore(queue);
-  return Object.assign(session, state, { search: search && { ...search }, shares: copy(shares) });
+  return Object.assign(session, state, { search: search && { ...search }, quotas: copy(quotas) });
 }
 
-function copy(shares: ReadonlyMap<number, Readonly<TenantShare>>): Map<number, TenantShare> {
-  return new Map(Array.from(shares, ([tenant, share]) => [tenant, { ...share }]));
+function copy(quotas: ReadonlyMap<number, Readonly<TenantQuota>>): Map<number, TenantQuota> {
+  return new Map(Array.from(quotas, ([tenant, quota]) => [tenant, { ...quota }]));
 }

@@ -13,10 +13,10 @@
 import { earlier, later, MAIN_FLOW, NEVER, NO_PEER } from "../../kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers, SessionEnd, Tenant } from "../../kernel/index.ts";
 import type { LinkInput, Links } from "../links.ts";
-import type { Turn } from "../turn.ts";
+import type { NodeCall } from "../node-call.ts";
 import { FrameSender, headerOf } from "./frame-sender.ts";
 import { IDLE_MS, LinkPool, NEED, SESSIONS } from "./link-pool.ts";
-import { sendToOldPeer } from "./old-peers.ts";
+import { sendToLegacyPeer } from "./peers-of-9fb040c.ts";
 import { Reassembly } from "./reassembly.ts";
 import { FrameReceiver } from "./frame-receiver.ts";
 import { Forwarder } from "./forwarder.ts";
@@ -25,14 +25,14 @@ import type { BrokenLink } from "./routes.ts";
 import type { SavedSessions } from "./saved-sessions.ts";
 import { isExpecting, newSession, restoreSession, saveSession } from "./session.ts";
 import type { Session } from "./session.ts";
-import { Shares } from "./shares.ts";
+import { Quotas } from "./quotas.ts";
 import * as wire from "./wire.ts";
 
 export interface SessionsParts {
   readonly tenants: readonly Tenant[];
   readonly peers: Peers;
   readonly links: Links;
-  readonly turn: Turn;
+  readonly call: NodeCall;
   readonly maxFrameBytes: number;
   /** Hands a whole message to its tenant. */
   readonly deliver: (peer: PeerId, message: Uint8Array) => void;
@@ -49,7 +49,7 @@ const LINK_BYTES: number = 128 << 10;
  * Sessions beyond one for each member. Peers that want another get no answer (`tooManySessions`).
  * Our choice: it bounds the memory that non-members can take.
  */
-const MAX_STRANGERS = 1024;
+const MAX_NON_MEMBER_SESSIONS = 1024;
 /**
  * Links that are dialed for sessions, unless a tenant sets a limit. Half of the default `maxLinks`,
  * which leaves room for links that peers dial.
@@ -66,32 +66,32 @@ export class Sessions {
   readonly #room: number;
   readonly #pool: LinkPool;
   readonly #sender: FrameSender;
-  readonly #shares: Shares;
+  readonly #quotas: Quotas;
   readonly #reassembly = new Reassembly();
   readonly #routes: Routes;
   readonly #receiver: FrameReceiver;
   readonly #forwarder: Forwarder;
   /** Work for `settle`. */
-  readonly #noted: (() => void)[] = [];
+  readonly #deferred: (() => void)[] = [];
   readonly #due: Session[] = [];
   /** Sessions that wait for a link to drain. */
   readonly #blocked = new Set<Session>();
   #sweepAt: Instant = NEVER;
 
   constructor(parts: SessionsParts) {
-    const { tenants, peers, links, turn, deliver } = parts;
+    const { tenants, peers, links, call, deliver } = parts;
     const uses = tenants.flatMap(({ wire: { sessions } }) => sessions ?? []);
     const maxHeld = uses.find((use) => use.maxLinks !== undefined)?.maxLinks ?? DEFAULT_LINKS;
     const user = {
       needOf: (peer: PeerId) => this.#needOf(peer),
-      closing: (peer: PeerId) => this.#rest(peer),
+      closing: (peer: PeerId) => this.#announceClose(peer),
     };
-    const pool = new LinkPool(maxHeld, peers, links, user, turn);
-    const sender = new FrameSender(peers, links, pool, turn);
-    const shares = new Shares(tenants, turn);
+    const pool = new LinkPool(maxHeld, peers, links, user, call);
+    const sender = new FrameSender(peers, links, pool, call);
+    const quotas = new Quotas(tenants, call);
     const wake = (session: Session): void => this.#wake(session);
     const end = (session: Session, reason: SessionEnd): void => this.#end(session, reason);
-    const shared = { sessions: this.#sessions, sender, turn, wake, end };
+    const shared = { sessions: this.#sessions, sender, call, wake, end };
     const routes = new Routes({ ...shared, peers, links, pool, members: this.#members });
     const accept = (peer: PeerId): Session | undefined => this.#accept(peer);
     const reassembly = this.#reassembly;
@@ -100,10 +100,10 @@ export class Sessions {
     this.#room = Math.min(FRAME_BYTES, parts.maxFrameBytes) - wire.MAX_HEADER_BYTES;
     this.#pool = pool;
     this.#sender = sender;
-    this.#shares = shares;
+    this.#quotas = quotas;
     this.#routes = routes;
-    this.#receiver = new FrameReceiver({ ...shared, routes, shares, reassembly, accept, deliver });
-    this.#forwarder = new Forwarder(peers, links, pool, turn);
+    this.#receiver = new FrameReceiver({ ...shared, routes, quotas, reassembly, accept, deliver });
+    this.#forwarder = new Forwarder(peers, links, pool, call);
   }
 
   get deadline(): Instant {
@@ -131,27 +131,27 @@ export class Sessions {
   post(tenant: number, peer: PeerId, message: Uint8Array, flow: number, ticket: number): void {
     const session = this.#use(peer);
     session.queue.post(tenant, flow, ticket, message);
-    if (this.#shares.add(session, tenant, message.length)) return;
-    this.#noted.push(() => this.#end(session, "overLimit"));
+    if (this.#quotas.add(session, tenant, message.length)) return;
+    this.#deferred.push(() => this.#end(session, "overLimit"));
   }
 
   recall(tenant: number, peer: PeerId, ticket: number): void {
     const session = this.#sessions.get(peer);
     if (session === undefined) return;
     const posted = session.queue.recall(tenant, MAIN_FLOW, ticket);
-    this.#parts.turn.inform(tenant, { type: "recalled", peer, ticket, wasSent: !posted });
-    if (posted !== undefined) this.#shares.remove(session, tenant, posted.bytes.length, true);
+    this.#parts.call.deliverSession(tenant, { type: "recalled", peer, ticket, wasSent: !posted });
+    if (posted !== undefined) this.#quotas.remove(session, tenant, posted.bytes.length, true);
   }
 
   flush(tenant: number, peer: PeerId, ticket: number): void {
     const session = this.#use(peer);
-    this.#shares.of(session, tenant);
+    this.#quotas.of(session, tenant);
     session.queue.flush(tenant, ticket);
   }
 
   expect(tenant: number, peer: PeerId, isExpected: boolean): void {
     const session = isExpected ? this.#use(peer) : this.#sessions.get(peer);
-    if (session !== undefined) this.#shares.of(session, tenant).isExpecting = isExpected;
+    if (session !== undefined) this.#quotas.of(session, tenant).isExpecting = isExpected;
   }
 
   handleSignal(signal: NodeSignal): void {
@@ -161,7 +161,7 @@ export class Sessions {
     if (signal.type !== "peerDown") return;
     this.#members.delete(peer);
     // A member that leaves finishes its work first.
-    if (signal.reason !== "left") this.#noted.push(() => this.#onDeath(peer));
+    if (signal.reason !== "left") this.#deferred.push(() => this.#onDeath(peer));
   }
 
   // Called by links.
@@ -180,7 +180,7 @@ export class Sessions {
     if (this.#sessions.size === 0 && this.#pool.isEmpty) return;
     if (input.type === "linkUp") this.#pool.linkUp(input.peer);
     if (input.type === "linkDown") this.#pool.linkDown(input.peer);
-    this.#noted.push(() => this.#onLink(input, wasUp));
+    this.#deferred.push(() => this.#onLink(input, wasUp));
   }
 
   makeRoom(): void {
@@ -189,26 +189,26 @@ export class Sessions {
 
   /** A frame of a session or of a relay has come on the link of this peer. @throws DecodeError */
   receive(link: PeerId, bytes: Uint8Array): void {
-    if (this.#noted.length > 0) this.#doNoted();
-    if (!this.#parts.links.hasSessions(link)) return this.#parts.turn.drop("noLink");
+    if (this.#deferred.length > 0) this.#runDeferred();
+    if (!this.#parts.links.hasSessions(link)) return this.#parts.call.drop("noLink");
     this.#pool.touch(link, false);
     if (bytes[0] === wire.SESSION_FRAME) return this.#receiver.receive(link, link, bytes);
     const { kind, name, frame } = wire.readRelayed(bytes);
     const peer = this.#named(name);
     if (kind === wire.FORWARD) return this.#forwarder.forward(link, name, peer, frame);
-    if (peer === NO_PEER || peer === link) return this.#parts.turn.drop("stranger");
+    if (peer === NO_PEER || peer === link) return this.#parts.call.drop("stranger");
     if (kind === wire.FORWARDED) return this.#receiver.receive(peer, link, frame);
     const session = this.#sessions.get(peer);
-    const isWitness = kind === wire.UNREACHABLE;
-    if (session && (isWitness || session.route === link)) {
-      this.#routes.relayFailed(session, link, isWitness);
+    const isUnreachable = kind === wire.UNREACHABLE;
+    if (session && (isUnreachable || session.route === link)) {
+      this.#routes.relayFailed(session, link, isUnreachable);
     }
   }
 
   // Called by the node.
 
   timeout(): void {
-    const { now } = this.#parts.turn;
+    const { now } = this.#parts.call;
     if (this.#receiver.deadline <= now) this.#receiver.timeout();
     this.#routes.timeout();
     if (this.#sweepAt <= now) this.#sweep();
@@ -219,17 +219,17 @@ export class Sessions {
    * @param mayWait another input follows at once
    */
   settle(mayWait: boolean): void {
-    if (mayWait && this.#noted.length === 0) return;
+    if (mayWait && this.#deferred.length === 0) return;
     do {
-      while (this.#noted.length + this.#due.length > 0) {
-        this.#doNoted();
+      while (this.#deferred.length + this.#due.length > 0) {
+        this.#runDeferred();
         const session = this.#due.pop();
         if (session !== undefined) this.#advance(session);
       }
       this.#pool.serve();
-    } while (this.#noted.length + this.#due.length > 0);
+    } while (this.#deferred.length + this.#due.length > 0);
     if (this.#sweepAt !== NEVER || (this.#sessions.size === 0 && this.#pool.isEmpty)) return;
-    this.#sweepAt = later(this.#parts.turn.now, IDLE_MS / 2);
+    this.#sweepAt = later(this.#parts.call.now, IDLE_MS / 2);
   }
 
   save(): SavedSessions {
@@ -267,15 +267,15 @@ export class Sessions {
   }
 
   #accept(peer: PeerId): Session | undefined {
-    const hasRoom = this.#sessions.size < this.#members.size + MAX_STRANGERS;
+    const hasRoom = this.#sessions.size < this.#members.size + MAX_NON_MEMBER_SESSIONS;
     if (hasRoom || this.#members.has(peer)) return this.#begin(peer);
-    this.#parts.turn.drop("tooManySessions");
+    this.#parts.call.drop("tooManySessions");
     return undefined;
   }
 
   #begin(peer: PeerId): Session {
-    const { peers, turn } = this.#parts;
-    const session = newSession(peer, 1 + turn.rng.below(0xffff_ffff), turn.now);
+    const { peers, call } = this.#parts;
+    const session = newSession(peer, 1 + call.rng.below(0xffff_ffff), call.now);
     peers.retain(peer);
     this.#sessions.set(peer, session);
     return session;
@@ -294,8 +294,8 @@ export class Sessions {
     this.#routes.forget(session);
     this.#reassembly.forget(peer);
     this.#parts.peers.release(peer);
-    this.#parts.turn.together(() => {
-      for (const tenant of session.shares.keys()) this.#shares.close(session, tenant, reason);
+    this.#parts.call.batch(() => {
+      for (const tenant of session.quotas.keys()) this.#quotas.close(session, tenant, reason);
     });
   }
 
@@ -304,12 +304,13 @@ export class Sessions {
     session.isDue = true;
   }
 
-  #doNoted(): void {
-    for (let work = this.#noted.shift(); work !== undefined; work = this.#noted.shift()) work();
+  #runDeferred(): void {
+    for (let work = this.#deferred.shift(); work !== undefined; work = this.#deferred.shift())
+      work();
   }
 
   #advance(session: Session): void {
-    const { links, turn } = this.#parts;
+    const { links, call } = this.#parts;
     const { peer, queue, route } = session;
     session.isDue = false;
     if (this.#sessions.get(peer) !== session) return;
@@ -321,9 +322,9 @@ export class Sessions {
       return;
     }
     if (!queue.isReady) return;
-    if (!queue.isUnderWay) this.#routes.watch(session);
-    session.usedAt = turn.now;
-    session.isResting = false;
+    if (!queue.isInFlight) this.#routes.watch(session);
+    session.usedAt = call.now;
+    session.isClosedOnPurpose = false;
     while (queue.isReady && this.#hasRoom(session, route)) {
       this.#sender.send(session, route, wire.DATA, queue.cursor, queue.take(this.#room));
     }
@@ -331,10 +332,10 @@ export class Sessions {
 
   #advanceOld(session: Session): void {
     if (session.otherId !== 0) return this.#end(session, "replaced");
-    session.isOld = true;
+    session.isLegacy = true;
     this.#routes.forget(session);
-    const parts = { ...this.#parts, pool: this.#pool, shares: this.#shares };
-    sendToOldPeer(session, parts, () => this.#hasRoom(session, session.peer));
+    const parts = { ...this.#parts, pool: this.#pool, quotas: this.#quotas };
+    sendToLegacyPeer(session, parts, () => this.#hasRoom(session, session.peer));
   }
 
   /** If the link has no room, the session continues when it has drained. */
@@ -354,7 +355,7 @@ export class Sessions {
       return this.#blocked.clear();
     }
     if (input.type === "linkUp") this.#routes.linkUp(peer);
-    else if (session?.isOld === true) this.#end(session, "linkDown");
+    else if (session?.isLegacy === true) this.#end(session, "linkDown");
     else this.#routes.linkDown(peer, wasUp ? undefined : input.reason);
     if (session !== undefined) this.#wake(session);
     if (input.type === "linkDown" && wasUp) this.#forwarder.linkEnded(peer);
@@ -365,7 +366,7 @@ export class Sessions {
     const session = this.#sessions.get(peer);
     if (session !== undefined) this.#end(session, "dead");
     // A peer of 9fb040c cannot read `reset`. Closing the link has the same effect.
-    if (session?.isOld === true) this.#parts.links.close(peer, this.#parts.turn);
+    if (session?.isLegacy === true) this.#parts.links.close(peer, this.#parts.call);
     this.#forwarder.forget(peer);
     if (this.#sessions.has(peer)) return;
     this.#pool.forget(peer);
@@ -374,12 +375,12 @@ export class Sessions {
 
   /** Closes idle links, and ends the sessions of peers that are no members and have gone. */
   #sweep(): void {
-    const { links, turn } = this.#parts;
+    const { links, call } = this.#parts;
     this.#sweepAt = NEVER;
     this.#pool.closeIdle();
     for (const session of this.#sessions.values()) {
       const { peer, usedAt } = session;
-      const isGone = !links.isUp(peer) && later(usedAt, IDLE_MS) <= turn.now;
+      const isGone = !links.isUp(peer) && later(usedAt, IDLE_MS) <= call.now;
       if (isGone && !this.#members.has(peer)) this.#end(session, "dead");
     }
   }
@@ -389,14 +390,14 @@ export class Sessions {
     if (session === undefined) return NEED.none;
     const isBusy = !session.queue.isEmpty || session.search !== undefined;
     if (!isBusy && !isExpecting(session)) return NEED.none;
-    if (session.isOld) return NEED.pinned;
+    if (session.isLegacy) return NEED.pinned;
     return isBusy ? NEED.busy : NEED.expecting;
   }
 
-  #rest(peer: PeerId): void {
+  #announceClose(peer: PeerId): void {
     const session = this.#sessions.get(peer);
     if (session === undefined || session.otherId === 0) return;
-    session.isResting = true;
+    session.isClosedOnPurpose = true;
     this.#sender.send(session, peer, wire.REST);
   }
 

@@ -89,8 +89,8 @@ export class Hand {
     while (this.waiting.length > 0) {
       const heads = new Map<string, number>();
       for (const [i, { to, input }] of this.waiting.entries()) {
-        const lane = "stream" in input ? key(to, input.stream) : `${i}`;
-        if (!heads.has(lane)) heads.set(lane, i);
+        const queue = "stream" in input ? key(to, input.stream) : `${i}`;
+        if (!heads.has(queue)) heads.set(queue, i);
       }
       const choice = [...heads.values()][rng.below(heads.size)] as number;
       const [next] = this.waiting.splice(choice, 1) as [Delivery];

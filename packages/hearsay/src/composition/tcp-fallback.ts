@@ -25,13 +25,13 @@ import type { Address, Instant, NodeSignal, PeerId, Peers } from "../kernel/inde
 import { frameOf } from "./frames.ts";
 import type { Links } from "./links.ts";
 import type { Packet } from "./packet.ts";
-import type { Turn } from "./turn.ts";
+import type { NodeCall } from "./node-call.ts";
 
 /** First byte of a frame that holds a packet; channels' messages begin with 08. */
 export const PACKET_FRAME = 0xe3;
 
 /** The holder id of the TCP fallback. Tenants use their index. */
-export const FERRY = -1;
+export const TCP_FALLBACK = -1;
 
 /**
  * A link that has carried no packet for this time is released. Our choice: longer saves dials, and
@@ -44,38 +44,38 @@ const IDLE_MS = 60_000;
  */
 const MAX_WAITING = 32;
 
-interface Crossing {
+interface FallbackLink {
   usedAt: Instant;
   /** Frames that go out when the link is up. */
   readonly waiting: Uint8Array[];
 }
 
-interface SavedCrossing {
+interface SavedFallbackLink {
   readonly peer: PeerId;
   readonly usedAt: Instant;
   readonly waiting: readonly Uint8Array[];
 }
 
-export interface SavedFerry {
-  readonly lost: readonly PeerId[];
-  readonly crossings: readonly SavedCrossing[];
+export interface SavedTcpFallback {
+  readonly blocked: readonly PeerId[];
+  readonly used: readonly SavedFallbackLink[];
   readonly bytesSent: number;
   readonly bytesReceived: number;
 }
 
-export class Ferry {
+export class TcpFallback {
   readonly #streamsOnly: boolean;
   readonly #peers: Peers;
   readonly #links: Links;
   /**
    * Peers that datagrams do not reach. Usually `undefined`, which is fast to check for each packet.
    */
-  #lost: Set<PeerId> | undefined;
+  #blocked: Set<PeerId> | undefined;
   /** Least recently used first. */
-  readonly #crossings = new Map<PeerId, Crossing>();
+  readonly #used = new Map<PeerId, FallbackLink>();
   /** The sender of the message being handled, and whether it came on a link. */
-  #asker: PeerId = NO_PEER;
-  #askedOnLink = false;
+  #requester: PeerId = NO_PEER;
+  #isRequestOnLink = false;
   /** When `timeout` must next be called. A field, because every input reads it. */
   deadline: Instant = NEVER;
   /** Bytes of the packets that were not sent as datagrams. */
@@ -89,142 +89,142 @@ export class Ferry {
   }
 
   /** From now on, packets to `peer` count as answers. `NO_PEER` resets that. */
-  hear(peer: PeerId, onLink: boolean): void {
-    this.#asker = peer;
-    this.#askedOnLink = onLink;
+  setRequester(peer: PeerId, onLink: boolean): void {
+    this.#requester = peer;
+    this.#isRequestOnLink = onLink;
   }
 
   /** Sends a packet as a datagram or on a link. `peer` may be `NO_PEER`. */
-  send(to: Address, peer: PeerId, packet: Packet, checksum: boolean, turn: Turn): void {
-    const passenger = this.#passenger(to, peer);
-    if (passenger === NO_PEER && !this.#streamsOnly) {
-      return turn.host.datagram(to, peer, packet, checksum);
+  send(to: Address, peer: PeerId, packet: Packet, checksum: boolean, call: NodeCall): void {
+    const linkPeer = this.#linkPeerFor(to, peer);
+    if (linkPeer === NO_PEER && !this.#streamsOnly) {
+      return call.host.datagram(to, peer, packet, checksum);
     }
     this.bytesSent += packet.size;
-    if (passenger === NO_PEER) turn.drop("noDatagrams");
-    else this.#cross(passenger, packet, turn);
+    if (linkPeer === NO_PEER) call.drop("noDatagrams");
+    else this.#sendOnLink(linkPeer, packet, call);
   }
 
-  handleSignal(signal: NodeSignal, turn: Turn): void {
+  handleSignal(signal: NodeSignal, call: NodeCall): void {
     const { type, peer } = signal;
     switch (type) {
       case "packetsLost":
-        if (this.#goesByNature(peer) || this.#isLost(peer)) this.#links.drop(peer, turn);
-        else if (this.#peers.channelsOf(peer) !== NO_CHANNELS) this.#lose(peer);
+        if (this.#isStreamsOnly(peer) || this.#isBlocked(peer)) this.#links.drop(peer, call);
+        else if (this.#peers.channelsOf(peer) !== NO_CHANNELS) this.#markBlocked(peer);
         return;
       case "packetsPass":
-        this.#lost?.delete(peer);
+        this.#blocked?.delete(peer);
         return;
       case "peerDown":
-        this.#lost?.delete(peer);
-        if (!this.#crossings.delete(peer)) return;
+        this.#blocked?.delete(peer);
+        if (!this.#used.delete(peer)) return;
         this.#reschedule();
-        if (signal.reason === "failed") this.#links.drop(peer, turn);
-        else this.#links.release(FERRY, peer, turn);
+        if (signal.reason === "failed") this.#links.drop(peer, call);
+        else this.#links.release(TCP_FALLBACK, peer, call);
         return;
       default:
     }
   }
 
   /** Sends the packets that waited for this link. */
-  linkUp(peer: PeerId, turn: Turn): void {
-    const waiting = this.#crossings.get(peer)?.waiting.splice(0) ?? [];
-    for (const frame of waiting) this.#links.writer.sendFramed(peer, frame, false, turn);
+  linkUp(peer: PeerId, call: NodeCall): void {
+    const waiting = this.#used.get(peer)?.waiting.splice(0) ?? [];
+    for (const frame of waiting) this.#links.writer.sendFramed(peer, frame, false, call);
   }
 
   /** Drops the packets that waited for this link. */
-  linkDown(peer: PeerId, turn: Turn): void {
-    const waiting = this.#crossings.get(peer)?.waiting.splice(0) ?? [];
-    for (const _ of waiting) turn.drop("noLink");
+  linkDown(peer: PeerId, call: NodeCall): void {
+    const waiting = this.#used.get(peer)?.waiting.splice(0) ?? [];
+    for (const _ of waiting) call.drop("noLink");
   }
 
-  timeout(turn: Turn): void {
-    for (const [peer, { usedAt }] of this.#crossings) {
-      if (later(usedAt, IDLE_MS) > turn.now) return;
-      this.#letGo(peer, turn);
+  timeout(call: NodeCall): void {
+    for (const [peer, { usedAt }] of this.#used) {
+      if (later(usedAt, IDLE_MS) > call.now) return;
+      this.#release(peer, call);
     }
   }
 
-  save(): SavedFerry {
-    const crossings = [...this.#crossings].map(([peer, { usedAt, waiting }]) => {
+  save(): SavedTcpFallback {
+    const used = [...this.#used].map(([peer, { usedAt, waiting }]) => {
       return { peer, usedAt, waiting: [...waiting] };
     });
     const { bytesSent, bytesReceived } = this;
-    return { lost: [...(this.#lost ?? [])], crossings, bytesSent, bytesReceived };
+    return { blocked: [...(this.#blocked ?? [])], used, bytesSent, bytesReceived };
   }
 
-  restore({ lost, crossings, bytesSent, bytesReceived }: SavedFerry): void {
+  restore({ blocked, used, bytesSent, bytesReceived }: SavedTcpFallback): void {
     this.bytesSent = bytesSent;
     this.bytesReceived = bytesReceived;
-    for (const peer of lost) this.#lose(peer);
-    for (const { peer, usedAt, waiting } of crossings) {
-      this.#crossings.set(peer, { usedAt, waiting: [...waiting] });
+    for (const peer of blocked) this.#markBlocked(peer);
+    for (const { peer, usedAt, waiting } of used) {
+      this.#used.set(peer, { usedAt, waiting: [...waiting] });
     }
     this.#reschedule();
   }
 
   /** The peer to reach on a link, or `NO_PEER`. */
-  #passenger(to: Address, peer: PeerId): PeerId {
+  #linkPeerFor(to: Address, peer: PeerId): PeerId {
     // A message to an address has no name, but a peer with that address may be known.
     const known = peer === NO_PEER ? this.#peers.at(to) : peer;
     if (known === NO_PEER) return NO_PEER;
-    if (this.#goesByNature(known)) {
+    if (this.#isStreamsOnly(known)) {
       return this.#peers.channelsOf(known) === NO_CHANNELS ? NO_PEER : known;
     }
     if (peer === NO_PEER) return NO_PEER;
-    if (peer === this.#asker) return this.#askedOnLink ? peer : NO_PEER;
-    return this.#isLost(peer) ? peer : NO_PEER;
+    if (peer === this.#requester) return this.#isRequestOnLink ? peer : NO_PEER;
+    return this.#isBlocked(peer) ? peer : NO_PEER;
   }
 
-  #isLost(peer: PeerId): boolean {
-    return this.#lost?.has(peer) === true;
+  #isBlocked(peer: PeerId): boolean {
+    return this.#blocked?.has(peer) === true;
   }
 
-  #lose(peer: PeerId): void {
-    this.#lost ??= new Set();
-    this.#lost.add(peer);
+  #markBlocked(peer: PeerId): void {
+    this.#blocked ??= new Set();
+    this.#blocked.add(peer);
   }
 
   /** Whether this node or the peer uses no datagrams. */
-  #goesByNature(peer: PeerId): boolean {
+  #isStreamsOnly(peer: PeerId): boolean {
     return this.#streamsOnly || this.#peers.understands(peer, STREAMS_ONLY);
   }
 
-  #cross(peer: PeerId, packet: Packet, turn: Turn): void {
+  #sendOnLink(peer: PeerId, packet: Packet, call: NodeCall): void {
     const frame = frameOf(1 + packet.size, (target, at) => {
       target[at] = PACKET_FRAME;
       packet.encodeInto(target, at + 1);
     });
-    const known = this.#crossings.get(peer);
-    const crossing = known ?? { usedAt: turn.now, waiting: [] };
-    crossing.usedAt = turn.now;
-    this.#crossings.delete(peer);
-    this.#crossings.set(peer, crossing);
+    const known = this.#used.get(peer);
+    const link = known ?? { usedAt: call.now, waiting: [] };
+    link.usedAt = call.now;
+    this.#used.delete(peer);
+    this.#used.set(peer, link);
     this.#reschedule();
     const isUp = this.#links.isUp(peer);
-    if (!isUp && crossing.waiting.length >= MAX_WAITING) return turn.drop("ferryFull");
-    if (!isUp) crossing.waiting.push(frame);
-    if (known === undefined || !isUp) this.#hold(peer, turn);
-    if (isUp) this.#links.writer.sendFramed(peer, frame, false, turn);
+    if (!isUp && link.waiting.length >= MAX_WAITING) return call.drop("ferryFull");
+    if (!isUp) link.waiting.push(frame);
+    if (known === undefined || !isUp) this.#hold(peer, call);
+    if (isUp) this.#links.writer.sendFramed(peer, frame, false, call);
   }
 
-  #hold(peer: PeerId, turn: Turn): void {
-    for (const other of this.#crossings.keys()) {
+  #hold(peer: PeerId, call: NodeCall): void {
+    for (const other of this.#used.keys()) {
       if (!this.#links.isFull || other === peer) break;
-      this.#letGo(other, turn);
+      this.#release(other, call);
     }
-    this.#links.hold(FERRY, peer, turn);
+    this.#links.hold(TCP_FALLBACK, peer, call);
   }
 
-  #letGo(peer: PeerId, turn: Turn): void {
-    this.linkDown(peer, turn);
-    this.#crossings.delete(peer);
+  #release(peer: PeerId, call: NodeCall): void {
+    this.linkDown(peer, call);
+    this.#used.delete(peer);
     this.#reschedule();
-    this.#links.release(FERRY, peer, turn);
+    this.#links.release(TCP_FALLBACK, peer, call);
   }
 
   #reschedule(): void {
-    const [first] = this.#crossings.values();
+    const [first] = this.#used.values();
     this.deadline = first === undefined ? NEVER : later(first.usedAt, IDLE_MS);
   }
 }

@@ -10,11 +10,11 @@ export type StreamRole = "dialer" | "acceptor";
  * A single message of memberlist, encrypted or not; or a stream between hearsay nodes, plain or
  * encrypted.
  */
-export type Speech = "raw" | "own" | "ownSealed";
+export type StreamFormat = "raw" | "own" | "ownSealed";
 
 /** The format of one side: an answer must have the same. */
-export interface Said {
-  readonly speech: Speech;
+export interface SideFormat {
+  readonly format: StreamFormat;
   /** The id of its encrypted sequence. */
   readonly id: Uint8Array;
 }

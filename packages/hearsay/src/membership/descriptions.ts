@@ -20,7 +20,7 @@ export function reasonWords(reason: Reason): string {
     case "refuted":
       return `it refuted the suspicion (${source(reason.from)})`;
     case "refuting":
-      return `${refutingWords(reason)} (${source(reason.from)})`;
+      return `${describeRefuting(reason)} (${source(reason.from)})`;
     case "moved":
       return `its address was ${reason.previous} before (${source(reason.from)})`;
     case "tagsChanged":
@@ -28,7 +28,7 @@ export function reasonWords(reason: Reason): string {
     case "tagsSet":
       return "the tags of this node were set";
     case "probeFailed":
-      return probeWords(reason);
+      return describeProbe(reason);
     case "accused":
       return `${reason.by} suspects it (${source(reason.from)})`;
     case "toldByState":
@@ -58,19 +58,21 @@ export function reasonWords(reason: Reason): string {
 export function explainInWords(explanation: Explanation, now: Instant): string[] {
   const { name, history, suspicion, localHealth } = explanation;
   const since = (at: Instant): string => seconds(now - at);
-  const lines = [presentWords(explanation, since)];
+  const lines = [describeState(explanation, since)];
   for (const entry of history) {
-    lines.push(`${since(entry.at)} ago ${changeWords(name, entry)}: ${reasonWords(entry.reason)}.`);
+    lines.push(
+      `${since(entry.at)} ago ${describeChange(name, entry)}: ${reasonWords(entry.reason)}.`,
+    );
   }
-  if (suspicion !== undefined) lines.push(suspicionWords(name, suspicion, now, since));
-  lines.push(...absenceWords(explanation, since));
+  if (suspicion !== undefined) lines.push(describeSuspicion(name, suspicion, now, since));
+  lines.push(...describeAbsence(explanation, since));
   if (localHealth > 0) {
     lines.push(`This node may be slow itself (local health ${localHealth}).`);
   }
   return lines;
 }
 
-function presentWords(
+function describeState(
   { name, member, history }: Explanation,
   since: (at: Instant) => string,
 ): string {
@@ -83,7 +85,7 @@ function presentWords(
   return `${name} is forgotten; it was ${last.state} (${last.address}, incarnation ${last.incarnation}).`;
 }
 
-function changeWords(name: string, { type, incarnation }: HistoryEntry): string {
+function describeChange(name: string, { type, incarnation }: HistoryEntry): string {
   switch (type) {
     case "join":
       return `${name} joined, incarnation ${incarnation}`;
@@ -104,7 +106,7 @@ function changeWords(name: string, { type, incarnation }: HistoryEntry): string 
   }
 }
 
-function suspicionWords(
+function describeSuspicion(
   name: string,
   suspicion: RunningSuspicion,
   now: Instant,
@@ -120,7 +122,7 @@ function suspicionWords(
   return `Suspected by ${suspicion.by}${confirmed(confirmedBy)}${count} for ${since(startedAt)}; ${name} has ${left} left to refute${excused}.`;
 }
 
-function absenceWords(
+function describeAbsence(
   { lost, forgottenUpTo }: Explanation,
   since: (at: Instant) => string,
 ): string[] {
@@ -137,7 +139,7 @@ function absenceWords(
   return lines;
 }
 
-function probeWords(reason: ProbeFailed): string {
+function describeProbe(reason: ProbeFailed): string {
   const { seq, intervalMs, relays, tcp, nacksReceived, excusedMs, localHealth } = reason;
   const through = relays.length === 0 ? "" : `, nor through ${relays.join(", ")}`;
   const nacks = nacksReceived === 0 ? "" : ` (${nacksReceived} of them got no answer either)`;
@@ -149,7 +151,11 @@ function probeWords(reason: ProbeFailed): string {
   return `no answer to probe ${seq} within ${seconds(intervalMs)}${excused}${through}${nacks}${overTcp}${keys}${health}`;
 }
 
-function refutingWords({ claim, was, by: accuser }: Extract<Reason, { type: "refuting" }>): string {
+function describeRefuting({
+  claim,
+  was,
+  by: accuser,
+}: Extract<Reason, { type: "refuting" }>): string {
   if (claim === "alive") return `this node corrected news about its incarnation ${was}`;
   return accuser === undefined
     ? `this node refuted that it was ${claim} at incarnation ${was}`

@@ -7,32 +7,32 @@
  */
 import type { Links } from "../links.ts";
 import { frame } from "../frames.ts";
-import type { Turn } from "../turn.ts";
+import type { NodeCall } from "../node-call.ts";
 import type { LinkPool } from "./link-pool.ts";
 import type { Session } from "./session.ts";
-import type { Shares } from "./shares.ts";
+import type { Quotas } from "./quotas.ts";
 
-export interface OldPeersParts {
+export interface LegacyPeerParts {
   readonly links: Links;
   readonly pool: LinkPool;
-  readonly shares: Shares;
-  readonly turn: Turn;
+  readonly quotas: Quotas;
+  readonly call: NodeCall;
 }
 
 /** Writes whole messages to the link while `hasRoom` returns true. */
-export function sendToOldPeer(
+export function sendToLegacyPeer(
   session: Session,
-  { links, pool, shares, turn }: OldPeersParts,
+  { links, pool, quotas, call }: LegacyPeerParts,
   hasRoom: () => boolean,
 ): void {
   const { peer, queue } = session;
-  for (const tenant of session.shares.keys()) {
-    if (!shares.useOf(tenant).isReadByOldPeers) shares.close(session, tenant, "incapable");
+  for (const tenant of session.quotas.keys()) {
+    if (!quotas.useOf(tenant).isReadByOldPeers) quotas.close(session, tenant, "incapable");
   }
   pool.keep(peer);
   while (queue.isReady && hasRoom()) {
     const piece = queue.takeWhole();
-    if (piece.bytes.length > 0) links.writer.sendFramed(peer, frame(piece.bytes), true, turn);
-    shares.settle(session, piece);
+    if (piece.bytes.length > 0) links.writer.sendFramed(peer, frame(piece.bytes), true, call);
+    quotas.settle(session, piece);
   }
 }

@@ -5,24 +5,24 @@
  */
 import { invariant } from "../../kernel/index.ts";
 import type { SessionEnd, SessionUse, Tenant } from "../../kernel/index.ts";
-import type { Turn } from "../turn.ts";
+import type { NodeCall } from "../node-call.ts";
 import { BOOKKEEPING_BYTES } from "./send-queue.ts";
 import type { SentPiece } from "./send-queue.ts";
-import type { Session, TenantShare } from "./session.ts";
+import type { Session, TenantQuota } from "./session.ts";
 
 /**
  * Bytes that a protocol may post to one peer beyond twice its own limit. More end the session
  * (`overLimit`). Our choice: two messages of the largest size, 64 MiB.
  */
-const MAX_OVERDRAFT_BYTES: number = 128 << 20;
+const MAX_EXCESS_BYTES: number = 128 << 20;
 
-export class Shares {
+export class Quotas {
   readonly #tenants: readonly Tenant[];
-  readonly #turn: Turn;
+  readonly #call: NodeCall;
 
-  constructor(tenants: readonly Tenant[], turn: Turn) {
+  constructor(tenants: readonly Tenant[], call: NodeCall) {
     this.#tenants = tenants;
-    this.#turn = turn;
+    this.#call = call;
   }
 
   useOf(tenant: number): SessionUse {
@@ -31,33 +31,34 @@ export class Shares {
     return use;
   }
 
-  of({ shares }: Session, tenant: number): TenantShare {
-    let share = shares.get(tenant);
-    if (share === undefined) {
-      share = { bytes: 0, isFull: false, isExpecting: false };
-      shares.set(tenant, share);
+  of({ quotas }: Session, tenant: number): TenantQuota {
+    let quota = quotas.get(tenant);
+    if (quota === undefined) {
+      quota = { bytes: 0, isFull: false, isExpecting: false };
+      quotas.set(tenant, quota);
     }
-    return share;
+    return quota;
   }
 
   /** Counts a message. Returns false if the tenant is far beyond its limit. */
   add(session: Session, tenant: number, bytes: number): boolean {
-    const share = this.of(session, tenant);
+    const quota = this.of(session, tenant);
     const { fullBytes } = this.useOf(tenant);
-    share.bytes += BOOKKEEPING_BYTES + bytes;
-    if (share.bytes < fullBytes) return true;
-    if (!share.isFull) this.#turn.inform(tenant, { type: "sessionFull", peer: session.peer });
-    share.isFull = true;
-    return share.bytes <= 2 * fullBytes + MAX_OVERDRAFT_BYTES;
+    quota.bytes += BOOKKEEPING_BYTES + bytes;
+    if (quota.bytes < fullBytes) return true;
+    if (!quota.isFull)
+      this.#call.deliverSession(tenant, { type: "sessionFull", peer: session.peer });
+    quota.isFull = true;
+    return quota.bytes <= 2 * fullBytes + MAX_EXCESS_BYTES;
   }
 
   /** Stops counting a message or a piece. */
   remove(session: Session, tenant: number, bytes: number, isLast: boolean): void {
-    const share = this.of(session, tenant);
-    share.bytes -= isLast ? BOOKKEEPING_BYTES + bytes : bytes;
-    if (!share.isFull || share.bytes > this.useOf(tenant).fullBytes / 2) return;
-    share.isFull = false;
-    this.#turn.inform(tenant, { type: "sessionFree", peer: session.peer });
+    const quota = this.of(session, tenant);
+    quota.bytes -= isLast ? BOOKKEEPING_BYTES + bytes : bytes;
+    if (!quota.isFull || quota.bytes > this.useOf(tenant).fullBytes / 2) return;
+    quota.isFull = false;
+    this.#call.deliverSession(tenant, { type: "sessionFree", peer: session.peer });
   }
 
   /**
@@ -65,14 +66,14 @@ export class Shares {
    */
   settle(session: Session, { tenant, ticket, bytes, isLast }: SentPiece): void {
     if (bytes.length > 0) return this.remove(session, tenant, bytes.length, isLast);
-    const { peer, isOld } = session;
-    this.#turn.inform(tenant, { type: "flushed", peer, ticket, isAcknowledged: !isOld });
+    const { peer, isLegacy } = session;
+    this.#call.deliverSession(tenant, { type: "flushed", peer, ticket, isAcknowledged: !isLegacy });
   }
 
   /** The session is over for this tenant. */
   close(session: Session, tenant: number, reason: SessionEnd): void {
-    session.shares.delete(tenant);
+    session.quotas.delete(tenant);
     const unsent = session.queue.abandon(tenant);
-    this.#turn.inform(tenant, { type: "sessionDown", peer: session.peer, reason, unsent });
+    this.#call.deliverSession(tenant, { type: "sessionDown", peer: session.peer, reason, unsent });
   }
 }

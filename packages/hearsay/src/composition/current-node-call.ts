@@ -13,8 +13,8 @@ import type { DirectoryInput, Instant, Rng, SessionInput } from "../kernel/index
 import type { Tenant, TenantInput } from "../kernel/index.ts";
 import type { NodeEffects } from "./host.ts";
 import { Drops } from "./stats.ts";
-import type { TenantDesk } from "./tenant-desk.ts";
-import type { Turn } from "./turn.ts";
+import type { BoundEffects } from "./bound-effects.ts";
+import type { NodeCall } from "./node-call.ts";
 
 /**
  * Inputs that the protocols of a node cause each other in one step. More means that they signal
@@ -34,13 +34,13 @@ interface Pending {
 }
 
 /** One object is reused for all calls. */
-export class CurrentTurn implements Turn {
+export class CurrentNodeCall implements NodeCall {
   now: Instant = NEVER;
   rng!: Rng;
   host!: NodeEffects;
   readonly drops: Drops = new Drops();
   /** Index: tenant. */
-  readonly desks: TenantDesk[] = [];
+  readonly effects: BoundEffects[] = [];
   readonly #tenants: readonly Tenant[];
   /** Each tenant's deadline. It only changes while the tenant handles an input. */
   readonly #deadlines: Float64Array;
@@ -94,17 +94,17 @@ export class CurrentTurn implements Turn {
     }
   }
 
-  inform(tenant: number, news: SessionInput): void {
+  deliverSession(tenant: number, news: SessionInput): void {
     this.deliver(tenant, { type: "session", news });
   }
 
-  informOfDirectory(sender: number, news: DirectoryInput): void {
+  deliverDirectory(sender: number, news: DirectoryInput): void {
     for (const [i, tenant] of this.#tenants.entries()) {
       if (i !== sender && tenant.handleDirectory) this.deliver(i, { type: "directory", news });
     }
   }
 
-  together(work: () => void): void {
+  batch(work: () => void): void {
     if (this.#draining) return work();
     this.#draining = true;
     try {
@@ -134,13 +134,13 @@ export class CurrentTurn implements Turn {
   }
 
   #handle(tenant: number, input: Input): void {
-    const desk = this.desks[tenant] as TenantDesk;
+    const effects = this.effects[tenant] as BoundEffects;
     const machine = this.#tenants[tenant] as Tenant;
     const { now, rng } = this;
     try {
-      if (input.type === "session") machine.handleSession?.(input.news, now, rng, desk);
-      else if (input.type === "directory") machine.handleDirectory?.(input.news, now, rng, desk);
-      else machine.handle(input, now, rng, desk);
+      if (input.type === "session") machine.handleSession?.(input.news, now, rng, effects);
+      else if (input.type === "directory") machine.handleDirectory?.(input.news, now, rng, effects);
+      else machine.handle(input, now, rng, effects);
     } finally {
       this.#deadlines[tenant] = machine.deadline;
     }

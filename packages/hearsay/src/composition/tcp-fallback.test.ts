@@ -57,7 +57,7 @@ function pair(streamsOnly: boolean, channels = "t") {
   return { hand, a: a.machine, b: b.machine, heardBy, signal, nextLeaves };
 }
 
-describe("the ferry", () => {
+describe("the TCP fallback", () => {
   test("a node that is streamsOnly sends on links, those that wait for them included, and is answered there", () => {
     const { hand, a, heardBy, nextLeaves } = pair(true);
     hand.run(PERIOD_MS);

@@ -16,32 +16,32 @@ import type {
   StreamPart,
 } from "../kernel/index.ts";
 import type { Exchanges } from "./exchanges.ts";
-import type { Ferry } from "./ferry.ts";
+import type { TcpFallback } from "./tcp-fallback.ts";
 import type { Links } from "./links.ts";
 import type { Outbox } from "./outbox.ts";
 import { Outgoing } from "./packet.ts";
 import type { Sessions } from "./sessions/sessions.ts";
-import type { Turn } from "./turn.ts";
+import type { NodeCall } from "./node-call.ts";
 import type { WireRegistry } from "./wire-registry.ts";
 
 /** The parts of a node that effects reach. */
-export interface DeskParts {
+export interface BoundEffectsParts {
   readonly tenants: number;
   readonly peers: Peers;
   readonly registry: WireRegistry;
   readonly outbox: Outbox;
   readonly exchanges: Exchanges;
   readonly links: Links;
-  readonly ferry: Ferry;
+  readonly fallback: TcpFallback;
   readonly sessions: Sessions;
-  readonly turn: Turn;
+  readonly call: NodeCall;
   /** Indexes of tenants whose messages on links are never dropped for lack of room. */
   readonly paced: ReadonlySet<number>;
 }
 
 const POSTED = /* @__PURE__ */ new Slab(BURST_SLAB_BYTES);
 
-export class TenantDesk implements DirectoryEffects {
+export class BoundEffects implements DirectoryEffects {
   readonly #tenant: number;
   readonly #tenants: number;
   readonly #peers: Peers;
@@ -49,9 +49,9 @@ export class TenantDesk implements DirectoryEffects {
   readonly #outbox: Outbox;
   readonly #exchanges: Exchanges;
   readonly #links: Links;
-  readonly #ferry: Ferry;
+  readonly #fallback: TcpFallback;
   readonly #sessions: Sessions;
-  readonly #turn: Turn;
+  readonly #call: NodeCall;
   readonly #isPaced: boolean;
   /** The last message that was sent on a link. Cached, because most go to several peers. */
   #linked: Outgoing | undefined;
@@ -59,7 +59,7 @@ export class TenantDesk implements DirectoryEffects {
   #posted: Message | undefined;
   #postedBytes: Uint8Array | undefined;
 
-  constructor(tenant: number, parts: DeskParts) {
+  constructor(tenant: number, parts: BoundEffectsParts) {
     this.#tenant = tenant;
     this.#tenants = parts.tenants;
     this.#peers = parts.peers;
@@ -67,59 +67,59 @@ export class TenantDesk implements DirectoryEffects {
     this.#outbox = parts.outbox;
     this.#exchanges = parts.exchanges;
     this.#links = parts.links;
-    this.#ferry = parts.ferry;
+    this.#fallback = parts.fallback;
     this.#sessions = parts.sessions;
-    this.#turn = parts.turn;
+    this.#call = parts.call;
     this.#isPaced = parts.paced.has(tenant);
   }
 
   send(peer: PeerId, message: Message, second?: Message): void {
     const to = this.#peers.addressOf(peer);
-    this.#outbox.send(this.#tenant, to, peer, message, this.#turn, second);
+    this.#outbox.send(this.#tenant, to, peer, message, this.#call, second);
   }
 
   sendTo(address: Address, message: Message, more?: "alone" | Message): void {
-    if (more === "alone") this.#outbox.sendAlone(this.#tenant, address, message, this.#turn);
-    else this.#outbox.send(this.#tenant, address, NO_PEER, message, this.#turn, more);
+    if (more === "alone") this.#outbox.sendAlone(this.#tenant, address, message, this.#call);
+    else this.#outbox.send(this.#tenant, address, NO_PEER, message, this.#call, more);
   }
 
   gossip(peer: PeerId): void {
-    this.#outbox.gossip(peer, this.#turn);
+    this.#outbox.gossip(peer, this.#call);
   }
 
   offer(message: Message, transmits: number, key: string): void {
-    this.#outbox.offer(this.#tenant, message, transmits, key, this.#turn);
+    this.#outbox.offer(this.#tenant, message, transmits, key, this.#call);
   }
 
   dial(exchange: ExchangeId, to: Address): void {
-    this.#exchanges.dial(this.#tenant, exchange, to, this.#turn);
+    this.#exchanges.dial(this.#tenant, exchange, to, this.#call);
   }
 
   write(exchange: ExchangeId, bytes: Uint8Array): void {
-    this.#exchanges.write(this.#tenant, exchange, bytes, this.#turn);
+    this.#exchanges.write(this.#tenant, exchange, bytes, this.#call);
   }
 
   writePart(exchange: ExchangeId, part: StreamPart): void {
-    this.#exchanges.writePart(this.#tenant, exchange, part, this.#turn);
+    this.#exchanges.writePart(this.#tenant, exchange, part, this.#call);
   }
 
   finish(exchange: ExchangeId): void {
-    this.#exchanges.finish(this.#tenant, exchange, this.#turn);
+    this.#exchanges.finish(this.#tenant, exchange, this.#call);
   }
 
   abort(exchange: ExchangeId): void {
-    this.#exchanges.abort(this.#tenant, exchange, this.#turn);
+    this.#exchanges.abort(this.#tenant, exchange, this.#call);
   }
 
   link(peer: PeerId): void {
-    this.#links.hold(this.#tenant, peer, this.#turn);
+    this.#links.hold(this.#tenant, peer, this.#call);
   }
 
   sendLinked(peer: PeerId, message: Message): void {
     if (this.#linked?.message !== message) {
       this.#linked = new Outgoing(this.#registry.typeOf(this.#tenant, message), message);
     }
-    this.#links.writer.send(peer, this.#linked, this.#isPaced, this.#turn);
+    this.#links.writer.send(peer, this.#linked, this.#isPaced, this.#call);
   }
 
   awaitLink(peer: PeerId): void {
@@ -127,7 +127,7 @@ export class TenantDesk implements DirectoryEffects {
   }
 
   unlink(peer: PeerId): void {
-    this.#links.release(this.#tenant, peer, this.#turn);
+    this.#links.release(this.#tenant, peer, this.#call);
   }
 
   post(peer: PeerId, message: Message, flow: number = MAIN_FLOW, ticket = 0): void {
@@ -154,22 +154,22 @@ export class TenantDesk implements DirectoryEffects {
 
   signal(signal: NodeSignal): void {
     this.#sessions.handleSignal(signal);
-    this.#ferry.handleSignal(signal, this.#turn);
-    this.#outbox.handleSignal(signal, this.#turn);
+    this.#fallback.handleSignal(signal, this.#call);
+    this.#outbox.handleSignal(signal, this.#call);
     for (let other = 0; other < this.#tenants; other++) {
-      if (other !== this.#tenant) this.#turn.deliver(other, { type: "signal", signal });
+      if (other !== this.#tenant) this.#call.deliver(other, { type: "signal", signal });
     }
   }
 
   signalDirectory(input: DirectoryInput): void {
-    this.#turn.informOfDirectory(this.#tenant, input);
+    this.#call.deliverDirectory(this.#tenant, input);
   }
 
   notify(event: NodeEvent): void {
-    this.#turn.host.notify(event);
+    this.#call.host.notify(event);
   }
 
   drop(reason: string): void {
-    this.#turn.drop(reason);
+    this.#call.drop(reason);
   }
 }

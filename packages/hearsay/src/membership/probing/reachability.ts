@@ -17,7 +17,7 @@ import type { Peers } from "../../kernel/index.ts";
 import type { LocalMember } from "../members/local-member.ts";
 import type { Member } from "../members/member.ts";
 
-export class Ways {
+export class Reachability {
   readonly #peers: Peers;
   readonly #self: Member;
 
@@ -32,7 +32,7 @@ export class Ways {
   }
 
   /** Whether packets reach the member, as datagrams or on a link. */
-  carryPackets({ peer }: Member): boolean {
+  getsPackets({ peer }: Member): boolean {
     return !this.streamsOnly || this.#peers.channelsOf(peer) !== NO_CHANNELS;
   }
 

@@ -18,7 +18,7 @@ import type { Spreader } from "./spreader.ts";
 import type { JoinIntent, LeaveIntent, SerfMessage } from "./wire.ts";
 
 /** The gossip key of this node's leave intent. */
-const FAREWELL = "leave";
+const LEAVE_KEY = "leave";
 
 /**
  * The Lamport times of this node's joins are multiples of this, and at least so far ahead.
@@ -29,7 +29,7 @@ const FAREWELL = "leave";
 const JOIN_STEP = 16;
 
 /** @internal */
-export interface SavedPresence {
+export interface SavedIntentAnnouncer {
   readonly intents: readonly Intent[];
   readonly hasPlainMembers: boolean;
   readonly hasAnnounced: boolean;
@@ -40,7 +40,7 @@ export interface SavedPresence {
 
 type Effects = TenantEffects<SerfMessage>;
 
-export class SerfPresence {
+export class IntentAnnouncer {
   readonly clock: LamportClock = new LamportClock();
   readonly #options: SerfLayerOptions;
   readonly #announceTimeoutMs: number;
@@ -163,12 +163,12 @@ export class SerfPresence {
     const node = this.#options.name;
     const message = { type: "leaveIntent", ltime: this.clock.tick(), node, prune: false } as const;
     this.#intents.handleLeave(message, true, now);
-    this.#spreader.gossip(message, effects, FAREWELL);
+    this.#spreader.gossip(message, effects, LEAVE_KEY);
   }
 
   /** A message was sent for the last time. The members that have it pass it on. */
   handleSpent(key: string, now: Instant): void {
-    if (key === FAREWELL) this.#leaveBy = later(now, this.#spreader.spreadingMs);
+    if (key === LEAVE_KEY) this.#leaveBy = later(now, this.#spreader.spreadingMs);
   }
 
   handleTimeout(now: Instant, effects: Effects): void {
@@ -177,7 +177,7 @@ export class SerfPresence {
     for (const id of this.#leaves.splice(0)) done(id, effects);
   }
 
-  save(): SavedPresence {
+  save(): SavedIntentAnnouncer {
     return {
       intents: this.#intents.save(),
       hasPlainMembers: this.#hasPlainMembers,
@@ -188,7 +188,7 @@ export class SerfPresence {
     };
   }
 
-  restore(saved: SavedPresence): void {
+  restore(saved: SavedIntentAnnouncer): void {
     this.#intents.restore(saved.intents);
     this.#hasPlainMembers = saved.hasPlainMembers;
     this.#hasAnnounced = saved.hasAnnounced;
