@@ -18,7 +18,7 @@ export const ADDRESSED: Channel = registeredChannel("addressed");
 
 export interface Addressee {
   readonly type: "addressee";
-  /** See `markOf`. */
+  /** See `nameHash`. */
   readonly to: number;
 }
 
@@ -30,7 +30,7 @@ export const ADDRESSEE: WireMessage<Addressee> = channelMessage<Addressee>(
 );
 
 /** 32 bits of a name: FNV-1a over its UTF-16 units. */
-export function markOf(name: string): number {
+export function nameHash(name: string): number {
   let hash = 0x811c_9dc5;
   for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x0100_0193);
   return hash >>> 0;

@@ -67,7 +67,7 @@ export interface CommandsNeeds {
 }
 
 export interface SavedCommands {
-  readonly goodbye: SavedPendingNews;
+  readonly leave: SavedPendingNews;
   readonly update: SavedPendingNews;
   readonly tags: Tags;
   readonly channels: ChannelSet;
@@ -76,8 +76,8 @@ export interface SavedCommands {
 export class Commands {
   readonly #config: CommandsConfig;
   readonly #needs: CommandsNeeds;
-  readonly #goodbye = new PendingNews();
-  readonly #update = new PendingNews();
+  readonly #pendingLeave = new PendingNews();
+  readonly #pendingUpdate = new PendingNews();
   readonly #cluster: string | undefined;
   #tags: Tags;
   #channels = NO_CHANNELS;
@@ -102,12 +102,12 @@ export class Commands {
 
   /** Whether a command waits for `settle`. */
   get isWaiting(): boolean {
-    return this.#goodbye.isPending || this.#update.isPending;
+    return this.#pendingLeave.isPending || this.#pendingUpdate.isPending;
   }
 
   /** When `settle` must next be called. */
   get deadline(): Instant {
-    return earlier(this.#goodbye.deadline, this.#update.deadline);
+    return earlier(this.#pendingLeave.deadline, this.#pendingUpdate.deadline);
   }
 
   /**
@@ -169,22 +169,22 @@ export class Commands {
     if (!this.isWaiting) return;
     const { table } = this.#needs;
     if (table.othersIn("alive") + table.othersIn("suspect") === 0) return this.#settleAll();
-    if (this.#update.deadline <= now) this.#settleUpdate();
-    if (this.#goodbye.deadline <= now) this.#settleGoodbye(false);
+    if (this.#pendingUpdate.deadline <= now) this.#settleUpdate();
+    if (this.#pendingLeave.deadline <= now) this.#settleLeave(false);
   }
 
   save(): SavedCommands {
     return {
-      goodbye: this.#goodbye.save(),
-      update: this.#update.save(),
+      leave: this.#pendingLeave.save(),
+      update: this.#pendingUpdate.save(),
       tags: new Map(this.#tags),
       channels: this.#channels,
     };
   }
 
-  restore({ goodbye, update, tags, channels }: SavedCommands): void {
-    this.#goodbye.restore(goodbye);
-    this.#update.restore(update);
+  restore({ leave, update, tags, channels }: SavedCommands): void {
+    this.#pendingLeave.restore(leave);
+    this.#pendingUpdate.restore(update);
     this.#tags = tags;
     this.#channels = channels;
   }
@@ -220,17 +220,17 @@ export class Commands {
   }
 
   #leave(id: number, now: Instant): void {
-    this.#refuseTooMany("leave", this.#goodbye.size);
+    this.#refuseTooMany("leave", this.#pendingLeave.size);
     const { local, prober, pushPull, healer, transitions, news } = this.#needs;
     if (!local.isLeaving) {
       prober.stop();
       pushPull.stop();
       healer.stop();
       transitions.leave(now, news);
-    } else if (!this.#goodbye.isPending) {
+    } else if (!this.#pendingLeave.isPending) {
       return news.notify({ type: "leaveDone", id, complete: true });
     }
-    this.#goodbye.await(id, this.#config.leaveTimeoutMs, now);
+    this.#pendingLeave.await(id, this.#config.leaveTimeoutMs, now);
   }
 
   /**
@@ -289,14 +289,14 @@ export class Commands {
 
   #setTags(id: number, tags: Tags, now: Instant): void {
     this.#refuseAfterLeave("setTags");
-    this.#refuseTooMany("setTags", this.#update.size);
+    this.#refuseTooMany("setTags", this.#pendingUpdate.size);
     const meta = ownMeta(tags, this.#channels, this.#cluster);
     const { transitions, news } = this.#needs;
     if (!transitions.updateSelf(meta, now, news)) {
       throw new HearsayError("ERR_STATE", "tags: no higher incarnation is left");
     }
     this.#tags = tags;
-    this.#update.await(id, this.#config.updateTimeoutMs, now);
+    this.#pendingUpdate.await(id, this.#config.updateTimeoutMs, now);
   }
 
   #formed(now: Instant): void {
@@ -314,15 +314,15 @@ export class Commands {
 
   #settleAll(): void {
     this.#settleUpdate();
-    this.#settleGoodbye(true);
+    this.#settleLeave(true);
   }
 
   #settleUpdate(): void {
-    for (const id of this.#update.take()) this.#needs.news.notify({ type: "tagsSet", id });
+    for (const id of this.#pendingUpdate.take()) this.#needs.news.notify({ type: "tagsSet", id });
   }
 
-  #settleGoodbye(complete: boolean): void {
-    for (const id of this.#goodbye.take())
+  #settleLeave(complete: boolean): void {
+    for (const id of this.#pendingLeave.take())
       this.#needs.news.notify({ type: "leaveDone", id, complete });
   }
 }

@@ -270,7 +270,7 @@ const SWITCHES: Readonly<Record<Switch, true>> = {
  * Minimum and maximum of each integer option. Our choice: wide, to catch only wrong units and
  * typos.
  */
-const RANGES: Readonly<Record<NumericOption, readonly [least: number, most: number]>> = {
+const RANGES: Readonly<Record<NumericOption, readonly [min: number, max: number]>> = {
   probeIntervalMs: [1, 3_600_000],
   probeTimeoutMs: [1, 3_600_000],
   indirectChecks: [0, 64],
@@ -315,9 +315,9 @@ export function resolveMembershipConfig(options: MembershipOptions = {}): Member
   const config = withDefaults(MEMBERSHIP_PRESETS[preset], given);
   for (const name of names) {
     const value = config[name];
-    const [least, most] = RANGES[name];
-    if (!Number.isInteger(value) || value < least || value > most) {
-      throw optionError(name, `a whole number in ${least}..${most}`, value);
+    const [min, max] = RANGES[name];
+    if (!Number.isInteger(value) || value < min || value > max) {
+      throw optionError(name, `a whole number in ${min}..${max}`, value);
     }
   }
   for (const name of Object.keys(SWITCHES) as Switch[]) {

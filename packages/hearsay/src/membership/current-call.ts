@@ -16,12 +16,12 @@ export class CurrentCall {
    * Whether this call has sent a claim about this node directly to every member, instead of by
    * gossip.
    */
-  hasToldOfSelf = false;
+  hasSentOwnClaim = false;
 
   begin(now: Instant, rng: Rng, effects: TenantEffects<MembershipMessage>): void {
     this.now = now;
     this.rng = rng;
     this.effects = effects;
-    this.hasToldOfSelf = false;
+    this.hasSentOwnClaim = false;
   }
 }

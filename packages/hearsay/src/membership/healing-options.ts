@@ -86,7 +86,7 @@ export const HEALING: HealingOptions = {
 };
 
 export const HEALING_RANGES: Readonly<
-  Record<keyof HealingOptions, readonly [least: number, most: number]>
+  Record<keyof HealingOptions, readonly [min: number, max: number]>
 > = {
   maxForgotten: [0, 1_048_576],
   forgottenMs: [0, 31_536_000_000],

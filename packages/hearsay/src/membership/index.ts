@@ -49,6 +49,6 @@ export type { PathTried } from "./probing/path-trials.ts";
 export type { UdpBlockedEvent, UdpRestoredEvent } from "./probing/udp-watch.ts";
 export { areSerfs, LATEST_PROTOCOL, ownVersions } from "./versions.ts";
 export type { ApplicationVersions } from "./versions.ts";
-export { explainInWords, reasonWords } from "./words.ts";
+export { explainInWords, reasonWords } from "./descriptions.ts";
 export * from "./wire.ts";
 export { MAX_NAME_BYTES } from "../kernel/index.ts";

@@ -51,7 +51,7 @@ import { Responder } from "./probing/responder.ts";
 import { SelfDistrust } from "./probing/self-distrust.ts";
 import { TcpPinger } from "./probing/tcp-pinger.ts";
 import { UdpWatch } from "./probing/udp-watch.ts";
-import { Ways } from "./probing/ways.ts";
+import { Reachability } from "./probing/reachability.ts";
 import type { MembershipParts } from "./saved-membership.ts";
 import { ownVersions } from "./versions.ts";
 
@@ -67,19 +67,19 @@ export interface MadeParts extends MembershipParts {
 }
 
 /** Numbers of all probes come from one sequence. */
-interface Numbers {
+interface ProbeSequence {
   nextSeq(): ProbeSeq;
 }
 
 type Members = Pick<MadeParts, "table" | "local" | "forgotten" | "gone" | "lost" | "history">;
-type Judges = Pick<
+type ClaimHandlers = Pick<
   MadeParts,
   "suspicions" | "transitions" | "takeovers" | "aliveClaims" | "deathClaims"
 >;
 type Probes = Pick<
   MadeParts,
   "health" | "prober" | "relay" | "pings" | "pathTrials" | "tcpPinger" | "udpWatch"
-> & { readonly ways: Ways };
+> & { readonly reachability: Reachability };
 type Exchanging = Pick<MadeParts, "pushPull" | "joins" | "healer">;
 
 /** memberlist's `UDPBufferSize` of 1400, less 16 bytes of margin. */
@@ -88,18 +88,18 @@ const DEFAULT_PACKET_BYTES = 1384;
 /** @throws HearsayError `ERR_OPTION`, `ERR_META_TOO_LARGE` */
 export function makeParts(
   init: MembershipInit,
-  numbers: Numbers,
+  sequence: ProbeSequence,
   /** An ack has come over a stream. */
   acked: (seq: ProbeSeq) => void,
 ): MadeParts {
   const config = resolveMembershipConfig(init.config);
   const members = makeMembers(init, config);
   const { table, local, forgotten, gone, lost, history } = members;
-  const judges = makeJudges(init, config, members, numbers);
-  const { suspicions, transitions, takeovers, aliveClaims, deathClaims } = judges;
-  const probes = makeProbes(init, config, members, numbers);
-  const { health, ways, prober, relay, pings, pathTrials, tcpPinger, udpWatch } = probes;
-  const exchanging = makeExchanging(init, config, members, ways, numbers);
+  const handlers = makeClaimHandlers(init, config, members, sequence);
+  const { suspicions, transitions, takeovers, aliveClaims, deathClaims } = handlers;
+  const probes = makeProbes(init, config, members, sequence);
+  const { health, reachability, prober, relay, pings, pathTrials, tcpPinger, udpWatch } = probes;
+  const exchanging = makeExchanging(init, config, members, reachability, sequence);
   const { pushPull, joins, healer } = exchanging;
 
   // The fields are listed, here and below, because V8 makes a slow dictionary of an object that is
@@ -109,12 +109,12 @@ export function makeParts(
     call,
     table,
     local,
-    ways,
+    reachability,
     udpWatch,
     tcpPinger,
     prober,
     pathTrials,
-    nextSeq: () => numbers.nextSeq(),
+    nextSeq: () => sequence.nextSeq(),
     acked,
     unreachable: (target, round) => {
       deathClaims.handleUnreachable(target, round, call.now, news);
@@ -125,7 +125,7 @@ export function makeParts(
     table,
     local,
     health,
-    ways,
+    reachability,
     udpWatch,
     pingSender,
     aliveClaims,
@@ -217,16 +217,16 @@ function makeMembers(init: MembershipInit, config: MembershipConfig): Members {
   return { table, local, forgotten, gone, lost, history };
 }
 
-function makeJudges(
+function makeClaimHandlers(
   init: MembershipInit,
   config: MembershipConfig,
   members: Members,
-  numbers: Numbers,
-): Judges {
+  sequence: ProbeSequence,
+): ClaimHandlers {
   const { peers, allows, admit, admitMerge, cluster } = init;
   const suspicions = new Suspicions(config);
   const transitions = new Transitions({ ...members, suspicions, peers });
-  const takeovers = new Takeovers(config, numbers);
+  const takeovers = new Takeovers(config, sequence);
   const needs = {
     ...members,
     peers,
@@ -247,46 +247,49 @@ function makeProbes(
   init: MembershipInit,
   config: MembershipConfig,
   { table, local }: Members,
-  numbers: Numbers,
+  sequence: ProbeSequence,
 ): Probes {
   const health = new LocalHealth(config.awarenessMaxMultiplier);
-  const ways = new Ways(init.peers, local);
-  const nextSeq = (): ProbeSeq => numbers.nextSeq();
+  const reachability = new Reachability(init.peers, local);
+  const nextSeq = (): ProbeSeq => sequence.nextSeq();
   const prober = new Prober(config, {
     health,
     nextTarget: (at, rng) => table.nextTarget(at, rng),
     relays: (target, count, rng) => {
       const chosen = table.relays(target, count, rng);
-      return ways.streamsOnly ? chosen.filter((one) => ways.carryPackets(one)) : chosen;
+      return reachability.streamsOnly
+        ? chosen.filter((one) => reachability.getsPackets(one))
+        : chosen;
     },
     nextSeq,
   });
   const pathTrials = new PathTrials(config, {
     living: () => table.living,
     member: (other) => table.get(other),
-    areStreamsOnly: (member) => ways.areStreamsOnly(member),
+    areStreamsOnly: (member) => reachability.areStreamsOnly(member),
     nextSeq,
   });
-  const relay = new Relay(config, numbers);
-  const pings = new Pings(config, numbers);
+  const relay = new Relay(config, sequence);
+  const pings = new Pings(config, sequence);
   const tcpPinger = new TcpPinger();
   const udpWatch = new UdpWatch();
-  return { health, ways, prober, relay, pings, pathTrials, tcpPinger, udpWatch };
+  return { health, reachability, prober, relay, pings, pathTrials, tcpPinger, udpWatch };
 }
 
 function makeExchanging(
   init: MembershipInit,
   config: MembershipConfig,
   { table, local, lost }: Members,
-  ways: Ways,
-  numbers: Numbers,
+  reachability: Reachability,
+  sequence: ProbeSequence,
 ): Exchanging {
   const { name, versions } = local.member;
   const pushPull = new PushPull(config, {
     name,
     limits: config,
     living: () => table.living,
-    isOnlyWay: () => ways.streamsOnly && table.all().some((one) => !ways.carryPackets(one)),
+    isOnlyWay: () =>
+      reachability.streamsOnly && table.all().some((one) => !reachability.getsPackets(one)),
     exchangeTarget: (rng) => table.exchangeTarget(rng)?.address,
     openState: (join) => {
       const members = [...table.all()];
@@ -311,7 +314,7 @@ function makeExchanging(
     hasSeeds: init.hasSeeds ?? false,
     alive: () => table.size,
     isAliveAt: (at) => table.at(at)?.state === "alive",
-    nextSeq: () => numbers.nextSeq(),
+    nextSeq: () => sequence.nextSeq(),
   });
   return { pushPull, joins: new Joins(config), healer };
 }

@@ -35,7 +35,7 @@ import type {
   TenantInput,
   TenantWire,
 } from "../kernel/index.ts";
-import { ADDRESSED, ADDRESSEE, markOf } from "./addressee.ts";
+import { ADDRESSED, ADDRESSEE, nameHash } from "./addressee.ts";
 import type { Addressee } from "./addressee.ts";
 import type { Conflict } from "./claims/alive-claims.ts";
 import type { CurrentCall } from "./current-call.ts";
@@ -50,7 +50,7 @@ import { makeParts } from "./membership-parts.ts";
 import type { MadeParts } from "./membership-parts.ts";
 import { earliestOf, handleTimeouts } from "./part-timers.ts";
 import type { PathTrials } from "./probing/path-trials.ts";
-import { NOBODYS_SEQ } from "./probing/ping-sender.ts";
+import { UNUSED_SEQ } from "./probing/ping-sender.ts";
 import type { PingSender } from "./probing/ping-sender.ts";
 import type { Prober } from "./probing/prober.ts";
 import type { Responder } from "./probing/responder.ts";
@@ -90,7 +90,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
   };
   readonly #peers: Peers;
   readonly #ownName: string;
-  readonly #ownMark: number;
+  readonly #ownNameHash: number;
   readonly #parts: MadeParts;
   // The fast path has its parts in fields, which saves a lookup.
   readonly #call: CurrentCall;
@@ -108,11 +108,11 @@ export class Membership implements Tenant<Read, MembershipCommand> {
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_META_TOO_LARGE` */
   constructor(init: MembershipInit) {
-    const numbers = { nextSeq: () => this.#nextSeq() };
-    const parts = makeParts(init, numbers, (seq) => this.#handleAck(seq, undefined));
+    const sequence = { nextSeq: () => this.#nextSeq() };
+    const parts = makeParts(init, sequence, (seq) => this.#handleAck(seq, undefined));
     this.#peers = init.peers;
     this.#ownName = init.name;
-    this.#ownMark = markOf(init.name);
+    this.#ownNameHash = nameHash(init.name);
     this.#parts = parts;
     this.#call = parts.call;
     this.#table = parts.table;
@@ -246,20 +246,20 @@ export class Membership implements Tenant<Read, MembershipCommand> {
 
   isForAnother(message: Read): boolean {
     if (message.type === "ping") return message.node !== "" && message.node !== this.#ownName;
-    return message.type === "addressee" && message.to !== this.#ownMark;
+    return message.type === "addressee" && message.to !== this.#ownNameHash;
   }
 
   handle(input: Input, now: Instant, rng: Rng, effects: TenantEffects<MembershipMessage>): void {
     this.#call.begin(now, rng, effects);
     const wasLate = this.#selfDistrust.handleInput(this.deadline, now, effects);
     if (this.#pathTrials.size > 0) this.#listen(input);
-    if (!wasLate && this.#handleAtRest(input, now, rng)) {
+    if (!wasLate && this.#handleFastPath(input, now, rng)) {
       this.deadline = earlier(this.#othersDeadline, this.#prober.deadline);
       return;
     }
     const { commands, healer, local } = this.#parts;
     this.#dispatch(input, now, rng, effects);
-    if (this.#call.hasToldOfSelf) commands.handleSpent(local.member.name);
+    if (this.#call.hasSentOwnClaim) commands.handleSpent(local.member.name);
     commands.settle(now);
     healer.reconsider(now, rng);
     this.#releaseForgotten(now);
@@ -281,7 +281,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
    * Handles the inputs of an idle node: an ack to its probe, a ping, the next probe. Returns
    * whether nothing is left to do.
    */
-  #handleAtRest(input: Input, now: Instant, rng: Rng): boolean {
+  #handleFastPath(input: Input, now: Instant, rng: Rng): boolean {
     const isEarly = now < this.#othersDeadline;
     if (input.type === "timeout") {
       if (!isEarly || !this.#prober.isIdle) return false;
@@ -301,7 +301,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
   /** Reports datagrams to the running path trials. */
   #listen(input: Input): void {
     if (input.type !== "message" || input.carrier !== "datagram") return;
-    this.#pathTrials.hear(input.peer, this.#pingSender);
+    this.#pathTrials.handleDatagram(input.peer, this.#pingSender);
   }
 
   #dispatch(input: Input, now: Instant, rng: Rng, effects: TenantEffects<MembershipMessage>): void {
@@ -350,7 +350,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     gossiper.start(now, rng);
     pushPull.start(now, rng);
     healer.start(now, rng);
-    transitions.introduceSelf(now, news);
+    transitions.announceSelf(now, news);
   }
 
   #handleMessage(message: Read, from: Address, peer: PeerId, now: Instant, rng: Rng): void {
@@ -363,10 +363,10 @@ export class Membership implements Tenant<Read, MembershipCommand> {
       case "ack":
         return this.#handleAck(message.seq, message.payload);
       case "suspect":
-        if (this.#isTakenBack(message)) return news.remind(from);
+        if (this.#isRefuted(message)) return news.resendRefutation(from);
         return deathClaims.handleSuspect(message, gossipFrom(from), now, news);
       case "dead":
-        if (this.#isTakenBack(message)) return news.remind(from);
+        if (this.#isRefuted(message)) return news.resendRefutation(from);
         return deathClaims.handleDead(message, gossipFrom(from), now, news);
       case "indirectPing":
         return this.#responder.handleIndirectPing(message, from);
@@ -391,7 +391,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     if (pings.handleAck(seq, payload, now, pingSender)) return;
     if (udpWatch.handleAck(seq, now, pingSender)) return;
     if (this.#pathTrials.handleAck(seq, now, pingSender)) return;
-    if (seq !== NOBODYS_SEQ) effects.drop("lateAck");
+    if (seq !== UNUSED_SEQ) effects.drop("lateAck");
   }
 
   /** Pings a member, because it fills its ack with queued gossip. */
@@ -403,7 +403,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
   }
 
   /** Whether this is an accusation that this node has already refuted. */
-  #isTakenBack({ node, incarnation }: Suspect | Dead): boolean {
+  #isRefuted({ node, incarnation }: Suspect | Dead): boolean {
     const { member, isLeaving } = this.#parts.local;
     return node === member.name && incarnation < member.incarnation && !isLeaving;
   }

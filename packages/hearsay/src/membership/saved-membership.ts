@@ -15,7 +15,7 @@ import type { Commands, SavedCommands } from "./commands.ts";
 import type { Healer, SavedHealer } from "./exchange/healer.ts";
 import type { Joins, SavedJoins } from "./exchange/joins.ts";
 import type { PushPull, SavedPushPull } from "./exchange/push-pull.ts";
-import type { Epitaph, Forgotten } from "./members/forgotten.ts";
+import type { Tombstone, Forgotten } from "./members/forgotten.ts";
 import type { GoneMembers } from "./members/gone-members.ts";
 import type { History, HistoryEntry } from "./members/history.ts";
 import type { LocalMember } from "./members/local-member.ts";
@@ -64,7 +64,7 @@ export interface SavedParts {
   readonly isLeaving: boolean;
   readonly hasAsked: boolean;
   readonly suspicions: SavedSuspicions;
-  readonly forgotten: ReadonlyMap<string, Epitaph>;
+  readonly forgotten: ReadonlyMap<string, Tombstone>;
   readonly gone: ReturnType<GoneMembers["save"]>;
   readonly lost: SavedLostMembers;
   readonly history: ReadonlyMap<string, readonly HistoryEntry[]>;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import {
-  areSound,
+  areValidVersions,
   incompatibleNode,
   knowsChecksums,
   OWN_VERSIONS,
@@ -23,7 +23,7 @@ test.each([
   [[1, 5, 2], false],
   [[], false],
 ])("%j is sound: %j", (bytes, sound) => {
-  expect(areSound(versions(...bytes))).toBe(sound);
+  expect(areValidVersions(versions(...bytes))).toBe(sound);
 });
 
 describe("a merge is refused", () => {

@@ -63,8 +63,8 @@ export function ownVersions(
 }
 
 /** The index of each version in the vector. */
-const LEAST = 0;
-const MOST = 1;
+const MIN = 0;
+const MAX = 1;
 const CURRENT = 2;
 /** Offset of the application's versions. */
 const APPLICATION = 3;
@@ -78,9 +78,9 @@ const KNOWS_CHECKSUMS = 5;
  * Whether a member with these versions can be accepted. With a missing vector, or one of zeros,
  * every peer that learns of the member would refuse all further state exchanges.
  */
-export function areSound(versions: Uint8Array): boolean {
-  const least = versions[LEAST];
-  const most = versions[MOST];
+export function areValidVersions(versions: Uint8Array): boolean {
+  const least = versions[MIN];
+  const most = versions[MAX];
   if (least === undefined || most === undefined || versions.length !== VERSION_BYTES) return false;
   return least > 0 && most > 0 && least <= most;
 }
@@ -92,17 +92,17 @@ export function sharedVersions(versions: Uint8Array): Uint8Array {
 
 /** Whether a member with these versions answers pings on streams. */
 export function knowsTcpPings(versions: Uint8Array): boolean {
-  return (versions[MOST] ?? 0) >= KNOWS_TCP_PINGS;
+  return (versions[MAX] ?? 0) >= KNOWS_TCP_PINGS;
 }
 
 /** Whether a relay with these versions sends nacks. */
 export function knowsNacks(versions: Uint8Array): boolean {
-  return (versions[MOST] ?? 0) >= KNOWS_NACKS;
+  return (versions[MAX] ?? 0) >= KNOWS_NACKS;
 }
 
 /** Whether packets to a peer with these versions may carry a checksum. */
 export function knowsChecksums(versions: Uint8Array): boolean {
-  return (versions[MOST] ?? 0) >= KNOWS_CHECKSUMS;
+  return (versions[MAX] ?? 0) >= KNOWS_CHECKSUMS;
 }
 
 /** What the check of versions needs to know of a node. */
@@ -122,8 +122,8 @@ export function incompatibleNode(nodes: readonly VersionedMember[]): string | un
     let most = 0xff;
     for (const { isAlive, versions } of nodes) {
       if (!isAlive || versions.length === 0) continue;
-      least = Math.max(least, versions[first + LEAST] ?? 0);
-      most = Math.min(most, versions[first + MOST] ?? 0);
+      least = Math.max(least, versions[first + MIN] ?? 0);
+      most = Math.min(most, versions[first + MAX] ?? 0);
     }
     for (const { name, versions } of nodes) {
       const current = versions[first + CURRENT] ?? 0;

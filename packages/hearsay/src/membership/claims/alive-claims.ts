@@ -24,10 +24,10 @@ import { equalBytes } from "../members/member.ts";
 import type { Member } from "../members/member.ts";
 import type { MemberTable } from "../members/member-table.ts";
 import { clusterIn } from "../tags.ts";
-import { areSound } from "../versions.ts";
+import { areValidVersions } from "../versions.ts";
 import type { Alive, Suspect } from "../wire.ts";
 import type { Takeover, Takeovers, TakeoversEffects } from "./takeovers.ts";
-import type { Teller, Transitions, TransitionsEffects } from "./transitions.ts";
+import type { ClaimSource, Transitions, TransitionsEffects } from "./transitions.ts";
 
 export type AliveClaimsConfig = Pick<
   MembershipConfig,
@@ -51,7 +51,7 @@ export interface AliveClaimsNeeds {
   readonly local: LocalMember;
   readonly transitions: Transitions;
   readonly forgotten: Forgotten;
-  readonly takeovers: Pick<Takeovers, "examine">;
+  readonly takeovers: Pick<Takeovers, "verify">;
   /** Decides whether a node may be a member. @default yes */
   readonly admit?: MembershipHooks["admit"];
   readonly admitMerge?: MembershipHooks["admitMerge"];
@@ -62,7 +62,7 @@ export interface AliveClaimsNeeds {
 
 export interface AliveClaimsEffects extends TransitionsEffects, Pick<TakeoversEffects, "pingAt"> {
   /** Sends the node at this address the claims about it. */
-  tellAccused(address: Address, claim: Suspect): void;
+  sendToAccused(address: Address, claim: Suspect): void;
 }
 
 /** A second node that uses a member's name. */
@@ -89,7 +89,7 @@ export class AliveClaims {
   readonly #admit: MembershipHooks["admit"];
   readonly #admitMerge: MembershipHooks["admitMerge"];
   readonly #cluster: string | undefined;
-  readonly #takeovers: Pick<Takeovers, "examine">;
+  readonly #takeovers: Pick<Takeovers, "verify">;
   readonly #notices: Throttle;
   readonly #conflicts: Throttle;
   readonly #allows: ((address: Address) => boolean) | undefined;
@@ -112,14 +112,14 @@ export class AliveClaims {
 
   handleAlive(
     claim: Alive,
-    teller: Teller,
+    source: ClaimSource,
     now: Instant,
     rng: Rng,
     effects: AliveClaimsEffects,
   ): void {
     const { member: self, isLeaving } = this.#local;
     if (claim.node === self.name && isLeaving) return;
-    if (!areSound(claim.versions)) return effects.drop("badVersions");
+    if (!areValidVersions(claim.versions)) return effects.drop("badVersions");
     // In a simulator that passes messages as objects, most repeated claims are the same object.
     const member = this.#table.get(claim.node);
     if (member?.said === claim && member !== self && !isGone(member)) return;
@@ -128,19 +128,19 @@ export class AliveClaims {
     // Claims about this node must reach it, so that it can refute them.
     const isAllowed = this.#allows?.(address) ?? true;
     if (!isAllowed && claim.node !== self.name) return effects.drop("notAllowed");
-    if (member === undefined) return this.#welcome(claim, address, teller, now, rng, effects);
+    if (member === undefined) return this.#addMember(claim, address, source, now, rng, effects);
     if (member.address !== address) {
-      return this.#hearOfOtherAddress(member, claim, address, teller, now, effects);
+      return this.#handleOtherAddress(member, claim, address, source, now, effects);
     }
-    if (member === self) return this.#hearOfSelf(claim, teller, now, effects);
+    if (member === self) return this.#handleOwnName(claim, source, now, effects);
     if (claim.incarnation <= member.incarnation) {
-      if (isGone(member)) this.#disbelieve(claim, address, member.incarnation, now, effects);
+      if (isGone(member)) this.#answerStaleClaim(claim, address, member.incarnation, now, effects);
       return;
     }
     const refusal = this.#refusalOf(claim, address);
     if (refusal !== undefined) return effects.drop(refusal);
-    const reason = this.#transitions.heardFrom(teller);
-    this.#transitions.renew(member, claim, teller, reason, now, effects);
+    const reason = this.#transitions.aliveReason(source);
+    this.#transitions.renew(member, claim, source, reason, now, effects);
   }
 
   /**
@@ -150,13 +150,13 @@ export class AliveClaims {
    */
   hearOfEarlierRun(
     incarnation: Incarnation,
-    teller: Teller,
+    source: ClaimSource,
     now: Instant,
     effects: AliveClaimsEffects,
   ): void {
     const { member: self, isLeaving } = this.#local;
     if (isLeaving || incarnation < self.incarnation) return;
-    this.#transitions.refute("alive", incarnation, undefined, teller, now, effects);
+    this.#transitions.refute("alive", incarnation, undefined, source, now, effects);
   }
 
   /** The conflicts of about the last `conflictIntervalMs`. */
@@ -187,32 +187,32 @@ export class AliveClaims {
   /**
    * A takeover was verified. `answered`: a node with this name has answered at the pinged address.
    */
-  handleExamined(
+  handleVerified(
     takeover: Takeover,
     answered: boolean,
     now: Instant,
     effects: AliveClaimsEffects,
   ): void {
-    const { claim, claimed, asked, teller } = takeover;
+    const { claim, claimed, asked, source } = takeover;
     const member = this.#table.get(claim.node);
     if (member === undefined) return;
-    if (answered) return this.#reportConflict(member, claimed, teller, now, effects);
+    if (answered) return this.#reportConflict(member, claimed, source, now, effects);
     if (member === this.#local.member) {
       // The claim is about an earlier run of this node, from before its clock was set back.
       if (claim.incarnation >= member.incarnation && !this.#local.isLeaving) {
         const was = claim.incarnation;
-        this.#transitions.refute("alive", was, undefined, teller, now, effects);
+        this.#transitions.refute("alive", was, undefined, source, now, effects);
       }
       return;
     }
     if (member.address !== asked || claim.incarnation <= member.incarnation) return;
-    this.#transitions.move(member, claim, claimed, teller, now, effects);
+    this.#transitions.move(member, claim, claimed, source, now, effects);
   }
 
-  #welcome(
+  #addMember(
     claim: Alive,
     address: Address,
-    teller: Teller,
+    source: ClaimSource,
     now: Instant,
     rng: Rng,
     effects: AliveClaimsEffects,
@@ -225,14 +225,14 @@ export class AliveClaims {
     const last = this.#forgotten.incarnationOf(name, now);
     if (last !== undefined && claim.incarnation <= last) {
       effects.drop("forgotten");
-      return this.#disbelieve(claim, address, last, now, effects);
+      return this.#answerStaleClaim(claim, address, last, now, effects);
     }
     if (this.#table.isFull) return effects.drop("tooManyMembers");
     const refusal = this.#refusalOf(claim, address);
     if (refusal !== undefined) return effects.drop(refusal);
-    if (!this.#admitsFrom(claim, address, teller)) return effects.drop("mergeVetoed");
-    this.#forgotten.recall(name);
-    this.#transitions.join(claim, address, teller, now, rng, effects);
+    if (!this.#admitsFrom(claim, address, source)) return effects.drop("mergeVetoed");
+    this.#forgotten.remove(name);
+    this.#transitions.join(claim, address, source, now, rng, effects);
   }
 
   /**
@@ -240,7 +240,7 @@ export class AliveClaims {
    * node: memberlist's start at 1. That node gets a suspicion, so that it refutes with a higher
    * incarnation.
    */
-  #disbelieve(
+  #answerStaleClaim(
     { node }: Alive,
     address: Address,
     last: Incarnation,
@@ -248,7 +248,7 @@ export class AliveClaims {
     effects: AliveClaimsEffects,
   ): void {
     if (!this.#notices.passes(node, now)) return;
-    effects.tellAccused(address, this.#local.suspicionOf(node, last));
+    effects.sendToAccused(address, this.#local.suspicionOf(node, last));
   }
 
   /** The drop reason, if this node may not be a member. */
@@ -263,7 +263,7 @@ export class AliveClaims {
    * Applies `admitMerge` when a non-member gossips about an unknown member: clusters can merge that
    * way, too.
    */
-  #admitsFrom(claim: Alive, address: Address, { via, address: from }: Teller): boolean {
+  #admitsFrom(claim: Alive, address: Address, { via, address: from }: ClaimSource): boolean {
     if (this.#admitMerge === undefined || via === "pushPull") return true;
     if (this.#table.at(from) !== undefined) return true;
     return this.#admitMerge([candidateOf({ ...claim, name: claim.node }, address)], from);
@@ -285,33 +285,33 @@ export class AliveClaims {
    * A claim with an old incarnation proves nothing: gossip has a moved member's old address for a
    * while. A higher incarnation means a restart elsewhere or a name conflict, and is verified.
    */
-  #hearOfOtherAddress(
+  #handleOtherAddress(
     member: Member,
     claim: Alive,
     claimed: Address,
-    teller: Teller,
+    source: ClaimSource,
     now: Instant,
     effects: AliveClaimsEffects,
   ): void {
     if (member === this.#local.member) {
-      return this.#takeovers.examine({ claim, claimed, asked: claimed, teller }, now, effects);
+      return this.#takeovers.verify({ claim, claimed, asked: claimed, source }, now, effects);
     }
     const isNews = claim.incarnation > member.incarnation;
     const refusal = isNews ? this.#refusalOf(claim, claimed) : undefined;
     if (refusal !== undefined) return effects.drop(refusal);
     if (this.#mayMove(member, claim, now)) {
-      return this.#transitions.move(member, claim, claimed, teller, now, effects);
+      return this.#transitions.move(member, claim, claimed, source, now, effects);
     }
     if (claim.incarnation > member.incarnation) {
       const asked = member.address;
-      return this.#takeovers.examine({ claim, claimed, asked, teller }, now, effects);
+      return this.#takeovers.verify({ claim, claimed, asked, source }, now, effects);
     }
     if (isGone(member)) {
-      return this.#disbelieve(claim, claimed, member.incarnation, now, effects);
+      return this.#answerStaleClaim(claim, claimed, member.incarnation, now, effects);
     }
     effects.drop("nameConflict");
     if (claim.incarnation === member.incarnation) {
-      this.#reportConflict(member, claimed, teller, now, effects);
+      this.#reportConflict(member, claimed, source, now, effects);
     }
   }
 
@@ -319,15 +319,20 @@ export class AliveClaims {
   #reportConflict(
     member: Member,
     claimed: Address,
-    teller: Teller,
+    source: ClaimSource,
     now: Instant,
     effects: AliveClaimsEffects,
   ): void {
     if (!this.#conflicts.passes(`${member.name} ${claimed}`, now)) return;
-    this.#transitions.conflict(member, claimed, teller, now, effects);
+    this.#transitions.conflict(member, claimed, source, now, effects);
   }
 
-  #hearOfSelf(claim: Alive, teller: Teller, now: Instant, effects: AliveClaimsEffects): void {
+  #handleOwnName(
+    claim: Alive,
+    source: ClaimSource,
+    now: Instant,
+    effects: AliveClaimsEffects,
+  ): void {
     const self = this.#local.member;
     if (claim.incarnation < self.incarnation) return;
     const isOurs =
@@ -335,7 +340,7 @@ export class AliveClaims {
       equalBytes(claim.meta, self.meta) &&
       equalBytes(claim.versions, self.versions);
     if (isOurs) return;
-    this.#transitions.refute("alive", claim.incarnation, undefined, teller, now, effects);
+    this.#transitions.refute("alive", claim.incarnation, undefined, source, now, effects);
   }
 }
 

@@ -569,7 +569,7 @@ describe("our own news", () => {
 
   test("a node introduces itself", () => {
     const scene = new ClaimsScene("");
-    expect(scene.act((_, transitions) => transitions.introduceSelf(scene.now, scene))).toEqual([
+    expect(scene.act((_, transitions) => transitions.announceSelf(scene.now, scene))).toEqual([
       "spread alive a@10 at 10.0.0.1:7946",
       "event join a (started)",
     ]);

@@ -27,7 +27,7 @@ import type { MemberTable } from "../members/member-table.ts";
 import type { ProbeRound } from "../probing/prober.ts";
 import type { Dead, Suspect } from "../wire.ts";
 import type { Suspicion, Suspicions } from "./suspicion.ts";
-import type { Teller, Transitions, TransitionsEffects } from "./transitions.ts";
+import type { ClaimSource, Transitions, TransitionsEffects } from "./transitions.ts";
 
 export interface DeathClaimsNeeds {
   readonly table: MemberTable;
@@ -68,7 +68,7 @@ export class DeathClaims {
     effects: TransitionsEffects,
   ): void {
     const claim = this.#local.suspicionOf(target.name, round.incarnation);
-    if (this.#accusable(claim, now, effects) !== target) return;
+    if (this.#memberToSuspect(claim, now, effects) !== target) return;
     const { incarnation: _, ...facts } = round;
     const relays = round.relays.map((relay) => relay.name);
     const reason = { type: "probeFailed", ...facts, relays } as const;
@@ -76,13 +76,18 @@ export class DeathClaims {
   }
 
   /** Another member suspects it. */
-  handleSuspect(claim: Suspect, teller: Teller, now: Instant, effects: TransitionsEffects): void {
+  handleSuspect(
+    claim: Suspect,
+    source: ClaimSource,
+    now: Instant,
+    effects: TransitionsEffects,
+  ): void {
     const { node, incarnation, from: by } = claim;
     const isUs = node === this.#local.member.name;
-    if (isUs) return this.#hearAccusation("suspect", incarnation, by, teller, now, effects);
-    const member = this.#accusable(claim, now, effects);
+    if (isUs) return this.#refuteAccusation("suspect", incarnation, by, source, now, effects);
+    const member = this.#memberToSuspect(claim, now, effects);
     if (member === undefined) return;
-    const from = this.#transitions.informant(teller);
+    const from = this.#transitions.informant(source);
     const reason = { type: "accused", by, from } as const;
     this.#transitions.suspect(member, claim, reason, now, effects);
   }
@@ -94,17 +99,17 @@ export class DeathClaims {
   handleRumour(
     claim: Pick<Suspect, "node" | "incarnation">,
     state: "suspect" | "dead",
-    teller: Teller,
+    source: ClaimSource,
     now: Instant,
     effects: TransitionsEffects,
   ): void {
     const { node, incarnation } = claim;
     const isUs = node === this.#local.member.name;
-    if (isUs) return this.#hearAccusation(state, incarnation, undefined, teller, now, effects);
+    if (isUs) return this.#refuteAccusation(state, incarnation, undefined, source, now, effects);
     const own = this.#local.suspicionOf(node, incarnation);
-    const member = this.#accusable(own, now, effects);
+    const member = this.#memberToSuspect(own, now, effects);
     if (member === undefined) return;
-    const from = this.#transitions.informant(teller);
+    const from = this.#transitions.informant(source);
     const reason = { type: "toldByState", state, from } as const;
     this.#transitions.suspect(member, own, reason, now, effects);
   }
@@ -125,18 +130,18 @@ export class DeathClaims {
   }
 
   /** Another member has declared it dead, or it says itself that it leaves. */
-  handleDead(claim: Dead, teller: Teller, now: Instant, effects: TransitionsEffects): void {
+  handleDead(claim: Dead, source: ClaimSource, now: Instant, effects: TransitionsEffects): void {
     const { node, incarnation, from: by } = claim;
     const isUs = node === this.#local.member.name;
-    if (isUs) return this.#hearAccusation("dead", incarnation, by, teller, now, effects);
+    if (isUs) return this.#refuteAccusation("dead", incarnation, by, source, now, effects);
     const member = this.#table.get(node);
-    if (member === undefined) return this.#hearFarewell(claim, teller, now, effects);
+    if (member === undefined) return this.#handleUnknownLeave(claim, source, now, effects);
     if (incarnation < member.incarnation || member.state === "left") return;
     // A dead member that is now reported to have left, by itself or by an operator, counts as left,
     // and the node no longer tries to reach it.
     if (member.state === "dead" && node !== by) return;
     const transitions = this.#transitions;
-    const from = transitions.informant(teller);
+    const from = transitions.informant(source);
     if (node === by) {
       return transitions.depart(member, claim, { type: "left", from }, now, effects);
     }
@@ -148,7 +153,7 @@ export class DeathClaims {
    * The member that this claim makes suspect. For one that is already suspect, the claim is a
    * confirmation.
    */
-  #accusable(claim: Suspect, now: Instant, effects: TransitionsEffects): Member | undefined {
+  #memberToSuspect(claim: Suspect, now: Instant, effects: TransitionsEffects): Member | undefined {
     const member = this.#table.get(claim.node);
     if (member === undefined || claim.incarnation < member.incarnation) return undefined;
     if (this.#suspicions.has(member)) {
@@ -159,30 +164,35 @@ export class DeathClaims {
   }
 
   /** A claim that this node is suspect or dead. While it leaves, it does not refute. */
-  #hearAccusation(
+  #refuteAccusation(
     claim: "suspect" | "dead",
     was: Incarnation,
     by: string | undefined,
-    teller: Teller,
+    source: ClaimSource,
     now: Instant,
     effects: TransitionsEffects,
   ): void {
     if (this.#local.isLeaving || was < this.#local.member.incarnation) return;
-    this.#transitions.refute(claim, was, by, teller, now, effects);
+    this.#transitions.refute(claim, was, by, source, now, effects);
   }
 
   /**
    * A node that is not in the table has left. This node stops trying to reach it, and keeps a
    * tombstone, so that a late claim of its join does not add it.
    */
-  #hearFarewell(claim: Dead, teller: Teller, now: Instant, effects: TransitionsEffects): void {
+  #handleUnknownLeave(
+    claim: Dead,
+    source: ClaimSource,
+    now: Instant,
+    effects: TransitionsEffects,
+  ): void {
     const { node, from, incarnation } = claim;
     if (node !== from || utf8Size(node) > this.#maxNameBytes) return;
     const lost = this.#lost.get(node);
     const last = lost === undefined ? this.#forgotten.incarnationOf(node, now) : undefined;
     if (incarnation < (lost?.incarnation ?? 0) || incarnation <= (last ?? -1)) return;
     this.#lost.remove(node);
-    const reason = { type: "left", from: this.#transitions.informant(teller) } as const;
+    const reason = { type: "left", from: this.#transitions.informant(source) } as const;
     this.#gone.depart(node, incarnation, reason, now);
     if (this.#forgotten.remember(node, incarnation, now)) effects.drop("forgottenGivenUp");
     if (lost !== undefined) effects.spread(claim);

@@ -19,7 +19,7 @@ import type { MemberTable } from "../members/member-table.ts";
 import type { LocalHealth } from "../probing/local-health.ts";
 import type { PingSender } from "../probing/ping-sender.ts";
 import type { UdpWatch } from "../probing/udp-watch.ts";
-import type { Ways } from "../probing/ways.ts";
+import type { Reachability } from "../probing/reachability.ts";
 import type { Alive, Dead, Suspect } from "../wire.ts";
 import type { AliveClaims, AliveClaimsEffects } from "./alive-claims.ts";
 import type { DeathClaims } from "./death-claims.ts";
@@ -37,7 +37,7 @@ export interface NewsSenderNeeds {
   readonly table: MemberTable;
   readonly local: LocalMember;
   readonly health: LocalHealth;
-  readonly ways: Ways;
+  readonly reachability: Reachability;
   readonly udpWatch: UdpWatch;
   readonly pingSender: Pick<PingSender, "lastCall" | "pingAt">;
   readonly aliveClaims: AliveClaims;
@@ -78,7 +78,7 @@ export class NewsSender
         local.suspicionOf(target.name, target.incarnation),
       );
     }
-    if (!this.#needs.ways.carryPackets(target)) this.#needs.hastenExchange(target.address);
+    if (!this.#needs.reachability.getsPackets(target)) this.#needs.hastenExchange(target.address);
     this.#call.effects.gossip(target.peer);
   }
 
@@ -110,13 +110,13 @@ export class NewsSender
    * Sends the refutation again to a member that repeats a refuted accusation. Non-members get no
    * answer, because source addresses can be forged.
    */
-  remind(from: Address): void {
+  resendRefutation(from: Address): void {
     const accuser = this.#needs.table.at(from);
     if (!this.#config.lastCall || accuser === undefined) return;
     this.#call.effects.send(accuser.peer, this.#needs.local.member.said);
   }
 
-  tellAccused(address: Address, claim: Suspect): void {
+  sendToAccused(address: Address, claim: Suspect): void {
     this.#call.effects.sendTo(address, claim);
   }
 
@@ -132,8 +132,8 @@ export class NewsSender
     this.#needs.deathClaims.handleExpired(member, suspicion, this.#call.now, this);
   }
 
-  examined(takeover: Takeover, answered: boolean): void {
-    this.#needs.aliveClaims.handleExamined(takeover, answered, this.#call.now, this);
+  verified(takeover: Takeover, answered: boolean): void {
+    this.#needs.aliveClaims.handleVerified(takeover, answered, this.#call.now, this);
   }
 
   /** A refutation is a sign that this node is slow, so its local health score rises. */
@@ -169,6 +169,6 @@ export class NewsSender
         this.#call.effects.send(member.peer, claim);
       }
     }
-    if (claim.node === self) this.#call.hasToldOfSelf = true;
+    if (claim.node === self) this.#call.hasSentOwnClaim = true;
   }
 }

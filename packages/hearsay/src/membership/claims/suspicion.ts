@@ -117,13 +117,13 @@ export class Suspicions {
     const { suspicion, suspicionMult, suspicionMaxTimeoutMult, probeIntervalMs } = this.#config;
     const confirmationsNeeded = this.#confirmationsNeeded(living);
     // Without suspicion, a member that does not answer has no time to refute: SWIM without §4.2.
-    const least = suspicion ? suspicionTimeout(suspicionMult, living, probeIntervalMs) : 0;
-    const longest = confirmationsNeeded > 0 ? least * suspicionMaxTimeoutMult : least;
+    const minMs = suspicion ? suspicionTimeout(suspicionMult, living, probeIntervalMs) : 0;
+    const maxMs = confirmationsNeeded > 0 ? minMs * suspicionMaxTimeoutMult : minMs;
     this.#running.set(member, {
       startedAt: now,
-      timeoutMs: longest,
-      minTimeoutMs: least,
-      maxTimeoutMs: longest,
+      timeoutMs: maxMs,
+      minTimeoutMs: minMs,
+      maxTimeoutMs: maxMs,
       by,
       confirmedBy: [],
       confirmationsNeeded,

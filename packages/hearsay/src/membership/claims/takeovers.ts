@@ -17,7 +17,7 @@ import { Deadlines, later, Throttle } from "../../kernel/index.ts";
 import type { Address, Instant, ProbeSeq } from "../../kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { Alive } from "../wire.ts";
-import type { Teller } from "./transitions.ts";
+import type { ClaimSource } from "./transitions.ts";
 
 export type TakeoversConfig = Pick<MembershipConfig, "probeTimeoutMs" | "probeIntervalMs">;
 
@@ -43,16 +43,16 @@ export interface Takeover {
   readonly claimed: Address;
   /** The address that is pinged. */
   readonly asked: Address;
-  readonly teller: Teller;
+  readonly source: ClaimSource;
 }
 
-interface Examination extends Takeover {
+interface Verification extends Takeover {
   readonly seq: ProbeSeq;
   pingsLeft: number;
 }
 
 export interface SavedTakeovers {
-  readonly examinations: readonly Examination[];
+  readonly verifications: readonly Verification[];
   readonly deadlines: readonly (readonly [seq: ProbeSeq, at: Instant])[];
   readonly begun: ReadonlyMap<string, Instant>;
 }
@@ -61,21 +61,21 @@ export interface TakeoversEffects {
   /** A ping to the node at the address, which answers only if it has that name. */
   pingAt(address: Address, name: string, seq: ProbeSeq): void;
   /** The result: whether a node with this name has answered. */
-  examined(takeover: Takeover, answered: boolean): void;
+  verified(takeover: Takeover, answered: boolean): void;
   drop(reason: string): void;
 }
 
 export class Takeovers {
   readonly #config: TakeoversConfig;
   readonly #nextSeq: () => ProbeSeq;
-  readonly #bySeq = new Map<ProbeSeq, Examination>();
+  readonly #bySeq = new Map<ProbeSeq, Verification>();
   readonly #seqByName = new Map<string, ProbeSeq>();
   readonly #deadlines = new Deadlines<ProbeSeq>();
   readonly #begun: Throttle;
 
-  constructor(config: TakeoversConfig, numbers: { nextSeq(): ProbeSeq }) {
+  constructor(config: TakeoversConfig, sequence: { nextSeq(): ProbeSeq }) {
     this.#config = config;
-    this.#nextSeq = () => numbers.nextSeq();
+    this.#nextSeq = () => sequence.nextSeq();
     this.#begun = new Throttle(QUIET_INTERVALS * config.probeIntervalMs, MAX_TAKEOVERS);
   }
 
@@ -87,23 +87,23 @@ export class Takeovers {
   /**
    * Starts a verification, unless one for this claim is running or was recent. `verified` follows.
    */
-  examine(takeover: Takeover, now: Instant, effects: Omit<TakeoversEffects, "examined">): void {
+  verify(takeover: Takeover, now: Instant, effects: Omit<TakeoversEffects, "verified">): void {
     const { claim, claimed } = takeover;
     if (this.#seqByName.has(claim.node)) return;
     const isNew = this.#begun.passes(`${claim.node} ${claimed}`, now);
     if (!isNew) return effects.drop("takeoverWaits");
-    const examination = { ...takeover, seq: this.#nextSeq(), pingsLeft: PINGS };
-    this.#bySeq.set(examination.seq, examination);
-    this.#seqByName.set(claim.node, examination.seq);
-    this.#ping(examination, now, effects);
+    const verification = { ...takeover, seq: this.#nextSeq(), pingsLeft: PINGS };
+    this.#bySeq.set(verification.seq, verification);
+    this.#seqByName.set(claim.node, verification.seq);
+    this.#ping(verification, now, effects);
   }
 
   /** Returns whether the ack answers a ping of this part. */
   handleAck(seq: ProbeSeq, effects: TakeoversEffects): boolean {
-    const examination = this.#bySeq.get(seq);
-    if (examination === undefined) return false;
-    this.#end(examination);
-    effects.examined(examination, true);
+    const verification = this.#bySeq.get(seq);
+    if (verification === undefined) return false;
+    this.#end(verification);
+    effects.verified(verification, true);
     return true;
   }
 
@@ -111,11 +111,11 @@ export class Takeovers {
     for (;;) {
       const seq = this.#deadlines.takeDue(now);
       if (seq === undefined) return;
-      const examination = this.#bySeq.get(seq) as Examination;
-      if (examination.pingsLeft > 0) this.#ping(examination, now, effects);
+      const verification = this.#bySeq.get(seq) as Verification;
+      if (verification.pingsLeft > 0) this.#ping(verification, now, effects);
       else {
-        this.#end(examination);
-        effects.examined(examination, false);
+        this.#end(verification);
+        effects.verified(verification, false);
       }
     }
   }
@@ -133,34 +133,34 @@ export class Takeovers {
 
   save(): SavedTakeovers {
     return {
-      examinations: [...this.#bySeq.values()].map(copyOf),
+      verifications: [...this.#bySeq.values()].map(copyOf),
       deadlines: this.#deadlines.entries(),
       begun: this.#begun.save(),
     };
   }
 
-  restore({ examinations, deadlines, begun }: SavedTakeovers): void {
-    for (const examination of examinations) {
-      this.#bySeq.set(examination.seq, { ...examination });
-      this.#seqByName.set(examination.claim.node, examination.seq);
+  restore({ verifications, deadlines, begun }: SavedTakeovers): void {
+    for (const verification of verifications) {
+      this.#bySeq.set(verification.seq, { ...verification });
+      this.#seqByName.set(verification.claim.node, verification.seq);
     }
     for (const [seq, at] of deadlines) this.#deadlines.set(seq, at);
     this.#begun.restore(begun);
   }
 
-  #ping(examination: Examination, now: Instant, effects: Pick<TakeoversEffects, "pingAt">): void {
-    examination.pingsLeft--;
-    this.#deadlines.set(examination.seq, later(now, this.#config.probeTimeoutMs));
-    effects.pingAt(examination.asked, examination.claim.node, examination.seq);
+  #ping(verification: Verification, now: Instant, effects: Pick<TakeoversEffects, "pingAt">): void {
+    verification.pingsLeft--;
+    this.#deadlines.set(verification.seq, later(now, this.#config.probeTimeoutMs));
+    effects.pingAt(verification.asked, verification.claim.node, verification.seq);
   }
 
-  #end({ seq, claim }: Examination): void {
+  #end({ seq, claim }: Verification): void {
     this.#bySeq.delete(seq);
     this.#seqByName.delete(claim.node);
     this.#deadlines.delete(seq);
   }
 }
 
-function copyOf(examination: Examination): Examination {
-  return { ...examination };
+function copyOf(verification: Verification): Verification {
+  return { ...verification };
 }

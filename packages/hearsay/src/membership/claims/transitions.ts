@@ -47,7 +47,7 @@ export interface TransitionsEffects extends Pick<TenantEffects, "notify" | "sign
 }
 
 /** The way and the address by which a claim arrived. */
-export type Teller = Pick<Informant, "via" | "address">;
+export type ClaimSource = Pick<Informant, "via" | "address">;
 
 type Refuting = Extract<Reason, { readonly type: "refuting" }>;
 
@@ -60,7 +60,7 @@ export class Transitions {
   readonly #gone: GoneMembers;
   readonly #history: History;
   #lastInformant: Informant | undefined;
-  #lastHeard: Extract<Reason, { readonly type: "heardAlive" }> | undefined;
+  #lastAliveReason: Extract<Reason, { readonly type: "heardAlive" }> | undefined;
 
   constructor({ table, suspicions, local, peers, lost, gone, history }: TransitionsNeeds) {
     this.#table = table;
@@ -76,19 +76,19 @@ export class Transitions {
   join(
     claim: Alive,
     address: Address,
-    teller: Teller,
+    source: ClaimSource,
     now: Instant,
     rng: Rng,
     effects: TransitionsEffects,
   ): void {
-    const reason = this.heardFrom(teller);
+    const reason = this.aliveReason(source);
     const member = this.#table.add(claim, address, reason, now, rng);
     this.#learnFeatures(member);
     this.#lost.remove(member.name);
     this.#gone.remove(member.name);
     effects.spread(member.said);
     effects.signal({ type: "peerUp", peer: member.peer });
-    this.#tell("join", member, reason, now, effects);
+    this.#emit("join", member, reason, now, effects);
   }
 
   /** The member has restarted or returned at another address. */
@@ -96,36 +96,36 @@ export class Transitions {
     member: Member,
     claim: Alive,
     address: Address,
-    teller: Teller,
+    source: ClaimSource,
     now: Instant,
     effects: TransitionsEffects,
   ): void {
     const previous = member.address;
     // The informant is looked up first: the claim may have come from the address that is now given up.
-    const reason = { type: "moved", previous, from: this.informant(teller) } as const;
+    const reason = { type: "moved", previous, from: this.informant(source) } as const;
     const peer = this.#table.move(member, address);
     effects.signal({ type: "peerDown", peer, reason: "moved" });
     this.#peers.release(peer);
-    this.renew(member, claim, teller, reason, now, effects);
+    this.renew(member, claim, source, reason, now, effects);
   }
 
   /** Accepts the claim of an alive member about itself; `cause` is the reason. */
   renew(
     member: Member,
     claim: Alive,
-    teller: Teller,
+    source: ClaimSource,
     cause: Reason,
     now: Instant,
     effects: TransitionsEffects,
   ): void {
     const { state: previous, incarnation: was } = member;
-    const from = this.informant(teller);
-    const said = this.#table.wordsOf(claim, member.peer);
+    const from = this.informant(source);
+    const said = this.#table.internClaim(claim, member.peer);
     const meta = said.meta ?? NO_META;
     const hasNewTags = !equalBytes(meta, member.meta) && !hasOnlyFormed(member.meta, meta);
     const hasNewChannels = hasNewTags && channelsIn(meta) !== channelsIn(member.meta);
     this.#suspicions.cancel(member);
-    member.say(said);
+    member.setClaim(said);
     this.#learnFeatures(member);
     const refuted = { type: "refuted", was, from } as const;
     const hasMoved = cause.type === "moved";
@@ -136,13 +136,13 @@ export class Transitions {
     effects.spread(said);
     if (previous === "dead" || previous === "left") {
       effects.signal({ type: "peerUp", peer: member.peer });
-      return this.#tell("join", member, reason, now, effects);
+      return this.#emit("join", member, reason, now, effects);
     }
     if (hasMoved) effects.signal({ type: "peerUp", peer: member.peer });
     else if (hasNewChannels) effects.signal({ type: "channelsLearnt", peer: member.peer });
-    if (previous === "suspect") this.#tell("alive", member, reason, now, effects);
-    if (hasMoved && previous === "alive") this.#tell("update", member, reason, now, effects);
-    else if (hasNewTags) this.#tell("update", member, { type: "tagsChanged", from }, now, effects);
+    if (previous === "suspect") this.#emit("alive", member, reason, now, effects);
+    if (hasMoved && previous === "alive") this.#emit("update", member, reason, now, effects);
+    else if (hasNewTags) this.#emit("update", member, { type: "tagsChanged", from }, now, effects);
   }
 
   suspect(
@@ -152,11 +152,11 @@ export class Transitions {
     now: Instant,
     effects: TransitionsEffects,
   ): void {
-    member.date(claim.incarnation);
+    member.setIncarnation(claim.incarnation);
     this.#table.setState(member, "suspect", reason, now);
     this.#suspicions.start(member, claim.from, this.#table.living, now);
     effects.spread(claim);
-    this.#tell("suspect", member, reason, now, effects);
+    this.#emit("suspect", member, reason, now, effects);
   }
 
   fail(
@@ -166,11 +166,11 @@ export class Transitions {
     now: Instant,
     effects: TransitionsEffects,
   ): void {
-    this.#bury(member, "dead", claim, reason, now);
+    this.#markGone(member, "dead", claim, reason, now);
     if (this.#lost.add(member, now)) effects.drop("lostGivenUp");
     effects.spread(claim);
     effects.signal({ type: "peerDown", peer: member.peer, reason: "failed" });
-    this.#tell("fail", member, reason, now, effects);
+    this.#emit("fail", member, reason, now, effects);
   }
 
   depart(
@@ -181,11 +181,11 @@ export class Transitions {
     effects: TransitionsEffects,
   ): void {
     const wasDead = member.state === "dead";
-    this.#bury(member, "left", claim, reason, now);
+    this.#markGone(member, "left", claim, reason, now);
     this.#lost.remove(member.name);
     effects.spread(claim);
     if (!wasDead) effects.signal({ type: "peerDown", peer: member.peer, reason: "left" });
-    this.#tell("leave", member, reason, now, effects);
+    this.#emit("leave", member, reason, now, effects);
   }
 
   /** A wrong claim about this node: it refutes with a higher incarnation. */
@@ -193,7 +193,7 @@ export class Transitions {
     claim: Refuting["claim"],
     was: Incarnation,
     by: string | undefined,
-    teller: Teller,
+    source: ClaimSource,
     now: Instant,
     effects: TransitionsEffects,
   ): void {
@@ -205,31 +205,31 @@ export class Transitions {
       effects.signal({ type: "outdated", peer: self.peer, epoch: self.incarnation });
     }
     effects.refuted();
-    const reason = { type: "refuting", claim, was, by, from: this.informant(teller) } as const;
-    this.#tell("alive", self, reason, now, effects);
+    const reason = { type: "refuting", claim, was, by, from: this.informant(source) } as const;
+    this.#emit("alive", self, reason, now, effects);
   }
 
   /** Reports a name conflict, and records it in the history. No state changes. */
   conflict(
     member: Member,
     claimed: Address,
-    teller: Teller,
+    source: ClaimSource,
     at: Instant,
     effects: TransitionsEffects,
   ): void {
-    const reason = { type: "nameTaken", from: this.informant(teller) } as const;
+    const reason = { type: "nameTaken", from: this.informant(source) } as const;
     const { address } = member;
     this.#remember("conflict", member, reason, at, effects);
-    const told = { member: viewOf(member), ...this.#selfMark(member), reason, at };
-    effects.notify({ type: "conflict", address, claimed, ...told });
+    const fields = { member: viewOf(member), ...this.#selfMark(member), reason, at };
+    effects.notify({ type: "conflict", address, claimed, ...fields });
   }
 
   /** Announces this node to all members. */
-  introduceSelf(now: Instant, effects: TransitionsEffects): void {
+  announceSelf(now: Instant, effects: TransitionsEffects): void {
     const self = this.#local.member;
     this.#learnFeatures(self);
     effects.spread(self.said);
-    this.#tell("join", self, self.reason, now, effects);
+    this.#emit("join", self, self.reason, now, effects);
   }
 
   /** Sets this node's metadata. Returns false if the incarnations are exhausted. */
@@ -240,7 +240,7 @@ export class Transitions {
     this.#local.setMeta(meta);
     this.#learnFeatures(self);
     effects.spread(self.said);
-    if (isNews) this.#tell("update", self, { type: "tagsSet" }, now, effects);
+    if (isNews) this.#emit("update", self, { type: "tagsSet" }, now, effects);
     return true;
   }
 
@@ -251,11 +251,11 @@ export class Transitions {
     this.#local.isLeaving = true;
     this.#table.setState(self, "left", { type: "leaving" }, now);
     effects.spread({ type: "dead", incarnation, node: name, from: name });
-    this.#tell("leave", self, self.reason, now, effects);
+    this.#emit("leave", self, self.reason, now, effects);
   }
 
   /** The node that sent a claim, as far as known. */
-  informant({ via, address }: Teller): Informant {
+  informant({ via, address }: ClaimSource): Informant {
     const name = this.#table.at(address)?.name;
     const last = this.#lastInformant;
     // A packet or a state has many claims, which share one object for their sender.
@@ -265,15 +265,21 @@ export class Transitions {
   }
 
   /** The reason `heardAlive`. All claims of a packet or state share one object. */
-  heardFrom(teller: Teller): Reason {
-    const from = this.informant(teller);
-    if (this.#lastHeard?.from !== from) this.#lastHeard = { type: "heardAlive", from };
-    return this.#lastHeard;
+  aliveReason(source: ClaimSource): Reason {
+    const from = this.informant(source);
+    if (this.#lastAliveReason?.from !== from) this.#lastAliveReason = { type: "heardAlive", from };
+    return this.#lastAliveReason;
   }
 
-  #bury(member: Member, state: "dead" | "left", claim: Dead, reason: Reason, now: Instant): void {
+  #markGone(
+    member: Member,
+    state: "dead" | "left",
+    claim: Dead,
+    reason: Reason,
+    now: Instant,
+  ): void {
     this.#suspicions.cancel(member);
-    member.date(claim.incarnation);
+    member.setIncarnation(claim.incarnation);
     this.#table.setState(member, state, reason, now);
     this.#suspicions.handleFewer(this.#table.living, now);
   }
@@ -284,7 +290,7 @@ export class Transitions {
     this.#peers.setChecksums(peer, knowsChecksums(versions));
   }
 
-  #tell(
+  #emit(
     type: MemberEvent["type"],
     member: Member,
     reason: Reason,
@@ -292,8 +298,8 @@ export class Transitions {
     effects: TransitionsEffects,
   ): void {
     this.#remember(type, member, reason, at, effects);
-    const told = { member: viewOf(member), ...this.#selfMark(member), reason, at };
-    effects.notify({ type, ...told } as MemberEvent);
+    const fields = { member: viewOf(member), ...this.#selfMark(member), reason, at };
+    effects.notify({ type, ...fields } as MemberEvent);
   }
 
   #selfMark(member: Member): Pick<MemberEvent, "isSelf"> {

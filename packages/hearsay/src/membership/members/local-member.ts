@@ -25,7 +25,7 @@ export class LocalMember {
   }
 
   /** After this node has left: its answer to nodes that still consider it alive. */
-  get farewell(): Dead | undefined {
+  get leaveClaim(): Dead | undefined {
     if (!this.isLeaving) return undefined;
     const { name, incarnation } = this.member;
     return { type: "dead", incarnation, node: name, from: name };
@@ -43,17 +43,17 @@ export class LocalMember {
   raiseAbove(accused: number): boolean {
     const next = Math.max(this.member.incarnation, accused) + 1;
     if (next > LAST_INCARNATION) return false;
-    this.#say({ incarnation: next as Incarnation });
+    this.#updateClaim({ incarnation: next as Incarnation });
     return true;
   }
 
   setMeta(meta: Uint8Array): void {
-    this.#say({ meta });
+    this.#updateClaim({ meta });
   }
 
-  #say(news: Partial<Alive>): void {
+  #updateClaim(news: Partial<Alive>): void {
     const { member } = this;
-    member.say({ ...member.said, ...news });
+    member.setClaim({ ...member.said, ...news });
   }
 }
 

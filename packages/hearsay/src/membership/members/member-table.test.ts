@@ -11,7 +11,7 @@ import { saidAt } from "./said.ts";
 const REASON = { type: "started" } as const;
 const at = (ms: number) => ms as Instant;
 
-function wordsOf(name: string, i: number): [said: Alive, address: Address] {
+function internClaim(name: string, i: number): [said: Alive, address: Address] {
   const address = parseAddress(`10.0.${i >> 8}.${i & 0xff}:7946`);
   return [saidAt(name, address, 1 as Incarnation), address];
 }
@@ -23,10 +23,10 @@ function tableOf(others: number, rng = new Sfc32(1)) {
     { maxMembers: 1000, gossipToTheDeadMs: 30_000, gossipNodes: 3 },
     peers,
   );
-  table.addSelf(...wordsOf("self", 0), REASON, at(0));
+  table.addSelf(...internClaim("self", 0), REASON, at(0));
   const members: Member[] = [];
   for (let i = 1; i <= others; i++) {
-    members.push(table.add(...wordsOf(`m${i}`, i), REASON, at(0), rng));
+    members.push(table.add(...internClaim(`m${i}`, i), REASON, at(0), rng));
   }
   return { table, members, peers, rng };
 }
@@ -96,7 +96,7 @@ describe("probe order", () => {
     for (let seed = 1; seed <= 200; seed++) {
       const { table, rng } = tableOf(5, new Sfc32(seed));
       table.nextTarget(at(0), rng);
-      const newcomer = table.add(...wordsOf("new", 200), REASON, at(0), rng);
+      const newcomer = table.add(...internClaim("new", 200), REASON, at(0), rng);
       let wait = 1;
       while (table.nextTarget(at(0), rng) !== newcomer) wait++;
       waits.add(wait);

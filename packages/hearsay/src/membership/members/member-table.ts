@@ -21,7 +21,7 @@ import type {
   PeerSampler,
   Rng,
 } from "../../kernel/index.ts";
-import { ADDRESSED, markOf } from "../addressee.ts";
+import { ADDRESSED, nameHash } from "../addressee.ts";
 import type { Addressee } from "../addressee.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { Reason } from "../reasons.ts";
@@ -70,7 +70,7 @@ export class MemberTable implements Audience, PeerSampler {
   readonly #byState = new StateOrder();
   #probeOrder: Member[] = [];
   #probeNext = 0;
-  #forgotten: readonly Member[] = NOBODY;
+  #forgotten: readonly Member[] = NO_MEMBERS;
   /** Whether every member so far has had `OWN_VERSIONS`. */
   areAlike = true;
   /** The latest member's metadata. Members with equal metadata share the array. */
@@ -150,7 +150,7 @@ export class MemberTable implements Audience, PeerSampler {
 
   addressee(peer: PeerId): Addressee | undefined {
     if (!this.#peers.understands(peer, ADDRESSED)) return undefined;
-    return { type: "addressee", to: markOf(this.#peers.nameOf(peer)) };
+    return { type: "addressee", to: nameHash(this.#peers.nameOf(peer)) };
   }
 
   /** The member at this address, if we know one. */
@@ -173,7 +173,7 @@ export class MemberTable implements Audience, PeerSampler {
     const peer = this.#peers.intern(said.node, address);
     // Uses the peer table's string, so that rows share it.
     const home = this.#peers.addressOf(peer);
-    const member = new Member(this.wordsOf(said, peer), peer, home, reason, now);
+    const member = new Member(this.internClaim(said, peer), peer, home, reason, now);
     this.#remember(member);
     return member;
   }
@@ -200,7 +200,7 @@ export class MemberTable implements Audience, PeerSampler {
    * The claim, or an equal copy that shares its name, address, metadata and versions with other
    * rows. This saves memory, because each node stores one for each member.
    */
-  wordsOf(claim: Alive, peer: PeerId): Alive {
+  internClaim(claim: Alive, peer: PeerId): Alive {
     const { ip, port } = this.#peers.partsOf(peer);
     const meta = claim.meta === undefined || claim.meta.length === 0 ? NO_META : claim.meta;
     const versions = sharedVersions(claim.versions);
@@ -248,13 +248,13 @@ export class MemberTable implements Audience, PeerSampler {
 
   /** Whether `takeForgotten` has any to give. */
   get hasForgotten(): boolean {
-    return this.#forgotten !== NOBODY;
+    return this.#forgotten !== NO_MEMBERS;
   }
 
   /** Members forgotten since the last call. The caller must release their peers. */
   takeForgotten(): readonly Member[] {
     const forgotten = this.#forgotten;
-    this.#forgotten = NOBODY;
+    this.#forgotten = NO_MEMBERS;
     return forgotten;
   }
 
@@ -306,7 +306,7 @@ export class MemberTable implements Audience, PeerSampler {
     this.#bySlot.length = 0;
     this.#peerBySlot.fill(NO_PEER);
     for (const row of saved.members) {
-      const said = this.wordsOf(row.said, row.peer);
+      const said = this.internClaim(row.said, row.peer);
       const isSelf = self !== undefined && said.node === self.name;
       const { peer, address, reason, stateChangedAt } = row;
       const member = isSelf ? self : new Member(said, peer, address, reason, stateChangedAt);
@@ -362,4 +362,4 @@ export class MemberTable implements Audience, PeerSampler {
   }
 }
 
-const NOBODY: readonly Member[] = [];
+const NO_MEMBERS: readonly Member[] = [];

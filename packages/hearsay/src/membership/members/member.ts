@@ -55,13 +55,13 @@ export class Member {
   }
 
   /** Stores a new claim of the member about itself. */
-  say(said: Alive): void {
+  setClaim(said: Alive): void {
     this.said = said;
-    this.date(said.incarnation);
+    this.setIncarnation(said.incarnation);
   }
 
   /** Also invalidates `rowBytes`. */
-  date(incarnation: Incarnation): void {
+  setIncarnation(incarnation: Incarnation): void {
     this.incarnation = incarnation;
     this.rowBytes = 0;
   }

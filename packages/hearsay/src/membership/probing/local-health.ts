@@ -10,12 +10,12 @@
  */
 
 export class LocalHealth {
-  readonly #most: number;
+  readonly #maxScore: number;
   #score = 0;
 
   /** `multiplier` is the largest `factor`: memberlist's AwarenessMaxMultiplier. At 1 nothing ever scales. */
   constructor(multiplier: number) {
-    this.#most = multiplier - 1;
+    this.#maxScore = multiplier - 1;
   }
 
   /** 0 is healthy. */
@@ -34,6 +34,6 @@ export class LocalHealth {
 
   /** Adds to the score, which stays within its bounds. */
   change(delta: number): void {
-    this.#score = Math.min(Math.max(this.#score + delta, 0), this.#most);
+    this.#score = Math.min(Math.max(this.#score + delta, 0), this.#maxScore);
   }
 }

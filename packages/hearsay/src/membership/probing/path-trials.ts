@@ -27,19 +27,19 @@ export const MAX_TRIALS = 64;
 /** Pings of each size. Our choice: enough to distinguish a blocked path from random loss. */
 const PINGS = 10;
 /** Probe timeouts until pings count as lost. Our choice: a trial should report loss, not delay. */
-const PATIENCE = 2;
+const TIMEOUT_MULT = 2;
 /**
  * Ms until a TCP ping counts as lost. It covers TCP's retransmissions after one and three seconds
  * (RFC 6298).
  */
-const STREAM_PATIENCE_MS = 4000;
+const TCP_TIMEOUT_MS = 4000;
 /** Shortest wait for a requested ping. Our choice: time to dial a link first. */
-const ASKED_MS = 1000;
+const MIN_LISTEN_MS = 1000;
 /**
  * Longest wait for a member's own probe. Our choice: it keeps `hearsay doctor` quick, but misses
  * probes in larger clusters.
  */
-const LISTEN_MS = 5000;
+const MAX_LISTEN_MS = 5000;
 
 export interface TriedCount {
   readonly sent: number;
@@ -81,7 +81,7 @@ export interface PathTrialsEffects {
   /** Only TCP has reached the member, so packets to it use a link from now on. */
   foundBlocked(target: Member): void;
   /** Asks the member, on a link, to send a datagram to this node. */
-  askBack(target: Member): void;
+  requestPingBack(target: Member): void;
   notify(event: PathTried): void;
 }
 
@@ -196,7 +196,7 @@ export class PathTrials {
   }
 
   /** A datagram of a peer has arrived. */
-  hear(peer: PeerId, effects: PathTrialsEffects): void {
+  handleDatagram(peer: PeerId, effects: PathTrialsEffects): void {
     for (const trial of this.#trials.values()) {
       if (trial.peer !== peer) continue;
       trial.heard = true;
@@ -210,7 +210,7 @@ export class PathTrials {
       if (id === undefined) return;
       const trial = this.#trials.get(id) as Trial;
       const { isListening, small, large } = trial;
-      const streamDue = later(trial.startedAt, STREAM_PATIENCE_MS);
+      const streamDue = later(trial.startedAt, TCP_TIMEOUT_MS);
       if (!isListening && trial.stream === "notTried" && now < streamDue) {
         this.#deadlines.set(id, streamDue);
         continue;
@@ -248,7 +248,7 @@ export class PathTrials {
   }
 
   #packetsDue({ startedAt }: Trial): Instant {
-    return later(startedAt, PATIENCE * this.#config.probeTimeoutMs);
+    return later(startedAt, TIMEOUT_MULT * this.#config.probeTimeoutMs);
   }
 
   /** No ping was answered. Finds out whether datagrams arrive in the reverse direction. */
@@ -259,13 +259,13 @@ export class PathTrials {
     if (trial.stream === "answered" && member !== undefined) effects.foundBlocked(member);
     if (trial.heard || member === undefined) return this.#end(trial, effects);
     if (trial.stream === "answered") {
-      effects.askBack(member);
-      const patienceMs = Math.max(PATIENCE * probeTimeoutMs, ASKED_MS);
-      this.#deadlines.set(trial.id, later(now, patienceMs));
+      effects.requestPingBack(member);
+      const timeoutMs = Math.max(TIMEOUT_MULT * probeTimeoutMs, MIN_LISTEN_MS);
+      this.#deadlines.set(trial.id, later(now, timeoutMs));
     } else {
       // The member cannot be asked, but it probes each member once a cycle.
-      const turnMs = this.#needs.living() * probeIntervalMs;
-      this.#deadlines.set(trial.id, later(now, Math.min(turnMs, LISTEN_MS)));
+      const cycleMs = this.#needs.living() * probeIntervalMs;
+      this.#deadlines.set(trial.id, later(now, Math.min(cycleMs, MAX_LISTEN_MS)));
     }
   }
 

@@ -5,7 +5,7 @@
  *     they do not              over TCP
  *
  * The callers choose the member and the time; this file knows memberlist's messages.
- * @see ways.ts, udp-watch.ts; docs/tcp-only.md
+ * @see reachability.ts, udp-watch.ts; docs/tcp-only.md
  * @module
  */
 import type { Address, NodeEvent, NodeSignal, ProbeSeq } from "../../kernel/index.ts";
@@ -22,13 +22,13 @@ import type { PingsEffects } from "./pings.ts";
 import type { Prober, ProberEffects, ProbeRound } from "./prober.ts";
 import type { TcpPinger, TcpPingReports, TcpPingResult } from "./tcp-pinger.ts";
 import type { UdpWatch, UdpWatchEffects } from "./udp-watch.ts";
-import type { Ways } from "./ways.ts";
+import type { Reachability } from "./reachability.ts";
 
 export interface PingSenderNeeds {
   readonly call: CurrentCall;
   readonly table: MemberTable;
   readonly local: LocalMember;
-  readonly ways: Ways;
+  readonly reachability: Reachability;
   readonly udpWatch: UdpWatch;
   readonly tcpPinger: TcpPinger;
   readonly prober: Prober;
@@ -48,7 +48,7 @@ export interface PingSenderNeeds {
 const LARGE_PING_MARGIN_BYTES = 14;
 const USUAL_LESS_BYTES = 26;
 /** The number of pings and acks that nothing waits for. Probe numbers never reach it. */
-export const NOBODYS_SEQ = 0xffff_ffff as ProbeSeq;
+export const UNUSED_SEQ = 0xffff_ffff as ProbeSeq;
 
 export class PingSender
   implements ProberEffects, PingsEffects, PathTrialsEffects, TcpPingReports, UdpWatchEffects
@@ -57,7 +57,7 @@ export class PingSender
   readonly #packetBytes: number;
   readonly #needs: PingSenderNeeds;
   readonly #call: CurrentCall;
-  readonly #ways: Ways;
+  readonly #reachability: Reachability;
   readonly #udpWatch: UdpWatch;
   /** This node's name and address in their wire form. */
   readonly #source: Pick<Ping, "sourceAddr" | "sourcePort" | "sourceNode">;
@@ -72,7 +72,7 @@ export class PingSender
     this.#packetBytes = packetBytes;
     this.#needs = needs;
     this.#call = needs.call;
-    this.#ways = needs.ways;
+    this.#reachability = needs.reachability;
     this.#udpWatch = needs.udpWatch;
     const { node, addr, port } = needs.local.member.said;
     this.#source = { sourceAddr: addr, sourcePort: port, sourceNode: node };
@@ -83,7 +83,7 @@ export class PingSender
    * even if gossip has missed it.
    */
   ping(target: Member, seq: ProbeSeq): void {
-    if (!this.#ways.carryPackets(target)) return this.tcpPing(target, seq);
+    if (!this.#reachability.getsPackets(target)) return this.tcpPing(target, seq);
     const ping = this.#pingOf(target.name, seq);
     const isBuddy = target.state === "suspect" && this.#buddy;
     const news = isBuddy ? this.#suspicionOf(target) : undefined;
@@ -96,8 +96,8 @@ export class PingSender
    * busy.
    */
   fetchNews(target: Member): void {
-    if (!this.#ways.carryPackets(target)) return;
-    this.#call.effects.sendTo(target.address, this.#pingOf(target.name, NOBODYS_SEQ), "alone");
+    if (!this.#reachability.getsPackets(target)) return;
+    this.#call.effects.sendTo(target.address, this.#pingOf(target.name, UNUSED_SEQ), "alone");
   }
 
   /** The suspicion goes first: then the ack to the ping can carry the refutation. */
@@ -114,7 +114,9 @@ export class PingSender
       return this.#call.effects.send(member.peer, ping);
     }
     const isReached =
-      member === undefined ? !this.#ways.streamsOnly : this.#ways.carryPackets(member);
+      member === undefined
+        ? !this.#reachability.streamsOnly
+        : this.#reachability.getsPackets(member);
     if (isReached) this.#call.effects.sendTo(address, ping);
     else this.#needs.tcpPinger.ping(address, ping, this.#call.effects);
   }
@@ -154,7 +156,7 @@ export class PingSender
     const spareBytes = this.#packetBytes - PING.sizeOf(ping) - marginBytes;
     const payload = new Uint8Array(Math.max(0, Math.min(spareBytes, MAX_ACK_PAYLOAD_BYTES)));
     if (lessBytes !== undefined) fillWithNoise(payload);
-    const filler = { type: "ack", seq: NOBODYS_SEQ, payload } as const;
+    const filler = { type: "ack", seq: UNUSED_SEQ, payload } as const;
     this.#call.effects.sendTo(target.address, ping, filler);
   }
 
@@ -165,7 +167,7 @@ export class PingSender
   }
 
   /** Works only with hearsay nodes, because the request goes on a link. */
-  askBack(target: Member): void {
+  requestPingBack(target: Member): void {
     if (!this.#udpWatch.isBlocked(target)) return;
     this.pingRequest(target, this.#needs.local.member, this.#needs.nextSeq(), false);
   }
@@ -182,8 +184,8 @@ export class PingSender
   }
 
   reachableByTcp(target: Member): void {
-    if (!this.#ways.areStreamsOnly(target)) {
-      return this.#udpWatch.handleRescue(target, this.#call.now, this);
+    if (!this.#reachability.areStreamsOnly(target)) {
+      return this.#udpWatch.handleTcpOnlyAck(target, this.#call.now, this);
     }
     // UDP is not in use, so it is not blocked: the link that should have brought the ack is stuck.
     this.drop("linkStuck");

@@ -42,9 +42,9 @@ export class Pings {
   readonly #waiting = new Map<ProbeSeq, WaitingPing>();
   readonly #deadlines = new Deadlines<ProbeSeq>();
 
-  constructor(config: PingsConfig, numbers: { nextSeq(): ProbeSeq }) {
+  constructor(config: PingsConfig, sequence: { nextSeq(): ProbeSeq }) {
     this.#config = config;
-    this.#nextSeq = () => numbers.nextSeq();
+    this.#nextSeq = () => sequence.nextSeq();
   }
 
   /** When `handleTimeout` must next be called. */

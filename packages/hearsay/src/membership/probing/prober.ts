@@ -105,7 +105,7 @@ export interface SavedProber {
   readonly nackedBy: readonly Address[];
   readonly tcp: TcpPingResult;
   readonly isUntried: boolean;
-  readonly turn: Instant;
+  readonly randomStart: Instant;
 }
 
 export class Prober {
@@ -122,15 +122,15 @@ export class Prober {
   #target: Member | undefined;
   #incarnation = 0 as Incarnation;
   #seq = 0 as ProbeSeq;
-  #relays: readonly Member[] = NOBODY;
+  #relays: readonly Member[] = NO_MEMBERS;
   #nacksExpected = 0;
   /** The sources of nacks, so that a duplicated packet counts once. */
-  #nackedBy: readonly Address[] = NOWHERE;
+  #nackedBy: readonly Address[] = NO_ADDRESSES;
   #tcp: TcpPingResult = "notTried";
   /** Whether no member was probed yet. */
   #isUntried = true;
   /** The random start time, while the first round runs ahead of it. Otherwise `NEVER`. */
-  #turn: Instant = NEVER;
+  #randomStart: Instant = NEVER;
 
   constructor(config: ProberConfig, needs: ProberNeeds) {
     this.#config = config;
@@ -152,8 +152,8 @@ export class Prober {
    * whether packets get through. Later rounds keep their random times.
    */
   handleJoined(now: Instant): void {
-    if (!this.#isUntried || this.#turn !== NEVER || this.deadline === NEVER) return;
-    this.#turn = this.deadline;
+    if (!this.#isUntried || this.#randomStart !== NEVER || this.deadline === NEVER) return;
+    this.#randomStart = this.deadline;
     this.deadline = now;
   }
 
@@ -171,8 +171,9 @@ export class Prober {
     effects: Pick<ProberEffects, "endTcpPing" | "probed">,
   ): boolean {
     if (this.#phase === "idle" || seq !== this.#seq) return false;
-    const isTold = this.#config.probeEvents && this.#phase === "direct" && this.#excusedMs === 0;
-    if (isTold) effects.probed(this.#target as Member, now - this.#startedAt, payload);
+    const isReported =
+      this.#config.probeEvents && this.#phase === "direct" && this.#excusedMs === 0;
+    if (isReported) effects.probed(this.#target as Member, now - this.#startedAt, payload);
     this.#succeed(now);
     if (this.#tcp !== "notTried") effects.endTcpPing(seq);
     return true;
@@ -243,7 +244,7 @@ export class Prober {
       nackedBy: [...this.#nackedBy],
       tcp: this.#tcp,
       isUntried: this.#isUntried,
-      turn: this.#turn,
+      randomStart: this.#randomStart,
     };
   }
 
@@ -263,7 +264,7 @@ export class Prober {
     this.#nackedBy = saved.nackedBy;
     this.#tcp = saved.tcp;
     this.#isUntried = saved.isUntried;
-    this.#turn = saved.turn;
+    this.#randomStart = saved.randomStart;
   }
 
   #begin(now: Instant, rng: Rng, effects: ProberEffects): void {
@@ -276,9 +277,9 @@ export class Prober {
     this.#timeoutMs = awarenessScalesTimeout ? probeTimeoutMs * factor : probeTimeoutMs;
     this.#excusedMs = 0;
     this.#target = target;
-    this.#relays = NOBODY;
+    this.#relays = NO_MEMBERS;
     this.#nacksExpected = 0;
-    this.#nackedBy = NOWHERE;
+    this.#nackedBy = NO_ADDRESSES;
     this.#tcp = "notTried";
     if (target === undefined) return this.#finish(now);
     this.#isUntried = false;
@@ -342,13 +343,13 @@ export class Prober {
     this.#phase = "idle";
     this.#target = undefined;
     this.deadline = later(this.#startedAt, this.#intervalMs + this.#excusedMs);
-    if (this.#turn === NEVER) return;
+    if (this.#randomStart === NEVER) return;
     // The first round may have lasted beyond the random start time.
-    while (this.#turn < now) this.#turn = later(this.#turn, this.#intervalMs);
-    this.deadline = this.#turn;
-    this.#turn = NEVER;
+    while (this.#randomStart < now) this.#randomStart = later(this.#randomStart, this.#intervalMs);
+    this.deadline = this.#randomStart;
+    this.#randomStart = NEVER;
   }
 }
 
-const NOBODY: readonly Member[] = [];
-const NOWHERE: readonly Address[] = [];
+const NO_MEMBERS: readonly Member[] = [];
+const NO_ADDRESSES: readonly Address[] = [];

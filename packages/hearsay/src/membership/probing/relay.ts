@@ -47,14 +47,14 @@ export interface RelayEffects {
   drop(reason: string): void;
 }
 
-interface Errand {
+interface IndirectProbe {
   readonly request: RelayRequest;
   endsAt: Instant;
   nackIsDue: boolean;
 }
 
 export interface SavedRelay {
-  readonly errands: ReadonlyMap<ProbeSeq, Errand>;
+  readonly probes: ReadonlyMap<ProbeSeq, IndirectProbe>;
   readonly deadlines: readonly (readonly [seq: ProbeSeq, at: Instant])[];
 }
 
@@ -62,7 +62,7 @@ export class Relay {
   readonly #config: RelayConfig;
   readonly #needs: RelayNeeds;
   /** By the number of this node's ping. */
-  readonly #errands = new Map<ProbeSeq, Errand>();
+  readonly #probes = new Map<ProbeSeq, IndirectProbe>();
   readonly #deadlines = new Deadlines<ProbeSeq>();
 
   constructor(config: RelayConfig, needs: RelayNeeds) {
@@ -77,16 +77,16 @@ export class Relay {
 
   /** Running indirect probes. */
   get size(): number {
-    return this.#errands.size;
+    return this.#probes.size;
   }
 
   handleRequest(request: RelayRequest, now: Instant, effects: RelayEffects): void {
-    if (this.#errands.size >= this.#config.maxRelays) return effects.drop("tooManyRelays");
+    if (this.#probes.size >= this.#config.maxRelays) return effects.drop("tooManyRelays");
     const seq = this.#needs.nextSeq();
     const { probeTimeoutMs } = this.#config;
     const firstMs = request.wantsNack ? this.#nackMs : probeTimeoutMs;
     const endsAt = later(now, probeTimeoutMs);
-    this.#errands.set(seq, { request, endsAt, nackIsDue: request.wantsNack });
+    this.#probes.set(seq, { request, endsAt, nackIsDue: request.wantsNack });
     this.#deadlines.set(seq, later(now, firstMs));
     const isForItself = request.target === request.replyTo;
     effects.relayPing(request.target, request.targetName, seq, isForItself);
@@ -94,11 +94,11 @@ export class Relay {
 
   /** Returns whether the ack answers a ping of this part. */
   handleAck(seq: ProbeSeq, effects: RelayEffects): boolean {
-    const errand = this.#errands.get(seq);
-    if (errand === undefined) return false;
-    this.#errands.delete(seq);
+    const probe = this.#probes.get(seq);
+    if (probe === undefined) return false;
+    this.#probes.delete(seq);
     this.#deadlines.delete(seq);
-    effects.relayAck(errand.request.replyTo, errand.request.seq);
+    effects.relayAck(probe.request.replyTo, probe.request.seq);
     return true;
   }
 
@@ -106,31 +106,31 @@ export class Relay {
     for (;;) {
       const seq = this.#deadlines.takeDue(now);
       if (seq === undefined) return;
-      const errand = this.#errands.get(seq) as Errand;
-      if (errand.nackIsDue) {
-        errand.nackIsDue = false;
-        effects.relayNack(errand.request.replyTo, errand.request.seq);
+      const probe = this.#probes.get(seq) as IndirectProbe;
+      if (probe.nackIsDue) {
+        probe.nackIsDue = false;
+        effects.relayNack(probe.request.replyTo, probe.request.seq);
       }
-      if (errand.endsAt > now) this.#deadlines.set(seq, errand.endsAt);
-      else this.#errands.delete(seq);
+      if (probe.endsAt > now) this.#deadlines.set(seq, probe.endsAt);
+      else this.#probes.delete(seq);
     }
   }
 
   /** This node was `lateMs` late, so the answers may still wait in its socket. */
   excuse(lateMs: number): void {
-    for (const [seq, errand] of this.#errands) {
-      errand.endsAt = later(errand.endsAt, lateMs);
+    for (const [seq, probe] of this.#probes) {
+      probe.endsAt = later(probe.endsAt, lateMs);
       this.#deadlines.set(seq, later(this.#deadlines.get(seq), lateMs));
     }
   }
 
   save(): SavedRelay {
-    const errands = new Map([...this.#errands].map(([seq, errand]) => [seq, { ...errand }]));
-    return { errands, deadlines: this.#deadlines.entries() };
+    const probes = new Map([...this.#probes].map(([seq, probe]) => [seq, { ...probe }]));
+    return { probes, deadlines: this.#deadlines.entries() };
   }
 
-  restore({ errands, deadlines }: SavedRelay): void {
-    for (const [seq, errand] of errands) this.#errands.set(seq, { ...errand });
+  restore({ probes, deadlines }: SavedRelay): void {
+    for (const [seq, probe] of probes) this.#probes.set(seq, { ...probe });
     for (const [seq, at] of deadlines) this.#deadlines.set(seq, at);
   }
 

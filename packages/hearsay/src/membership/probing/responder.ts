@@ -76,8 +76,8 @@ export class Responder implements RelayEffects {
       if (wantsNack) this.relayNack(replyTo, seq);
       return;
     }
-    const errand = { seq, target, targetName, replyTo, wantsNack };
-    this.#relay.handleRequest(errand, this.#call.now, this);
+    const probe = { seq, target, targetName, replyTo, wantsNack };
+    this.#relay.handleRequest(probe, this.#call.now, this);
   }
 
   /** What the application has put on the acks to members. */
@@ -127,7 +127,7 @@ export class Responder implements RelayEffects {
    */
   #ack(member: PeerId, seq: ProbeSeq): void {
     const ack: Ack = { type: "ack", seq, payload: this.#ackPayload ?? this.#defaultPayload?.() };
-    this.#call.effects.send(member, ack, this.#local.farewell);
+    this.#call.effects.send(member, ack, this.#local.leaveClaim);
   }
 
   /** Acks to an address, which may be a member's. */
@@ -135,9 +135,9 @@ export class Responder implements RelayEffects {
     const member = this.#table.at(to);
     if (member !== undefined) return this.#ack(member.peer, seq);
     const { effects } = this.#call;
-    const { farewell } = this.#local;
+    const { leaveClaim } = this.#local;
     effects.sendTo(to, { type: "ack", seq, payload: undefined }, "alone");
-    if (farewell !== undefined) effects.sendTo(to, farewell, "alone");
+    if (leaveClaim !== undefined) effects.sendTo(to, leaveClaim, "alone");
   }
 
   /** To a member if one is at this address, so that the packet can carry all that the member reads. */

@@ -16,7 +16,7 @@ function watching() {
   };
   const taken = (): string[] => lines.splice(0);
   const rescue = (member: Member, at: number): string[] => {
-    watch.handleRescue(member, at as Instant, effects);
+    watch.handleTcpOnlyAck(member, at as Instant, effects);
     return taken();
   };
   const acked = (seq: number, at: number): string[] => {

@@ -45,7 +45,7 @@ export interface UdpWatchEffects extends Pick<TenantEffects, "signal" | "drop"> 
 interface Blocked {
   readonly member: Member;
   /** Whether `udpBlocked` was emitted, so that `udpRestored` must follow. */
-  told: boolean;
+  isReported: boolean;
 }
 
 interface Trial {
@@ -55,14 +55,14 @@ interface Trial {
 
 export interface SavedUdpWatch {
   /** By member name: when it may be reported again. */
-  readonly tellAgainAt: ReadonlyMap<string, Instant>;
-  readonly blocked: readonly { readonly name: string; readonly told: boolean }[];
+  readonly reportAgainAt: ReadonlyMap<string, Instant>;
+  readonly blocked: readonly { readonly name: string; readonly isReported: boolean }[];
   readonly trial: Trial | undefined;
 }
 
 export class UdpWatch {
   /** When to report a member again. Held weakly: forgotten members need no place here. */
-  readonly #tellAgainAt = new WeakMap<Member, Instant>();
+  readonly #reportAgainAt = new WeakMap<Member, Instant>();
   /** Usually `undefined`, which is fast to check at each probe. */
   #blocked: Map<PeerId, Blocked> | undefined;
   /** Only the latest is kept, because one probe runs at a time. */
@@ -78,15 +78,15 @@ export class UdpWatch {
   }
 
   /** A probe of `member` has succeeded over a stream alone. */
-  handleRescue(member: Member, now: Instant, effects: UdpWatchEffects): void {
+  handleTcpOnlyAck(member: Member, now: Instant, effects: UdpWatchEffects): void {
     effects.drop("udpBlocked");
     const { peer } = member;
-    const known = this.#blocked?.get(peer) ?? { member, told: false };
+    const known = this.#blocked?.get(peer) ?? { member, isReported: false };
     this.#block(known);
     effects.signal({ type: "packetsLost", peer });
-    if (now < (this.#tellAgainAt.get(member) ?? now)) return;
-    this.#tellAgainAt.set(member, later(now, UDP_BLOCKED_EVERY_MS));
-    known.told = true;
+    if (now < (this.#reportAgainAt.get(member) ?? now)) return;
+    this.#reportAgainAt.set(member, later(now, UDP_BLOCKED_EVERY_MS));
+    known.isReported = true;
     effects.notify({ type: "udpBlocked", member: viewOf(member), at: now });
   }
 
@@ -104,8 +104,8 @@ export class UdpWatch {
     if (blocked === undefined) return true;
     this.#blocked?.delete(peer);
     effects.signal({ type: "packetsPass", peer });
-    const { member, told } = blocked;
-    if (told) effects.notify({ type: "udpRestored", member: viewOf(member), at: now });
+    const { member, isReported } = blocked;
+    if (isReported) effects.notify({ type: "udpRestored", member: viewOf(member), at: now });
     return true;
   }
 
@@ -115,20 +115,20 @@ export class UdpWatch {
   }
 
   save(members: readonly Member[]): SavedUdpWatch {
-    const tellAgainAt = new Map<string, Instant>();
+    const reportAgainAt = new Map<string, Instant>();
     for (const member of members) {
-      const at = this.#tellAgainAt.get(member);
-      if (at !== undefined) tellAgainAt.set(member.name, at);
+      const at = this.#reportAgainAt.get(member);
+      if (at !== undefined) reportAgainAt.set(member.name, at);
     }
-    const blocked = [...(this.#blocked?.values() ?? [])].map(({ member: { name }, told }) => {
-      return { name, told };
+    const blocked = [...(this.#blocked?.values() ?? [])].map(({ member: { name }, isReported }) => {
+      return { name, isReported };
     });
-    return { tellAgainAt, blocked, trial: this.#trial };
+    return { reportAgainAt, blocked, trial: this.#trial };
   }
 
-  restore({ tellAgainAt, blocked, trial }: SavedUdpWatch, find: FindMember): void {
-    for (const [name, at] of tellAgainAt) this.#tellAgainAt.set(find(name), at);
-    for (const { name, told } of blocked) this.#block({ member: find(name), told });
+  restore({ reportAgainAt, blocked, trial }: SavedUdpWatch, find: FindMember): void {
+    for (const [name, at] of reportAgainAt) this.#reportAgainAt.set(find(name), at);
+    for (const { name, isReported } of blocked) this.#block({ member: find(name), isReported });
     this.#trial = trial;
   }
 

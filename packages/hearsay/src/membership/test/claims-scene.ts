@@ -171,8 +171,8 @@ export class ClaimsScene implements AliveClaimsEffects, TakeoversEffects {
     this.#lines.push(`ping ${name} at ${address}`);
   }
 
-  examined(takeover: Takeover, answered: boolean): void {
-    this.aliveClaims.handleExamined(takeover, answered, this.now, this);
+  verified(takeover: Takeover, answered: boolean): void {
+    this.aliveClaims.handleVerified(takeover, answered, this.now, this);
   }
 
   /** Lets time pass. */
@@ -218,7 +218,7 @@ export class ClaimsScene implements AliveClaimsEffects, TakeoversEffects {
     this.#lines.push(`spread ${type} ${node}@${incarnation}${by}${place}`);
   }
 
-  tellAccused(address: Address, { node, incarnation }: Suspect): void {
+  sendToAccused(address: Address, { node, incarnation }: Suspect): void {
     this.#lines.push(`tell ${address} of suspect ${node}@${incarnation}`);
   }
 
