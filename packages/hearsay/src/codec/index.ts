@@ -32,7 +32,7 @@ export {
 export type { SavedStreamInflater } from "./stream-inflater.ts";
 export { MAX_SEALED_STREAM_BYTES, MAX_UNOPENED_BYTES } from "./stream-opener.ts";
 export * from "./stream-reader.ts";
-export type { StreamRole } from "./stream-speech.ts";
+export type { StreamRole } from "./stream-format.ts";
 export { named, omittable, record, struct } from "./struct.ts";
 export type { NamedField, RecordTable, StructTable } from "./struct.ts";
 export * from "./type-byte.ts";

@@ -18,7 +18,7 @@ import { NONCE_BYTES } from "./aead.ts";
 import type { NonceSource } from "./aead.ts";
 import type { Keyring } from "./keyring.ts";
 import { PAYLOAD_HEAD_BYTES, payloadSize, sealPayload } from "./sealed-payload.ts";
-import type { StreamRole } from "./stream-speech.ts";
+import type { StreamRole } from "./stream-format.ts";
 import { STREAM_OPENER } from "./type-byte.ts";
 
 // Our choice: one read of a socket. A frame is buffered whole before it is decrypted.

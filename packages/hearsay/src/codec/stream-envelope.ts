@@ -12,7 +12,7 @@ import type { Sealing } from "./sealed-envelope.ts";
 import { StreamOpener } from "./stream-opener.ts";
 import type { UnopenedBytes } from "./stream-opener.ts";
 import { StreamSealer } from "./stream-sealer.ts";
-import type { StreamRole } from "./stream-speech.ts";
+import type { StreamRole } from "./stream-format.ts";
 import { named, struct } from "./struct.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 import { Writer } from "./writer.ts";
@@ -55,10 +55,10 @@ export class WrappedStream {
     sealing: Sealing | undefined,
     unopened: UnopenedBytes,
   ) {
-    const said = () => (role === "dialer" ? this.#sealer.said : undefined);
-    const heard = () => (role === "acceptor" ? this.#opener.heard : undefined);
-    this.#opener = new StreamOpener(role, rule, sealing, said, unopened);
-    this.#sealer = new StreamSealer(role, rule.label, sealing, heard);
+    const sent = () => (role === "dialer" ? this.#sealer.sent : undefined);
+    const received = () => (role === "acceptor" ? this.#opener.received : undefined);
+    this.#opener = new StreamOpener(role, rule, sealing, sent, unopened);
+    this.#sealer = new StreamSealer(role, rule.label, sealing, received);
   }
 
   /**
@@ -93,7 +93,7 @@ export class WrappedStream {
 
   /** The message for the other side, if there is one, before the stream is closed for `error`. */
   refuse(error: DecodeError): Uint8Array {
-    if (!this.#opener.isAnswerable || this.#sealer.said !== undefined) return NO_BYTES;
+    if (!this.#opener.isAnswerable || this.#sealer.sent !== undefined) return NO_BYTES;
     const value = { error: error.message };
     const writer = new Writer(new Uint8Array(1 + ERROR.sizeOf(value)));
     writer.uint8(TYPE_BYTE.err);

@@ -25,7 +25,7 @@ import {
   SequenceNumbers,
 } from "./sealed-sequence.ts";
 import { StreamReader } from "./stream-reader.ts";
-import type { Said, Speech, StreamRole } from "./stream-speech.ts";
+import type { SideFormat, StreamFormat, StreamRole } from "./stream-format.ts";
 import { STREAM_OPENER, TYPE_BYTE } from "./type-byte.ts";
 
 /** Bytes of payload in an encrypted frame of memberlist: its `maxPushStateBytes`. */
@@ -44,13 +44,13 @@ export interface UnopenedBytes {
 }
 
 export class StreamOpener {
-  #speech: Speech | undefined;
+  #format: StreamFormat | undefined;
   /** The id of the other side's sequence. */
   #id: Uint8Array = NO_BYTES;
   readonly #role: StreamRole;
   readonly #rule: LabelRule;
   readonly #sealing: Sealing | undefined;
-  readonly #said: () => Said | undefined;
+  readonly #sent: () => SideFormat | undefined;
   readonly #unopened: UnopenedBytes;
   readonly #waiting = new StreamReader(Infinity);
   #phase: "label" | "kind" | "plain" | "frame" | "sequence" | "done";
@@ -63,25 +63,25 @@ export class StreamOpener {
     role: StreamRole,
     rule: LabelRule,
     sealing: Sealing | undefined,
-    said: () => Said | undefined,
+    sent: () => SideFormat | undefined,
     unopened: UnopenedBytes,
   ) {
     this.#role = role;
     this.#rule = rule;
     this.#sealing = sealing;
-    this.#said = said;
+    this.#sent = sent;
     this.#unopened = unopened;
     this.#phase = role === "acceptor" ? "label" : "kind";
   }
 
   /** The other side's format, once it is known. */
-  get heard(): Said | undefined {
-    return this.#speech === undefined ? undefined : { speech: this.#speech, id: this.#id };
+  get received(): SideFormat | undefined {
+    return this.#format === undefined ? undefined : { format: this.#format, id: this.#id };
   }
 
   /** Whether the other side, memberlist included, waits for the reason of an error. */
   get isAnswerable(): boolean {
-    const isOurs = this.#speech === "own" || this.#speech === "ownSealed";
+    const isOurs = this.#format === "own" || this.#format === "ownSealed";
     return this.#role === "acceptor" && this.#phase !== "label" && !isOurs;
   }
 
@@ -104,7 +104,7 @@ export class StreamOpener {
 
   /** @throws DecodeError `truncated` when a sequence has no end */
   ended(): void {
-    const awaitsSequence = this.#phase === "kind" && this.#said()?.speech === "ownSealed";
+    const awaitsSequence = this.#phase === "kind" && this.#sent()?.format === "ownSealed";
     if (this.#phase !== "sequence" && !awaitsSequence) return;
     throw new DecodeError("truncated", "an encrypted stream was cut off");
   }
@@ -159,8 +159,8 @@ export class StreamOpener {
     const sealing = this.#sealing;
     const isSealed = first === TYPE_BYTE.encrypt || first === STREAM_OPENER.sealed;
     // After a plain hearsay request, the answer can start with any byte.
-    const said = this.#said()?.speech;
-    if (said === "own") return this.#take("plain", "own");
+    const sent = this.#sent()?.format;
+    if (sent === "own") return this.#take("plain", "own");
     if (first === TYPE_BYTE.label) throw new DecodeError("unexpectedLabel", "a label in an answer");
     if (isSealed && sealing === undefined) {
       throw new DecodeError(
@@ -168,12 +168,12 @@ export class StreamOpener {
         "Remote state is encrypted and encryption is not configured",
       );
     }
-    if (first === TYPE_BYTE.encrypt && said !== "ownSealed") return this.#take("frame", "raw");
-    if (first === STREAM_OPENER.sealed && said !== "raw") return this.#startSequence();
+    if (first === TYPE_BYTE.encrypt && sent !== "ownSealed") return this.#take("frame", "raw");
+    if (first === STREAM_OPENER.sealed && sent !== "raw") return this.#startSequence();
     const isOwn = first === STREAM_OPENER.exchange || first === STREAM_OPENER.link;
     const mustSeal =
       sealing !== undefined && (sealing.verifyIncoming || (isOwn && sealing.verifyOutgoing));
-    if (mustSeal || said === "ownSealed") {
+    if (mustSeal || sent === "ownSealed") {
       throw new DecodeError(
         "notEncrypted",
         "Encryption is configured but remote state is not encrypted",
@@ -182,9 +182,9 @@ export class StreamOpener {
     return this.#take("plain", isOwn && this.#role === "acceptor" ? "own" : "raw");
   }
 
-  #take(phase: "plain" | "frame" | "sequence", speech: Speech): Uint8Array {
+  #take(phase: "plain" | "frame" | "sequence", format: StreamFormat): Uint8Array {
     this.#phase = phase;
-    this.#speech = speech;
+    this.#format = format;
     return NO_BYTES;
   }
 
@@ -193,7 +193,7 @@ export class StreamOpener {
     if (opener === undefined) return undefined;
     this.#id = opener.subarray(1);
     const side = this.#role === "acceptor" ? "dialer" : "acceptor";
-    const dialerId = this.#said()?.id ?? this.#id;
+    const dialerId = this.#sent()?.id ?? this.#id;
     this.#numbers = new SequenceNumbers(side, this.#id, dialerId, this.#rule.label);
     return this.#take("sequence", "ownSealed");
   }

@@ -15,7 +15,7 @@ import { PAYLOAD_HEAD_BYTES, payloadOverhead, payloadSize, sealPayload } from ".
 import { FRAME_HEADER_BYTES, SequenceWriter, writeLength } from "./sealed-sequence.ts";
 import { StreamMessageEnd } from "./stream-message-end.ts";
 import { joined, MAX_SEALED_STREAM_BYTES, withLabel } from "./stream-opener.ts";
-import type { Said, Speech, StreamRole } from "./stream-speech.ts";
+import type { SideFormat, StreamFormat, StreamRole } from "./stream-format.ts";
 import { STREAM_OPENER, TYPE_BYTE } from "./type-byte.ts";
 
 export class StreamSealer {
@@ -24,10 +24,10 @@ export class StreamSealer {
   readonly #sealing: Sealing | undefined;
   /** Whether to encrypt memberlist's messages, and the streams that this node dials. */
   readonly #seals: boolean;
-  readonly #heard: () => Said | undefined;
+  readonly #received: () => SideFormat | undefined;
   /** The label, which is sent before all other data. */
   #prefix: Uint8Array;
-  #speech: Speech | undefined;
+  #format: StreamFormat | undefined;
   #sequence: SequenceWriter | undefined;
   #end = new StreamMessageEnd();
   #collected: Uint8Array[] = [];
@@ -38,28 +38,28 @@ export class StreamSealer {
     role: StreamRole,
     label: Uint8Array,
     sealing: Sealing | undefined,
-    heard: () => Said | undefined,
+    received: () => SideFormat | undefined,
   ) {
     this.#role = role;
     this.#label = label;
     this.#sealing = sealing;
     this.#seals = sealing?.verifyOutgoing === true;
-    this.#heard = heard;
+    this.#received = received;
     this.#prefix = role === "dialer" ? labelHeader(label) : NO_BYTES;
   }
 
   /** This side's format, once it has written. */
-  get said(): Said | undefined {
-    if (this.#speech === undefined) return undefined;
-    return { speech: this.#speech, id: this.#sequence?.id ?? NO_BYTES };
+  get sent(): SideFormat | undefined {
+    if (this.#format === undefined) return undefined;
+    return { format: this.#format, id: this.#sequence?.id ?? NO_BYTES };
   }
 
   /** What to send now; `undefined` when the message is larger than memberlist reads. */
   seal(bytes: Uint8Array): Uint8Array | undefined {
     if (bytes.length === 0) return NO_BYTES;
-    this.#speech ??= this.#decide(bytes[0] as number);
+    this.#format ??= this.#decide(bytes[0] as number);
     if (this.#sequence !== undefined) return this.#prefixed(this.#sequence.frames(bytes));
-    if (!this.#seals || this.#speech !== "raw") return this.#prefixed(bytes);
+    if (!this.#seals || this.#format !== "raw") return this.#prefixed(bytes);
     this.#collectedBytes += bytes.length;
     const { version } = this.#sealing as Sealing;
     if (this.#collectedBytes + payloadOverhead(version) > MAX_SEALED_STREAM_BYTES) {
@@ -73,19 +73,19 @@ export class StreamSealer {
   /** The data to send before closing. */
   finish(): Uint8Array {
     // An acceptor that has written nothing still ends an encrypted sequence with a last frame.
-    if (this.#role === "acceptor" && this.#speech === undefined && this.#heard() !== undefined) {
-      this.#speech = this.#decide(0);
+    if (this.#role === "acceptor" && this.#format === undefined && this.#received() !== undefined) {
+      this.#format = this.#decide(0);
     }
     if (this.#sequence !== undefined) return this.#prefixed(this.#sequence.end());
     return this.#collectedBytes > 0 ? this.#flush() : NO_BYTES;
   }
 
-  #decide(first: number): Speech {
-    const heard = this.#heard();
+  #decide(first: number): StreamFormat {
+    const received = this.#received();
     const isOwn = first === STREAM_OPENER.exchange || first === STREAM_OPENER.link;
-    if (this.#role === "acceptor" && heard !== undefined && heard.speech !== "raw") {
-      if (heard.speech === "ownSealed") this.#startSequence(heard.id);
-      return heard.speech;
+    if (this.#role === "acceptor" && received !== undefined && received.format !== "raw") {
+      if (received.format === "ownSealed") this.#startSequence(received.id);
+      return received.format;
     }
     if (this.#role === "acceptor" || !isOwn) return "raw";
     if (!this.#seals) return "own";

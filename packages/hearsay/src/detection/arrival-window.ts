@@ -51,7 +51,7 @@ export class ArrivalWindow {
   }
 
   add(intervalMs: number): void {
-    if (this.#next === this.#intervals.length) this.#comeRound();
+    if (this.#next === this.#intervals.length) this.#wrap();
     const replaced = this.#next < this.#count ? (this.#intervals[this.#next] as number) : 0;
     this.#intervals[this.#next++] = intervalMs;
     this.#sum += intervalMs - replaced;
@@ -76,7 +76,7 @@ export class ArrivalWindow {
   }
 
   /** At the end of the ring: grows it, or wraps around if it has its full size. */
-  #comeRound(): void {
+  #wrap(): void {
     const { length } = this.#intervals;
     if (length < this.#size) {
       const larger = new Float64Array(Math.min(this.#size, 2 * length));

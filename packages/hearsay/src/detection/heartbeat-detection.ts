@@ -152,12 +152,12 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     this.#rearm(now, this.#config.intervalMs);
     this.#round++;
     for (const row of this.#verdicts.settled(awake)) this.#forget(row);
-    const events = this.#verdicts.look(awake);
-    this.#tell(awake, rng, effects);
+    const events = this.#verdicts.tick(awake);
+    this.#gossip(awake, rng, effects);
     notifyAll(events, effects);
   }
 
-  #tell(awake: Instant, rng: Rng, effects: Effects): void {
+  #gossip(awake: Instant, rng: Rng, effects: Effects): void {
     const { fanout, packetBytes } = this.#config;
     const chosen = this.#sampler.sample(fanout, NO_PEER, rng);
     if (chosen.length === 0) return;
@@ -178,11 +178,11 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     if (from === NO_PEER) return effects.drop("stranger");
     switch (message.type) {
       case "heartbeats":
-        this.#remind(message, from, effects);
-        return notifyAll(this.#verdicts.hear(message.entries, awake, effects), effects);
+        this.#sendEarlierHeartbeat(message, from, effects);
+        return notifyAll(this.#verdicts.mergeHeartbeats(message.entries, awake, effects), effects);
       case "suspicions": {
         const by = this.#peers.nameOf(from);
-        return notifyAll(this.#verdicts.hearSuspicions(message, by, awake, effects), effects);
+        return notifyAll(this.#verdicts.mergeSuspicions(message, by, awake, effects), effects);
       }
       default:
         assertNever(message);
@@ -193,7 +193,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
    * Sends a restarted member the heartbeat of its earlier run: after its failure, no other message
    * has it.
    */
-  #remind({ entries: [own] }: Heartbeats, from: PeerId, effects: Effects): void {
+  #sendEarlierHeartbeat({ entries: [own] }: Heartbeats, from: PeerId, effects: Effects): void {
     const known = own && this.#verdicts.get(own.name);
     if (own === undefined || known?.peer !== from || own.heartbeat >= known.heartbeat) return;
     const { name, heartbeat } = known;

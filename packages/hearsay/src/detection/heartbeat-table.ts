@@ -20,7 +20,7 @@ export type Merged = "newer" | "old" | "unknownMember" | "farAhead";
  * The largest first heartbeat that a clock gives until the year 2098, with rounds of 10 ms. Clocks
  * may be wrong by decades, so all heartbeats up to this are accepted.
  */
-const LARGEST_OF_CLOCKS = 406_000_000_000;
+const MAX_CLOCK_HEARTBEAT = 406_000_000_000;
 /**
  * Larger heartbeats may be this far ahead of the known one. Our choice: 2^31, so that one lie
  * cannot use up the numbers.
@@ -110,7 +110,7 @@ export class HeartbeatTable {
    * The table as at most `max` messages; a larger table rotates over the rounds. Each message has
    * this node's heartbeat.
    */
-  messages(packetBytes: number, most: number, round: number): Heartbeats[] {
+  messages(packetBytes: number, max: number, round: number): Heartbeats[] {
     const own: Heartbeat = { name: this.self, heartbeat: this.#heartbeat };
     const room = packetBytes - MESSAGE_BYTES - partSize.entry(own);
     const parts: Heartbeat[][] = [[own]];
@@ -126,7 +126,7 @@ export class HeartbeatTable {
       (parts.at(-1) as Heartbeat[]).push(entry);
       used += size;
     }
-    return inTurn(parts, most, round).map((entries) => ({ type: "heartbeats", entries }));
+    return rotate(parts, max, round).map((entries) => ({ type: "heartbeats", entries }));
   }
 
   save(): SavedTable {
@@ -151,7 +151,7 @@ export class HeartbeatTable {
 }
 
 function isFarAhead(heartbeat: number, known: number): boolean {
-  return heartbeat > Math.max(LARGEST_OF_CLOCKS, known + MAX_AHEAD);
+  return heartbeat > Math.max(MAX_CLOCK_HEARTBEAT, known + MAX_AHEAD);
 }
 
 function copyOf(row: HeartbeatRow): HeartbeatRow {
@@ -159,8 +159,8 @@ function copyOf(row: HeartbeatRow): HeartbeatRow {
 }
 
 /** At most `max` parts, starting where the previous round has ended. */
-export function inTurn<T>(parts: readonly T[], most: number, round: number): readonly T[] {
-  if (parts.length <= most) return parts;
-  const first = (round * most) % parts.length;
-  return [...parts.slice(first), ...parts.slice(0, first)].slice(0, most);
+export function rotate<T>(parts: readonly T[], max: number, round: number): readonly T[] {
+  if (parts.length <= max) return parts;
+  const first = (round * max) % parts.length;
+  return [...parts.slice(first), ...parts.slice(0, first)].slice(0, max);
 }

@@ -19,7 +19,7 @@ const LN_ROOT_TWO_PI = 0.918_938_533_204_672_8;
  */
 const FAR = 2.5;
 const FRACTION_TERMS = 100;
-const LEAST_TERM = 1e-18;
+const MIN_TERM = 1e-18;
 
 /** `−log10 Q(z)`: 0.301 at 0, and 15.2 at 8. Below 0 it tends to 0. */
 export function normalTail(z: number): number {
@@ -34,7 +34,7 @@ export function normalTail(z: number): number {
 function near(z: number): number {
   let term = z;
   let sum = z;
-  for (let odd = 3; term > LEAST_TERM * sum; odd += 2) {
+  for (let odd = 3; term > MIN_TERM * sum; odd += 2) {
     term = (term * z * z) / odd;
     sum += term;
   }

@@ -31,7 +31,7 @@ export function normalPhi(silenceMs: number, meanMs: number, deviationMs: number
 
 /** The silence after which φ has a value, in the normal model. */
 export function normalSilence(phi: number, meanMs: number, deviationMs: number): number {
-  let [low, high] = [LEAST_DEVIATIONS, MAX_DEVIATIONS];
+  let [low, high] = [MIN_DEVIATIONS, MAX_DEVIATIONS];
   for (let i = 0; i < HALVINGS; i++) {
     const middle = (low + high) / 2;
     if (normalTail(middle) < phi) low = middle;
@@ -73,7 +73,7 @@ interface SavedPeer {
  */
 const LEARNT_PHI = 8;
 /** The lower end of the search for a threshold, in deviations from the mean. φ is about 0 there. */
-const LEAST_DEVIATIONS = -10;
+const MIN_DEVIATIONS = -10;
 /**
  * The upper end of the search for a threshold, in deviations from the mean. φ is above 2000 there,
  * beyond every threshold.

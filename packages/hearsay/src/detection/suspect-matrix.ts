@@ -13,7 +13,7 @@
  */
 import { later } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
-import { inTurn } from "./heartbeat-table.ts";
+import { rotate } from "./heartbeat-table.ts";
 import { MAX_SUSPECTS, MESSAGE_BYTES, partSize } from "./wire.ts";
 import type { SuspectRow, SuspicionReport } from "./wire.ts";
 
@@ -21,7 +21,7 @@ interface MatrixRow {
   stamp: number;
   suspects: ReadonlySet<string>;
   /** Until when a row without suspicions is sent, in awake time. */
-  toldUntil: Instant;
+  sendUntil: Instant;
 }
 
 export interface SavedMatrix {
@@ -42,7 +42,7 @@ export class SuspectMatrix {
     const known = this.#rows.get(by);
     if (known !== undefined && isSame(known.suspects, suspects)) return;
     if (known === undefined && suspects.size === 0) return;
-    this.#rows.set(by, { stamp, suspects, toldUntil: later(now, this.#keepMs) });
+    this.#rows.set(by, { stamp, suspects, sendUntil: later(now, this.#keepMs) });
   }
 
   /**
@@ -63,7 +63,7 @@ export class SuspectMatrix {
     if (known === undefined) {
       if (suspects.size > 0) this.set(by, stamp, suspects, now);
     } else if (stamp > known.stamp) {
-      this.#rows.set(by, { stamp, suspects, toldUntil: later(now, this.#keepMs) });
+      this.#rows.set(by, { stamp, suspects, sendUntil: later(now, this.#keepMs) });
     } else if (!isPart(suspects, known.suspects)) {
       known.suspects = new Set([...known.suspects, ...suspects]);
     }
@@ -78,13 +78,13 @@ export class SuspectMatrix {
   }
 
   /** Removes the suspicions that `by` has. */
-  silence(by: string): void {
+  removeVoter(by: string): void {
     this.#rows.delete(by);
   }
 
   /** Forgets its suspicions, and those against it. */
   forget(name: string): void {
-    this.silence(name);
+    this.removeVoter(name);
     for (const row of this.#rows.values()) {
       if (!row.suspects.has(name)) continue;
       row.suspects = new Set([...row.suspects].filter((suspect) => suspect !== name));
@@ -95,24 +95,24 @@ export class SuspectMatrix {
   messages(
     decided: readonly string[],
     packetBytes: number,
-    most: number,
+    max: number,
     round: number,
     now: Instant,
   ): SuspicionReport[] {
-    const told = [...this.#rows].filter(([by, row]) => {
-      if (row.suspects.size > 0 || now < row.toldUntil) return true;
+    const toSend = [...this.#rows].filter(([by, row]) => {
+      if (row.suspects.size > 0 || now < row.sendUntil) return true;
       this.#rows.delete(by);
       return false;
     });
-    const all = [...new Set(told.flatMap(([, { suspects }]) => [...suspects]))];
+    const all = [...new Set(toSend.flatMap(([, { suspects }]) => [...suspects]))];
     const room = packetBytes - MESSAGE_BYTES;
     const messages = [];
     // Names take half of a packet at most, and the rows the rest.
     const windows = cut(all, room / 2, partSize.name, MAX_SUSPECTS);
-    if (windows.length === 0 && told.length > 0) windows.push([]);
+    if (windows.length === 0 && toSend.length > 0) windows.push([]);
     for (const suspects of windows) {
       const left = room - suspects.reduce((sum, name) => sum + partSize.name(name), 0);
-      const rows = told.map(([by, row]) => {
+      const rows = toSend.map(([by, row]) => {
         return { by, stamp: row.stamp, bits: bitsOf(suspects, row.suspects) };
       });
       for (const part of cut(rows, left, partSize.row, rows.length)) {
@@ -122,7 +122,7 @@ export class SuspectMatrix {
     for (const part of cut(decided, room, partSize.name, MAX_SUSPECTS)) {
       messages.push({ type: "suspicions", suspects: [], rows: [], decided: part } as const);
     }
-    return [...inTurn(messages, most, round)];
+    return [...rotate(messages, max, round)];
   }
 
   save(): SavedMatrix {
@@ -140,7 +140,7 @@ function cut<T>(
   items: readonly T[],
   bytes: number,
   sizeOfItem: (item: T) => number,
-  most: number,
+  max: number,
 ): T[][] {
   const parts: T[][] = [];
   let used = Infinity;
@@ -148,7 +148,7 @@ function cut<T>(
     const size = sizeOfItem(item);
     if (size > bytes) continue;
     const part = parts.at(-1);
-    if (part === undefined || used + size > bytes || part.length >= most) {
+    if (part === undefined || used + size > bytes || part.length >= max) {
       parts.push([item]);
       used = size;
     } else {

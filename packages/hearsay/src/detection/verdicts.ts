@@ -111,7 +111,7 @@ export class Verdicts {
    * One round: raises this node's heartbeat, and suspects or fails the members that are silent for
    * too long.
    */
-  look(now: Instant): JudgementEvent[] {
+  tick(now: Instant): JudgementEvent[] {
     this.#table.beat();
     const { limit } = this.#detector;
     const events: JudgementEvent[] = [];
@@ -133,7 +133,7 @@ export class Verdicts {
   }
 
   /** Merges a peer's table. The greater heartbeat wins. */
-  hear(entries: readonly Heartbeat[], now: Instant, counts: Counts): JudgementEvent[] {
+  mergeHeartbeats(entries: readonly Heartbeat[], now: Instant, counts: Counts): JudgementEvent[] {
     const events: JudgementEvent[] = [];
     for (const entry of entries) {
       const merged = this.#table.merge(entry);
@@ -152,7 +152,7 @@ export class Verdicts {
   }
 
   /** Suspicions of others, as `by` has received them. */
-  hearSuspicions(
+  mergeSuspicions(
     message: SuspicionReport,
     by: string,
     now: Instant,
@@ -216,7 +216,7 @@ export class Verdicts {
   #fail(row: HeartbeatRow, reason: Failed["reason"], now: Instant): Failed {
     row.state = "failed";
     row.settledAt = later(row.heardAt, CLEANUP * (now - row.heardAt));
-    this.#matrix?.silence(row.name);
+    this.#matrix?.removeVoter(row.name);
     return { type: "judgement", state: "failed", ...this.#facts(row, now), reason };
   }
 

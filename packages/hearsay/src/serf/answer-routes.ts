@@ -69,7 +69,7 @@ export class AnswerRoutes {
         const member = this.#options.members.describe(name);
         const at = member && formatAddress(member.addr, member.port);
         if (at === undefined || !this.#isMember(at)) return;
-        this.#spreader.tell(this.#options.peers.at(at), query, effects);
+        this.#spreader.sendToMember(this.#options.peers.at(at), query, effects);
       },
     };
   }

@@ -19,7 +19,7 @@ import type { SerfMulticastTree } from "./multicast-tree.ts";
  * Bytes of new events in one packet that trigger a ping. Our choice: half a packet suggests that
  * more are queued.
  */
-const WORTH_BYTES = 700;
+const FETCH_THRESHOLD_BYTES = 700;
 
 /** @internal */
 export interface SavedBacklog {
@@ -38,12 +38,17 @@ export class Backlog {
   }
 
   /** A member has gossiped an event that is new here. */
-  learn(bytes: number, peer: PeerId, now: Instant, effects: TenantEffects<LayerMessage>): void {
+  handleNewEvent(
+    bytes: number,
+    peer: PeerId,
+    now: Instant,
+    effects: TenantEffects<LayerMessage>,
+  ): void {
     if (peer === NO_PEER || this.#tree.reads(peer)) return;
     if (now !== this.#at) this.#bytes = 0;
     this.#at = now;
     this.#bytes += bytes;
-    if (this.#bytes < WORTH_BYTES) return;
+    if (this.#bytes < FETCH_THRESHOLD_BYTES) return;
     this.#bytes = 0;
     effects.signal({ type: "backlog", peer });
   }

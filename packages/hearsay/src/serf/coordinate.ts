@@ -13,10 +13,10 @@ import { DecodeError } from "../kernel/index.ts";
 export const DIMENSIONS = 8;
 
 /** The smallest and the initial height, in seconds: Serf's `HeightMin`. */
-export const LEAST_HEIGHT = 10e-6;
+export const MIN_HEIGHT = 10e-6;
 
 /** The largest and the initial error of a coordinate: Serf's `VivaldiErrorMax`. */
-export const GREATEST_ERROR = 1.5;
+export const MAX_ERROR = 1.5;
 
 /** Serf's `PingVersion`. */
 const VERSION = 1;
@@ -42,9 +42,9 @@ const COORDINATE: Field<Coordinate> = struct<Coordinate>({
 /** The first coordinate of every node. */
 export const ORIGIN: Coordinate = {
   vec: Array.from({ length: DIMENSIONS }, () => 0),
-  error: GREATEST_ERROR,
+  error: MAX_ERROR,
   adjustment: 0,
-  height: LEAST_HEIGHT,
+  height: MIN_HEIGHT,
 };
 
 export function encodeCoordinate(coordinate: Coordinate): Uint8Array {

@@ -40,7 +40,7 @@ type Effects = TenantEffects<LayerMessage>;
 
 /** @internal */
 export interface SavedEventRepair {
-  readonly learnt: readonly number[];
+  readonly lowestTimes: readonly number[];
   readonly settled: number;
   readonly round: number;
   readonly deadline: Instant;
@@ -55,7 +55,7 @@ export class EventRepair {
    * For each of the last rounds, the lowest Lamport time of its new events. The current round is
    * last.
    */
-  #learnt: number[] = [];
+  #lowestTimes: number[] = [];
   /** Events from this time on may still be on their way. */
   #settled = 0;
   /** Rounds since the timer was started. */
@@ -71,26 +71,26 @@ export class EventRepair {
   }
 
   /** An event is new here. */
-  learn(ltime: number, now: Instant): void {
+  handleNewEvent(ltime: number, now: Instant): void {
     if (this.deadline === NEVER) {
       this.deadline = later(now, ROUND_MS);
-      this.#learnt = [Infinity];
+      this.#lowestTimes = [Infinity];
       this.#settled = ltime + 1;
       this.#round = 0;
     }
-    const present = this.#learnt.length - 1;
-    this.#learnt[present] = Math.min(this.#learnt[present] as number, ltime);
+    const present = this.#lowestTimes.length - 1;
+    this.#lowestTimes[present] = Math.min(this.#lowestTimes[present] as number, ltime);
   }
 
   handleTimeout(now: Instant, effects: Effects): void {
     if (now < this.deadline) return;
-    const since = Math.min(...this.#learnt);
+    const since = Math.min(...this.#lowestTimes);
     const peer = this.#tree.partner(++this.#round);
     if (peer !== undefined) this.#sendDigest(peer, since, this.#settled, false, effects);
     this.#settled = this.#seen.end;
-    this.#learnt.push(Infinity);
-    if (this.#learnt.length > ROUNDS + 1) this.#learnt.shift();
-    const isOver = peer === undefined || this.#learnt.every((ltime) => ltime === Infinity);
+    this.#lowestTimes.push(Infinity);
+    if (this.#lowestTimes.length > ROUNDS + 1) this.#lowestTimes.shift();
+    const isOver = peer === undefined || this.#lowestTimes.every((ltime) => ltime === Infinity);
     this.deadline = isOver ? NEVER : later(now, ROUND_MS);
   }
 
@@ -105,21 +105,21 @@ export class EventRepair {
       for (const event of this.#seen.at(since + i)) missing.push(encodeNews(event));
       if (theirs !== 0) isBehind = true;
     }
-    this.#multicaster.tell(peer, missing, MAX_ANSWER_PACKETS, effects);
+    this.#multicaster.sendToMember(peer, missing, MAX_ANSWER_PACKETS, effects);
     if (isBehind && !isAnswer) this.#sendDigest(peer, since, since + marks.length, true, effects);
   }
 
   save(): SavedEventRepair {
     return {
-      learnt: [...this.#learnt],
+      lowestTimes: [...this.#lowestTimes],
       settled: this.#settled,
       round: this.#round,
       deadline: this.deadline,
     };
   }
 
-  restore({ learnt, settled, round, deadline }: SavedEventRepair): void {
-    this.#learnt = [...learnt];
+  restore({ lowestTimes, settled, round, deadline }: SavedEventRepair): void {
+    this.#lowestTimes = [...lowestTimes];
     this.#settled = settled;
     this.#round = round;
     this.deadline = deadline;

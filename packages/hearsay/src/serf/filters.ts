@@ -108,10 +108,10 @@ function finderOf(
   pattern: string,
   matcher: PatternMatcher | undefined,
 ): (value: string) => boolean | undefined {
-  const [, start, words, end] = /^(\^?)([^\\^$.|?*+()[\]{}]*)(\$?)$/.exec(pattern) ?? [];
+  const [, start, literal, end] = /^(\^?)([^\\^$.|?*+()[\]{}]*)(\$?)$/.exec(pattern) ?? [];
   return (value) => {
-    if (words === undefined) return matcher?.(pattern, value);
-    if (start) return end ? value === words : value.startsWith(words);
-    return end ? value.endsWith(words) : value.includes(words);
+    if (literal === undefined) return matcher?.(pattern, value);
+    if (start) return end ? value === literal : value.startsWith(literal);
+    return end ? value.endsWith(literal) : value.includes(literal);
   };
 }

@@ -97,9 +97,9 @@ export class Intents {
    * `isFromMember`: the member itself has sent the join. It then wins against a leave with the same
    * time, because the member will not refute that again.
    */
-  handleJoin({ node, ltime }: JoinIntent, now: Instant, isOwnWord = false): IntentOutcome {
+  handleJoin({ node, ltime }: JoinIntent, now: Instant, isFromMember = false): IntentOutcome {
     const last = this.#ltimeOf(node);
-    const isRefuted = isOwnWord && ltime === last && this.isLeaving(node);
+    const isRefuted = isFromMember && ltime === last && this.isLeaving(node);
     if (ltime <= last && !isRefuted) return "ignored";
     this.#remember(node, ltime, false, now);
     return "taken";

@@ -32,7 +32,7 @@ const ROUND_PACKETS = 16;
  * Queued messages above which a program's commands wait (back-pressure). Our choice: a short burst
  * never waits.
  */
-const MAX_AHEAD = 1024;
+const MAX_QUEUED = 1024;
 
 /**
  * Bytes of a packet beside its messages, at most: two names of `MAX_NAME_BYTES`, and 16 of headers.
@@ -88,7 +88,7 @@ export class Multicaster {
 
   /** Back-pressure: a command finishes at once unless the queue is too long. */
   admit(id: number, effects: Effects): void {
-    if (this.#waiting.length <= MAX_AHEAD) done(id, effects);
+    if (this.#waiting.length <= MAX_QUEUED) done(id, effects);
     else this.#commands.push(id);
   }
 
@@ -99,8 +99,8 @@ export class Multicaster {
       const messages = this.#waiting.splice(0, this.#fitting(this.#waiting, 0));
       this.#send(pack(messages), this.#options.name, rng, effects);
     }
-    if (this.#waiting.length > MAX_AHEAD) return;
-    for (const id of this.#commands.splice(0, MAX_AHEAD)) done(id, effects);
+    if (this.#waiting.length > MAX_QUEUED) return;
+    for (const id of this.#commands.splice(0, MAX_QUEUED)) done(id, effects);
   }
 
   /** Passes on what another node has sent. */
@@ -109,7 +109,12 @@ export class Multicaster {
   }
 
   /** Sends messages to one member, in so many packets at most. */
-  tell(peer: PeerId, messages: readonly Uint8Array[], packets: number, effects: Effects): void {
+  sendToMember(
+    peer: PeerId,
+    messages: readonly Uint8Array[],
+    packets: number,
+    effects: Effects,
+  ): void {
     const to = this.#options.peers.nameOf(peer);
     for (let at = 0, sent = 0; at < messages.length && sent < packets; sent++) {
       const end = at + this.#fitting(messages, at);

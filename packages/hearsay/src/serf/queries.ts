@@ -38,7 +38,7 @@ import type { Query, QueryAnswer, Relayed } from "./wire.ts";
 /**
  * Longest timeout of a received query, in ms. Our choice: a day, so that every open query expires.
  */
-const DAY_MS = 24 * 3_600_000;
+const MAX_QUERY_MS = 24 * 3_600_000;
 
 /** Serf's query ids are random numbers of 31 bits. */
 const QUERY_IDS = 0x8000_0000;
@@ -125,8 +125,8 @@ export class Queries {
     if (sighting === "old") effects.drop("oldQuery");
     if (sighting !== "new") return;
     if ((flags & QUERY_FLAG.noBroadcast) === 0) {
-      if (isSpread) this.#spreader.support(query, effects);
-      else this.#spreader.launch(query, now, rng, effects);
+      if (isSpread) this.#spreader.gossipToPlain(query, effects);
+      else this.#spreader.spread(query, now, rng, effects);
     }
     const { members, matchPattern } = this.#options;
     const result = matchFilters(query.filters, matchPattern)(members.self());
@@ -134,7 +134,7 @@ export class Queries {
     if (result !== "matches") return;
     const address = formatAddress(query.addr, query.port);
     if (address === undefined) return effects.drop("badAddress");
-    const deadline = later(now, Math.min(Math.max(timeoutNs, 0) / 1_000_000, DAY_MS));
+    const deadline = later(now, Math.min(Math.max(timeoutNs, 0) / 1_000_000, MAX_QUERY_MS));
     const key = this.#open.add(query, address, deadline);
     if ((flags & QUERY_FLAG.ack) !== 0) {
       const ack = this.#answerTo(query, undefined, ANSWER_IS_ACK);

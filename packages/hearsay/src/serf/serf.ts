@@ -2,7 +2,7 @@
  * Serf's layer on top of membership. It makes this node a full member of a cluster of Serf agents.
  *
  *     input                              part
- *     leave and join intents             SerfPresence    leaving, left or failed?
+ *     leave and join intents             IntentAnnouncer leaving, left or failed?
  *     user events, digests               UserEvents      each is delivered and passed on once
  *     queries, answers                   Queries         until all have answered
  *     multicasts                         Multicaster     events and queries on their way to all
@@ -35,8 +35,8 @@ import type { SavedMulticaster } from "./multicaster.ts";
 import { NetworkMap } from "./network-map.ts";
 import type { SavedNetworkMap } from "./network-map.ts";
 import { done } from "./outcomes.ts";
-import { SerfPresence } from "./presence.ts";
-import type { SavedPresence } from "./presence.ts";
+import { IntentAnnouncer } from "./announcer.ts";
+import type { SavedIntentAnnouncer } from "./announcer.ts";
 import { Queries } from "./queries.ts";
 import type { SavedQueries } from "./queries.ts";
 import { decodeState, encodeState } from "./shared-state.ts";
@@ -46,7 +46,7 @@ import { UserEvents } from "./user-events.ts";
 import type { SavedUserEvents } from "./user-events.ts";
 import { SERF_MESSAGES } from "./wire.ts";
 
-interface SavedSerfLayer extends SavedPresence, SavedUserEvents, SavedQueries {
+interface SavedSerfLayer extends SavedIntentAnnouncer, SavedUserEvents, SavedQueries {
   readonly clocks: readonly [members: number, events: number, queries: number];
   readonly multicaster: SavedMulticaster;
   readonly hasJoined: boolean;
@@ -68,7 +68,7 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
     queue: { maxMessages: 4096, maxBytes: 4 << 20 },
   };
   readonly #options: SerfLayerOptions;
-  readonly #presence: SerfPresence;
+  readonly #announcer: IntentAnnouncer;
   readonly #events: UserEvents;
   readonly #queries: Queries;
   readonly #spreader: Spreader;
@@ -81,7 +81,7 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
     const spreader = new Spreader(config, options);
     this.#options = options;
     this.#spreader = spreader;
-    this.#presence = new SerfPresence(options, config.announceTimeoutMs, spreader);
+    this.#announcer = new IntentAnnouncer(options, config.announceTimeoutMs, spreader);
     this.#events = new UserEvents(config.maxEventBytes, spreader);
     this.#queries = new Queries(options, config.maxQueryBytes, spreader);
     this.networkMap = config.coordinates ? new NetworkMap(options.name) : undefined;
@@ -93,19 +93,19 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
   }
 
   get deadline(): Instant {
-    const own = earlier(this.#queries.deadline, this.#presence.deadline);
+    const own = earlier(this.#queries.deadline, this.#announcer.deadline);
     return earlier(own, earlier(this.#events.deadline, this.#spreader.multicaster.deadline));
   }
 
   /** Whether a member has announced that it leaves, and is still there. */
   isLeaving(name: string): boolean {
-    return this.#presence.isLeaving(name);
+    return this.#announcer.isLeaving(name);
   }
 
   /** Lamport times: of intents, events and queries. */
   get clocks(): { readonly members: number; readonly events: number; readonly queries: number } {
     return {
-      members: this.#presence.clock.time,
+      members: this.#announcer.clock.time,
       events: this.#events.clock.time,
       queries: this.#queries.clock.time,
     };
@@ -117,7 +117,7 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
     if (members + events + queries === 3) return undefined;
     return encodeState({
       ltime: members,
-      ...this.#presence.share(),
+      ...this.#announcer.share(),
       eventTime: events,
       events: this.#events.share(),
       queryTime: queries,
@@ -143,9 +143,9 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
         this.#spreader.multicaster.handleTimeout(now, rng, effects);
         this.#events.handleTimeout(now, effects);
         this.#queries.handleTimeout(now, effects);
-        return this.#presence.handleTimeout(now, effects);
+        return this.#announcer.handleTimeout(now, effects);
       case "spent":
-        return this.#presence.handleSpent(input.key, now);
+        return this.#announcer.handleSpent(input.key, now);
       default:
     }
   }
@@ -154,7 +154,7 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
     const { members, events, queries } = this.clocks;
     return {
       clocks: [members, events, queries],
-      ...this.#presence.save(),
+      ...this.#announcer.save(),
       ...this.#events.save(),
       ...this.#queries.save(),
       multicaster: this.#spreader.multicaster.save(),
@@ -166,10 +166,10 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
   restore(saved: Saved): void {
     const state = saved as SavedSerfLayer;
     const [members, events, queries] = state.clocks;
-    this.#presence.clock.time = members;
+    this.#announcer.clock.time = members;
     this.#events.clock.time = events;
     this.#queries.clock.time = queries;
-    this.#presence.restore(state);
+    this.#announcer.restore(state);
     this.#events.restore(state);
     this.#queries.restore(state);
     this.#spreader.multicaster.restore(state.multicaster);
@@ -186,9 +186,9 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
   ): void {
     switch (message.type) {
       case "leaveIntent":
-        return this.#presence.handleLeave(message, now, effects);
+        return this.#announcer.handleLeave(message, now, effects);
       case "joinIntent":
-        return this.#presence.handleJoin(message, now, effects);
+        return this.#announcer.handleJoin(message, now, effects);
       case "userEvent":
         return this.#events.handle(message, peer, now, rng, effects);
       case "query":
@@ -234,18 +234,18 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
       case "respond":
         return this.#queries.respond(command, now, rng, effects);
       case "announceLeave":
-        return this.#presence.leave(command.id, now, effects);
+        return this.#announcer.leave(command.id, now, effects);
       case "replay":
         // Only a first join leaves out earlier events.
         this.#hasJoined = true;
         return done(command.id, effects);
       case "resume":
-        this.#presence.clock.witness(command.members);
+        this.#announcer.clock.witness(command.members);
         this.#events.resume(command.events);
         this.#queries.resume(command.queries);
         return done(command.id, effects);
       case "announceGone":
-        this.#presence.announceGone(command.name, command.prune, now, effects);
+        this.#announcer.announceGone(command.name, command.prune, now, effects);
         return done(command.id, effects);
       default:
         assertNever(command);
@@ -254,7 +254,7 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
 
   #handleSignal(signal: NodeSignal, now: Instant, effects: Effects): void {
     if (signal.type !== "stateMerged") {
-      return this.#presence.handleSignal(signal, effects);
+      return this.#announcer.handleSignal(signal, effects);
     }
     const { application, joining, healing = false } = signal;
     // A node that looks for lost members has been in the cluster before, so this is not its first
@@ -262,7 +262,7 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
     const isFirst = joining && !healing && !this.#hasJoined;
     this.#hasJoined ||= joining;
     this.#mergeState(application, isFirst, now, effects);
-    this.#presence.handleExchange(joining, now, effects);
+    this.#announcer.handleExchange(joining, now, effects);
   }
 
   #mergeState(
@@ -279,10 +279,10 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
       if (!(error instanceof DecodeError)) throw error;
       return effects.drop(error.reason);
     }
-    this.#presence.clock.witness(state.ltime - 1);
+    this.#announcer.clock.witness(state.ltime - 1);
     this.#events.clock.witness(state.eventTime - 1);
     this.#queries.clock.witness(state.queryTime - 1);
-    this.#presence.merge(state, now, effects);
+    this.#announcer.merge(state, now, effects);
     // A node that joins should not get events from before its join.
     if (isFirst) this.#events.ignoreBefore(state.eventTime);
     this.#events.merge(state.events, now, effects);

@@ -63,21 +63,21 @@ export class Spreader {
   }
 
   /** Spreads an event or a query that no hearsay node has spread yet. */
-  launch(message: SerfNews, now: Instant, rng: Rng, effects: Effects): void {
+  spread(message: SerfNews, now: Instant, rng: Rng, effects: Effects): void {
     if (!this.multicaster.hasRoomFor(sizeOf(message))) return this.gossip(message, effects);
     this.multicaster.post(message, now, rng, effects);
-    this.support(message, effects);
+    this.gossipToPlain(message, effects);
   }
 
   /** Gossips a multicast event or query, too, if some members cannot read multicasts. */
-  support(message: SerfNews, effects: Effects): void {
+  gossipToPlain(message: SerfNews, effects: Effects): void {
     if (this.tree.hasPlain) this.gossip(message, effects);
   }
 
   /** Sends a query to one member, which does not spread it. */
-  tell(peer: PeerId, message: SerfNews, effects: Effects): void {
+  sendToMember(peer: PeerId, message: SerfNews, effects: Effects): void {
     if (!this.tree.reads(peer)) return effects.send(peer, message);
-    this.multicaster.tell(peer, [encodeNews(message)], 1, effects);
+    this.multicaster.sendToMember(peer, [encodeNews(message)], 1, effects);
   }
 
   /** Sends a message by gossip. After the last transmission, the input `spent` has the key. */

@@ -78,13 +78,13 @@ export class UserEvents {
   /** An event of this node, or of a member that does not multicast. */
   handle(event: UserEvent, peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
     if (!this.#take(event, now, effects)) return;
-    this.#spreader.launch(event, now, rng, effects);
-    this.#backlog.learn(USER_EVENT.sizeOf(event), peer, now, effects);
+    this.#spreader.spread(event, now, rng, effects);
+    this.#backlog.handleNewEvent(USER_EVENT.sizeOf(event), peer, now, effects);
   }
 
   /** An event that other nodes bring to all members. */
   handleMulticast(event: UserEvent, now: Instant, effects: Effects): void {
-    if (this.#take(event, now, effects)) this.#spreader.support(event, effects);
+    if (this.#take(event, now, effects)) this.#spreader.gossipToPlain(event, effects);
   }
 
   handleDigest(digest: Digest, peer: PeerId, effects: Effects): void {
@@ -153,7 +153,7 @@ export class UserEvents {
     if (sighting !== "new") return false;
     const { name, ltime, coalesce } = event;
     effects.notify({ type: "serfEvent", name, payload: payloadOf(event), ltime, coalesce, at });
-    this.#repair.learn(ltime, at);
+    this.#repair.handleNewEvent(ltime, at);
     return true;
   }
 }

@@ -12,9 +12,9 @@ import {
   difference,
   DIMENSIONS,
   distance,
-  GREATEST_ERROR,
+  MAX_ERROR,
   isValid,
-  LEAST_HEIGHT,
+  MIN_HEIGHT,
   magnitude,
   ORIGIN,
   rawDistance,
@@ -23,15 +23,15 @@ import type { Coordinate } from "./coordinate.ts";
 
 // From Serf's `coordinate.DefaultConfig`: `VivaldiCE`, `VivaldiCC`, `AdjustmentWindowSize`,
 // `LatencyFilterSize` and `GravityRho`.
-const ERROR_SHARE = 0.25;
-const FORCE_SHARE = 0.25;
+const ERROR_GAIN = 0.25;
+const FORCE_GAIN = 0.25;
 const ADJUSTMENTS = 20;
 const SAMPLES = 3;
 const GRAVITY_S = 150;
 /** Smaller values count as zero: Serf's `zeroThreshold`. */
 const ZERO = 1e-6;
 /** Seconds of a round trip. Longer measurements are ignored: Serf's `maxRTT`. */
-const LONGEST_RTT_S = 10;
+const MAX_RTT_S = 10;
 
 /** @internal */
 export interface SavedVivaldi {
@@ -51,7 +51,7 @@ export class Vivaldi {
 
   /** A member at `other` has answered after `rtt` seconds. */
   update(name: string, other: Coordinate, rtt: number, rng: Rng): void {
-    if (!(rtt >= 0 && rtt <= LONGEST_RTT_S)) return;
+    if (!(rtt >= 0 && rtt <= MAX_RTT_S)) return;
     const samples = [...(this.#samples.get(name) ?? []), rtt].slice(-SAMPLES);
     this.#samples.set(name, samples);
     const median = samples.toSorted((a, b) => a - b)[samples.length >> 1] as number;
@@ -85,12 +85,12 @@ export class Vivaldi {
     const { coordinate } = this;
     const expected = distance(coordinate, other);
     const measured = Math.max(rtt, ZERO);
-    const wrongness = Math.abs(expected - measured) / measured;
+    const relativeError = Math.abs(expected - measured) / measured;
     const total = Math.max(coordinate.error + other.error, ZERO);
     const weight = coordinate.error / total;
-    const share = ERROR_SHARE * weight;
-    const error = Math.min(share * wrongness + coordinate.error * (1 - share), GREATEST_ERROR);
-    const force = FORCE_SHARE * weight * (measured - expected);
+    const share = ERROR_GAIN * weight;
+    const error = Math.min(share * relativeError + coordinate.error * (1 - share), MAX_ERROR);
+    const force = FORCE_GAIN * weight * (measured - expected);
     this.coordinate = pushed({ ...coordinate, error }, force, other, rng);
   }
 
@@ -113,12 +113,12 @@ export class Vivaldi {
 function pushed(coordinate: Coordinate, force: number, other: Coordinate, rng: Rng): Coordinate {
   const away = difference(coordinate.vec, other.vec);
   const apart = magnitude(away);
-  const hasWay = apart > ZERO;
-  const unit = hasWay ? away.map((value) => value / apart) : randomUnit(rng);
+  const hasDirection = apart > ZERO;
+  const unit = hasDirection ? away.map((value) => value / apart) : randomUnit(rng);
   const vec = coordinate.vec.map((value, i) => value + (unit[i] as number) * force);
-  if (!hasWay) return { ...coordinate, vec };
+  if (!hasDirection) return { ...coordinate, vec };
   const height = ((coordinate.height + other.height) * force) / apart + coordinate.height;
-  return { ...coordinate, vec, height: Math.max(height, LEAST_HEIGHT) };
+  return { ...coordinate, vec, height: Math.max(height, MIN_HEIGHT) };
 }
 
 function randomUnit(rng: Rng): number[] {
