@@ -2,10 +2,9 @@
  * What a detector reports about members.
  * @module
  */
-import { assertNever } from "../kernel/index.ts";
 import type { DetectorName } from "./config.ts";
 
-interface Facts<Reason> {
+export interface JudgementFacts<Reason> {
   readonly detector: DetectorName;
   /** The member's name. */
   readonly name: string;
@@ -39,7 +38,7 @@ export interface Heard {
 }
 
 /** The second failure detector has changed its verdict about a member. */
-interface JudgementOf<State extends string, Reason> extends Facts<Reason> {
+interface JudgementOf<State extends string, Reason> extends JudgementFacts<Reason> {
   readonly type: "judgement";
   /** The member's new state. */
   readonly state: State;
@@ -52,33 +51,3 @@ export type JudgementEvent =
   | JudgementOf<"failed", Silent | Consensus | Told>
   /** Something newer has come from a member that was suspected or had failed. */
   | JudgementOf<"alive", Heard>;
-
-interface FormerEventOf<Type extends string, Reason> extends Facts<Reason> {
-  readonly type: Type;
-}
-
-/** @deprecated Each follows a `JudgementEvent` that says the same; `restored` is its state `alive`. */
-export type DetectionEvent =
-  | FormerEventOf<"suspected", Silent>
-  | FormerEventOf<"failed", Silent | Consensus | Told>
-  | FormerEventOf<"restored", Heard>;
-
-/** The event that c5a98ea emitted for the same change. */
-export function formerEvent({
-  detector,
-  name,
-  silentMs,
-  ...judged
-}: JudgementEvent): DetectionEvent {
-  const facts = { detector, name, silentMs };
-  switch (judged.state) {
-    case "suspected":
-      return { type: "suspected", ...facts, reason: judged.reason };
-    case "failed":
-      return { type: "failed", ...facts, reason: judged.reason };
-    case "alive":
-      return { type: "restored", ...facts, reason: judged.reason };
-    default:
-      return assertNever(judged);
-  }
-}

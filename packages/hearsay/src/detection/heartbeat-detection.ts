@@ -36,7 +36,7 @@ import { AwakeClock } from "./awake-clock.ts";
 import type { SavedAwakeClock } from "./awake-clock.ts";
 import { resolveDetectionConfig } from "./config.ts";
 import type { DetectionConfig, DetectionOptions } from "./config.ts";
-import { formerEvent } from "./events.ts";
+import { formerEvent } from "./events-of-c5a98ea.ts";
 import type { JudgementEvent } from "./events.ts";
 import type { HeartbeatRow } from "./heartbeat-table.ts";
 import { Verdicts } from "./verdicts.ts";

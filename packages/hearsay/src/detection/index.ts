@@ -7,7 +7,8 @@
 export { AwakeClock } from "./awake-clock.ts";
 export { resolveDetectionConfig } from "./config.ts";
 export type { DetectionConfig, DetectionOptions, DetectorName } from "./config.ts";
-export type { Consensus, DetectionEvent, Heard, JudgementEvent, Silent, Told } from "./events.ts";
+export type { DetectionEvent } from "./events-of-c5a98ea.ts";
+export type { Consensus, Heard, JudgementEvent, Silent, Told } from "./events.ts";
 export { HeartbeatDetection } from "./heartbeat-detection.ts";
 export type { HeartbeatDetectionOptions } from "./heartbeat-detection.ts";
 export {

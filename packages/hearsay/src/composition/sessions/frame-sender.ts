@@ -8,7 +8,14 @@ import type { Links } from "../links.ts";
 import type { NodeCall } from "../node-call.ts";
 import type { LinkPool } from "./link-pool.ts";
 import type { Session } from "./session.ts";
-import { FORWARD, frameSize, relayHeader, writeFrame } from "./wire.ts";
+import {
+  FORWARD,
+  frameSize,
+  relayHeader,
+  SESSION_HEADER_BYTES,
+  SESSION_PING,
+  writeFrame,
+} from "./wire.ts";
 import type { Header, Piece } from "./wire.ts";
 
 const NO_PIECES: readonly Piece[] = [];
@@ -52,6 +59,12 @@ export class FrameSender {
   }
 }
 
-export function headerOf({ id, otherId, received }: Session, kind: number, count: number): Header {
+export function openingPing(session: Session): Uint8Array {
+  const frame = new Uint8Array(SESSION_HEADER_BYTES);
+  writeFrame(headerOf(session, SESSION_PING, session.queue.acknowledged), NO_PIECES, frame, 0);
+  return frame;
+}
+
+function headerOf({ id, otherId, received }: Session, kind: number, count: number): Header {
   return { kind, from: id, to: otherId, received, count };
 }

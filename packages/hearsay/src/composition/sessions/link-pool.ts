@@ -12,6 +12,8 @@ import { earlier, later, NEVER } from "../../kernel/index.ts";
 import type { Instant, PeerId, Peers } from "../../kernel/index.ts";
 import type { Links } from "../links.ts";
 import type { NodeCall } from "../node-call.ts";
+import { isExpecting } from "./session.ts";
+import type { Session } from "./session.ts";
 
 /** The holder id of the sessions. Tenants use their index. */
 export const SESSIONS = -2;
@@ -28,7 +30,15 @@ export const IDLE_MS = 60_000;
 const TIME_SLICE_MS = 1500;
 
 /** How much a session needs its link, least first. `pinned` is never closed. */
-export const NEED = { none: 0, expecting: 1, busy: 2, pinned: 3 } as const;
+const NEED = { none: 0, expecting: 1, busy: 2, pinned: 3 } as const;
+
+export function needOf(session: Session | undefined): number {
+  if (session === undefined) return NEED.none;
+  const isBusy = !session.queue.isEmpty || session.search !== undefined;
+  if (!isBusy && !isExpecting(session)) return NEED.none;
+  if (session.isLegacy) return NEED.pinned;
+  return isBusy ? NEED.busy : NEED.expecting;
+}
 
 export interface PoolUser {
   needOf(peer: PeerId): number;

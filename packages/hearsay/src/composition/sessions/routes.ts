@@ -18,6 +18,7 @@ import type { NodeCall } from "../node-call.ts";
 import type { FrameSender } from "./frame-sender.ts";
 import { IDLE_MS } from "./link-pool.ts";
 import type { LinkPool } from "./link-pool.ts";
+import { isLegacyLink } from "./peers-of-9fb040c.ts";
 import { isExpecting, isRelayed } from "./session.ts";
 import type { RouteSearch, Session } from "./session.ts";
 import { SESSION_PING } from "./wire.ts";
@@ -285,8 +286,7 @@ export class Routes {
   #askRelays(session: Session, search: RouteSearch): void {
     const { members, links, peers, call } = this.#parts;
     const others = [...members].filter((peer) => {
-      const isLegacy = links.isUp(peer) && !links.hasSessions(peer);
-      return peer !== session.peer && peers.channelsOf(peer) !== 0 && !isLegacy;
+      return peer !== session.peer && peers.channelsOf(peer) !== 0 && !isLegacyLink(links, peer);
     });
     const linked = others.filter((peer) => links.isUp(peer));
     const hasEnough = search.round <= LINKED_ROUNDS && linked.length >= ENOUGH_LINKS;

@@ -14,16 +14,16 @@ import { earlier, later, MAIN_FLOW, NEVER, NO_PEER } from "../../kernel/index.ts
 import type { Instant, NodeSignal, PeerId, Peers, SessionEnd, Tenant } from "../../kernel/index.ts";
 import type { LinkInput, Links } from "../links.ts";
 import type { NodeCall } from "../node-call.ts";
-import { FrameSender, headerOf } from "./frame-sender.ts";
-import { IDLE_MS, LinkPool, NEED, SESSIONS } from "./link-pool.ts";
-import { sendToLegacyPeer } from "./peers-of-9fb040c.ts";
+import { FrameSender, openingPing } from "./frame-sender.ts";
+import { IDLE_MS, LinkPool, needOf, SESSIONS } from "./link-pool.ts";
+import { isLegacyLink, LegacySessions } from "./peers-of-9fb040c.ts";
 import { Reassembly } from "./reassembly.ts";
 import { FrameReceiver } from "./frame-receiver.ts";
 import { Forwarder } from "./forwarder.ts";
 import { Routes } from "./routes.ts";
 import type { BrokenLink } from "./routes.ts";
 import type { SavedSessions } from "./saved-sessions.ts";
-import { isExpecting, newSession, restoreSession, saveSession } from "./session.ts";
+import { newSession, restoreSession, saveSession } from "./session.ts";
 import type { Session } from "./session.ts";
 import { Quotas } from "./quotas.ts";
 import * as wire from "./wire.ts";
@@ -71,6 +71,7 @@ export class Sessions {
   readonly #routes: Routes;
   readonly #receiver: FrameReceiver;
   readonly #forwarder: Forwarder;
+  readonly #legacy: LegacySessions;
   /** Work for `settle`. */
   readonly #deferred: (() => void)[] = [];
   readonly #due: Session[] = [];
@@ -83,7 +84,7 @@ export class Sessions {
     const uses = tenants.flatMap(({ wire: { sessions } }) => sessions ?? []);
     const maxHeld = uses.find((use) => use.maxLinks !== undefined)?.maxLinks ?? DEFAULT_LINKS;
     const user = {
-      needOf: (peer: PeerId) => this.#needOf(peer),
+      needOf: (peer: PeerId) => needOf(this.#sessions.get(peer)),
       closing: (peer: PeerId) => this.#announceClose(peer),
     };
     const pool = new LinkPool(maxHeld, peers, links, user, call);
@@ -104,6 +105,8 @@ export class Sessions {
     this.#routes = routes;
     this.#receiver = new FrameReceiver({ ...shared, routes, quotas, reassembly, accept, deliver });
     this.#forwarder = new Forwarder(peers, links, pool, call);
+    const hasRoom = (session: Session): boolean => this.#hasRoom(session, session.peer);
+    this.#legacy = new LegacySessions({ links, pool, quotas, routes, call, end, hasRoom });
   }
 
   get deadline(): Instant {
@@ -169,10 +172,7 @@ export class Sessions {
   /** A first ping, to go with the hello of a dial: it saves a round trip. */
   opening(peer: PeerId): Uint8Array | undefined {
     const session = this.#sessions.get(peer);
-    if (session === undefined) return undefined;
-    const frame = new Uint8Array(wire.SESSION_HEADER_BYTES);
-    wire.writeFrame(headerOf(session, wire.SESSION_PING, session.queue.acknowledged), [], frame, 0);
-    return frame;
+    return session && openingPing(session);
   }
 
   /** `wasUp` distinguishes a link that has ended from a dial that has failed. */
@@ -314,9 +314,7 @@ export class Sessions {
     const { peer, queue, route } = session;
     session.isDue = false;
     if (this.#sessions.get(peer) !== session) return;
-    if (route !== peer && links.isUp(peer) && !links.hasSessions(peer)) {
-      return this.#advanceOld(session);
-    }
+    if (route !== peer && isLegacyLink(links, peer)) return this.#legacy.advance(session);
     if (route === NO_PEER) {
       if (!queue.isEmpty || session.isInDoubt) this.#routes.search(session);
       return;
@@ -328,14 +326,6 @@ export class Sessions {
     while (queue.isReady && this.#hasRoom(session, route)) {
       this.#sender.send(session, route, wire.DATA, queue.cursor, queue.take(this.#room));
     }
-  }
-
-  #advanceOld(session: Session): void {
-    if (session.otherId !== 0) return this.#end(session, "replaced");
-    session.isLegacy = true;
-    this.#routes.forget(session);
-    const parts = { ...this.#parts, pool: this.#pool, quotas: this.#quotas };
-    sendToLegacyPeer(session, parts, () => this.#hasRoom(session, session.peer));
   }
 
   /** If the link has no room, the session continues when it has drained. */
@@ -365,8 +355,7 @@ export class Sessions {
   #onDeath(peer: PeerId): void {
     const session = this.#sessions.get(peer);
     if (session !== undefined) this.#end(session, "dead");
-    // A peer of 9fb040c cannot read `reset`. Closing the link has the same effect.
-    if (session?.isLegacy === true) this.#parts.links.close(peer, this.#parts.call);
+    if (session?.isLegacy === true) this.#legacy.reset(peer);
     this.#forwarder.forget(peer);
     if (this.#sessions.has(peer)) return;
     this.#pool.forget(peer);
@@ -383,15 +372,6 @@ export class Sessions {
       const isGone = !links.isUp(peer) && later(usedAt, IDLE_MS) <= call.now;
       if (isGone && !this.#members.has(peer)) this.#end(session, "dead");
     }
-  }
-
-  #needOf(peer: PeerId): number {
-    const session = this.#sessions.get(peer);
-    if (session === undefined) return NEED.none;
-    const isBusy = !session.queue.isEmpty || session.search !== undefined;
-    if (!isBusy && !isExpecting(session)) return NEED.none;
-    if (session.isLegacy) return NEED.pinned;
-    return isBusy ? NEED.busy : NEED.expecting;
   }
 
   #announceClose(peer: PeerId): void {
