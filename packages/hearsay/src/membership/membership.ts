@@ -14,7 +14,7 @@
  * @see SWIM (Das, Gupta, Motivala 2002); docs/protocols/swim.md
  * @module
  */
-import { assertNever, earlier, NEVER, STREAMS_ONLY } from "../kernel/index.ts";
+import { earlier, NEVER, STREAMS_ONLY } from "../kernel/index.ts";
 import type {
   Address,
   Audience,
@@ -23,8 +23,6 @@ import type {
   Incarnation,
   Instant,
   MessageType,
-  NodeSignal,
-  PeerId,
   Peers,
   PeerSampler,
   ProbeSeq,
@@ -42,15 +40,15 @@ import type { CurrentCall } from "./current-call.ts";
 import type { MembershipCommand } from "./events.ts";
 import { explain } from "./explanation.ts";
 import type { Explanation } from "./explanation.ts";
+import { dispatchAck, dispatchInput } from "./input-dispatch.ts";
 import { viewOf } from "./members/member.ts";
 import type { MemberState, MemberView } from "./members/member.ts";
 import type { MemberTable } from "./members/member-table.ts";
 import type { MembershipInit } from "./membership-init.ts";
 import { makeParts } from "./membership-parts.ts";
 import type { MadeParts } from "./membership-parts.ts";
-import { earliestOf, handleTimeouts } from "./part-timers.ts";
+import { earliestOf } from "./part-timers.ts";
 import type { PathTrials } from "./probing/path-trials.ts";
-import { UNUSED_SEQ } from "./probing/ping-sender.ts";
 import type { PingSender } from "./probing/ping-sender.ts";
 import type { Prober } from "./probing/prober.ts";
 import type { Responder } from "./probing/responder.ts";
@@ -58,7 +56,7 @@ import type { SelfDistrust } from "./probing/self-distrust.ts";
 import { restoreParts, saveParts } from "./saved-membership.ts";
 import type { SavedParts } from "./saved-membership.ts";
 import { MEMBERSHIP_MESSAGES, MEMBERSHIP_STREAMS } from "./wire.ts";
-import type { Dead, MembershipMessage, Suspect } from "./wire.ts";
+import type { MembershipMessage } from "./wire.ts";
 import { channelsIn, FORMING } from "./tags.ts";
 
 /** The first probe number is below this. Our choice: numbers below 128 take one byte in msgpack. */
@@ -73,15 +71,15 @@ interface SavedMembership extends SavedParts {
   readonly seq: number;
 }
 
-type Read = MembershipMessage | Addressee;
-type Input = TenantInput<Read, MembershipCommand>;
+type ReceivedMessage = MembershipMessage | Addressee;
+type Input = TenantInput<ReceivedMessage, MembershipCommand>;
 
-const MESSAGES: readonly MessageType<Read>[] = [...MEMBERSHIP_MESSAGES, ADDRESSEE];
+const MESSAGES: readonly MessageType<ReceivedMessage>[] = [...MEMBERSHIP_MESSAGES, ADDRESSEE];
 const CAPABILITIES: readonly Channel[] = [ADDRESSED];
 
-export class Membership implements Tenant<Read, MembershipCommand> {
+export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   readonly name = "membership";
-  readonly wire: TenantWire<Read> = {
+  readonly wire: TenantWire<ReceivedMessage> = {
     messages: MESSAGES,
     capabilities: CAPABILITIES,
     streams: MEMBERSHIP_STREAMS,
@@ -109,7 +107,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
   /** @throws HearsayError `ERR_OPTION`, `ERR_META_TOO_LARGE` */
   constructor(init: MembershipInit) {
     const sequence = { nextSeq: () => this.#nextSeq() };
-    const parts = makeParts(init, sequence, (seq) => this.#handleAck(seq, undefined));
+    const parts = makeParts(init, sequence, (seq) => dispatchAck(this.#parts, seq, undefined));
     this.#peers = init.peers;
     this.#ownName = init.name;
     this.#ownNameHash = nameHash(init.name);
@@ -244,7 +242,7 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     return explain(name, now, this.#parts);
   }
 
-  isForAnother(message: Read): boolean {
+  isForAnother(message: ReceivedMessage): boolean {
     if (message.type === "ping") return message.node !== "" && message.node !== this.#ownName;
     return message.type === "addressee" && message.to !== this.#ownNameHash;
   }
@@ -258,7 +256,8 @@ export class Membership implements Tenant<Read, MembershipCommand> {
       return;
     }
     const { commands, healer, local } = this.#parts;
-    this.#dispatch(input, now, rng, effects);
+    if (input.type === "start") this.#start(input.channels, now, rng);
+    else dispatchInput(this.#parts, input);
     if (this.#call.hasSentOwnClaim) commands.handleSpent(local.member.name);
     commands.settle(now);
     healer.reconsider(now, rng);
@@ -304,43 +303,6 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     this.#pathTrials.handleDatagram(input.peer, this.#pingSender);
   }
 
-  #dispatch(input: Input, now: Instant, rng: Rng, effects: TenantEffects<MembershipMessage>): void {
-    const { tcpPinger, pushPull, exchanges, commands, gossiper } = this.#parts;
-    switch (input.type) {
-      case "message":
-        return this.#handleMessage(input.message, input.from, input.peer, now, rng);
-      case "timeout":
-        return handleTimeouts(this.#parts, now, rng);
-      case "accepted":
-      case "opened":
-      case "chunk":
-      case "writable":
-      case "ended":
-      case "failed":
-        if (!tcpPinger.owns(input.exchange)) return pushPull.handleExchange(input, now, exchanges);
-        return tcpPinger.handleExchange(input, effects, this.#pingSender);
-      case "spent":
-        return commands.handleSpent(input.key);
-      case "news":
-        return gossiper.handleNews(input.waiting, now);
-      case "command":
-        return commands.handle(input.command, now, rng);
-      case "start":
-        return this.#start(input.channels, now, rng);
-      case "signal":
-        if (input.signal.type === "departed") {
-          commands.handleDeparted(input.signal.name, now, input.signal.prune);
-        } else if (input.signal.type === "backlog") this.#fetchNews(input.signal, now);
-        return;
-      case "linkUp":
-      case "linkDown":
-      case "linkFree":
-        return;
-      default:
-        assertNever(input);
-    }
-  }
-
   #start(channels: ChannelSet, now: Instant, rng: Rng): void {
     const { commands, gossiper, pushPull, healer, transitions, news } = this.#parts;
     commands.setChannels(channels);
@@ -351,61 +313,6 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     pushPull.start(now, rng);
     healer.start(now, rng);
     transitions.announceSelf(now, news);
-  }
-
-  #handleMessage(message: Read, from: Address, peer: PeerId, now: Instant, rng: Rng): void {
-    const { aliveClaims, deathClaims, news } = this.#parts;
-    switch (message.type) {
-      case "alive":
-        return aliveClaims.handleAlive(message, gossipFrom(from), now, rng, news);
-      case "ping":
-        return this.#responder.handlePing(message, from, peer);
-      case "ack":
-        return this.#handleAck(message.seq, message.payload);
-      case "suspect":
-        if (this.#isRefuted(message)) return news.resendRefutation(from);
-        return deathClaims.handleSuspect(message, gossipFrom(from), now, news);
-      case "dead":
-        if (this.#isRefuted(message)) return news.resendRefutation(from);
-        return deathClaims.handleDead(message, gossipFrom(from), now, news);
-      case "indirectPing":
-        return this.#responder.handleIndirectPing(message, from);
-      case "nack":
-        return this.#prober.handleNack(message.seq, from);
-      case "addressee":
-        return;
-      default:
-        assertNever(message);
-    }
-  }
-
-  /** Finds the part that has sent the ping. */
-  #handleAck(seq: ProbeSeq, payload: Uint8Array | undefined): void {
-    const { now, effects } = this.#call;
-    const { relay, takeovers, healer, pings, udpWatch, news, exchanges } = this.#parts;
-    const pingSender = this.#pingSender;
-    if (this.#prober.handleAck(seq, payload, now, pingSender)) return;
-    if (relay.handleAck(seq, this.#responder)) return;
-    if (takeovers.handleAck(seq, news)) return;
-    if (healer.handleAck(seq, now, exchanges)) return;
-    if (pings.handleAck(seq, payload, now, pingSender)) return;
-    if (udpWatch.handleAck(seq, now, pingSender)) return;
-    if (this.#pathTrials.handleAck(seq, now, pingSender)) return;
-    if (seq !== UNUSED_SEQ) effects.drop("lateAck");
-  }
-
-  /** Pings a member, because it fills its ack with queued gossip. */
-  #fetchNews({ peer, isStale }: Extract<NodeSignal, { type: "backlog" }>, now: Instant): void {
-    const member = this.#table.byPeer(peer);
-    if (member === undefined) return;
-    if (isStale === true) this.#parts.pushPull.hasten(member.address, now, this.#parts.exchanges);
-    else this.#pingSender.fetchNews(member);
-  }
-
-  /** Whether this is an accusation that this node has already refuted. */
-  #isRefuted({ node, incarnation }: Suspect | Dead): boolean {
-    const { member, isLeaving } = this.#parts.local;
-    return node === member.name && incarnation < member.incarnation && !isLeaving;
   }
 
   #earliest(): Instant {
@@ -431,8 +338,4 @@ export class Membership implements Tenant<Read, MembershipCommand> {
     this.#seq = (this.#seq + 1) & LAST_SEQ;
     return this.#seq as ProbeSeq;
   }
-}
-
-function gossipFrom(address: Address): { readonly via: "gossip"; readonly address: Address } {
-  return { via: "gossip", address };
 }

@@ -72,11 +72,6 @@ export class UdpWatch {
     return this.#blocked?.has(peer) === true;
   }
 
-  /** Names of all members that datagrams do not reach. */
-  get blocked(): readonly string[] {
-    return [...(this.#blocked?.values() ?? [])].map(({ member }) => member.name);
-  }
-
   /** A probe of `member` has succeeded over a stream alone. */
   handleTcpOnlyAck(member: Member, now: Instant, effects: UdpWatchEffects): void {
     effects.drop("udpBlocked");
