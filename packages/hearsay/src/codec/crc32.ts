@@ -6,6 +6,9 @@
 /** A CRC-32 function. A host can pass a faster one, such as zlib's. */
 export type Crc32 = (bytes: Uint8Array) => number;
 
+/** Bytes before a packet with a checksum: the type byte and the CRC. */
+export const CRC_BYTES = 5;
+
 /** The reflected form of the polynomial 0x04c11db7. */
 const POLYNOMIAL = 0xedb88320;
 

@@ -19,6 +19,7 @@ import type { DescribedValue, Description } from "./describe-value.ts";
 import { bytes } from "./field.ts";
 import * as read from "./msgpack-read.ts";
 import type { Reader } from "./reader.ts";
+import { MAX_STRUCT_ENTRIES } from "./struct.ts";
 
 /** The type of a field. nil is `null` for all types. */
 export type DescribedKind =
@@ -112,20 +113,17 @@ export function describeStruct(reader: Reader, table: DescribedTable): Described
     reader.need(1);
     if (read.isArray(reader.bytes[reader.at] as number)) {
       const names = Object.keys(table);
-      const count = read.readArrayHeader(reader, MAX_ENTRIES);
+      const count = read.readArrayHeader(reader, MAX_STRUCT_ENTRIES);
       for (const name of names.slice(0, count)) take(name);
       for (let more = count - names.length; more > 0; more--) read.skipValue(reader);
     } else {
-      for (let left = read.readMapHeader(reader, MAX_ENTRIES); left > 0; left--) {
+      for (let left = read.readMapHeader(reader, MAX_STRUCT_ENTRIES); left > 0; left--) {
         take(describeName(reader.view(Math.max(0, read.readRawHeader(reader, Infinity)))));
       }
     }
   }
   return { keyOrder: entries.map(([name]) => name), fields: Object.fromEntries(entries), raw };
 }
-
-/** Fields of a struct that is described. No version has as many. */
-const MAX_ENTRIES = 1024;
 
 const BYTES = /* @__PURE__ */ bytes(Infinity);
 

@@ -13,15 +13,15 @@
 import { DecodeError } from "../kernel/index.ts";
 import { NONCE_BYTES } from "./aead.ts";
 import type { AeadKey } from "./aead.ts";
-import { crc32 } from "./crc32.ts";
+import { CRC_BYTES, crc32 } from "./crc32.ts";
 import { describeMessage, describeStreamMessage } from "./describe-message.ts";
 import type { TagsOf } from "./describe-message.ts";
 import { describeText, hexOf } from "./describe-value.ts";
 import type { Description } from "./describe-value.ts";
 import { NO_BYTES } from "./field.ts";
 import { labelBytes } from "./label.ts";
-import { openPayload } from "./sealed-payload.ts";
-import { readLength } from "./sealed-sequence.ts";
+import { MIN_PAYLOAD_BYTES, openPayload } from "./sealed-payload.ts";
+import { FRAME_HEADER_BYTES, readLength } from "./sealed-sequence.ts";
 import { MAX_SEALED_STREAM_BYTES } from "./stream-opener.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 
@@ -60,15 +60,6 @@ export function describeStream(bytes: Uint8Array, options: DescribeOptions = {})
   return describeLabelled(bytes, options, describeSealedStream);
 }
 
-/** Type byte and checksum. */
-const CRC_BYTES = 5;
-
-/** Type byte and length. */
-const FRAME_HEADER_BYTES = 5;
-
-/** Shortest encrypted payload: version, nonce, tag. */
-const MIN_SEALED_BYTES = 29;
-
 type DescribeInner = (
   bytes: Uint8Array,
   label: Uint8Array,
@@ -104,7 +95,7 @@ function describeSealedPacket(
 ): Description {
   // The encryption versions 0 and 1 are also the type bytes of pings. So this tries to decrypt
   // first, and then to read plain bytes.
-  const maySeal = bytes.length >= MIN_SEALED_BYTES && (bytes[0] as number) <= 1;
+  const maySeal = bytes.length >= MIN_PAYLOAD_BYTES && (bytes[0] as number) <= 1;
   const { keys = [], tagsOf } = options;
   let refusal: DecodeError | undefined;
   if (maySeal) {

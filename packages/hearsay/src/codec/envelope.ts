@@ -8,7 +8,9 @@
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
+import { CRC_BYTES } from "./crc32.ts";
 import type { Crc32 } from "./crc32.ts";
+import { MIN_PAYLOAD_BYTES } from "./sealed-payload.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 
 export interface Envelope {
@@ -30,12 +32,6 @@ export interface Envelope {
    */
   seal(buffer: Uint8Array, start: number, end: number, checksum: boolean): Uint8Array;
 }
-
-/** Type byte and checksum. */
-const CRC_BYTES = 5;
-
-/** Shortest encrypted payload: version, nonce, tag. */
-const MIN_ENCRYPTED_BYTES = 29;
 
 /** An envelope without encryption. It adds at most a checksum. */
 export class PlainEnvelope implements Envelope {
@@ -89,7 +85,7 @@ export class PlainEnvelope implements Envelope {
  * struct. This heuristic reports "encrypted" instead of "malformed" in six cases of seven.
  */
 function looksEncrypted(datagram: Uint8Array): boolean {
-  if (datagram.length < MIN_ENCRYPTED_BYTES || (datagram[0] as number) > 1) return false;
+  if (datagram.length < MIN_PAYLOAD_BYTES || (datagram[0] as number) > 1) return false;
   const head = datagram[1] as number;
   const isStruct = (head & 0xe0) === 0x80 || head === 0xc0 || (head >= 0xdc && head <= 0xdf);
   return !isStruct;

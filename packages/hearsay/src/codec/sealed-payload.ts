@@ -19,6 +19,9 @@ const BLOCK_BYTES = 16;
 /** Bytes before the ciphertext. */
 export const PAYLOAD_HEAD_BYTES: number = 1 + NONCE_BYTES;
 
+/** The shortest payload: version, nonce and tag. */
+export const MIN_PAYLOAD_BYTES: number = PAYLOAD_HEAD_BYTES + TAG_BYTES;
+
 /** Bytes that a payload has beside its plaintext, at most. */
 export function payloadOverhead(version: PayloadVersion): number {
   return PAYLOAD_HEAD_BYTES + TAG_BYTES + (version === 0 ? BLOCK_BYTES : 0);

@@ -71,7 +71,7 @@ type Values = Record<string, unknown>;
 const MAX_FIELDS = 31;
 
 /** Entries of a received struct. Our choice: memberlist's structs have fewer than ten. */
-const MAX_STRUCT_ENTRIES = 1024;
+export const MAX_STRUCT_ENTRIES = 1024;
 
 export function slots<T>(table: RecordTable<T>): Slot[] {
   const fields = table as Readonly<Record<string, Field<unknown>>>;

@@ -11,7 +11,7 @@
  * The tenant learns of members only by signals, so it works with any membership protocol.
  * @module
  */
-import { TYPE_BYTE } from "../codec/index.ts";
+import { NO_BYTES, TYPE_BYTE } from "../codec/index.ts";
 import {
   assertNever,
   LivingMembers,
@@ -258,8 +258,6 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
 /** Extra bytes of msgpack's longest raw header (5) over the nil (1) of an empty message. */
 const RAW_HEADER_BYTES = 4;
 
-const NO_PAYLOAD = new Uint8Array(0);
-
 function notify(
   message: { readonly from: string; readonly payload: Uint8Array | undefined },
   address: Address,
@@ -267,7 +265,7 @@ function notify(
   at: Instant,
   effects: TenantEffects<MessagingMessage>,
 ): void {
-  const payload = message.payload ?? NO_PAYLOAD;
+  const payload = message.payload ?? NO_BYTES;
   effects.notify({
     type: "message",
     from: message.from,

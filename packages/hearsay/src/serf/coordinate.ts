@@ -5,9 +5,9 @@
  *
  * @module
  */
-import { float64, list, named, Reader, struct, Writer } from "../codec/index.ts";
+import { float64, list, named, struct } from "../codec/index.ts";
 import type { Field } from "../codec/index.ts";
-import { DecodeError } from "../kernel/index.ts";
+import { decodeTyped, encodeTyped } from "./wire.ts";
 
 /** Serf's `Dimensionality`. Coordinates with another one are refused. */
 export const DIMENSIONS = 8;
@@ -48,22 +48,13 @@ export const ORIGIN: Coordinate = {
 };
 
 export function encodeCoordinate(coordinate: Coordinate): Uint8Array {
-  const writer = new Writer(new Uint8Array(1 + COORDINATE.sizeOf(coordinate)));
-  writer.uint8(VERSION);
-  COORDINATE.write(writer, coordinate);
-  return writer.bytes;
+  return encodeTyped(VERSION, COORDINATE, coordinate);
 }
 
 /** `undefined` for a payload that is no valid coordinate, such as a program's own. */
 export function decodeCoordinate(payload: Uint8Array): Coordinate | undefined {
-  if (payload[0] !== VERSION) return undefined;
-  try {
-    const coordinate = COORDINATE.read(new Reader(payload, 1));
-    return isValid(coordinate) ? coordinate : undefined;
-  } catch (error) {
-    if (error instanceof DecodeError) return undefined;
-    throw error;
-  }
+  const coordinate = decodeTyped(VERSION, COORDINATE, payload);
+  return coordinate && isValid(coordinate) ? coordinate : undefined;
 }
 
 export function isValid({ vec, error, adjustment, height }: Coordinate): boolean {

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { decodeUtf8 } from "../codec/index.ts";
+import { decodeUtf8, NO_BYTES } from "../codec/index.ts";
 import {
   addressBytes,
   addressPort,
@@ -218,10 +218,8 @@ export class Queries {
 function isHarmful({ name, filters = [], payload }: Query): boolean {
   const isKeyQuery = name.startsWith(INTERNAL_PREFIX) && name.endsWith("-key");
   const isEmpty = payload === undefined || payload.length === 0;
-  return filters.some((filter = NOTHING) => filter.length === 0) || (isKeyQuery && isEmpty);
+  return filters.some((filter = NO_BYTES) => filter.length === 0) || (isKeyQuery && isEmpty);
 }
-
-const NOTHING = new Uint8Array(0);
 
 function textOf(bytes: Uint8Array): string | undefined {
   try {

@@ -29,7 +29,7 @@ import type { UserEvent } from "./wire.ts";
 export interface SavedUserEvents {
   readonly events: SavedSeenBuffer<UserEvent>;
   readonly repair: SavedEventRepair;
-  readonly backlog?: SavedBacklog;
+  readonly backlog: SavedBacklog;
 }
 
 type Effects = TenantEffects<LayerMessage>;
@@ -142,7 +142,7 @@ export class UserEvents {
   restore({ events, repair, backlog }: SavedUserEvents): void {
     this.#seen.restore(events);
     this.#repair.restore(repair);
-    if (backlog !== undefined) this.#backlog.restore(backlog);
+    this.#backlog.restore(backlog);
   }
 
   /** Delivers an event that is new. */

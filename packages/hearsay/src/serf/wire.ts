@@ -29,7 +29,7 @@ import {
   Writer,
 } from "../codec/index.ts";
 import type { Field, WireMessage } from "../codec/index.ts";
-import { DecodeError, MAX_NAME_BYTES } from "../kernel/index.ts";
+import { DecodeError, encode, MAX_NAME_BYTES } from "../kernel/index.ts";
 import type { Message, MessageType } from "../kernel/index.ts";
 
 // Our choice: 2^50 leaves room to count on within the safe integers.
@@ -227,7 +227,7 @@ export const RELAY: MessageType<Relayed> = {
     const writer = new Writer(target, offset);
     for (const byte of RELAY_PREFIX) writer.uint8(byte);
     RELAY_TARGET.write(writer, to);
-    writer.raw(encodeAnswer(answer));
+    writer.raw(encode(ANSWER, answer).subarray(1));
     return writer.at;
   },
   decode: (source, start, end) => {
@@ -267,13 +267,6 @@ export function decodeTyped<T>(type: number, field: Field<T>, payload: Uint8Arra
     if (error instanceof DecodeError) return undefined;
     throw error;
   }
-}
-
-/** The answer without memberlist's type byte. */
-function encodeAnswer(answer: QueryAnswer): Uint8Array {
-  const whole = new Uint8Array(ANSWER.sizeOf(answer));
-  ANSWER.encodeInto(answer, whole, 0);
-  return whole.subarray(1);
 }
 
 /** The payload; empty for Go's nil. */
