@@ -2,7 +2,7 @@
  * A cursor over untrusted bytes.
  *
  *     ┌──────────┬──────────────────┬─────────┐
- *     │ read     │ to read          │ not ours│
+ *     │ read     │ to read          │ ignored │
  *     └──────────┴──────────────────┴─────────┘
  *     start      at                 end
  *

@@ -65,7 +65,7 @@ export class SequenceNumbers {
   }
 }
 
-/** Our side of a sequence. */
+/** Writes the frames of one side. */
 export class SequenceWriter {
   readonly id: Uint8Array = new Uint8Array(ID_BYTES);
   readonly #keyring: Keyring;

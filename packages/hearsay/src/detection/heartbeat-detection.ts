@@ -2,7 +2,7 @@
  * Failure detection by gossiped heartbeats: in each round a node raises its own and sends its table
  * to a peer.
  *
- *     tick ──▶ own heartbeat + 1 ──▶ who is silent? ──▶ table to a peer        table of a peer ──▶ the greater of each
+ *     tick ──▶ own heartbeat + 1 ──▶ find silent members ──▶ table to a peer        table of a peer ──▶ the greater of each
  *
  *     heartbeat, phi   silent ───────────────────────────────────▶ failed
  *     gems             silent ──▶ suspected ── all agree ──▶ failed        all: members that this node does not suspect

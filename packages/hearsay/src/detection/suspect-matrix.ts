@@ -3,8 +3,8 @@
  *
  *               suspects    c   d
  *     by a  (stamp 17)      ×   ×
- *     by b  (stamp 12)          ×        d: a and b agree; c is asked no more, because we suspect it
- *     by us (stamp 14)      ×   ×
+ *     by b  (stamp 12)          ×        d: a and b agree; c has no vote, because this node suspects it
+ *     own   (stamp 14)      ×   ×
  *
  * Only its owner changes a row. The version with the later stamp wins; the stamp is the owner's
  * heartbeat at its last change. Parts with the same stamp are merged.

@@ -2,7 +2,7 @@
  * Queries of this node, and those that it answers and passes on.
  *
  *     ask ─▶ OwnQueries ─────────────────────────────▶ answers, until all have answered
- *      └──▶ take ─▶ passed on once ─▶ is it for us? ─▶ OpenQueries ─▶ respond ─▶ AnswerRoutes
+ *      └──▶ take ─▶ passed on once ─▶ do filters match? ─▶ OpenQueries ─▶ respond ─▶ AnswerRoutes
  *
  * @module
  */

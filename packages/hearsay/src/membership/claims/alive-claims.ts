@@ -4,7 +4,7 @@
  *     an unknown name             joins
  *     a higher incarnation        is news of the member: it refutes, has other tags, or comes back
  *     a known name elsewhere      has moved, or is a second node of this name: see `takeovers.ts`
- *     our own name                is refuted, unless this node has sent it
+ *     its own name                is refuted, unless this node has sent it
  *
  * Every accepted claim is gossiped on. A claim that changes nothing is not counted as a drop,
  * because most gossip arrives more than once. `death-claims.ts` has the claims against members, and

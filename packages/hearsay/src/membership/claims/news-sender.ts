@@ -1,7 +1,7 @@
 /**
  * Disseminates each accepted claim to all members.
  *
- *     piggyback        the claim waits in a queue and rides on packets: gossip
+ *     piggyback        the claim waits in a queue and is added to packets: gossip
  *     no piggyback     the node that has made the claim sends it to every member, once
  *
  * A member also gets the claims about itself directly if it may have missed them, so that it can

@@ -153,7 +153,7 @@ export class MemberTable implements Audience, PeerSampler {
     return { type: "addressee", to: nameHash(this.#peers.nameOf(peer)) };
   }
 
-  /** The member at this address, if we know one. */
+  /** The member at this address, if one is known. */
   at(address: Address): Member | undefined {
     return this.byPeer(this.#peers.at(address));
   }

@@ -1,7 +1,7 @@
 /**
  * Pings that the application requests, to measure the round-trip time to a member.
  *
- *     ping ──▶ waiting ──ack──▶ pinged, with the round-trip time and what rode on the ack
+ *     ping ──▶ waiting ──ack──▶ pinged, with the round-trip time and the ack's payload
  *                 └── probeTimeoutMs is over ──▶ commandFailed, ERR_TIMEOUT
  *
  * They never change a member's state, which is the task of the prober.

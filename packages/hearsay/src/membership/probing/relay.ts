@@ -1,9 +1,9 @@
 /**
  * The relay's side of an indirect probe.
  *
- *     requester ──ask #7──▶ us ──ping #41──▶ target
- *               ◀──ack #7── us ◀──ack #41──
- *               ◀──nack #7─ us    … nothing for 80 % of the time
+ *     requester ──ask #7──▶ relay ──ping #41──▶ target
+ *               ◀──ack #7── relay ◀──ack #41──
+ *               ◀──nack #7─ relay    … nothing for 80 % of the time
  *
  * A nack shows the requester that the relay is reachable, and only the target is silent. It must
  * arrive before the requester's round ends. So it is sent at 80 % of the probe timeout, or of the
@@ -21,7 +21,10 @@ export type RelayConfig = Pick<
   "probeIntervalMs" | "probeTimeoutMs" | "maxRelays"
 >;
 
-/** Share of the requester's timeout after which a nack is sent. Our choice: the rest is time for the nack to arrive. */
+/**
+ * Share of the requester's timeout after which a nack is sent. Our choice: the rest is time for the
+ * nack to arrive.
+ */
 const NACK_AFTER = 0.8;
 
 export interface RelayRequest {
