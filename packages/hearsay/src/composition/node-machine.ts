@@ -274,7 +274,7 @@ export class NodeMachine {
   save(): SavedNode {
     return {
       tenants: new Map(this.#tenants.map((tenant) => [tenant.name, saveTenant(tenant)])),
-      announcedNews: this.#announcedNews,
+      newsTold: this.#announcedNews,
       packetsReceived: this.#inbox.packetsReceived,
       bytesReceived: this.#inbox.bytesReceived,
       messagesReceived: this.#inbox.messagesReceived,
@@ -283,7 +283,7 @@ export class NodeMachine {
       streams: this.#streams.save(),
       exchanges: this.#exchanges.save(),
       links: this.#links.save(),
-      fallback: this.#fallback.save(),
+      ferry: this.#fallback.save(),
       sessions: this.#sessions.save(),
     };
   }
@@ -297,7 +297,7 @@ export class NodeMachine {
     checkTenants(this.#tenants, [...saved.tenants.keys()]);
     for (const tenant of this.#tenants) tenant.restore?.(saved.tenants.get(tenant.name));
     this.#call.restored();
-    this.#announcedNews = saved.announcedNews;
+    this.#announcedNews = saved.newsTold;
     this.#inbox.packetsReceived = saved.packetsReceived;
     this.#inbox.bytesReceived = saved.bytesReceived;
     this.#inbox.messagesReceived = saved.messagesReceived;
@@ -306,7 +306,7 @@ export class NodeMachine {
     this.#streams.restore(saved.streams);
     this.#exchanges.restore(saved.exchanges);
     this.#links.restore(saved.links);
-    this.#fallback.restore(saved.fallback);
+    this.#fallback.restore(saved.ferry);
     this.#sessions.restore(saved.sessions);
   }
 

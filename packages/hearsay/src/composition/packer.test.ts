@@ -10,8 +10,8 @@ const LIMITS = { maxMessages: 10_000, maxBytes: 1 << 24 };
 
 function packerOf(shares: ("guaranteed" | "shared")[], packetBytes: number) {
   const queues = shares.map(() => new TransmitQueue(LIMITS));
-  const queues = shares.map((share, i) => ({ queue: queues[i] as TransmitQueue, share }));
-  const packer = new Packer(queues, packetBytes);
+  const tenants = shares.map((share, i) => ({ queue: queues[i] as TransmitQueue, share }));
+  const packer = new Packer(tenants, packetBytes);
   const spent = shares.map((): string[] => []);
   const fill = (first?: Outgoing, deaf: number[] = [], second?: Outgoing) => {
     return packer.fill(

@@ -14,7 +14,8 @@ import type { SavedStreams } from "./streams.ts";
 export interface SavedNode {
   /** By name, in their order. */
   readonly tenants: ReadonlyMap<string, Saved>;
-  readonly announcedNews: boolean;
+  /** The value of `waiting` in the last input `news`. */
+  readonly newsTold: boolean;
   readonly packetsReceived: number;
   readonly bytesReceived: number;
   readonly messagesReceived: number;
@@ -23,7 +24,8 @@ export interface SavedNode {
   readonly streams: SavedStreams;
   readonly exchanges: readonly SavedExchange[];
   readonly links: SavedLinks;
-  readonly fallback: SavedTcpFallback;
+  /** The TCP fallback. */
+  readonly ferry: SavedTcpFallback;
   readonly sessions: SavedSessions;
 }
 

@@ -70,11 +70,11 @@ test("who comes later is told how things stand, not what has happened", () => {
   const [early, late] = [1, 2] as PeerId[];
   offer("state", 10, 9, "a");
   offer("before", 10, 9);
-  queue.welcome(late as PeerId);
+  queue.addPeer(late as PeerId);
   offer("after", 10, 9);
   expect(take(100, late).labels).toEqual(["after", "state"]);
   expect(take(100, early).labels).toContain("before");
-  queue.dismiss(late as PeerId);
+  queue.removePeer(late as PeerId);
   expect(take(100, late).labels).toContain("before");
 });
 

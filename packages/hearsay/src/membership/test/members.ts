@@ -12,7 +12,7 @@ export function memberNamed(name: string, incarnation = 5): Member {
 }
 
 export function speakVersions(member: Member, versions: Uint8Array): void {
-  member.say({ ...member.said, versions });
+  member.setClaim({ ...member.said, versions });
 }
 
 /** A round of a healthy prober that got no answer. */
