@@ -33,7 +33,8 @@ export function manifestOf(folder) {
 export function publishedFolders(top = root) {
   /** @type {{ workspaces: string[] }} */
   const { workspaces } = JSON.parse(readFileSync(join(top, "package.json"), "utf8"));
-  return workspaces.filter((folder) => manifestOf(join(top, folder)).private !== true);
+  const folders = workspaces.filter((pattern) => !pattern.startsWith("!"));
+  return folders.filter((folder) => manifestOf(join(top, folder)).private !== true);
 }
 
 /**

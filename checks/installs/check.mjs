@@ -19,10 +19,10 @@ import { checkPaths } from "./paths.mjs";
 import { checkTypeScript } from "./typescript.mjs";
 import { checkVitest } from "./vitest.mjs";
 
-/** The longest first, as two run at a time. */
+/** The first has a bound on time, and runs alone. The others run two at a time, the longest first. */
 const parts = {
-  typescript: checkTypeScript,
   git: checkGit,
+  typescript: checkTypeScript,
   bundlers: checkBundlers,
   nodes: checkNodes,
   jest: checkJest,
@@ -43,7 +43,8 @@ try {
   const library = await pack("packages/hearsay", work, assertions);
   const agent = await pack("packages/agent", work, assertions);
   if (library !== null && agent !== null) {
-    await each(Object.entries(parts), 2, async ([part, check]) => {
+    /** @type {(entry: [string, typeof checkGit]) => Promise<void>} */
+    const runPart = async ([part, check]) => {
       if (chosen.length > 0 && !chosen.includes(part)) return;
       const started = performance.now();
       const folder = join(work, part);
@@ -55,7 +56,9 @@ try {
       }
       const seconds = Math.round((performance.now() - started) / 1000);
       process.stdout.write(`${part}: ${seconds} s\n`);
-    });
+    };
+    await each(Object.entries(parts).slice(0, 1), 1, runPart);
+    await each(Object.entries(parts).slice(1), 2, runPart);
   }
 } finally {
   rmSync(work, { recursive: true, force: true });
