@@ -2,28 +2,27 @@
  * The import check: which folder may import which, in every package.
  *
  * A file imports from its own folder and from the layers below it. Folders of one layer do not import each other.
- * Imports form no circle, and every file is reachable from an entry. Run it: `node checks/layers.mjs`.
+ * Every file is reachable from an entry. Run it: `node checks/layers.mjs`.
+ *
+ * oxlint refuses circles, and imports of packages, test support and research code (.oxlintrc.json). It cannot judge layers,
+ * because it matches the text of an import: `../requests/` is a protocol in one place, and a part of `runtime/` in another.
  * @module
  */
 import { join, posix } from "node:path";
-import { cycles } from "./cycles.mjs";
 import { reportFindings, runsAs } from "./report.mjs";
 import { folderOf, importsOf, isTest, librarySources, readTree, root } from "./sources.mjs";
 
 /** @typedef {import("./sources.mjs").Tree} Tree */
 /** @typedef {import("./sources.mjs").Finding} Finding */
-/** @typedef {import("./cycles.mjs").Edges} Edges */
+/** @typedef {Map<string, string[]>} Edges The files that each file imports. */
 
 /**
  * @typedef {object} Plan The rules of one package.
  * @property {string} sources
  * @property {readonly (readonly string[])[]} layers Folders, from the bottom up. A file beside the folders is its own.
  * @property {RegExp} entries Files that are loaded from outside of the package, or by other folders.
- * @property {RegExp} node Folders that may import Node's own modules.
- * @property {boolean} dependencies Whether other packages may be imported; knip checks that they are declared.
  * @property {{ folder: string, imports: RegExp }} [light] A folder whose files load nothing but these files and packages; all
  *   else they import as types, or by `import()` when they need it.
- * @property {boolean} [part] A folder of a package. The package's own plan judges what these files import from outside of it.
  */
 
 /**
@@ -70,8 +69,6 @@ export const library = {
     ["entry"],
   ],
   entries: /^(?:entry\/(?:loading\/)?[^/]+|[^/]+\/index)\.ts$/u,
-  node: /^node$/u,
-  dependencies: false,
   // Programs that open no socket do not wait for Node's sockets: node/builtins.ts loads them later.
   light: { folder: "node", imports: /^(?!node:(?!module$|path$))/u },
 };
@@ -106,9 +103,6 @@ export const simulator = {
     ["index.ts"],
   ],
   entries: /^index\.ts$/u,
-  node: /^$/u,
-  dependencies: false,
-  part: true,
 };
 
 /**
@@ -131,8 +125,6 @@ const terminal = {
     ["command-tree.ts"],
   ],
   entries: /./u,
-  node: /./u,
-  dependencies: true,
 };
 
 /**
@@ -156,8 +148,6 @@ const lab = {
   ],
   // The others are what threads and the playground load.
   entries: /^(?:index|crowds\/index|sim\/(?:seed|trial)-work|experiments\/experiments)\.ts$/u,
-  node: /./u,
-  dependencies: true,
 };
 
 /**
@@ -192,8 +182,6 @@ export const agent = {
   ],
   // Guard and reaper are processes of their own, and programs import the handler.
   entries: /^(?:bin|client\/guard|demo\/reaper|handler\/handler)\.ts$/u,
-  node: /./u,
-  dependencies: true,
   // The help declares all commands, and is to be there at once.
   light: {
     folder: "commands",
@@ -229,8 +217,6 @@ const adapters = {
   ],
   // The compiler finds declarations of a framework by itself.
   entries: /^entry\/[^/]+\.ts$|\.d\.ts$/u,
-  node: /./u,
-  dependencies: true,
 };
 
 /** @type {readonly Plan[]} */
@@ -241,119 +227,64 @@ const plans = [library, simulator, terminal, lab, agent, adapters];
  * @param {Plan} plan
  * @returns {Finding[]}
  */
-export function checkLayers(tree, plan) {
+export function checkLayers(tree, { layers, entries, light }) {
+  const heights = new Map(layers.flatMap((names, height) => names.map((name) => [name, height])));
+  const files = [...tree].filter(([file]) => !isTest(file));
+  const imports = files.flatMap(([file, text]) =>
+    importsOf(file, text).map(({ specifier, line, isEager, isCall }) => {
+      const isFile = specifier.startsWith(".");
+      const to = isFile ? posix.join(posix.dirname(file), specifier) : specifier;
+      return { file, to, line, isEager, isCall };
+    }),
+  );
   /** @type {Edges} */
-  const edges = new Map();
+  const edges = new Map(files.map(([file]) => [file, []]));
+  for (const { file, to } of imports) edges.get(file)?.push(to);
+
   /** @type {Finding[]} */
   const findings = [];
-  const heights = new Map(
-    plan.layers.flatMap((folders, height) => folders.map((folder) => [folder, height])),
+  const alive = reachable(
+    edges,
+    [...edges.keys()].filter((file) => entries.test(file)),
   );
-  for (const [file, text] of tree) {
-    if (isTest(file)) continue;
+  for (const [file] of files) {
     if (!heights.has(folderOf(file))) {
-      findings.push({
-        file,
-        line: 1,
-        rule: "unknown-folder",
-        message: `"${folderOf(file)}" is in no layer; move the file or give the folder its layer in checks/layers.mjs`,
-      });
-      continue;
-    }
-    /** @type {{ to: string, line: number }[]} */
-    const targets = [];
-    edges.set(file, targets);
-    for (const { specifier, line, isEager } of importsOf(file, text)) {
-      const to = specifier.startsWith(".") ? posix.join(posix.dirname(file), specifier) : null;
-      if (plan.part && to?.startsWith("../")) continue;
-      if (to !== null && tree.has(to)) targets.push({ to, line });
-      const broken =
-        to === null ? judgePackage(file, specifier, plan) : judge(file, to, tree, heights);
-      if (broken) findings.push({ file, line, ...broken });
-      const { light } = plan;
-      if (isEager && light?.folder === folderOf(file) && !light.imports.test(to ?? specifier)) {
-        const message = `loads ${to ?? specifier} with the file; import it where it is used, by import()`;
-        findings.push({ file, line, rule: "eager", message });
-      }
+      const message = `"${folderOf(file)}" is in no layer; move the file or give the folder its layer in checks/layers.mjs`;
+      findings.push({ file, line: 1, rule: "unknown-folder", message });
+    } else if (!alive.has(file)) {
+      const message = "no entry leads here; export it, use it or remove it";
+      findings.push({ file, line: 1, rule: "dead-file", message });
     }
   }
-  return [...findings, ...cycles(edges), ...deadFiles(edges, plan)];
-}
-
-/** @typedef {{ rule: string, message: string } | null} Verdict */
-
-/**
- * An import of a package, or of a module of Node's.
- * @param {string} file
- * @param {string} specifier
- * @param {Plan} plan
- * @returns {Verdict}
- */
-function judgePackage(file, specifier, { node, dependencies }) {
-  if (!specifier.startsWith("node:")) {
-    if (specifier.includes("/test/")) {
-      return { rule: "test-import", message: `imports test support ${specifier}; only tests may` };
+  for (const { file, to, line, isEager, isCall } of imports) {
+    /** @type {(rule: string, message: string) => void} */
+    const found = (rule, message) => findings.push({ file, line, rule, message });
+    if (isEager && light?.folder === folderOf(file) && !light.imports.test(to)) {
+      found("eager", `loads ${to} with the file; import it where it is used, by import()`);
     }
-    if (dependencies) return null;
-    return {
-      rule: "package",
-      message: `imports the package "${specifier}"; the library has no dependencies (Node's own modules are spelled node:...)`,
-    };
+    if (!edges.has(to)) continue;
+    // oxlint does not follow `import()`.
+    if (isCall && reachable(edges, [to]).has(file)) {
+      found("cycle", `imports ${to}, which leads back; move what both need into a file of its own`);
+    }
+    if (folderOf(to) === folderOf(file)) continue;
+    const rise =
+      (heights.get(folderOf(to)) ?? -Infinity) - (heights.get(folderOf(file)) ?? Infinity);
+    if (rise === 0) found("sibling", `imports ${to}, of the same layer; put what both need below`);
+    if (rise > 0) found("layer", `imports ${to}, of a layer above; put what both need below`);
   }
-  if (node.test(folderOf(file))) return null;
-  return {
-    rule: "node-builtin",
-    message: `imports "${specifier}"; only node/ may. Take what is needed as a port and let node/ supply it`,
-  };
+  return findings;
 }
 
 /**
- * An import of a file of the same package.
- * @param {string} file
- * @param {string} to
- * @param {Tree} tree
- * @param {ReadonlyMap<string, number>} heights
- * @returns {Verdict}
- */
-function judge(file, to, tree, heights) {
-  if (!tree.has(to)) return { rule: "unresolved", message: `imports ${to}, which does not exist` };
-  if (isTest(to)) {
-    return { rule: "test-import", message: `imports test support ${to}; only tests may` };
-  }
-  const [folder, other] = [folderOf(file), folderOf(to)];
-  if (other === folder) return null;
-  const here = heights.get(folder) ?? 0;
-  const there = heights.get(other);
-  // A file in an unknown folder is reported once, as itself.
-  if (there === undefined || there < here) return null;
-  if (there === here) {
-    return {
-      rule: "sibling",
-      message: `${folder} imports ${to}, of the same layer; put what both need into a layer below`,
-    };
-  }
-  return {
-    rule: "layer",
-    message: `${folder} imports ${to}, of a layer above; turn the dependency round or put what both need below`,
-  };
-}
-
-/**
+ * These files, and all that they import directly or indirectly.
  * @param {Edges} edges
- * @param {Plan} plan
- * @returns {Finding[]}
+ * @param {readonly string[]} files
  */
-function deadFiles(edges, { entries }) {
-  const alive = new Set([...edges.keys()].filter((file) => entries.test(file)));
-  for (const file of alive) for (const { to } of edges.get(file) ?? []) alive.add(to);
-  return [...edges.keys()]
-    .filter((file) => !alive.has(file))
-    .map((file) => ({
-      file,
-      line: 1,
-      rule: "dead-file",
-      message: "no entry leads here; export it, use it or remove it",
-    }));
+function reachable(edges, files) {
+  const found = new Set(files);
+  for (const file of found) for (const to of edges.get(file) ?? []) found.add(to);
+  return found;
 }
 
 if (runsAs(import.meta.url)) {

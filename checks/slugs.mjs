@@ -1,5 +1,5 @@
 /**
- * The anchors of headings, as GitHub makes them: the check of links and the site agree on them.
+ * The anchors of headings, as GitHub makes them: the site and the check of npm's pages use them.
  * @module
  */
 

@@ -12,8 +12,8 @@ import { parseSync, visitorKeys } from "oxc-parser";
 
 /**
  * @typedef {Map<string, string>} Tree Text by path; paths have "/" and start at the tree's root.
- * @typedef {{ specifier: string, line: number, isEager: boolean }} Import
- *   `isEager` when the module is loaded with the file: types and `import("x")` are not.
+ * @typedef {{ specifier: string, line: number, isEager: boolean, isCall: boolean }} Import
+ *   `isEager` when the module is loaded with the file: types and `import("x")` are not. `isCall` for `import("x")`, also as a type.
  * @typedef {{ file: string, line: number, rule: string, message: string }} Finding
  * @typedef {any} Node A node of the syntax tree.
  */
@@ -89,7 +89,7 @@ export function importsOf(path, text) {
     const source = importing.has(node.type) ? node.source : null;
     if (source?.type !== "Literal") return;
     const isEager = eager.has(node.type) && (node.importKind ?? node.exportKind) !== "type";
-    imports.push({ specifier: source.value, line: line(), isEager });
+    imports.push({ specifier: source.value, line: line(), isEager, isCall: !eager.has(node.type) });
   });
   return imports;
 }
