@@ -22,7 +22,7 @@ test("the gate has a few fixed seeds and patience; the nightly run has its own s
 });
 
 test("a missing program skips its tests, and fails them in CI", () => {
-  const both = '[gate.lacksProgram("sh"), gate.lacksProgram("no-such-program")]';
+  const both = '[gate.lacksProgram("node"), gate.lacksProgram("no-such-program")]';
   expect(evaluate(both)).toEqual({
     value: [false, true],
     stderr: expect.stringContaining("SKIPPED: no-such-program is not installed"),

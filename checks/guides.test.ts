@@ -51,23 +51,32 @@ test("output is compared line by line, whatever its numbers and the width of its
   expect(showsLines("1 (of …)", "23 (of them all)\n")).toBe(true);
 });
 
-test("a page whose programs, commands and terminals do as it shows passes", async () => {
-  const page = [
-    '```js title="wait.mjs"',
-    'process.once("SIGINT", () => { console.log("bye"); process.exit(); });',
-    'console.log("ready"); setInterval(() => {}, 1000);',
-    "```",
-    "```sh terminal\nnode wait.mjs\n```\n\n```text output\nready\n```",
-    "<!-- ctrl-c 1 -->\n\n```text output 1\nbye\n```",
-    "```sh run\necho 7946\n```\n\n```text output\n7946\n```",
-  ].join("\n");
-  expect(await verdict(page)).toBe("guides: 3 passed, 0 failed\n");
-});
+// The guides are for a POSIX shell, and Ctrl-C is a signal.
+const isWindows = process.platform === "win32";
 
-test("a program that throws and a terminal that prints something else fail", async () => {
-  const program = await verdict('```js run\nthrow new Error("oh no");\n```\n');
-  expect(program).toContain("page.md:1 runs to its end");
-  expect(program).toContain("oh no");
-  const terminal = await verdict("```sh terminal\necho a\n```\n\n```text output\nb\n```\n", 500);
-  expect(terminal).toContain("guides: 0 passed, 1 failed");
-});
+test.skipIf(isWindows)(
+  "a page whose programs, commands and terminals do as it shows passes",
+  async () => {
+    const page = [
+      '```js title="wait.mjs"',
+      'process.once("SIGINT", () => { console.log("bye"); process.exit(); });',
+      'console.log("ready"); setInterval(() => {}, 1000);',
+      "```",
+      "```sh terminal\nnode wait.mjs\n```\n\n```text output\nready\n```",
+      "<!-- ctrl-c 1 -->\n\n```text output 1\nbye\n```",
+      "```sh run\necho 7946\n```\n\n```text output\n7946\n```",
+    ].join("\n");
+    expect(await verdict(page)).toBe("guides: 3 passed, 0 failed\n");
+  },
+);
+
+test.skipIf(isWindows)(
+  "a program that throws and a terminal that prints something else fail",
+  async () => {
+    const program = await verdict('```js run\nthrow new Error("oh no");\n```\n');
+    expect(program).toContain("page.md:1 runs to its end");
+    expect(program).toContain("oh no");
+    const terminal = await verdict("```sh terminal\necho a\n```\n\n```text output\nb\n```\n", 500);
+    expect(terminal).toContain("guides: 0 passed, 1 failed");
+  },
+);

@@ -6,7 +6,8 @@
  * `HEARSAY_NIGHTLY=<seed>` makes any run a nightly one.
  * @module
  */
-import { spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import { delimiter, resolve } from "node:path";
 
 const given = process.env["HEARSAY_NIGHTLY"] ?? "";
 if (!/^\d{0,9}$/u.test(given)) {
@@ -86,6 +87,8 @@ export function lacks(why) {
  * @returns {boolean}
  */
 export function lacksProgram(program, source = program, distribution = "Debian") {
-  const isThere = spawnSync("sh", ["-c", 'command -v "$0"', program]).status === 0;
+  const file = process.platform === "win32" ? `${program}.exe` : program;
+  const folders = (process.env["PATH"] ?? "").split(delimiter);
+  const isThere = folders.some((folder) => existsSync(resolve(folder, file)));
   return lacks(isThere ? undefined : `${program} is not installed (${distribution}: ${source})`);
 }
