@@ -4,7 +4,7 @@ import type { TestProjectInlineConfiguration } from "vitest/config";
 import { isNightly, PATIENCE_MS, sized } from "./scripts/gate.mjs";
 import { plainExports } from "./scripts/plain-exports.mjs";
 
-const packages = fileURLToPath(new URL("./packages/", import.meta.url));
+const packages = fileURLToPath(new URL("./packages/", import.meta.url)).replaceAll("\\", "/");
 const library = `${packages}hearsay/src/`;
 
 /** The packages as sources, so that tests need no build and step through the code as written. */
@@ -140,6 +140,14 @@ export default defineConfig(({ mode }) => ({
     maxWorkers: "100%",
     // With this variable, Node needs three times as long to start, and tests start many processes.
     env: { NODE_EXTRA_CA_CERTS: "" },
+    // For `npm run coverage`.
+    coverage: {
+      provider: "v8",
+      include: ["packages/hearsay/src/**/*.ts"],
+      exclude: ["**/test/**"],
+      reporter: ["json", "html", "text-summary"],
+      reportOnFailure: true,
+    },
     projects: [...(mode === "slow" ? [] : quick), ...(mode === "quick" ? [] : slow)],
   },
 }));

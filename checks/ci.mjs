@@ -66,7 +66,9 @@ const sources = [
   check("names", "checks/names.mjs"),
   check("banned tokens", "checks/banned.mjs"),
   check("waits", "checks/waits.mjs"),
-  check("docs", "checks/docs.mjs"),
+  check("local paths", "checks/local-paths.mjs"),
+  { name: "links", command: ["lychee", "."], counts: false },
+  { name: "workflows", command: ["actionlint", "-oneline"], counts: false },
   check("tarballs", "checks/tarballs.mjs"),
 ];
 
@@ -78,7 +80,9 @@ const nightly = [
   tests("nightly tests", "nightly"),
   check("installs", "checks/installs/check.mjs"),
   check("agent installs", "checks/installs/agent.mjs"),
+  check("release", "checks/installs/release.mjs"),
   check("site", "checks/site.mjs"),
+  check("coverage", "checks/coverage.mjs"),
 ];
 
 /**

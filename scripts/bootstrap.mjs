@@ -17,9 +17,14 @@ const MINIMUM_NODE = [20, 19];
 
 /** Node, dependencies, build: each only if it is needed. Ends the process when a step fails. */
 export function bootstrap() {
+  install();
+  build();
+}
+
+/** The same without the build. */
+export function install() {
   requireNode(process.versions.node);
   installDependencies();
-  build();
 }
 
 /** @param {string} version */

@@ -12,6 +12,7 @@ import { join } from "node:path";
 import { pack } from "../packages.mjs";
 import { describe, run } from "../programs.mjs";
 import { Assertions, runsAs } from "../report.mjs";
+import { slugOf } from "../slugs.mjs";
 import { root } from "../sources.mjs";
 
 /**
@@ -77,7 +78,7 @@ function checkContents({ library, lab, agent }, assertions) {
 export function brokenLinks(markdown, ours) {
   const headings = new Set(
     [...markdown.matchAll(/^#+ +(?<title>.+)$/gmu)].map(({ groups }) =>
-      anchor(groups?.["title"] ?? ""),
+      slugOf(groups?.["title"] ?? ""),
     ),
   );
   const links = markdown.matchAll(/\]\((?<inline>[^)\s]+)[^)]*\)|^\[[^\]]+\]: *(?<below>\S+)/gmu);
@@ -91,12 +92,6 @@ export function brokenLinks(markdown, ours) {
     if (name?.includes("hearsay") && !ours.includes(name)) return [`${link}: no package of ours`];
     return [];
   });
-}
-
-/** @param {string} title */
-function anchor(title) {
-  const kept = title.toLowerCase().replaceAll(/[^\p{L}\p{N} _-]/gu, "");
-  return kept.replaceAll(" ", "-");
 }
 
 /**
@@ -221,10 +216,10 @@ async function checkRefusals(bin, cure, assertions) {
 /**
  * Runs an agent, and asks it.
  * @param {string} bin
- * @param {Packages} packages
+ * @param {Pick<Packages, "agent">} packages
  * @param {Assertions} assertions
  */
-async function checkAgent(bin, { agent }, assertions) {
+export async function checkAgent(bin, { agent }, assertions) {
   const version = await hearsay(bin, "--version");
   const isRight = version.stdout === `${agent.manifest.version}\n`;
   assertions.that(isRight, "the installed command prints its version", describe(version));

@@ -1,0 +1,37 @@
+name: Gate
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+    inputs:
+      nightly:
+        description: Run everything in full, with fresh seeds
+        type: boolean
+        default: false
+
+permissions:
+  contents: read
+
+jobs:
+  gate:
+    runs-on: ubuntu-latest
+    timeout-minutes: ${{ inputs.nightly && 360 || 60 }}
+    # .ci/run installs Debian's packages, and tests make network namespaces: both need root.
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      # git refuses a clone that belongs to another user.
+      - run: chown -R root:root .
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+          generate-run-shell: false
+      - run: .ci/run ${{ inputs.nightly && '--nightly' || '' }}

@@ -1,0 +1,46 @@
+# See docs/releasing.md. npm knows this workflow by the name of its file.
+name: Publish
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+jobs:
+  gate:
+    uses: ./.github/workflows/gate.yml
+
+  publish:
+    needs: gate
+    # Provenance needs a runner that GitHub hosts, and an ID token.
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    environment: npm
+    permissions:
+      contents: read
+      id-token: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      # Trusted publishing needs npm 11.5.1 or later, which Node.js 24 brings.
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          check-latest: true
+          package-manager-cache: false
+      - name: Build, pack and try the packs
+        run: npm run release -- "${GITHUB_REF_NAME#v}" --tagged
+      - name: Upload with provenance
+        env:
+          NPM_CONFIG_PROVENANCE: "true"
+          # Only for the first release: a package must exist before it can trust a workflow.
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+        run: |
+          if [ -n "$NPM_TOKEN" ]; then
+            registry=$(npm config get registry)
+            npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
+          fi
+          sh dist/release/upload.sh
