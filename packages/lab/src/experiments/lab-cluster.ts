@@ -105,13 +105,13 @@ export class LabCluster implements WatchedCluster {
   /** From now on, all members begin their probe rounds at the same moments, the first one now. */
   alignProbes(intervalMs: number): void {
     const { world, live } = this;
-    // A node that is late begins at once, and counts the next round from there. A running round
-    // ends in the first pause.
-    for (let i = 0; i < 2; i++) {
+    // A node that is late begins a round at once, and counts the next one from there. If it was in the middle of a round, it waits
+    // for the ack first. So a second pause follows, between two rounds.
+    for (const thenMs of [2.5 * intervalMs, 0]) {
       for (const name of live) world.pause(name);
       world.run(2 * intervalMs);
       for (const name of live) world.resume(name);
-      if (i === 0) world.run(2 * intervalMs);
+      world.run(thenMs);
     }
   }
 

@@ -9,8 +9,7 @@ it.each(["swim", "hearsay"] as const)(
     const small = { n: 8, crashes: 4, until: "suspected", inStep: true } as const;
     const { firstPingMs = [] } = CRASH.run({ ...CRASH.defaults, ...small, membership }, 1);
     expect(firstPingMs).toHaveLength(4);
-    // Whole rounds of a second, and the few ms of a message.
-    for (const ms of firstPingMs)
-      expect(Math.abs(ms - 1000 * Math.round(ms / 1000))).toBeLessThan(20);
+    // Whole rounds of a second. A ping that left before the crash would give 990 or more.
+    for (const ms of firstPingMs) expect(ms % 1000).toBeLessThanOrEqual(1);
   },
 );
