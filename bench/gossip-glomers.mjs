@@ -1,0 +1,31 @@
+/**
+ * Parts 3d and 3e of Fly.io's Gossip Glomers: broadcast among 25 processes, with 100 ms of delay and 100 operations a second, for 20 s.
+ *
+ *     npm run build && node bench/gossip-glomers.mjs [batchMs…]
+ *
+ * @see docs/results/maelstrom.md
+ * @module
+ */
+import { runTest } from "../interop/maelstrom/driver.mjs";
+import { printMachine, quantile, spread, table } from "./measure.mjs";
+
+const batches = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [0, 50, 200];
+const SEEDS = [1, 2, 3];
+const TEST = { workload: "broadcast", nodes: 25, seconds: 20, rate: 100, latencyMs: 100 };
+
+printMachine();
+const rows = [];
+for (const batchMs of batches) {
+  const runs = [];
+  for (const seed of SEEDS) {
+    const run = await runTest({ ...TEST, batchMs, seed, countsRecovery: true });
+    if (run.problems.length > 0) throw new Error(`${run.problems.join("\n")}\n${run.log}`);
+    runs.push(run);
+  }
+  rows.push([
+    String(batchMs),
+    spread(runs.map((run) => run.messagesPerOperation)),
+    ...[0.5, 1].map((q) => spread(runs.map((run) => quantile(run.latenciesMs, q)))),
+  ]);
+}
+table(["batch, ms", "messages an operation", "median, ms", "worst, ms"], rows);

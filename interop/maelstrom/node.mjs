@@ -1,0 +1,104 @@
+#!/usr/bin/env node
+// @ts-check
+/**
+ * A node for Jepsen's Maelstrom: the production node, with standard input and output in place of its sockets.
+ *
+ *     node.mjs WORKLOAD [BATCH_MS]
+ *
+ * @see docs/results/maelstrom.md
+ * @module
+ */
+import { createInterface } from "node:readline";
+import { nodePorts } from "hearsay/node";
+import { HearsayNode, resolveNodeOptions } from "hearsay/runtime";
+import { ERROR_CODES, lineOf } from "./protocol.mjs";
+import { MaelstromTransport } from "./transport.mjs";
+import { WORKLOADS } from "./workloads.mjs";
+
+/** @typedef {import("./protocol.mjs").Body} Body */
+/** @typedef {import("./protocol.mjs").Message} Message */
+
+/** Maelstrom reads for the last time 10 s after a partition. By default, a node may wait that long before it looks for lost members. */
+const RECONNECT_MS = 1000;
+
+const [name = "", batch = "0"] = process.argv.slice(2);
+const workload = WORKLOADS.get(name) ?? refuse();
+const batchMs = /^\d{1,5}$/u.test(batch) ? Number(batch) : refuse();
+
+/** @type {{ id: string, ids: string[] } | undefined} */
+let identity;
+/** @type {ReturnType<typeof start> | undefined} */
+let running;
+
+for await (const line of createInterface({ input: process.stdin })) void take(line);
+process.exit(0);
+
+/** @returns {never} */
+function refuse() {
+  console.error(`usage: node.mjs ${[...WORKLOADS.keys()].join("|")} [BATCH_MS]`);
+  process.exit(2);
+}
+
+/** @param {string} line */
+async function take(line) {
+  /** @type {Message} */
+  let message;
+  try {
+    message = JSON.parse(line);
+    if (typeof message.body.type !== "string") throw new TypeError("no type");
+  } catch {
+    return console.error(`expected a message of Maelstrom, and got: ${line.slice(0, 200)}`);
+  }
+  const { src, dest, body } = message;
+  const reply = await answer(message).catch((error) => failure(ERROR_CODES.crash, error.message));
+  if (reply === undefined || body.msg_id === undefined) return;
+  write({ src: dest, dest: src, body: { ...reply, in_reply_to: body.msg_id } });
+}
+
+/** @type {(message: Message) => Promise<Body | undefined>} */
+async function answer({ src, body }) {
+  if (body.type === "init") {
+    identity = { id: body["node_id"], ids: body["node_ids"] };
+    return { type: "init_ok" };
+  }
+  if (identity === undefined) return failure(ERROR_CODES.malformedRequest, "expected init first");
+  // Not at `init`: Maelstrom refuses a message for a node that it has not started yet.
+  const { transport, handlers } = await (running ??= start(identity));
+  if (body.type === "packets") return void transport.receive(src, body["packets"]);
+  const handler = Object.hasOwn(handlers, body.type) ? handlers[body.type] : undefined;
+  if (handler === undefined) {
+    return failure(ERROR_CODES.notSupported, `the workload ${name} has no request "${body.type}"`);
+  }
+  return { type: `${body.type}_ok`, ...(await handler(body)) };
+}
+
+/** @param {{ id: string, ids: string[] }} identity */
+async function start({ id, ids }) {
+  const transport = new MaelstromTransport({
+    id,
+    ids,
+    batchMs,
+    send: (dest, packets) => write({ src: id, dest, body: { type: "packets", packets } }),
+  });
+  const options = resolveNodeOptions({
+    name: id,
+    bind: transport.addressOf(id),
+    seeds: ids.filter((other) => other !== id).map((other) => transport.addressOf(other)),
+    membership: { reconnectIntervalMs: RECONNECT_MS },
+  });
+  const node = new HearsayNode(options, { ...nodePorts(), transport: () => transport });
+  node.on("trouble", ({ error }) => console.error(`${id}: ${error.message}`));
+  const handlers = workload(node, ids.length);
+  await node.start();
+  return { transport, handlers };
+}
+
+/** @type {(code: number, text: string) => Body} */
+function failure(code, text) {
+  return { type: "error", code, text };
+}
+
+/** @param {Message} message */
+function write(message) {
+  process.stdout.write(lineOf(message));
+}
