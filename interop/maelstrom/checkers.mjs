@@ -29,7 +29,7 @@ export function checkSet(history) {
   const adds = history.filter(({ type }) => type === "add");
   const reads = history
     .filter(({ type, isOk }) => type === "read" && isOk)
-    .map((read) => ({ ...read, elements: new Set(read.value) }));
+    .map(({ value, isFinal, sentAt }) => ({ value, isFinal, sentAt, elements: new Set(value) }));
   const added = new Set(adds.map(({ value }) => value));
   const problems = [...new Set(reads.flatMap(({ value }) => value))]
     .filter((element) => !added.has(element))
