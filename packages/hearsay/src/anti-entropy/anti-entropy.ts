@@ -268,6 +268,9 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       case "failed":
         return this.#onStream(input, moment);
       case "signal":
+        if (input.signal.type === "peerDown" && input.signal.reason === "failed") {
+          this.#searches.onFailed(now);
+        }
         return this.#changes.onSignal(input.signal, moment);
       default:
         return;
@@ -322,6 +325,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         return this.#mutate(command, moment);
       case "clock":
         this.#wallOrigin = command.wallMs - moment.now;
+        if (command.busyMs !== undefined) this.#searches.onBusy(later(moment.now, command.busyMs));
         return;
       case "open":
         return this.#open(command, moment);

@@ -17,6 +17,8 @@ export interface SearchState {
   since: Instant;
   /** Tries since then. */
   tries: number;
+  /** Whether a member was declared dead during the search. */
+  hasLost: boolean;
   /** Whether a comparison has begun in this try. */
   hasCompared: boolean;
   /** The latest answer of each holder. */
@@ -43,6 +45,7 @@ export function newSearchState(): SearchState {
     dueAt: NEVER,
     since: NEVER,
     tries: 0,
+    hasLost: false,
     hasCompared: false,
     answers: new Map(),
     unanswered: new Map(),

@@ -8,6 +8,9 @@
  *
  * So the nodes of a zone that open a store at once ask one node each, and the contents go down a tree. A silent holder may have the
  * contents: the root waits until it answers, closes the store, or is declared dead.
+ *
+ * On an overloaded node, answers wait unread. So it does not count the time in which it waits for a holder. It may also declare a living
+ * holder dead, so it gives that one the whole time limit to refute.
  * @module
  */
 import { Deadlines, later, NEVER, NO_PEER } from "../kernel/index.ts";
@@ -36,6 +39,7 @@ export interface SearchesParts {
 export interface SavedSearches {
   readonly states: readonly (readonly [store: string, state: SearchState])[];
   readonly due: readonly (readonly [store: string, at: Instant])[];
+  readonly busyUntil: Instant;
 }
 
 /** Time between two tries. It grows, so that a node that is too busy to read the answers does not get more of them. */
@@ -46,7 +50,7 @@ const THOROUGH_EVERY = 3;
 const ASKED = { first: 8, later: 64, posted: 8 } as const;
 /**
  * Ms without progress after which a map is ready with what it has, although a living member may have more. A full map answers once a
- * minute.
+ * minute. Time in which this node is overloaded does not count.
  */
 const MAX_SEARCH_MS = 65_000;
 
@@ -54,6 +58,7 @@ export class Searches {
   readonly #parts: SearchesParts;
   readonly #states = new Map<string, SearchState>();
   readonly #due = new Deadlines<string>();
+  #busyUntil = 0 as Instant;
 
   constructor(parts: SearchesParts) {
     this.#parts = parts;
@@ -160,6 +165,19 @@ export class Searches {
     state.queue = state.queue.filter((other) => other !== peer);
   }
 
+  /** This node is overloaded. */
+  onBusy(until: Instant): void {
+    this.#busyUntil = until;
+  }
+
+  /** A member was declared dead. */
+  onFailed(now: Instant): void {
+    for (const state of this.#states.values()) {
+      state.hasLost = true;
+      if (now < this.#busyUntil) state.since = now;
+    }
+  }
+
   /** The process of a member has ended. */
   onEnded(peer: PeerId, moment: Moment): void {
     for (const store of this.#states.keys()) {
@@ -177,10 +195,12 @@ export class Searches {
     return {
       states: Array.from(this.#states, ([store, state]) => [store, copyOfSearchState(state)]),
       due: this.#due.entries(),
+      busyUntil: this.#busyUntil,
     };
   }
 
-  restore({ states, due }: SavedSearches): void {
+  restore({ states, due, busyUntil }: SavedSearches): void {
+    this.#busyUntil = busyUntil;
     for (const [store, state] of states) this.#states.set(store, copyOfSearchState(state));
     for (const [store, at] of due) this.#due.set(store, at);
   }
@@ -201,6 +221,7 @@ export class Searches {
     state.dueAt = later(now, Math.min(TRY_MS.first * Math.max(1, state.tries), TRY_MS.longest));
     this.#due.set(store, state.dueAt);
     state.hasCompared = false;
+    if (now < this.#busyUntil && state.awaited?.size !== 0) state.since = now;
     if (!search.isOn()) return this.review(store, moment);
     if (search.isFull() || now - state.since > MAX_SEARCH_MS)
       return this.#end(store, state, moment);
@@ -264,7 +285,7 @@ export class Searches {
   #conclude(store: string, state: SearchState, search: StoreSearch, moment: Moment): void {
     const { holders, sampler } = this.#parts;
     if (state.awaited?.size !== 0 || search.isReceiving(moment.now)) return;
-    if (!this.knowsHolders(store)) return;
+    if (!this.knowsHolders(store) || (state.hasLost && moment.now < this.#busyUntil)) return;
     const { length } = sampler.sample(sampler.size, NO_PEER, moment.rng);
     if (!isNotAmongUnlisted(state, search.others(), length)) return;
     const rowsOf = (peer: PeerId): number => state.answers.get(peer)?.rows ?? 0;

@@ -261,9 +261,9 @@ export type AntiEntropyCommand =
   | { readonly type: "list" }
   /**
    * Sets the wall clock; mutations do so, too. Send it from time to time, and whenever the clock
-   * was changed.
+   * was changed. For `busyMs`, searches take the node for overloaded.
    */
-  | { readonly type: "clock"; readonly wallMs: number };
+  | { readonly type: "clock"; readonly wallMs: number; readonly busyMs?: number };
 
 /** Events of the machine for the application. Stores have events of their own for changes. */
 export type AntiEntropyEvent =

@@ -13,6 +13,7 @@ import type { Instant } from "../kernel/index.ts";
 import { HostedMap } from "./hosted-map.ts";
 import type { HostedMapOptions } from "./hosted-map.ts";
 import type { KindNames } from "./kinds/map-kind.ts";
+import { LoopLag } from "./loop-lag.ts";
 import type { MapHost } from "./map-host.ts";
 
 /** @internal */
@@ -25,7 +26,7 @@ export interface HostedMapsOptions extends HostedMapOptions {
 const CLOCK_MS = 5000;
 /** From a first change to the snapshot: changes that come together are written together. */
 const SOON_MS = 100;
-/** A node with seeds that has found no member counts as alone after this time. */
+/** A node with seeds that has found no member counts as alone after this time, unless it is overloaded. */
 const ALONE_AFTER_MS = 3000;
 
 export class HostedMaps {
@@ -33,9 +34,11 @@ export class HostedMaps {
   readonly #options: HostedMapsOptions;
   /** By name in the cluster. */
   readonly #maps = new Map<string, HostedMap>();
+  readonly #lag: LoopLag;
   #isRunning = false;
   #isSaving = false;
   #aloneAt: Instant = NEVER;
+  #hasWaited = false;
   #stopClock: () => void = () => {};
   /** When the next snapshots are written. */
   #nextSave: Instant = NEVER;
@@ -46,6 +49,12 @@ export class HostedMaps {
   constructor(host: MapHost, options: HostedMapsOptions) {
     this.#host = host;
     this.#options = options;
+    this.#lag = new LoopLag(
+      host,
+      () =>
+        options.searches !== false && this.#isRunning && (this.#isOpening || !this.knowsMembers),
+      (busyMs) => host.command({ type: "clock", wallMs: host.wallMs(), busyMs }),
+    );
   }
 
   /** Adds a map, and opens it as soon as the node runs. `onReady` is called once, with the error if that fails, unless the map is closed before. */
@@ -59,6 +68,7 @@ export class HostedMaps {
     if (this.#isRunning) {
       this.#setClock();
       map.open(() => this.knowsMembers);
+      this.#lag.watch();
     }
     return map;
   }
@@ -69,18 +79,21 @@ export class HostedMaps {
     this.#tick();
     this.#aloneAt = later(this.#host.now(), ALONE_AFTER_MS);
     for (const map of this.#maps.values()) map.open(() => this.knowsMembers);
+    this.#lag.watch();
   }
 
   /** Whether the node has joined its cluster, or is alone. Before that, it would find no holder. */
   get knowsMembers(): boolean {
     const host = this.#host;
-    if (host.now() >= this.#aloneAt || host.isAlone) return true;
+    this.#hasWaited ||= host.now() >= this.#aloneAt && !this.#lag.isBusy;
+    if (this.#hasWaited || host.isAlone) return true;
     return host.others !== 0 && host.isJoining !== true;
   }
 
   /** A member has joined. */
   joined(): void {
-    if (this.#host.now() < this.#aloneAt) for (const map of this.#maps.values()) map.hurry();
+    if (!this.#hasWaited && (this.#host.now() < this.#aloneAt || this.#lag.isBusy))
+      for (const map of this.#maps.values()) map.hurry();
   }
 
   /** This node no longer holds a map. Calls back when its last snapshot is written, or deleted if `isKept` is false. */
@@ -117,10 +130,16 @@ export class HostedMaps {
   end(done: () => void): void {
     this.#isRunning = false;
     this.#stopClock();
+    this.#lag.stop();
     this.#cancelSave();
     this.#onEnd = done;
     for (const map of this.#maps.values()) map.end();
     this.#tryEnd();
+  }
+
+  get #isOpening(): boolean {
+    for (const map of this.#maps.values()) if (map.isOpening) return true;
+    return false;
   }
 
   #tick(): void {
@@ -151,10 +170,9 @@ export class HostedMaps {
 
   #tryEnd(): void {
     const done = this.#onEnd;
-    const maps = [...this.#maps.values()];
-    if (done === undefined || this.#isSaving || maps.some((map) => map.isOpening)) return;
+    if (done === undefined || this.#isSaving || this.#isOpening) return;
     this.#onEnd = undefined;
-    this.#save(maps, done);
+    this.#save([...this.#maps.values()], done);
   }
 
   /** Writes the snapshots of maps that have changed, one after the other. */

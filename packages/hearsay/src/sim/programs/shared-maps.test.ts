@@ -47,6 +47,37 @@ describe("a map keeps what was written", () => {
     });
   });
 
+  test.each([
+    ["declares its replicas dead", 100, 0],
+    ["gets nothing for over a minute", 400, 1000],
+    ["has not read the answer of its seed", 1000, 0],
+  ])("a map is complete when an overloaded newcomer is ready: it %s", async (_, slowMs, joinMs) => {
+    const cluster = new VirtualCluster({ seed: 4 });
+    await cluster.run(async () => {
+      const maps = (await cluster.form(["a", "b"])).map((node) => node.map("docs"));
+      await Promise.all(maps.map((map) => map.ready()));
+      for (let i = 0; i < 100; i++) await maps[0]?.set(`k${i}`, "x".repeat(5000));
+      await cluster.until(() => maps.every((map) => map.size === 100));
+      const c = await cluster.launch({ name: "c", seeds: ["a"] });
+      if (joinMs > 0) await cluster.sleep(joinMs);
+      cluster.slow(c, slowMs);
+      cluster.setTimeout(() => cluster.slow(c, 0), "100s");
+      await c.map("docs").ready();
+      expect(c.map("docs").size).toBe(100);
+    });
+  });
+
+  test("an overloaded node does not wait for a map that no other node has", async () => {
+    const cluster = new VirtualCluster({ seed: 4 });
+    await cluster.run(async () => {
+      const [a] = await cluster.form(["a", "b"]);
+      cluster.slow(a, 100);
+      const before = cluster.now();
+      await a.map("new").ready();
+      expect(cluster.now() - before).toBeLessThan(10_000);
+    });
+  });
+
   test("nodes that start together are ready with all that another one has", async () => {
     const cluster = new VirtualCluster({ seed: 5, network: { loss: 0.1 } });
     await cluster.run(async () => {
