@@ -14,15 +14,7 @@
  * messages, in every engine.
  * @module
  */
-import {
-  invariant,
-  later,
-  NEVER,
-  NO_PEER,
-  optionError,
-  Sfc32,
-  shuffle,
-} from "../../kernel/index.ts";
+import { invariant, later, NEVER, NO_PEER, optionError, shuffle } from "../../kernel/index.ts";
 import type {
   Command,
   Instant,
@@ -36,6 +28,7 @@ import type {
 } from "../../kernel/index.ts";
 import { EventQueue } from "../time/event-queue.ts";
 import { Passing } from "../time/passage.ts";
+import { rngOfSeed } from "../time/seed.ts";
 import type { Arrival } from "./crowd-arrivals.ts";
 import { CrowdDesk } from "./crowd-desk.ts";
 import type { CrowdMachine, CrowdMachineContext } from "./crowd-machine.ts";
@@ -109,13 +102,11 @@ export class Crowd {
   /** @throws HearsayError `ERR_OPTION` */
   constructor(options: CrowdOptions) {
     const { seed, size } = options;
-    if (!Number.isInteger(seed) || seed < 0 || seed > 0xffff_ffff) {
-      throw optionError("seed", "a whole number in 0..2**32-1", seed);
-    }
+    const root = rngOfSeed(seed);
     if (!Number.isInteger(size) || size < 1 || size > MAX_CROWD) {
       throw optionError("size", `a whole number in 1..${MAX_CROWD}`, size);
     }
-    const root = new Sfc32(seed);
+
     const { tenants, machines } = options;
     if ((tenants === undefined) === (machines === undefined)) {
       throw optionError("tenants", "either these or machines", tenants);

@@ -12,7 +12,7 @@ import type { Packet } from "../../composition/index.ts";
 import { optionError } from "../../kernel/index.ts";
 import type { Address, Rng } from "../../kernel/index.ts";
 import { Lots } from "../time/lots.ts";
-import type { FirstCounts } from "./network-counts.ts";
+import type { NetworkCounters } from "./network-counts.ts";
 
 /** A datagram that can be sent again. */
 export interface OldDatagram {
@@ -40,13 +40,13 @@ const FLIPS = 3 + MAX_FLIPS;
 const REMEMBER = 3 + 2 * MAX_FLIPS;
 
 export class Mischief {
-  readonly #counts: FirstCounts;
+  readonly #counts: NetworkCounters;
   readonly #lots: Readonly<Record<MischiefKind, Lots>>;
   readonly #shares: Record<MischiefKind, number> = { duplicate: 0, replay: 0, corrupt: 0 };
   readonly #old: OldDatagram[] = [];
   #isOn = false;
 
-  constructor(rng: Rng, counts: FirstCounts) {
+  constructor(rng: Rng, counts: NetworkCounters) {
     this.#counts = counts;
     this.#lots = { duplicate: new Lots(rng), replay: new Lots(rng), corrupt: new Lots(rng) };
   }

@@ -37,8 +37,8 @@ export interface NetworkCounts {
   readonly held: number;
 }
 
-/** Counts at the beginning of a world. */
-export class FirstCounts implements NetworkCounts {
+/** The counters themselves. */
+export class NetworkCounters implements NetworkCounts {
   datagrams = 0;
   datagramBytes = 0;
   lost = 0;

@@ -18,7 +18,7 @@ import type { Distribution, Latency } from "./distributions.ts";
 import { LinkQueues } from "./link-queues.ts";
 import { Lots } from "../time/lots.ts";
 import { Mischief } from "./mischief.ts";
-import { FirstCounts } from "./network-counts.ts";
+import { NetworkCounters } from "./network-counts.ts";
 import type { NetworkCounts } from "./network-counts.ts";
 import type { NetworkOptions } from "./network-options.ts";
 import { Obstacles } from "./obstacles.ts";
@@ -59,7 +59,7 @@ export class Network {
   readonly #obstacles = new Obstacles();
   /** Whether all links have the same latency and loss, without other faults. */
   #isPlain = true;
-  readonly #counts = new FirstCounts();
+  readonly #counts = new NetworkCounters();
   #segments = 0;
 
   constructor(

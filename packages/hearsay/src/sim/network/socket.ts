@@ -23,7 +23,7 @@ export interface TcpHost {
   /** An id for a stream that is being accepted. */
   nextAccepted(): StreamId;
   /** Gives an input to the process, now or when it continues. */
-  hear(socket: Socket, input: StreamInput): void;
+  receiveStream(socket: Socket, input: StreamInput): void;
 }
 
 /** A part of a stream, either as bytes or as an object, or a signal. */

@@ -56,7 +56,7 @@ export class Drained implements Due {
 
   due(): void {
     const { host, id } = this.#socket;
-    if (!this.#socket.finishing) host.hear(this.#socket, { type: "writable", stream: id });
+    if (!this.#socket.finishing) host.receiveStream(this.#socket, { type: "writable", stream: id });
   }
 }
 

@@ -102,7 +102,7 @@ export class VirtualTcp implements SegmentReceiver {
    * Called before the process of `socket` gets `input`; false if it no longer listens. Updates the
    * state that depends on what the process has read, not on what its system has received.
    */
-  heard(socket: Socket, input: StreamInput): boolean {
+  consume(socket: Socket, input: StreamInput): boolean {
     if (socket.deaf) return false;
     if (input.type === "failed") this.#close(socket);
     if (input.type === "ended") {
@@ -210,25 +210,29 @@ export class VirtualTcp implements SegmentReceiver {
     const stream = receiver.id;
     if (typeof segment !== "string") {
       if (!(segment instanceof Uint8Array)) {
-        return receiver.host.hear(receiver, new StreamPartChunk(stream, segment));
+        return receiver.host.receiveStream(receiver, new StreamPartChunk(stream, segment));
       }
-      return receiver.host.hear(receiver, { type: "chunk", stream, bytes: segment });
+      return receiver.host.receiveStream(receiver, { type: "chunk", stream, bytes: segment });
     }
     switch (segment) {
       case "synAck":
         return this.#onSynAck(receiver);
       case "ack":
         receiver.connected = true;
-        return receiver.host.hear(receiver, { type: "accepted", stream, from: receiver.to });
+        return receiver.host.receiveStream(receiver, {
+          type: "accepted",
+          stream,
+          from: receiver.to,
+        });
       case "fin":
-        return receiver.host.hear(receiver, { type: "ended", stream });
+        return receiver.host.receiveStream(receiver, { type: "ended", stream });
       case "rst":
         this.#dropHeld(receiver);
         // The process does not know a stream that is reset before it was accepted.
         if (!receiver.connected) return this.#close(receiver);
-        return receiver.host.hear(receiver, { type: "failed", stream, reason: "reset" });
+        return receiver.host.receiveStream(receiver, { type: "failed", stream, reason: "reset" });
       case "refuse":
-        return receiver.host.hear(receiver, { type: "failed", stream, reason: "refused" });
+        return receiver.host.receiveStream(receiver, { type: "failed", stream, reason: "refused" });
       default:
         assertNever(segment);
     }
@@ -252,7 +256,7 @@ export class VirtualTcp implements SegmentReceiver {
     if (dialer.deaf) return;
     dialer.connected = true;
     this.#send(dialer, "ack");
-    dialer.host.hear(dialer, { type: "opened", stream: dialer.id });
+    dialer.host.receiveStream(dialer, { type: "opened", stream: dialer.id });
     this.#pump(dialer);
   }
 
@@ -268,6 +272,6 @@ export class VirtualTcp implements SegmentReceiver {
   giveUp(socket: Socket, since: number): void {
     if (!this.#held.has(socket) || socket.heldSince !== since) return;
     this.#dropHeld(socket);
-    socket.host.hear(socket, { type: "failed", stream: socket.id, reason: "timedOut" });
+    socket.host.receiveStream(socket, { type: "failed", stream: socket.id, reason: "timedOut" });
   }
 }

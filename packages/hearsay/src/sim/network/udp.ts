@@ -36,11 +36,6 @@ export interface UdpHost {
   receive(datagram: Datagram): void;
 }
 
-/** A host whose packets the network encodes and encrypts. */
-export interface PacketHost extends UdpHost {
-  readonly envelope: Envelope;
-}
-
 /** One datagram on its way, or waiting in a socket's buffer. */
 export class Datagram implements Due {
   readonly from: Address;
@@ -96,8 +91,8 @@ export class VirtualUdp {
     this.mode = mode;
   }
 
-  send(from: PacketHost, to: Address, packet: Packet, checksum: boolean): void {
-    const { envelope } = from;
+  /** Encodes and encrypts a packet, and sends it. */
+  send(from: UdpHost, envelope: Envelope, to: Address, packet: Packet, checksum: boolean): void {
     if (this.mode === "objects") {
       const size = envelope.sizeOf(packet.size, checksum);
       const { isOn } = this.#network.mischief;

@@ -1,29 +1,30 @@
 /**
- * The platform of a node on a virtual machine.
+ * The platform of a node on a simulated host.
  * @module
  */
 import { formatAddress, HearsayError, parseIp, splitHostPort } from "../../kernel/index.ts";
 import type { Address, Rng } from "../../kernel/index.ts";
 import type { Ports, Resolver } from "../../runtime/index.ts";
 import { CountedNonces, virtualAead } from "../secrets/virtual-aead.ts";
-import type { EventLoop } from "./event-loop.ts";
-import type { VirtualMachine } from "./virtual-machine.ts";
+import type { EventLoop } from "../world/event-loop.ts";
+import type { Fleet } from "../world/fleet.ts";
+import type { HostedProgram } from "./hosted-program.ts";
 
 /** @param run a number that no other process has, because nonces must not repeat under one key */
 export function virtualPorts(
-  machine: VirtualMachine,
+  program: HostedProgram,
   loop: EventLoop,
   rng: Rng,
   run: number,
-  named: (name: string) => VirtualMachine | undefined,
+  fleet: Fleet,
 ): Ports {
   return {
     clock: loop,
     rng,
-    resolver: resolverOf(named),
+    resolver: resolverOf(fleet),
     advertisable: (bound) => bound,
-    transport: (host, port, tcpOnly) => machine.transport(loop, host, port, tcpOnly),
-    snapshots: (directory) => machine.disk.directory(directory, loop),
+    transport: (host, port, tcpOnly) => program.transport(loop, host, port, tcpOnly),
+    snapshots: (directory) => program.disk.directory(directory, loop),
     aead: virtualAead,
     nonces: new CountedNonces(run),
     keyOfSecret,
@@ -40,16 +41,15 @@ function keyOfSecret(secret: string): Uint8Array {
   return key;
 }
 
-/** Machines have the names of their nodes. */
-function resolverOf(named: (name: string) => VirtualMachine | undefined): Resolver {
+/** Hosts have the names of their nodes. */
+function resolverOf(fleet: Fleet): Resolver {
   return {
     async resolve(seed: string, defaultPort: number): Promise<readonly Address[]> {
       const { host = seed, port } = splitHostPort(seed) ?? {};
       const ip = parseIp(host);
       if (ip !== undefined) return [formatAddress(ip, port ?? defaultPort) as Address];
-      const machine = named(host);
-      if (machine !== undefined) {
-        const { address } = machine;
+      const address = fleet.find(host)?.address;
+      if (address !== undefined) {
         if (port === undefined) return [address];
         return [`${address.slice(0, address.lastIndexOf(":"))}:${port}` as Address];
       }

@@ -16,17 +16,17 @@
  * @see docs/testing.md
  * @module
  */
-import { HearsayError, optionError, Sfc32 } from "../../kernel/index.ts";
-import type { Discovery } from "../../kernel/index.ts";
+import { HearsayError, optionError } from "../../kernel/index.ts";
+import type { Discovery, Rng } from "../../kernel/index.ts";
 import { HearsayNode, resolveNodeOptions } from "../../runtime/index.ts";
 import type { NodeOptions, Ports } from "../../runtime/index.ts";
 import { HostClock } from "../world/host-clock.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
-import { Timeline } from "../time/timeline.ts";
+import { rngOfSeed } from "../time/seed.ts";
+import { Fleet } from "../world/fleet.ts";
 import type { WorldLinks } from "../world/world-links.ts";
-import { EventLoop } from "./event-loop.ts";
-import type { VirtualMachine } from "./virtual-machine.ts";
-import { VirtualMachines } from "./virtual-machines.ts";
+import { EventLoop } from "../world/event-loop.ts";
+import { HostedProgram } from "./hosted-program.ts";
 import { virtualPorts } from "./ports.ts";
 import { Runs } from "./runs.ts";
 import { Story } from "./story.ts";
@@ -70,14 +70,13 @@ export interface WaitOptions {
   readonly within?: number | string;
 }
 
-/** The latest process of a machine. */
-interface Tenancy {
+/** The latest process of a host. */
+interface Launch {
   readonly node: HearsayNode;
   readonly options: NodeOptions;
   readonly program: Program | undefined;
 }
 
-const FIRST_WALL_MS = 1_700_000_000_000;
 const RUN_WITHIN = "10m";
 const UNTIL_WITHIN = "1m";
 /** Virtual time between two checks of a condition. */
@@ -86,11 +85,11 @@ const LOOK_MS = 10;
 const SEEDS = 3;
 
 export class VirtualCluster {
-  readonly #timeline = new Timeline();
-  readonly #runs = new Runs(this.#timeline);
-  readonly #rng: Sfc32;
-  readonly #machines: VirtualMachines;
-  readonly #tenancies = new Map<string, Tenancy>();
+  readonly #fleet: Fleet;
+  readonly #runs: Runs;
+  readonly #rng: Rng;
+  readonly #hosted = new Map<string, HostedProgram>();
+  readonly #launches = new Map<string, Launch>();
   readonly #story: Story;
   /** The test's own clock and timers, which no fault changes. */
   readonly #test: VirtualPlatform;
@@ -100,31 +99,26 @@ export class VirtualCluster {
   readonly #all: Discovery = {
     name: "the virtual cluster",
     isRegistry: true,
-    find: () => [...this.#machines.all].filter(({ alive }) => alive).map(({ address }) => address),
+    find: () => this.#fleet.hosts.filter(({ alive }) => alive).map(({ address }) => address),
   };
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(options: VirtualClusterOptions = {}) {
-    const { seed = 1, network, wallMs = FIRST_WALL_MS, makeNode } = options;
-    if (!Number.isInteger(seed) || seed < 0 || seed > 0xffff_ffff) {
-      throw optionError("seed", "a whole number in 0..2**32-1", seed);
-    }
+    const { seed = 1, network, wallMs, makeNode } = options;
     this.#makeNode = makeNode;
-    const timeline = this.#timeline;
-    const epochMs = (): number => wallMs + timeline.now;
-    const ran = (): void => this.#runs.ran();
-    this.#rng = new Sfc32(seed);
-    this.#story = new Story(timeline, () => this.#machines.all);
-    this.#machines = new VirtualMachines({
-      timeline,
-      epochMs,
-      ran,
+    this.#rng = rngOfSeed(seed);
+    const fleet = new Fleet({
       rng: this.#rng.fork(),
       network,
-      indexOf: (name) => this.#machine(name).index,
+      originMs: wallMs,
+      ran: () => this.#runs.ran(),
       received: ({ index }, content) => this.#story.received(index, content),
+      unknownName,
     });
-    const loop = new EventLoop({ timeline, clock: new HostClock(), epochMs, startsAt: 0, ran });
+    this.#fleet = fleet;
+    this.#runs = new Runs(fleet.timeline);
+    this.#story = new Story(fleet.timeline, () => fleet.hosts);
+    const loop = new EventLoop(fleet, new HostClock());
     this.#test = new VirtualPlatform(loop, this.#rng.fork());
   }
 
@@ -143,19 +137,18 @@ export class VirtualCluster {
     if (resolved.transport !== undefined) {
       throw optionError("transport", "none: a virtual cluster brings its own", resolved.transport);
     }
-    const machine = this.#machines.need(name);
-    if (machine.alive) {
+    const hosted = this.#hosted.get(name) ?? new HostedProgram(name, this.#fleet);
+    this.#hosted.set(name, hosted);
+    if (hosted.host.alive) {
       throw new HearsayError("ERR_STATE", `node ${name} is running: stop or kill it first`);
     }
-    machine.kill();
-    const named = (other: string): VirtualMachine | undefined => this.#machines.get(other);
     const run = ++this.#processes;
-    const ports = virtualPorts(machine, machine.boot(), this.#rng.fork(), run, named);
+    const ports = virtualPorts(hosted, hosted.boot(), this.#rng.fork(), run, this.#fleet);
     // What a handler throws ends the test, unless the application listens for it.
     const unheard = ({ cause }: HearsayError): void => this.#runs.fail(cause);
     const made = this.#makeNode?.(options as NodeOptions, { ...ports, unheard });
     const node = made ?? new HearsayNode<Metadata>(resolved, { ...ports, unheard });
-    this.#tenancies.set(name, {
+    this.#launches.set(name, {
       node: node as HearsayNode,
       options: options as NodeOptions,
       program: undefined,
@@ -167,7 +160,7 @@ export class VirtualCluster {
   /** Creates and starts a node, and runs a program beside it. If the program throws, the test's `run` rejects. */
   async launch(options: NodeOptions, program?: Program): Promise<HearsayNode> {
     const node = this.createNode(options);
-    this.#tenancies.set(node.name, { node, options, program });
+    this.#launches.set(node.name, { node, options, program });
     await this.run(() => node.start());
     if (program !== undefined) this.#execute(node, program);
     return node;
@@ -253,13 +246,13 @@ export class VirtualCluster {
 
   /** The node of this name that runs, or ran last. @throws HearsayError `ERR_OPTION` */
   node(name: string): HearsayNode {
-    return this.#tenancy(name).node;
+    return this.#launchOf(name).node;
   }
 
   /** All nodes that run. */
   get nodes(): HearsayNode[] {
-    const running = [...this.#tenancies.values()].filter(({ node }) => {
-      return this.#machine(node.name).alive;
+    const running = [...this.#launches.values()].filter(({ node }) => {
+      return this.#fleet.get(node.name).alive;
     });
     return running.map(({ node }) => node);
   }
@@ -269,9 +262,9 @@ export class VirtualCluster {
    * `ERR_STATE`, and its program does not go on.
    */
   async kill(target: NodeOrName): Promise<void> {
-    const { node } = this.#tenancy(target);
+    const { node } = this.#launchOf(target);
     this.#story.tell("test", `kill ${node.name}`);
-    this.#machine(target).kill();
+    this.#hostedOf(target).kill();
     // Nothing of the process runs any more: this only settles promises, and the cluster need not wait for that.
     node.stop().catch((error: unknown) => this.#runs.fail(error));
   }
@@ -281,49 +274,48 @@ export class VirtualCluster {
    * @returns the new node; the old one stays stopped
    */
   async restart(target: NodeOrName): Promise<HearsayNode> {
-    const { node, options, program } = this.#tenancy(target);
-    if (this.#machine(target).alive) await this.kill(target);
+    const { node, options, program } = this.#launchOf(target);
+    if (this.#fleet.get(node.name).alive) await this.kill(target);
     this.#story.tell("test", `restart ${node.name}`);
     return this.launch(options, program);
   }
 
   /** Stops a node's process as SIGSTOP does, until `resume` or for a time. */
   pause(target: NodeOrName, time?: number | string): void {
-    const machine = this.#machine(target);
-    const { loop } = machine;
-    this.#story.tell("test", `pause ${machine.name}`);
-    loop?.pause();
-    if (time !== undefined) this.setTimeout(() => loop?.resume(), time);
+    const host = this.#fleet.get(nameOf(target));
+    const { loop } = host;
+    this.#story.tell("test", `pause ${host.name}`);
+    host.pause();
+    if (time !== undefined) this.setTimeout(() => loop.resume(), time);
   }
 
   /** As SIGCONT. */
   resume(target: NodeOrName): void {
-    const machine = this.#machine(target);
-    this.#story.tell("test", `resume ${machine.name}`);
-    machine.loop?.resume();
+    const host = this.#fleet.get(nameOf(target));
+    this.#story.tell("test", `resume ${host.name}`);
+    host.resume();
   }
 
   /** Makes each callback of a node's process take so long, as on an overloaded machine; 0 ends that. */
   slow(target: NodeOrName, time: number | string): void {
-    this.#machine(target).loop?.slow(msOf(time));
+    this.#fleet.get(nameOf(target)).loop.slow(msOf(time));
   }
 
   /** Sets a node's wall clock forward, or back: `"-1h"`. */
   stepClock(target: NodeOrName, time: number | string): void {
-    const machine = this.#machine(target);
-    this.#story.tell("test", `clock ${machine.name} ${time}`);
-    machine.clock.jump(signedMsOf(time));
+    const { name, clock } = this.#fleet.get(nameOf(target));
+    this.#story.tell("test", `clock ${name} ${time}`);
+    clock.jump(signedMsOf(time));
   }
 
   /** Makes a node's clocks fast by a share such as 0.01, or slow if it is negative. */
   drift(target: NodeOrName, share: number): void {
-    if (!(Math.abs(share) <= 0.5)) throw optionError("share", "-0.5..0.5", share);
-    this.#machine(target).drift(share);
+    this.#fleet.get(nameOf(target)).drift(share);
   }
 
   /** The disk of a node's machine, with its faults. */
   disk(target: NodeOrName): VirtualDisk {
-    return this.#machine(target).disk;
+    return this.#hostedOf(target).disk;
   }
 
   /** Cuts groups of nodes off from each other. A node in no group reaches all. */
@@ -342,18 +334,13 @@ export class VirtualCluster {
   /** Ends all faults of the network, the disks and the clocks' pace, and resumes paused nodes. Killed nodes stay down. */
   calm(): void {
     this.#story.tell("test", "calm");
-    this.links.calm();
-    for (const machine of this.#machines.all) {
-      machine.loop?.slow(0);
-      machine.loop?.resume();
-      machine.drift(0);
-      machine.disk.mend();
-    }
+    this.#fleet.calm();
+    for (const { disk } of this.#hosted.values()) disk.mend();
   }
 
   /** All faults of the network: one-way cuts, loss, latency, bandwidth and others, by the names of nodes. */
   get links(): WorldLinks {
-    return this.#machines.links;
+    return this.#fleet.links;
   }
 
   /** The history of members and faults, a line each. Print it when a test fails. */
@@ -366,20 +353,19 @@ export class VirtualCluster {
     return this.#story.fingerprint;
   }
 
-  #machine(target: NodeOrName): VirtualMachine {
-    return this.#machines.get(this.#tenancy(target).node.name) as VirtualMachine;
+  #hostedOf(target: NodeOrName): HostedProgram {
+    return this.#hosted.get(this.#launchOf(target).node.name) as HostedProgram;
   }
 
-  #tenancy(target: NodeOrName): Tenancy {
-    const tenancy = this.#tenancies.get(nameOf(target));
-    if (tenancy !== undefined) return tenancy;
-    throw optionError("name", "the name of a node of this cluster", nameOf(target));
+  #launchOf(target: NodeOrName): Launch {
+    const launch = this.#launches.get(nameOf(target));
+    if (launch === undefined) throw unknownName(nameOf(target));
+    return launch;
   }
 
   /** Runs the code of an application until it ends or its process does. */
   #execute(node: HearsayNode, program: Program): void {
-    const { loop } = this.#machine(node);
-    if (loop === undefined) return;
+    const { loop } = this.#fleet.get(node.name);
     const platform = new VirtualPlatform(loop, this.#rng.fork());
     const outcome = (async () => program(node, platform))();
     outcome.catch((error: unknown) => {
@@ -390,6 +376,10 @@ export class VirtualCluster {
 
 function nameOf(target: NodeOrName): string {
   return typeof target === "string" ? target : target.name;
+}
+
+function unknownName(name: string): HearsayError {
+  return optionError("name", "the name of a node of this cluster", name);
 }
 
 function aliveTo(node: HearsayNode): number {

@@ -4,7 +4,7 @@
  */
 import { later } from "../../kernel/index.ts";
 import type { Rng } from "../../kernel/index.ts";
-import type { EventLoop } from "./event-loop.ts";
+import type { EventLoop } from "../world/event-loop.ts";
 import { msOf } from "./times.ts";
 
 export class VirtualPlatform {

@@ -2,26 +2,19 @@
 import { describe, expect, test } from "vitest";
 import { transportConformance } from "../../conformance/index.ts";
 import { addressHost, addressPort, later, Sfc32 } from "../../kernel/index.ts";
-import { Timeline } from "../time/timeline.ts";
-import { VirtualMachines } from "./virtual-machines.ts";
+import { Fleet } from "../world/fleet.ts";
+import { HostedProgram } from "./hosted-program.ts";
 import { Runs } from "./runs.ts";
 
 describe("the transport of a virtual machine", () => {
-  const timeline = new Timeline();
-  const runs = new Runs(timeline);
-  const machines: VirtualMachines = new VirtualMachines({
-    timeline,
-    epochMs: () => timeline.now,
-    ran: () => runs.ran(),
-    received: () => {},
-    rng: new Sfc32(1),
-    network: { latencyMs: [1, 5] },
-    indexOf: (name) => machines.need(name).index,
-  });
+  const network = { latencyMs: [1, 5] } as const;
+  const fleet = new Fleet({ rng: new Sfc32(1), network, ran: () => runs.ran() });
+  const { timeline } = fleet;
+  const runs: Runs = new Runs(timeline);
   let made = 0;
   const subject = {
     make: (at?: Parameters<typeof addressHost>[0]) => {
-      const machine = machines.need(`m${++made}`);
+      const machine = new HostedProgram(`m${++made}`, fleet);
       const [host, port] = at === undefined ? ["0.0.0.0", 0] : [addressHost(at), addressPort(at)];
       return machine.transport(machine.boot(), host, port, false);
     },

@@ -13,28 +13,29 @@ import type {
   TransportListener,
   TransportStream,
 } from "../../runtime/index.ts";
-import type { Socket, TcpHost } from "../network/socket.ts";
+import type { Socket } from "../network/socket.ts";
 import type { VirtualTcp } from "../network/tcp.ts";
 import { poison } from "../network/udp.ts";
-import type { Datagram, UdpHost, VirtualUdp } from "../network/udp.ts";
-import type { EventLoop } from "./event-loop.ts";
+import type { Datagram, VirtualUdp } from "../network/udp.ts";
+import type { EventLoop } from "../world/event-loop.ts";
+import type { Guest, VirtualHost } from "../world/virtual-host.ts";
 
 /** The largest datagram of UDP over IPv4. */
 const MAX_DATAGRAM_BYTES = 65_507;
 
 export interface TransportSurroundings {
-  readonly host: UdpHost & TcpHost;
+  readonly host: VirtualHost;
   readonly loop: EventLoop;
   readonly udp: VirtualUdp;
   readonly tcp: VirtualTcp;
   /** Whether there is no UDP socket. */
   readonly tcpOnly: boolean;
-  /** Opens the address that the process wants. @throws HearsayError `ERR_ADDRESS_IN_USE` */
-  bind(transport: VirtualTransport): Address;
-  released(): void;
+  /** Gets the address that the process wants. @throws HearsayError `ERR_ADDRESS_IN_USE` */
+  assign(): Address;
 }
 
-export class VirtualTransport implements Transport {
+export class VirtualTransport implements Transport, Guest {
+  readonly tcpOnly: boolean;
   readonly #around: TransportSurroundings;
   readonly #streams = new Map<StreamId, StreamListener>();
   #state: "fresh" | "bound" | "closed" = "fresh";
@@ -43,6 +44,7 @@ export class VirtualTransport implements Transport {
 
   constructor(around: TransportSurroundings) {
     this.#around = around;
+    this.tcpOnly = around.tcpOnly;
   }
 
   async bind(listener: TransportListener): Promise<Address> {
@@ -50,7 +52,8 @@ export class VirtualTransport implements Transport {
     if (state !== "fresh") {
       throw new HearsayError("ERR_STATE", `this transport is ${state}: make a new one`);
     }
-    const address = this.#around.bind(this);
+    const address = this.#around.assign();
+    this.#around.host.attach(this, address);
     this.#state = "bound";
     this.#listener = listener;
     return address;
@@ -74,7 +77,7 @@ export class VirtualTransport implements Transport {
   }
 
   async close(): Promise<void> {
-    const { host, loop, tcp, released } = this.#around;
+    const { host, loop, tcp } = this.#around;
     // The sockets of a process that was killed are gone already: those at hand belong to the next one.
     if (this.#state === "bound" && !loop.isEnded) {
       for (const socket of host.sockets.values()) {
@@ -83,31 +86,24 @@ export class VirtualTransport implements Transport {
         else tcp.abort(host, socket.id);
       }
       host.sockets.clear();
-      released();
+      host.detach(this);
     }
     this.#state = "closed";
     this.#listener = undefined;
     this.#streams.clear();
   }
 
-  /** The machine has received a datagram; false if there is no room for it. */
-  receive({ from, content, size }: Datagram): boolean {
-    if (this.#around.tcpOnly) return true;
+  onDatagram({ from, content }: Datagram): void {
     const bytes = content as Uint8Array;
-    return this.#around.loop.takeDatagram(size, () => {
-      this.#listener?.datagram(from, bytes);
-      // Bytes are only valid during the call. This shows if a handler keeps them.
-      poison(bytes);
-    });
+    this.#listener?.datagram(from, bytes);
+    // Bytes are only valid during the call. This shows if a handler keeps them.
+    poison(bytes);
   }
 
-  /** The machine has received a stream, or data on it. */
-  hear(socket: Socket, input: StreamInput): void {
-    this.#around.loop.take(() => {
-      if (this.#listener !== undefined && this.#around.tcp.heard(socket, input)) {
-        this.#deliver(input, this.#listener);
-      }
-    });
+  onStream(socket: Socket, input: StreamInput): void {
+    if (this.#listener !== undefined && this.#around.tcp.consume(socket, input)) {
+      this.#deliver(input, this.#listener);
+    }
   }
 
   #deliver(input: StreamInput, acceptor: TransportListener): void {

@@ -24,6 +24,7 @@ import type {
   ScenarioCommand,
   TimeCommand,
 } from "./scenario-command.ts";
+import { MAX_DRIFT } from "../world/host-clock.ts";
 import type { Memory } from "../world/node-spec.ts";
 import type { Protocol } from "../network/place.ts";
 import type { ScenarioLine } from "./scenario-text.ts";
@@ -33,8 +34,7 @@ import { TOPIC_OVERLAYS } from "../carried/topic-tenants.ts";
 import type { TopicOverlay } from "../carried/topic-tenants.ts";
 
 const DEFAULT_LATENCY = "1..10ms";
-/** How fast or slow the clock of a node can be. */
-export const MAX_DRIFT = 0.5;
+
 /** The longest time for an input. */
 const MAX_WORK_MS = 60_000;
 

@@ -9,7 +9,8 @@
  * travel as bytes.
  * @module
  */
-import { HearsayError, optionError } from "../../kernel/index.ts";
+import { optionError } from "../../kernel/index.ts";
+import { unknownNameError } from "../world/fleet.ts";
 import type { NodeEnvelopes } from "../world/node-spec.ts";
 import { keyNamed, MAX_VIRTUAL_LABEL_BYTES, NodeSecrets } from "./node-secrets.ts";
 import type { HeldSecrets } from "./node-secrets.ts";
@@ -119,11 +120,7 @@ export class Secrets {
   #of(node: string): NodeSecrets {
     const secrets = this.#nodes.get(node);
     if (secrets !== undefined) return secrets;
-    throw new HearsayError("ERR_OPTION", `no node is named ${JSON.stringify(node)}`, {
-      option: "name",
-      expected: "the name of a node",
-      received: node,
-    });
+    throw unknownNameError(node);
   }
 }
 

@@ -10,6 +10,9 @@
 import { NEVER } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 
+/** How fast or slow the clock of a host can be. Our choice: far more than any real clock. */
+export const MAX_DRIFT = 0.5;
+
 export class HostClock {
   #rate = 1;
   /** The clock showed `#shown` when the world's time was `#since`. */
@@ -21,10 +24,6 @@ export class HostClock {
   /** Ms by which the wall clock is ahead of the world's. */
   get wallMs(): number {
     return this.#wallMs;
-  }
-
-  get drifts(): boolean {
-    return this.#rate !== 1;
   }
 
   /** What the monotonic clock shows at this time of the world. */

@@ -16,8 +16,9 @@ import type { VirtualTcp } from "../network/tcp.ts";
 import { poison } from "../network/udp.ts";
 import type { WireMode } from "../network/udp.ts";
 
-/** What the streams need of their host's process. */
-export interface StreamProcess extends TcpHost {
+/** What the streams need of their machine. */
+export interface StreamUser {
+  readonly host: TcpHost;
   /** Gives an input to the machine. */
   handle(input: NodeInput): void;
   /** Gives an input to the machine after the present one. */
@@ -27,15 +28,17 @@ export interface StreamProcess extends TcpHost {
 }
 
 export class HostStreams {
-  readonly #host: StreamProcess;
+  readonly #user: StreamUser;
+  readonly #host: TcpHost;
   readonly #tcp: VirtualTcp;
   readonly #envelope: StreamEnvelope;
   /** Whether parts of streams can be passed on without being encoded. */
   readonly #carriesParts: boolean;
   readonly #wrapped = new Map<StreamId, WrappedStream>();
 
-  constructor(host: StreamProcess, tcp: VirtualTcp, envelope: StreamEnvelope, mode: WireMode) {
-    this.#host = host;
+  constructor(user: StreamUser, tcp: VirtualTcp, envelope: StreamEnvelope, mode: WireMode) {
+    this.#user = user;
+    this.#host = user.host;
     this.#tcp = tcp;
     this.#envelope = envelope;
     this.#carriesParts = mode === "objects" && envelope.isPlain;
@@ -52,9 +55,9 @@ export class HostStreams {
     const sealed = this.#wrap(stream, "acceptor").seal(bytes);
     if (sealed === undefined) {
       this.abort(stream);
-      host.handleLater({ type: "failed", stream, reason: "overLimit" });
+      this.#user.handleLater({ type: "failed", stream, reason: "overLimit" });
     } else if (sealed.length > 0) this.#tcp.write(host, stream, sealed);
-    else host.handleLater({ type: "writable", stream });
+    else this.#user.handleLater({ type: "writable", stream });
   }
 
   writePart(stream: StreamId, part: StreamPart): void {
@@ -74,15 +77,14 @@ export class HostStreams {
   }
 
   /** The process was killed. */
-  kill(): void {
-    this.#tcp.kill(this.#host);
+  clear(): void {
     for (const wrapped of this.#wrapped.values()) wrapped.close();
     this.#wrapped.clear();
   }
 
   /** The process gets an input of a stream. */
   deliver(socket: Socket, input: StreamInput): void {
-    if (!this.#tcp.heard(socket, input)) return;
+    if (!this.#tcp.consume(socket, input)) return;
     const host = this.#host;
     const { stream } = input;
     const wrapped = this.#wrap(stream, "acceptor");
@@ -90,17 +92,17 @@ export class HostStreams {
       if (input.type === "chunk") this.#deliverChunk(input, wrapped);
       else {
         if (input.type === "ended") wrapped.ended();
-        host.handle(input);
+        this.#user.handle(input);
       }
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      host.refused(error, socket.to);
-      const farewell = wrapped.refuse(error);
-      if (farewell.length > 0) this.#tcp.write(host, stream, farewell);
+      this.#user.refused(error, socket.to);
+      const lastBytes = wrapped.refuse(error);
+      if (lastBytes.length > 0) this.#tcp.write(host, stream, lastBytes);
       this.#tcp.finish(host, stream);
       // Later data belongs to the refused stream, and does not begin a new one.
       wrapped.close();
-      host.handle({ type: "failed", stream, reason: "undecryptable" });
+      this.#user.handle({ type: "failed", stream, reason: "undecryptable" });
     }
     if (input.type === "failed" || !host.sockets.has(stream)) this.#unwrap(stream);
   }
@@ -110,12 +112,12 @@ export class HostStreams {
     if (part !== undefined && this.#envelope.isPlain) {
       // The first byte of a stream selects the envelope.
       wrapped.open(Uint8Array.of(part.opener));
-      return this.#host.handle(input);
+      return this.#user.handle(input);
     }
     // The caller's bytes may be shared, so they must not be overwritten: pass a copy.
     const lent = input.bytes.slice();
     const plain = wrapped.open(lent);
-    if (plain.length > 0) this.#host.handle({ type: "chunk", stream, bytes: plain });
+    if (plain.length > 0) this.#user.handle({ type: "chunk", stream, bytes: plain });
     poison(plain);
     poison(lent);
   }

@@ -34,8 +34,8 @@ export interface NodeCounts {
   readonly refused: number;
 }
 
-/** Counts at the beginning of a world. */
-export class FirstNodeCounts implements NodeCounts {
+/** The counters themselves. */
+export class NodeCounters implements NodeCounts {
   crashes = 0;
   restarts = 0;
   remembered = 0;

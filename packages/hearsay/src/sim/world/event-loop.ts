@@ -1,36 +1,58 @@
 /**
- * The event loop of one process in virtual time, from its start to its end.
+ * The event loop of a simulated process: it decides when callbacks run.
  *
- *     due timers ──▶ what the sockets have received ──▶ `afterIo`
+ *     idle      a callback runs at once
+ *     busy      a slow process takes some time for each callback; others wait
+ *     paused    everything waits
  *
- * Each callback is a step of its own: promises settle before the next one runs. While the process
- * is paused or busy, callbacks wait in this order, as in a real process.
+ *     what waits:   due timers ──▶ what the sockets have received, in its order ──▶ `afterIo`
+ *
+ * Datagrams wait as far as the receive buffer has room, and streams as far as their windows allow.
+ * For a program, each callback is a step of the timeline, so that promises settle before the next.
  * @module
  */
 import { later, NEVER } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 import type { Clock } from "../../runtime/index.ts";
-import type { HostClock } from "../world/host-clock.ts";
 import type { Due, Timeline } from "../time/timeline.ts";
-import { DATAGRAM_CHARGE_BYTES, SOCKET_BUFFER_BYTES } from "../world/waiting-room.ts";
+import type { HostClock } from "./host-clock.ts";
+import type { NodeCounters } from "./node-counts.ts";
 
+/** What an event loop needs of its fleet. */
 export interface LoopSurroundings {
   readonly timeline: Timeline;
-  /** The clocks of the machine. */
-  readonly clock: HostClock;
-  /** Wall-clock ms of the virtual world since 1970. */
-  readonly epochMs: () => number;
-  /** What the monotonic clock shows at the start, because it has no fixed origin. */
-  readonly startsAt: number;
+  readonly counts: NodeCounters;
+  /** Ms since 1970, by a correct wall clock. */
+  epochMs(): number;
   /** Called before a callback runs. */
-  readonly ran: () => void;
+  readonly ran: (() => void) | undefined;
 }
+
+export interface LoopOptions {
+  /** What the monotonic clock of the process shows at its start. @default 0 */
+  readonly startsAt?: number;
+  /** Size of the receive buffer. @default 212992 */
+  readonly bufferBytes?: number | undefined;
+  /**
+   * Set by a process without promises. Its waiting callbacks run in one step of the timeline, and
+   * this is called after the last.
+   */
+  readonly onDrained?: () => void;
+}
+
+/** Linux' default receive buffer (`net.core.rmem_default`). */
+const SOCKET_BUFFER_BYTES = 212_992;
+/** What Linux counts for a datagram beside its payload: 92 packets of 1400 bytes fill that buffer. */
+const DATAGRAM_CHARGE_BYTES = 900;
 
 type Task = () => void;
 
 export class EventLoop implements Clock {
   readonly #around: LoopSurroundings;
-  /** How far the monotonic clock of the process is ahead of the machine's. */
+  readonly #clock: HostClock;
+  readonly #bufferBytes: number;
+  readonly #onDrained: LoopOptions["onDrained"];
+  /** How far the monotonic clock of the process is ahead of the host's. */
   readonly #offset: number;
   readonly #timers = new Set<LoopTimer>();
   readonly #lateTimers: LoopTimer[] = [];
@@ -42,9 +64,12 @@ export class EventLoop implements Clock {
   #busyUntil = 0 as Instant;
   #isScheduled = false;
 
-  constructor(around: LoopSurroundings) {
+  constructor(around: LoopSurroundings, clock: HostClock, options: LoopOptions = {}) {
     this.#around = around;
-    this.#offset = around.startsAt - around.clock.read(around.timeline.now);
+    this.#clock = clock;
+    this.#bufferBytes = options.bufferBytes ?? SOCKET_BUFFER_BYTES;
+    this.#onDrained = options.onDrained;
+    this.#offset = (options.startsAt ?? 0) - clock.read(around.timeline.now);
   }
 
   get isEnded(): boolean {
@@ -55,6 +80,12 @@ export class EventLoop implements Clock {
     return this.#state === "paused";
   }
 
+  /** Whether a callback can run at once. */
+  get isIdle(): boolean {
+    if (this.#state !== "running" || this.#busyUntil > this.#around.timeline.now) return false;
+    return this.#onDrained !== undefined || this.#lateTimers.length + this.#waiting.length === 0;
+  }
+
   // The clock of the process.
 
   now(): Instant {
@@ -62,7 +93,7 @@ export class EventLoop implements Clock {
   }
 
   wallMs(): number {
-    return Math.max(0, Math.floor(this.#around.epochMs() + this.#around.clock.wallMs));
+    return Math.max(0, Math.floor(this.#around.epochMs() + this.#clock.wallMs));
   }
 
   epochSeconds(): number {
@@ -71,7 +102,7 @@ export class EventLoop implements Clock {
 
   wake(at: Instant, callback: () => void): () => void {
     if (at === NEVER) return () => {};
-    if (this.isEnded) return this.#bury(at, callback);
+    if (this.isEnded) return this.#wakeAfterEnd(at, callback);
     const timer = new LoopTimer(this, at, callback);
     this.#timers.add(timer);
     this.#schedule(timer);
@@ -83,27 +114,38 @@ export class EventLoop implements Clock {
 
   /** Data that is due at the same time as a timer was received before it. */
   afterIo(callback: () => void): void {
-    if (this.isEnded) return void this.#bury(this.now(), callback);
+    if (this.isEnded) return void this.#wakeAfterEnd(this.now(), callback);
     this.#around.timeline.after(0, { due: () => this.take(callback) });
   }
 
-  // Called by the machine.
+  // Called by the host.
 
   /** Runs a callback, now or after those that wait. */
   take(task: Task): void {
     if (this.isEnded) return;
-    if (this.#isIdle) this.#run(task);
-    else this.#wait(task, 0);
+    if (this.isIdle) return this.#run(task);
+    this.#around.counts.waited++;
+    this.enqueue(task);
   }
 
   /** The same for a datagram; false if the socket's buffer is full. */
   takeDatagram(bytes: number, task: Task): boolean {
     if (this.isEnded) return true;
+    if (this.isIdle) {
+      this.#run(task);
+      return true;
+    }
+    this.#around.counts.waited++;
     const charge = bytes + DATAGRAM_CHARGE_BYTES;
-    if (this.#isIdle) this.#run(task);
-    else if (this.#buffered + charge > SOCKET_BUFFER_BYTES) return false;
-    else this.#wait(task, charge);
+    if (this.#buffered + charge > this.#bufferBytes) return false;
+    this.#buffered += charge;
+    this.#waiting.push({ task, charge });
     return true;
+  }
+
+  /** Adds a callback to those that wait. The loop must not be idle. */
+  enqueue(task: Task): void {
+    this.#waiting.push({ task, charge: 0 });
   }
 
   /** As SIGSTOP. */
@@ -115,7 +157,8 @@ export class EventLoop implements Clock {
   resume(): void {
     if (this.#state !== "paused") return;
     this.#state = "running";
-    this.#workOn();
+    if (this.#onDrained === undefined) this.#runWhenFree();
+    else this.#runAll();
   }
 
   /** Makes each callback take `ms` from now on; 0 ends that. */
@@ -135,13 +178,20 @@ export class EventLoop implements Clock {
     this.#timers.clear();
     this.#lateTimers.length = 0;
     this.#waiting.length = 0;
+    this.#buffered = 0;
+    this.#busyUntil = this.#around.timeline.now;
+  }
+
+  /** Uses an ended loop for the next process, which is as slow as the last one. */
+  reuse(): void {
+    this.#state = "running";
   }
 
   /** @internal A timer is due. */
   ring(timer: LoopTimer): void {
     if (!this.#timers.has(timer)) return;
     if (this.now() < timer.at) return this.#schedule(timer);
-    if (!this.#isIdle) {
+    if (!this.isIdle) {
       this.#timers.delete(timer);
       this.#lateTimers.push(timer);
       return;
@@ -154,37 +204,30 @@ export class EventLoop implements Clock {
    * After the end of a process, promises of its node are still open in the test. `stop` of the node
    * settles them, and may need a timer for that.
    */
-  #bury(at: Instant, callback: () => void): () => void {
+  #wakeAfterEnd(at: Instant, callback: () => void): () => void {
     let isDue = true;
     this.#around.timeline.after(Math.max(0, at - this.now()), {
       due: () => {
         if (!isDue) return;
-        this.#around.ran();
+        this.#around.ran?.();
         callback();
       },
     });
     return () => void (isDue = false);
   }
 
-  /** Whether a callback can run at once. */
-  get #isIdle(): boolean {
-    const isFree = this.#state === "running" && this.#busyUntil <= this.#around.timeline.now;
-    return isFree && this.#lateTimers.length === 0 && this.#waiting.length === 0;
-  }
-
   #shown(at: Instant): Instant {
-    return (this.#around.clock.read(at) + this.#offset) as Instant;
+    return (this.#clock.read(at) + this.#offset) as Instant;
   }
 
   #schedule(timer: LoopTimer): void {
-    const { clock, timeline } = this.#around;
-    let due = clock.whenShown((timer.at - this.#offset) as Instant);
+    let due = this.#clock.whenShown((timer.at - this.#offset) as Instant);
     // The sum of two numbers can lack the last bit. A timer that rings too early would ring again
     // and again.
     while (this.#shown(due) < timer.at) {
       due = (due + Math.max(due, 1) * Number.EPSILON) as Instant;
     }
-    timeline.schedule(due, timer);
+    this.#around.timeline.schedule(due, timer);
   }
 
   #forget(timer: LoopTimer): void {
@@ -193,33 +236,44 @@ export class EventLoop implements Clock {
     if (late >= 0) this.#lateTimers.splice(late, 1);
   }
 
-  #wait(task: Task, charge: number): void {
-    this.#buffered += charge;
-    this.#waiting.push({ task, charge });
-  }
-
   #run(task: Task): void {
-    this.#around.ran();
+    this.#around.ran?.();
     task();
     if (this.#workMs === 0 || this.isEnded) return;
+    this.#around.counts.slowed++;
     this.#busyUntil = later(this.#around.timeline.now, this.#workMs);
-    this.#workOn();
+    this.#runWhenFree();
   }
 
-  /** Runs the next waiting callback as soon as the process is free. */
-  #workOn(): void {
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
-    const due = (): void => {
-      this.#isScheduled = false;
-      if (this.#state !== "running") return;
-      if (this.#busyUntil > this.#around.timeline.now) return this.#workOn();
+  /** Goes on with the waiting callbacks as soon as the process is no longer busy. */
+  #runWhenFree(): void {
+    const { timeline } = this.#around;
+    if (this.#onDrained !== undefined) {
+      timeline.schedule(this.#busyUntil, { due: () => this.#runAll() });
+    } else if (!this.#isScheduled) {
+      this.#isScheduled = true;
+      timeline.schedule(this.#busyUntil, { due: () => this.#runOne() });
+    }
+  }
+
+  /** Runs waiting callbacks until one of them takes time. */
+  #runAll(): void {
+    while (this.isIdle) {
+      const task = this.#next();
+      if (task === undefined) return this.#onDrained?.();
+      this.#run(task);
+    }
+  }
+
+  #runOne(): void {
+    this.#isScheduled = false;
+    if (this.#state !== "running") return;
+    if (this.#busyUntil <= this.#around.timeline.now) {
       const task = this.#next();
       if (task === undefined) return;
       this.#run(task);
-      this.#workOn();
-    };
-    this.#around.timeline.schedule(this.#busyUntil, { due });
+    }
+    this.#runWhenFree();
   }
 
   #next(): Task | undefined {
