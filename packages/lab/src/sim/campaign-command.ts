@@ -15,6 +15,7 @@ import { moduleBeside, runJobs } from "../workers/pool.ts";
 import type { Work } from "../workers/pool.ts";
 import { campaignReport, campaignText } from "./campaign-report.ts";
 import { partsOf } from "./parts-option.ts";
+import { jobsOf, printReport } from "./seed-batch.ts";
 import runSeed from "./seed-work.ts";
 import type { SeedJob, SeedResult } from "./seed-work.ts";
 import { Stopwatch } from "./stopwatch.ts";
@@ -50,7 +51,7 @@ export async function runCampaignCommand(
 ): Promise<number> {
   const { workers, queue, json, out } = flags;
   const nodes = nodesOf(flags.nodes);
-  const jobs = jobsOf(flags, nodes);
+  const jobs = seedJobsOf(flags, nodes);
   // Report this error now, not after a night.
   if (out !== undefined) inFolder(out, () => mkdirSync(out, { recursive: true }));
   const watch = new Stopwatch();
@@ -69,13 +70,9 @@ export async function runCampaignCommand(
   };
   const results = await withProgress(terminal, "seeds", work, flags.progress);
   const report = campaignReport(results, watch.read(queue === undefined));
-  const text =
-    json === true ? JSON.stringify(report, undefined, 2) : campaignText(report, nodes, flags.with);
-  terminal.stdout.write(`${text}\n`);
+  const status = printReport(report, () => campaignText(report, nodes, flags.with), json, terminal);
   if (out !== undefined) writeStories(out, report.failures);
-  // After Ctrl-C the status says only that, whatever was found before.
-  if (report.missing > 0) return EXIT.interrupted;
-  return report.failures.length > 0 ? EXIT.failed : EXIT.ok;
+  return status;
 }
 
 export interface WorkerFlags {
@@ -96,14 +93,14 @@ export async function runWorkerCommand(flags: WorkerFlags, terminal: Terminal): 
   return EXIT.ok;
 }
 
-function jobsOf(flags: CampaignFlags, nodes: readonly [number, number]): SeedJob[] {
+function seedJobsOf(flags: CampaignFlags, nodes: readonly [number, number]): SeedJob[] {
   const { seeds, seed, shrink: shrinks } = flags;
   if (seed + seeds - 1 > LAST_SEED) throw expected("--seed", `at most ${LAST_SEED}`, seed);
   const [wire, parts] = [wireOf(flags.wire), partsOf(flags.with)];
-  return Array.from({ length: seeds }, (_, i) => ({ seed: seed + i, nodes, wire, parts, shrinks }));
+  return jobsOf(flags, { nodes, wire, parts, shrinks });
 }
 
-/** How many times as long a seed takes with this part. Most of it are the 200 s at the end. */
+/** Our estimate of how many times as long a seed takes with this part. It only orders the jobs. */
 const LOADS: Readonly<Record<string, number>> = { state: 6, aggregates: 3, maps: 2, topics: 1 };
 
 /** The estimated cost of a seed: it grows with its nodes and parts, and with packets as bytes. */

@@ -4,6 +4,7 @@
  */
 import { quantile } from "../figures/statistics.ts";
 import { columns } from "@hearsay/terminal/tables";
+import { countsText, doneText, MS_PER_HOUR, sum, total } from "./seed-batch.ts";
 import type { SeedResult } from "./seed-work.ts";
 import type { Elapsed } from "./stopwatch.ts";
 
@@ -34,8 +35,6 @@ export interface Speed extends Elapsed {
   /** Virtual time per real time. */
   readonly timesRealTime: number;
 }
-
-const MS_PER_HOUR = 3_600_000;
 
 export function campaignReport(
   results: readonly (SeedResult | undefined)[],
@@ -71,7 +70,7 @@ export function campaignText(
 ): string {
   const { seeds, missing, steps, speed, virtualHours, agreement, failures } = report;
   const figures = [
-    ["seeds", missing === 0 ? `${seeds}` : `${seeds} of ${seeds + missing}, stopped`],
+    ["seeds", doneText(seeds, missing)],
     ["events", `${steps}`],
     ["took", tookText(speed)],
     ["events a second", `${speed.eventsPerSecond}`],
@@ -80,9 +79,9 @@ export function campaignText(
       "agreement after the last fault",
       `p50 ${agreement.p50} ms, p99 ${agreement.p99} ms, most ${agreement.most} ms`,
     ],
-    ["classes of faults, by seeds", spoken(report.faults)],
-    ["struck", spoken(report.fired)],
-    ["looks of checkers", spoken(report.looks)],
+    ["classes of faults, by seeds", countsText(report.faults) || "none"],
+    ["struck", countsText(report.fired) || "none"],
+    ["looks of checkers", countsText(report.looks) || "none"],
     ["violations", `${failures.length}`],
   ];
   return [
@@ -113,21 +112,4 @@ function failureText(
       .map((line) => `  | ${line}`),
   ];
   return `\n${lines.join("\n")}`;
-}
-
-function spoken(counts: Readonly<Record<string, number>>): string {
-  const words = Object.entries(counts).filter(([, count]) => count > 0);
-  return words.map(([name, count]) => `${name} ${count}`).join("  ") || "none";
-}
-
-function total(parts: readonly Readonly<Record<string, number>>[]): Record<string, number> {
-  const totals: Record<string, number> = {};
-  for (const part of parts) {
-    for (const [name, count] of Object.entries(part)) totals[name] = (totals[name] ?? 0) + count;
-  }
-  return totals;
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((all, value) => all + value, 0);
 }

@@ -10,7 +10,7 @@
 import type { CampaignOptions } from "hearsay/sim";
 import { expected } from "@hearsay/terminal";
 
-export type Parts = Required<Omit<CampaignOptions, "nodes" | "wire">>;
+export type Parts = Required<Omit<CampaignOptions, "nodes" | "wire" | "maxTries">>;
 
 const WORDS = ["topics", "maps", "state", "detector", "aggregates"] as const;
 

@@ -3,7 +3,7 @@
  * @module
  */
 import type { Instant } from "hearsay/kernel";
-import { checkStory, planSeed, runCampaignSeed, shrinkScenario } from "hearsay/sim";
+import { planSeed, runCampaignSeed } from "hearsay/sim";
 import type { CampaignOptions, SeedReport, StoryWire } from "hearsay/sim";
 import type { Parts } from "./parts-option.ts";
 
@@ -13,19 +13,13 @@ export interface SeedJob {
   readonly wire?: StoryWire | undefined;
   /** What nodes have beside membership. The seed decides about parts that are not given. */
   readonly parts?: Partial<Parts>;
-  /** Whether a failing scenario is reduced. */
+  /** Whether a failing scenario is shrunk. */
   readonly shrinks: boolean;
 }
 
-export interface SeedResult extends SeedReport {
-  /** The reduced scenario, if there is one. */
-  readonly shrunk?: string;
-}
+export type SeedResult = SeedReport;
 
-/**
- * Tries of the reduction, by size: small clusters are fast, but sixty-four nodes take a second for
- * each.
- */
+/** Our choice: a try with 64 nodes takes about a second, so shrinking takes minutes at most. */
 const MAX_TRIES = 150;
 
 /** In place of a checker's name if the run itself failed. */
@@ -42,12 +36,7 @@ export function attempt(
 ): SeedResult {
   const options = { nodes, ...(wire !== undefined && { wire }), ...parts };
   try {
-    const report = run(seed, options);
-    const { violation, scenario } = report;
-    if (violation === undefined || !shrinks) return report;
-    const isSame = (text: string): boolean =>
-      checkStory(text, { wire: report.wire }).violation?.checker === violation.checker;
-    return { ...report, shrunk: shrinkScenario(scenario, isSame, { maxTries: MAX_TRIES }) };
+    return run(seed, { ...options, maxTries: shrinks ? MAX_TRIES : 0 });
   } catch (error) {
     return brokenSeed(seed, options, error as Error);
   }

@@ -4,13 +4,22 @@
  */
 import { HearsayError } from "hearsay/kernel";
 import { planTrial } from "hearsay/sim";
-import { EXIT, expected } from "@hearsay/terminal";
+import { expected } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { columns } from "@hearsay/terminal/tables";
 import { moduleBeside, runJobs } from "../workers/pool.ts";
 import type { Work } from "../workers/pool.ts";
 import { withProgress } from "../workers/progress.ts";
 import { nodesOf } from "./campaign-command.ts";
+import {
+  countsText,
+  doneText,
+  jobsOf,
+  MS_PER_HOUR,
+  printReport,
+  sum,
+  total,
+} from "./seed-batch.ts";
 import runTrialJob from "./trial-work.ts";
 import type { TrialJob, TrialResult } from "./trial-work.ts";
 
@@ -29,7 +38,6 @@ const WORK: Work<TrialJob, TrialResult> = {
   module: moduleBeside(import.meta.url, "trial-work"),
   run: runTrialJob,
 };
-const MS_PER_HOUR = 3_600_000;
 
 export async function runTrialsCommand(
   file: string | undefined,
@@ -39,9 +47,7 @@ export async function runTrialsCommand(
   const nodes = nodesOf(flags.nodes);
   const faults = flags.faults?.split(",");
   checkFaults(faults);
-  const jobs = Array.from({ length: flags.seeds }, (_, i): TrialJob => {
-    return { seed: flags.seed + i, nodes, file, faults };
-  });
+  const jobs: TrialJob[] = jobsOf(flags, { nodes, file, faults });
   const { workers } = flags;
   const results = await withProgress(terminal, "trials", ({ signal, step, expect }) => {
     expect(jobs.length);
@@ -49,10 +55,7 @@ export async function runTrialsCommand(
   });
   const done = results.filter((result) => result !== undefined);
   const report = reportOf(done, results.length - done.length);
-  const text = flags.json === true ? JSON.stringify(report, undefined, 2) : textOf(report);
-  terminal.stdout.write(`${text}\n`);
-  if (report.missing > 0) return EXIT.interrupted;
-  return report.failures.length > 0 ? EXIT.failed : EXIT.ok;
+  return printReport(report, () => textOf(report), flags.json, terminal);
 }
 
 interface TrialsReport {
@@ -65,29 +68,20 @@ interface TrialsReport {
 }
 
 function reportOf(results: readonly TrialResult[], missing: number): TrialsReport {
-  const faults: Record<string, number> = {};
-  for (const result of results) {
-    for (const [name, count] of Object.entries(result.faults)) {
-      faults[name] = (faults[name] ?? 0) + count;
-    }
-  }
-  const virtualMs = results.reduce((sum, result) => sum + result.virtualMs, 0);
-  const failures = results.filter(({ failure }) => failure !== undefined);
   return {
     trials: results.length,
     missing,
-    virtualHours: virtualMs / MS_PER_HOUR,
-    faults,
-    failures,
+    virtualHours: sum(results.map(({ virtualMs }) => virtualMs)) / MS_PER_HOUR,
+    faults: total(results.map(({ faults }) => faults)),
+    failures: results.filter(({ failure }) => failure !== undefined),
   };
 }
 
 function textOf({ trials, missing, virtualHours, faults, failures }: TrialsReport): string {
-  const struck = Object.entries(faults).map(([name, count]) => `${name} ${count}`);
   const figures = [
-    ["trials", missing === 0 ? `${trials}` : `${trials} of ${trials + missing}, stopped`],
+    ["trials", doneText(trials, missing)],
     ["virtual time", `${virtualHours.toFixed(1)} h`],
-    ["commands", struck.join("  ")],
+    ["commands", countsText(faults)],
     ["failures", `${failures.length}`],
   ];
   const words = failures.map(({ failure }) => `\n${failure?.message}`);

@@ -5,6 +5,9 @@
 import { planOf } from "./plan.ts";
 import type { Plan, PlanOptions } from "./plan.ts";
 import type { StoryWire } from "../scenario/scenario-runner.ts";
+import { runSeeds } from "./runner.ts";
+import type { CampaignSubject } from "./runner.ts";
+import { runSync } from "./steps.ts";
 import { checkStory } from "./story.ts";
 import type { StoryReport } from "./story.ts";
 
@@ -14,6 +17,8 @@ export interface CampaignOptions extends Pick<
 > {
   /** How packets travel. @default "objects"; "bytes" for one seed in eight, "sealed" for another */
   readonly wire?: StoryWire;
+  /** Runs that look for a smaller scenario after a violation. @default 0 */
+  readonly maxTries?: number;
 }
 
 /** What one seed of a campaign has found. */
@@ -25,9 +30,11 @@ export interface SeedReport extends StoryReport {
   readonly wire: StoryWire;
   /** The scenario. Running it again gives the same result. */
   readonly scenario: string;
+  /** After a violation, with `maxTries`: the smallest scenario in which the same checker finds one. */
+  readonly shrunk?: string;
 }
 
-/** One seed in so many encodes its packets as bytes. */
+/** One seed in so many encodes its packets as bytes. Our choice: that is about twice as slow. */
 const BYTES_EVERY = 8;
 
 /** A plan, and how its packets travel. */
@@ -49,5 +56,13 @@ export function planSeed(seed: number, { nodes, wire, ...parts }: CampaignOption
  */
 export function runCampaignSeed(seed: number, options: CampaignOptions = {}): SeedReport {
   const { text, nodes, faults, wire } = planSeed(seed, options);
-  return { ...checkStory(text, { wire }), seed, nodes, faults, wire, scenario: text };
+  const { maxTries = 0 } = options;
+  const subject: CampaignSubject<StoryReport> = {
+    plan: () => text,
+    run: (plan) => checkStory(plan, { wire }),
+    failureOf: ({ violation }) => violation?.checker,
+  };
+  const { report, smallest } = runSync(runSeeds(subject, { firstSeed: seed, seeds: 1, maxTries }));
+  const shrunk = maxTries > 0 && smallest !== undefined && { shrunk: smallest.plan };
+  return { ...report, seed, nodes, faults, wire, scenario: text, ...shrunk };
 }

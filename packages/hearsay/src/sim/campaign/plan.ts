@@ -2,20 +2,21 @@
  * Plans the faults of one seed, as a scenario that a person can read.
  *
  *     swarm    half of all classes of faults are off, at random, so that unusual mixtures happen
- *     acts     a fault, some time, another fault …
+ *     faults   a fault, some time, another fault …
  *     end      all faults stop; the cluster must agree within its bound, without a manual join
  *
- * @see Groce and others 2012, Swarm testing
  * @module
  */
-import { optionError, Sfc32 } from "../../kernel/index.ts";
+import { Sfc32 } from "../../kernel/index.ts";
 import type { Rng } from "../../kernel/index.ts";
 import type { MembershipPreset } from "../../membership/index.ts";
 import { agreementBoundMs } from "../checkers/liveness.ts";
 import { DETECTORS } from "../carried/detectors.ts";
 import { mapsWord } from "../carried/map-kinds.ts";
-import type { Fault } from "./fault.ts";
+
 import { FAULTS } from "./faults.ts";
+import { appendFaults, checkNodeRange, pickOne, swarmOf } from "./planning.ts";
+import type { Pace } from "./planning.ts";
 import { RARE_FAULTS } from "./rare-faults.ts";
 import { FIRST_KEY, LABEL, Stage } from "./stage.ts";
 
@@ -48,115 +49,104 @@ export interface Plan {
   readonly faults: readonly string[];
 }
 
+/** As many as a range of names in a scenario can have. */
 const MAX_NODES = 1024;
 const PRESETS: readonly MembershipPreset[] = ["local", "local", "local", "lan"];
-/** One seed of so many has keys and labels. */
-const SEALED_OF = 8;
 /**
- * With keys, at least one fault of so many is about them, because there are many other classes.
+ * One seed of so many has keys, one has topics, and so on for each part and each rare fault. Our
+ * choice: most seeds stay fast, and 64 seeds have each of them.
  */
-const SECRETS_OF = 3;
-/** One seed of so many has topics. */
-const TOPICS_OF = 8;
+const ONE_IN = 8;
+/** With keys, at least one fault of so many is about them. Our choice: there are many other classes. */
+const SECRETS_ONE_IN = 3;
+/**
+ * Each part draws from a random stream of its own, so that a seed has the same faults with the part
+ * and without. The numbers are arbitrary, but other numbers would change the plans of known seeds.
+ */
+const STREAMS = {
+  parts: 8,
+  maps: 8,
+  conflict: 10,
+  state: 9,
+  detector: 16,
+  aggregates: 10,
+  rare: 25,
+} as const;
 /**
  * Faults after which a node can number its publications from the beginning again. It then publishes
  * nothing more.
  */
 const UNSETTLES = /^(?:kill|restart|clock|drift|add|leave|renew|keys|label|version) /;
-/** One seed of so many has a map. */
-const MAPS_OF = 8;
-/** One of so many maps keeps both values of concurrent writes. */
-const KEPT_OF = 2;
-/** One seed of so many has state. */
-const STATE_OF = 8;
-/** One seed of so many has an aggregate. */
-const AGGREGATES_OF = 8;
-/** One seed of so many has each of the rare faults. */
-const RARE_OF = 8;
-/** Few keys, so that several nodes write the same ones. */
+/** Our choice: few keys, so that several nodes write the same ones. */
 const MAP_KEYS = 5;
-/**
- * Jumps of a clock before its node knows others. Such a node writes with times so far in the future
- * that others refuse them.
- */
+/** Jumps of a wall clock. Such a node writes with times so far in the future that others refuse them. */
 const MISDATES = /^(?:clock) /;
-/** One seed of so many has detectors beside SWIM. */
-const DETECTORS_OF = 8;
 /**
  * Time from the end of the faults until all nodes have the same data. After packet loss, a stream
- * can stall this long.
+ * can stall this long: ten retransmissions from 200 ms on, each twice as late, take 204.6 s.
  */
-const TOPICS_MS = 200_000;
-const LEAST_ACTS = 4;
-const MORE_ACTS = 14;
-/** Time that passes after a fault. */
-const PAUSES_MS = [50, 200, 500, 1000, 2000, 5000, 10_000, 30_000] as const;
+const CATCH_UP_MS = 200_000;
+/** Our choice: waits from less than a probe to longer than a suspicion. */
+const PACE: Pace = {
+  minFaults: 4,
+  maxFaults: 17,
+  waitsMs: [50, 200, 500, 1000, 2000, 5000, 10_000, 30_000],
+};
 
 /** @throws HearsayError `ERR_OPTION` */
 export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const [least, most] = options.nodes ?? [2, 64];
-  if (!(Number.isInteger(least) && Number.isInteger(most) && 2 <= least && least <= most)) {
-    throw optionError("nodes", "two whole numbers of 2 or more, the lesser first", [least, most]);
-  }
-  if (most > MAX_NODES) throw optionError("nodes", `at most ${MAX_NODES}`, most);
+  checkNodeRange([least, most], 2, MAX_NODES);
   const rng = new Sfc32(seed);
   const nodes = nodesOf(least, most, rng);
-  const preset = PRESETS[rng.below(PRESETS.length)] as MembershipPreset;
-  const isDrawn = rng.below(SEALED_OF) === 0;
-  const isSealed = options.sealed ?? isDrawn;
-  // A random source of its own, so that a seed has the same faults with topics and without.
-  const topicsRng = new Sfc32(seed, TOPICS_OF);
-  const isTopical = topicsRng.below(TOPICS_OF) === 0;
-  const overlay = topicsRng.below(2) === 0 ? "randomLinks" : "hyparview";
-  const topics = (options.topics ?? isTopical) ? ` topics=${overlay}` : "";
-  const mapsRng = new Sfc32(seed, TOPICS_OF, MAPS_OF);
-  const isShared = mapsRng.below(MAPS_OF) === 0;
-  const isKept = new Sfc32(seed, TOPICS_OF, MAPS_OF + KEPT_OF).below(KEPT_OF) === 0;
-  const conflict = isKept ? "observed-remove" : "last-writer-wins";
-  const maps = (options.maps ?? isShared) ? ` ${mapsWord(conflict)}` : "";
-  const stateRng = new Sfc32(seed, TOPICS_OF, STATE_OF + 1);
-  const isTold = stateRng.below(STATE_OF) === 0;
-  const state = (options.state ?? isTold) ? " state=on" : "";
-  const detectorRng = new Sfc32(seed, TOPICS_OF, MAPS_OF + DETECTORS_OF);
-  const isDoubted = detectorRng.below(DETECTORS_OF) === 0;
-  const isBy = [...DETECTORS][detectorRng.below(DETECTORS.size)] as string;
-  const detector = (options.detector ?? isDoubted) ? ` detector=${isBy}` : "";
-  const isAggregated = new Sfc32(seed, TOPICS_OF, AGGREGATES_OF + 2).below(AGGREGATES_OF) === 0;
-  const aggregates = (options.aggregates ?? isAggregated) ? " aggregates=on" : "";
+  const preset = pickOne(PRESETS, rng);
+  const has = (option: boolean | undefined, from: Rng): boolean => {
+    const isDrawn = from.below(ONE_IN) === 0;
+    return option ?? isDrawn;
+  };
+  const stream = (name: keyof typeof STREAMS): Rng => new Sfc32(seed, STREAMS.parts, STREAMS[name]);
+  const isSealed = has(options.sealed, rng);
+  const topicsRng = new Sfc32(seed, STREAMS.parts);
+  const hasTopics = has(options.topics, topicsRng);
+  const overlay = pickOne(["randomLinks", "hyparview"], topicsRng);
+  const topics = hasTopics ? ` topics=${overlay}` : "";
+  const [mapsRng, stateRng, detectorRng] = [stream("maps"), stream("state"), stream("detector")];
+  const conflict = pickOne(["observed-remove", "last-writer-wins"] as const, stream("conflict"));
+  const maps = has(options.maps, mapsRng) ? ` ${mapsWord(conflict)}` : "";
+  const state = has(options.state, stateRng) ? " state=on" : "";
+  const detector = has(options.detector, detectorRng)
+    ? ` detector=${pickOne([...DETECTORS], detectorRng)}`
+    : "";
+  const aggregates = has(options.aggregates, stream("aggregates")) ? " aggregates=on" : "";
   const words = { topics, maps, state, detector, aggregates };
   const parts = Object.values(words).join("");
   const stage = new Stage(nodes, rng, isSealed);
-  const swarm = FAULTS.filter(({ isOfSecrets = false }) => {
-    return rng.below(2) === 0 && (isSealed || !isOfSecrets);
-  });
-  const rareRng = new Sfc32(seed, TOPICS_OF, RARE_OF + 17);
-  swarm.push(...RARE_FAULTS.filter(() => rareRng.below(RARE_OF) === 0));
-  const secretly = swarm.filter((fault) => fault.isOfSecrets);
+  const swarm = swarmOf(FAULTS, rng).filter(({ isOfSecrets = false }) => isSealed || !isOfSecrets);
+  const rareRng = stream("rare");
+  swarm.push(...RARE_FAULTS.filter(() => rareRng.below(ONE_IN) === 0));
+  const secretFaults = swarm.filter((fault) => fault.isOfSecrets);
   const seeds = stage.seeds.join(",");
   const secrets = isSealed ? ` key=${FIRST_KEY} label=${LABEL}` : "";
   const lines = [
     `cluster ${stage.range} preset=${preset} seed=${seed} seeds=${seeds}${secrets}${parts}`,
   ];
   const played = new Set<string>();
-  const acts = swarm.length === 0 ? 0 : LEAST_ACTS + rng.below(MORE_ACTS);
-  for (let act = 0; act < acts; act++) {
-    const isOfSecrets = secretly.length > 0 && rng.below(SECRETS_OF) === 0;
-    const choice = isOfSecrets ? secretly : swarm;
-    const fault = choice[rng.below(choice.length)] as Fault;
+  const nextFault = (): string[] => {
+    const isOfSecrets = secretFaults.length > 0 && rng.below(SECRETS_ONE_IN) === 0;
+    const fault = pickOne(isOfSecrets ? secretFaults : swarm, rng);
     // Before the fault is planned: nodes that it adds do not exist yet.
     const writes = maps === "" ? [] : writing(stage, lines, mapsRng);
-    const told = state === "" ? [] : telling(stage, stateRng);
+    const stateChanges = state === "" ? [] : changingState(stage, stateRng);
     const commands = fault.commands(stage, rng);
     if (commands.length > 0) played.add(fault.name);
-    if (topics !== "") lines.push(...publishing(stage, lines, topicsRng));
-    lines.push(...writes);
-    lines.push(...told);
-    lines.push(...commands, `run ${PAUSES_MS[rng.below(PAUSES_MS.length)]}ms`);
-  }
-  lines.push(...finale(stage, preset, rng));
+    const published = hasTopics ? publishing(stage, lines, topicsRng) : [];
+    return [...published, ...writes, ...stateChanges, ...commands];
+  };
+  if (swarm.length > 0) appendFaults(lines, PACE, rng, nextFault);
+  lines.push(...ending(stage, preset, rng));
   // If one part stays broken, the connected part may lack its data.
   const isWhole = !lines.some((line) => line.startsWith("run until agreed among"));
-  if (parts !== "" && isWhole) lines.push(`run ${TOPICS_MS}ms`);
+  if (parts !== "" && isWhole) lines.push(`run ${CATCH_UP_MS}ms`);
   if (aggregates !== "" && isWhole) lines.push("aggregates");
   if (topics !== "" && isWhole) lines.push("topics");
   if (maps !== "" && isWhole && canTellTime(stage, lines)) lines.push("maps");
@@ -176,12 +166,12 @@ function publishing(stage: Stage, lines: readonly string[], rng: Rng): string[] 
 }
 
 /** Some live nodes change their state. */
-function telling({ live }: Stage, rng: Rng): string[] {
+function changingState({ live }: Stage, rng: Rng): string[] {
   if (live.length === 0) return [];
-  const tellers = new Set(
+  const writers = new Set(
     Array.from({ length: rng.below(5) }, () => live[rng.below(live.length)] as string),
   );
-  return tellers.size === 0 ? [] : [`tell ${[...tellers].join(" ")}`];
+  return writers.size === 0 ? [] : [`tell ${[...writers].join(" ")}`];
 }
 
 /** Whether enough clocks are right for the other nodes to notice that theirs are wrong. */
@@ -213,7 +203,7 @@ function writing(stage: Stage, lines: readonly string[], rng: Rng): string[] {
  * same. One seed node always lives, because parts that never knew of each other could not meet
  * without it.
  */
-function finale(stage: Stage, preset: MembershipPreset, rng: Rng): string[] {
+function ending(stage: Stage, preset: MembershipPreset, rng: Rng): string[] {
   const lines: string[] = [];
   const [first] = stage.seeds;
   if (first !== undefined && !stage.seeds.some((seed) => stage.running.includes(seed))) {

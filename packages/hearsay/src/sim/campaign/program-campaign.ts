@@ -7,8 +7,9 @@
  * @module
  */
 import { checkInteger, HearsayError } from "../../kernel/index.ts";
-import { ScenarioError } from "../scenario/scenario-text.ts";
-import { smallerScenarios } from "./shrink.ts";
+import { runSeeds } from "./runner.ts";
+import type { CampaignSubject } from "./runner.ts";
+import { runAsync } from "./steps.ts";
 import { planTrial } from "./trial-plan.ts";
 import type { TrialPlanOptions } from "./trial-plan.ts";
 import { runTrial } from "./trial.ts";
@@ -74,44 +75,19 @@ export async function runCampaign(
   const { seeds = 100, firstSeed = 1, maxTries = 100 } = options;
   checkInteger("seeds", seeds, 1, 0xffff_ffff);
   checkInteger("firstSeed", firstSeed, 0, 0xffff_ffff - seeds);
-  checkInteger("maxTries", maxTries, 0, 1_000_000);
+
   const faults: Record<string, number> = {};
   let virtualMs = 0;
-  for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
-    const plan = options.plan?.(seed) ?? planTrial(seed, options);
-    const report = await runTrial(make(seed), plan);
-    if ("error" in report) throw await smallest(seed, plan, report, make, maxTries);
-    virtualMs += report.virtualMs;
-    for (const [verb = ""] of plan.matchAll(/^\w+/gmu)) faults[verb] = (faults[verb] ?? 0) + 1;
-  }
+  const subject: CampaignSubject<TrialReport> = {
+    plan: (seed) => options.plan?.(seed) ?? planTrial(seed, options),
+    run: (plan, seed) => runTrial(make(seed), plan),
+    failureOf: (report) => ("error" in report ? report.phase : undefined),
+    onPassed: (report, plan) => {
+      virtualMs += report.virtualMs;
+      for (const [verb = ""] of plan.matchAll(/^\w+/gmu)) faults[verb] = (faults[verb] ?? 0) + 1;
+    },
+  };
+  const { seed, smallest } = await runAsync(runSeeds(subject, { firstSeed, seeds, maxTries }));
+  if (smallest !== undefined) throw new TrialError(seed, smallest.plan, smallest.report);
   return { seeds, virtualMs, faults };
-}
-
-async function smallest(
-  seed: number,
-  plan: string,
-  first: TrialReport,
-  make: (seed: number) => Trial,
-  maxTries: number,
-): Promise<TrialError> {
-  let report = first;
-  const search = smallerScenarios(plan, maxTries);
-  let step = search.next();
-  while (step.done !== true) {
-    const tried = await attempt(make(seed), step.value);
-    const isSame = tried !== undefined && "error" in tried && tried.phase === first.phase;
-    if (isSame) report = tried;
-    step = search.next(isSame);
-  }
-  return new TrialError(seed, step.value, report);
-}
-
-/** Returns nothing if the remaining faults are not possible without those that were left out. */
-async function attempt(trial: Trial, faults: string): Promise<TrialReport | undefined> {
-  try {
-    return await runTrial(trial, faults);
-  } catch (error) {
-    if (error instanceof ScenarioError) return undefined;
-    throw error;
-  }
 }

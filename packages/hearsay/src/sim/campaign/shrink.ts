@@ -10,6 +10,8 @@
  * @module
  */
 import { ScenarioError } from "../scenario/scenario-text.ts";
+import { resultOf, runSync } from "./steps.ts";
+import type { Steps } from "./steps.ts";
 
 /** Says whether a scenario still fails. A scenario that cannot be carried out does not. */
 export type StillFails = (text: string) => boolean;
@@ -26,18 +28,14 @@ export function shrinkScenario(
   stillFails: StillFails,
   { maxTries = 300 }: ShrinkOptions = {},
 ): string {
-  const search = smallerScenarios(text, maxTries);
-  let step = search.next();
-  while (step.done !== true) step = search.next(fails(step.value, stillFails));
-  return step.value;
+  return runSync(shrink(text, maxTries, (tried) => resultOf(stillFails(tried))));
 }
 
-/** Yields the scenarios to try, takes whether each still fails, and returns the smallest that does. */
-export function* smallerScenarios(
-  text: string,
-  maxTries: number,
-): Generator<string, string, boolean> {
-  const shrinker = new Shrinker(text, maxTries);
+type Try = (text: string) => Steps<boolean>;
+
+/** Returns the smallest scenario that was found to fail. */
+export function* shrink(text: string, maxTries: number, stillFails: Try): Steps<string> {
+  const shrinker = new Shrinker(text, maxTries, stillFails);
   yield* shrinker.dropEnd();
   for (let before = ""; before !== shrinker.text;) {
     before = shrinker.text;
@@ -48,14 +46,13 @@ export function* smallerScenarios(
   return shrinker.text;
 }
 
-/** One try: yields a scenario, and receives whether it still fails. */
-type Tries<Outcome = void> = Generator<string, Outcome, boolean>;
-
 class Shrinker {
+  readonly #stillFails: Try;
   #lines: readonly string[];
   #triesLeft: number;
 
-  constructor(text: string, maxTries: number) {
+  constructor(text: string, maxTries: number, stillFails: Try) {
+    this.#stillFails = stillFails;
     this.#lines = text.split("\n").filter((line) => line !== "");
     this.#triesLeft = maxTries;
   }
@@ -65,7 +62,7 @@ class Shrinker {
   }
 
   /** If the scenario fails before the faults stop, the commands after that do not matter. */
-  *dropEnd(): Tries {
+  *dropEnd(): Steps {
     if (this.#end < this.#lines.length) yield* this.#try(this.#lines.slice(0, this.#end));
   }
 
@@ -73,7 +70,7 @@ class Shrinker {
    * The commands that can be left out: not the first, which starts the cluster, and not the end, in
    * which all faults stop. Without these, every scenario fails.
    */
-  *dropCommands(): Tries {
+  *dropCommands(): Steps {
     for (let size = this.#end >> 1; size >= 1; size >>= 1) {
       for (let at = this.#end - size; at >= 1; at -= size) {
         yield* this.#try([...this.#lines.slice(0, at), ...this.#lines.slice(at + size)]);
@@ -81,7 +78,7 @@ class Shrinker {
     }
   }
 
-  *dropNodes(): Tries {
+  *dropNodes(): Steps {
     const [first = "", ...others] = this.#lines;
     const [, count] = /^cluster n1\.\.n(\d+) /.exec(first) ?? [];
     if (count === undefined) return;
@@ -101,7 +98,7 @@ class Shrinker {
    * The waits that can be shorter: not those after the faults, because checkers allow for that
    * time.
    */
-  *shortenWaits(): Tries {
+  *shortenWaits(): Steps {
     for (const [i, line] of this.#lines.slice(0, this.#end).entries()) {
       const [, ms] = /^run (\d+)ms$/.exec(line) ?? [];
       if (ms === undefined || Number(ms) < 100) continue;
@@ -115,20 +112,17 @@ class Shrinker {
     return calm < 0 ? this.#lines.length : calm;
   }
 
-  *#try(lines: readonly string[]): Tries<boolean> {
+  *#try(lines: readonly string[]): Steps<boolean> {
     if (this.#triesLeft <= 0) return false;
     this.#triesLeft--;
-    if (!(yield `${lines.join("\n")}\n`)) return false;
+    try {
+      if (!(yield* this.#stillFails(`${lines.join("\n")}\n`))) return false;
+    } catch (error) {
+      // The remaining commands are not possible without those that were left out.
+      if (error instanceof ScenarioError) return false;
+      throw error;
+    }
     this.#lines = lines;
     return true;
-  }
-}
-
-function fails(text: string, stillFails: StillFails): boolean {
-  try {
-    return stillFails(text);
-  } catch (error) {
-    if (error instanceof ScenarioError) return false;
-    throw error;
   }
 }

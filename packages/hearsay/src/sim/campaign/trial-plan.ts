@@ -10,9 +10,9 @@
  *
  * @module
  */
-import { optionError, Sfc32 } from "../../kernel/index.ts";
-import type { Rng } from "../../kernel/index.ts";
-import type { Fault } from "./fault.ts";
+import { Sfc32 } from "../../kernel/index.ts";
+import { appendFaults, checkNodeRange, pickOne, swarmOf } from "./planning.ts";
+import type { Pace } from "./planning.ts";
 import { Stage } from "./stage.ts";
 import { trialFaults } from "./trial-faults.ts";
 
@@ -26,29 +26,31 @@ export interface TrialPlanOptions {
   readonly faults?: readonly string[];
 }
 
+/** Our choice: whole nodes are slow, and a campaign has hundreds of trials. */
 const MAX_NODES = 64;
-const LEAST_ACTS = 3;
-const MORE_ACTS = 12;
-const PAUSES_MS = [10, 100, 500, 1000, 2000, 5000, 15_000] as const;
+/** Our choice: waits from less than a probe to longer than a suspicion. */
+const PACE: Pace = {
+  minFaults: 3,
+  maxFaults: 14,
+  waitsMs: [10, 100, 500, 1000, 2000, 5000, 15_000],
+};
 
 /** The faults of a seed, as the text that `runTrial` takes. @throws HearsayError `ERR_OPTION` */
 export function planTrial(seed: number, options: TrialPlanOptions = {}): string {
   const [least, most] = options.nodes ?? [2, 5];
-  if (!(Number.isInteger(least) && Number.isInteger(most) && 1 <= least && least <= most)) {
-    throw optionError("nodes", "two whole numbers of 1 or more, the lesser first", [least, most]);
-  }
-  if (most > MAX_NODES) throw optionError("nodes", `at most ${MAX_NODES}`, most);
+  checkNodeRange([least, most], 1, MAX_NODES);
   const faults = trialFaults(options.faults);
   const rng = new Sfc32(seed);
   const stage = new Stage(least + rng.below(most - least + 1), rng);
   const lines = [`cluster ${stage.range} seed=${seed}`];
-  const swarm = swarmOf(faults, rng);
-  const acts = swarm.length === 0 ? 0 : LEAST_ACTS + rng.below(MORE_ACTS);
-  for (let act = 0; act < acts; act++) {
-    const fault = swarm[rng.below(swarm.length)] as Fault;
-    const isPossible = stage.all.length > 1 || !NEEDS_TWO.has(fault.name);
-    const commands = isPossible ? fault.commands(stage, rng) : [];
-    lines.push(...commands, `run ${PAUSES_MS[rng.below(PAUSES_MS.length)]}ms`);
+  const drawn = swarmOf(faults, rng);
+  const swarm = drawn.length === 0 ? faults : drawn;
+  if (swarm.length > 0) {
+    appendFaults(lines, PACE, rng, () => {
+      const fault = pickOne(swarm, rng);
+      const isPossible = stage.all.length > 1 || !NEEDS_TWO.has(fault.name);
+      return isPossible ? fault.commands(stage, rng) : [];
+    });
   }
   lines.push("calm");
   return `${lines.join("\n")}\n`;
@@ -56,12 +58,3 @@ export function planTrial(seed: number, options: TrialPlanOptions = {}): string 
 
 /** Faults between two nodes. */
 const NEEDS_TWO: ReadonlySet<string> = new Set(["partition", "cut", "clog", "delay", "narrow"]);
-
-/**
- * Chooses half of the faults, so that unusual mixtures happen. If there are only a few, all can
- * happen.
- */
-function swarmOf(faults: readonly Fault[], rng: Rng): readonly Fault[] {
-  const drawn = faults.filter(() => rng.below(2) === 0);
-  return drawn.length === 0 ? faults : drawn;
-}

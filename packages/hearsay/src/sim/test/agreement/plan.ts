@@ -14,6 +14,7 @@
  */
 import { Sfc32 } from "../../../kernel/index.ts";
 import type { Rng } from "../../../kernel/index.ts";
+import { pickOne, swarmOf } from "../../campaign/planning.ts";
 import { Stage } from "../../campaign/stage.ts";
 import { trialFaults } from "../../campaign/trial-faults.ts";
 import type { Setup } from "./setup.ts";
@@ -32,7 +33,7 @@ const MAX_DEPLOYED = 8;
 /** Two clocks then differ by less than a fifth, which agreement assumes. */
 const MAX_DRIFT_PERCENT = 8;
 
-const pick = <T>(rng: Rng, all: readonly T[]): T => all[rng.below(all.length)] as T;
+const pick = <T>(rng: Rng, all: readonly T[]): T => pickOne(all, rng);
 
 function end({ stage }: Scene, how: string, names: readonly string[], isForGood = false): string[] {
   for (const name of names) stage.set(name, isForGood ? "left" : "dead");
@@ -175,7 +176,7 @@ export function planOf(setup: Setup): string {
   const rng = new Sfc32(seed);
   const scene = { stage: new Stage(nodes, rng), rng, setup };
   const steps = [deploy, scale, role, weight];
-  const swarm = [...steps, ...Object.values(FAULTS)].filter(() => rng.below(2) === 0);
+  const swarm = swarmOf([...steps, ...Object.values(FAULTS)], rng);
   swarm.push(partition, coordinator, FAULTS["end"] as Act, FAULTS["restart"] as Act);
   if (policy === "arbiter") swarm.push(arbiter, arbiter, arbiter);
   // Some faults strike while the rings are founded.
