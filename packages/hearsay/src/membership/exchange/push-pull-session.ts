@@ -20,10 +20,10 @@ import type {
   TenantEffects,
 } from "../../kernel/index.ts";
 import type { TellableMember } from "../members/member.ts";
-import { ACK, ERROR_REPLY } from "../wire.ts";
-import type { Ping } from "../wire.ts";
+import { ACK, ERROR_REPLY, NODE_STATE } from "../wire.ts";
+import type { Ping, PushNodeState } from "../wire.ts";
 import type { ExchangeFailure } from "./state-check.ts";
-import { plainRow, StateWriter, StreamMessageReader } from "./state-stream.ts";
+import { plainRow, StateWriter, StreamMessageReader, ToldRow } from "./state-stream.ts";
 import type {
   RemoteState,
   SavedStateWriter,
@@ -50,13 +50,24 @@ export interface PushPullSessionEffects extends Pick<
   TenantEffects,
   "write" | "writePart" | "finish" | "abort" | "drop"
 > {
-  /** The state of the other side, whole and checked. `joining`: it was asked for by us, to join. */
-  merge(state: RemoteState, from: Address, joining: boolean): void;
+  /** The next rows of the other side's state, which is whole and checked. */
+  merge(rows: readonly PushNodeState[], from: Address): void;
+  /** Asks for `handleTimeout` at once, to merge further rows. */
+  yieldTurn(exchange: ExchangeId): void;
+  /** All rows are merged. `joining`: this node has asked for them, to join. */
+  merged(state: RemoteState, from: Address, joining: boolean): void;
   /** Nothing more happens in this session. */
   done(session: PushPullSession, failure: ExchangeFailure | undefined): void;
 }
 
 type Chunk = Pick<Extract<ExchangeInput, { readonly type: "chunk" }>, "bytes" | "part">;
+
+// Our choice: a new member costs up to 1 ms with its events and a line of log. A longer list is merged in steps, between probes.
+const WHOLE_MERGE_ROWS = 32;
+// Open rings read all members after each step with news, so the number of such steps must not grow with the list.
+const STEPS_WITH_NEWS = 128;
+// Our choice: a row without news costs a lookup, so a regular exchange needs few steps.
+const STEP_ROWS = 256;
 
 /** How a refused state is counted, where it is not malformed. */
 const REFUSALS: Readonly<Partial<Record<ExchangeFailure["reason"], string>>> = {
@@ -80,6 +91,7 @@ export interface SavedPushPullSession {
   readonly reader: SavedStreamMessage;
   readonly writer: SavedStateWriter | undefined;
   readonly heard: RemoteState | undefined;
+  readonly mergedRows: number | undefined;
 }
 
 export class PushPullSession {
@@ -94,6 +106,8 @@ export class PushPullSession {
   #writer: StateWriter | undefined;
   /** Received data that waits until everything is sent. */
   #heard: RemoteState | undefined;
+  /** Set once a merge in steps has begun. */
+  #mergedRows: number | undefined;
 
   constructor(
     id: ExchangeId,
@@ -113,6 +127,11 @@ export class PushPullSession {
   /** Whether the exchange is a join rather than the regular one. */
   get isJoin(): boolean {
     return this.#join;
+  }
+
+  /** Whether only the rest of the merge remains, which does not need the stream. */
+  get isMerging(): boolean {
+    return this.#mergedRows !== undefined;
   }
 
   handleOpened(effects: PushPullSessionEffects): void {
@@ -162,8 +181,9 @@ export class PushPullSession {
     this.#break({ reason: "overLimit" }, effects);
   }
 
-  /** The session has taken too long. */
+  /** The session has taken too long, or has asked to go on with its merge. */
   handleTimeout(effects: PushPullSessionEffects): void {
+    if (this.#mergedRows !== undefined) return this.#mergeMore(this.#mergedRows, effects);
     this.#break({ reason: "timedOut" }, effects);
   }
 
@@ -178,6 +198,7 @@ export class PushPullSession {
       reader: this.#reader.save(),
       writer: this.#writer?.save((member) => this.#needs.member(member.said.node) === member),
       heard: heard && { ...heard, rows: heard.rows.map(plainRow) },
+      mergedRows: this.#mergedRows,
     };
   }
 
@@ -190,6 +211,7 @@ export class PushPullSession {
     session.receivedBytes = saved.receivedBytes;
     session.#reader.restore(saved.reader);
     session.#heard = saved.heard;
+    session.#mergedRows = saved.mergedRows;
     if (saved.writer === undefined) return session;
     const rows = saved.writer.rows.map((row) => {
       return typeof row === "string" ? (needs.member(row) as TellableMember) : row;
@@ -225,8 +247,34 @@ export class PushPullSession {
   /** Both states are on their way: the own one is sent, the other one is merged. */
   #close(effects: PushPullSessionEffects): void {
     effects.finish(this.id);
-    const isJoining = this.role === "dialed" && this.#join;
-    effects.merge(this.#heard as RemoteState, this.address, isJoining);
+    const { rows } = this.#heard as RemoteState;
+    // Only simulators pass rows as objects, and they have no event loop to hold.
+    if (rows.length > WHOLE_MERGE_ROWS && !(rows[0] instanceof ToldRow)) {
+      this.#mergedRows = 0;
+      return effects.yieldTurn(this.id);
+    }
+    effects.merge(rows, this.address);
+    this.#endMerge(effects);
+  }
+
+  #mergeMore(start: number, effects: PushPullSessionEffects): void {
+    const { rows } = this.#heard as RemoteState;
+    if (start === rows.length) return this.#endMerge(effects);
+    let newsLeft = rows.length / STEPS_WITH_NEWS;
+    let end = start;
+    while (end < Math.min(rows.length, start + STEP_ROWS) && newsLeft > 0) {
+      const { name, incarnation, state } = rows[end++] as PushNodeState;
+      const known = this.#needs.member(name);
+      if (known?.incarnation !== incarnation || NODE_STATE[known.state] !== state) newsLeft--;
+    }
+    this.#mergedRows = end;
+    effects.merge(rows.slice(start, end), this.address);
+    effects.yieldTurn(this.id);
+  }
+
+  #endMerge(effects: PushPullSessionEffects): void {
+    const state = this.#heard as RemoteState;
+    effects.merged(state, this.address, this.role === "dialed" && this.#join);
     effects.done(this, undefined);
   }
 

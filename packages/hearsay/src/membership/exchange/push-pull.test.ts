@@ -17,6 +17,7 @@ const at = (ms: number) => ms as Instant;
 
 interface Scene {
   readonly own?: number;
+  readonly limits?: MembershipConfig;
   readonly target?: string;
   readonly living?: number;
   /** In place of `living`, if it changes. */
@@ -35,9 +36,18 @@ function stateOf(prefix: string, count: number, join = false): Uint8Array[] {
 }
 
 /** A node that knows five members, and its streams as lines. */
-function pushPullOf({ own = 5, target, living = 5, counted, failure, config }: Scene = {}) {
+function pushPullOf({
+  own = 5,
+  target,
+  living = 5,
+  counted,
+  failure,
+  config,
+  limits = tiny,
+}: Scene = {}) {
   let lines: string[] = [];
   const written: number[] = [];
+  const merges: number[] = [];
   const effects: PushPullEffects = {
     dial: (id, to) => lines.push(`dial ${to} as ${id}`),
     write: (id, bytes) => {
@@ -48,7 +58,8 @@ function pushPullOf({ own = 5, target, living = 5, counted, failure, config }: S
     finish: (id) => lines.push(`finish ${id}`),
     abort: (id) => lines.push(`abort ${id}`),
     drop: (reason) => lines.push(`drop ${reason}`),
-    merge: ({ rows, join }, from) => {
+    merge: (rows) => void merges.push(rows.length),
+    merged: ({ rows, join }, from) => {
       const names = rows.map((row) => row.name).join(" ");
       lines.push(`merge ${names} of ${from}${join ? ", joining" : ""}`);
     },
@@ -59,7 +70,7 @@ function pushPullOf({ own = 5, target, living = 5, counted, failure, config }: S
     { ...tiny, ...config },
     {
       name: "a",
-      limits: tiny,
+      limits,
       isOnlyWay: () => false,
       living: () => counted?.living ?? living,
       exchangeTarget: () => target as Address | undefined,
@@ -76,6 +87,7 @@ function pushPullOf({ own = 5, target, living = 5, counted, failure, config }: S
   return {
     pushPull,
     written,
+    merges,
     open: (ms: number, to: string) =>
       run(() => pushPull.open(to as Address, true, at(ms), effects)),
     tell: (input: ExchangeInput, ms = 0) =>
@@ -108,6 +120,33 @@ describe("whoever dials", () => {
     ]);
     expect(pushPull.size).toBe(0);
     expect(tell({ type: "ended", exchange: exchange(1) })).toEqual([]);
+  });
+
+  test("merges a long list in steps, also after a reset, a pause and a restore", () => {
+    const scene = { limits: MEMBERSHIP_PRESETS.lan };
+    const first = pushPullOf(scene);
+    first.open(0, "b:1");
+    expect(first.chunks(1, stateOf("b", 1000))).toEqual(["finish 1"]);
+    expect(first.timeout(0)).toEqual([]);
+    expect(first.merges).toEqual([8]);
+    expect(first.tell({ type: "failed", exchange: exchange(1), reason: "reset" })).toEqual([]);
+    first.pushPull.excuse(5000, at(0));
+
+    const { pushPull, timeout, merges } = pushPullOf(scene);
+    pushPull.restore(first.pushPull.save());
+    let lines: string[] = [];
+    while (pushPull.deadline === 0) lines = timeout(0);
+    expect(merges).toEqual(Array(124).fill(8));
+    expect(lines).toEqual([expect.stringMatching(/^merge b0 .* b999 of/u), "exchanged 1: fine"]);
+  });
+
+  test("needs few steps for a long list without news", () => {
+    const scene = { own: 600, limits: MEMBERSHIP_PRESETS.lan };
+    const { pushPull, open, chunks, timeout, merges } = pushPullOf(scene);
+    open(0, "b:1");
+    chunks(1, stateOf("own", 600));
+    while (pushPull.deadline === 0) timeout(0);
+    expect(merges).toEqual([256, 256, 88]);
   });
 
   test("hears why it was refused", () => {

@@ -58,7 +58,8 @@ export interface PushPullEffects extends Pick<
   TenantEffects,
   "dial" | "write" | "writePart" | "finish" | "abort" | "drop"
 > {
-  merge(state: RemoteState, from: Address, joining: boolean): void;
+  merge(rows: readonly PushNodeState[], from: Address): void;
+  merged(state: RemoteState, from: Address, joining: boolean): void;
   /** An exchange that we opened is over. */
   exchanged(exchange: ExchangeId, failure: ExchangeFailure | undefined): void;
 }
@@ -139,7 +140,11 @@ export class PushPull {
     for (;;) {
       const id = this.#deadlines.takeDue(now);
       if (id === undefined) break;
-      this.#sessions.get(id)?.handleTimeout(this.#sessionEffects(now, effects));
+      const session = this.#sessions.get(id);
+      const isMerging = session?.isMerging;
+      session?.handleTimeout(this.#sessionEffects(now, effects));
+      // One step of one merge for each input. What else is due gets the next input.
+      if (isMerging === true) break;
     }
     if (now < this.#next) return;
     this.#next = later(now, this.#intervalMs);
@@ -150,7 +155,7 @@ export class PushPull {
   handleExchange(input: ExchangeInput, now: Instant, effects: PushPullEffects): void {
     if (input.type === "accepted") return this.#accept(input.exchange, input.from, now, effects);
     const session = this.#sessions.get(input.exchange);
-    if (session === undefined) return;
+    if (session === undefined || session.isMerging) return;
     const ask = this.#sessionEffects(now, effects);
     switch (input.type) {
       case "chunk":
@@ -180,6 +185,7 @@ export class PushPull {
     const { probeIntervalMs, streamTimeoutMs } = this.#config;
     const leastMs = Math.min(probeIntervalMs, streamTimeoutMs);
     for (const [id, at] of this.#deadlines.entries()) {
+      if (this.#sessions.get(id)?.isMerging === true) continue;
       this.#deadlines.set(id, later(now, Math.max(at + lateMs - now, leastMs)));
     }
   }
@@ -265,8 +271,10 @@ export class PushPull {
       finish: (id) => effects.finish(id),
       abort: (id) => effects.abort(id),
       drop: (reason) => effects.drop(reason),
-      merge: (state, from, joining) => {
-        effects.merge(state, from, joining);
+      merge: (rows, from) => effects.merge(rows, from),
+      yieldTurn: (id) => this.#deadlines.set(id, now),
+      merged: (state, from, joining) => {
+        effects.merged(state, from, joining);
         this.#theirLiving = state.rows.filter(isLiving).length;
       },
       done: (session, failure) => this.#finish(session, failure, now, effects),

@@ -13,11 +13,12 @@ import type { NewsSender } from "../claims/news-sender.ts";
 import type { CurrentCall } from "../current-call.ts";
 import type { PingSender } from "../probing/ping-sender.ts";
 import type { Prober } from "../probing/prober.ts";
+import type { PushNodeState } from "../wire.ts";
 import type { Healer, HealerEffects } from "./healer.ts";
 import type { Joins, JoinsEffects } from "./joins.ts";
 import type { PushPull, PushPullEffects } from "./push-pull.ts";
 import type { ExchangeFailure } from "./state-check.ts";
-import { mergeState } from "./state-merge.ts";
+import { mergeRows, refuteEarlierRun } from "./state-merge.ts";
 import type { StateMergeNeeds } from "./state-merge.ts";
 import type { RemoteState } from "./state-stream.ts";
 
@@ -54,10 +55,13 @@ export class StateExchanges implements PushPullEffects, JoinsEffects, HealerEffe
     news.greet();
   }
 
-  merge(state: RemoteState, from: Address, joining: boolean): void {
-    const { now, rng } = this.#call;
+  merge(rows: readonly PushNodeState[], from: Address): void {
+    mergeRows(rows, from, this.#needs, this.#call.now, this.#call.rng, this.#needs.news);
+  }
+
+  merged(state: RemoteState, from: Address, joining: boolean): void {
     const { joins, news } = this.#needs;
-    mergeState(state, from, joining, this.#needs, now, rng, news);
+    if (joining) refuteEarlierRun(state, from, this.#needs, this.#call.now, news);
     const peer = this.#needs.table.at(from)?.peer ?? NO_PEER;
     const healing = joining && !joins.isContacting(from);
     news.signal({ type: "stateMerged", peer, joining, healing, application: state.application });

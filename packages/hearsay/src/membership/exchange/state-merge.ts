@@ -26,18 +26,17 @@ export interface StateMergeNeeds {
   readonly local: LocalMember;
 }
 
-/** `from` is where the state has come from; `joining` says that we have asked for it in order to join. */
-export function mergeState(
-  state: RemoteState,
+/** Merges some rows of the state that came from `from`. */
+export function mergeRows(
+  rows: readonly PushNodeState[],
   from: Address,
-  joining: boolean,
-  { table, local, aliveClaims, deathClaims }: StateMergeNeeds,
+  { table, aliveClaims, deathClaims }: StateMergeNeeds,
   now: Instant,
   rng: Rng,
   effects: AliveClaimsEffects,
 ): void {
   const teller = { via: "pushPull", address: from } as const;
-  for (const row of state.rows) {
+  for (const row of rows) {
     if (row instanceof ToldRow && isKnown(row, table)) continue;
     const { name: node, incarnation } = row;
     switch (row.state) {
@@ -55,11 +54,21 @@ export function mergeState(
       }
     }
   }
-  if (joining && !local.hasAsked) {
-    local.hasAsked = true;
-    const us = state.rows.find(({ name }) => name === local.member.name);
-    if (us !== undefined) aliveClaims.hearOfEarlierRun(us.incarnation, teller, now, effects);
-  }
+}
+
+/** In this node's first join, a row with its own name is from an earlier run. */
+export function refuteEarlierRun(
+  { rows }: RemoteState,
+  from: Address,
+  { local, aliveClaims }: StateMergeNeeds,
+  now: Instant,
+  effects: AliveClaimsEffects,
+): void {
+  if (local.hasAsked) return;
+  local.hasAsked = true;
+  const own = rows.find(({ name }) => name === local.member.name);
+  if (own === undefined) return;
+  aliveClaims.hearOfEarlierRun(own.incarnation, { via: "pushPull", address: from }, now, effects);
 }
 
 /** Whether a row says of an alive member nothing but the very words that we have of it. */

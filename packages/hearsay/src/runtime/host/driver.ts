@@ -29,6 +29,7 @@ import type {
 import type { Clock } from "./clock.ts";
 import { HostEffects } from "./host-effects.ts";
 import { MemberLists } from "./member-lists.ts";
+import { Pacer } from "./pacer.ts";
 import { DEAF_LISTENER } from "./transport.ts";
 import type { StreamListener, Transport, TransportListener, TransportStream } from "./transport.ts";
 
@@ -97,6 +98,7 @@ export interface DriverStats {
 export class Driver implements TransportListener {
   readonly #options: DriverOptions;
   readonly #effects: HostEffects;
+  readonly #pacer: Pacer;
   /** Recent refusals, and recent pauses of the process. */
   readonly troubles: RecentTroubles = new RecentTroubles();
   /** @internal */
@@ -124,7 +126,8 @@ export class Driver implements TransportListener {
 
   constructor(options: DriverOptions) {
     this.#options = options;
-    this.memberLists = new MemberLists(options);
+    this.#pacer = new Pacer(options.clock);
+    this.memberLists = new MemberLists(options, this.#pacer);
     this.#effects = new HostEffects(options, (stream, to) => this.#listenerOf(stream, to));
   }
 
@@ -244,24 +247,39 @@ export class Driver implements TransportListener {
   }
 
   #listenerOf(stream: StreamId, other: Address): StreamListener {
+    const readPaced = this.#pacer.reader(stream, (piece) => {
+      this.#read(stream, piece);
+      if (this.#catchingUp === undefined) this.#endReading();
+    });
     return {
-      opened: () => this.#handle({ type: "opened", stream }),
+      opened: () => this.#pace(stream, () => this.#handle({ type: "opened", stream })),
       chunk: (bytes, isAll) => {
         const plain = this.#unwrap(stream, other, (wrapped) => wrapped.open(bytes));
-        if (plain !== undefined && plain.length > 0) this.#read(stream, plain);
+        if (plain !== undefined && plain.length > 0) {
+          if (this.#effects.isMemberlists(stream, plain)) readPaced(plain);
+          else this.#read(stream, plain);
+        }
         if (isAll === true || this.#catchingUp === undefined) this.#endReading();
       },
-      writable: () => this.#handle({ type: "writable", stream }),
-      ended: () => {
-        this.#unwrap(stream, other, (wrapped) => wrapped.ended());
-        this.#effects.ended(stream);
-        this.#handle({ type: "ended", stream });
-      },
-      failed: (reason) => {
-        this.#effects.release(stream);
-        this.#handle({ type: "failed", stream, reason });
-      },
+      writable: () => this.#pace(stream, () => this.#handle({ type: "writable", stream })),
+      ended: () =>
+        this.#pace(stream, () => {
+          this.#unwrap(stream, other, (wrapped) => wrapped.ended());
+          this.#effects.ended(stream);
+          this.#handle({ type: "ended", stream });
+        }),
+      failed: (reason) =>
+        this.#pace(stream, () => {
+          this.#effects.release(stream);
+          this.#handle({ type: "failed", stream, reason });
+        }),
     };
+  }
+
+  /** Links and the exchanges of other protocols never wait. */
+  #pace(stream: StreamId, step: () => void): void {
+    if (this.#effects.isMemberlists(stream)) this.#pacer.run(stream, step);
+    else step();
   }
 
   #read(stream: StreamId, bytes: Uint8Array): void {
@@ -345,7 +363,7 @@ export class Driver implements TransportListener {
     const inputs = this.#effects.takeFollowUps();
     if (inputs.length === 0) return;
     this.#options.clock.afterIo(() => {
-      for (const input of inputs) this.#handle(input);
+      for (const input of inputs) this.#pace(input.stream, () => this.#handle(input));
     });
   }
 

@@ -2,20 +2,29 @@
  * The sending half of the driver: what a machine asks for, sealed and handed to the transport.
  * @module
  */
-import { StreamEnvelope } from "../../codec/index.ts";
+import { STREAM_OPENER, StreamEnvelope } from "../../codec/index.ts";
 import type { Envelope, StreamRole, WrappedStream } from "../../codec/index.ts";
 import type { NodeEffects, NodeInput, Packet } from "../../composition/index.ts";
 import type { Address, NodeEvent, PeerId, StreamId } from "../../kernel/index.ts";
+import type { Clock } from "./clock.ts";
+import { Pacer } from "./pacer.ts";
 import type { StreamListener, Transport, TransportStream } from "./transport.ts";
 
 /** Room for a packet of the usual size. */
 const FIRST_BUFFER_BYTES = 2048;
 
-const NONE: readonly NodeInput[] = [];
+// Our choice: a datagram costs about 0.1 ms. Gossip goes to 3 members at once, and Serf's query to a hundred.
+const UNPACED_RECEIVERS = 8;
+
+type FollowUp = Extract<NodeInput, { readonly stream: StreamId }>;
+
+const NONE: readonly FollowUp[] = [];
 
 interface OpenStream {
   readonly stream: TransportStream;
   readonly wrapped: WrappedStream;
+  /** The first byte from the dialer. */
+  opener: number | undefined;
   finished: boolean;
   ended: boolean;
 }
@@ -23,6 +32,7 @@ interface OpenStream {
 /** Where a node's words go, and what goes around them. */
 export interface HostWays {
   readonly transport: Transport;
+  readonly clock: Clock;
   readonly envelope: Envelope;
   /** @default nothing around streams */
   readonly streams?: StreamEnvelope;
@@ -36,7 +46,11 @@ export class HostEffects implements NodeEffects {
   readonly #listenerOf: (stream: StreamId, to: Address) => StreamListener;
   readonly #streams = new Map<StreamId, OpenStream>();
   /** Streams that collect data, and those that could not take it. */
-  readonly #followUps = new Map<StreamId, NodeInput>();
+  readonly #followUps = new Map<StreamId, FollowUp>();
+  readonly #pacer: Pacer;
+  /** The first receivers of datagrams since `takeEvents`, which ends each input. */
+  readonly #receivers: Address[] = [];
+  #receiverCount = 0;
   #events: NodeEvent[] = [];
   /** Every packet is made here: transports copy what they keep. */
   #buffer = new Uint8Array(FIRST_BUFFER_BYTES);
@@ -46,15 +60,33 @@ export class HostEffects implements NodeEffects {
     this.#envelope = ways.envelope;
     this.#wraps = ways.streams ?? new StreamEnvelope();
     this.#listenerOf = listenerOf;
+    this.#pacer = new Pacer(ways.clock);
   }
 
   datagram(to: Address, _peer: PeerId, packet: Packet, checksum: boolean): void {
     const { headroomBytes: start, overheadBytes } = this.#envelope;
     const needed = packet.size + overheadBytes;
+    if (!this.#isEarlyReceiver(to)) return this.#sendPaced(to, packet, checksum);
     if (this.#buffer.length < needed) this.#buffer = new Uint8Array(needed);
     const buffer = this.#buffer;
     const end = packet.encodeInto(buffer, start);
     this.#transport.send(to, this.#envelope.seal(buffer, start, end, checksum));
+  }
+
+  #isEarlyReceiver(to: Address): boolean {
+    for (let i = 0; i < this.#receiverCount; i++) if (this.#receivers[i] === to) return true;
+    if (this.#receiverCount === UNPACED_RECEIVERS) return false;
+    this.#receivers[this.#receiverCount++] = to;
+    return true;
+  }
+
+  #sendPaced(to: Address, packet: Packet, checksum: boolean): void {
+    const envelope = this.#envelope;
+    const buffer = new Uint8Array(packet.size + envelope.overheadBytes);
+    const end = packet.encodeInto(buffer, envelope.headroomBytes);
+    this.#pacer.run(this, () => {
+      this.#transport.send(to, envelope.seal(buffer, envelope.headroomBytes, end, checksum));
+    });
   }
 
   open(stream: StreamId, to: Address): void {
@@ -64,6 +96,7 @@ export class HostEffects implements NodeEffects {
   write(stream: StreamId, bytes: Uint8Array): void {
     const row = this.#streams.get(stream);
     if (row === undefined || row.finished) return;
+    row.opener ??= bytes[0];
     const sealed = row.wrapped.seal(bytes);
     if (sealed === undefined) {
       this.abort(stream);
@@ -92,11 +125,19 @@ export class HostEffects implements NodeEffects {
 
   adopt(id: StreamId, stream: TransportStream, role: StreamRole): void {
     const wrapped = this.#wraps.begin(role);
-    this.#streams.set(id, { stream, wrapped, finished: false, ended: false });
+    this.#streams.set(id, { stream, wrapped, opener: undefined, finished: false, ended: false });
   }
 
   wrapped(stream: StreamId): WrappedStream | undefined {
     return this.#streams.get(stream)?.wrapped;
+  }
+
+  /** Whether a stream has memberlist's protocol. The others get their opener as soon as they are dialed. */
+  isMemberlists(stream: StreamId, received?: Uint8Array): boolean {
+    const row = this.#streams.get(stream);
+    if (row === undefined) return false;
+    const opener = (row.opener ??= received?.[0]);
+    return opener !== STREAM_OPENER.exchange && opener !== STREAM_OPENER.link;
   }
 
   ended(stream: StreamId): void {
@@ -119,7 +160,7 @@ export class HostEffects implements NodeEffects {
     for (const stream of this.#streams.keys()) this.abort(stream);
   }
 
-  takeFollowUps(): readonly NodeInput[] {
+  takeFollowUps(): readonly FollowUp[] {
     if (this.#followUps.size === 0) return NONE;
     const inputs = [...this.#followUps.values()];
     this.#followUps.clear();
@@ -127,6 +168,7 @@ export class HostEffects implements NodeEffects {
   }
 
   takeEvents(): readonly NodeEvent[] {
+    this.#receiverCount = 0;
     const events = this.#events;
     if (events.length > 0) this.#events = [];
     return events;

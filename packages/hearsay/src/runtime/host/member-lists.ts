@@ -13,18 +13,21 @@ import { addressParts, DecodeError, HearsayError, later } from "../../kernel/ind
 import type { Incarnation } from "../../kernel/index.ts";
 import { NODE_STATE, StateWriter, StreamMessageReader } from "../../membership/index.ts";
 import type { MembershipConfig, MemberView } from "../../membership/index.ts";
-import type { Clock } from "./clock.ts";
 import type { HostWays } from "./host-effects.ts";
+import type { Pacer } from "./pacer.ts";
 
 /** Member lists that `seenBy` reads at a time. More are refused with `ERR_QUEUE_FULL`. */
 const MAX_MEMBER_LISTS = 32;
 
+/** @internal */
 export class MemberLists {
-  readonly #ways: HostWays & { readonly clock: Clock };
+  readonly #pacer: Pacer;
+  readonly #ways: HostWays;
   /** Each fails a request that is under way. */
   readonly #open = new Set<(reason: string) => void>();
 
-  constructor(ways: HostWays & { readonly clock: Clock }) {
+  constructor(ways: HostWays, pacer: Pacer) {
+    this.#pacer = pacer;
     this.#ways = ways;
   }
 
@@ -59,23 +62,31 @@ export class MemberLists {
         resolve(alive.map((row) => row.name).sort());
       };
       let inflater: StreamInflater | false | undefined;
+      const attempt = (step: () => void): void => {
+        try {
+          if (this.#open.has(fail)) step();
+        } catch (error) {
+          if (!(error instanceof DecodeError)) throw error;
+          fail(error.message);
+        }
+      };
+      const read = this.#pacer.reader(fail, (plain) =>
+        attempt(() => {
+          inflater ??= plain[0] === TYPE_BYTE.compress && new StreamInflater();
+          if (inflater) inflater.push(plain, take);
+          else take(plain);
+        }),
+      );
       const stream = transport.open(address, {
         opened() {},
         writable() {},
-        ended: () => fail("closed"),
-        failed: fail,
-        chunk: (bytes) => {
-          try {
+        ended: () => this.#pacer.run(fail, () => fail("closed")),
+        failed: (reason) => this.#pacer.run(fail, () => fail(reason)),
+        chunk: (bytes) =>
+          attempt(() => {
             const plain = wrapped.open(bytes);
-            if (plain.length === 0) return;
-            inflater ??= plain[0] === TYPE_BYTE.compress && new StreamInflater();
-            if (inflater) inflater.push(plain, take);
-            else take(plain);
-          } catch (error) {
-            if (!(error instanceof DecodeError)) throw error;
-            fail(error.message);
-          }
-        },
+            if (plain.length > 0) read(plain);
+          }),
       });
       const cancel = clock.wake(later(clock.now(), config.streamTimeoutMs), () => fail("timedOut"));
       this.#open.add(fail);

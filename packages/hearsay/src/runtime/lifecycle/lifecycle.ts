@@ -29,7 +29,7 @@ import { configsOf } from "./configs.ts";
 import { describeNode } from "./description.ts";
 import type { Engine, ResolvedNodeOptions } from "./engine.ts";
 import type { NodeHost, RunningNode } from "./running-node.ts";
-import { noSeedAnswered } from "./seeds.ts";
+import { knowsOthers, noSeedAnswered } from "./seeds.ts";
 import type { JoinResult } from "./seeds.ts";
 import { Troubles } from "../events/troubles.ts";
 import { stopped, WayOut } from "./way-out.ts";
@@ -140,7 +140,7 @@ export class Lifecycle implements EndingNode {
   async joinAddresses(addresses: readonly Address[]): Promise<JoinResult> {
     const result = await this.#exchange(addresses);
     const running = this.#running;
-    if (result.contacted.length > 0 && running?.membership.acquaintances().length) {
+    if (result.contacted.length > 0 && running !== undefined && knowsOthers(running.membership)) {
       running.seeds.joinedByHand?.();
       this.subsystems.readiness.become("joined");
     }

@@ -12,7 +12,7 @@ import type { Driver } from "../host/driver.ts";
 import { DEFAULT_PORT } from "../options/node-options.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 import type { MadeNode } from "./make-node.ts";
-import { Seeds } from "./seeds.ts";
+import { knowsOthers, Seeds } from "./seeds.ts";
 import type { JoinResult, SeedSource } from "./seeds.ts";
 
 /** What joining asks of the one that holds the node. */
@@ -70,7 +70,7 @@ export function seedSourceOf(
       trouble: (key, error) => host.trouble(`discovery ${key}`, error),
     });
   }
-  const hasOthers = (): boolean => membership.acquaintances().length > 0;
+  const hasOthers = (): boolean => knowsOthers(membership);
   return new Seeds({
     ...shared,
     seeds,

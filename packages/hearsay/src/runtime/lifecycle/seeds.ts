@@ -8,6 +8,7 @@
  */
 import type { Address, Instant, Rng } from "../../kernel/index.ts";
 import { HearsayError, later } from "../../kernel/index.ts";
+import type { Membership } from "../../membership/index.ts";
 import { DEFAULT_PORT } from "../options/node-options.ts";
 import type { Clock, Logger, Resolver } from "../host/clock.ts";
 
@@ -127,6 +128,12 @@ export class Seeds implements SeedSource {
     const at: Instant = later(this.#options.clock.now(), waitMs);
     this.#cancel = this.#options.clock.wake(at, () => void this.#try());
   }
+}
+
+// The count comes first, because `acquaintances` decodes the tags of all members.
+/** Whether another member is alive or suspect. @internal */
+export function knowsOthers(membership: Membership): boolean {
+  return membership.aliveCount > 1 || membership.acquaintances().length > 0;
 }
 
 /** Lists each seed with its result, and what to do. */

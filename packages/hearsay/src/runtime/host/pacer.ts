@@ -1,0 +1,86 @@
+/**
+ * Spreads long work, such as that on memberlist's streams, over turns of the event loop, so that probes are answered meanwhile.
+ *
+ *     stream A   piece · piece · piece · ended       the streams take turns, each in its own order;
+ *     stream B   writable                            after `SLICE_MS` of work, sockets and timers run
+ *
+ * The list of a thousand members takes a tenth of a second to read. In virtual time, work takes no time, so nothing waits there.
+ * @module
+ */
+import { TYPE_BYTE } from "../../codec/index.ts";
+import type { Clock } from "./clock.ts";
+
+// Our choice: a tenth of the 20 ms that a turn may take, since the last step runs over it.
+const SLICE_MS = 2;
+// Our choice: about 16 members with full tags. Compressed, similar members take 16 bytes each.
+const PLAIN_PIECE_BYTES = 8192;
+const COMPRESSED_PIECE_BYTES = 256;
+
+/** Bytes of memberlist's streams that wait for their turn. More are read at once, which slows their senders down. */
+const MAX_WAITING_BYTES = 8 << 20;
+
+type PacerClock = Pick<Clock, "now" | "afterIo">;
+
+/** Returns true if it has more to do. */
+type Step = () => boolean | void;
+
+/** @internal */
+export class Pacer {
+  readonly #clock: PacerClock;
+  /** By stream; the first has the next step. */
+  readonly #queues = new Map<unknown, Step[]>();
+  #waitingBytes = 0;
+  #spentMs = 0;
+  #isPaused = false;
+
+  constructor(clock: PacerClock) {
+    this.#clock = clock;
+  }
+
+  /** Runs `step` after the earlier ones of its stream: at once, if there is time. */
+  run(stream: unknown, step: Step): void {
+    const queue = this.#queues.get(stream);
+    if (queue === undefined) this.#queues.set(stream, [step]);
+    else queue.push(step);
+    this.#work();
+  }
+
+  /** Returns a function that takes the decrypted chunks of a stream, and gives them to `take` in pieces. */
+  reader(stream: unknown, take: (piece: Uint8Array) => void): (chunk: Uint8Array) => void {
+    let pieceBytes: number | undefined;
+    return (chunk) => {
+      pieceBytes ??= chunk[0] === TYPE_BYTE.compress ? COMPRESSED_PIECE_BYTES : PLAIN_PIECE_BYTES;
+      let rest: Uint8Array = new Uint8Array(chunk);
+      this.#waitingBytes += rest.length;
+      this.run(stream, () => {
+        const piece = rest.subarray(0, pieceBytes);
+        rest = rest.subarray(piece.length);
+        this.#waitingBytes -= piece.length;
+        take(piece);
+        return rest.length > 0;
+      });
+    };
+  }
+
+  #work(): void {
+    const clock = this.#clock;
+    // An entry that is set again comes last, also in this loop.
+    for (const [stream, queue] of this.#queues) {
+      if (this.#spentMs >= SLICE_MS && this.#waitingBytes <= MAX_WAITING_BYTES) break;
+      const start = clock.now();
+      if (queue[0]?.() !== true) queue.shift();
+      this.#spentMs += clock.now() - start;
+      this.#queues.delete(stream);
+      if (queue.length > 0) this.#queues.set(stream, queue);
+    }
+    if (this.#queues.size === 0 || this.#isPaused) return;
+    this.#isPaused = true;
+    clock.afterIo(this.#resume, () => 0);
+  }
+
+  readonly #resume = (): void => {
+    this.#isPaused = false;
+    this.#spentMs = 0;
+    this.#work();
+  };
+}
