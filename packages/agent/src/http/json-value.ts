@@ -41,11 +41,22 @@ export function parseBody(text: string, expected: string): unknown {
 
 function isTooDeep(json: string): boolean {
   if (json.length <= MAX_JSON_DEPTH) return false;
-  // The closing quote is optional, so that no text is searched twice.
-  const brackets = json.replaceAll(/"(?:[^"\\]+|\\[^])*"?|[^"[\]{}]+/gu, "");
   let depth = 0;
-  for (let at = 0; at < brackets.length && depth <= MAX_JSON_DEPTH; at++) {
-    depth += brackets[at] === "[" || brackets[at] === "{" ? 1 : -1;
+  for (let at = 0; at < json.length && depth <= MAX_JSON_DEPTH; at++) {
+    const letter = json[at];
+    if (letter === '"') at = endOfString(json, at);
+    else if (letter === "[" || letter === "{") depth++;
+    else if (letter === "]" || letter === "}") depth--;
   }
   return depth > MAX_JSON_DEPTH;
+}
+
+/** The place of the closing quote, or the end of the text. */
+function endOfString(json: string, start: number): number {
+  for (let end = json.indexOf('"', start + 1); end >= 0; end = json.indexOf('"', end + 1)) {
+    let backslashes = 0;
+    while (json[end - backslashes - 1] === "\\") backslashes++;
+    if (backslashes % 2 === 0) return end;
+  }
+  return json.length;
 }

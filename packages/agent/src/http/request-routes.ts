@@ -91,7 +91,7 @@ export function requestRoutes(node: RequestNode, slots: StreamSlots): readonly R
 }
 
 function partsRoute(node: RequestNode, slots: StreamSlots): Route {
-  return withBody(BODY, (body) =>
+  return withValue((value) =>
     eventsRoute({
       method: "POST",
       path: "/v1/requests/{name}/parts",
@@ -100,12 +100,11 @@ function partsRoute(node: RequestNode, slots: StreamSlots): Route {
       query: ASKING_QUERY,
       events: partSchema,
       errors: ["ERR_OPTION", "ERR_QUERY", "ERR_TOO_MANY_STREAMS"],
-      handle: ({ params: { name }, query, request }) =>
+      handle: ({ params: { name }, query }) =>
         openFeed<z.input<typeof partSchema>>(slots, (feed) => {
           const [target, asked] = questionOf(name, query);
           const gone = new AbortController();
           const options = { ...asked, signal: gone.signal };
-          const value = valueOfBody(request, body);
           const parts =
             query.key === undefined
               ? node.streamFrom(target, name, value, options)
@@ -124,6 +123,18 @@ function partsRoute(node: RequestNode, slots: StreamSlots): Route {
         }),
     }),
   );
+}
+
+/** Parses the body in a step of its own. */
+function withValue(routeFor: (value: unknown) => Route): Route {
+  return withBody(BODY, (body) => ({
+    ...routeFor(undefined),
+    serve: async (request, params) => {
+      const value = valueOfBody(request, body);
+      if (isTurnOver()) await nextTurn();
+      return routeFor(value).serve(request, params);
+    },
+  }));
 }
 
 function answeringRoutes(handlers: ClientHandlers, slots: StreamSlots): readonly Route[] {

@@ -21,6 +21,7 @@ import { mapped } from "./mapped.ts";
 import { actionRoute, bytesRoute, eventsRoute, readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
+import { isTurnOver, nextTurn } from "./turns.ts";
 
 /** What the state needs of a node. */
 export type StateNode = Pick<HearsayNode, "state" | "name">;
@@ -103,7 +104,7 @@ function readingRoutes(node: StateNode, slots: StreamSlots): readonly Route[] {
       summary: "one key of a member",
       answer: stateKeySchema,
       errors: ["ERR_NOT_FOUND"],
-      handle: ({ params: { member, key } }) => {
+      handle: async ({ params: { member, key } }) => {
         const value = node.state.get(member, key);
         if (value !== undefined) return { member, key, value };
         const words = `no key ${JSON.stringify(key)} of ${JSON.stringify(member)}`;
@@ -148,8 +149,10 @@ function writingRoutes(node: StateNode): readonly Route[] {
       answer: stateWrittenSchema,
       errors: ["ERR_BODY", "ERR_OPTION", "ERR_MESSAGE_TOO_LARGE", "ERR_QUEUE_FULL"],
       query: { ttlMs: z.coerce.number("a number of milliseconds").optional() },
-      handle: ({ params: { key }, body, query: { ttlMs } }) => {
-        node.state.set(key, jsonValue(body), ttlMs === undefined ? {} : { ttlMs });
+      handle: async ({ params: { key }, body, query: { ttlMs } }) => {
+        const value = jsonValue(body);
+        if (isTurnOver()) await nextTurn();
+        node.state.set(key, value, ttlMs === undefined ? {} : { ttlMs });
         return { member: node.name, key };
       },
     }),

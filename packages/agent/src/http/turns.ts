@@ -14,6 +14,8 @@ const MAX_SLICE_MS = 2;
 
 /** The event loop is one for the process, and so is its slice. */
 let endsAt: number | undefined;
+/** Whether the slice began after this turn's reading of the sockets, so that the next slice is a whole turn away. */
+let isLateInTurn = false;
 const waiting: (() => void)[] = [];
 
 /** Whether the next step must wait. The first call of a turn begins the slice. */
@@ -31,7 +33,13 @@ export function nextTurn(): Promise<void> {
 }
 
 function beginTurn(): void {
+  // A slice that a socket has begun gets here in the same turn. A second one would double that turn.
+  if (!isLateInTurn && isTurnOver()) {
+    isLateInTurn = true;
+    return void setImmediate(beginTurn);
+  }
   endsAt = undefined;
+  isLateInTurn = waiting.length > 0;
   releaseNext();
 }
 
