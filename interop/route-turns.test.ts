@@ -1,5 +1,5 @@
 /**
- * No request hurts membership: each route of the agent's own OpenAPI document is asked at the largest state, and its longest turn of the
+ * No request hurts membership: each route of the agent's own OpenAPI document, and each command of `serf`, is asked at the largest state, and its longest turn of the
  * event loop is measured. A new route is asked without a change here, and fails until it gets a request that it accepts.
  *
  * `HEARSAY_NIGHTLY=1 npm test -- route-turns` prints the figures of docs/http-api.md.
@@ -11,25 +11,13 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { isNightly, lacks, sized } from "../scripts/gate.mjs";
 import { DENSE_VALUE, FullAgent, KEY } from "./test/full-agent.ts";
 import { lacksSerf } from "./test/serf.ts";
-import { until } from "./test/until.ts";
 
 const SIZES = sized(
-  { heapMiB: 64, members: 100, largeValues: 230, elements: 500, maps: 20 },
+  { heapMiB: 64, members: 140, largeValues: 230, elements: 500, maps: 20 },
   { heapMiB: 300, members: 1000, largeValues: 1000, elements: 5000, maps: 100 },
 );
 /** Other processes also slow down the CPU that this one gets, through its caches. */
 const BOUND_MS = sized(50, 20);
-/** The library does their work in one turn, so they miss the bound; docs/http-api.md says so. These bounds keep them from growing. */
-const LONGER_BOUNDS_MS: Readonly<Record<string, number>> = {
-  "POST /v1/join": 500,
-  "POST /v1/members/{name}/view": 500,
-  "POST /v1/serf/queries/{name}": 100,
-  "GET /v1/state/members/{member}/{key}": 100,
-  "GET /v1/state/changes": 100,
-  "PUT /v1/state/keys/{key}": 100,
-  "POST /v1/requests/{name}": 100,
-  "POST /v1/requests/{name}/parts": 100,
-};
 /** The collector and the gossip have long turns of their own, but not three times in a row. */
 const TRIES = 3;
 
@@ -115,7 +103,24 @@ const askings = (): Readonly<Record<string, readonly Asking[]>> => ({
 const DASHBOARD = ["/", "/page/dashboard.js", "/page/dashboard.css", "/v1/dashboard/serf"];
 const LEAVE = "POST /v1/leave";
 
+/** A command line of `serf`, and a part of its output. Only ghosts have the tag `note`, and they answer no query. */
+const rpcLines = (): readonly (readonly [line: string, output: string])[] => [
+  ["members", "ghost-77 "],
+  ["members -name=(?:a*a*){50}[bc]|ghost-77", "ghost-77 "],
+  ["members -name=(abcdefghi){98}|full", "full "],
+  [String.raw`members -name=\pL\pN\pS\pP\pM\pC\pZ\PL(?i)[b-\x{800}]|full`, "full "],
+  ["members -tag=note=n+", "ghost-77 "],
+  ["info", "health_score"],
+  ["rtt full full", "Estimated"],
+  ["event deploy now", "dispatched"],
+  ["query -timeout=200ms -tag=note=n+ load", "Total Responses: 0"],
+  ["tags -set=zone=a", "Successfully"],
+  [`join ${agent.serf.address}`, "Successfully"],
+  ["force-leave unknown", ""],
+];
+
 let agent: FullAgent;
+let newcomers = 0;
 
 const lacksMeter = lacks(
   existsSync("/proc/thread-self/schedstat") ? undefined : "this is no Linux",
@@ -123,7 +128,7 @@ const lacksMeter = lacks(
 
 describe.skipIf(lacksSerf || lacksMeter)("an agent with full maps and many members", () => {
   beforeAll(async () => {
-    agent = new FullAgent(SIZES.heapMiB);
+    agent = await FullAgent.start("full", SIZES.heapMiB);
     await agent.fill(SIZES);
     report(`${agent.smallKeys} small keys`);
     void answerRequests().catch(() => {});
@@ -147,10 +152,41 @@ describe.skipIf(lacksSerf || lacksMeter)("an agent with full maps and many membe
     for (const route of all.toSorted((a, b) => isDeletion(a) - isDeletion(b))) {
       for (const asking of route === LEAVE ? [] : (special[route] ?? [{}])) {
         const label = [route, asking.path ?? "", ...Object.keys(asking.headers ?? {})].join(" ");
-        await measure(label, () => ask(route, asking), LONGER_BOUNDS_MS[route]);
+        await measure(label, () => ask(route, asking));
       }
     }
   });
+
+  it(
+    "has short turns for Serf's commands, while one follows its log and events",
+    { timeout: 900_000 },
+    async () => {
+      const done = new AbortController();
+      const monitor = agent.rpc("monitor", [], done.signal);
+      for (const [line, output] of rpcLines()) {
+        const [command = "", ...flags] = line.split(" ");
+        await measure(`serf ${line}`, async () => {
+          expect.soft(await agent.rpc(command, flags), line).toContain(output);
+        });
+      }
+      done.abort();
+      expect(await monitor).toContain("deploy");
+    },
+  );
+
+  // Each waits for the ghosts, for more than ten seconds.
+  it.runIf(isNightly)(
+    "has short turns for Serf's commands for keys",
+    { timeout: 900_000 },
+    async () => {
+      await measure("serf keys, all four at once", async () => {
+        const flags = ["-list", `-install=${KEY}`, `-use=${KEY}`, `-remove=${OTHER_KEY}`];
+        for (const output of await Promise.all(flags.map((flag) => agent.rpc("keys", [flag])))) {
+          expect.soft(output).toMatch(/nodes reported|have answered/u);
+        }
+      });
+    },
+  );
 
   it("has short turns under pipelined requests", async () => {
     await measure("pipelined requests", async () => {
@@ -185,38 +221,78 @@ describe.skipIf(lacksSerf || lacksMeter)("an agent with full maps and many membe
     expect(keys.every((key, i) => i === 0 || keys[i - 1]! < key)).toBe(true);
   });
 
-  it("has answered Serf's probes all the time, and leaves when it is asked to", async () => {
+  it("has answered Serf's probes all the time", async () => {
     const { asked, answeredMs } = agent.probes;
     const slowest = Math.round(Math.max(...answeredMs));
     report(`${answeredMs.length} of ${asked} probes answered, the slowest in ${slowest} ms`);
     expect((await agent.serf.member("full"))?.status).toBe("alive");
     // Serf waits 500 ms for each, which a busy machine can miss. The last ones are on their way.
     expect.soft(answeredMs.length).toBeGreaterThanOrEqual(sized(2, asked - 5));
-    await agent.longestTurn();
-    expect(await agent.text("POST", "/v1/leave")).toContain('"told":');
-    await until("the agent ends", 60_000, () => agent.command.status === 0);
-    const turnMs = Number([...agent.command.stderr.matchAll(/^turn (.+)$/gmu)].at(-1)?.[1]);
-    report(`${turnMs.toFixed(1)}\t${LEAVE}`);
   });
+
+  it("has short turns when it leaves", { timeout: 900_000 }, async () => {
+    const leave = async (): Promise<number> => {
+      await agent.longestTurn();
+      expect(await agent.text("POST", "/v1/leave")).toContain('"told":');
+      return agent.longestLastTurn();
+    };
+    await expectShort(LEAVE, leave, 1);
+  });
+
+  it(
+    "has short turns in a first join, where all members are news",
+    { timeout: 900_000 },
+    async () => {
+      await expectShort("the first join, and serf leave", () =>
+        withNewAgent(async (newcomer) => {
+          await newcomer.longestTurn();
+          await newcomer.text(
+            "POST",
+            "/v1/join",
+            JSON.stringify({ addresses: [agent.serf.address] }),
+          );
+          const { members } = JSON.parse(await newcomer.text("GET", "/v1/stats"));
+          expect(members.alive).toBeGreaterThan(0.9 * SIZES.members);
+          expect(await newcomer.rpc("leave")).toContain("Graceful leave complete");
+          return newcomer.longestLastTurn();
+        }),
+      );
+    },
+  );
 });
 
 function report(figure: string): void {
   if (isNightly) process.stdout.write(`${figure}\n`);
 }
 
-async function measure(
-  label: string,
-  work: () => Promise<void>,
-  boundMs: number = BOUND_MS,
-): Promise<void> {
-  const turns: number[] = [];
-  while (turns.length < TRIES && turns.every((ms) => ms > boundMs)) {
+async function measure(label: string, work: () => Promise<void>): Promise<void> {
+  await expectShort(label, async () => {
     await agent.longestTurn();
     await work();
-    turns.push(await agent.longestTurn());
-  }
+    return agent.longestTurn();
+  });
+}
+
+async function expectShort(
+  label: string,
+  longestTurn: () => Promise<number>,
+  tries = TRIES,
+): Promise<void> {
+  const turns: number[] = [];
+  while (turns.length < tries && turns.every((ms) => ms > BOUND_MS))
+    turns.push(await longestTurn());
   report(`${turns.map((ms) => ms.toFixed(1)).join(" ")}\t${label}`);
-  expect.soft(turns.at(-1), label).toBeLessThanOrEqual(boundMs);
+  expect.soft(turns.at(-1), label).toBeLessThanOrEqual(BOUND_MS);
+}
+
+/** For what an agent does only once: each try gets a new one. */
+async function withNewAgent(work: (newcomer: FullAgent) => Promise<number>): Promise<number> {
+  const newcomer = await FullAgent.start(`new-${++newcomers}`, SIZES.heapMiB);
+  try {
+    return await work(newcomer);
+  } finally {
+    newcomer.end();
+  }
 }
 
 async function ask(

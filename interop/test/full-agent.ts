@@ -5,7 +5,7 @@
  *
  * Left to itself, Serf would probe one member in a thousand once in a thousand rounds.
  */
-import { spawn } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { Agent, request } from "node:http";
@@ -13,6 +13,8 @@ import type { IncomingMessage } from "node:http";
 import { connect } from "node:net";
 import type { Socket } from "node:net";
 import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { freePort } from "../../scripts/free-port.mjs";
 import { HearsayCommand } from "./hearsay-command.ts";
 import { SerfAgent } from "./serf.ts";
 import { until } from "./until.ts";
@@ -36,6 +38,7 @@ const WRITES_AT_ONCE = 500;
 
 export class FullAgent {
   readonly command: HearsayCommand;
+  address = "";
   serf!: SerfAgent;
   /** Keys of the map `small`, which takes all room that is left. */
   smallKeys = 0;
@@ -44,17 +47,37 @@ export class FullAgent {
   #port = 0;
   readonly #client = new Agent({ keepAlive: true });
 
-  constructor(heapMiB: number) {
+  readonly #rpc: string;
+
+  /** An agent without members and maps. */
+  static async start(name: string, heapMiB: number): Promise<FullAgent> {
+    const agent = new FullAgent(name, heapMiB, `127.0.0.1:${await freePort()}`);
+    await until(`${name} is ready`, 30_000, () => agent.command.stdout.includes("\n"));
+    const { address, http } = JSON.parse(agent.command.stdout) as { address: string; http: string };
+    agent.address = address;
+    agent.#port = Number(http.split(":")[1]);
+    return agent;
+  }
+
+  private constructor(name: string, heapMiB: number, rpc: string) {
+    this.#rpc = rpc;
     const engine = [`--max-old-space-size=${heapMiB}`, `--import=${METER}`];
     const places = ["--bind", "127.0.0.1:0", "--http", "127.0.0.1:0", "--http-rate", "1000000"];
-    const flags = ["--name", "full", "--encrypt", KEY, "--coordinates", "--ready-json"];
+    const flags = [
+      "--name",
+      name,
+      "--rpc-addr",
+      rpc,
+      "--encrypt",
+      KEY,
+      "--coordinates",
+      "--ready-json",
+    ];
     this.command = new HearsayCommand((...line) => line, ...engine, "agent", ...places, ...flags);
   }
 
   async fill({ members, largeValues, elements, maps }: Sizes): Promise<void> {
-    await until("the agent is ready", 30_000, () => this.command.stdout.includes("\n"));
-    const { address, http } = JSON.parse(this.command.stdout) as { address: string; http: string };
-    this.#port = Number(http.split(":")[1]);
+    const { address } = this;
     const text = JSON.stringify("x".repeat(60_000));
     // Keys come in no order, and have long beginnings in common.
     const name = (i: number): string => `customers:sessions:${(i * 7919) % 1_048_573}`;
@@ -104,6 +127,22 @@ export class FullAgent {
     await this.text("GET", "/health");
     await until("the agent reports its turns", 30_000, () => found() !== undefined);
     return Number(found());
+  }
+
+  /** The same at the end of the process. */
+  async longestLastTurn(): Promise<number> {
+    await until("the agent ends", 60_000, () => this.command.status === 0);
+    return Number([...this.command.stderr.matchAll(/^turn (.+)$/gmu)].at(-1)?.[1]);
+  }
+
+  /** Runs Serf's command line against the agent. Resolves with all that it prints, also if it fails. */
+  async rpc(command: string, flags: readonly string[] = [], signal?: AbortSignal): Promise<string> {
+    const line = [command, `-rpc-addr=${this.#rpc}`, ...flags];
+    const { stdout, stderr } = await promisify(execFile)("serf", line, {
+      maxBuffer: Infinity,
+      signal,
+    }).catch((error: { stdout: string; stderr: string }) => error);
+    return stdout + stderr;
   }
 
   async open(method: string, path: string, body = "", more = {}): Promise<IncomingMessage> {

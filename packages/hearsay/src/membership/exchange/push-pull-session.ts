@@ -62,8 +62,8 @@ export interface PushPullSessionEffects extends Pick<
 
 type Chunk = Pick<Extract<ExchangeInput, { readonly type: "chunk" }>, "bytes" | "part">;
 
-// Our choice: a new member costs up to 1 ms with its events and a line of log. A longer list is merged in steps, between probes.
-const WHOLE_MERGE_ROWS = 32;
+// Our choice: as many as one write has. A longer list is merged in steps, since each new member costs events and lines of log.
+const WHOLE_MERGE_ROWS = 128;
 // Open rings read all members after each step with news, so the number of such steps must not grow with the list.
 const STEPS_WITH_NEWS = 128;
 // Our choice: a row without news costs a lookup, so a regular exchange needs few steps.
