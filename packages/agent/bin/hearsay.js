@@ -32,5 +32,7 @@ if (process.argv[2] === "agent") {
   const more = process.versions.v8.startsWith("11.") ? FLAGS_OF_V8_11 : [];
   const { setFlagsFromString } = require("node:v8");
   for (const flag of [...FLAGS, ...more]) setFlagsFromString(flag);
+  const isNode = process.versions.bun === undefined && process.versions.deno === undefined;
+  if (isNode && process.platform === "linux") require("./large-files.js");
 }
 require("../dist/hearsay.js");

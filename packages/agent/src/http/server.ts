@@ -33,8 +33,10 @@ const HEAD_BOUND_MS = 10_000;
 /** So is a whole request after this time; streams are answers, and may go on. */
 const REQUEST_BOUND_MS = 30_000;
 
-/** Node looks for connections beyond these bounds only so often, every 30 s by default. */
+/** How often Node checks these two limits while a client is connected. Our choice: a tenth of the shorter one. */
 const CHECK_MS = 1000;
+/** The same without a client: Node's default. Each check wakes the process. */
+const IDLE_CHECK_MS = 30_000;
 
 /** @throws CommandError if the address cannot be bound */
 export async function serveHttp(api: Pick<Api, "handle">, at: HostPort): Promise<HttpServer> {
@@ -42,7 +44,7 @@ export async function serveHttp(api: Pick<Api, "handle">, at: HostPort): Promise
     maxHeaderSize: MAX_HEAD_BYTES,
     headersTimeout: HEAD_BOUND_MS,
     requestTimeout: REQUEST_BOUND_MS,
-    connectionsCheckingInterval: CHECK_MS,
+    connectionsCheckingInterval: IDLE_CHECK_MS,
     // Node's refusal has no sentence.
     requireHostHeader: false,
   });
@@ -100,19 +102,30 @@ export async function respond(
 /** Node's server takes any duplex stream in the place of a socket. */
 function wrapConnections(server: Server): void {
   const listeners = server.listeners("connection");
+  const checkEvery = checkTimerOf(server);
   let served = 0;
   server.removeAllListeners("connection");
   server.on("connection", (socket: Socket) => {
     const connection = new Connection(socket);
     for (const listener of listeners) listener.call(server, connection);
     if (served < MAX_CONNECTIONS) {
-      served++;
-      connection.once("close", () => served--);
+      if (served++ === 0) checkEvery(CHECK_MS);
+      connection.once("close", () => --served === 0 && checkEvery(IDLE_CHECK_MS));
       return;
     }
     const message = `${MAX_CONNECTIONS} connections are open already; close some, or use them again`;
     connection.refuse(new ApiError("ERR_TOO_MANY_CONNECTIONS", message));
   });
+}
+
+/** Node's own listener for `listening` sets the timer of the checks, and replaces the one before. */
+function checkTimerOf(server: Server): (ms: number) => void {
+  const listeners = server.listeners("listening");
+  return (ms) => {
+    if (!server.listening) return;
+    Object.assign(server, { connectionsCheckingInterval: ms });
+    for (const listener of listeners) listener.call(server);
+  };
 }
 
 function connectionOf({ socket }: IncomingMessage): Connection {
