@@ -7,7 +7,8 @@
  * @module
  */
 import { spawn } from "node:child_process";
-import { setTimeout as sleep } from "node:timers/promises";
+import type { Socket } from "node:net";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type { Terminal } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
 import { anything } from "../answers/form.ts";
@@ -30,6 +31,8 @@ export interface Answering {
 const MAX_ANSWERING_PROGRAMS = 64;
 /** What the agent takes as an answer. */
 const OUTPUT_BYTES = 64 * 1024;
+/** If a child of the program keeps its output open, this much later output still counts. Our choice: enough for `tee`, as for event handlers. */
+const AFTER_EXIT_MS = 200;
 
 /**
  * Ends with `stop`.
@@ -100,15 +103,21 @@ function outputOf(
     child.on("error", reject);
     // A program need not read its input.
     child.stdin.on("error", () => {}).end(inputOf(request));
-    child.stdout.on("data", (piece: Buffer) => {
+    const collect = (piece: Buffer): void => {
       pieces.push(piece);
       bytes += piece.length;
       if (bytes <= OUTPUT_BYTES) return;
       reject(new Error(`expected at most ${OUTPUT_BYTES} bytes of output, got more`));
       child.stdout.destroy();
       child.kill();
-    });
-    child.on("close", (status, by) => {
+    };
+    child.stdout.on("data", collect);
+    const closed = new Promise((done) => child.on("close", done));
+    child.on("exit", async (status, by) => {
+      // After a long turn, timers run before waiting output is read. So one more turn follows.
+      await Promise.race([closed, sleep(AFTER_EXIT_MS).then(() => nextTurn())]);
+      // A child in the background may go on writing. A closed pipe would end it with SIGPIPE.
+      (child.stdout.off("data", collect).resume() as Socket).unref();
       if (status === 0) resolve(Buffer.concat(pieces));
       else reject(new Error(`${file} has ended with ${by ?? `status ${status}`}`));
     });

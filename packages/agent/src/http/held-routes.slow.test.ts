@@ -200,6 +200,18 @@ it("answers requests with the output of a program, and fails them with its statu
   expect(await run(a, ...asking, "coal")).toContain("sh has ended with status 1");
 });
 
+it("answers when the program has ended, although its child keeps the output open", async () => {
+  const terminal = new MemoryTerminal({ PATH: process.env["PATH"] });
+  const command = ["sh", "-c", "sleep 600 2>/dev/null & printf $!"];
+  const answering = { name: "starter", command, bodyOf: (text: string) => ({ pid: +text }) };
+  void runAnswering(new AgentClient(b.server.address), answering, terminal, stopper().signal);
+  await until(() => expect(terminal.stderr.text).toContain("answering requests for starter"));
+  const answer = await run(a, "request", "starter", ...PATIENTLY, "--member", "b");
+  expect(answer).toMatch(/^\{"pid":[1-9]\d*\}\n$/u);
+  // This throws if the child has not outlived the answer.
+  process.kill(JSON.parse(answer).pid);
+});
+
 it("keeps an entry of presence while its client is connected", async () => {
   const changes = await open(a, "GET /v1/presence/lobby/changes");
   expect(await changes.next("present")).toMatchObject({ present: [], isLast: true });
