@@ -161,10 +161,15 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   let rpc: RpcServer | undefined;
   let hasLeft = false;
   const applied = { node: tagged, logger, shown, eventHandlers };
-  const reread = (): AgentSettings => agentSettings(flags, env, agentConfig(flags, env, reader));
+  const reread = (): AgentSettings => {
+    const fresh = agentConfig(flags, env, reader);
+    for (const warning of fresh?.warnings ?? []) logger.warn(warning);
+    return agentSettings(flags, env, fresh);
+  };
   const reloading = new Reloading(settings, reread, applied);
   try {
-    for (const warning of [...warnings, ...(file?.notices ?? [])]) logger.warn(warning);
+    const ofFile = [...(file?.warnings ?? []), ...(file?.notices ?? [])];
+    for (const warning of [...warnings, ...ofFile]) logger.warn(warning);
     await start(node);
     await takeover.resume(node);
     if (settings.replay) await node.serf.replay();

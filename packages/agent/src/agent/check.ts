@@ -44,7 +44,7 @@ export async function checkAgent(flags: Flags, { env, stdout }: Terminal): Promi
   const settings = agentSettings(flags, env, file);
   for (const handler of settings.eventHandler) parseEventHandler(handler);
   const credentials = readCredentials(settings, file, env, foreseeKeys);
-  const warnings = [...credentials.warnings];
+  const warnings = [...credentials.warnings, ...(file?.warnings ?? [])];
   const note = (_facts: object, message: string): void => void warnings.push(message);
   const { tags } = new Takeover(settings, { debug: note, info: note, warn: note, error: note });
   const placed = await withAddresses(settings, (name) => {

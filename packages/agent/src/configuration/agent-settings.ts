@@ -266,6 +266,7 @@ export function agentConfig(
   return {
     ...serf,
     path: own.path,
+    warnings: own.warnings ?? [],
     exposedSecrets: [serf, own].flatMap(({ exposedSecrets = [] }) => exposedSecrets),
     isExposed: serf.isExposed || own.isExposed,
     values: { ...serf.values, ...own.values },

@@ -32,7 +32,7 @@ export function readConfigFile(
   reader?: TextReader,
 ): ConfigFile {
   const content = read(path);
-  const { value: object, places } = structureOf(path, content.text, reader);
+  const { value: object, places, headers } = structureOf(path, content.text, reader);
   if (typeof object !== "object" || object === null || Array.isArray(object)) {
     const rule = places ? "options with their values" : "a JSON object with options as its keys";
     throw new UsageError(`${path}: expected ${rule}`);
@@ -40,6 +40,7 @@ export function readConfigFile(
   const at = (key: string): string => (places?.has(key) ? `${path}:${places.get(key)}` : path);
   const keys = Object.keys(object);
   const values: Record<string, string | readonly string[]> = {};
+  const warnings: string[] = [];
   for (const [key, value] of Object.entries(object)) {
     const option = options.find((spelling) => spelling.key === key);
     if (option === undefined) {
@@ -47,13 +48,16 @@ export function readConfigFile(
       const cure = isSerfs ? ` This looks like a file of Serf's agent: ${SERF_CURE}` : "";
       throw new UsageError(`${at(key)}: ${unknownKey(key, options, isSerfs)}${cure}`);
     }
+    if (option.isRecord === true && headers?.has(key) === true) {
+      warnings.push(...misplacedOptions(key, Object(value), options, at));
+    }
     values[key] = textOf(option, value, at(key));
   }
   const named = Object.fromEntries(keys.map((key) => [key, `${at(key)}: ${key}`]));
   const { isExposed } = content;
   const hasSecret = options.some(({ key, secret }) => secret === true && keys.includes(key));
   const exposedSecrets = isExposed && hasSecret ? [path] : [];
-  return { path, isExposed, exposedSecrets, values, places: named };
+  return { path, isExposed, exposedSecrets, warnings, values, places: named };
 }
 
 function read(path: string) {
@@ -88,6 +92,24 @@ function structureOf(path: string, text: string, reader: TextReader | undefined)
     const cure = "For YAML or TOML, the name of the file must end with .yaml, .yml or .toml";
     throw new UsageError(`${error.message}. ${cure}`);
   }
+}
+
+/**
+ * Warns of options below the header `[tag]`, where TOML makes them tags. A tag may have such a name on purpose.
+ * @throws UsageError for a secret, which all members would see, and for a list, which no tag can be
+ */
+function misplacedOptions(
+  header: string,
+  table: Readonly<Record<string, unknown>>,
+  options: readonly OptionSpelling[],
+  at: (key: string) => string,
+): string[] {
+  return options.flatMap(({ key, secret }) => {
+    if (key === header || !Object.hasOwn(table, key)) return [];
+    const text = `${at(key)}: ${key} is below [${header}], so it is a ${header} and no option; move it above that line`;
+    if (secret === true || typeof table[key] !== "string") throw new UsageError(text);
+    return `${text}, or write ${header}.${key} = … in place of the header if you mean a ${header}`;
+  });
 }
 
 function unknownKey(key: string, options: readonly OptionSpelling[], isSerfs: boolean): string {

@@ -3,6 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { UsageError } from "@hearsay/terminal";
+import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
+import { checkAgent } from "../agent/check.ts";
 import { agentConfig, agentSettings, configReader } from "./agent-settings.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "hearsay-formats-"));
@@ -53,6 +55,11 @@ it.each([
   ["a.toml", "\n  name = 1.10", "a.toml:2:3: name: expected text in quotes"],
   ["a.toml", "\n[tag]\nsince = 2020-01-01", "a.toml:2:2: tag: expected text in quotes"],
   ["a.toml", '\n[tags]\na = "b"', 'a.toml:2:2: no option is called "tags"; did you mean tag?'],
+  [
+    "a.toml",
+    '[tag]\njoin = ["a"]',
+    "a.toml:2:1: join is below [tag], so it is a tag and no option",
+  ],
   ["a.conf", "# ours\nname: a", "the name of the file must end with .yaml, .yml or .toml"],
 ])("%s with %j is refused with its place", async (name, text, message) => {
   expect(await refusal(name, text)).toContain(message);
@@ -67,6 +74,22 @@ it.each([
 ])("%s with %j is refused without a word of the key", async (name, text) => {
   const message = await refusal(name, text);
   expect(message).toMatch(/^a\.\w+:1:\d+: expected/u);
+  expect(message).not.toContain("sesame");
+});
+
+it("warns of an option that TOML makes a tag, and refuses a secret there", async () => {
+  const checked = async (text: string): Promise<string> => {
+    const [config, terminal] = [join(folder, "a.toml"), new MemoryTerminal({})];
+    writeFileSync(config, text);
+    await checkAgent({ config }, terminal);
+    return terminal.stdout.text;
+  };
+  const warning = "a.toml:3:1: cluster is below [tag], so it is a tag and no option";
+  expect(await checked('[tag]\nrole = "web"\ncluster = "blue"')).toContain(warning);
+  expect(await checked('[tag]\nrole = "web"')).not.toContain("Warnings");
+  expect(await checked('tag.cluster = "blue"')).not.toContain("Warnings");
+  const message = await refusal("a.toml", '[tag]\nsecret = "sesame"');
+  expect(message).toContain("secret is below [tag]");
   expect(message).not.toContain("sesame");
 });
 

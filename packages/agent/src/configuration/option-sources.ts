@@ -29,6 +29,8 @@ export interface ConfigFile {
   readonly isExposed: boolean;
   /** The files that have a secret in them, and that other users can read. */
   readonly exposedSecrets?: readonly string[];
+  /** Lines of the file that are valid, but look like mistakes. */
+  readonly warnings?: readonly string[];
   readonly values: Readonly<Record<string, string | readonly string[]>>;
   /** Where an option is, for messages, if not under its own name in this file. */
   readonly places?: Readonly<Record<string, string>>;

@@ -8,6 +8,8 @@ export interface StructuredText {
   readonly value: unknown;
   /** `line:column` of the outermost names, where the reader has them. */
   readonly places?: ReadonlyMap<string, string>;
+  /** Names of the tables that begin with a header, as `[tag]` does in TOML. Such a table takes all lines up to the next header. */
+  readonly headers?: ReadonlySet<string>;
 }
 
 /** No message quotes the text, because it may contain a key. @throws UsageError */

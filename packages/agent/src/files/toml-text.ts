@@ -12,6 +12,8 @@ import type { StructuredText } from "./structured-text.ts";
 /** A name at the start of a line: of a value, or of a table. */
 const NAME = /^(?<before>[ \t]*(?:\[+[ \t]*)?)["']?(?<name>[\w-]+)["']?[ \t]*[=.\]]/gmu;
 
+const HEADER = /^[ \t]*\[[ \t]*["']?([\w-]+)["']?[ \t]*\]/gmu;
+
 /** @throws UsageError */
 export function readToml(file: string, text: string): StructuredText {
   const places = placesOf(text);
@@ -23,7 +25,8 @@ export function readToml(file: string, text: string): StructuredText {
     };
     return [name, textsOf(value, refuse, 1)];
   });
-  return { value: Object.fromEntries(entries), places };
+  const headers = new Set(Array.from(text.matchAll(HEADER), ([, name = ""]) => name));
+  return { value: Object.fromEntries(entries), places, headers };
 }
 
 function parsed(file: string, text: string): object {
