@@ -120,6 +120,8 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   takeover.follow(node);
   const tagged = takeover.tagged(node);
   defineAggregates(node);
+  // Maps without a policy of their own follow this ring.
+  if (settings.mapPolicy !== undefined) node.ring("hearsay.maps", { policy: settings.mapPolicy });
   const events = new ClusterEvents();
   const handlerMs = 1000 * settings.eventHandlerTimeout;
   const eventHandlers = new EventHandlers(node, events, logger, handlerMs);

@@ -50,6 +50,8 @@ export const isLeaseEvent = tagged<LeaseEventJson>({
   error: failure,
 });
 
+export const isOnce = object<{ isFirst: boolean }>({ isFirst: boolean });
+
 export const isRenewal = object<{ validMs: number }>({ validMs: number });
 
 export const isAnswerValue = object<ValueJson>(VALUE);

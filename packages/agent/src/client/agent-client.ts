@@ -6,6 +6,7 @@ import type { NodeReport } from "hearsay";
 import { CommandError, UsageError } from "@hearsay/terminal";
 import { isAggregate, isAggregates } from "../answers/aggregates.ts";
 import type { Form } from "../answers/form.ts";
+import { anything } from "../answers/form.ts";
 import { isKeys } from "../answers/keys.ts";
 import {
   isAdded,
@@ -144,6 +145,10 @@ export class AgentClient extends AgentConnection {
     return this.call("GET", "/v1/maps", isMaps);
   }
 
+  openMap(map: string, how: MapQuery): Promise<unknown> {
+    return this.call("PUT", `/v1/maps/${segment(map)}${queryText(how)}`, anything);
+  }
+
   /** Here and below, `conflict` is what a map must be, or becomes if it is opened by this. */
   async mapEntries(
     map: string,
@@ -163,7 +168,7 @@ export class AgentClient extends AgentConnection {
   async key(
     map: string,
     key: string,
-    how: { readonly conflict: string | undefined; readonly latest: true | undefined },
+    how: MapQuery & { readonly latest: true | undefined },
   ): Promise<[Of<typeof isValue>, etag: string | undefined]> {
     if (how.latest) await this.#needUpdates();
     const answer = await this.request("GET", `${keyPath(map, key)}${queryText(how)}`);
@@ -308,10 +313,15 @@ export class AgentClient extends AgentConnection {
 /** What a form makes sure of. */
 type Of<F> = F extends Form<infer T> ? T : never;
 
-/** How a key is written. */
-export interface WriteQuery {
-  readonly copies: number | "all";
+/** The options of a map. */
+export interface MapQuery {
   readonly conflict: string | undefined;
+  readonly policy?: string | undefined;
+}
+
+/** How a key is written. */
+export interface WriteQuery extends MapQuery {
+  readonly copies: number | "all";
   /** Ms after which it is gone. */
   readonly ttlMs?: number | undefined;
 }

@@ -3,7 +3,7 @@
  * @module
  */
 import { anything } from "../answers/form.ts";
-import { isAnswerValue, isJobs, isOwners, isRings, isRoom } from "../answers/held.ts";
+import { isAnswerValue, isJobs, isOnce, isOwners, isRings, isRoom } from "../answers/held.ts";
 import { isSerfEvent } from "../answers/serf.ts";
 import type { JobJson } from "../http/job-routes.ts";
 import type { RoomJson } from "../http/presence-routes.ts";
@@ -38,6 +38,16 @@ export class HeldCalls {
   owners(ring: string, key: string, count: number | undefined): Promise<OwnersJson> {
     const path = `/v1/rings/${segment(ring)}/owners/${segment(key)}${queryText({ count })}`;
     return this.#agent.call("GET", path, isOwners);
+  }
+
+  once(
+    ring: string,
+    key: string,
+    query: { readonly timeoutMs: number },
+  ): Promise<{ isFirst: boolean }> {
+    const path = `/v1/rings/${segment(ring)}/once/${segment(key)}${queryText(query)}`;
+    const signal = AbortSignal.timeout(query.timeoutMs + SPARE_MS);
+    return this.#agent.call("POST", path, isOnce, undefined, signal);
   }
 
   request(

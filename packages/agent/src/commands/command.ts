@@ -147,7 +147,8 @@ export function wholeNumberFlag(flags: Flags, key: string, least: number): numbe
   const count = Number(text);
   if (Number.isInteger(count) && count >= least && text !== "") return count;
   const got = JSON.stringify(text);
-  throw new UsageError(`--${key}: expected a whole number of ${least} or more, got ${got}`);
+  const flag = key.replaceAll(/[A-Z]/gu, (letter) => `-${letter.toLowerCase()}`);
+  throw new UsageError(`--${flag}: expected a whole number of ${least} or more, got ${got}`);
 }
 
 /** The first SIGINT or SIGTERM aborts `stop`, the second ends the process as usual. */

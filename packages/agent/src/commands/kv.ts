@@ -5,7 +5,7 @@
 import { expected, UsageError } from "@hearsay/terminal";
 import { ValuedOption } from "@hearsay/terminal/program";
 import { printable, printableValue } from "@hearsay/terminal/printable";
-import type { WriteQuery } from "../client/agent-client.ts";
+import type { MapQuery, WriteQuery } from "../client/agent-client.ts";
 import type { Flags } from "../configuration/option-sources.ts";
 import { askingCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
@@ -22,11 +22,16 @@ const IF_MATCH = [
   "--if-match <etag>",
   "only if the key still has the value with this tag, which `get --etag` prints",
 ] as const;
+const POLICY = [
+  "--policy <policy>",
+  "which side of a cut network answers add, conditions and --latest: majority, oldest, none, all or quorum:3; the map keeps it at this agent",
+] as const;
+
 const MAPS_HEAD = ["MAP", "KIND", "KEYS", "CONFLICTS", "DELETED", "ALSO AT"] as const;
 
 export const addKv: AddCommand = (program, context) => {
   const kv = program.command("kv").description("read and write the maps that the cluster shares");
-  for (const add of [addGet, addWrites, addLists]) add(kv, context);
+  for (const add of [addGet, addWrites, addLists, addOpen]) add(kv, context);
 };
 
 const addGet: AddCommand = (kv, context) => {
@@ -36,6 +41,7 @@ const addGet: AddCommand = (kv, context) => {
     .option("--all", "print all concurrent values, one per line, the latest first")
     .option("--latest", "ask the map's owner, which has the latest update")
     .option("--etag", "print the value's tag for --if-match on a line before it; implies --latest")
+    .option(...POLICY)
     .addOption(CONFLICT)
     .option("--json", "print JSON")
     .action(async (map: string, key: string, flags: Flags) => {
@@ -44,7 +50,7 @@ const addGet: AddCommand = (kv, context) => {
         throw new UsageError("--all shows this agent's copy: leave out --latest and --etag");
       }
       const agent = await context.client(flags);
-      const [result, quoted] = await agent.key(map, key, { conflict: conflictOf(flags), latest });
+      const [result, quoted] = await agent.key(map, key, { ...mapQueryOf(flags), latest });
       const { value, values = [value] } = result;
       const lines = (flags["all"] === true ? values : [value]).map(printableValue);
       const etag = flags["etag"] === true ? quoted?.replaceAll('"', "") : undefined;
@@ -61,6 +67,7 @@ const addWrites: AddCommand = (kv, context) => {
     .option(...COPIES)
     .option(...TTL)
     .option(...IF_MATCH)
+    .option(...POLICY)
     .option("--if-absent", "only if the key has no value")
     .addOption(CONFLICT)
     .option("--json", "print JSON")
@@ -81,6 +88,7 @@ const addWrites: AddCommand = (kv, context) => {
     .argument("<map>", "name of the map")
     .argument("<key>")
     .argument("[amount]", "1 by default; write -- before a negative one")
+    .option(...POLICY)
     .option(...TTL)
     .addOption(CONFLICT)
     .option("--json", "print JSON")
@@ -90,7 +98,7 @@ const addWrites: AddCommand = (kv, context) => {
         throw expected("amount", "a whole number", amount);
       }
       const agent = await context.client(flags);
-      const how = { conflict: conflictOf(flags), ttlMs: ttlOf(flags) };
+      const how = { ...mapQueryOf(flags), ttlMs: ttlOf(flags) };
       const result = await agent.addToKey(map, key, Number(amount), how);
       context.show(flags, result, String(result.value));
     });
@@ -100,6 +108,7 @@ const addWrites: AddCommand = (kv, context) => {
     .argument("<key...>")
     .option(...COPIES)
     .option(...IF_MATCH)
+    .option(...POLICY)
     .addOption(CONFLICT)
     .option("--json", "print JSON")
     .action(async (map: string, keys: string[], flags: Flags) => {
@@ -156,9 +165,27 @@ const addLists: AddCommand = (kv, context) => {
     });
 };
 
+const addOpen: AddCommand = (kv, context) => {
+  askingCommand(kv, "open", "open a map; with --policy, the agent votes on its updates")
+    .argument("<map>", "name of the map")
+    .option(...POLICY)
+    .addOption(CONFLICT)
+    .option("--json", "print JSON")
+    .action(async (map: string, flags: Flags) => {
+      const agent = await context.client(flags);
+      const result = await agent.openMap(map, mapQueryOf(flags));
+      context.show(flags, result, `map ${printable(map)} is open`);
+    });
+};
+
+/** @throws UsageError */
+function mapQueryOf(flags: Flags): MapQuery {
+  return { conflict: conflictOf(flags), policy: flags["policy"] as string | undefined };
+}
+
 /** @throws UsageError */
 function howOf(flags: Flags): WriteQuery {
-  return { copies: copiesOf(flags), conflict: conflictOf(flags), ttlMs: ttlOf(flags) };
+  return { copies: copiesOf(flags), ...mapQueryOf(flags), ttlMs: ttlOf(flags) };
 }
 
 /** As headers. @throws UsageError */

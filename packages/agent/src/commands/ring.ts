@@ -2,14 +2,23 @@
  * `hearsay ring`.
  * @module
  */
+import { EXIT } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
 import { addOptions, askingCommand, wholeNumberFlag } from "./command.ts";
 import type { AddCommand } from "./command.ts";
-import { callsOf, ringOptions, ringQuery } from "./held-options.ts";
+import { callsOf, msFlag, ringOptions, ringQuery } from "./held-options.ts";
+
+const ONCE_HELP = `
+Exit status: 0 for the first call with this key, and 3 for the others.
+
+Example, in the crontab of each machine:
+  hearsay ring once cron "report:$(date +\\%F)" && ./report.sh`;
 
 export const addRing: AddCommand = (program, context) => {
-  const parent = program.command("ring").description("find the member that owns a key");
+  const parent = program
+    .command("ring")
+    .description("find the member that owns a key, or claim a key once");
   askingCommand(parent, "list", "list the open rings", { isDefault: true })
     .option("--json", "print JSON")
     .action(async (flags: Flags) => {
@@ -30,6 +39,25 @@ export const addRing: AddCommand = (program, context) => {
       const result = await (await callsOf(context.client(flags))).owners(ring, key, count);
       context.show(flags, result, result.owners.map(printable).join("\n"));
     });
+  const once = askingCommand(
+    parent,
+    "once <ring> <key>",
+    "succeed for one of all calls with this key",
+  );
+  addOptions(once, ringOptions("that of the open ring, or else majority"))
+    .option("--ttl-ms <ms>", "how long the members remember the key (default: 300000)")
+    .option("--timeout <seconds>", "how long to wait for a ring that has halted (default: 10)")
+    .option("--json", "print JSON")
+    .addHelpText("after", ONCE_HELP)
+    .action(async (ring: string, key: string, flags: Flags) => {
+      const ttlMs = wholeNumberFlag(flags, "ttlMs", 1000);
+      const query = { ...ringQuery(flags), ttlMs, timeoutMs: msFlag(flags, "timeout") ?? 10_000 };
+      const result = await (await callsOf(context.client(flags))).once(ring, key, query);
+      // Cron mails all output.
+      if (flags["json"] === true) context.printJson(result);
+      if (!result.isFirst) context.end(EXIT.found);
+    });
+
   addOptions(askingCommand(parent, "open <ring>", "let the agent take part"), ringOptions("all"))
     .option("--weight-tag <key>", "the tag with the weight of a member")
     .action(async (ring: string, flags: Flags) => {

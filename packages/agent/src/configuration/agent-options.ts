@@ -346,6 +346,13 @@ export const AGENT_OPTIONS = [
     description: "time between two snapshots of a map that changes, 1 to 3600 (default: 5)",
   },
   {
+    key: "mapPolicy",
+    flags: "--map-policy <policy>",
+    variable: "HEARSAY_MAP_POLICY",
+    description:
+      "which side of a cut network answers add and conditional writes, for maps without a policy of their own: majority, oldest, none or quorum:3; the same on every agent (default: all sides)",
+  },
+  {
     key: "logLevel",
     flags: "--log-level <level>",
     variable: "HEARSAY_LOG_LEVEL",

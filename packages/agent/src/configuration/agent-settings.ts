@@ -4,6 +4,7 @@
  */
 import { hostname } from "node:os";
 import { HearsayError } from "hearsay";
+import type { RingPolicy } from "hearsay";
 import { splitHostPort } from "hearsay/kernel";
 import { areSerfs } from "hearsay/membership";
 import { UsageError } from "@hearsay/terminal";
@@ -72,6 +73,15 @@ const VERSIONS: Rule<{ least: number; most: number; current: number }> = {
   },
 };
 
+const POLICY: Rule<RingPolicy> = {
+  expected: "majority, oldest, none, all, or a number as in quorum:3",
+  read: (text) => {
+    const [, count] = /^quorum:([1-9]\d{0,2})$/u.exec(text) ?? [];
+    if (count !== undefined) return { quorum: Number(count) };
+    return choice(["majority", "oldest", "none", "all"]).read(text);
+  },
+};
+
 /** One label of a DNS name, with what Serf puts around it. */
 function isServiceName(text: string): boolean {
   return /^[^.]+$/u.test(text) && Buffer.byteLength(text) <= 57;
@@ -131,6 +141,7 @@ const AGENT_FIELDS = {
   recordPayloads: off,
   snapshots: atMostOne(textThat("the path of a directory", NOT_EMPTY)),
   snapshotEvery: atMostOne(wholeNumber(SNAPSHOT_SECONDS)),
+  mapPolicy: atMostOne(POLICY),
   logLevel: one(choice(LOG_LEVELS), "info"),
   readyJson: off,
 };

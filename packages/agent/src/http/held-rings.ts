@@ -43,7 +43,8 @@ export function ringOptionsOf(query: RingQuery): RingOptions {
   };
 }
 
-function policyOf(text: string): RingPolicy {
+/** @param text as `RING_QUERY.policy` accepts it */
+export function policyOf(text: string): RingPolicy {
   const [word, count] = text.split(":");
   return count === undefined ? (word as RingPolicy) : { quorum: Number(count) };
 }
@@ -88,6 +89,18 @@ export class HeldRings {
     const open = this.#node.openRings.find(name)?.options.policy ?? "all";
     if (open !== "all" && Object.keys(asked).length === 0) return this.hold(name, {});
     return this.hold(name, { policy: open === "all" ? "majority" : open, ...asked });
+  }
+
+  /**
+   * Opens a ring for `once`, until `close`: its members remember the keys. An open ring keeps its options, and a new one gets `majority`.
+   * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
+   */
+  openForOnce(name: string, query: RingQuery): Ring {
+    checkPublicName(name);
+    const { openRings } = this.#node;
+    const asked = ringOptionsOf(query);
+    const isOpen = openRings.find(name) !== undefined;
+    return openRings.open(name, isOpen ? asked : { policy: "majority", ...asked });
   }
 
   /** @throws ApiError `ERR_NOT_FOUND`, `ERR_IN_USE` */

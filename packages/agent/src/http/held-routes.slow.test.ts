@@ -212,6 +212,28 @@ it("answers when the program has ended, although its child keeps the output open
   process.kill(JSON.parse(answer).pid);
 });
 
+it("gives a key of `once` to one of all calls, at any agent", async () => {
+  const path = `POST /v1/rings/cron/once/monday?timeoutMs=${PATIENCE_MS}`;
+  const answers = await Promise.all([a, b, a, b].map((agent) => ask(agent, path)));
+  expect(answers.map(({ isFirst }) => isFirst).toSorted()).toEqual([false, false, false, true]);
+  expect(await run(b, "ring")).toMatch(/^cron +majority/mu);
+  const status = ({ server }: Agent, key: string): Promise<number> => {
+    const terminal = new MemoryTerminal({ HEARSAY_HTTP: server.address });
+    return runCommand(["ring", "once", "cron", key, ...PATIENTLY], terminal);
+  };
+  expect([
+    await status(b, "tuesday"),
+    await status(a, "tuesday"),
+    await status(b, "monday"),
+  ]).toEqual([0, 3, 3]);
+  expect(await ask(a, "POST /v1/rings/halted/once/x?policy=quorum:5&timeoutMs=1")).toMatchObject({
+    status: 504,
+    error: { code: "ERR_TIMEOUT" },
+  });
+  for (const agent of [a, b]) await ask(agent, "DELETE /v1/rings/cron");
+  await ask(a, "DELETE /v1/rings/halted");
+});
+
 it("keeps an entry of presence while its client is connected", async () => {
   const changes = await open(a, "GET /v1/presence/lobby/changes");
   expect(await changes.next("present")).toMatchObject({ present: [], isLast: true });

@@ -6,11 +6,13 @@
  *     POST   /v1/locks/:name      waiting, granted, lost
  *     POST   /v1/leases/:lease    how long the grant lasts at least
  *     DELETE /v1/leases/:lease    the work has ended
+ *     POST   /v1/rings/:ring/once/:key    whether this request is the first with its key
  *
  * @see docs/guides/any-language.md
  * @module
  */
 import type { HearsayNode } from "hearsay";
+import { HearsayError } from "hearsay";
 import * as z from "zod";
 import { ClientJobs } from "./client-jobs.ts";
 import { ClientLeases, leaseEventSchema } from "./client-leases.ts";
@@ -50,6 +52,9 @@ const HOLDING_QUERY = {
   ttlMs: msParameter("the grant ends when it is not renewed for so long; never if left out"),
 };
 
+/** How long `once` waits by default. Our choice: as long as a request, which outlasts an election. */
+const ONCE_TIMEOUT_MS = 10_000;
+
 const ERRORS = ["ERR_OPTION", "ERR_QUERY", "ERR_QUEUE_FULL", "ERR_TOO_MANY_STREAMS"] as const;
 
 export function jobRoutes(node: JobNode, rings: HeldRings, slots: StreamSlots): readonly Route[] {
@@ -87,6 +92,7 @@ export function jobRoutes(node: JobNode, rings: HeldRings, slots: StreamSlots): 
         }),
     }),
     lockRoute(node, rings, leases, slots),
+    onceRoute(rings),
     actionRoute({
       method: "POST",
       path: "/v1/leases/{lease}",
@@ -143,6 +149,40 @@ function lockRoute(
         );
         void held.catch((error: unknown) => feed.fail(error)).finally(release);
       }),
+  });
+}
+
+function onceRoute(rings: HeldRings): Route {
+  return actionRoute({
+    method: "POST",
+    path: "/v1/rings/{ring}/once/{key}",
+    operation: "claimOnce",
+    summary: "claim a key; one of all requests with this key, at any agent, is the first",
+    query: {
+      policy: RING_QUERY.policy,
+      tags: RING_QUERY.tags,
+      ttlMs: msParameter(
+        "how long the members remember the key, 1000 at least; 300000 if left out",
+      ),
+      timeoutMs: msParameter(
+        `how long to wait for a ring that has halted; ${ONCE_TIMEOUT_MS} if left out`,
+      ),
+    },
+    answer: z.lazy(() => z.object({ ring: z.string(), key: z.string(), isFirst: z.boolean() })),
+    errors: ["ERR_OPTION", "ERR_QUERY", "ERR_QUEUE_FULL", "ERR_TIMEOUT"],
+    handle: async ({ params: { ring, key }, query }) => {
+      const [ttlMs, timeoutMs = ONCE_TIMEOUT_MS] = [msOf(query.ttlMs), msOf(query.timeoutMs)];
+      const signal = AbortSignal.timeout(timeoutMs);
+      const open = rings.openForOnce(ring, query);
+      const isFirst = await open
+        .once(key, { signal, ...(ttlMs && { ttlMs }) })
+        .catch((error: unknown) => {
+          if (error !== signal.reason) throw error;
+          const message = `ring ${ring} has not decided within ${timeoutMs} ms; hearsay ring says whether it has halted`;
+          throw new HearsayError("ERR_TIMEOUT", message);
+        });
+      return { ring, key, isFirst };
+    },
   });
 }
 

@@ -7,6 +7,7 @@
  *     POST   /v1/maps/:map/keys/:key/add  {"amount": 5} more
  *
  * A write with If-Match or If-None-Match is an update: the map's owner takes it only if the value is still the one that was compared.
+ * Updates and `latest` take ?policy=, so that only one side of a cut network answers them.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -17,7 +18,14 @@ import { ApiError } from "./errors.ts";
 import type { ApiRequest } from "./exchange.ts";
 import { jsonValue } from "./json-value.ts";
 import { addedSchema, amountSchema, severalOf, valueSchema, writtenSchema } from "./map-json.ts";
-import { copiesQuery, kindQuery, OPEN_ERRORS, ttlQuery, WRITE_ERRORS } from "./map-queries.ts";
+import {
+  copiesQuery,
+  kindQuery,
+  OPEN_ERRORS,
+  policyQuery,
+  ttlQuery,
+  WRITE_ERRORS,
+} from "./map-queries.ts";
 import { mapOf, readyMap } from "./opened-maps.ts";
 import type { MapNode } from "./opened-maps.ts";
 import { actionRoute, bytesRoute, readingRoute, writingRoute } from "./route.ts";
@@ -42,6 +50,8 @@ const latestQuery = {
   latest: z.enum(["true", "false"], "true or false").optional().describe("ask the map's owner"),
 };
 
+const CONDITIONS = "If-Match or If-None-Match";
+
 interface Write {
   readonly copies: number | "all";
   readonly ttlMs?: number | undefined;
@@ -59,10 +69,13 @@ function readingKeyRoute(node: MapNode): Route {
     summary: "the value of a key, and its ETag",
     answer: valueSchema,
     errors: ["ERR_NOT_FOUND", "ERR_NOT_JSON", ...OPEN_ERRORS, ...OWNER_ERRORS],
-    query: { ...kindQuery, ...latestQuery },
+    query: { ...kindQuery, ...latestQuery, ...policyQuery },
     isConditional: true,
-    handle: async ({ params: { map, key }, query: { conflict, latest }, answerHeaders }) => {
+    handle: async ({ params: { map, key }, query, answerHeaders }) => {
+      const { conflict, latest, policy } = query;
+      checkPolicy(policy, latest === "true", "latest=true");
       const open = await readyMap(node, map, conflict);
+      if (open !== undefined && policy !== undefined) mapOf(node, map, conflict, policy);
       if (isTurnOver()) await nextTurn();
       if (latest === "true") checkComparable(key, open?.get(key));
       const values = latest === "true" ? [await open?.latest(key)] : (open?.all(key) ?? []);
@@ -91,14 +104,15 @@ function writingRoutes(node: MapNode): readonly Route[] {
       maxBytes: MAX_VALUE_BYTES,
       answer: writtenSchema,
       errors: ["ERR_BODY", "ERR_NOT_JSON", ...UPDATE_ERRORS],
-      query: { ...kindQuery, ...copiesQuery, ...ttlQuery },
+      query: { ...kindQuery, ...copiesQuery, ...ttlQuery, ...policyQuery },
       isConditional: true,
       handle: async ({ params: { map, key }, body, query, request, answerHeaders }) => {
-        const { conflict, ...how } = query;
+        const { conflict, policy, ...how } = query;
+        checkPolicy(policy, hasConditions(request), CONDITIONS);
         const value = jsonValue(body);
         answerHeaders["etag"] = entityTagOf(value);
         if (isTurnOver()) await nextTurn();
-        const open = mapOf(node, map, conflict);
+        const open = mapOf(node, map, conflict, policy);
         if (hasConditions(request)) await swap(open, key, value, how, request);
         else await open.set(key, value, how);
         return { map, key, copies: how.copies };
@@ -111,10 +125,11 @@ function writingRoutes(node: MapNode): readonly Route[] {
       summary: "delete a key; copies and If-Match as for PUT",
       answer: writtenSchema,
       errors: ["ERR_NOT_JSON", ...UPDATE_ERRORS],
-      query: { ...kindQuery, ...copiesQuery },
+      query: { ...kindQuery, ...copiesQuery, ...policyQuery },
       isConditional: true,
-      handle: async ({ params: { map, key }, query: { conflict, copies }, request }) => {
-        const open = mapOf(node, map, conflict);
+      handle: async ({ params: { map, key }, query: { conflict, copies, policy }, request }) => {
+        checkPolicy(policy, hasConditions(request), CONDITIONS);
+        const open = mapOf(node, map, conflict, policy);
         if (hasConditions(request)) await swap(open, key, undefined, { copies }, request);
         else await open.delete(key, { copies });
         return { map, key, copies };
@@ -132,9 +147,10 @@ function addingRoute(node: MapNode): Route {
     body: amountSchema,
     answer: addedSchema,
     errors: UPDATE_ERRORS,
-    query: { ...kindQuery, ...ttlQuery },
-    handle: async ({ params: { map, key }, body: { amount }, query: { conflict, ttlMs } }) => {
-      const open = mapOf(node, map, conflict) as ReplicatedMap<number>;
+    query: { ...kindQuery, ...ttlQuery, ...policyQuery },
+    handle: async ({ params: { map, key }, body: { amount }, query }) => {
+      const { conflict, ttlMs, policy } = query;
+      const open = mapOf(node, map, conflict, policy) as ReplicatedMap<number>;
       const added = open.add(key, amount, ttlMs === undefined ? {} : { ttlMs });
       return { map, key, value: await added.catch(refusedByOwner) };
     },
@@ -166,6 +182,13 @@ async function swap(
     if (error instanceof SyntaxError) throw notJson(map.name, key);
     refusedByOwner(error);
   });
+}
+
+/** A policy guards only requests to the map's owner. @throws ApiError `ERR_QUERY` */
+function checkPolicy(policy: string | undefined, asksOwner: boolean, needed: string): void {
+  if (policy === undefined || asksOwner) return;
+  const why = "without it, the request does not ask the map's owner";
+  throw new ApiError("ERR_QUERY", `policy: expected ${needed} beside it: ${why}`);
 }
 
 /** @throws ApiError `ERR_VALUE_TOO_LARGE` */

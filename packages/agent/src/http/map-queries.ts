@@ -3,6 +3,7 @@
  * @module
  */
 import * as z from "zod";
+import { RING_QUERY } from "./held-rings.ts";
 
 /** What becomes of writes at once in a map that this request opens; of one that is open, what it must be. */
 export const kindQuery = { conflict: z.enum(["last-writer-wins", "observed-remove"]).optional() };
@@ -16,6 +17,9 @@ export const copiesQuery = {
 
 /** Time after which the value is deleted. */
 export const ttlQuery = { ttlMs: z.coerce.number("a number of milliseconds").optional() };
+
+/** The map's own policy for updates. It stays at this agent until the agent ends. */
+export const policyQuery = { policy: RING_QUERY.policy };
 
 export const OPEN_ERRORS = ["ERR_OPTION", "ERR_KIND", "ERR_QUEUE_FULL"] as const;
 

@@ -3,6 +3,7 @@
  *
  *     GET    /v1/maps                     those that are open, sets and counters too
  *     GET    /v1/maps/:map                keys with their values, sorted; ?prefix= for some, ?limit= and ?after= for a page
+ *     PUT    /v1/maps/:map                opens it; with ?policy=, this agent votes on its updates
  *     GET    /v1/maps/:map/changes        what is there, then what changes, as server-sent events; ?prefix= for some
  *
  * A write opens a map that is not open yet: with last-writer-wins, or with
@@ -11,16 +12,17 @@
  * @module
  */
 import { checkStoreName, kindOf } from "hearsay/replication";
+import * as z from "zod";
 import { EventStream } from "./event-stream.ts";
 import { pageQuery } from "./key-pages.ts";
 import { entriesOf, entriesSchema, mapChangeSchema, mapsSchema } from "./map-json.ts";
 import type { MapJson } from "./map-json.ts";
 import { MapChanges } from "./map-changes.ts";
 import { mapKeyRoutes } from "./map-key-routes.ts";
-import { kindQuery, OPEN_ERRORS } from "./map-queries.ts";
+import { kindQuery, OPEN_ERRORS, policyQuery } from "./map-queries.ts";
 import { isMapOpen, mapOf, readyMap } from "./opened-maps.ts";
 import type { MapNode } from "./opened-maps.ts";
-import { eventsRoute, readingRoute } from "./route.ts";
+import { actionRoute, eventsRoute, readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
 
@@ -53,6 +55,18 @@ export function mapRoutes(node: MapNode, slots: StreamSlots): readonly Route[] {
             return page.next;
           },
         };
+      },
+    }),
+    actionRoute({
+      method: "PUT",
+      path: "/v1/maps/{map}",
+      operation: "openMap",
+      summary: "open a map; with a policy, this agent votes on its updates from now on",
+      answer: z.object({ map: z.string() }),
+      errors: [...OPEN_ERRORS, "ERR_STATE"],
+      query: { ...kindQuery, ...policyQuery },
+      handle: ({ params: { map }, query: { conflict, policy } }) => {
+        return { map: mapOf(node, map, conflict, policy).name };
       },
     }),
     eventsRoute({

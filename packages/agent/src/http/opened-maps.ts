@@ -6,6 +6,7 @@
  */
 import type { HearsayNode, MapOptions, MapView, ReplicatedMap } from "hearsay";
 import { checkStoreName, kindOf } from "hearsay/replication";
+import { policyOf } from "./held-rings.ts";
 
 export type OpenedNode = Pick<HearsayNode, "maps" | "hasMap" | "local">;
 
@@ -31,8 +32,16 @@ export async function mapExists(
   return node.hasMap(name);
 }
 
-export function mapOf(node: MapNode, name: string, conflict: Conflict): ReplicatedMap {
-  return node.map(name, conflict === undefined ? {} : { conflict });
+export function mapOf(
+  node: MapNode,
+  name: string,
+  conflict: Conflict,
+  policy?: string,
+): ReplicatedMap {
+  return node.map(name, {
+    ...(conflict !== undefined && { conflict }),
+    ...(policy !== undefined && { policy: policyOf(policy) }),
+  });
 }
 
 /** A map that has just been opened waits for its snapshot and for another member's copy. */
