@@ -21,6 +21,7 @@ export const isReport = object<ReportJson>({
       agoMs: optional(number),
       tags: optional(record(text)),
       port: optional(oneOf("open", "refused", "silent")),
+      isInOtherCluster: optional(boolean),
     }),
   ),
   paths: list(
@@ -45,7 +46,15 @@ export const isReport = object<ReportJson>({
     }),
   ),
   conflicts: list(object({ name: text, address: text, claimed: text, agoMs: number })),
-  refusals: list(object({ reason: text, from: text, count: number, agoMs: number })),
+  refusals: list(
+    object({
+      reason: text,
+      from: text,
+      ports: optional(list(number)),
+      count: number,
+      agoMs: number,
+    }),
+  ),
   pauses: list(object({ ms: number, agoMs: number })),
   // Earlier agents do not send these.
   seeds: optional(list(object({ address: text, reason: text, detail: optional(text) }))),

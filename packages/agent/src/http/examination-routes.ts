@@ -28,6 +28,8 @@ export const reportSchema = z.object({
       tags: z.record(z.string(), z.string()).optional(),
       /** What became of a TCP connection to a member that has been dead too long for a trial. */
       port: z.enum(["open", "refused", "silent"]).optional(),
+      /** It has restarted with another cluster name. */
+      isInOtherCluster: z.boolean().optional(),
     }),
   ),
   /** The results of the trials. */
@@ -67,7 +69,13 @@ export const reportSchema = z.object({
     }),
   ),
   refusals: z.array(
-    z.object({ reason: z.string(), from: z.string(), count: z.number(), agoMs: z.number() }),
+    z.object({
+      reason: z.string(),
+      from: z.string(),
+      ports: z.array(z.number()).optional(),
+      count: z.number(),
+      agoMs: z.number(),
+    }),
   ),
   pauses: z.array(z.object({ ms: z.number(), agoMs: z.number() })),
   /** Living members that the agent talks to only through a third one. */
@@ -124,7 +132,10 @@ function reportJson(report: NodeReport): z.input<typeof reportSchema> {
     paths: [...report.paths],
     seeds: [...(report.seeds ?? [])],
     conflicts: [...report.conflicts],
-    refusals: [...report.refusals],
+    refusals: report.refusals.map(({ ports = [], ...others }) => ({
+      ...others,
+      ports: [...ports],
+    })),
     pauses: [...report.pauses],
     brokenLinks: [...(report.brokenLinks ?? [])],
     snapshots: [...(report.snapshots ?? [])],

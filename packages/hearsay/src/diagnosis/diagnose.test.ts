@@ -111,6 +111,18 @@ describe("a node's own troubles", () => {
     expect(at(RECENT_MS + 1)).toEqual([]);
   });
 
+  test("a member that has restarted with another cluster name is one finding", () => {
+    const members = report("a").members.map((one) => ({
+      ...one,
+      isInOtherCluster: one.name === "b",
+    }));
+    const seeds = [{ address: addressOf("a"), reason: "remoteError" }];
+    const alone = report("b", { members: [], seeds });
+    expect(found(report("a", { members, paths: [path("b")] }), alone)).toEqual([
+      "cluster-differs b",
+    ]);
+  });
+
   test("snapshots that fail are one finding a node, with the reason", () => {
     const reason = "ENOSPC: no space left on device";
     const snapshots = ["flags", "carts"].map((map) => ({ map, act: "write" as const, reason }));

@@ -16,7 +16,7 @@ import { groupBy, hostOf, isThere } from "./groups.ts";
 import { haltFindings } from "./halts.ts";
 import { brokenLinks, pathFindings, REJECTIONS } from "./paths.ts";
 import { RECENT_MS, refusalFindings, refusalWords } from "./refusal.ts";
-import type { NodeReport, Observations } from "./report.ts";
+import type { NodeReport, Observations, ReportedMember } from "./report.ts";
 import { namesOf, seconds, time } from "./words.ts";
 
 /** Others wait about as long for an answer before they ask again. A busy machine has shorter pauses now and then. */
@@ -52,7 +52,9 @@ export function diagnose(
   const refused = new Set<string>();
   const refusals = refusalFindings(reports, refused);
   const paths = [...pathFindings(reports, refused), ...refusals];
+  const foreign = reports.flatMap(({ members }) => members.filter((one) => one.isInOtherCluster));
   const found = [
+    ...otherCluster(foreign),
     ...silent.map(agentSilent),
     ...reports.flatMap(pauses),
     ...reports.flatMap((report) => brokenLinks(report, paths)),
@@ -69,7 +71,9 @@ export function diagnose(
       running,
       noteAfterMs,
     ),
-    ...reports.flatMap((report) => failedJoins(report, refused)),
+    ...reports
+      .filter(({ name }) => !foreign.some((member) => member.name === name))
+      .flatMap((report) => failedJoins(report, refused)),
     ...reports.flatMap(failingSnapshots),
     ...reports.flatMap(wrongClock),
   );
@@ -138,6 +142,15 @@ function conflicts({ conflicts: all }: NodeReport): Finding[] {
       sentence: `Two nodes have the name ${name}: one at ${address}, one at ${claimed}.`,
       cure: "Give one of them another name (`--name`) and start it again. The first one keeps the name until then.",
     }));
+}
+
+function otherCluster(members: readonly ReportedMember[]): Finding[] {
+  const about = [...new Set(members.map(({ name }) => name))].toSorted();
+  if (about.length === 0) return [];
+  const sentence = `${namesOf(about)} ${about.length > 1 ? "have" : "has"} restarted with another cluster name.`;
+  const cure =
+    "Correct `--cluster` there. If the change is wanted, use `hearsay force-leave` after the member's death.";
+  return [{ code: "cluster-differs", about, sentence, cure }];
 }
 
 function sharedAddresses(reports: readonly NodeReport[]): Finding[] {

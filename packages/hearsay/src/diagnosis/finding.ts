@@ -29,6 +29,7 @@ export const FINDING_CODES = [
   "job-halted",
   "join-failed",
   "clock-off",
+  "cluster-differs",
 ] as const;
 
 /** The stable code of a finding. docs/doctor.md says what each means. */

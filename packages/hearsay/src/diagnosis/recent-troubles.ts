@@ -12,12 +12,16 @@ import type { ReportedPause, ReportedRefusal } from "./report.ts";
 const MAX_REFUSALS = 64;
 /** Remembered pauses of the process. Beyond it, the oldest is removed. */
 const MAX_PAUSES = 64;
+/** Remembered ports of one refused host. Beyond it, the oldest is removed. */
+const MAX_PORTS = 16;
+
 /** A wake-up that is later than this is a pause: timers of a busy process ring some ms late. */
 export const PAUSE_MS = 100;
 
 interface Refusal {
   readonly reason: string;
   readonly from: string;
+  ports: readonly number[];
   count: number;
   at: Instant;
 }
@@ -27,11 +31,12 @@ export class RecentTroubles {
   readonly #refusals = new Map<string, Refusal>();
   readonly #pauses: { readonly ms: number; readonly at: Instant }[] = [];
 
-  /** Data from this address was refused. A stream's port is random, so ports do not count. */
+  /** Data from this address was refused. The port of an accepted stream is random, so entries are by host. */
   refused(reason: string, address: Address, now: Instant): void {
-    const from = splitHostPort(address)?.host ?? address;
+    const { host: from = address, port = 0 } = splitHostPort(address) ?? {};
     const key = `${reason} ${from}`;
-    const known = this.#refusals.get(key) ?? { reason, from, count: 0, at: now };
+    const known = this.#refusals.get(key) ?? { reason, from, ports: [], count: 0, at: now };
+    known.ports = [...known.ports.filter((one) => one !== port), port].slice(-MAX_PORTS);
     known.count++;
     known.at = now;
     this.#refusals.delete(key);
@@ -56,9 +61,7 @@ export class RecentTroubles {
   }
 
   refusals(now: Instant): readonly ReportedRefusal[] {
-    return [...this.#refusals.values()].map(({ reason, from, count, at }) => {
-      return { reason, from, count, agoMs: now - at };
-    });
+    return [...this.#refusals.values()].map(({ at, ...facts }) => ({ ...facts, agoMs: now - at }));
   }
 
   pauses(now: Instant): readonly ReportedPause[] {

@@ -4,6 +4,7 @@
  */
 import type { Finding, FindingCode } from "./finding.ts";
 import { groupBy, hostOf, isThere } from "./groups.ts";
+import { REJECTIONS } from "./paths.ts";
 import type { NodeReport, ReportedRefusal } from "./report.ts";
 import { namesOf, time } from "./words.ts";
 
@@ -56,10 +57,15 @@ function telling(refusals: readonly ReportedRefusal[]): (ReportedRefusal & Refus
 
 /** A sentence for `explain`, if the node has lately refused the host of this address. */
 export function refusalSentence(refusals: readonly ReportedRefusal[], address: string): string[] {
-  const last = telling(refusals).find(({ from }) => from === hostOf({ address }));
+  const ofHost = telling(refusals).filter(({ from }) => from === hostOf({ address }));
+  const own = ofHost.find((refusal) => isFrom(refusal, address));
+  const last = own ?? ofHost[0];
   if (last === undefined) return [];
   const { agoMs, from, why, cure } = last;
-  return [`${time(agoMs)} ago this node refused what its host ${from} sent: ${why}. ${cure}`];
+  const doubt = own ? "" : " Any process there may be the sender.";
+  return [
+    `${time(agoMs)} ago this node refused what its host ${from} sent: ${why}.${doubt} ${cure}`,
+  ];
 }
 
 /** One finding for the nodes that refuse the same senders for one reason; `refused` gets the names of the senders. */
@@ -67,37 +73,59 @@ export function refusalFindings(reports: readonly NodeReport[], refused: Set<str
   const stars = reports.flatMap((report) => {
     const all = telling(report.refusals);
     return groupBy(all, ({ why }) => why).map((alike) => {
-      const senders = new Set(alike.map(({ from }) => senderAt(from, report, reports)));
-      const [{ code, why, cure, agoMs }] = alike;
-      return { code, why, cure, agoMs, name: report.name, senders: [...senders].toSorted() };
+      const found = alike.flatMap((refusal) => sendersOf(refusal, all, report, reports));
+      const senders = [...new Set(found.map(({ name }) => name))].toSorted();
+      return { ...alike[0], name: report.name, senders, found };
     });
   });
   return groupBy(stars, ({ why, senders }) => JSON.stringify([why, senders])).map((alike) => {
     const [{ code, why, cure, senders }] = alike;
     const names = alike.map(({ name }) => name);
     const agoMs = Math.min(...alike.map((star) => star.agoMs));
-    for (const sender of senders) refused.add(sender);
-    const sentence = `${namesOf(names)} refused what ${namesOf(senders)} sent, last ${time(agoMs)} ago: ${why}.`;
+    const found = alike.flatMap((star) => star.found);
+    const shown = senders.map((name) => {
+      refused.add(name);
+      return found.some((one) => one.name === name && !one.isGuess) ? name : `the host of ${name}`;
+    });
+    const sentence = `${namesOf(names)} refused what ${namesOf(shown)} sent, last ${time(agoMs)} ago: ${why}.`;
     return { code, about: [...names, ...senders], sentence, cure };
   });
 }
 
-/** The member on a host, if only one there can be the sender; else the host. A member that answers has the right key. */
-function senderAt(
-  host: string,
+function isFrom({ ports }: ReportedRefusal, address: string): boolean {
+  return ports?.some((port) => address.endsWith(`:${port}`)) === true;
+}
+
+/**
+ * A host can run several members, and other processes. So a member is the sender only if the data came from its port, or if it has
+ * rejected a trial. Otherwise the sender is the host.
+ */
+function sendersOf(
+  refusal: ReportedRefusal & RefusalWords,
+  all: readonly (ReportedRefusal & RefusalWords)[],
   { name: own, members, paths }: NodeReport,
   reports: readonly NodeReport[],
-): string {
-  const there = members.filter((member) => {
-    if (member.name === own || member.state === "left" || hostOf(member) !== host) return false;
-    const path = paths.find(({ name }) => name === member.name);
-    const port = path?.stream ?? member.port;
-    return !/answered|refused|silent/u.test(port ?? "") && !path?.packets.answered;
+): readonly { readonly name: string; readonly isGuess?: true }[] {
+  const { from: host, why } = refusal;
+  const there = members.filter((member) => member.state !== "left" && hostOf(member) === host);
+  // A member that answers has the right key, and one that has ended or stands still sends nothing.
+  const candidates = there.flatMap(({ name, address, port, state }) => {
+    const { stream = port ?? "", packets } = paths.find((path) => path.name === name) ?? {};
+    const hasSuccessor =
+      state === "dead" && there.some((one) => one.address === address && isThere(one));
+    const isExcluded = /answered|refused|silent|taken/u.test(stream) || packets?.answered;
+    return name === own || hasSuccessor || isExcluded ? [] : { name, address, stream };
   });
-  const alive = there.filter(isThere);
-  const strangers = reports.filter((one) => {
-    return hostOf(one) === host && !members.some(({ name }) => name === one.name);
+  // A rejected trial does not show which of several reasons is the member's.
+  const hasOneReason = all.every((other) => other.from !== host || other.why === why);
+  const proven = candidates.filter(({ address, stream }) => {
+    return isFrom(refusal, address) || (hasOneReason && REJECTIONS.test(stream));
   });
-  const [known, other] = [alive, there, strangers].find((some) => some.length > 0) ?? [];
-  return known !== undefined && other === undefined ? known.name : host;
+  if (proven.length > 0) return proven;
+  if (there.length === 1 && candidates[0]) return [{ name: candidates[0].name, isGuess: true }];
+  const unjoined = reports.filter((one) => {
+    const hasTrouble = one.seeds?.length || telling(one.refusals).length;
+    return hasTrouble && hostOf(one) === host && !members.some(({ name }) => name === one.name);
+  });
+  return unjoined.length === 1 ? unjoined : [{ name: host }];
 }

@@ -92,6 +92,8 @@ export interface ReportedMember {
   readonly tags?: Readonly<Record<string, string>> | undefined;
   /** Of a member that has been dead too long for a trial of its path. */
   readonly port?: TriedPort | undefined;
+  /** It has refused a request because it has another cluster name now. */
+  readonly isInOtherCluster?: boolean | undefined;
 }
 
 /** What became of a TCP connection, on which nothing was sent. */
@@ -148,6 +150,8 @@ export interface ReportedRefusal {
   readonly reason: string;
   /** An IP address. */
   readonly from: string;
+  /** The latest ports of that host. */
+  readonly ports?: readonly number[] | undefined;
   readonly count: number;
   /** Since the last of them. */
   readonly agoMs: number;
