@@ -20,6 +20,23 @@ import { compilerStamps, libraryModules } from "./library.mjs";
  * @property {import("rolldown").CodeSplittingGroup[]} [groups] Modules that are loaded together, with what they import.
  */
 
+const GETTER =
+  /^Object\.defineProperty\(exports, ["']([\w$]+)["'], \{\s*enumerable: true,\s*get: function ?\(\) \{\s*return ([\w$]+);\s*\}\s*\}\);/gmu;
+const CONSTANT = /^(?:(?:const|class|(?:async )?function\*?) ([\w$]+)|var ([\w$]+) = class\b)/gmu;
+
+/** In CommonJS, the bundler exports each name through a getter, which costs a call at every use. A name that never changes needs none. */
+const plainExports = {
+  name: "plain-exports",
+  renderChunk: (/** @type {string} */ code) => {
+    const constants = new Set(
+      Array.from(code.matchAll(CONSTANT), ([, one, other]) => one ?? other),
+    );
+    return code.replaceAll(GETTER, (getter, name, value) => {
+      return constants.has(value) ? `exports.${name} = ${value};` : getter;
+    });
+  },
+};
+
 /** @param {Program} program */
 export async function bundleProgram(program) {
   const { folder, entries, format = "esm", plugins = [], groups = [] } = program;
@@ -47,7 +64,7 @@ export async function bundleProgram(program) {
     // A package's ES modules bundle better than its form for require.
     resolve: { alias: libraryModules(), mainFields: ["module", "main"] },
     tsconfig: false,
-    plugins,
+    plugins: [...plugins, ...(format === "cjs" ? [plainExports] : [])],
     logLevel: "warn",
   });
   const { output } = await build.generate({
