@@ -4,7 +4,10 @@
  */
 import { runCommand } from "./cli.ts";
 
-/** What may still be open after the last word (a kept connection) holds the process no longer than this. */
+/**
+ * After a command has ended, an open connection keeps the process alive for this long at most.
+ * Our choice: enough to flush the output.
+ */
 const LINGER_MS = 500;
 
 // The reader may end first, as in `hearsay members | head -1`.

@@ -56,9 +56,12 @@ import { CommandError, EXIT } from "@hearsay/terminal";
 import type { Environment, Terminal } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
 
-/** A leave that takes longer than this is given up; the others will notice by themselves. */
+/**
+ * A leave that takes longer than this is given up; the others will notice by themselves.
+ * Our choice: below the 10 s after which `docker stop` kills.
+ */
 const LEAVE_BOUND_MS = 8_000;
-/** Answers under way may finish for so long. */
+/** Time for running answers to finish when the agent ends. Our choice: open streams never finish, and delay each end by this. */
 const HTTP_GRACE_MS = 500;
 
 /** What `--ready-json` prints on stdout, one line. */
@@ -190,7 +193,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     const why = await signals.ended;
     logger.info({ why }, "ending");
     const { leaveOnInterrupt: SIGINT, leaveOnTerminate: SIGTERM } = reloading.settings;
-    // A goodbye would be taken for the other agent's.
+    // After a lost name, a leave would remove the other agent from the cluster.
     hasLeft = { left: true, nameLost: false, SIGHUP: true, SIGINT, SIGTERM }[why];
     if (why !== "left" && hasLeft && !(await leave(node))) {
       logger.warn(
@@ -214,7 +217,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   }
 }
 
-/** The demo cuts the network of the agents that it starts. Others have no parent to talk to. */
+/** The demo cuts the network of the agents that it starts. Other agents have no IPC channel to a parent. */
 async function demoTransport(
   { bind }: AgentSettings,
   env: Environment,
@@ -237,7 +240,7 @@ function keyChanges(keys: AgentKeys): KeyChanges {
   };
 }
 
-/** Where packets in clear are taken too, a member that joins says nothing of the keys. */
+/** The first join proves that the keys are right, unless plain packets are accepted too. */
 function confirmKeys(
   node: HearsayNode,
   keys: AgentKeys,
@@ -308,7 +311,7 @@ function readyLine(settings: AgentSettings, node: HearsayNode, http: HttpServer)
   return `${JSON.stringify(line)}\n`;
 }
 
-/** Says goodbye, or gives up when the bound has passed. */
+/** Leaves the cluster, or gives up after the timeout. */
 async function leave(node: HearsayNode): Promise<boolean> {
   let timer: NodeJS.Timeout | undefined;
   const bound = new Promise<boolean>((resolve) => {

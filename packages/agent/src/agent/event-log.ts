@@ -10,7 +10,7 @@ import type { HearsayNode, Logger } from "hearsay";
 
 const PERIOD_MS = 60_000;
 
-/** Events and queries with a line of their own in each minute. */
+/** Events and queries with a line of their own in each minute. Our choice: one a second on average. */
 const MAX_LINES = 60;
 
 export class EventLog {

@@ -9,7 +9,10 @@
 import type { HearsayEvent, HearsayNode, Logger } from "hearsay";
 import { reasonWords } from "hearsay/membership";
 
-/** A member that comes and goes gets one line in this time, after the first ones. */
+/**
+ * A member that comes and goes gets one line in this time, after the first ones.
+ * Our choice, as for other repeated entries of the log.
+ */
 const REPEAT_MS = 60_000;
 
 const CHANGES = ["join", "leave", "fail"] as const;
@@ -18,7 +21,7 @@ type Change = Extract<HearsayEvent, { type: (typeof CHANGES)[number] }>;
 
 /** The last minute of a member. */
 interface Recent {
-  /** Each change with the one before it: a member that is back is news, one that is back again is not. */
+  /** The logged pairs of a change and the one before it. So the first return is logged, and a second one is counted. */
   readonly logged: Set<string>;
   last: Change;
   /** Changes since the last line. */

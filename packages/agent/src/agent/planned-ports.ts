@@ -59,7 +59,7 @@ export function plannedPorts(
   return ports;
 }
 
-/** What only the start can show. */
+/** Remarks on what is only decided at the start. */
 export function portRemarks({ at, mayMove }: PlannedPort): string[] {
   return [
     ...(isHostName(at.host) ? ["the name is resolved at the start"] : []),

@@ -6,7 +6,7 @@
  *     FILE.new    the next, until its state is on the disk; then it becomes FILE, and FILE becomes FILE.old
  *
  * Lines are written when the event loop has nothing else to do, so that a process that is killed loses those of one turn
- * at most. What goes wrong with the disk ends the recording, not the node.
+ * at most. An error of the disk ends the recording, not the node.
  * @module
  */
 import {
@@ -21,10 +21,13 @@ import {
 } from "node:fs";
 import type { RecordingSink } from "hearsay/recording";
 
-/** Characters of a recording that wait to be written. With more, the file is written at once. */
+/**
+ * Characters of a recording that wait to be written. With more, the file is written at once.
+ * Our choice: few writes, and little memory.
+ */
 const MAX_WAITING_CHARS = 1 << 20;
 
-/** Readable by the agent's user alone: it holds what the cluster's members say. */
+/** Readable by the agent's user alone: it contains the messages of the cluster. */
 const MODE = 0o600;
 
 export class RecordingFile implements RecordingSink {
@@ -47,7 +50,7 @@ export class RecordingFile implements RecordingSink {
     this.#onTrouble = onTrouble;
     const why = whyNoRecording(path);
     if (why !== undefined) throw new Error(why);
-    // An agent was killed between two renames: its last recording is the one that was to be.
+    // An agent was killed between two renames: FILE.new is its latest recording.
     if (!existsSync(path) && existsSync(this.#next)) renameSync(this.#next, path);
     closeSync(openSync(this.#next, "w", MODE));
     rmSync(this.#next);
@@ -78,7 +81,7 @@ export class RecordingFile implements RecordingSink {
     return `${this.#path}.new`;
   }
 
-  /** Puts a new file in the place of the one that is full; `text` is all that it needs to be run again. */
+  /** Replaces the full file with a new one. `text` is the state from which a replay starts. */
   #turn(text: string): void {
     const fd = openSync(this.#next, "w", MODE);
     const full = this.#fd;
@@ -119,13 +122,13 @@ export class RecordingFile implements RecordingSink {
   }
 }
 
-/** What is at the path would be renamed to FILE.old. */
+/** Refuses a folder or device, which would be renamed to FILE.old. */
 export function whyNoRecording(path: string): string | undefined {
   const isOther = existsSync(path) && !statSync(path).isFile();
   return isOther ? "it is a folder or a device; name a file" : undefined;
 }
 
-/** A disk may take less than it is given. */
+/** A write can be partial. */
 function writeAll(fd: number, text: string): void {
   const bytes = Buffer.from(text);
   for (let at = 0; at < bytes.length;) at += writeSync(fd, bytes, at);

@@ -1,8 +1,7 @@
 /**
- * What a running agent takes from its options anew: tags, log level, event handlers, and when it leaves.
+ * The options that a running agent reloads: tags, log level, event handlers, and when it leaves.
  *
- * What has changed since they were last read is changed, and nothing else: a tag that was set over the API stays
- * as it is unless the file says something new of it. Options that are wrong change nothing.
+ * Only differences since the last reading are applied. So a tag that was set over the API stays, unless the file changes that tag. Invalid options change nothing.
  * @module
  */
 import type { Logger } from "hearsay";
@@ -39,12 +38,12 @@ export class Reloading {
     this.#done = this.#done.then(() => this.#reload());
   }
 
-  /** Those in force: what needs a restart is as it was last read. */
+  /** The settings as they were last read, also those that need a restart. */
   get settings(): AgentSettings {
     return this.#settings;
   }
 
-  /** When all that was asked for is done. */
+  /** Resolves when all requested reloads are done. */
   get done(): Promise<void> {
     return this.#done;
   }

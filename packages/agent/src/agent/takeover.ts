@@ -31,7 +31,7 @@ export class Takeover {
     this.#snapshot?.follow(node);
   }
 
-  /** The way by which tags must be changed, so that their file has them. */
+  /** Wraps the node, so that changes of tags are saved to their file. */
   tagged(node: Tagged): Tagged {
     const { tagsFile } = this.#settings;
     return tagsFile === undefined ? node : savedTags(tagsFile, node, this.#logger);

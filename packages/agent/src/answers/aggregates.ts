@@ -1,5 +1,5 @@
 /**
- * What the HTTP API answers of aggregates.
+ * Type guards for answers about aggregates.
  * @module
  */
 import type * as z from "zod";

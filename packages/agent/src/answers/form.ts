@@ -1,10 +1,10 @@
 /**
- * Whether a value from outside has the form that a type says.
+ * Type guards for values from outside.
  *
  *     const isMember = object<MemberJson>({ name: text, tags: record(text), … });
  *
  * The HTTP API's schemas do more (they make its documentation, too), and take longer to load than a command takes to run.
- * The compiler holds both together: a form is of the type that the schema makes.
+ * The compiler keeps both in step: each guard has the type of its schema.
  * @module
  */
 export type Form<T> = (value: unknown) => value is T;

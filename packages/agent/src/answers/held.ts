@@ -1,5 +1,5 @@
 /**
- * What the HTTP API answers of rings, jobs, locks, requests, presence and Serf's events.
+ * Type guards for answers about rings, jobs, locks, requests, presence and Serf's events.
  * @module
  */
 import type { HandlerEventJson } from "../http/client-handlers.ts";

@@ -1,5 +1,5 @@
 /**
- * What the HTTP API answers of keys.
+ * Type guards for answers about keys.
  * @module
  */
 import type { KeysJson } from "../http/key-routes.ts";

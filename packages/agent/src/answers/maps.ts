@@ -1,5 +1,5 @@
 /**
- * What the HTTP API answers of maps, sets and counters.
+ * Type guards for answers about maps, sets and counters.
  * @module
  */
 import type * as z from "zod";

@@ -1,5 +1,5 @@
 /**
- * What the HTTP API answers of members, and of the agent itself.
+ * Type guards for answers about members, and of the agent itself.
  * @module
  */
 import type * as z from "zod";

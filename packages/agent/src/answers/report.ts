@@ -1,5 +1,5 @@
 /**
- * A node's report on itself and its ways to the others, as the HTTP API answers it.
+ * A node's report on itself and its paths to the others, as the HTTP API answers it.
  * @module
  */
 import type { NodeReport } from "hearsay";
@@ -56,7 +56,7 @@ export const isReport = object<ReportJson>({
     }),
   ),
   pauses: list(object({ ms: number, agoMs: number })),
-  // Earlier agents do not send these.
+  // Agents of c5a98ea send none of these, and those of 9fb040c only `snapshots`.
   seeds: optional(list(object({ address: text, reason: text, detail: optional(text) }))),
   clockOffMs: optional(number),
   examinedMs: optional(number),
@@ -78,7 +78,7 @@ export const isReport = object<ReportJson>({
   ),
 });
 
-/** As the library knows it. */
+/** Converts it to the library's type. */
 export function reportFrom({ paths, ...json }: ReportJson): NodeReport {
   const report = { ...json, paths: paths.map((path) => ({ rttMs: undefined, ...path })) };
   // Addresses are texts that the agent has made of addresses.

@@ -1,5 +1,5 @@
 /**
- * What the HTTP API answers of Serf's events, queries and round-trip times.
+ * Type guards for answers about Serf's events, queries and round-trip times.
  * @module
  */
 import type * as z from "zod";

@@ -1,5 +1,5 @@
 /**
- * What the HTTP API answers of the state of members.
+ * Type guards for answers about the state of members.
  * @module
  */
 import type * as z from "zod";

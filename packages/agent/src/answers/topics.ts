@@ -1,5 +1,5 @@
 /**
- * What the HTTP API answers of topics and of the links that carry them.
+ * Type guards for answers about topics and of the links that carry them.
  * @module
  */
 import type * as z from "zod";

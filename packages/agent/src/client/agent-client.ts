@@ -43,10 +43,13 @@ import { readPages } from "./key-pages.ts";
 import { jsonOf } from "./request.ts";
 import type { AgentAnswer } from "./request.ts";
 
-/** Some seconds for each sixteen members. */
+/**
+ * An examination takes some seconds for each 16 of its 64 members at most.
+ * Our choice: that, and 15 s for packet sizes, with a margin.
+ */
 const EXAMINATION_MS = 60_000;
 
-/** What of the state of members is watched; all, if nothing is said. */
+/** The member and key to watch; all by default. */
 export interface StateWatch {
   readonly member?: string;
   readonly key?: string;
@@ -136,7 +139,7 @@ export class AgentClient extends AgentConnection {
     return this.follow(`/v1/topics/${segment(topic)}/messages`, stop);
   }
 
-  /** The stream of what happens, until `stop`: after an event that was seen, or from the members on. */
+  /** The stream of events, until `stop`. It resumes after `lastId`, or begins with the list of members. */
   events(stop: AbortSignal, lastId?: string): Promise<AgentAnswer> {
     return this.follow("/v1/events", stop, lastId);
   }
@@ -310,7 +313,7 @@ export class AgentClient extends AgentConnection {
   }
 }
 
-/** What a form makes sure of. */
+/** The type that a guard checks. */
 type Of<F> = F extends Form<infer T> ? T : never;
 
 /** The options of a map. */
@@ -326,7 +329,7 @@ export interface WriteQuery extends MapQuery {
   readonly ttlMs?: number | undefined;
 }
 
-/** A name as a part of a path. @throws UsageError for one that no path can have: dots are taken for folders on the way */
+/** A name as a part of a path. @throws UsageError for one that no path can have: URL parsers remove "." and ".." */
 export function segment(name: string): string {
   if (name !== "" && name !== "." && name !== "..") return encodeURIComponent(name);
   throw new UsageError(`expected a name that is not empty, "." or "..", got "${name}"`);

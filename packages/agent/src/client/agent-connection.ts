@@ -10,9 +10,9 @@ import { UnreadableAnswer } from "./key-pages.ts";
 import { jsonOf, request } from "./request.ts";
 import type { AgentAnswer } from "./request.ts";
 
-/** A process that does nothing else answers at once. */
+/** Timeout of the health check before an examination. Our choice: ten times the probe timeout of `lan`. */
 const AWAKE_MS = 5000;
-/** Leaving and joining may take some seconds; nothing takes longer than this. */
+/** Timeout of a request. Above the 10 s of a join and the 13 s of an aggregate. */
 export const ANSWER_MS = 15_000;
 
 export class AgentConnection {

@@ -27,7 +27,10 @@ export interface Answering {
   bodyOf(output: string): object;
 }
 
-/** Programs that `hearsay handle` runs at a time. Further requests fail with `ERR_HANDLER`. */
+/**
+ * Programs that `hearsay handle` runs at a time. Further requests fail with `ERR_HANDLER`.
+ * Our choice: a burst must not exhaust the machine's processes.
+ */
 const MAX_ANSWERING_PROGRAMS = 64;
 /** What the agent takes as an answer. */
 const OUTPUT_BYTES = 64 * 1024;

@@ -5,7 +5,7 @@
 import { readLines } from "@hearsay/terminal/lines";
 import type { AgentAnswer } from "./request.ts";
 
-/** Characters of one event. The longest is the list of all members. */
+/** Characters of one event. The longest is the list of all members. As `MAX_ANSWER_BYTES`. */
 const MAX_LINE_CHARS = 64 * 1024 * 1024;
 
 export interface SourceEvent {

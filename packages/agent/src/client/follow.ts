@@ -22,7 +22,7 @@ export interface Followed {
   readonly readable: Readable;
   /** Prints the data as they are. */
   readonly json: boolean;
-  /** Things after which it ends; nothing for never. */
+  /** It ends after this many events; `undefined` for never. */
   readonly count: number | undefined;
 }
 

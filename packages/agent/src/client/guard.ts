@@ -13,7 +13,10 @@ import { constants } from "node:os";
 import { machineMs } from "./guard-messages.ts";
 import type { GuardOrder, GuardReport } from "./guard-messages.ts";
 
-/** No event says that a group of processes is empty. */
+/**
+ * Interval of polling for the end of the process group, for which there is no event.
+ * Our choice: it delays the next holder by this at most.
+ */
 const LOOK_MS = 20;
 const FUSE = 'read -r group && { read -r _ || kill -s KILL -- "-$group"; }';
 

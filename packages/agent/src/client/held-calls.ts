@@ -13,7 +13,7 @@ import { queryText, segment } from "./agent-client.ts";
 import type { AgentClient } from "./agent-client.ts";
 import type { AgentAnswer } from "./request.ts";
 
-/** The agent reports a timeout by itself, well before this further time is over. */
+/** The agent reports a timeout by itself, well before this further time is over. As `ANSWER_MS`. */
 const SPARE_MS = 15_000;
 
 export class HeldCalls {

@@ -7,9 +7,9 @@ import type { Form } from "../answers/form.ts";
 import type { AgentClient } from "./agent-client.ts";
 import { readEvents } from "./event-source.ts";
 
-/** An agent sends a comment every 15 s. After this silence, its machine may be gone without a word. */
+/** An agent sends a comment every 15 s. After this silence, its machine may have crashed. That is three missed comments. */
 const SILENCE_MS = 45_000;
-/** A stream that has ended is opened again after this time. */
+/** A stream that has ended is opened again after this time. Our choice: quick for people, and no load. */
 export const REOPEN_MS = 1000;
 
 /**

@@ -27,7 +27,7 @@ export interface Holding extends GuardedProgram {
   readonly query: object;
 }
 
-/** The agent takes the grant from a command that is frozen for so long. */
+/** The agent takes the grant from a command that is frozen for so long. Our choice: well above the longest promise of 4 s. */
 const TTL_MS = 10_000;
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const;
 
@@ -136,7 +136,7 @@ class Holder {
     const late =
       report?.isLate === true ? "the agent has not renewed the lease in time" : undefined;
     const loss = late ?? this.#loss;
-    // Nothing says that the program is gone, so the lease runs out by itself.
+    // The program may still run, so the lease is not released, and runs out by itself.
     if (report === undefined) {
       return this.#end(new CommandError(`${this.#what}: the guard of the program was killed`));
     }

@@ -11,7 +11,7 @@ export interface Page<T> {
   readonly next?: string | undefined;
 }
 
-/** Few pages are quicker. The smaller size fits an answer even with the largest values. */
+/** Fewer pages are quicker. The smaller size fits an answer even with the largest values. */
 const [LARGE_PAGE, SMALL_PAGE] = [10_000, 500];
 
 /** An agent of an earlier version answers with all keys, whatever is asked. So the choice is made here again. */

@@ -19,7 +19,7 @@ import type { AgentAnswer } from "./request.ts";
 
 /** A stream that ended is opened again after this time. */
 const RETRY_MS = 1000;
-/** The refusals of an older agent, and of one in a cluster of another application. */
+/** The refusals of an agent of 9fb040c, and of one in a cluster of another application. */
 const WITHOUT_SERF: ReadonlySet<unknown> = new Set(["ERR_NOT_FOUND", "ERR_STATE"]);
 
 /**

@@ -5,7 +5,7 @@
 import { request as httpRequest } from "node:http";
 import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
 
-/** Bytes of one answer. The longest is the list of all members. */
+/** Bytes of one answer. The longest is the list of all members. Our choice: room for some 10,000 members with full tags. */
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 
 export interface Request {
@@ -26,7 +26,7 @@ export interface AgentAnswer {
 }
 
 /**
- * Resolves when the head of the answer is there.
+ * Resolves when the headers of the answer have arrived.
  * @param at `host:port` or a URL
  * @throws what Node's sockets report, or the reason of `signal`
  */
@@ -39,7 +39,7 @@ export async function request(
   // TLS takes a while to load.
   const send = url.protocol === "https:" ? (await import("node:https")).request : httpRequest;
   return new Promise((resolve, reject) => {
-    // A connection that is kept would keep the process, too.
+    // A keep-alive connection would keep the process running.
     const sent = send(url, { ...options, agent: false }, (answer) => resolve(answerOf(answer)));
     sent.on("error", (error) => reject(signal.aborted ? signal.reason : error));
     sent.end(body);

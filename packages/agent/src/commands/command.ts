@@ -4,7 +4,7 @@
  *     hearsay topics ──▶ index.ts declares all commands ──▶ the action of one runs ──▶ it loads the HTTP client, tables, …
  *
  * The help declares all commands, so the file of a command loads little: what its action needs is imported by the action.
- * `checks/layers.mjs` holds that.
+ * `checks/layers.mjs` enforces that.
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
@@ -74,7 +74,7 @@ export class CommandContext {
         if (flags["json"] !== true) this.print(text);
       }
     } finally {
-      // Also the work done before a failure.
+      // After a failure, the results so far are printed too.
       const isDone = results.length > 0 && flags["json"] === true;
       if (isDone) this.printJson(values.length === 1 ? results[0] : results);
     }

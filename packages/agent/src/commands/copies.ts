@@ -26,7 +26,7 @@ export function ttlOf(flags: Flags): number | undefined {
   return wholeNumberFlag(flags, "ttlMs", 1);
 }
 
-/** What follows the news that something is written. */
+/** The end of the sentence that confirms a write. */
 export function copiesWords(copies: number | "all"): string {
   if (copies === "all") return ", and all holders that answer have it";
   if (copies === 0) return "";

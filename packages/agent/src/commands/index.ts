@@ -51,7 +51,7 @@ const COMMANDS: Readonly<Record<string, Load>> = {
   completion: async () => (await import("./completion.ts")).addCompletion,
 };
 
-/** `hearsay help sim` is `hearsay sim --help`: only what carries a command out can explain it. */
+/** `hearsay help sim` is `hearsay sim --help`: the lab has the help of its own commands. */
 export function withoutHelp(args: readonly string[]): readonly string[] {
   const [first, name = ""] = args;
   return first === "help" && Object.hasOwn(COMMANDS, name) ? [name, "--help"] : args;
@@ -60,7 +60,7 @@ export function withoutHelp(args: readonly string[]): readonly string[] {
 /** Commands that need to know all others. */
 const ALL_KNOWING = new Set(["completion"]);
 
-/** What a command line needs: the command that it names, or all of them for the help and for a name that is none. */
+/** Loads the named command, or all commands for the help and for an unknown name. */
 export function loadCommands([name = ""]: readonly string[]): Promise<AddCommand[]> {
   if (name === "-V" || name === "--version") return Promise.resolve([]);
   const isAlone = Object.hasOwn(COMMANDS, name) && !ALL_KNOWING.has(name);

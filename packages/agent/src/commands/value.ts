@@ -6,7 +6,7 @@ import { UsageError } from "@hearsay/terminal";
 import { inexactNumber } from "../files/exact-numbers.ts";
 
 /**
- * What reads as JSON is JSON: `true`, `7`, `"7"`, `{"on":true}`. A number that would not read back as it was typed, such as `1.10`
+ * Valid JSON is taken as JSON: `true`, `7`, `"7"`, `{"on":true}`. A number that would not read back as it was typed, such as `1.10`
  * or one of twenty digits, stays text.
  * @throws UsageError for an object or a list with a number that would change
  */

@@ -5,10 +5,10 @@
 import { DEFAULT_HTTP, TOKEN_OPTIONS } from "./options.ts";
 import type { OptionSpelling } from "./options.ts";
 
-/** Requests a second that the API lets in. */
+/** Requests a second that the API lets in. About what one core serves: see docs/results/performance.md. */
 export const DEFAULT_HTTP_RATE = 20_000;
 
-/** Serf's agent lets scripts run for any time, and a deployment can take long. */
+/** Serf's agent lets scripts run for any time, and a deployment can take long. Our choice: an hour. */
 export const DEFAULT_HANDLER_SECONDS = 3600;
 
 export const PRESETS = ["lan", "wan", "local"] as const;

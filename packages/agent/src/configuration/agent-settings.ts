@@ -45,6 +45,7 @@ import {
 import type { Rule } from "./rules.ts";
 import { CLUSTER, keyTexts, LABEL } from "./wire-rules.ts";
 
+/** The ranges of numeric options. Our choice: wide, so that they only catch mistakes such as a wrong unit. */
 const RECORD_BYTES = { least: 0x1_0000, most: 0x4000_0000 } as const;
 const HANDLER_SECONDS = { least: 1, most: 86_400 } as const;
 const SNAPSHOT_SECONDS = { least: 1, most: 3600 } as const;
@@ -106,7 +107,7 @@ const AGENT_FIELDS = {
   encrypt: keyTexts,
   encryptFile: atMostOne(ANY_TEXT),
   keyring: atMostOne(ANY_TEXT),
-  /** These two go with keys, and say nothing unless they are given. */
+  /** These two need keys. They have no default here, so that one without keys can be refused. */
   verifyIncoming: atMostOne(ON_OFF),
   verifyOutgoing: atMostOne(ON_OFF),
   cluster: atMostOne(CLUSTER),
@@ -296,7 +297,7 @@ const OWN_KEYS: Readonly<Record<string, string>> = {
 };
 
 /**
- * What the library says of an option, in the words of the command line.
+ * Rewrites the library's error about an option with the names of the command line.
  * @returns `undefined` for an error that is not the library's
  */
 export function optionMessage(error: unknown, sources: OptionSources): UsageError | undefined {

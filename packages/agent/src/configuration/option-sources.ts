@@ -36,7 +36,7 @@ export interface ConfigFile {
   readonly places?: Readonly<Record<string, string>>;
 }
 
-/** What the fields make of the options with their names. */
+/** The parsed values, by the names of the fields. */
 export type Settings<F> = { readonly [K in keyof F]: F[K] extends Field<infer T> ? T : never };
 
 /**

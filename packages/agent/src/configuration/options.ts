@@ -5,7 +5,7 @@
 
 export const DEFAULT_HTTP = "127.0.0.1:7980";
 
-/** Agents of a demo cluster. */
+/** Agents of a demo cluster. Our choice: 25 take about 1.4 GB. */
 export const DEMO_NODES = { least: 2, most: 25, usual: 5 } as const;
 
 /** Lengths that a key can have: AES-128, AES-192, AES-256. */
@@ -15,13 +15,13 @@ export const KEY_BYTES = ["16", "24", "32"] as const;
 export interface OptionSpelling {
   readonly key: string;
   readonly flags: string;
-  /** None for what only makes sense once. */
+  /** Absent for options that only make sense for one call. */
   readonly variable?: string;
   readonly description: string;
   readonly list?: true;
   /** A list of `key=value`, which a file may have as an object. */
   readonly isRecord?: true;
-  /** All that it can be. */
+  /** Its possible values. */
   readonly values?: readonly string[];
   /** Never shown in messages. */
   readonly secret?: true;

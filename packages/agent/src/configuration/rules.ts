@@ -1,10 +1,10 @@
 /**
- * What options may be, and what becomes of their texts.
+ * Parsers for the values of options.
  *
  *     "127.0.0.1:7980" ──▶ rule ──▶ { host: "127.0.0.1", port: 7980 }
  *                            └──▶ a BrokenRule, which says what was expected
  *
- * Commands that ask an agent start with these, so they load next to nothing.
+ * Commands that ask an agent start with these, so this file imports very little.
  * @module
  */
 import { isIP } from "node:net";
@@ -40,7 +40,7 @@ export function atMostOne<T>(rule: Rule<T>): Field<T | undefined> {
   return (given) => (given === undefined ? undefined : read(rule, given));
 }
 
-/** One value, or the usual one. */
+/** One value, or the default. */
 export function one<T>(rule: Rule<T>, usual: NoInfer<T>): Field<T> {
   return (given) => (given === undefined ? usual : read(rule, given));
 }
@@ -97,7 +97,7 @@ export function wholeNumber(bounds: {
   };
 }
 
-/** `host:port`. Behind an IP address, the port may be missing where there is a usual one. */
+/** `host:port`. Behind an IP address, the port may be missing if there is a default. */
 export function hostPort(example: string, usualPort?: number): Rule<HostPort> {
   return {
     expected: `host:port, such as ${example}`,

@@ -26,7 +26,7 @@ import type { SerfLimits } from "./serf-limits.ts";
 
 export interface SerfConfig extends ConfigFile {
   readonly node: SerfLimits["node"];
-  /** One line for each thing that is not done as it says. */
+  /** One line for each option that is not supported as given. */
   readonly notices: readonly string[];
   /** Smaller things of that kind, for `--check`. */
   readonly differences: readonly string[];
@@ -45,7 +45,7 @@ const ANY_HOST = "0.0.0.0";
 /** A template that was not filled in leaves these empty. */
 const KEY_FIELDS = ["encrypt_key", "keyring_file", "rpc_auth"] as const;
 
-/** What these ask for is not done, or is done in another way. */
+/** Serf's options that are not supported, with the alternatives. */
 const NOTICES: { readonly [K in keyof SerfFields]?: string } = {
   disable_coordinates: "coordinates stay on, for serf rtt",
   enable_syslog: "the log goes to standard error, which systemd keeps",
@@ -202,7 +202,7 @@ function bindOf({ bind, interface: device }: SerfFields, place: string): string 
   throw new UsageError(`${place}: interface: ${JSON.stringify(device)} has no ${wanted}`);
 }
 
-/** Addresses that a machine has given itself are known on one cable only. */
+/** Link-local addresses cannot be reached from other networks. */
 function isUsable(address: string): boolean {
   return !/^(?:169\.254\.|fe[89ab])/iu.test(address);
 }

@@ -8,6 +8,7 @@ import type { NodeOptions } from "hearsay";
 import type { SerfFields } from "./serf-fields.ts";
 
 const HOUR_MS = 3_600_000;
+/** The upper end is Serf's UserEventSizeLimit. The other ends here are those of the node's options. */
 const BYTES = [64, 9216, "bytes"] as const;
 const A_YEAR = [0, 365 * 24 * HOUR_MS, "ms"] as const;
 

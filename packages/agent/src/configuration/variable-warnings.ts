@@ -1,5 +1,5 @@
 /**
- * Environment variables that were meant for the agent and have no effect. With a key, that would leave a port open without a word.
+ * Environment variables that were meant for the agent and have no effect. With a key, that would leave a port open without a warning.
  * @module
  */
 import type { Environment } from "@hearsay/terminal";

@@ -18,16 +18,17 @@ export interface AgentOptions {
   readonly env: Environment;
 }
 
-/** How a process ended: on its own terms with a status, or by a signal. */
+/** How a process ended: by itself with a status, or by a signal. */
 export interface Ending {
   readonly status: number | null;
   readonly signal: NodeJS.Signals | null;
-  /** The last words on stderr. */
+  /** The end of its stderr. */
   readonly complaint: string;
 }
 
-/** From the start of a process to the line that says it is up. */
+/** From the start of a process to the line that says it is up. Our choice: generous, for busy machines. */
 const READY_BOUND_MS = 20_000;
+/** Our choice: enough for a stack trace. */
 const COMPLAINT_CHARS = 2000;
 
 const PROGRAM = fileURLToPath(new URL("bin/hearsay.js", PACKAGE_FOLDER));

@@ -36,9 +36,9 @@ interface Running {
 
 /** Processes that start at one time: enough to be quick, few enough for two cores. */
 const STARTING_TOGETHER = 4;
-/** Members that a new node joins. */
+/** Members that a new node joins. Our choice: one or two may just have been killed. */
 const SEEDS = 3;
-/** A leave takes at most this long before the process is killed. */
+/** A leave takes at most this long before the process is killed. Above the agent's own 8 s. */
 const LEAVE_BOUND_MS = 12_000;
 
 const GONE: ReadonlySet<DemoNode["process"]> = new Set(["left", "killed", "failed"]);
@@ -82,7 +82,7 @@ export class Cluster {
     await Promise.all(Array.from({ length: STARTING_TOGETHER }, worker));
   }
 
-  /** What the nodes have come to together, a line each. */
+  /** One line each for the shared aggregate, state and map. */
   get shared(): readonly string[] {
     const memory =
       this.#memory === undefined ? [] : [memoryWords(this.#memory.result, this.#memory.from)];

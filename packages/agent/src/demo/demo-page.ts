@@ -31,7 +31,7 @@ export const demoSchema = z.object({
 
 export type DemoJson = z.output<typeof demoSchema>;
 
-/** Bytes of the body of a request to the demo. */
+/** Bytes of the body of a request to the demo. As for a value of a map. */
 const MAX_BODY_BYTES = 64 * 1024;
 
 export interface DemoPageNeeds {

@@ -27,9 +27,9 @@ const ENTER_SCREEN = "\u001B[?1049h\u001B[2J\u001B[H";
 const LEAVE_SCREEN = "\u001B[?1049l\u001B[?25h";
 const CLEAR_SCREEN = "\u001B[2J\u001B[H";
 
-/** The clock on the screen moves even when nothing happens. */
+/** The clock on the screen moves even when nothing happens. This and the next two times are chosen by eye. */
 const TICK_MS = 250;
-/** Changes come in swarms; one picture shows many. */
+/** Changes come in bursts, so they are drawn at most once in this time. */
 const FRAME_MS = 40;
 /** A second digit within this time makes a number of two. */
 const DIGITS_MS = 800;
@@ -76,7 +76,7 @@ class LiveDemo {
       for (const action of keyActions(chunk.toString())) this.#act(action);
     };
     const onResize = (): void => {
-      // What the terminal has done with the old picture is its secret: begin anew.
+      // Terminals reflow the old picture in different ways, so the screen is cleared.
       stdout.write(CLEAR_SCREEN);
       this.#draw = createLogUpdate(stdout);
       this.#paint();
@@ -101,7 +101,7 @@ class LiveDemo {
     } finally {
       clearInterval(tick);
       await Promise.all([this.#cluster.end(), this.#page.close()]);
-      // What still changes is not painted: the screen below is not ours.
+      // Nothing is drawn after the alternate screen is left.
       this.#closed = true;
       clearTimeout(this.#frame);
       stdin.off("data", onInput);

@@ -32,7 +32,7 @@ export interface DemoNode {
   /** Where the others reach it, once it is up. */
   address: string | undefined;
   http: string | undefined;
-  /** The last words of a process that failed. */
+  /** The end of the stderr of a process that failed. */
   complaint: string;
   /** By subject; missing ones are unknown. */
   readonly beliefs: Map<string, { readonly state: Belief; readonly since: number }>;
@@ -50,7 +50,7 @@ export interface Change {
   readonly reason: string;
 }
 
-/** Whether the running nodes are of one mind, and whether they are right. */
+/** Whether the running nodes agree, and whether they are right. */
 export type Verdict =
   /** Some processes still start, or none runs. */
   | { readonly type: "forming" }
@@ -70,11 +70,14 @@ export interface Observation {
   readonly at: number;
 }
 
-/** Changes that the demo remembers. */
+/** Changes that the demo remembers. Our choice: more than a screen shows. */
 const MAX_CHANGES = 100;
-/** Observers see one change within this time; later, it is another change. */
+/**
+ * Observers see one change within this time; later, it is another change.
+ * Our choice: well above a suspicion of the preset `local`.
+ */
 const SAME_CHANGE_MS = 20_000;
-/** `since` is reckoned anew in every answer and may differ by so much. */
+/** `since` is computed for each answer, and differs by rounding. */
 const SINCE_SLACK_MS = 5;
 
 export class DemoModel {

@@ -4,7 +4,7 @@
  *     forming ──▶ all agree ──▶ all hear a hello ──▶ all share a map ──▶ kill -9 ──▶ nothing is lost
  *             ──▶ suspect, dead ──▶ all agree ──▶ leave ──▶ left ──▶ all agree
  *
- * Each step is bounded. The one that does not come in time ends the story with what did not happen.
+ * Each step has a timeout. A step that times out ends the demo with an error.
  * @module
  */
 import { CommandError, EXIT } from "@hearsay/terminal";
@@ -24,10 +24,10 @@ export interface PlainTerminal {
   readonly stdout: Output;
 }
 
-/** Bounds of the steps; detection takes some seconds by design, and busy machines are slow. */
+/** Timeouts of the steps; detection takes some seconds by design, and busy machines are slow. */
 const FORM_BOUND_MS = 45_000;
 const STEP_BOUND_MS = 45_000;
-/** A page that is loaded again, or whose agent has ended, is back within this time. */
+/** A page that is loaded again, or whose agent has ended, is back within this time. Our choice. */
 const RELOAD_MS = 8000;
 
 /** @throws CommandError that says what did not happen */

@@ -9,7 +9,7 @@ export const DEMO_MAP = "demo";
 
 export class SharedMap {
   #count = 0;
-  /** What another agent has, too: it must not be lost from then on. */
+  /** Writes that a second agent has confirmed. They must not be lost. */
   readonly #acknowledged = new Map<string, number>();
   readonly #copies = new Map<string, Map<string, unknown>>();
 

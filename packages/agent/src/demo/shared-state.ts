@@ -8,7 +8,7 @@ import type { StateChangeJson } from "../http/state-routes.ts";
 /** The key of each agent's state: the id of its process. */
 export const DEMO_KEY = "pid";
 
-/** So many are named; of more it is said how many there are. */
+/** Members that are listed by name. More are only counted. */
 const MAX_NAMED = 5;
 
 /** Running processes by name, and ended ones; paused ones are neither. */

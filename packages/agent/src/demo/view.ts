@@ -11,7 +11,7 @@
  *     Latest changes
  *       12.1s  n3 dead     n1: suspected by n2, not refuted within 3.0 s  + n2 n4 n5
  *
- * What does not fit is left out in order of worth: changes first, then columns on the right, then rows
+ * If the terminal is too small, parts are left out: changes first, then columns on the right, then rows
  * far from the selected one. No line is longer than the terminal is wide.
  * @module
  */
@@ -28,7 +28,7 @@ export interface ViewState extends MatrixState {
   readonly elapsedMs: number;
   /** Shows how to join instead of the changes. */
   readonly help: boolean;
-  /** What the nodes have come to together, a line each. */
+  /** One line each for the shared aggregate, state and map. */
   readonly shared: readonly string[];
 }
 
@@ -42,13 +42,14 @@ const VERDICT_TINT: Readonly<Record<Verdict["type"], Tint>> = {
 
 /** Lines that are neither rows of the matrix nor changes: title, headings, legend, keys and space. */
 const FRAME_LINES = 8;
+/** These sizes are chosen by eye, for a terminal of 80 by 24. */
 const MIN_CHANGES = 3;
 /** Changes that the demo shows. */
 const MAX_CHANGES = 12;
 const MIN_NODES = 3;
 /** Narrower terminals get the keys without their meanings. */
 const KEY_LINE_COLUMNS = 80;
-/** Wider ones get air between the keys. */
+/** Wider ones get more space between the keys. */
 const WIDE_KEY_LINE_COLUMNS = 90;
 
 export function renderView(state: ViewState, style: ViewStyle): string {

@@ -26,7 +26,7 @@ import { DEMO_KEY } from "./shared-state.ts";
 export interface WatcherListener {
   member(member: MemberJson): void;
   members(members: readonly MemberJson[]): void;
-  /** What the memory of all processes comes to. */
+  /** The aggregate of the memory of all processes. */
   memory(result: AggregateJson): void;
   /** A node has published this text on the demo's topic. */
   greeting(text: string): void;
@@ -36,6 +36,7 @@ export interface WatcherListener {
   told(change: StateChangeJson): void;
 }
 
+/** These times are our choice: quick for the eye, and little load for 25 agents. */
 const LIST_INTERVAL_MS = 1000;
 const LIST_BOUND_MS = 3000;
 /** A stream that breaks is opened again after this time. */

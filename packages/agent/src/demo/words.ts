@@ -1,5 +1,5 @@
 /**
- * Sentences that both forms of the demo say.
+ * Sentences that both forms of the demo print.
  * @module
  */
 import type { AggregateJson } from "../http/aggregate-routes.ts";

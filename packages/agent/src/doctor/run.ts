@@ -75,7 +75,7 @@ function words({ reports, silent }: Observations, findings: readonly Finding[]):
   return `${told.join("\n\n")}\n\n${sum}${notes === 0 ? "" : `, ${count(notes, "note")}`}: ${asked}.\n`;
 }
 
-/** An agent sees only its own connections and its own process, so calm holds only for those that were asked. */
+/** An agent sees only its own connections and its own process, so "no problem" holds only for those that were asked. */
 function unseen(reports: readonly NodeReport[]): string {
   const others = new Set(
     reports.flatMap(({ members }) => {

@@ -22,10 +22,10 @@ import { basename, dirname, join } from "node:path";
 
 const OWNER_ALONE = 0o600;
 
-/** No other file can take the place of this one. A full disk is not among these: it would cost the old text, too. */
+/** The errors of a file that cannot be replaced by a rename. A full disk is not among these: it would cost the old text, too. */
 const FIXED_PLACE: ReadonlySet<unknown> = new Set(["EBUSY", "EXDEV", "EROFS", "EACCES", "EPERM"]);
 
-/** Only its owner may read a new file; one that is written in place keeps its mode. @throws what the file system says */
+/** Only its owner may read a new file; one that is written in place keeps its mode. @throws the errors of the file system */
 export function replaceFile(path: string, text: string): void {
   const file = behindLinks(path);
   try {
@@ -38,7 +38,7 @@ export function replaceFile(path: string, text: string): void {
 
 /**
  * Removes the drafts of a file that a crash has left. They may have keys in them.
- * @throws what the file system says
+ * @throws the errors of the file system
  */
 export function removeDrafts(path: string): void {
   const file = behindLinks(path);
@@ -50,7 +50,7 @@ export function removeDrafts(path: string): void {
   }
 }
 
-/** A link stays a link: it may lead to the only disk that outlives a container. */
+/** Follows symbolic links and keeps them: one may lead to the only persistent disk of a container. */
 function behindLinks(path: string): string {
   return existsSync(path) ? realpathSync(path) : path;
 }

@@ -1,5 +1,5 @@
 /**
- * Aggregates over HTTP: what numbers of all nodes come to.
+ * Aggregates over HTTP: means, sums and quantiles of a number of each node.
  *
  *     GET  /v1/aggregates                    those that are defined here, with their latest results
  *     GET  /v1/aggregates/:aggregate         the latest result
@@ -23,9 +23,9 @@ import type { StreamSlots } from "./stream-slots.ts";
 /** What aggregates need of a node. */
 export type AggregateNode = Pick<HearsayNode, "aggregates">;
 
-/** Two epochs of four seconds for one that wakes up, and some more. An older result is history. */
+/** Time to wait for a result, and the age at which one is stale. An aggregate that wakes up needs two epochs of 4 s; the rest is margin. */
 const RESULT_BOUND_MS = 13_000;
-/** Results that wait for a slow reader of one stream. */
+/** Results that wait for a slow reader of one stream. Our choice: about a minute of epochs. */
 const RESULT_BUFFER = 16;
 
 /** Numbers that are not known yet are left out. */
@@ -57,7 +57,7 @@ export const aggregatesSchema = z.object({
 export const aggregateSchema = resultSchema;
 
 export const aggregateEventSchema = z.discriminatedUnion("type", [
-  /** First on every stream: from here on. */
+  /** The first event of every stream. */
   z.object({ type: z.literal("open"), aggregate: z.string() }),
   z.object({ type: z.literal("result"), at: z.iso.datetime(), ...resultSchema.shape }),
   /** The reader was too slow for this many results. */

@@ -63,7 +63,7 @@ export type ApiNode = MemberNode &
   Pick<HearsayNode, "events" | "name"> & { readonly keys: NodeKeyring };
 
 export interface ApiOptions {
-  /** Called when a leave that came over HTTP has been said; the answer is sent after it. */
+  /** Called when the node has left because of a request; the answer is sent afterwards. */
   readonly onLeft?: () => void;
   /** Changes the tags, if they are kept in a file. @default the node */
   readonly tagged?: Tagged;
@@ -93,7 +93,10 @@ export interface Api {
   fetch(request: Request): Promise<Response>;
 }
 
-/** Event streams open at the same time. More are refused with `ERR_TOO_MANY_STREAMS`. */
+/**
+ * Event streams open at the same time. More are refused with `ERR_TOO_MANY_STREAMS`.
+ * Our choice: each has a buffer, and each event wakes all.
+ */
 export const MAX_EVENT_STREAMS = 64;
 
 export function createApi(node: ApiNode, options: ApiOptions = {}): Api {
@@ -136,7 +139,7 @@ export function createApi(node: ApiNode, options: ApiOptions = {}): Api {
   };
 }
 
-/** From a request to its answer, whatever happens. */
+/** Turns each request into an answer, and never throws. */
 export function serverOf(
   routes: readonly Route[],
   { access, logger }: Pick<ApiOptions, "access" | "logger">,
@@ -189,7 +192,7 @@ function logged(answer: Answer, logger: ApiOptions["logger"]): Answer {
   return { ...answer, body: pieces };
 }
 
-/** What HTTP wants said with some refusals. */
+/** The headers that HTTP requires for some statuses. */
 function headersOf(status: number): Answer["headers"] {
   const type = { "content-type": "application/json" };
   if (status === 401) return { ...type, "www-authenticate": "Bearer" };

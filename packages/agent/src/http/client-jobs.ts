@@ -1,5 +1,5 @@
 /**
- * The clients that want to run jobs. A node takes part in a job once, so clients of one agent stand in line for it.
+ * The clients that want to run jobs. A node takes part in a job once, so the clients of one agent queue for it.
  * @module
  */
 import type { HearsayNode } from "hearsay";

@@ -14,11 +14,14 @@ import { errorAnswer } from "./errors.ts";
 import type { ApiError } from "./errors.ts";
 import { isTurnOver, nextTurn } from "./turns.ts";
 
-/** Bytes that the parser gets in one step. It gets less if a head ends earlier. */
+/** Bytes that the parser gets in one step. It gets less if a head ends earlier. As `MAX_HEAD_BYTES`. */
 const MAX_STEP_BYTES = 8192;
-/** A body may be full of what looks like the end of a head. */
+/** A body may be full of what looks like the end of a head. Our choice: a step then has a few requests at most. */
 const LEAST_STEP_BYTES = 128;
-/** After the last answer, input is dropped for so long: closing with unread input would destroy that answer on its way. */
+/**
+ * After the last answer, input is dropped for so long: closing with unread input would destroy that answer on its way.
+ * Our choice: above a round trip.
+ */
 const LINGER_MS = 1000;
 
 type Done = (error?: Error | null) => void;
@@ -32,7 +35,7 @@ export class Connection extends Duplex {
   #isFeeding = false;
   #isWanted = true;
   #hasInputEnded = false;
-  /** Whether the parser gets no more. */
+  /** Whether further input is dropped. */
   #isDeaf = false;
   /** An answer that has no end of its own. */
   #followed: ServerResponse | undefined;
@@ -78,7 +81,7 @@ export class Connection extends Duplex {
     this.#settle();
   }
 
-  /** Node's server ends idle connections by this. */
+  /** Node's server calls this to end idle connections. */
   setTimeout(ms: number): this {
     this.#socket.setTimeout(ms);
     return this;

@@ -12,7 +12,10 @@ import * as z from "zod";
 import { readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 
-/** Events and queries of Serf that the dashboard shows: the latest. */
+/**
+ * Events and queries of Serf that the dashboard shows: the latest.
+ * This and the next limit are our choice: enough to read, and some 30 kB.
+ */
 const MAX_SHOWN_EVENTS = 100;
 /** Characters of a payload that the dashboard shows. */
 const MAX_SHOWN_PAYLOAD = 200;

@@ -10,14 +10,14 @@
  */
 import type { HearsayEvent } from "hearsay";
 
-/** Changes within this time are counted together, */
+/** Changes within this time are counted together. Our choice: with the next two, a day has about 2,000 entries at most. */
 const FINE_MS = 5000;
-/** and where there are this many already, within this time. */
+/** From this many entries on, changes within `COARSE_MS` are counted together. */
 const FINE_CHANGES = 500;
 const COARSE_MS = 60_000;
 /** Older data is removed. */
 export const DAY_MS: number = 24 * 60 * COARSE_MS;
-/** The newest events about members. */
+/** The newest events about members. Our choice: about a screen. */
 export const LATEST_EVENTS = 50;
 
 export interface HistoryChange {
@@ -35,7 +35,7 @@ export interface LatestEvent {
   readonly seenAt: number;
 }
 
-/** Changes of tags and messages of programs are no news for an operator. */
+/** The events that the history keeps. Changes of tags and messages of programs are left out. */
 const TOLD: ReadonlySet<HearsayEvent["type"]> = new Set([
   "join",
   "suspect",
@@ -62,7 +62,7 @@ export class DayHistory {
     this.#startedAt = now;
   }
 
-  /** From when on the history is whole. */
+  /** The time from which the history is complete. */
   since(now: number): number {
     return Math.max(this.#startedAt, now - DAY_MS);
   }
@@ -78,7 +78,7 @@ export class DayHistory {
     return this.#latest;
   }
 
-  /** Takes in all events, to their end. */
+  /** Consumes the events until they end. */
   async fill(events: AsyncIterable<HearsayEvent | { readonly type: "missed" }>): Promise<void> {
     for await (const event of events) {
       if (event.type !== "missed") this.note(event, performance.now());
@@ -116,7 +116,7 @@ export class DayHistory {
   }
 
   #forget(now: number): void {
-    // The last of the old ones says how many there were when the day began.
+    // The newest expired change stays: it has the number of members at the start of the day.
     while ((this.#changes[1]?.at ?? now) < now - DAY_MS) this.#changes.shift();
   }
 }

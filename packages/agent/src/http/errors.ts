@@ -16,7 +16,7 @@ export const errorSchema = z.object({
 
 export type ErrorJson = z.output<typeof errorSchema>;
 
-/** Codes that come from the edge; all others are the library's own. */
+/** The error codes of the API itself. All others are the library's. */
 export type EdgeCode =
   | "ERR_BODY"
   | "ERR_BODY_TOO_LARGE"
@@ -103,7 +103,7 @@ const LIBRARY_STATUS: Readonly<Partial<Record<ErrorCode, Status>>> = {
   ERR_KIND: 409,
   ERR_TIMEOUT: 504,
   ERR_UNKNOWN_MEMBER: 404,
-  // The node is fine and those that it asked did not answer: a gateway's trouble.
+  // This node works, and the members that it asked have failed: 502, as for a gateway.
   ERR_JOIN: 502,
   ERR_HANDLER: 502,
   ERR_NO_HANDLER: 502,
@@ -142,7 +142,7 @@ export function errorAnswer(error: unknown): { status: Status; body: ErrorJson }
   return { status: 500, body: errorJson("ERR_INTERNAL", message) };
 }
 
-/** Not by class: the node of a program's handler is of another copy of the library. */
+/** Also compares the name, because a program's node comes from another copy of the library. */
 function isHearsayError(error: unknown): error is HearsayError {
   return error instanceof HearsayError || (error instanceof Error && error.name === "HearsayError");
 }

@@ -79,7 +79,7 @@ export const eventSchema = z.discriminatedUnion("type", [
     silentMs: z.number(),
     reason: z.enum(["silent", "consensus", "told", "heard"]),
   }),
-  /** The same as the `judgement` before it, for clients of earlier versions. */
+  /** The same as the `judgement` before it, for clients of c5a98ea. */
   z.object({
     type: z.enum(["suspected", "failed", "restored"]),
     at,
@@ -111,7 +111,7 @@ type MemberPart = Omit<z.output<typeof memberEventSchema>, "type">;
 
 export type EventJson = z.output<typeof eventSchema>;
 
-/** `seenAt` is for those that do not know when they were. */
+/** `seenAt` is the time for events that have none of their own. */
 export function eventJson(
   event: HearsayEvent | { type: "missed"; count: number },
   seenAt: string,

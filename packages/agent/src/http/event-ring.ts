@@ -17,9 +17,9 @@ import { frame, longFrame } from "./event-stream.ts";
 import type { Listed, LongText } from "./json-pieces.ts";
 import { isTurnOver, nextTurn } from "./turns.ts";
 
-/** Events kept for readers that are slow or return. */
+/** Events kept for readers that are slow or return. Our choice: one for each member of a large cluster. */
 export const EVENT_RING = 1024;
-/** Approximate bytes of these: payloads, and 512 for each event. */
+/** Approximate bytes of these: payloads, and 512 for each event. Our choice: small beside the 57 MB of an agent. */
 export const EVENT_RING_BYTES = 4 << 20;
 
 const EVENT_BYTES = 512;
@@ -59,7 +59,7 @@ export class EventRing {
     this.#maxBytes = maxBytes;
   }
 
-  /** Takes in all events, to their end. */
+  /** Consumes the events until they end. */
   async fill(events: AsyncIterable<Raw>): Promise<void> {
     for await (const event of events) this.#add(event);
     this.#isClosed = true;
@@ -87,7 +87,7 @@ export class EventRing {
     return this.#isClosed;
   }
 
-  /** Calls back once, when there is something new. */
+  /** Calls back once, at the next event. */
   onNews(wake: () => void): void {
     this.#waiting.push(wake);
   }

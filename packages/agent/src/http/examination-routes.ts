@@ -1,5 +1,5 @@
 /**
- * A node's report on itself and its ways to the others: what `hearsay doctor` asks for.
+ * A node's report on itself and its paths to the others: what `hearsay doctor` asks for.
  *
  *     POST /v1/examination     tries each member, which takes some seconds
  *
@@ -23,7 +23,7 @@ export const reportSchema = z.object({
       name: z.string(),
       address: z.string(),
       state: z.enum(["alive", "suspect", "dead", "left"]),
-      /** Since this time. Agents of earlier versions do not report it. */
+      /** Time in this state. Agents of c5a98ea do not report it. */
       agoMs: z.number().optional(),
       tags: z.record(z.string(), z.string()).optional(),
       /** What became of a TCP connection to a member that has been dead too long for a trial. */
@@ -41,7 +41,7 @@ export const reportSchema = z.object({
       packets: pingsSchema,
       /** The same in packets as large as the node ever sends. */
       largePackets: pingsSchema,
-      /** Of the quickest answer; none came. */
+      /** Of the quickest answer; absent if none came. */
       rttMs: z.number().optional(),
       /** How far a ping over TCP got. */
       stream: z.enum([

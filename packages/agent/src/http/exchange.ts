@@ -37,7 +37,7 @@ export function jsonAnswer(value: unknown, status = 200): Answer {
   };
 }
 
-/** The pieces as one. @throws ApiError `ERR_BODY_TOO_LARGE` */
+/** Joins the pieces of a body. @throws ApiError `ERR_BODY_TOO_LARGE` */
 export async function gathered(
   pieces: AsyncIterable<Uint8Array>,
   maxBytes: number,

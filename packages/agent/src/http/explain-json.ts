@@ -39,17 +39,17 @@ export const explanationSchema = z.object({
       startedAt: at,
       /** When it will be declared dead, unless it refutes or is confirmed. */
       deadline: at,
-      /** Ms of the time that it was given because the observer was late itself. */
+      /** Extra time that the suspect gets because the observer was late itself. */
       excusedMs: z.number(),
     })
     .nullable(),
-  /** Asked for now and then, because it died and may come back. */
+  /** The attempts to reconnect to a dead member. */
   lost: z
     .object({ address: z.string(), lostAt: at, tries: z.number(), triedAt: at.nullable() })
     .nullable(),
-  /** News of it up to this incarnation is old and ignored. */
+  /** Gossip about it up to this incarnation is ignored. */
   forgottenUpTo: z.number().nullable(),
-  /** How slow the observer takes itself to be; 0 is not at all. */
+  /** The observer's local health score (Lifeguard); 0 is healthy. */
   localHealth: z.number(),
   /** All of it in sentences. */
   text: z.array(z.string()),

@@ -59,7 +59,7 @@ export class Guard {
   }
 
   /**
-   * @param route where the request goes; none is guarded as well
+   * @param route a request without a route is checked too
    * @throws ApiError `ERR_HOST`, `ERR_TOO_MANY_REQUESTS`, `ERR_TOKEN`, `ERR_ORIGIN`
    */
   check(request: ApiRequest, route: Pick<Route, "isOpen" | "path"> | undefined): void {
@@ -96,12 +96,12 @@ export class Guard {
 
 function checkToken(request: ApiRequest, expected: Buffer): void {
   const [, token = ""] = /^bearer +(\S+)$/iu.exec(request.header("authorization") ?? "") ?? [];
-  // Digests have one length, and say nothing of where two tokens begin to differ.
+  // Digests have equal lengths, and their comparison does not leak where two tokens differ.
   if (timingSafeEqual(digest(token), expected)) return;
   throw new ApiError("ERR_TOKEN", "Authorization: expected Bearer and the token of this agent");
 }
 
-/** Of a request line with a whole URL. */
+/** The host of a request whose target is a whole URL. */
 function namedHost({ url }: ApiRequest): string | undefined {
   return /^[a-z]+:\/\/([^/?#]*)/iu.exec(url)?.[1];
 }

@@ -21,7 +21,7 @@ import { StreamSlots } from "./stream-slots.ts";
 
 export type HeldNode = RingNode & JobNode & RequestNode & PresenceNode & SerfNode;
 
-/** @param slots for streams that only read. Those that hold something have their own, so that readers cannot keep a job from starting. */
+/** @param slots for streams that only read. Those that hold something have their own, so that readers cannot block a job. */
 export function heldRoutes(node: HeldNode, slots: StreamSlots): readonly Route[] {
   const held = new StreamSlots(MAX_HELD_STREAMS);
   const rings = new HeldRings(node);

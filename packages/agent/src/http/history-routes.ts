@@ -13,7 +13,7 @@ import { readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 
 export const historySchema = z.object({
-  /** From when on it is whole: 24 hours ago, or the start of the agent. */
+  /** The start of the history: 24 hours ago, or the start of the agent. */
   since: z.iso.datetime(),
   /** Times at which members came or went, oldest first. The first may be older than `since`. */
   changes: z.array(

@@ -12,9 +12,9 @@ import type { EntryJson, MapChangeJson } from "./map-json.ts";
 import type { OpenedNode } from "./opened-maps.ts";
 import { isTurnOver, nextTurn } from "./turns.ts";
 
-/** Changes that wait for a slow reader of one stream. */
+/** Changes that wait for a slow reader of one stream. As `EVENT_RING`. */
 const CHANGE_BUFFER = 1024;
-/** Between two looks for a map that is not open. */
+/** Interval of polling for a map that is not open yet. Our choice: quick for people, and little load. */
 const LOOK_MS = 250;
 
 type Item = MapChange<unknown> | { type: "missed"; count: number };

@@ -32,10 +32,13 @@ import { actionRoute, bytesRoute, readingRoute, writingRoute } from "./route.ts"
 import type { Route } from "./route.ts";
 import { isTurnOver, nextTurn } from "./turns.ts";
 
-/** Bytes of one value of a map, in JSON. */
+/** Bytes of one value of a map, in JSON. Our choice: a write of this size takes 15 ms (docs/http-api.md). */
 const MAX_VALUE_BYTES = 65_536;
 
-/** Bytes of the old and of the new value in a conditional write, and of one that is read with `latest`. Larger ones are refused with `ERR_VALUE_TOO_LARGE`: their way to the owner would delay probes. */
+/**
+ * Bytes of the old and of the new value in a conditional write, and of one that is read with `latest`. Larger ones are refused with `ERR_VALUE_TOO_LARGE`: their way to the owner would delay probes.
+ * This size takes 19 of the 20 ms that a turn may have (docs/http-api.md).
+ */
 const MAX_COMPARED_BYTES = 8 * 1024;
 
 const OWNER_ERRORS = [
@@ -157,7 +160,7 @@ function addingRoute(node: MapNode): Route {
   });
 }
 
-/** Compare and swap; `undefined` deletes. @throws ApiError `ERR_PRECONDITION` */
+/** Compare-and-swap; `undefined` deletes. @throws ApiError `ERR_PRECONDITION` */
 async function swap(
   map: ReplicatedMap,
   key: string,
@@ -201,7 +204,7 @@ function checkComparable(key: string, value: unknown): void {
   throw new ApiError("ERR_VALUE_TOO_LARGE", message);
 }
 
-/** The owner refuses because of the value or of its room. That is a conflict, and no fault of a server. */
+/** The owner refuses because of the value, or because the map is full. That is a 409, not a server error. */
 function refusedByOwner(error: unknown): never {
   const isRefusal = error instanceof HearsayError && error.code === "ERR_HANDLER";
   throw isRefusal ? new ApiError("ERR_NOT_UPDATED", error.message) : error;

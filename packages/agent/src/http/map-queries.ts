@@ -5,10 +5,10 @@
 import * as z from "zod";
 import { RING_QUERY } from "./held-rings.ts";
 
-/** What becomes of writes at once in a map that this request opens; of one that is open, what it must be. */
+/** How a new map resolves concurrent writes. An open map must have this kind. */
 export const kindQuery = { conflict: z.enum(["last-writer-wins", "observed-remove"]).optional() };
 
-/** Other nodes that are to have it before the answer comes. */
+/** How many other nodes must have the write before the answer is sent. */
 export const copiesQuery = {
   copies: z
     .union([z.literal("all"), z.coerce.number().int().min(0)], 'a whole number, or "all"')

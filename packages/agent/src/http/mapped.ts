@@ -1,5 +1,5 @@
 /**
- * One iterator made of another, in its place.
+ * Maps an async iterator.
  * @module
  */
 import { isTurnOver, nextTurn } from "./turns.ts";

@@ -12,7 +12,7 @@ import type { AnswerKind, BodyKind, Route, RouteErrorCode } from "./route.ts";
 import { topicMessageSchema } from "./topic-routes.ts";
 import { nextTurn } from "./turns.ts";
 
-/** Raised with the API: a part of the path, which changes when something is taken away or means something else. */
+/** The version in the paths. It changes when something is removed, or changes its meaning. */
 const API_VERSION = "1";
 
 type Json = Readonly<Record<string, unknown>>;
@@ -205,7 +205,7 @@ interface Written {
   readonly jsonSchema: { format?: string; pattern?: string; additionalProperties?: unknown };
 }
 
-/** `format` says it, and a pattern of 300 characters says no more. */
+/** Removes the pattern of 300 characters, which only repeats `format`. */
 function plain({ jsonSchema }: Written): void {
   if (jsonSchema.format === "date-time") delete jsonSchema.pattern;
 }

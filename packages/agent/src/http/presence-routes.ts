@@ -25,11 +25,14 @@ import { withBody } from "./with-body.ts";
 
 export type PresenceNode = Pick<HearsayNode, "presence">;
 
-/** Keys of a room in one answer. The next page has further ones. */
+/**
+ * Keys of a room in one answer. The next page has further ones.
+ * This and `PAGE_CHARS` are our choice: a page is made in one turn.
+ */
 const MAX_PRESENT_KEYS = 1000;
 /** A page takes no further key beyond so many characters. */
 const PAGE_CHARS = 128 * 1024;
-/** How long a listing waits for the entries of other members. */
+/** How long a listing waits for the entries of other members. As the timeout of a request. */
 const READY_MS = 10_000;
 
 const META = { bytes: "the meta of the entry: a JSON value, or nothing", maxBytes: 16 * 1024 };
@@ -199,7 +202,7 @@ async function whole(room: Presence): Promise<void> {
   }
 }
 
-/** The smallest keys behind `after`. To sort a whole large room at once would hold the event loop. */
+/** The smallest keys after `after`. To sort a whole large room at once would hold the event loop. */
 async function firstKeys(all: readonly string[], after: string, most: number): Promise<string[]> {
   let first: string[] = [];
   for (let at = 0; at < all.length; at += 4 * MAX_PRESENT_KEYS) {

@@ -1,5 +1,5 @@
 /**
- * So many a second, and a second's worth at once.
+ * A token bucket: a rate per second, with a burst of one second.
  * @module
  */
 export class RateBound {

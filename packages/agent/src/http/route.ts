@@ -20,7 +20,7 @@ import { bodyText, parseBody } from "./json-value.ts";
 import { ignoredInBody, naming, queryOf } from "./parameters.ts";
 import { isTurnOver, nextTurn } from "./turns.ts";
 
-/** Bytes of the body of a request. More are refused with `ERR_BODY_TOO_LARGE`. */
+/** Bytes of the body of a request. More are refused with `ERR_BODY_TOO_LARGE`. Our choice: it is parsed and checked in one turn. */
 export const MAX_BODY_BYTES = 16 * 1024;
 
 /** What a route can be refused with, beside what any request can. */
@@ -57,7 +57,7 @@ interface RouteHead<P extends string> {
   readonly isOpen?: boolean;
   /** Whether `If-Match` and `If-None-Match` work. If it is a GET, they are compared with the `etag` of its answer. */
   readonly isConditional?: boolean;
-  /** What may come behind the `?`: each a text, or absent. */
+  /** The query parameters. Each is a text, or absent. */
   readonly query?: QuerySchemas;
 }
 

@@ -1,5 +1,5 @@
 /**
- * From a request line to its route.
+ * Finds the route of a request.
  * @module
  */
 import type { Route } from "./route.ts";
@@ -30,7 +30,7 @@ export class Router {
     }
   }
 
-  /** `undefined` where there is none, or a parameter is not to be decoded. A HEAD goes the way of GET. */
+  /** `undefined` if no route matches, or a parameter cannot be decoded. HEAD uses the route of GET. */
   find(method: string, path: string): Match | undefined {
     const asked = method === "HEAD" ? "GET" : method;
     const plain = this.#plain.get(`${asked} ${path}`);
@@ -50,7 +50,7 @@ export class Router {
   }
 }
 
-/** Of a request line: without query, and of a whole URL the path alone. */
+/** The path of a request target, without its origin and query. */
 export function pathOf(url: string): string {
   const path = url.startsWith("/") ? url : url.replace(/^[a-z]+:\/\/[^/?#]*/iu, "") || "/";
   const end = path.search(/[?#]/u);

@@ -17,7 +17,10 @@ import type { Route } from "./route.ts";
 import type { SerfNode } from "./serf-routes.ts";
 import type { StreamSlots } from "./stream-slots.ts";
 
-/** Queries of Serf that clients of the API can answer at a time. Beyond them, the oldest are given up. */
+/**
+ * Queries of Serf that clients of the API can answer at a time. Beyond them, the oldest are given up.
+ * As for a client of the RPC.
+ */
 const MAX_OPEN_QUERIES = 1024;
 
 const NOTICE = {

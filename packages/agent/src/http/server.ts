@@ -20,17 +20,26 @@ import { isTurnOver, nextTurn } from "./turns.ts";
 export interface HttpServer {
   /** `host:port` as bound. */
   readonly address: string;
-  /** Lets answers under way finish for so long, then closes their connections. */
+  /** Gives running answers this time to finish, then closes their connections. */
   close(graceMs: number): Promise<void>;
 }
 
-/** Connections to the API at the same time. As many more are refused with `ERR_TOO_MANY_CONNECTIONS`, and further ones are closed. */
+/**
+ * Connections to the API at the same time. As many more are refused with `ERR_TOO_MANY_CONNECTIONS`, and further ones are closed.
+ * Our choice: half of the usual limit of 1,024 open files.
+ */
 export const MAX_CONNECTIONS = 512;
-/** Bytes of the URL and the headers of a request. More are refused with `ERR_HEAD_TOO_LARGE`. */
+/**
+ * Bytes of the URL and the headers of a request. More are refused with `ERR_HEAD_TOO_LARGE`.
+ * Our choice: half of Node's default.
+ */
 export const MAX_HEAD_BYTES = 8 * 1024;
-/** A head that is not complete after this time is refused. */
+/**
+ * A head that is not complete after this time is refused.
+ * Our choice: below Node's 60 s, so that stalled clients free their connections.
+ */
 const HEAD_BOUND_MS = 10_000;
-/** So is a whole request after this time; streams are answers, and may go on. */
+/** The same for a whole request. It does not limit answers, such as streams. */
 const REQUEST_BOUND_MS = 30_000;
 
 /** How often Node checks these two limits while a client is connected. Our choice: a tenth of the shorter one. */
@@ -137,7 +146,7 @@ function refusing(fault: string): Pick<Api, "handle"> {
   return { handle: () => jsonAnswer(body, status) };
 }
 
-/** What Node's parser reports, as a refusal. */
+/** Converts an error of Node's parser. */
 function faultOf({ code, message }: NodeJS.ErrnoException): ApiError {
   if (code === "HPE_HEADER_OVERFLOW") {
     const rule = `at most ${MAX_HEAD_BYTES} bytes of URL and headers together`;

@@ -17,7 +17,7 @@ export class StreamSlots {
   }
 
   /**
-   * Takes a place; the returned function gives it back, once.
+   * Takes a slot. The returned function releases it.
    * @throws ApiError `ERR_TOO_MANY_STREAMS`
    */
   take(): () => void {

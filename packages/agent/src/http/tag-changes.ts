@@ -1,18 +1,18 @@
 /**
- * Some tags of a node changed, and the others left as they are.
+ * Changes some tags of a node, and keeps the others.
  * @module
  */
 import type { HearsayNode, MemberView } from "hearsay";
 import { CAPABILITY_TAG } from "hearsay/membership";
 import { METADATA_TAG } from "hearsay/runtime";
 
-/** What has tags that can be changed. */
+/** A node, or a wrapper that also saves its tags. */
 export type Tagged = Pick<HearsayNode, "local" | "setTags">;
 
-/** Tags that the node looks after by itself. */
+/** Tags that the node manages itself. */
 const OUR_TAGS: ReadonlySet<string> = new Set([CAPABILITY_TAG, METADATA_TAG]);
 
-/** The tags that were given to a member, without those that a node looks after. */
+/** The tags that were given to a member, without those that a node manages itself. */
 export function givenTags({ tags }: Pick<MemberView, "tags">): Record<string, string> {
   return Object.fromEntries([...tags].filter(([key]) => !OUR_TAGS.has(key)));
 }

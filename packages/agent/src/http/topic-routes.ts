@@ -27,7 +27,7 @@ export type TopicNode = Pick<HearsayNode, "topic" | "topics" | "overlay">;
  * refused with `ERR_BODY_TOO_LARGE`.
  */
 export const MAX_PUBLICATION_BYTES = 1_048_064;
-/** Messages that wait for a slow reader of one stream. */
+/** Messages that wait for a slow reader of one stream. As `EVENT_RING`. */
 const MESSAGE_BUFFER = 1024;
 
 export const topicsSchema = z.object({
@@ -62,7 +62,7 @@ export const overlaySchema = z.object({
 export type OverlayJson = z.output<typeof overlaySchema>;
 
 export const topicMessageSchema = z.discriminatedUnion("type", [
-  /** First on every stream: from here on. */
+  /** The first event of every stream. */
   z.object({ type: z.literal("open"), topic: z.string() }),
   z.object({
     type: z.literal("message"),

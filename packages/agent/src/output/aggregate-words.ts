@@ -61,7 +61,7 @@ function aggregateWords({ mean, sum, count, min, max, p50 }: AggregateJson): str
   return told.map(([name, value]) => `${name} ${short(value)}`).join("  ");
 }
 
-/** Four digits, as many as an estimate deserves. */
+/** Four significant digits, since the values are estimates. */
 function short(value: number | undefined): string {
   return value === undefined ? "" : String(Number(value.toPrecision(4)));
 }

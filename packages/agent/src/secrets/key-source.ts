@@ -91,7 +91,7 @@ function readable<T>(read: () => T): T | undefined {
   }
 }
 
-/** @throws CommandError for what the file system says */
+/** @throws CommandError for errors of the file system */
 function withFile<T>(keyring: string, act: () => T): T {
   try {
     return act();

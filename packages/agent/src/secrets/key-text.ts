@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { parseKey } from "hearsay/codec";
 import { HearsayError } from "hearsay";
 
-/** What a key must be; said in place of the key whenever one is wrong. */
+/** The rule for keys. Errors show it, and never the key. */
 export const KEY_RULE = "base64 of 16, 24 or 32 bytes, such as `hearsay keygen` prints";
 
 const FINGERPRINT_DIGITS = 16;

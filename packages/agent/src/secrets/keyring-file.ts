@@ -64,7 +64,7 @@ export function isUntried(file: string): boolean {
   return existsSync(untriedMark(file));
 }
 
-/** @throws what the file system says */
+/** @throws the errors of the file system */
 export function setUntried(file: string, on: boolean): void {
   if (on) writeFileSync(untriedMark(file), "", { mode: OWNER_ALONE });
   else rmSync(untriedMark(file), { force: true });
@@ -76,7 +76,7 @@ function untriedMark(file: string): string {
 
 /**
  * Replaces the file as a whole where that is possible, readable by its owner alone.
- * @throws what the file system says
+ * @throws the errors of the file system
  */
 export function writeKeyring(file: string, keys: readonly string[]): void {
   replaceFile(file, `${JSON.stringify(keys, undefined, 2)}\n`);

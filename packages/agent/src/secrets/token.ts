@@ -5,7 +5,7 @@
 import { exposure, readSmallFile } from "../files/small-file.ts";
 import { UsageError } from "@hearsay/terminal";
 
-/** What a token must be; said in place of the token whenever one is wrong. */
+/** The rule for tokens. Errors show it, and never the token. */
 export const TOKEN_RULE = "16 to 256 letters, digits and signs, without spaces";
 
 export interface TokenSettings {

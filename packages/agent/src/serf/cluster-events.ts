@@ -1,18 +1,17 @@
 /**
- * What happens in the cluster, as Serf's agent tells its scripts and its clients.
+ * The events of the cluster, coalesced as Serf's agent does for its scripts and clients.
  *
- *     members, and events that may be combined ──▶ held until a second is quiet, for three at most ──▶ told
- *     other events, and queries ──▶ told at once
+ *     members, and events that may be combined ──▶ held until 1 s is quiet, for 3 s at most ──▶ emitted
+ *     other events, and queries ──▶ emitted at once
  *
- * Of each member only the last change is told, and nothing of one that is back before anybody has heard that it was away. Of events with
- * one name only the latest are told.
+ * Only the last change of each member is emitted, and none if it is back in its last emitted state. Of events with one name, only the latest are emitted.
  * @module
  */
 import type { HearsayNode, MemberView, SerfQuestion, SerfUserEvent } from "hearsay";
 import type { MemberKind } from "./event-filter.ts";
 import { followMembers } from "./member-events.ts";
 
-/** Serf's periods. */
+/** Serf's QuiescentPeriod and CoalescePeriod, as its agent sets them. */
 const QUIET_MS = 1000;
 const LONGEST_MS = 3000;
 
@@ -32,18 +31,18 @@ export class ClusterEvents {
   readonly #listeners = new Set<Listener>();
   readonly #members = new Held(() => this.#tellMembers());
   readonly #events = new Held(() => this.#tellEvents());
-  /** The last change of each member that nobody has heard of yet. */
+  /** The last change of each member that is not emitted yet. */
   #changes = new Map<string, Change>();
-  /** What was told last of each member. */
+  /** The last emitted change of each member. */
   readonly #told = new Map<string, MemberKind>();
   #latest = new Map<string, readonly SerfUserEvent[]>();
   #offs: readonly (() => void)[] = [];
 
-  /** From the start on, because it counts what was told before. */
+  /** Call it before the node starts, because coalescing needs all earlier changes. */
   follow(node: Pick<HearsayNode, "on" | "members" | "serf">): void {
     this.#offs = [
       followMembers(node, (kind, member) => {
-        // The latest change is told last.
+        // The latest change is emitted last.
         this.#changes.delete(member.name);
         this.#changes.set(member.name, { kind, member });
         this.#members.extend();
@@ -53,13 +52,13 @@ export class ClusterEvents {
     ];
   }
 
-  /** @returns what ends it */
+  /** @returns a function that stops it */
   on(listener: Listener): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
 
-  /** What is held is not told any more. */
+  /** Drops the events that are held. */
   close(): void {
     for (const off of this.#offs) off();
     this.#members.close();
@@ -102,7 +101,7 @@ export class ClusterEvents {
   }
 }
 
-/** Ends when nothing was added for a while, and after the longest time in any case. */
+/** Calls back after a quiet period, or after the longest period. */
 class Held {
   readonly #end: () => void;
   #quiet: NodeJS.Timeout | undefined;

@@ -4,7 +4,7 @@
  *     who is _serf_NAME._tcp.local?  ──▶  all agents on the network
  *     web-1._serf_NAME._tcp.local is 10.0.0.1:7946  ◀──  each agent of that name, to the one that asks
  *
- * Serf's agent joins whatever it hears while it asks, also agents of another name. So nobody else may hear an answer, and a question comes
+ * Serf's agent joins every agent whose answer it receives while it asks, also those of another name. So answers go by unicast, and a question comes
  * from a port of its own: agents on one machine share the usual one.
  * @see RFC 6762 and 6763
  * @module
@@ -18,23 +18,24 @@ import type { HearsayNode, Logger } from "hearsay";
 import { addressHost, addressPort } from "hearsay/kernel";
 import multicastDns from "multicast-dns";
 
-/** Serf asks as often. */
+/** Serf's mdnsPollInterval. */
 const ASK_EVERY_MS = 60_000;
 
-/** Agents that start together may miss each other's first question. */
+/** Agents that start together may miss each other's first question. So we ask three times; the times are our choice. */
 const EARLY_ASKS_MS = [0, 1000, 5000];
 
-/** Answers of several agents are joined in one go. */
+/** Answers of several agents are joined in one go. Serf's mdnsQuietInterval. */
 const QUIET_MS = 100;
 
+/** RFC 6762, section 10. */
 const TTL_SECONDS = 120;
 
 const MULTICAST = { address: "224.0.0.251", port: 5353 } as const;
 
-/** Bytes of one label of a DNS name. */
+/** Bytes of one label of a DNS name. RFC 1035, section 2.3.4. */
 const MAX_LABEL_BYTES = 63;
 
-/** Addresses that wait to be joined; a network of liars fills no memory. */
+/** Addresses that wait to be joined. Further ones are dropped. Our choice: more agents than one link usually has. */
 const MAX_FOUND = 1024;
 
 type Answer = multicastDns.ResponseOutgoingPacket["answers"][number];
@@ -117,7 +118,7 @@ function askingSocket(device: string | undefined): multicastDns.MulticastDNS {
   return multicastDns({ socket, port: 0, multicast: false });
 }
 
-/** What says where this agent is. */
+/** The DNS records of this agent. */
 function recordsOf(service: string, { name, address }: DiscoveredNode): Answer[] {
   const host = addressHost(address);
   const label = labelOf(name);

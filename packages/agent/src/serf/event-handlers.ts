@@ -18,7 +18,7 @@ import { EventFilter } from "./event-filter.ts";
 import type { EventKind } from "./event-filter.ts";
 import { runScript } from "./run-script.ts";
 
-/** A script, and what it is for. */
+/** A script, and its events. */
 export interface EventHandler {
   readonly filter: EventFilter;
   readonly script: string;
@@ -39,7 +39,7 @@ export interface HandlerResult {
   readonly time: number;
 }
 
-/** What a script gets. */
+/** The event of a run, with its environment and input. */
 interface Occasion {
   readonly kind: EventKind;
   readonly name?: string;
@@ -53,16 +53,16 @@ interface Run {
   readonly occasion: Occasion;
 }
 
-/** Scripts that wait for their turn. Further ones are not run, and logged. */
+/** Scripts that wait for their turn. Further ones are not run, and logged. Our choice: a burst fits, and memory stays small. */
 const MAX_WAITING = 1024;
 
-/** Results of event handlers that the agent keeps. Beyond it, the oldest is removed. */
+/** Results of event handlers that the agent keeps. Beyond it, the oldest is removed. As many as the dashboard shows. */
 const MAX_RESULTS = 100;
 
-/** After this time the log says that a script holds up the others. */
+/** After this time the log says that a script holds up the others. Our choice: most scripts are quicker. */
 const SLOW_MS = 10_000;
 
-/** Bytes of a script's output in the log, from its end. */
+/** Bytes of a script's output in the log, from its end. Our choice: enough for an error message. */
 const LOGGED_BYTES = 1024;
 
 /** @throws UsageError */
@@ -118,12 +118,12 @@ export class EventHandlers {
     return [...this.#results];
   }
 
-  /** In the place of those before. What waits already still runs. */
+  /** Replaces the handlers. Queued runs still happen. */
   use(handlers: readonly EventHandler[]): void {
     this.#handlers = handlers;
   }
 
-  /** What waits is not run any more. A script that runs goes on, as with Serf's agent. */
+  /** Drops the queued runs. A script that runs goes on, as with Serf's agent. */
   close(): void {
     this.#handlers = [];
     this.#dropped += this.#waiting.splice(0).length;

@@ -7,7 +7,7 @@
  */
 import type { LogLine } from "./log-line.ts";
 
-/** Log lines that a new monitor gets first. */
+/** Log lines that a new monitor gets first. As in Serf's agent. */
 const MAX_LINES = 512;
 
 /** Serf's names of levels, by the least number that pino gives them. */
@@ -42,7 +42,7 @@ export class LogRing {
     return Object.hasOwn(LEVELS, level);
   }
 
-  /** Gives the lines that are kept, then each new one. @returns what ends it */
+  /** Gives the lines that are kept, then each new one. @returns a function that stops it */
   follow(level: string, tell: (text: string) => void): () => void {
     const least = LEVELS[level] ?? 0;
     const follower = (line: KeptLine): void => {

@@ -9,7 +9,7 @@
 import type { HearsayNode, MemberView } from "hearsay";
 import type { MemberKind } from "./event-filter.ts";
 
-/** Serf looks as often for members to remove from its list. */
+/** Serf's default ReapInterval. */
 const REAP_EVERY_MS = 15_000;
 
 const KINDS = {
@@ -19,7 +19,7 @@ const KINDS = {
   update: "member-update",
 } as const satisfies Record<string, MemberKind>;
 
-/** @returns what ends it */
+/** @returns a function that stops it */
 export function followMembers(
   node: Pick<HearsayNode, "on" | "members">,
   listener: (kind: MemberKind, member: MemberView) => void,

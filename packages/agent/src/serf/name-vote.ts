@@ -1,5 +1,5 @@
 /**
- * Two agents with one name: the members say which of them they see, and the other one ends.
+ * Two agents with one name: the members vote for one of them, and the other one ends.
  *
  *     another agent claims our name ──▶ all members are asked where it is ──▶ most say: elsewhere ──▶ we end
  *

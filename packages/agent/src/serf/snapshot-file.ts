@@ -6,7 +6,7 @@
  *     clock: 41
  *     leave
  *
- * Lines are added as things happen; a file that has grown is written anew from what still holds. Serf's agent reads what ours writes,
+ * Each change appends a line. A large file is compacted. Serf's agent reads what ours writes,
  * and the other way round.
  * @module
  */
@@ -15,10 +15,10 @@ import { CommandError } from "@hearsay/terminal";
 import type { HearsayNode, Logger, MemberView } from "hearsay";
 import { replaceFile } from "../files/replace-file.ts";
 
-/** Lamport clocks are looked at this often, as Serf does. */
+/** Interval of saving the Lamport clocks: Serf's clockUpdateInterval. */
 const CLOCKS_EVERY_MS = 500;
 
-/** The file is written anew above this size, or above so many bytes a member. */
+/** The file is compacted above this size, and above this many bytes for each member. Both are Serf's. */
 const LEAST_BYTES = 128 * 1024;
 const BYTES_A_MEMBER = 256;
 
@@ -62,7 +62,7 @@ export class SerfSnapshot {
     this.#isIncomplete = text !== "" && !text.endsWith("\n");
   }
 
-  /** Writes down from now on what the node sees. */
+  /** Records the node's members and clocks from now on. */
   follow(node: SnapshotNode): void {
     const alive = ({ member }: { member: MemberView }): void => {
       this.#hasCompany ||= member.name !== node.name;
@@ -83,7 +83,7 @@ export class SerfSnapshot {
     this.#timer = setInterval(() => this.#noteClocks(node), CLOCKS_EVERY_MS).unref();
   }
 
-  /** @param hasLeft this node has said goodbye: Serf then does not join the old members by itself */
+  /** @param hasLeft this node has left the cluster: Serf then does not join the old members by itself */
   close(hasLeft: boolean): void {
     this.#isClosed = true;
     for (const off of this.#offs) off();

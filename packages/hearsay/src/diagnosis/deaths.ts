@@ -15,7 +15,10 @@ import type { NodeReport, ReportedMember, TriedPort } from "./report.ts";
 import { shellWord } from "./shell-word.ts";
 import { namesOf, time } from "./words.ts";
 
-/** After this time, nodes that reach each other agree on which members are alive. Deaths further apart have separate causes. */
+/**
+ * After this time, nodes that reach each other agree on which members are alive. Deaths further apart have separate causes.
+ * Our choice: four state exchanges of `lan`.
+ */
 const SETTLED_MS = 120_000;
 
 interface Lost extends ReportedMember {
@@ -55,7 +58,7 @@ export function deaths(
   const told = new Set(explained);
   const found: Finding[] = [];
   const splits: { far: Set<string>; near: Set<string> }[] = [];
-  // Of a death, the node that has seen it first knows most.
+  // The node that saw a death first has the most facts about it.
   const views = reports
     .map((report) => ({ report, lost: lostTo(report), alone: isAlone(report) }))
     .toSorted((a, b) => +b.alone - +a.alone || oldest(b.lost) - oldest(a.lost));
@@ -87,7 +90,7 @@ export function deaths(
       // The other side sees the same split.
       splits.push({ far: new Set(names(apart)), near: new Set(names(rest)) });
     }
-    // Where so many are dead, the network may be cut, and that stays news as long as it lasts.
+    // If half of the members are dead, the network may be cut. Then no death becomes a note.
     const newsMs = all.length >= rest.length ? Infinity : noteAfterMs;
     const gone = lost.filter((one) => !isAlive(one));
     for (const group of together(gone, rest, newsMs)) {

@@ -19,10 +19,10 @@ import { RECENT_MS, refusalFindings, refusalWords } from "./refusal.ts";
 import type { NodeReport, Observations, ReportedMember } from "./report.ts";
 import { namesOf, seconds, time } from "./words.ts";
 
-/** Others wait about as long for an answer before they ask again. A busy machine has shorter pauses now and then. */
+/** The probe timeout of the preset `lan`. A busy machine has shorter pauses now and then. */
 const HARMFUL_PAUSE_MS = 500;
 
-/** What a diagnosis takes for news. */
+/** Options of `diagnose`. */
 export interface DiagnoseOptions {
   /** A death that is longer ago is a note, unless half of the cluster is dead. @default 3600000 */
   readonly noteAfterMs?: number;
@@ -108,7 +108,7 @@ function agentSilent(at: string): Finding {
   };
 }
 
-/** For five seconds of its examination. Trials outlast a pause of less than a second. */
+/** Whether it was paused for 5 s of its examination. Our choice: half of a usual one. Trials outlast pauses below 1 s. */
 function isStalled({ pauses: all, examinedMs = 10_000 }: NodeReport): boolean {
   const during = all.filter(({ ms, agoMs }) => ms >= 1000 && agoMs < examinedMs);
   return during.reduce((sum, { ms }) => sum + ms, 0) > 5000;

@@ -1,5 +1,5 @@
 /**
- * What can be found to be wrong. Codes are stable; words are for people and may change.
+ * The findings of a diagnosis. Codes are stable; sentences may change.
  * @see docs/doctor.md
  * @module
  */

@@ -5,7 +5,7 @@
 import { parseIp, splitHostPort } from "../kernel/index.ts";
 import type { ReportedMember } from "./report.ts";
 
-/** Each group is compared with the same living members. */
+/** Cache of the traits of each member, since all groups are compared with the same living members. */
 const known = /* @__PURE__ */ new WeakMap<ReportedMember, string[]>();
 
 /** In the order in which the keys first appear. */
@@ -37,7 +37,7 @@ export function traitOf(
   const common = [...counted(some)].filter(([, count]) => count > 1 && 2 * count > some.length);
   if (common.length === 0) return undefined;
   const elsewhere = counted(others);
-  // Chance explains a trait of a few that others have, too.
+  // If others have the trait too, it may be chance. Our choice: it then needs five members, and less than a third of the others.
   const [best] = common
     .map(([words, count]) => ({ words, count, also: elsewhere.get(words) ?? 0 }))
     .filter(({ count, also }) => also === 0 || (count > 4 && 3 * also < others.length))

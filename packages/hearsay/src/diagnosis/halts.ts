@@ -10,7 +10,7 @@ import type { NodeReport, ReportedHalt } from "./report.ts";
 import { shellWord } from "./shell-word.ts";
 import { namesOf, time } from "./words.ts";
 
-/** Halts of one cause; the first says most. */
+/** Halts with one cause; the first has the most detail. */
 type Alike = [ReportedHalt, ...ReportedHalt[]];
 
 export function haltFindings(reports: readonly NodeReport[]): Finding[] {

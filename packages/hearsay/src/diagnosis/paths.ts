@@ -20,13 +20,13 @@ import { groupBy, traitOf } from "./groups.ts";
 import type { NodeReport, TriedPath } from "./report.ts";
 import { namesOf } from "./words.ts";
 
-/** Of the pings that were sent, this share must have been answered. */
+/** Of the pings that were sent, this share must have been answered. Our choice: a loss of 10 % almost never falls below it. */
 const FAIR_SHARE = 0.5;
 
 /** How a stream or a join ends if keys or labels differ. */
 export const REJECTIONS: RegExp = /undecryptable|closed|reset|malformed/u;
 
-/** Every IPv4 path takes datagrams of this size. */
+/** Every IPv4 path takes datagrams of this size. RFC 791's 576 bytes, less the headers. */
 export const SAFE_PACKET_BYTES = 548;
 
 /** `udp-out` is `udp-one-way` where the packets of the other side are lost. */

@@ -8,14 +8,17 @@ import { splitHostPort } from "../kernel/index.ts";
 import type { Address, Instant } from "../kernel/index.ts";
 import type { ReportedPause, ReportedRefusal } from "./report.ts";
 
-/** Remembered refusals, by source and reason. Beyond it, the oldest is removed. */
+/** Remembered refusals, by source and reason. Beyond it, the oldest is removed. Our choice: as many as an examination tries. */
 const MAX_REFUSALS = 64;
-/** Remembered pauses of the process. Beyond it, the oldest is removed. */
+/** Remembered pauses of the process. Beyond it, the oldest is removed. Our choice: enough for a finding. */
 const MAX_PAUSES = 64;
-/** Remembered ports of one refused host. Beyond it, the oldest is removed. */
+/**
+ * Remembered ports of one refused host. Beyond it, the oldest is removed.
+ * Our choice: a member's port outlasts the random ones of some joins.
+ */
 const MAX_PORTS = 16;
 
-/** A wake-up that is later than this is a pause: timers of a busy process ring some ms late. */
+/** A wake-up that is later than this is a pause: timers of a busy process fire some ms late. Our choice. */
 export const PAUSE_MS = 100;
 
 interface Refusal {

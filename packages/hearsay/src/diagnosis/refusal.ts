@@ -8,7 +8,7 @@ import { REJECTIONS } from "./paths.ts";
 import type { NodeReport, ReportedRefusal } from "./report.ts";
 import { namesOf, time } from "./words.ts";
 
-/** Older observations do not count. */
+/** Older observations do not count. Our choice: time for an operator to react to an alert. */
 export const RECENT_MS = 600_000;
 
 export interface RefusalWords {

@@ -6,7 +6,7 @@
  */
 import type { Address } from "../kernel/index.ts";
 
-/** Everything that is known when the question is put. */
+/** The input of `diagnose`. */
 export interface Observations {
   /** One for each node that could be asked, at most one of a node. */
   readonly reports: readonly NodeReport[];
@@ -24,26 +24,23 @@ export interface NodeReport {
   readonly members: readonly ReportedMember[];
   /** The results of its trials with alive, suspect and dead members, or with some of them. */
   readonly paths: readonly TriedPath[];
-  /** Other bearers of a member's name that it has met lately. */
+  /** Recent conflicts of two nodes with one name. */
   readonly conflicts: readonly ReportedConflict[];
   /** The senders of recently refused packets and streams, with reasons. */
   readonly refusals: readonly ReportedRefusal[];
   /** Times at which its own process stood still. */
   readonly pauses: readonly ReportedPause[];
   /**
-   * Maps whose snapshots the node cannot read or write at present. Earlier versions do not report
-   * them.
-   */
-  readonly snapshots?: readonly ReportedSnapshot[];
-  /** Living members that it talks to only through a third one. Earlier versions do not report them. */
+   * Maps whose snapshots the node cannot read or write at present. Absent from c5a98ea. */ readonly snapshots?: readonly ReportedSnapshot[];
+  /** Living members that it talks to only through a third one. Absent up to 9fb040c. */
   readonly brokenLinks?: readonly { readonly member: string; readonly relay: string }[];
-  /** Its own halts, and those of the members that it has asked. Earlier versions do not report them. */
+  /** Its own halts, and those of the members that it has asked. Absent up to 9fb040c. */
   readonly halts?: readonly ReportedHalt[];
-  /** Seeds that it has not been able to join, with the reasons. Earlier versions do not report them. */
+  /** Seeds that it has not been able to join, with the reasons. Absent up to 9fb040c. */
   readonly seeds?: readonly ReportedSeed[];
   /** How far its clock is ahead of other holders of its maps, or behind if negative; 0 while that does no harm. */
   readonly clockOffMs?: number;
-  /** How long its trials took. Earlier versions do not report it. */
+  /** How long its trials took. Absent up to 9fb040c. */
   readonly examinedMs?: number;
 }
 
@@ -78,7 +75,7 @@ export interface ReportedSnapshot {
   /** The map's name in the cluster; `*` for the list of all snapshots. */
   readonly map: string;
   readonly act: "read" | "write";
-  /** What the disk or the store said, such as `ENOSPC: no space left on device`. */
+  /** The error of the disk or the store, such as `ENOSPC: no space left on device`. */
   readonly reason: string;
 }
 
@@ -86,9 +83,9 @@ export interface ReportedMember {
   readonly name: string;
   readonly address: Address;
   readonly state: "alive" | "suspect" | "dead" | "left";
-  /** Since it is so. */
+  /** Time in this state. */
   readonly agoMs?: number | undefined;
-  /** Earlier versions do not report them. */
+  /** Absent up to 9fb040c. */
   readonly tags?: Readonly<Record<string, string>> | undefined;
   /** Of a member that has been dead too long for a trial of its path. */
   readonly port?: TriedPort | undefined;
@@ -108,7 +105,7 @@ export interface TriedPings {
 /** The result of a ping over TCP: how far it got. */
 export type TriedStream =
   | "answered"
-  /** A connection came about, and then nothing. */
+  /** The connection opened, and no answer came. */
   | "taken"
   /** Another node has this address, or does not understand the ping. */
   | "closed"
@@ -132,13 +129,13 @@ export interface TriedPath {
   readonly stream: TriedStream;
   /** Whether any datagram of the member has come meanwhile. */
   readonly heard: boolean;
-  /** If large pings were lost: a size of packets that got through, or 0 if none did. Earlier versions do not measure it. */
+  /** If large pings were lost: a size of packets that got through, or 0 if none did. Absent up to 9fb040c. */
   readonly fittingBytes?: number | undefined;
 }
 
 export interface ReportedConflict {
   readonly name: string;
-  /** Where the node holds the member to be. */
+  /** The member's address in this node's list. */
   readonly address: Address;
   /** Where the other one claims to be. */
   readonly claimed: Address;
@@ -153,7 +150,7 @@ export interface ReportedRefusal {
   /** The latest ports of that host. */
   readonly ports?: readonly number[] | undefined;
   readonly count: number;
-  /** Since the last of them. */
+  /** Time since the latest one. */
   readonly agoMs: number;
 }
 

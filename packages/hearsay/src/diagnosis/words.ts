@@ -14,7 +14,7 @@ export function seconds(ms: number): string {
   return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`;
 }
 
-/** Of minutes, hours and days the largest that fits: `3 hours`. */
+/** In the largest unit that fits: `3 hours`. */
 export function time(ms: number): string {
   const units = [
     [86_400_000, "day"],

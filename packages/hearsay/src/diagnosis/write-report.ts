@@ -12,7 +12,7 @@ export interface ReportedMembership {
   /** Whether the node uses TCP only. */
   readonly streamsOnly: boolean;
   member(name: string): Pick<ReportedMember, "address"> | undefined;
-  /** Other bearers of a name that were met lately. */
+  /** Recent conflicts of two nodes with one name. */
   conflicts(): readonly {
     readonly name: string;
     readonly claimed: Address;
