@@ -39,8 +39,8 @@ import type { MemberJson } from "../http/member-json.ts";
 import type { SerfQueryBody } from "../http/serf-routes.ts";
 import type { OverlayJson, TopicJson } from "../http/topic-routes.ts";
 import { AgentConnection, ANSWER_MS } from "./agent-connection.ts";
+import { ignoresConditions } from "./agents-of-9fb040c.ts";
 import { readPages } from "./key-pages.ts";
-import { jsonOf } from "./request.ts";
 import type { AgentAnswer } from "./request.ts";
 
 /**
@@ -303,11 +303,12 @@ export class AgentClient extends AgentConnection {
     return this.call("POST", "/v1/leave", isLeft);
   }
 
-  /** An agent of an earlier version would ignore a condition, and write. It shows that by ignoring one that none can check. */
+  /** @throws CommandError if the agent would ignore a condition */
   async #needUpdates(): Promise<void> {
-    const answer = await this.request("GET", "/health", undefined, undefined, { "if-match": "*" });
-    await jsonOf(answer);
-    if (answer.status !== 200) return;
+    const get = (path: string, headers: Readonly<Record<string, string>>): Promise<AgentAnswer> => {
+      return this.request("GET", path, undefined, undefined, headers);
+    };
+    if (!(await ignoresConditions(get))) return;
     const what = "has no conditional writes, and cannot ask a map's owner";
     throw new CommandError(`the agent at ${this.at} ${what}; upgrade it`);
   }

@@ -16,7 +16,8 @@ import { isHandlerEvent } from "../answers/held.ts";
 import type { HandlerEventJson } from "../http/client-handlers.ts";
 import { segment } from "./agent-client.ts";
 import type { AgentClient } from "./agent-client.ts";
-import { heldEvents, REOPEN_MS } from "./held-stream.ts";
+import { REOPEN_MS } from "./event-source.ts";
+import { heldEvents } from "./held-stream.ts";
 
 type Request = Extract<HandlerEventJson, { type: "request" }>;
 

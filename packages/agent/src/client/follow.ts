@@ -3,7 +3,7 @@
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { readEvents } from "./event-source.ts";
+import { readEvents, REOPEN_MS } from "./event-source.ts";
 import type { AgentAnswer } from "./request.ts";
 import { written } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
@@ -25,9 +25,6 @@ export interface Followed {
   /** It ends after this many events; `undefined` for never. */
   readonly count: number | undefined;
 }
-
-/** A stream that ended is opened again after this time. */
-const RETRY_MS = 1000;
 
 /**
  * Ends with `stop`, after `count` events, or when the reader of the output has ended.
@@ -57,6 +54,6 @@ export async function follow(
       if (stop.aborted) return;
       terminal.stderr.write("hearsay: the agent is gone; waiting for one\n");
     }
-    await sleep(RETRY_MS, undefined, { signal: stop }).catch(() => {});
+    await sleep(REOPEN_MS, undefined, { signal: stop }).catch(() => {});
   }
 }

@@ -9,8 +9,6 @@ import { readEvents } from "./event-source.ts";
 
 /** An agent sends a comment every 15 s. After this silence, its machine may have crashed. That is three missed comments. */
 const SILENCE_MS = 45_000;
-/** A stream that has ended is opened again after this time. Our choice: quick for people, and no load. */
-export const REOPEN_MS = 1000;
 
 /**
  * Ends when the stream does, for whatever reason, or with `stop`.

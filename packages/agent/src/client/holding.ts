@@ -18,7 +18,8 @@ import { queryText, segment } from "./agent-client.ts";
 import type { AgentClient } from "./agent-client.ts";
 import { GuardedRun } from "./guarded-run.ts";
 import type { GuardedProgram } from "./guarded-run.ts";
-import { heldEvents, REOPEN_MS } from "./held-stream.ts";
+import { REOPEN_MS } from "./event-source.ts";
+import { heldEvents } from "./held-stream.ts";
 
 export interface Holding extends GuardedProgram {
   readonly kind: "job" | "lock";

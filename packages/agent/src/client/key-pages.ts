@@ -4,6 +4,7 @@
  */
 import { CommandError } from "@hearsay/terminal";
 import type { PageQuery } from "../http/key-pages.ts";
+import { isSelected } from "./agents-of-9fb040c.ts";
 
 export interface Page<T> {
   readonly items: T[];
@@ -14,15 +15,12 @@ export interface Page<T> {
 /** Fewer pages are quicker. The smaller size fits an answer even with the largest values. */
 const [LARGE_PAGE, SMALL_PAGE] = [10_000, 500];
 
-/** An agent of an earlier version answers with all keys, whatever is asked. So the choice is made here again. */
 export async function readPages<T>(
   { prefix, after, limit = Infinity }: PageQuery,
   keyOf: (item: T) => string,
   read: (query: PageQuery) => Promise<Page<T>>,
 ): Promise<Page<T>> {
   const items: T[] = [];
-  const isChosen = (key: string): boolean =>
-    key.startsWith(prefix ?? "") && (after === undefined || key > after);
   for (let [next, size] = [after, LARGE_PAGE]; ;) {
     const query = { prefix, after: next, limit: Math.min(size, limit - items.length) };
     const page = await read(query).catch((error: unknown) => {
@@ -30,7 +28,7 @@ export async function readPages<T>(
       size = SMALL_PAGE;
     });
     if (page === undefined) continue;
-    for (const item of page.items) if (isChosen(keyOf(item))) items.push(item);
+    for (const item of page.items) if (isSelected(keyOf(item), { prefix, after })) items.push(item);
     next = items.length > limit ? keyOf(items[limit - 1] as T) : page.next;
     if (next === undefined || items.length >= limit) return { items: items.slice(0, limit), next };
   }

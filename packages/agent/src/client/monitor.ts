@@ -14,11 +14,9 @@ import { parsed } from "../answers/form.ts";
 import { eventLine, hasLine } from "../output/event-line.ts";
 import { serfNoticeLine } from "../output/held-lines.ts";
 import type { AgentClient } from "./agent-client.ts";
-import { readEvents } from "./event-source.ts";
+import { readEvents, REOPEN_MS } from "./event-source.ts";
 import type { AgentAnswer } from "./request.ts";
 
-/** A stream that ended is opened again after this time. */
-const RETRY_MS = 1000;
 /** The refusals of an agent of 9fb040c, and of one in a cluster of another application. */
 const WITHOUT_SERF: ReadonlySet<unknown> = new Set(["ERR_NOT_FOUND", "ERR_STATE"]);
 
@@ -61,7 +59,7 @@ export async function runMonitor(
     }
     if (isFollowing) note(`the agent at ${client.at} is gone; waiting for one`);
     isFollowing = false;
-    await sleep(RETRY_MS, undefined, { signal: stop }).catch(() => {});
+    await sleep(REOPEN_MS, undefined, { signal: stop }).catch(() => {});
   }
 }
 

@@ -20,7 +20,8 @@ import {
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 
-const OWNER_ALONE = 0o600;
+/** The mode of files with secrets. */
+export const OWNER_ALONE = 0o600;
 
 /** The errors of a file that cannot be replaced by a rename. A full disk is not among these: it would cost the old text, too. */
 const FIXED_PLACE: ReadonlySet<unknown> = new Set(["EBUSY", "EXDEV", "EROFS", "EACCES", "EPERM"]);

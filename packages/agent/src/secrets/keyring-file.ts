@@ -13,12 +13,10 @@ import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { MAX_KEYS } from "hearsay/codec";
 import * as z from "zod";
 import { parseJsonText } from "../files/json-text.ts";
-import { replaceFile } from "../files/replace-file.ts";
+import { OWNER_ALONE, replaceFile } from "../files/replace-file.ts";
 import { readSmallFile } from "../files/small-file.ts";
 import { UsageError } from "@hearsay/terminal";
 import { isKey, KEY_RULE } from "./key-text.ts";
-
-const OWNER_ALONE = 0o600;
 
 const keyringSchema = z.array(z.string().refine(isKey)).min(1).max(MAX_KEYS);
 

@@ -6,6 +6,7 @@ import type { Finding, FindingCode } from "./finding.ts";
 import { groupBy, hostOf, isThere } from "./groups.ts";
 import { REJECTIONS } from "./paths.ts";
 import type { NodeReport, ReportedRefusal } from "./report.ts";
+import { isMisread } from "./reports-of-9fb040c.ts";
 import { namesOf, time } from "./words.ts";
 
 /** Older observations do not count. Our choice: time for an operator to react to an alert. */
@@ -48,11 +49,9 @@ function telling(refusals: readonly ReportedRefusal[]): (ReportedRefusal & Refus
     const words = refusal.agoMs <= RECENT_MS && refusalWords(refusal.reason);
     return words ? [{ ...refusal, ...words }] : [];
   });
-  // Earlier versions take one in 128 packets under another key for a plain one.
-  const isChance = ({ reason, from, count }: ReportedRefusal): boolean =>
-    reason === "notEncrypted" &&
-    recent.some((one) => one.from === from && one.reason === "undecryptable" && one.count >= count);
-  return recent.filter((refusal) => !isChance(refusal)).toSorted((a, b) => a.agoMs - b.agoMs);
+  return recent
+    .filter((refusal) => !isMisread(refusal, recent))
+    .toSorted((a, b) => a.agoMs - b.agoMs);
 }
 
 /** A sentence for `explain`, if the node has lately refused the host of this address. */

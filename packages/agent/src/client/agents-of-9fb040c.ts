@@ -1,0 +1,24 @@
+/**
+ * What commands do for agents of 9fb040c and c5a98ea, which ignore conditional headers and the parameters of pages.
+ * @module
+ */
+import type { PageQuery } from "../http/key-pages.ts";
+import { jsonOf } from "./request.ts";
+import type { AgentAnswer } from "./request.ts";
+
+/**
+ * Such an agent would write in spite of a condition. A newer one refuses a condition on `/health`, which it cannot check.
+ * @param get sends a GET with these headers
+ */
+export async function ignoresConditions(
+  get: (path: string, headers: Readonly<Record<string, string>>) => Promise<AgentAnswer>,
+): Promise<boolean> {
+  const answer = await get("/health", { "if-match": "*" });
+  await jsonOf(answer);
+  return answer.status === 200;
+}
+
+/** Such an agent answers with all keys, so the command selects them again. */
+export function isSelected(key: string, { prefix = "", after }: PageQuery): boolean {
+  return key.startsWith(prefix) && (after === undefined || key > after);
+}

@@ -1,0 +1,16 @@
+/**
+ * Corrects the reports of agents of 9fb040c and c5a98ea.
+ * @module
+ */
+import type { ReportedRefusal } from "./report.ts";
+
+/** These agents take one in 128 packets under another key for a plain one. */
+export function isMisread(
+  { reason, from, count }: ReportedRefusal,
+  all: readonly ReportedRefusal[],
+): boolean {
+  return (
+    reason === "notEncrypted" &&
+    all.some((one) => one.from === from && one.reason === "undecryptable" && one.count >= count)
+  );
+}
