@@ -60,7 +60,7 @@ import { printable } from "@hearsay/terminal/printable";
  * A leave that takes longer than this is given up; the others will notice by themselves.
  * Our choice: below the 10 s after which `docker stop` kills.
  */
-const LEAVE_BOUND_MS = 8_000;
+const LEAVE_TIMEOUT_MS = 8_000;
 /** Time for running answers to finish when the agent ends. Our choice: open streams never finish, and delay each end by this. */
 const HTTP_GRACE_MS = 500;
 
@@ -103,10 +103,11 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   const logger = createLogger(settings.name, shown, terminal, logs, opening);
   const placed = await withAddresses(settings);
   const takeover = new Takeover(settings, logger);
-  const tape = openRecording(settings, logger);
+  const recordingFile = openRecording(settings, logger);
   let node: HearsayNode;
   try {
-    const recording = tape === undefined ? {} : { recording: recordingOptions(settings, tape) };
+    const recording =
+      recordingFile === undefined ? {} : { recording: recordingOptions(settings, recordingFile) };
     const transport = await demoTransport(placed, env);
     const options = {
       ...nodeOptions(placed, credentials, file, takeover.tags),
@@ -115,7 +116,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     };
     node = createNode({ ...options, logger });
   } catch (error) {
-    tape?.close();
+    recordingFile?.close();
     throw optionMessage(error, { flags, env, file }) ?? error;
   }
   const memberLog = new MemberLog(logger);
@@ -197,7 +198,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     hasLeft = { left: true, nameLost: false, SIGHUP: true, SIGINT, SIGTERM }[why];
     if (why !== "left" && hasLeft && !(await leave(node))) {
       logger.warn(
-        { boundMs: LEAVE_BOUND_MS },
+        { boundMs: LEAVE_TIMEOUT_MS },
         "no other member has confirmed that this node leaves",
       );
     }
@@ -212,7 +213,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     await node.stop();
     memberLog.close();
     eventLog.close();
-    tape?.close();
+    recordingFile?.close();
     await http.close(HTTP_GRACE_MS);
   }
 }
@@ -315,7 +316,7 @@ function readyLine(settings: AgentSettings, node: HearsayNode, http: HttpServer)
 async function leave(node: HearsayNode): Promise<boolean> {
   let timer: NodeJS.Timeout | undefined;
   const bound = new Promise<boolean>((resolve) => {
-    timer = setTimeout(() => resolve(false), LEAVE_BOUND_MS);
+    timer = setTimeout(() => resolve(false), LEAVE_TIMEOUT_MS);
   });
   try {
     return await Promise.race([node.leave(), bound]);

@@ -22,7 +22,7 @@ import type { AgentSettings } from "../configuration/agent-settings.ts";
 import { withAddresses } from "../configuration/host-names.ts";
 import { formatHostPort } from "../configuration/host-port.ts";
 import type { Flags } from "../configuration/option-sources.ts";
-import { foreseeKeys } from "../secrets/key-source.ts";
+import { previewKeys } from "../secrets/key-source.ts";
 import { parseEventHandler } from "../serf/event-handlers.ts";
 import { readCredentials } from "./credentials.ts";
 import { nodeOptions } from "./node-options.ts";
@@ -43,7 +43,7 @@ export async function checkAgent(flags: Flags, { env, stdout }: Terminal): Promi
   const sources = { flags, env, file };
   const settings = agentSettings(flags, env, file);
   for (const handler of settings.eventHandler) parseEventHandler(handler);
-  const credentials = readCredentials(settings, file, env, foreseeKeys);
+  const credentials = readCredentials(settings, file, env, previewKeys);
   const warnings = [...credentials.warnings, ...(file?.warnings ?? [])];
   const note = (_facts: object, message: string): void => void warnings.push(message);
   const { tags } = new Takeover(settings, { debug: note, info: note, warn: note, error: note });

@@ -29,7 +29,7 @@ export interface Credentials {
 }
 
 /** A port by which the cluster can be changed. */
-interface Entrance {
+interface GuardedPort {
   readonly name: string;
   readonly hasKey: boolean;
   readonly cure: string;
@@ -54,7 +54,7 @@ export function readCredentials(
   const hasKey = keys.length > 0 || typeof secret === "string";
   const warnings = [
     ...variableWarnings(env, settings),
-    ...openBesideLocked(entrancesOf(settings, hasKey, token !== undefined)),
+    ...unprotectedPortWarnings(portsOf(settings, hasKey, token !== undefined)),
     ...ofKeys,
     ...ofSecret,
     ...ofToken,
@@ -71,7 +71,7 @@ function encryptionOf(settings: AgentSettings, hasKey: boolean): string {
   return "encrypted, but also accepted without encryption (--verify-incoming false)";
 }
 
-function entrancesOf(settings: AgentSettings, hasKey: boolean, hasToken: boolean): Entrance[] {
+function portsOf(settings: AgentSettings, hasKey: boolean, hasToken: boolean): GuardedPort[] {
   const { rpcAddr, rpcAuth, verifyIncoming = true } = settings;
   const gossip = {
     name: "the gossip port",
@@ -94,11 +94,11 @@ function entrancesOf(settings: AgentSettings, hasKey: boolean, hasToken: boolean
 }
 
 /** One key shows that the operator wants to keep others out, and each port can send events and change the cluster. */
-function openBesideLocked(entrances: readonly Entrance[]): string[] {
-  const locked = entrances.filter(({ hasKey }) => hasKey).map(({ name }) => name);
+function unprotectedPortWarnings(ports: readonly GuardedPort[]): string[] {
+  const locked = ports.filter(({ hasKey }) => hasKey).map(({ name }) => name);
   if (locked.length === 0) return [];
   const others = `${locked.join(" and ")} ${locked.length === 1 ? "needs" : "need"} one`;
-  return entrances
+  return ports
     .filter(({ hasKey }) => !hasKey)
     .map(({ name, cure }) => {
       return `${name} needs no key, although ${others}: any process that reaches it can change the cluster; ${cure}`;

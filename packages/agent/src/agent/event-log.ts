@@ -37,11 +37,11 @@ export class EventLog {
   }
 
   #take(facts: object, message: string): void {
-    this.#timer ??= setTimeout(() => this.#sumUp(), PERIOD_MS).unref();
+    this.#timer ??= setTimeout(() => this.#summarize(), PERIOD_MS).unref();
     if (++this.#count <= MAX_LINES) this.#logger.info(facts, message);
   }
 
-  #sumUp(): void {
+  #summarize(): void {
     const further = this.#count - MAX_LINES;
     if (further > 0) {
       this.#logger.info({ further }, "received more events and queries in the last minute");

@@ -56,7 +56,7 @@ export class MemberLog {
     const recent = this.#recent.get(name);
     const step = `${recent?.last.type} ${change.type}`;
     if (recent === undefined) {
-      const timer = this.#sumUpLater(name);
+      const timer = this.#summarizeLater(name);
       this.#recent.set(name, { logged: new Set([step]), last: change, held: 0, timer });
       return this.#write(change);
     }
@@ -70,11 +70,11 @@ export class MemberLog {
     this.#write(change);
   }
 
-  #sumUpLater(name: string): NodeJS.Timeout {
-    return setTimeout(() => this.#sumUp(name), REPEAT_MS).unref();
+  #summarizeLater(name: string): NodeJS.Timeout {
+    return setTimeout(() => this.#summarize(name), REPEAT_MS).unref();
   }
 
-  #sumUp(name: string): void {
+  #summarize(name: string): void {
     const recent = this.#recent.get(name);
     if (recent === undefined) return;
     const { held, last } = recent;
@@ -84,7 +84,7 @@ export class MemberLog {
     }
     this.#write(last, `, after ${held} change${held === 1 ? "" : "s"} in the last minute`);
     recent.held = 0;
-    recent.timer = this.#sumUpLater(name);
+    recent.timer = this.#summarizeLater(name);
   }
 
   #write({ type, member, reason }: Change, more = ""): void {

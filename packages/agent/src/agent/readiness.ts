@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import type { Environment } from "@hearsay/terminal";
 
 /** Our choice: far below systemd's default start timeout of 90 s. */
-const BOUND_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
 export async function reportReady(
   env: Environment,
@@ -17,7 +17,7 @@ export async function reportReady(
   if (env["NOTIFY_SOCKET"] === undefined) return;
   const { execFile } = await import("node:child_process");
   try {
-    const options = { env, timeout: BOUND_MS };
+    const options = { env, timeout: TIMEOUT_MS };
     await promisify(execFile)("systemd-notify", ["--ready", `--status=${status}`], options);
   } catch (error) {
     logger.error(

@@ -32,7 +32,7 @@ const MODE = 0o600;
 
 export class RecordingFile implements RecordingSink {
   readonly #path: string;
-  readonly #onTrouble: (error: Error) => void;
+  readonly #onError: (error: Error) => void;
   #fd: number | undefined;
   /** The next `write` begins a recording. */
   #begins = false;
@@ -42,12 +42,12 @@ export class RecordingFile implements RecordingSink {
   #timer: NodeJS.Immediate | undefined;
 
   /**
-   * @param onTrouble called once, when the recording ends because it cannot be written
+   * @param onError called once, when the recording ends because it cannot be written
    * @throws the system's error when no file can be made there
    */
-  constructor(path: string, onTrouble: (error: Error) => void) {
+  constructor(path: string, onError: (error: Error) => void) {
     this.#path = path;
-    this.#onTrouble = onTrouble;
+    this.#onError = onError;
     const why = whyNoRecording(path);
     if (why !== undefined) throw new Error(why);
     // An agent was killed between two renames: FILE.new is its latest recording.
@@ -64,7 +64,7 @@ export class RecordingFile implements RecordingSink {
 
   write(text: string): void {
     if (this.#isOver) return;
-    if (this.#begins) return this.#attempt(() => this.#turn(text));
+    if (this.#begins) return this.#attempt(() => this.#rotate(text));
     this.#waiting.push(text);
     this.#waitingChars += text.length;
     if (this.#waitingChars > MAX_WAITING_CHARS) this.#flush();
@@ -82,7 +82,7 @@ export class RecordingFile implements RecordingSink {
   }
 
   /** Replaces the full file with a new one. `text` is the state from which a replay starts. */
-  #turn(text: string): void {
+  #rotate(text: string): void {
     const fd = openSync(this.#next, "w", MODE);
     const full = this.#fd;
     this.#fd = fd;
@@ -109,7 +109,7 @@ export class RecordingFile implements RecordingSink {
       act();
     } catch (error) {
       this.#end();
-      this.#onTrouble(error as Error);
+      this.#onError(error as Error);
     }
   }
 

@@ -8,7 +8,7 @@ import type {
   AggregateJson,
   aggregatesSchema,
 } from "../http/aggregate-routes.ts";
-import { instant, list, number, object, optional, tagged, text } from "./form.ts";
+import { instant, list, number, object, optional, tagged, text } from "./type-guards.ts";
 
 const estimate = optional(number);
 

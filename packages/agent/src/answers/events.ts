@@ -3,14 +3,14 @@
  * @module
  */
 import type { EventJson } from "../http/event-json.ts";
-import { instant, list, nullable, number, object, oneOf, tagged, text } from "./form.ts";
+import { instant, list, nullable, number, object, oneOf, tagged, text } from "./type-guards.ts";
 import { isMember, isReason } from "./members.ts";
 
 const at = instant;
 const change = object({ at, member: isMember, reason: isReason });
 const path = object({ at, member: isMember });
 const link = object({ at, overlay: text, name: text });
-const opinion = {
+const judgement = {
   at,
   detector: oneOf("heartbeat", "phi", "gems"),
   name: text,
@@ -40,10 +40,10 @@ export const isEvent = tagged<EventJson>({
   neighbourUp: link,
   neighbourDown: link,
   skipped: object({ at, origin: text, epoch: number, from: number, to: number }),
-  judgement: object({ ...opinion, state: oneOf("alive", "suspected", "failed") }),
-  suspected: object(opinion),
-  failed: object(opinion),
-  restored: object(opinion),
+  judgement: object({ ...judgement, state: oneOf("alive", "suspected", "failed") }),
+  suspected: object(judgement),
+  failed: object(judgement),
+  restored: object(judgement),
   mapReady: object({ at, map: text, from: nullable(text) }),
   ready: object({ at, by: oneOf("joined", "first", "alone") }),
   trouble: object({ at, message: text }),

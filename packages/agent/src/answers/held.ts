@@ -9,8 +9,8 @@ import type { RoomChangeJson, RoomJson } from "../http/presence-routes.ts";
 import type { ValueJson } from "../http/request-values.ts";
 import type { OwnersJson, RingJson } from "../http/ring-routes.ts";
 import type { SerfNoticeJson } from "../http/serf-notice-routes.ts";
-import { anything, boolean, instant, list, nullable, number, object } from "./form.ts";
-import { optional, tagged, text } from "./form.ts";
+import { anything, boolean, instant, list, nullable, number, object } from "./type-guards.ts";
+import { optional, tagged, text } from "./type-guards.ts";
 
 const halt = nullable(
   object<NonNullable<RingJson["halt"]>>({

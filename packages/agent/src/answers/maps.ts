@@ -23,7 +23,7 @@ import {
   optional,
   tagged,
   text,
-} from "./form.ts";
+} from "./type-guards.ts";
 
 const values = optional(list(anything));
 const entries = list(object({ key: text, value: anything, values }));

@@ -19,7 +19,7 @@ import {
   optional,
   record,
   text,
-} from "./form.ts";
+} from "./type-guards.ts";
 
 export const isReason = object<MemberJson["reason"]>({ type: text, text });
 

@@ -4,7 +4,7 @@
  */
 import type { NodeReport } from "hearsay";
 import type { ReportJson } from "../http/examination-routes.ts";
-import { boolean, list, number, object, oneOf, optional, record, text } from "./form.ts";
+import { boolean, list, number, object, oneOf, optional, record, text } from "./type-guards.ts";
 
 const state = oneOf("alive", "suspect", "dead", "left");
 const pings = object({ sent: number, answered: number });

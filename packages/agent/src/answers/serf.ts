@@ -4,7 +4,7 @@
  */
 import type * as z from "zod";
 import type { DistancesJson, SerfAnswersJson, serfEventSchema } from "../http/serf-routes.ts";
-import { list, number, object, text } from "./form.ts";
+import { list, number, object, text } from "./type-guards.ts";
 
 export const isSerfEvent = object<z.output<typeof serfEventSchema>>({ name: text, bytes: number });
 

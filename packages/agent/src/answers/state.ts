@@ -10,7 +10,7 @@ import type {
   stateSchema,
   stateWrittenSchema,
 } from "../http/state-routes.ts";
-import { anything, instant, list, number, object, oneOf, tagged, text } from "./form.ts";
+import { anything, instant, list, number, object, oneOf, tagged, text } from "./type-guards.ts";
 
 const member = object({
   member: text,

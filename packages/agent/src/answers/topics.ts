@@ -9,7 +9,7 @@ import type {
   TopicMessageJson,
   topicsSchema,
 } from "../http/topic-routes.ts";
-import { boolean, instant, list, number, object, oneOf, tagged, text } from "./form.ts";
+import { boolean, instant, list, number, object, oneOf, tagged, text } from "./type-guards.ts";
 
 const topic = object({
   name: text,

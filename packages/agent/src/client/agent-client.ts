@@ -5,8 +5,8 @@
 import type { NodeReport } from "hearsay";
 import { CommandError, UsageError } from "@hearsay/terminal";
 import { isAggregate, isAggregates } from "../answers/aggregates.ts";
-import type { Form } from "../answers/form.ts";
-import { anything } from "../answers/form.ts";
+import type { TypeGuard } from "../answers/type-guards.ts";
+import { anything } from "../answers/type-guards.ts";
 import { isKeys } from "../answers/keys.ts";
 import {
   isAdded,
@@ -173,7 +173,7 @@ export class AgentClient extends AgentConnection {
     key: string,
     how: MapQuery & { readonly latest: true | undefined },
   ): Promise<[Of<typeof isValue>, etag: string | undefined]> {
-    if (how.latest) await this.#needUpdates();
+    if (how.latest) await this.#requireUpdates();
     const answer = await this.request("GET", `${keyPath(map, key)}${queryText(how)}`);
     return [await this.read(answer, isValue), answer.etag];
   }
@@ -187,7 +187,7 @@ export class AgentClient extends AgentConnection {
     conditions: Readonly<Record<string, string>> = {},
   ): Promise<Of<typeof isWritten>> {
     const path = `${keyPath(map, key)}${queryText(how)}`;
-    if (Object.keys(conditions).length > 0) await this.#needUpdates();
+    if (Object.keys(conditions).length > 0) await this.#requireUpdates();
     const body = value === undefined ? undefined : Buffer.from(JSON.stringify(value));
     const method = body === undefined ? "DELETE" : "PUT";
     return this.read(await this.request(method, path, body, undefined, conditions), isWritten);
@@ -304,7 +304,7 @@ export class AgentClient extends AgentConnection {
   }
 
   /** @throws CommandError if the agent would ignore a condition */
-  async #needUpdates(): Promise<void> {
+  async #requireUpdates(): Promise<void> {
     const get = (path: string, headers: Readonly<Record<string, string>>): Promise<AgentAnswer> => {
       return this.request("GET", path, undefined, undefined, headers);
     };
@@ -315,7 +315,7 @@ export class AgentClient extends AgentConnection {
 }
 
 /** The type that a guard checks. */
-type Of<F> = F extends Form<infer T> ? T : never;
+type Of<F> = F extends TypeGuard<infer T> ? T : never;
 
 /** The options of a map. */
 export interface MapQuery {

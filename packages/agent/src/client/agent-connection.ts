@@ -4,14 +4,14 @@
  */
 import { CommandError } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
-import type { Form } from "../answers/form.ts";
+import type { TypeGuard } from "../answers/type-guards.ts";
 import { isError } from "../answers/members.ts";
 import { UnreadableAnswer } from "./key-pages.ts";
 import { jsonOf, request } from "./request.ts";
 import type { AgentAnswer } from "./request.ts";
 
 /** Timeout of the health check before an examination. Our choice: ten times the probe timeout of `lan`. */
-const AWAKE_MS = 5000;
+const HEALTH_TIMEOUT_MS = 5000;
 /** Timeout of a request. Above the 10 s of a join and the 13 s of an aggregate. */
 export const ANSWER_MS = 15_000;
 
@@ -28,7 +28,7 @@ export class AgentConnection {
   /** Whether the process answers at all. @throws CommandError if there is none */
   async isAwake(): Promise<boolean> {
     try {
-      const signal = AbortSignal.timeout(AWAKE_MS);
+      const signal = AbortSignal.timeout(HEALTH_TIMEOUT_MS);
       await jsonOf(await request(this.at, { method: "GET", path: "/health", signal }));
       return true;
     } catch (error) {
@@ -59,17 +59,17 @@ export class AgentConnection {
   async call<T>(
     method: string,
     path: string,
-    form: Form<T>,
+    guard: TypeGuard<T>,
     body?: object | Uint8Array,
     signal: AbortSignal = AbortSignal.timeout(ANSWER_MS),
   ): Promise<T> {
-    return this.read(await this.request(method, path, body, signal), form);
+    return this.read(await this.request(method, path, body, signal), guard);
   }
 
-  protected async read<T>(answer: AgentAnswer, form: Form<T>): Promise<T> {
+  protected async read<T>(answer: AgentAnswer, guard: TypeGuard<T>): Promise<T> {
     const json = await jsonOf(answer);
     if (answer.status < 200 || answer.status >= 300) return this.#refused(json);
-    if (form(json)) return json;
+    if (guard(json)) return json;
     throw new UnreadableAnswer(`what answers at ${this.at} is not a hearsay agent of this version`);
   }
 

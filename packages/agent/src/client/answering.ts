@@ -11,7 +11,7 @@ import type { Socket } from "node:net";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type { Terminal } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
-import { anything } from "../answers/form.ts";
+import { anything } from "../answers/type-guards.ts";
 import { isHandlerEvent } from "../answers/held.ts";
 import type { HandlerEventJson } from "../http/client-handlers.ts";
 import { segment } from "./agent-client.ts";

@@ -17,11 +17,11 @@ import type { GuardOrder, GuardReport } from "./guard-messages.ts";
  * Interval of polling for the end of the process group, for which there is no event.
  * Our choice: it delays the next holder by this at most.
  */
-const LOOK_MS = 20;
-const FUSE = 'read -r group && { read -r _ || kill -s KILL -- "-$group"; }';
+const POLL_MS = 20;
+const WATCHDOG_SCRIPT = 'read -r group && { read -r _ || kill -s KILL -- "-$group"; }';
 
 const [grace = "", file = "", ...args] = process.argv.slice(2);
-const fuse = spawn("/bin/sh", ["-c", FUSE], {
+const watchdog = spawn("/bin/sh", ["-c", WATCHDOG_SCRIPT], {
   detached: true,
   stdio: ["pipe", "ignore", "ignore"],
 });
@@ -37,7 +37,7 @@ let termTimer: NodeJS.Timeout | undefined;
 let killTimer: NodeJS.Timeout | undefined;
 
 // Without a shell, the other two still end the program.
-for (const part of [fuse, fuse.stdin]) part.on("error", () => {});
+for (const part of [watchdog, watchdog.stdin]) part.on("error", () => {});
 process.on("SIGUSR1", () => {});
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
   process.on(signal, () => stop(signal));
@@ -69,7 +69,7 @@ function start(): void {
   hasStarted = true;
   const child = spawn(file, args, { detached: true, stdio: "inherit" });
   group = child.pid;
-  if (group !== undefined) fuse.stdin.write(`${group}\n`);
+  if (group !== undefined) watchdog.stdin.write(`${group}\n`);
   child.on("error", ({ code, message }: NodeJS.ErrnoException) => {
     report = { ...report, failure: code ?? message };
     finish();
@@ -105,7 +105,7 @@ function awaitKill(): void {
 /** After SIGKILL, only processes that wait to be collected can be left. */
 function awaitEmpty(): void {
   if (isKilled || !signalGroup(0)) finish();
-  else setTimeout(awaitEmpty, LOOK_MS);
+  else setTimeout(awaitEmpty, POLL_MS);
 }
 
 /** Whether the group still exists. */
@@ -121,7 +121,7 @@ function finish(): void {
   if (isOver) return;
   isOver = true;
   group = undefined;
-  fuse.stdin.end(hasStarted && report.failure === undefined ? "\n" : "", () => {
+  watchdog.stdin.end(hasStarted && report.failure === undefined ? "\n" : "", () => {
     if (process.connected) process.send?.(report, () => process.exit());
     else process.exit();
   });

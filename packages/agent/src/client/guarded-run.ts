@@ -7,7 +7,7 @@ import type { ChildProcess } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import type { Environment } from "@hearsay/terminal";
-import { anything } from "../answers/form.ts";
+import { anything } from "../answers/type-guards.ts";
 import { isRenewal } from "../answers/held.ts";
 import { segment } from "./agent-client.ts";
 import type { AgentClient } from "./agent-client.ts";
@@ -18,7 +18,7 @@ const GUARD = fileURLToPath(new URL("./guard.js", import.meta.url));
 /** A renewal that takes longer is repeated: its connection may be the only one that hangs. Half of the longest promise. */
 const ANSWER_MS = 2000;
 /** Our choice: at most 50 renewals a second while they fail. */
-const LEAST_PAUSE_MS = 20;
+const MIN_PAUSE_MS = 20;
 
 export interface GuardedProgram {
   /** The file and its arguments. */
@@ -82,7 +82,7 @@ export class GuardedRun {
       if (validMs > 0) {
         this.#order({ termAt: endsAt - longestMs / 4, killAt: endsAt - longestMs / 20 });
       }
-      const pauseMs = Math.max(LEAST_PAUSE_MS, validMs / 10, longestMs / 40);
+      const pauseMs = Math.max(MIN_PAUSE_MS, validMs / 10, longestMs / 40);
       await sleep(pauseMs, undefined, { signal: over }).catch(() => {});
     }
   }

@@ -2,7 +2,7 @@
  * The calls of the commands for rings, jobs, requests, presence and Serf's queries.
  * @module
  */
-import { anything } from "../answers/form.ts";
+import { anything } from "../answers/type-guards.ts";
 import { isAnswerValue, isJobs, isOnce, isOwners, isRings, isRoom } from "../answers/held.ts";
 import { isSerfEvent } from "../answers/serf.ts";
 import type { JobJson } from "../http/job-routes.ts";
@@ -14,7 +14,7 @@ import type { AgentClient } from "./agent-client.ts";
 import type { AgentAnswer } from "./request.ts";
 
 /** The agent reports a timeout by itself, well before this further time is over. As `ANSWER_MS`. */
-const SPARE_MS = 15_000;
+const MARGIN_MS = 15_000;
 
 export class HeldCalls {
   readonly #agent: AgentClient;
@@ -46,7 +46,7 @@ export class HeldCalls {
     query: { readonly timeoutMs: number },
   ): Promise<{ isFirst: boolean }> {
     const path = `/v1/rings/${segment(ring)}/once/${segment(key)}${queryText(query)}`;
-    const signal = AbortSignal.timeout(query.timeoutMs + SPARE_MS);
+    const signal = AbortSignal.timeout(query.timeoutMs + MARGIN_MS);
     return this.#agent.call("POST", path, isOnce, undefined, signal);
   }
 
@@ -56,7 +56,7 @@ export class HeldCalls {
     body: object | undefined,
   ): Promise<ValueJson> {
     const path = `/v1/requests/${segment(name)}${queryText(query)}`;
-    const signal = AbortSignal.timeout(query.timeoutMs + SPARE_MS);
+    const signal = AbortSignal.timeout(query.timeoutMs + MARGIN_MS);
     return this.#agent.call("POST", path, isAnswerValue, body, signal);
   }
 

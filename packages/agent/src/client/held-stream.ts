@@ -2,8 +2,8 @@
  * The events of a stream by which a command holds something.
  * @module
  */
-import { parsed } from "../answers/form.ts";
-import type { Form } from "../answers/form.ts";
+import { parsed } from "../answers/type-guards.ts";
+import type { TypeGuard } from "../answers/type-guards.ts";
 import type { AgentClient } from "./agent-client.ts";
 import { readEvents } from "./event-source.ts";
 
@@ -17,7 +17,7 @@ const SILENCE_MS = 45_000;
 export async function* heldEvents<Event>(
   agent: AgentClient,
   path: string,
-  form: Form<Event>,
+  guard: TypeGuard<Event>,
   stop: AbortSignal,
 ): AsyncGenerator<Event, void> {
   const over = new AbortController();
@@ -26,7 +26,7 @@ export async function* heldEvents<Event>(
   stop.addEventListener("abort", end);
   try {
     const answer = await agent.stream("POST", path, over.signal);
-    async function* heard(): AsyncGenerator<Uint8Array> {
+    async function* received(): AsyncGenerator<Uint8Array> {
       try {
         for await (const piece of answer.body) {
           silence.refresh();
@@ -36,8 +36,8 @@ export async function* heldEvents<Event>(
         // A connection that breaks is a stream that ends.
       }
     }
-    for await (const { data } of readEvents({ ...answer, body: heard() })) {
-      const event = parsed(data, form);
+    for await (const { data } of readEvents({ ...answer, body: received() })) {
+      const event = parsed(data, guard);
       if (event !== undefined) yield event;
     }
   } catch (error) {

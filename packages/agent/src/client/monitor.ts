@@ -10,7 +10,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { written } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { isEvent } from "../answers/events.ts";
-import { parsed } from "../answers/form.ts";
+import { parsed } from "../answers/type-guards.ts";
 import { eventLine, hasLine } from "../output/event-line.ts";
 import { serfNoticeLine } from "../output/held-lines.ts";
 import type { AgentClient } from "./agent-client.ts";

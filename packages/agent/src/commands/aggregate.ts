@@ -4,17 +4,17 @@
  */
 import { UsageError } from "@hearsay/terminal";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addAggregate: AddCommand = (program, context) => {
-  askingCommand(program, "aggregate", "show a figure over all nodes, such as their mean load")
+  clientCommand(program, "aggregate", "show a figure over all nodes, such as their mean load")
     .argument("[name]", "load, rss, or what programs have defined; without it, what there is")
     .option("--watch", "print new results, one per line, until Ctrl-C")
     .option("--count <results>", "with --watch, end after this many")
     .option("--json", "print JSON; with --watch an object a line, as the API sends it")
     .action(async (name: string | undefined, flags: Flags) => {
-      const words = await import("../output/aggregate-words.ts");
+      const words = await import("../output/aggregate-text.ts");
       if (flags["watch"] === true) {
         if (name === undefined) throw new UsageError("--watch: expected the name of an aggregate");
         return context.follow(

@@ -16,7 +16,7 @@ import type { Readable } from "../client/follow.ts";
 import type { AgentAnswer } from "../client/request.ts";
 import type { Flags } from "../configuration/option-sources.ts";
 import { CLIENT_OPTIONS } from "../configuration/options.ts";
-import type { OptionSpelling } from "../configuration/options.ts";
+import type { OptionSpec } from "../configuration/options.ts";
 
 /** Declares one command. */
 export type AddCommand = (program: Command, context: CommandContext) => void;
@@ -115,7 +115,7 @@ export class CommandContext {
 }
 
 /** Adds a command that asks a running agent, with the options that say which one. */
-export function askingCommand(
+export function clientCommand(
   parent: Command,
   usage: string,
   description: string,
@@ -124,7 +124,7 @@ export function askingCommand(
   return addOptions(parent.command(usage, { isDefault }).description(description), CLIENT_OPTIONS);
 }
 
-export function addOptions(command: Command, options: readonly OptionSpelling[]): Command {
+export function addOptions(command: Command, options: readonly OptionSpec[]): Command {
   for (const { flags, description, variable, list, values } of options) {
     const hint = variable === undefined ? "" : ` [${variable}]`;
     const words = `${description}${hint}`;

@@ -27,7 +27,7 @@ export function ttlOf(flags: Flags): number | undefined {
 }
 
 /** The end of the sentence that confirms a write. */
-export function copiesWords(copies: number | "all"): string {
+export function copiesText(copies: number | "all"): string {
   if (copies === "all") return ", and all holders that answer have it";
   if (copies === 0) return "";
   return copies === 1 ? ", and another node has it" : `, and ${copies} other nodes have it`;

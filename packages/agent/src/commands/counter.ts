@@ -4,7 +4,7 @@
  */
 import { expected } from "@hearsay/terminal";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 import { COPIES, copiesOf } from "./copies.ts";
 
@@ -13,7 +13,7 @@ export const addCounter: AddCommand = (program, context) => {
     .command("counter")
     .description("read and count with the counters that the cluster shares");
 
-  askingCommand(counter, "get", "print the value of a counter")
+  clientCommand(counter, "get", "print the value of a counter")
     .argument("<counter>", "name of the counter")
     .option("--json", "print JSON")
     .action(async (name: string, flags: Flags) => {
@@ -22,7 +22,7 @@ export const addCounter: AddCommand = (program, context) => {
       context.show(flags, result, String(result.value));
     });
 
-  askingCommand(
+  clientCommand(
     counter,
     "add",
     "add to a counter, or subtract with a negative amount, and print its value",

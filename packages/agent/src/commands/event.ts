@@ -4,11 +4,11 @@
  */
 import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addEvent: AddCommand = (program, context) => {
-  askingCommand(program, "event", "send an event to all members, Serf agents too")
+  clientCommand(program, "event", "send an event to all members, Serf agents too")
     .argument("<name>", "name of the event")
     .argument("[payload...]", "what to send with it, words with a space between them")
     .option("--coalesce", "members may keep only the latest event of this name")

@@ -4,11 +4,11 @@
  */
 import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addExplain: AddCommand = (program, context) => {
-  askingCommand(program, "explain", "show why a member has its state")
+  clientCommand(program, "explain", "show why a member has its state")
     .argument("<name...>", "names of members, also of forgotten ones")
     .option("--json", "print JSON")
     .action(async (names: string[], flags: Flags) => {

@@ -4,11 +4,11 @@
  */
 import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addForceLeave: AddCommand = (program, context) => {
-  askingCommand(program, "force-leave", "remove failed members that will not come back")
+  clientCommand(program, "force-leave", "remove failed members that will not come back")
     .argument("<name...>", "names of suspect or dead members")
     .option("--json", "print JSON")
     .action(async (names: string[], flags: Flags) => {

@@ -6,14 +6,14 @@ import { UsageError } from "@hearsay/terminal";
 import type { AgentClient } from "../client/agent-client.ts";
 import type { HeldCalls } from "../client/held-calls.ts";
 import type { Flags } from "../configuration/option-sources.ts";
-import type { OptionSpelling } from "../configuration/options.ts";
+import type { OptionSpec } from "../configuration/options.ts";
 
-export function ringOptions(usualPolicy: string): readonly OptionSpelling[] {
+export function ringOptions(defaultPolicy: string): readonly OptionSpec[] {
   return [
     {
       key: "policy",
       flags: "--policy <policy>",
-      description: `which side of a cut network acts: majority, oldest, none, all or quorum:3 (default: ${usualPolicy})`,
+      description: `which side of a cut network acts: majority, oldest, none, all or quorum:3 (default: ${defaultPolicy})`,
     },
     {
       key: "tag",

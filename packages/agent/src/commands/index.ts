@@ -58,12 +58,12 @@ export function withoutHelp(args: readonly string[]): readonly string[] {
 }
 
 /** Commands that need to know all others. */
-const ALL_KNOWING = new Set(["completion"]);
+const NEED_ALL_COMMANDS = new Set(["completion"]);
 
 /** Loads the named command, or all commands for the help and for an unknown name. */
 export function loadCommands([name = ""]: readonly string[]): Promise<AddCommand[]> {
   if (name === "-V" || name === "--version") return Promise.resolve([]);
-  const isAlone = Object.hasOwn(COMMANDS, name) && !ALL_KNOWING.has(name);
+  const isAlone = Object.hasOwn(COMMANDS, name) && !NEED_ALL_COMMANDS.has(name);
   const named = isAlone ? COMMANDS[name] : undefined;
   const loads = named === undefined ? Object.values(COMMANDS) : [named];
   return Promise.all([...new Set(loads)].map((load) => load()));

@@ -4,12 +4,12 @@
  */
 import { hasColour } from "@hearsay/terminal";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addInfo: AddCommand = (program, context) => {
   const { env, stdout } = context.terminal;
-  askingCommand(program, "info", "show the agent and its counters")
+  clientCommand(program, "info", "show the agent and its counters")
     .option("--json", "print JSON")
     .action(async (flags: Flags) => {
       const agent = await context.client(flags);

@@ -3,11 +3,11 @@
  * @module
  */
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addJoin: AddCommand = (program, context) => {
-  askingCommand(program, "join", "make the agent join the cluster of a running member")
+  clientCommand(program, "join", "make the agent join the cluster of a running member")
     .argument("<address...>", "host[:port] of a member")
     .option("--json", "print JSON")
     .action(async (addresses: string[], flags: Flags) => {

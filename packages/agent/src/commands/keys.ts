@@ -8,7 +8,7 @@ import { readLines } from "@hearsay/terminal/lines";
 import type { AgentClient } from "../client/agent-client.ts";
 import type { Flags } from "../configuration/option-sources.ts";
 import type { KeysJson } from "../http/key-routes.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 const HELP = `
@@ -41,7 +41,7 @@ export const addKeys: AddCommand = (program, context) => {
   };
 
   const list = "list the fingerprints of the keys; the primary one encrypts";
-  askingCommand(keys, "list", list, { isDefault: true })
+  clientCommand(keys, "list", list, { isDefault: true })
     .option("--json", "print JSON")
     .action(async (flags: Flags) => {
       const agent = await context.client(flags);
@@ -54,7 +54,7 @@ export const addKeys: AddCommand = (program, context) => {
     ["remove [key]", "remove a key, by itself or by its fingerprint", remove],
   ];
   for (const [usage, description, change] of changes) {
-    askingCommand(keys, usage, description)
+    clientCommand(keys, usage, description)
       .option("--json", "print JSON")
       .action(async (given: string | undefined, flags: Flags) => {
         const key = given ?? (await firstLine(context.terminal));

@@ -7,9 +7,9 @@ import { ValuedOption } from "@hearsay/terminal/program";
 import { printable, printableValue } from "@hearsay/terminal/printable";
 import type { MapQuery, WriteQuery } from "../client/agent-client.ts";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
-import { COPIES, copiesOf, copiesWords, TTL, ttlOf } from "./copies.ts";
+import { COPIES, copiesOf, copiesText, TTL, ttlOf } from "./copies.ts";
 import { keyChoiceOf, reportRest, withKeyChoice } from "./key-choice.ts";
 import { valueOf } from "./value.ts";
 
@@ -35,7 +35,7 @@ export const addKv: AddCommand = (program, context) => {
 };
 
 const addGet: AddCommand = (kv, context) => {
-  askingCommand(kv, "get", "print the value of a key")
+  clientCommand(kv, "get", "print the value of a key")
     .argument("<map>", "name of the map")
     .argument("<key>")
     .option("--all", "print all concurrent values, one per line, the latest first")
@@ -60,7 +60,7 @@ const addGet: AddCommand = (kv, context) => {
 };
 
 const addWrites: AddCommand = (kv, context) => {
-  askingCommand(kv, "set", "set a key of a map, on all nodes")
+  clientCommand(kv, "set", "set a key of a map, on all nodes")
     .argument("<map>", "name of the map")
     .argument("<key>")
     .argument("<value>", "JSON, or a text that is none")
@@ -81,10 +81,10 @@ const addWrites: AddCommand = (kv, context) => {
         conditionsOf(flags),
       );
       const done = `${printable(map)} ${printable(key)} is set`;
-      context.show(flags, result, `${done}${copiesWords(result.copies)}`);
+      context.show(flags, result, `${done}${copiesText(result.copies)}`);
     });
 
-  askingCommand(kv, "add", "add a whole number to that of a key, and print the result")
+  clientCommand(kv, "add", "add a whole number to that of a key, and print the result")
     .argument("<map>", "name of the map")
     .argument("<key>")
     .argument("[amount]", "1 by default; write -- before a negative one")
@@ -103,7 +103,7 @@ const addWrites: AddCommand = (kv, context) => {
       context.show(flags, result, String(result.value));
     });
 
-  askingCommand(kv, "delete", "delete keys")
+  clientCommand(kv, "delete", "delete keys")
     .argument("<map>", "name of the map")
     .argument("<key...>")
     .option(...COPIES)
@@ -117,13 +117,13 @@ const addWrites: AddCommand = (kv, context) => {
       await context.showEach(flags, keys, async (key) => {
         const result = await agent.writeKey(map, key, undefined, how, conditions);
         const done = `${printable(map)} ${printable(key)} is deleted`;
-        return [result, `${done}${copiesWords(result.copies)}`];
+        return [result, `${done}${copiesText(result.copies)}`];
       });
     });
 };
 
 const addLists: AddCommand = (kv, context) => {
-  withKeyChoice(askingCommand(kv, "list", "list the keys and values of a map, or all maps"), "keys")
+  withKeyChoice(clientCommand(kv, "list", "list the keys and values of a map, or all maps"), "keys")
     .argument("[map]", "name of the map")
     .addOption(CONFLICT)
     .option("--json", "print JSON")
@@ -149,7 +149,7 @@ const addLists: AddCommand = (kv, context) => {
       reportRest(context, flags, result.next);
     });
 
-  askingCommand(kv, "watch", "print changes of a map, one per line, until Ctrl-C")
+  clientCommand(kv, "watch", "print changes of a map, one per line, until Ctrl-C")
     .argument("<map>", "name of the map")
     .addOption(CONFLICT)
     .option("--count <changes>", "end after this many")
@@ -166,7 +166,7 @@ const addLists: AddCommand = (kv, context) => {
 };
 
 const addOpen: AddCommand = (kv, context) => {
-  askingCommand(kv, "open", "open a map; with --policy, the agent votes on its updates")
+  clientCommand(kv, "open", "open a map; with --policy, the agent votes on its updates")
     .argument("<map>", "name of the map")
     .option(...POLICY)
     .addOption(CONFLICT)

@@ -4,11 +4,11 @@
  */
 import { CommandError } from "@hearsay/terminal";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addLeave: AddCommand = (program, context) => {
-  askingCommand(program, "leave", "make the agent leave the cluster and end")
+  clientCommand(program, "leave", "make the agent leave the cluster and end")
     .option("--json", "print JSON")
     .action(async (flags: Flags) => {
       const agent = await context.client(flags);

@@ -5,14 +5,14 @@
 import { hasColour } from "@hearsay/terminal";
 import { ValuedOption } from "@hearsay/terminal/program";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 const STATES = ["alive", "suspect", "dead", "left"];
 
 export const addMembers: AddCommand = (program, context) => {
   const { env, stdout } = context.terminal;
-  askingCommand(program, "members", "list the members, with the reason for each state")
+  clientCommand(program, "members", "list the members, with the reason for each state")
     .addOption(
       new ValuedOption("--state <state...>", "only alive, suspect, dead or left ones", STATES),
     )

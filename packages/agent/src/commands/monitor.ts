@@ -3,11 +3,11 @@
  * @module
  */
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand, untilSignal } from "./command.ts";
+import { clientCommand, untilSignal } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addMonitor: AddCommand = (program, context) => {
-  askingCommand(program, "monitor", "print events, also Serf's events and queries, until Ctrl-C")
+  clientCommand(program, "monitor", "print events, also Serf's events and queries, until Ctrl-C")
     .option("--json", "print JSON, an object a line, as the API sends it")
     .action(async (flags: Flags) => {
       const agent = await context.client(flags);

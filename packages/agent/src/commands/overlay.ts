@@ -4,11 +4,11 @@
  */
 import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addOverlay: AddCommand = (program, context) => {
-  askingCommand(program, "overlay", "show the links that carry topics")
+  clientCommand(program, "overlay", "show the links that carry topics")
     .option("--json", "print JSON")
     .option("--dot", "print a graph for Graphviz")
     .action(async (flags: Flags) => {

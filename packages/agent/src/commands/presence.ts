@@ -4,14 +4,14 @@
  */
 import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 import { callsOf, jsonBody } from "./held-options.ts";
 import { valueOf } from "./value.ts";
 
 export const addPresence: AddCommand = (program, context) => {
   const parent = program.command("presence").description("see who is in a room, or be in it");
-  askingCommand(parent, "list <room>", "print the keys that are present")
+  clientCommand(parent, "list <room>", "print the keys that are present")
     .option("--json", "print JSON")
     .action(async (room: string, flags: Flags) => {
       const present = await (await callsOf(context.client(flags))).present(room);
@@ -19,7 +19,7 @@ export const addPresence: AddCommand = (program, context) => {
       if (present.length === 0 && flags["json"] !== true) return;
       context.show(flags, { present }, present.map(presentLine).join("\n"));
     });
-  askingCommand(parent, "watch <room>", "print them, and then the differences, until Ctrl-C")
+  clientCommand(parent, "watch <room>", "print them, and then the differences, until Ctrl-C")
     .option("--count <differences>", "end after this many")
     .option("--json", "print JSON, an object a line")
     .action(async (room: string, flags: Flags) => {
@@ -30,7 +30,7 @@ export const addPresence: AddCommand = (program, context) => {
         roomChangeLines,
       );
     });
-  askingCommand(parent, "track <room> <key> [meta]", "make a key present, until Ctrl-C").action(
+  clientCommand(parent, "track <room> <key> [meta]", "make a key present, until Ctrl-C").action(
     async (room: string, key: string, text: string | undefined, flags: Flags) => {
       const meta = text === undefined ? undefined : jsonBody(valueOf(text));
       await context.follow(

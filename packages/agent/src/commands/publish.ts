@@ -7,11 +7,11 @@ import { UsageError } from "@hearsay/terminal";
 import type { Input } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addPublish: AddCommand = (program, context) => {
-  askingCommand(program, "publish", "publish a message to all subscribers of a topic")
+  clientCommand(program, "publish", "publish a message to all subscribers of a topic")
     .argument("<topic>", "name of the topic")
     .argument(
       "[text...]",

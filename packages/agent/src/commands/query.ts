@@ -6,15 +6,15 @@ import { UsageError } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
 import type { SerfAnswersJson } from "../http/serf-routes.ts";
 import type { Flags } from "../configuration/option-sources.ts";
-import type { OptionSpelling } from "../configuration/options.ts";
-import { addOptions, askingCommand } from "./command.ts";
+import type { OptionSpec } from "../configuration/options.ts";
+import { addOptions, clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 /** Longest timeout of a query in seconds. The API does not wait longer. */
 const MAX_SECONDS = 60;
 
 /** Each takes one value, as with `serf query`: the name of the query may follow. */
-const FILTERS: readonly OptionSpelling[] = [
+const FILTERS: readonly OptionSpec[] = [
   {
     key: "node",
     flags: "--node <name>",
@@ -30,7 +30,7 @@ const FILTERS: readonly OptionSpelling[] = [
 ];
 
 export const addQuery: AddCommand = (program, context) => {
-  const command = askingCommand(
+  const command = clientCommand(
     program,
     "query",
     "ask all members, Serf agents too, and print their answers",

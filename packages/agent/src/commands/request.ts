@@ -5,13 +5,13 @@
 import { UsageError } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand, untilSignal } from "./command.ts";
+import { clientCommand, untilSignal } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 import { callsOf, jsonBody, msFlag } from "./held-options.ts";
 import { valueOf } from "./value.ts";
 
 export const addRequests: AddCommand = (program, context) => {
-  askingCommand(program, "request", "ask the owner of a key, or a member, and print its answer")
+  clientCommand(program, "request", "ask the owner of a key, or a member, and print its answer")
     .argument("<name>", "name of the request")
     .argument("[value]", "JSON, or else text")
     .option("--key <key>", "ask the member that owns this key")
@@ -32,7 +32,7 @@ export const addRequests: AddCommand = (program, context) => {
       const shown = typeof answer === "string" ? answer : JSON.stringify(answer);
       context.show(flags, result, shown.split("\n").map(printable).join("\n"));
     });
-  askingCommand(program, "handle", "answer requests with the output of a program, until Ctrl-C")
+  clientCommand(program, "handle", "answer requests with the output of a program, until Ctrl-C")
     .argument("<name>", "name of the requests")
     .argument("<program...>", "after --, a program that reads the value from its input")
     .action(async (name: string, command: string[], flags: Flags) => {

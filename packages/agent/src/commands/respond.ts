@@ -4,12 +4,12 @@
  */
 import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 import { callsOf } from "./held-options.ts";
 
 export const addRespond: AddCommand = (program, context) => {
-  askingCommand(program, "respond", "answer a query that hearsay monitor has shown")
+  clientCommand(program, "respond", "answer a query that hearsay monitor has shown")
     .argument("<id>", "id of the query")
     .argument("[payload...]", "the answer, words with a space between them")
     .action(async (id: string, words: string[], flags: Flags) => {

@@ -5,7 +5,7 @@
 import { EXIT } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
-import { addOptions, askingCommand, wholeNumberFlag } from "./command.ts";
+import { addOptions, clientCommand, wholeNumberFlag } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 import { callsOf, msFlag, ringOptions, ringQuery } from "./held-options.ts";
 
@@ -19,19 +19,19 @@ export const addRing: AddCommand = (program, context) => {
   const parent = program
     .command("ring")
     .description("find the member that owns a key, or claim a key once");
-  askingCommand(parent, "list", "list the open rings", { isDefault: true })
+  clientCommand(parent, "list", "list the open rings", { isDefault: true })
     .option("--json", "print JSON")
     .action(async (flags: Flags) => {
       const result = await (await callsOf(context.client(flags))).rings();
-      const { haltWords } = await import("../output/held-lines.ts");
+      const { haltText } = await import("../output/held-lines.ts");
       const rows = result.rings.map(({ name, policy, coordinator, voters, halt }) => [
         ...[name, policy, coordinator ?? "-", String(voters.length)].map(printable),
-        haltWords(halt),
+        haltText(halt),
       ]);
       const head = ["RING", "POLICY", "COORDINATOR", "VOTERS", "HALTED"];
       await context.showTable(flags, result, head, rows);
     });
-  askingCommand(parent, "owner <ring> <key>", "print the owner of a key")
+  clientCommand(parent, "owner <ring> <key>", "print the owner of a key")
     .option("--count <owners>", "print those next in line too")
     .option("--json", "print JSON")
     .action(async (ring: string, key: string, flags: Flags) => {
@@ -39,7 +39,7 @@ export const addRing: AddCommand = (program, context) => {
       const result = await (await callsOf(context.client(flags))).owners(ring, key, count);
       context.show(flags, result, result.owners.map(printable).join("\n"));
     });
-  const once = askingCommand(
+  const once = clientCommand(
     parent,
     "once <ring> <key>",
     "succeed for one of all calls with this key",
@@ -58,14 +58,14 @@ export const addRing: AddCommand = (program, context) => {
       if (!result.isFirst) context.end(EXIT.found);
     });
 
-  addOptions(askingCommand(parent, "open <ring>", "let the agent take part"), ringOptions("all"))
+  addOptions(clientCommand(parent, "open <ring>", "let the agent take part"), ringOptions("all"))
     .option("--weight-tag <key>", "the tag with the weight of a member")
     .action(async (ring: string, flags: Flags) => {
       const options = { ...ringQuery(flags), weightTag: flags["weightTag"] };
       await (await callsOf(context.client(flags))).changeRing("PUT", ring, options);
       context.print(`ring ${printable(ring)} is open`);
     });
-  askingCommand(parent, "close <ring>", "end the agent's part").action(
+  clientCommand(parent, "close <ring>", "end the agent's part").action(
     async (ring: string, flags: Flags) => {
       await (await callsOf(context.client(flags))).changeRing("DELETE", ring);
       context.print(`ring ${printable(ring)} is closed`);

@@ -4,11 +4,11 @@
  */
 import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addRtt: AddCommand = (program, context) => {
-  askingCommand(program, "rtt", "estimate round-trip times without sending a packet")
+  clientCommand(program, "rtt", "estimate round-trip times without sending a packet")
     .argument("[from]", "a member, or the only one if the other end is this agent")
     .argument("[to]", "another member; with neither, all members are listed, the nearest first")
     .option("--json", "print JSON")

@@ -4,15 +4,15 @@
  */
 import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
-import { COPIES, copiesOf, copiesWords, TTL, ttlOf } from "./copies.ts";
+import { COPIES, copiesOf, copiesText, TTL, ttlOf } from "./copies.ts";
 import { keyChoiceOf, reportRest, withKeyChoice } from "./key-choice.ts";
 
 export const addSet: AddCommand = (program, context) => {
   const set = program.command("set").description("read and write the sets that the cluster shares");
 
-  withKeyChoice(askingCommand(set, "list", "list the elements of a set"), "elements")
+  withKeyChoice(clientCommand(set, "list", "list the elements of a set"), "elements")
     .argument("<set>", "name of the set")
     .option("--json", "print JSON")
     .action(async (name: string, flags: Flags) => {
@@ -30,7 +30,7 @@ export const addSet: AddCommand = (program, context) => {
       "is removed",
     ],
   ] as const) {
-    const command = askingCommand(set, verb, words)
+    const command = clientCommand(set, verb, words)
       .argument("<set>", "name of the set")
       .argument("<element...>")
       .option(...COPIES);
@@ -43,7 +43,7 @@ export const addSet: AddCommand = (program, context) => {
         await context.showEach(flags, elements, async (element) => {
           const result = await agent.element(verb, name, element, how);
           const what = `${printable(name)} ${printable(element)} ${done}`;
-          return [result, `${what}${copiesWords(result.copies)}`];
+          return [result, `${what}${copiesText(result.copies)}`];
         });
       });
   }

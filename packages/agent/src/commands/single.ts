@@ -4,7 +4,7 @@
  */
 import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
-import { addOptions, askingCommand } from "./command.ts";
+import { addOptions, clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 import { callsOf, msFlag, ringOptions, ringQuery } from "./held-options.ts";
 
@@ -15,11 +15,11 @@ const KINDS = [
 
 export const addJobsAndLocks: AddCommand = (program, context) => {
   for (const [kind, usage, description] of KINDS) {
-    const usualRing = kind === "job" ? "the name of the job" : "hearsay.locks";
-    const declared = addOptions(askingCommand(program, usage, description), ringOptions("majority"))
+    const defaultRing = kind === "job" ? "the name of the job" : "hearsay.locks";
+    const declared = addOptions(clientCommand(program, usage, description), ringOptions("majority"))
       .argument("<name>", `name of the ${kind}`)
       .argument("<program...>", "after --, the program and its arguments")
-      .option("--ring <name>", `the ring whose members vote (default: ${usualRing})`)
+      .option("--ring <name>", `the ring whose members vote (default: ${defaultRing})`)
       .option("--grace <seconds>", "from SIGTERM to SIGKILL, while the lease lasts (default: 10)");
     if (kind === "lock") declared.option("--timeout <seconds>", "how long to wait for the lock");
     declared.action(async (name: string, command: string[], flags: Flags) => {
@@ -33,15 +33,15 @@ export const addJobsAndLocks: AddCommand = (program, context) => {
       context.end(await runHolding(agent, holding, terminal));
     });
   }
-  askingCommand(program, "jobs", "list the jobs of an agent, and where they run")
+  clientCommand(program, "jobs", "list the jobs of an agent, and where they run")
     .option("--json", "print JSON")
     .action(async (flags: Flags) => {
       const result = await (await callsOf(context.client(flags))).jobs();
-      const { haltWords } = await import("../output/held-lines.ts");
+      const { haltText } = await import("../output/held-lines.ts");
       const rows = result.jobs.map(({ name, runner, halt }) => [
         printable(name),
         printable(runner ?? "-"),
-        haltWords(halt),
+        haltText(halt),
       ]);
       await context.showTable(flags, result, ["JOB", "RUNNER", "HALTED"], rows);
     });

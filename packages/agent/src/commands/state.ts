@@ -4,7 +4,7 @@
  */
 import { printable, printableValue } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand, wholeNumberFlag } from "./command.ts";
+import { clientCommand, wholeNumberFlag } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 import { valueOf } from "./value.ts";
 
@@ -15,7 +15,7 @@ export const addState: AddCommand = (program, context) => {
     .command("state")
     .description("read the state of members, and change that of this agent's node");
 
-  askingCommand(state, "get", "print the value of a member's key")
+  clientCommand(state, "get", "print the value of a member's key")
     .argument("<member>", "name of the member")
     .argument("<key>")
     .option("--json", "print JSON")
@@ -25,7 +25,7 @@ export const addState: AddCommand = (program, context) => {
       context.show(flags, result, printableValue(result.value));
     });
 
-  askingCommand(state, "set", "set a key of this agent's node, which all can read")
+  clientCommand(state, "set", "set a key of this agent's node, which all can read")
     .argument("<key>")
     .argument("<value>", "JSON, or a text that is none")
     .option("--ttl-ms <ms>", "time in ms after which the key is deleted on all nodes")
@@ -37,7 +37,7 @@ export const addState: AddCommand = (program, context) => {
       context.show(flags, result, `${printable(key)} of ${printable(result.member)} is set`);
     });
 
-  askingCommand(state, "delete", "delete keys of this agent's node")
+  clientCommand(state, "delete", "delete keys of this agent's node")
     .argument("<key...>")
     .option("--json", "print JSON")
     .action(async (keys: string[], flags: Flags) => {
@@ -48,7 +48,7 @@ export const addState: AddCommand = (program, context) => {
       });
     });
 
-  askingCommand(state, "list", "list members with state, or the keys of one member")
+  clientCommand(state, "list", "list members with state, or the keys of one member")
     .argument("[member]", "name of the member")
     .option("--json", "print JSON")
     .action(async (member: string | undefined, flags: Flags) => {
@@ -65,7 +65,7 @@ export const addState: AddCommand = (program, context) => {
       await context.showTable(flags, { members }, MEMBERS_HEAD, rows);
     });
 
-  askingCommand(state, "watch", "print changes of the members' state, until Ctrl-C")
+  clientCommand(state, "watch", "print changes of the members' state, until Ctrl-C")
     .argument("[member]", "name of the member; without it, of all")
     .option("--key <key>", "only this key")
     .option("--count <changes>", "end after this many")

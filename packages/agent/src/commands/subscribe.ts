@@ -3,11 +3,11 @@
  * @module
  */
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addSubscribe: AddCommand = (program, context) => {
-  askingCommand(program, "subscribe", "print the messages of a topic, one per line, until Ctrl-C")
+  clientCommand(program, "subscribe", "print the messages of a topic, one per line, until Ctrl-C")
     .argument("<topic>", "name of the topic")
     .option("--count <messages>", "end after this many")
     .option("--json", "print JSON, an object a line, as the API sends it")

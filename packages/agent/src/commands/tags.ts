@@ -5,11 +5,11 @@
 import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
 import { TAGS_OPTIONS } from "../configuration/options.ts";
-import { addOptions, askingCommand } from "./command.ts";
+import { addOptions, clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addTags: AddCommand = (program, context) => {
-  const command = askingCommand(program, "tags", "show or change the tags of the agent");
+  const command = clientCommand(program, "tags", "show or change the tags of the agent");
   addOptions(command, TAGS_OPTIONS)
     .option("--json", "print JSON")
     .action(async (flags: Flags) => {

@@ -4,13 +4,13 @@
  */
 import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
-import { askingCommand } from "./command.ts";
+import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 const HEAD = ["TOPIC", "STATE", "PUBLISHED", "DELIVERED", "SUBSCRIBERS", "MISSED"] as const;
 
 export const addTopics: AddCommand = (program, context) => {
-  askingCommand(
+  clientCommand(
     program,
     "topics",
     "list the topics that the agent has open, and those of other members",

@@ -3,7 +3,7 @@
  * @module
  */
 import { DEFAULT_HTTP, TOKEN_OPTIONS } from "./options.ts";
-import type { OptionSpelling } from "./options.ts";
+import type { OptionSpec } from "./options.ts";
 
 /** Requests a second that the API lets in. About what one core serves: see docs/results/performance.md. */
 export const DEFAULT_HTTP_RATE = 20_000;
@@ -20,14 +20,14 @@ export const CONFIG_OPTION = {
   variable: "HEARSAY_CONFIG",
   description:
     "a JSON, YAML or TOML file with options, named as here in camelCase; SIGHUP applies changed tags, log level and event handlers",
-} as const satisfies OptionSpelling;
+} as const satisfies OptionSpec;
 
 export const SERF_CONFIG_OPTION = {
   key: "serfConfig",
   flags: "--serf-config <path>",
   variable: "HEARSAY_SERF_CONFIG",
   description: "configuration of Serf's agent, a JSON file or a folder of them, to take its place",
-} as const satisfies OptionSpelling;
+} as const satisfies OptionSpec;
 
 export const AGENT_OPTIONS = [
   CONFIG_OPTION,
@@ -365,4 +365,4 @@ export const AGENT_OPTIONS = [
     variable: "HEARSAY_READY_JSON",
     description: "print the line that says that the agent runs as JSON",
   },
-] as const satisfies readonly OptionSpelling[];
+] as const satisfies readonly OptionSpec[];

@@ -11,14 +11,14 @@ import { UsageError } from "@hearsay/terminal";
 import type { Environment } from "@hearsay/terminal";
 import type { TextReader } from "../files/structured-text.ts";
 import { isToken, TOKEN_RULE } from "../secrets/token.ts";
-import { API_ADDRESS, USUAL_API } from "./api-rules.ts";
+import { API_ADDRESS, DEFAULT_API } from "./api-rules.ts";
 import { isLoopback } from "./host-port.ts";
 import { readConfigFile, readerOf } from "./config-file.ts";
 import { seedAddress } from "./seed-address.ts";
 import { readSerfConfig } from "./serf-config.ts";
 import { readSerfFlags } from "./serf-flags.ts";
 import type { SerfConfig } from "./serf-config.ts";
-import { complaint, givenValue, parseOptions } from "./option-sources.ts";
+import { invalidOption, givenValue, parseOptions } from "./option-sources.ts";
 import type { ConfigFile, Flags, OptionSources, Settings } from "./option-sources.ts";
 import {
   AGENT_OPTIONS,
@@ -29,7 +29,7 @@ import {
   PRESETS,
   SERF_CONFIG_OPTION,
 } from "./agent-options.ts";
-import type { OptionSpelling } from "./options.ts";
+import type { OptionSpec } from "./options.ts";
 import {
   ANY_TEXT,
   hostPort,
@@ -116,7 +116,7 @@ const AGENT_FIELDS = {
   compress: off,
   tcpOnly: off,
   maxPacketBytes: atMostOne(wholeNumber(PACKET_BYTES)),
-  http: one(API_ADDRESS, USUAL_API),
+  http: one(API_ADDRESS, DEFAULT_API),
   httpToken: atMostOne(textThat(TOKEN_RULE, isToken)),
   httpTokenFile: atMostOne(ANY_TEXT),
   httpHost: several(textThat("a host name, such as agent.example", (text) => HTTP_NAME.test(text))),
@@ -164,10 +164,10 @@ export function agentSettings(
 ): AgentSettings {
   const sources = { flags, env, file };
   const settings = parseOptions(AGENT_FIELDS, AGENT_OPTIONS, sources);
-  const misfit = misfitOf(settings);
-  if (misfit === undefined) return settings;
-  const option = AGENT_OPTIONS.find(({ key }) => key === misfit.key) as OptionSpelling;
-  throw complaint(option, sources, misfit.rule, givenValue(option, sources));
+  const unmet = unmetRequirementOf(settings);
+  if (unmet === undefined) return settings;
+  const option = AGENT_OPTIONS.find(({ key }) => key === unmet.key) as OptionSpec;
+  throw invalidOption(option, sources, unmet.rule, givenValue(option, sources));
 }
 
 const LOOPBACK_RULE =
@@ -188,7 +188,7 @@ const SERF_ONLY: readonly {
 ];
 
 /** An option that needs another one beside it, which is not there. */
-function misfitOf(
+function unmetRequirementOf(
   settings: AgentSettings,
 ): { readonly key: keyof AgentSettings; readonly rule: string } | undefined {
   const { encrypt, encryptFile, keyring, http, httpToken, httpTokenFile } = settings;
@@ -238,7 +238,7 @@ function configPaths(flags: Flags, env: Environment) {
 
 /** Whether an option was given at all. */
 export function hasOption(key: keyof AgentSettings, sources: OptionSources): boolean {
-  const option = AGENT_OPTIONS.find((spelling) => spelling.key === key) as OptionSpelling;
+  const option = AGENT_OPTIONS.find((spec) => spec.key === key) as OptionSpec;
   return givenValue(option, sources) !== undefined;
 }
 
@@ -304,15 +304,15 @@ export function optionMessage(error: unknown, sources: OptionSources): UsageErro
   if (!(error instanceof HearsayError)) return undefined;
   const key = error.option?.split(/[.[]/u)[0] ?? "";
   const own = OWN_KEYS[key] ?? key;
-  const option = AGENT_OPTIONS.find((spelling) => spelling.key === own);
+  const option = AGENT_OPTIONS.find((spec) => spec.key === own);
   // The message about a secret has the cure, and never the secret. Too many tags may come from their file.
   const isComplete = own === "secret" || error.code === "ERR_META_TOO_LARGE";
   if (option === undefined || isComplete) return new UsageError(error.message);
   // The library names the bytes that are left of a packet, which no user has given.
   if (own === "maxPacketBytes") {
     const rule = "more room beside the label and the encryption";
-    return complaint(option, sources, rule, givenValue(option, sources));
+    return invalidOption(option, sources, rule, givenValue(option, sources));
   }
   const rule = error.expected ?? error.message;
-  return complaint(option, sources, rule, error.received);
+  return invalidOption(option, sources, rule, error.received);
 }

@@ -8,4 +8,4 @@ import { hostPort } from "./rules.ts";
 
 export const API_ADDRESS = hostPort(DEFAULT_HTTP);
 
-export const USUAL_API = API_ADDRESS.read(DEFAULT_HTTP) as HostPort;
+export const DEFAULT_API = API_ADDRESS.read(DEFAULT_HTTP) as HostPort;

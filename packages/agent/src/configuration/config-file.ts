@@ -10,7 +10,7 @@ import { parseJsonText } from "../files/json-text.ts";
 import { readSmallFile } from "../files/small-file.ts";
 import type { StructuredText, TextReader } from "../files/structured-text.ts";
 import type { ConfigFile } from "./option-sources.ts";
-import type { OptionSpelling } from "./options.ts";
+import type { OptionSpec } from "./options.ts";
 import { isSerfField } from "./serf-fields.ts";
 
 const SERF_CURE = "give it with --serf-config in place of --config";
@@ -28,7 +28,7 @@ export async function readerOf(path: string): Promise<TextReader | undefined> {
  */
 export function readConfigFile(
   path: string,
-  options: readonly OptionSpelling[],
+  options: readonly OptionSpec[],
   reader?: TextReader,
 ): ConfigFile {
   const content = read(path);
@@ -42,7 +42,7 @@ export function readConfigFile(
   const values: Record<string, string | readonly string[]> = {};
   const warnings: string[] = [];
   for (const [key, value] of Object.entries(object)) {
-    const option = options.find((spelling) => spelling.key === key);
+    const option = options.find((spec) => spec.key === key);
     if (option === undefined) {
       const isSerfs = places === undefined && keys.every(isSerfField);
       const cure = isSerfs ? ` This looks like a file of Serf's agent: ${SERF_CURE}` : "";
@@ -101,7 +101,7 @@ function structureOf(path: string, text: string, reader: TextReader | undefined)
 function misplacedOptions(
   header: string,
   table: Readonly<Record<string, unknown>>,
-  options: readonly OptionSpelling[],
+  options: readonly OptionSpec[],
   at: (key: string) => string,
 ): string[] {
   return options.flatMap(({ key, secret }) => {
@@ -112,7 +112,7 @@ function misplacedOptions(
   });
 }
 
-function unknownKey(key: string, options: readonly OptionSpelling[], isSerfs: boolean): string {
+function unknownKey(key: string, options: readonly OptionSpec[], isSerfs: boolean): string {
   if (key === "config") return "a configuration file cannot name another one (config)";
   const unknown = `no option is called ${JSON.stringify(key)}`;
   const names = options.map((option) => option.key);
@@ -122,7 +122,7 @@ function unknownKey(key: string, options: readonly OptionSpelling[], isSerfs: bo
 }
 
 /** As a flag would have it. @throws UsageError */
-function textOf(option: OptionSpelling, value: unknown, place: string): string | readonly string[] {
+function textOf(option: OptionSpec, value: unknown, place: string): string | readonly string[] {
   if (option.list === true) {
     const isRecord = typeof value === "object" && value !== null && !Array.isArray(value);
     const items = isRecord && option.isRecord === true ? Object.values(value) : value;

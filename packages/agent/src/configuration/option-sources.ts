@@ -8,7 +8,7 @@
  * All come as text or lists of text, as flags are; an empty variable counts as not set.
  * @module
  */
-import type { OptionSpelling } from "./options.ts";
+import type { OptionSpec } from "./options.ts";
 import { BrokenRule } from "./rules.ts";
 import type { Field } from "./rules.ts";
 import { UsageError } from "@hearsay/terminal";
@@ -45,45 +45,45 @@ export type Settings<F> = { readonly [K in keyof F]: F[K] extends Field<infer T>
  */
 export function parseOptions<F extends Readonly<Record<string, Field<unknown>>>>(
   fields: F,
-  options: readonly OptionSpelling[],
+  options: readonly OptionSpec[],
   sources: OptionSources,
 ): Settings<F> {
   const settings: Record<string, unknown> = {};
   for (const [key, field] of Object.entries(fields)) {
-    const option = options.find((spelling) => spelling.key === key);
+    const option = options.find((spec) => spec.key === key);
     if (option === undefined) throw new Error(`BUG: no option is called ${key}`);
     const value = givenValue(option, sources);
     try {
       settings[key] = field(typeof value === "boolean" ? String(value) : value);
     } catch (error) {
       if (!(error instanceof BrokenRule)) throw error;
-      throw complaint(option, sources, error.expected, error.received);
+      throw invalidOption(option, sources, error.expected, error.received);
     }
   }
   return settings as Settings<F>;
 }
 
 /** An invalid option, with the name by which it was given. */
-export function complaint(
-  option: OptionSpelling,
+export function invalidOption(
+  option: OptionSpec,
   sources: OptionSources,
   rule: string,
   received: unknown,
 ): UsageError {
-  const name = spelled(option, sources);
+  const name = nameAsGiven(option, sources);
   const got = option.secret === true ? "" : `, got ${JSON.stringify(received)}`;
   return new UsageError(`${name}: expected ${rule}${got}`);
 }
 
 /** One option's value before it is checked, such as the path of the configuration itself. */
 export function givenValue(
-  option: OptionSpelling,
+  option: OptionSpec,
   { flags, env, file }: OptionSources,
 ): string | readonly string[] | boolean | undefined {
   return flags[option.key] ?? fromEnvironment(option, env) ?? file?.values[option.key];
 }
 
-function fromEnvironment(option: OptionSpelling, env: Environment): string | string[] | undefined {
+function fromEnvironment(option: OptionSpec, env: Environment): string | string[] | undefined {
   // Files of variables that were saved on Windows leave a carriage return at the end of each.
   const text = option.variable === undefined ? undefined : env[option.variable]?.trim();
   if (text === undefined || text === "") return undefined;
@@ -95,7 +95,7 @@ function fromEnvironment(option: OptionSpelling, env: Environment): string | str
 }
 
 /** The name under which the user gave the option. */
-function spelled(option: OptionSpelling, { flags, env, file }: OptionSources): string {
+function nameAsGiven(option: OptionSpec, { flags, env, file }: OptionSources): string {
   const flag = option.flags.split(" ")[0] as string;
   const { key, variable } = option;
   if (flags[key] !== undefined) return flag;

@@ -12,7 +12,7 @@ export const DEMO_NODES = { least: 2, most: 25, usual: 5 } as const;
 export const KEY_BYTES = ["16", "24", "32"] as const;
 
 /** One option, as flags, environment, help and messages spell it. */
-export interface OptionSpelling {
+export interface OptionSpec {
   readonly key: string;
   readonly flags: string;
   /** Absent for options that only make sense for one call. */
@@ -42,7 +42,7 @@ export const TOKEN_OPTIONS = [
     variable: "HEARSAY_HTTP_TOKEN_FILE",
     description: "a file with the token of the HTTP API",
   },
-] as const satisfies readonly OptionSpelling[];
+] as const satisfies readonly OptionSpec[];
 
 export const CLIENT_OPTIONS = [
   {
@@ -52,7 +52,7 @@ export const CLIENT_OPTIONS = [
     description: `HTTP API of the agent: host:port, or a URL such as https://agent.example (default: ${DEFAULT_HTTP})`,
   },
   ...TOKEN_OPTIONS,
-] as const satisfies readonly OptionSpelling[];
+] as const satisfies readonly OptionSpec[];
 
 export const DOCTOR_OPTIONS = [
   {
@@ -63,7 +63,7 @@ export const DOCTOR_OPTIONS = [
     list: true,
   },
   ...TOKEN_OPTIONS,
-] as const satisfies readonly OptionSpelling[];
+] as const satisfies readonly OptionSpec[];
 
 export const TAGS_OPTIONS = [
   {
@@ -79,7 +79,7 @@ export const TAGS_OPTIONS = [
     description: "tags to delete; repeatable",
     list: true,
   },
-] as const satisfies readonly OptionSpelling[];
+] as const satisfies readonly OptionSpec[];
 
 export const DEMO_OPTIONS = [
   {
@@ -88,7 +88,7 @@ export const DEMO_OPTIONS = [
     variable: "HEARSAY_NODES",
     description: `agents to start, ${DEMO_NODES.least} to ${DEMO_NODES.most} (default: ${DEMO_NODES.usual})`,
   },
-] as const satisfies readonly OptionSpelling[];
+] as const satisfies readonly OptionSpec[];
 
 export const DECODE_OPTIONS = [
   {
@@ -115,7 +115,7 @@ export const DECODE_OPTIONS = [
     flags: "--stream",
     description: "the bytes are what one side sent on a TCP connection",
   },
-] as const satisfies readonly OptionSpelling[];
+] as const satisfies readonly OptionSpec[];
 
 export const KEYGEN_OPTIONS = [
   {
@@ -124,4 +124,4 @@ export const KEYGEN_OPTIONS = [
     description: `length of the key, ${KEY_BYTES.join(", ")} (default: 32)`,
     values: KEY_BYTES,
   },
-] as const satisfies readonly OptionSpelling[];
+] as const satisfies readonly OptionSpec[];

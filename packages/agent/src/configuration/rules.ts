@@ -41,8 +41,8 @@ export function atMostOne<T>(rule: Rule<T>): Field<T | undefined> {
 }
 
 /** One value, or the default. */
-export function one<T>(rule: Rule<T>, usual: NoInfer<T>): Field<T> {
-  return (given) => (given === undefined ? usual : read(rule, given));
+export function one<T>(rule: Rule<T>, byDefault: NoInfer<T>): Field<T> {
+  return (given) => (given === undefined ? byDefault : read(rule, given));
 }
 
 /** A list of values, empty if nothing is given. */
@@ -98,11 +98,11 @@ export function wholeNumber(bounds: {
 }
 
 /** `host:port`. Behind an IP address, the port may be missing if there is a default. */
-export function hostPort(example: string, usualPort?: number): Rule<HostPort> {
+export function hostPort(example: string, defaultPort?: number): Rule<HostPort> {
   return {
     expected: `host:port, such as ${example}`,
     read: (text) => {
-      const { host = "", port = isIP(host) === 0 ? undefined : usualPort } =
+      const { host = "", port = isIP(host) === 0 ? undefined : defaultPort } =
         splitHostPort(text) ?? {};
       return port === undefined ? undefined : { host, port };
     },

@@ -23,10 +23,10 @@ const RANGES = {
 } as const;
 
 /** Serf's limit for queries, and that for their answers. */
-const USUAL_QUERY_BYTES = 1024;
+const DEFAULT_QUERY_BYTES = 1024;
 
 /** Serf's time for which it lists failed members, and that for members that have left. */
-const USUAL_REAP_MS = 24 * HOUR_MS;
+const DEFAULT_REAP_MS = 24 * HOUR_MS;
 
 export interface SerfLimits {
   readonly node: Pick<NodeOptions, "serf" | "membership">;
@@ -52,8 +52,8 @@ export function limitsOf(given: SerfFields, place: (field: string) => string): S
     const bound = `${value < least ? "least" : "most"} that is supported`;
     notices.push(`${field} of ${place(field)} counts as ${fields[field]} ${unit}, the ${bound}`);
   }
-  const { query_size_limit: asked = USUAL_QUERY_BYTES } = fields;
-  const { query_response_size_limit: answered = USUAL_QUERY_BYTES } = fields;
+  const { query_size_limit: asked = DEFAULT_QUERY_BYTES } = fields;
+  const { query_response_size_limit: answered = DEFAULT_QUERY_BYTES } = fields;
   const queryBytes = Math.max(asked, answered);
   const shared = `Queries and their answers have one limit, ${queryBytes} bytes; Serf has one for each.`;
   return {
@@ -67,16 +67,19 @@ function nodeOf(fields: SerfFields, queryBytes: number): SerfLimits["node"] {
   const { user_event_size_limit: maxEventBytes } = fields;
   const { reconnect_interval, reconnect_timeout, tombstone_timeout, broadcast_timeout } = fields;
   // The node must keep gone members for the longer of Serf's two times.
-  const goneMs = Math.max(reconnect_timeout || USUAL_REAP_MS, tombstone_timeout || USUAL_REAP_MS);
+  const goneMs = Math.max(
+    reconnect_timeout || DEFAULT_REAP_MS,
+    tombstone_timeout || DEFAULT_REAP_MS,
+  );
   const reaps = Boolean(reconnect_timeout || tombstone_timeout);
   return {
     serf: {
       ...(reaps && {
-        reapDeadMs: reconnect_timeout || USUAL_REAP_MS,
-        reapLeftMs: tombstone_timeout || USUAL_REAP_MS,
+        reapDeadMs: reconnect_timeout || DEFAULT_REAP_MS,
+        reapLeftMs: tombstone_timeout || DEFAULT_REAP_MS,
       }),
       ...(maxEventBytes && { maxEventBytes }),
-      ...(queryBytes !== USUAL_QUERY_BYTES && { maxQueryBytes: queryBytes }),
+      ...(queryBytes !== DEFAULT_QUERY_BYTES && { maxQueryBytes: queryBytes }),
     },
     membership: {
       ...(reconnect_interval && { reconnectIntervalMs: reconnect_interval }),

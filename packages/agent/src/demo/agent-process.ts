@@ -23,13 +23,13 @@ export interface Ending {
   readonly status: number | null;
   readonly signal: NodeJS.Signals | null;
   /** The end of its stderr. */
-  readonly complaint: string;
+  readonly stderrTail: string;
 }
 
 /** From the start of a process to the line that says it is up. Our choice: generous, for busy machines. */
-const READY_BOUND_MS = 20_000;
+const READY_TIMEOUT_MS = 20_000;
 /** Our choice: enough for a stack trace. */
-const COMPLAINT_CHARS = 2000;
+const STDERR_CHARS = 2000;
 
 const PROGRAM = fileURLToPath(new URL("bin/hearsay.js", PACKAGE_FOLDER));
 
@@ -40,7 +40,7 @@ export class AgentProcess {
   /** Resolves when the process is gone. */
   readonly ended: Promise<Ending>;
   readonly #child: ChildProcess;
-  #complaint = "";
+  #stderrTail = "";
   #isGone = false;
 
   constructor({ name, bind, join, env }: AgentOptions) {
@@ -56,7 +56,7 @@ export class AgentProcess {
     });
     this.pid = this.#child.pid;
     this.#child.stderr?.on("data", (chunk: Buffer) => {
-      this.#complaint = (this.#complaint + chunk.toString()).slice(-COMPLAINT_CHARS);
+      this.#stderrTail = (this.#stderrTail + chunk.toString()).slice(-STDERR_CHARS);
     });
     this.ended = this.#watchEnd();
     this.ready = this.#watchReady();
@@ -79,11 +79,11 @@ export class AgentProcess {
     return new Promise((resolve) => {
       const end = (status: number | null, signal: NodeJS.Signals | null): void => {
         this.#isGone = true;
-        resolve({ status, signal, complaint: this.#complaint.trim() });
+        resolve({ status, signal, stderrTail: this.#stderrTail.trim() });
       };
       this.#child.once("exit", end);
       this.#child.once("error", (error) => {
-        this.#complaint = error.message;
+        this.#stderrTail = error.message;
         end(null, null);
       });
     });
@@ -95,11 +95,11 @@ export class AgentProcess {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_resolve, reject) => {
       timer = setTimeout(() => {
-        reject(new Error(`not up within ${READY_BOUND_MS / 1000} s`));
-      }, READY_BOUND_MS);
+        reject(new Error(`not up within ${READY_TIMEOUT_MS / 1000} s`));
+      }, READY_TIMEOUT_MS);
     });
-    const ended = this.ended.then(({ complaint }): never => {
-      throw new Error(complaint || "ended before it was up");
+    const ended = this.ended.then(({ stderrTail }): never => {
+      throw new Error(stderrTail || "ended before it was up");
     });
     const line = new Promise<ReadyLine>((resolve) => {
       createInterface({ input: output }).once("line", (text) => {

@@ -15,11 +15,11 @@ import type { AggregateJson } from "../http/aggregate-routes.ts";
 import { AgentProcess } from "./agent-process.ts";
 import type { Ending } from "./agent-process.ts";
 import { DEMO_TOPIC, Greetings } from "./greetings.ts";
-import { DEMO_MAP, mapWords, SharedMap } from "./shared-map.ts";
-import { DEMO_KEY, SharedState, stateWords } from "./shared-state.ts";
+import { DEMO_MAP, mapText, SharedMap } from "./shared-map.ts";
+import { DEMO_KEY, SharedState, stateText } from "./shared-state.ts";
 import type { Processes } from "./shared-state.ts";
 import type { DemoModel, DemoNode } from "./model.ts";
-import { memoryWords } from "./words.ts";
+import { memoryText } from "./sentences.ts";
 import { Watcher } from "./watcher.ts";
 
 export interface ClusterOptions {
@@ -39,7 +39,7 @@ const STARTING_TOGETHER = 4;
 /** Members that a new node joins. Our choice: one or two may just have been killed. */
 const SEEDS = 3;
 /** A leave takes at most this long before the process is killed. Above the agent's own 8 s. */
-const LEAVE_BOUND_MS = 12_000;
+const LEAVE_TIMEOUT_MS = 12_000;
 
 const GONE: ReadonlySet<DemoNode["process"]> = new Set(["left", "killed", "failed"]);
 
@@ -85,10 +85,10 @@ export class Cluster {
   /** One line each for the shared aggregate, state and map. */
   get shared(): readonly string[] {
     const memory =
-      this.#memory === undefined ? [] : [memoryWords(this.#memory.result, this.#memory.from)];
+      this.#memory === undefined ? [] : [memoryText(this.#memory.result, this.#memory.from)];
     const observers = this.#options.model.running.map(({ name }) => name);
-    const map = this.map.isEmpty ? [] : [mapWords(this.map, observers)];
-    const state = observers.length === 0 ? [] : [stateWords(this.state, this.processes)];
+    const map = this.map.isEmpty ? [] : [mapText(this.map, observers)];
+    const state = observers.length === 0 ? [] : [stateText(this.state, this.processes)];
     return [...memory, ...state, ...map];
   }
 
@@ -177,7 +177,7 @@ export class Cluster {
   leave(node: DemoNode): boolean {
     if (node.process !== "running" || !this.#signal(node, "SIGTERM")) return false;
     this.#set(node, "leaving");
-    const bound = setTimeout(() => this.#signal(node, "SIGKILL"), LEAVE_BOUND_MS);
+    const bound = setTimeout(() => this.#signal(node, "SIGKILL"), LEAVE_TIMEOUT_MS);
     void this.#running.get(node.name)?.process.ended.then(() => clearTimeout(bound));
     return true;
   }
@@ -217,11 +217,11 @@ export class Cluster {
   async #start(node: DemoNode): Promise<void> {
     if (this.#ending) return;
     const { model, env } = this.#options;
-    const doors = model.running.filter(({ name }) => name !== node.name);
+    const seeds = model.running.filter(({ name }) => name !== node.name);
     const agent = new AgentProcess({
       name: node.name,
       bind: node.address ?? "127.0.0.1:0",
-      join: doors.slice(0, SEEDS).map(({ address }) => address ?? ""),
+      join: seeds.slice(0, SEEDS).map(({ address }) => address ?? ""),
       env,
     });
     const running: Running = { process: agent, watcher: undefined };
@@ -249,15 +249,15 @@ export class Cluster {
         this.#options.onUpdate();
       },
       greeting: (text) => {
-        this.greetings.hear(node.name, text);
+        this.greetings.receive(node.name, text);
         this.#options.onUpdate();
       },
       change: (change) => {
-        this.map.hear(node.name, change);
+        this.map.receive(node.name, change);
         this.#options.onUpdate();
       },
       told: (change) => {
-        this.state.hear(node.name, change);
+        this.state.receive(node.name, change);
         this.#options.onUpdate();
       },
     });
@@ -266,13 +266,13 @@ export class Cluster {
     this.#set(node, "running");
   }
 
-  #onEnd(node: DemoNode, { process, watcher }: Running, { status, complaint }: Ending): void {
+  #onEnd(node: DemoNode, { process, watcher }: Running, { status, stderrTail }: Ending): void {
     watcher?.stop();
     this.#running.delete(node.name);
     if (process.pid !== undefined) this.#reaper.stdin?.write(`-${process.pid}\n`);
     if (node.process === "leaving" && status === 0) this.#set(node, "left");
     else if (node.process !== "killed") this.#set(node, "failed");
-    if (node.process === "failed" && !this.#ending) node.complaint = complaint;
+    if (node.process === "failed" && !this.#ending) node.stderrTail = stderrTail;
     node.pid = undefined;
     this.#options.onUpdate();
   }

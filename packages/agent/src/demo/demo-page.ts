@@ -10,7 +10,7 @@
  */
 import * as z from "zod";
 import { request } from "../client/request.ts";
-import { serverOf } from "../http/api.ts";
+import { dispatcherOf } from "../http/api.ts";
 import { ApiError, errorAnswer } from "../http/errors.ts";
 import { jsonAnswer } from "../http/exchange.ts";
 import type { Answer, ApiRequest } from "../http/exchange.ts";
@@ -50,7 +50,7 @@ export class DemoPage {
 
   private constructor(needs: DemoPageNeeds) {
     this.#needs = needs;
-    this.#serve = serverOf([...pageRoutes(true), ...this.#routes()], {});
+    this.#serve = dispatcherOf([...pageRoutes(true), ...this.#routes()], {});
   }
 
   static async open(needs: DemoPageNeeds): Promise<DemoPage> {

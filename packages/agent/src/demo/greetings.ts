@@ -30,7 +30,7 @@ export class Greetings {
   }
 
   /** A node has received something: an older greeting is ignored. */
-  hear(observer: string, text: string): void {
+  receive(observer: string, text: string): void {
     const greeting = this.#latest;
     if (greeting?.text !== text || greeting.heard.has(observer)) return;
     greeting.heard.set(observer, Math.round(performance.now() - greeting.at));
@@ -38,7 +38,7 @@ export class Greetings {
 }
 
 /** `n2 said hello: 5 of 5 heard it, the last after 14 ms` */
-export function greetingWords({ origin, heard }: Greeting, listeners: number): string {
+export function greetingText({ origin, heard }: Greeting, listeners: number): string {
   const last = Math.max(0, ...heard.values());
   const after = heard.size === 0 ? "" : `, the last after ${last} ms`;
   return `${origin} says hello on the topic ${DEMO_TOPIC}: ${heard.size} of ${listeners} heard it${after}.`;

@@ -7,7 +7,7 @@ import { createLogUpdate } from "log-update";
 import { EXIT, hasColour, hasUnicode } from "@hearsay/terminal";
 import type { Environment } from "@hearsay/terminal";
 import { Cluster } from "./cluster.ts";
-import { greetingWords } from "./greetings.ts";
+import { greetingText } from "./greetings.ts";
 import { keyActions } from "./keys.ts";
 import type { KeyAction } from "./keys.ts";
 import { DemoPage } from "./demo-page.ts";
@@ -15,7 +15,7 @@ import { openBrowser } from "./browser.ts";
 import { DemoModel } from "./model.ts";
 import type { DemoNode } from "./model.ts";
 import { renderView } from "./view.ts";
-import { FAREWELL } from "./words.ts";
+import { NEXT_STEPS } from "./sentences.ts";
 
 export interface LiveTerminal {
   readonly env: Environment;
@@ -113,7 +113,7 @@ class LiveDemo {
       process.off("exit", onExit);
       for (const signal of signals) process.off(signal, this.#quit);
     }
-    stdout.write(`The demo's agents are gone.\n\n${FAREWELL}`);
+    stdout.write(`The demo's agents are gone.\n\n${NEXT_STEPS}`);
     return EXIT.ok;
   }
 
@@ -180,7 +180,7 @@ class LiveDemo {
     if (!this.#cluster.greet(node)) return this.#say(`${node.name} is ${node.process}.`);
     this.#say(() => {
       const { latest } = this.#cluster.greetings;
-      return latest === undefined ? "" : greetingWords(latest, this.#model.running.length);
+      return latest === undefined ? "" : greetingText(latest, this.#model.running.length);
     });
   }
 
@@ -226,13 +226,13 @@ class LiveDemo {
     this.#frame = undefined;
     if (this.#closed) return;
     const { env, stdout } = this.#terminal;
-    const failed = this.#model.nodes.find(({ complaint }) => complaint !== "");
+    const failed = this.#model.nodes.find(({ stderrTail }) => stderrTail !== "");
     const message = typeof this.#message === "string" ? this.#message : this.#message();
     const text = renderView(
       {
         model: this.#model,
         selected: this.#selected,
-        message: failed === undefined ? message : `${failed.name}: ${failed.complaint}`,
+        message: failed === undefined ? message : `${failed.name}: ${failed.stderrTail}`,
         elapsedMs: performance.now() - this.#startedAt,
         help: this.#help,
         shared: [`this cluster as a page: ${this.#page?.url}`, ...this.#cluster.shared],

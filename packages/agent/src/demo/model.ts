@@ -33,7 +33,7 @@ export interface DemoNode {
   address: string | undefined;
   http: string | undefined;
   /** The end of the stderr of a process that failed. */
-  complaint: string;
+  stderrTail: string;
   /** By subject; missing ones are unknown. */
   readonly beliefs: Map<string, { readonly state: Belief; readonly since: number }>;
 }
@@ -100,7 +100,7 @@ export class DemoModel {
       pid: undefined,
       address: undefined,
       http: undefined,
-      complaint: "",
+      stderrTail: "",
       beliefs,
     };
     this.nodes.push(node);

@@ -10,14 +10,14 @@
 import { CommandError, EXIT } from "@hearsay/terminal";
 import type { Environment, Output } from "@hearsay/terminal";
 import { Cluster } from "./cluster.ts";
-import { DEMO_TOPIC, greetingWords } from "./greetings.ts";
+import { DEMO_TOPIC, greetingText } from "./greetings.ts";
 import type { Greeting } from "./greetings.ts";
-import { DEMO_MAP, mapWords } from "./shared-map.ts";
-import { DEMO_KEY, stateWords } from "./shared-state.ts";
+import { DEMO_MAP, mapText } from "./shared-map.ts";
+import { DEMO_KEY, stateText } from "./shared-state.ts";
 import { DemoPage } from "./demo-page.ts";
 import { DemoModel } from "./model.ts";
 import type { Belief, DemoNode, Observation } from "./model.ts";
-import { FAREWELL, verdictWords } from "./words.ts";
+import { NEXT_STEPS, verdictText } from "./sentences.ts";
 
 export interface PlainTerminal {
   readonly env: Environment;
@@ -25,15 +25,15 @@ export interface PlainTerminal {
 }
 
 /** Timeouts of the steps; detection takes some seconds by design, and busy machines are slow. */
-const FORM_BOUND_MS = 45_000;
-const STEP_BOUND_MS = 45_000;
+const FORM_TIMEOUT_MS = 45_000;
+const STEP_TIMEOUT_MS = 45_000;
 /** A page that is loaded again, or whose agent has ended, is back within this time. Our choice. */
 const RELOAD_MS = 8000;
 
 /** @throws CommandError that says what did not happen */
 export async function runPlain(nodes: number, terminal: PlainTerminal): Promise<number> {
   const story = new Story(terminal);
-  return story.tell(nodes);
+  return story.play(nodes);
 }
 
 class Story {
@@ -50,11 +50,11 @@ class Story {
 
   constructor({ stdout, env }: PlainTerminal) {
     this.#stdout = stdout;
-    this.#model = new DemoModel(this.#startedAt, (observation) => this.#hear(observation));
+    this.#model = new DemoModel(this.#startedAt, (observation) => this.#onObservation(observation));
     this.#cluster = new Cluster({ model: this.#model, env, onUpdate: () => this.#check() });
   }
 
-  async tell(nodes: number): Promise<number> {
+  async play(nodes: number): Promise<number> {
     const interrupted = new Promise<never>((_resolve, reject) => {
       this.#onSignal = (signal) => {
         reject(new CommandError(`${signal} before the story was at its end`));
@@ -67,19 +67,19 @@ class Story {
     process.once("exit", onExit);
     const page = await DemoPage.open({ model: this.#model, cluster: this.#cluster });
     try {
-      await Promise.race([this.#tell(nodes, page), interrupted]);
+      await Promise.race([this.#play(nodes, page), interrupted]);
     } finally {
       await Promise.all([this.#cluster.end(), page.close()]);
       process.off("exit", onExit);
       for (const signal of signals) process.off(signal, onSignal);
     }
     this.#stdout.write(
-      `\nDone in ${this.#seconds()} s; the demo's agents are gone.\n\n${FAREWELL}`,
+      `\nDone in ${this.#seconds()} s; the demo's agents are gone.\n\n${NEXT_STEPS}`,
     );
     return EXIT.ok;
   }
 
-  async #tell(nodes: number, page: DemoPage): Promise<void> {
+  async #play(nodes: number, page: DemoPage): Promise<void> {
     this.#write(`hearsay demo: ${nodes} agents on this machine, each a process of its own`);
     this.#write(`See them in a browser: ${page.url}`);
     await this.#form(nodes);
@@ -110,9 +110,9 @@ class Story {
         this.#line(`${node.name} is up at ${node.address} (pid ${node.pid})`);
       }
     };
-    await bounded(this.#cluster.form(nodes), FORM_BOUND_MS, "the agents did not all start");
+    await withTimeout(this.#cluster.form(nodes), FORM_TIMEOUT_MS, "the agents did not all start");
     this.#check();
-    await this.#agreement(FORM_BOUND_MS);
+    await this.#agreement(FORM_TIMEOUT_MS);
   }
 
   async #greet(node: DemoNode): Promise<void> {
@@ -124,8 +124,8 @@ class Story {
       return running.map(({ name }) => name).filter((name) => !heard.has(name));
     };
     const what = (): string => `${missing().join(", ")} did not hear "${text}"`;
-    await this.#until(() => missing().length === 0, STEP_BOUND_MS, what);
-    this.#line(greetingWords(this.#cluster.greetings.latest as Greeting, running.length));
+    await this.#until(() => missing().length === 0, STEP_TIMEOUT_MS, what);
+    this.#line(greetingText(this.#cluster.greetings.latest as Greeting, running.length));
   }
 
   async #share(node: DemoNode): Promise<void> {
@@ -140,16 +140,16 @@ class Story {
     if (value === undefined) throw new CommandError(`${node.name} was gone already`);
     const what = `nobody else has got ${node.name}=${value}`;
     const isThere = (): boolean => this.#cluster.map.isAcknowledged(node.name, value);
-    await this.#until(isThere, STEP_BOUND_MS, what);
+    await this.#until(isThere, STEP_TIMEOUT_MS, what);
   }
 
   async #sharedByAll(): Promise<void> {
     const observers = (): string[] => this.#model.running.map(({ name }) => name);
-    const words = (): string => mapWords(this.#cluster.map, observers());
+    const words = (): string => mapText(this.#cluster.map, observers());
     const isSame = (): boolean => this.#cluster.map.behind(observers()).length === 0;
     await this.#until(
       isSame,
-      STEP_BOUND_MS,
+      STEP_TIMEOUT_MS,
       () => `the map is not the same everywhere (${words()})`,
     );
     this.#line(words());
@@ -157,9 +157,9 @@ class Story {
 
   /** Of all running nodes, without dead ones. */
   async #readByAll(): Promise<void> {
-    const words = (): string => stateWords(this.#cluster.state, this.#cluster.processes);
+    const words = (): string => stateText(this.#cluster.state, this.#cluster.processes);
     const isSame = (): boolean => this.#cluster.state.behind(this.#cluster.processes).length === 0;
-    await this.#until(isSame, STEP_BOUND_MS, () => `not all read the same state (${words()})`);
+    await this.#until(isSame, STEP_TIMEOUT_MS, () => `not all read the same state (${words()})`);
     this.#line(words());
   }
 
@@ -168,36 +168,36 @@ class Story {
     await this.#acknowledged(node);
     this.#write(`kill -9 ${node.pid}: ${node.name} is gone without a word. The others find out.`);
     const { pid } = node;
-    this.#tellAbout(node);
+    this.#focusOn(node);
     if (!this.#cluster.kill(node))
       throw new CommandError(`${node.name} (pid ${pid}) was gone already`);
     await this.#sharedByAll();
     await this.#allSee(node, "dead");
-    await this.#agreement(STEP_BOUND_MS);
+    await this.#agreement(STEP_TIMEOUT_MS);
     await this.#readByAll();
   }
 
   async #replace(): Promise<void> {
     const node = this.#cluster.startAnother();
     this.#write(`\n${node?.name} starts, so that there is somebody to say goodbye to.`);
-    await this.#agreement(FORM_BOUND_MS);
+    await this.#agreement(FORM_TIMEOUT_MS);
   }
 
   async #leave(node: DemoNode): Promise<void> {
     this.#write(`\nkill -TERM ${node.pid}: ${node.name} says goodbye before it ends.`);
-    this.#tellAbout(node);
+    this.#focusOn(node);
     if (!this.#cluster.leave(node)) throw new CommandError(`${node.name} was gone already`);
     await this.#allSee(node, "left");
-    await this.#until(() => node.process === "left", STEP_BOUND_MS, `${node.name} did not end`);
-    await this.#agreement(STEP_BOUND_MS);
+    await this.#until(() => node.process === "left", STEP_TIMEOUT_MS, `${node.name} did not end`);
+    await this.#agreement(STEP_TIMEOUT_MS);
   }
 
-  #tellAbout(node: DemoNode): void {
+  #focusOn(node: DemoNode): void {
     this.#about = node;
     this.#seen = new Map();
   }
 
-  #hear({ observer, subject, state, reason }: Observation): void {
+  #onObservation({ observer, subject, state, reason }: Observation): void {
     if (subject !== this.#about?.name || observer === subject) return;
     const states = this.#seen.get(observer) ?? new Set();
     this.#seen.set(observer, states.add(state));
@@ -211,23 +211,27 @@ class Story {
       return observers.map(({ name }) => name).filter((name) => !this.#seen.get(name)?.has(state));
     };
     const what = (): string => `${missing().join(", ")} did not see ${node.name} ${state}`;
-    return this.#until(() => missing().length === 0, STEP_BOUND_MS, what);
+    return this.#until(() => missing().length === 0, STEP_TIMEOUT_MS, what);
   }
 
-  async #agreement(boundMs: number): Promise<void> {
-    const words = (): string => verdictWords(this.#model.verdict(), this.#model.running.length);
+  async #agreement(timeoutMs: number): Promise<void> {
+    const words = (): string => verdictText(this.#model.verdict(), this.#model.running.length);
     const agree = (): boolean => this.#model.verdict().type === "agree";
-    await this.#until(agree, boundMs, () => `no agreement among the agents (${words()})`);
+    await this.#until(agree, timeoutMs, () => `no agreement among the agents (${words()})`);
     this.#line(words());
   }
 
   /** @throws CommandError that says what did not happen in time */
-  #until(condition: () => boolean, boundMs: number, what: string | (() => string)): Promise<void> {
+  #until(
+    condition: () => boolean,
+    timeoutMs: number,
+    what: string | (() => string),
+  ): Promise<void> {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         const text = typeof what === "string" ? what : what();
-        reject(new CommandError(`${text} within ${boundMs / 1000} s`));
-      }, boundMs);
+        reject(new CommandError(`${text} within ${timeoutMs / 1000} s`));
+      }, timeoutMs);
       const before = this.#check;
       this.#check = () => {
         before();
@@ -236,7 +240,7 @@ class Story {
         clearTimeout(timer);
         this.#check = before;
         if (failed === undefined) resolve();
-        else reject(new CommandError(`${failed.name} ended by itself: ${failed.complaint}`));
+        else reject(new CommandError(`${failed.name} ended by itself: ${failed.stderrTail}`));
       };
       this.#check();
     });
@@ -256,12 +260,12 @@ class Story {
 }
 
 /** @throws CommandError if it is not done in time, or with what went wrong */
-async function bounded(work: Promise<void>, boundMs: number, what: string): Promise<void> {
+async function withTimeout(work: Promise<void>, timeoutMs: number, what: string): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_resolve, reject) => {
     timer = setTimeout(() => {
-      reject(new CommandError(`${what} within ${boundMs / 1000} s`));
-    }, boundMs);
+      reject(new CommandError(`${what} within ${timeoutMs / 1000} s`));
+    }, timeoutMs);
   });
   try {
     await Promise.race([work, late]);

@@ -30,7 +30,7 @@ export class SharedMap {
     return (this.#acknowledged.get(key) ?? 0) >= value;
   }
 
-  hear(observer: string, change: MapChangeJson): void {
+  receive(observer: string, change: MapChangeJson): void {
     const copy = this.#copies.get(observer) ?? new Map<string, unknown>();
     this.#copies.set(observer, copy);
     switch (change.type) {
@@ -64,7 +64,7 @@ export class SharedMap {
 }
 
 /** `map demo: n1=1 n4=2, the same at all 4` */
-export function mapWords(map: SharedMap, observers: readonly string[]): string {
+export function mapText(map: SharedMap, observers: readonly string[]): string {
   const behind = map.behind(observers);
   const where =
     behind.length === 0 ? `the same at all ${observers.length}` : `not yet at ${behind.join(", ")}`;

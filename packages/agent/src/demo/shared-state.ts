@@ -21,7 +21,7 @@ export class SharedState {
   /** What each observer reads: of each member, its process. */
   readonly #copies = new Map<string, Map<string, unknown>>();
 
-  hear(observer: string, change: StateChangeJson): void {
+  receive(observer: string, change: StateChangeJson): void {
     const copy = this.#copies.get(observer) ?? new Map<string, unknown>();
     this.#copies.set(observer, copy);
     switch (change.type) {
@@ -57,7 +57,7 @@ export class SharedState {
 }
 
 /** `state pid: n1=1234 n2=1240, the same at all 2` */
-export function stateWords(state: SharedState, processes: Processes): string {
+export function stateText(state: SharedState, processes: Processes): string {
   const { running } = processes;
   const behind = state.behind(processes);
   const where =

@@ -20,7 +20,7 @@ import type { Line, Piece, Symbols, Tint, ViewStyle } from "./line.ts";
 import { Matrix } from "./matrix.ts";
 import type { MatrixState } from "./matrix.ts";
 import type { Change, Verdict } from "./model.ts";
-import { invitation, verdictWords } from "./words.ts";
+import { invitation, verdictText } from "./sentences.ts";
 
 export interface ViewState extends MatrixState {
   /** What the last key did. */
@@ -85,7 +85,7 @@ function title({ model, elapsedMs }: ViewState, columns: number): Line {
   const verdict = model.verdict();
   const tint = VERDICT_TINT[verdict.type];
   const left = columns < 70 ? " hearsay demo  " : " hearsay demo: real processes on 127.0.0.1  ";
-  const words = verdictWords(verdict, model.running.length);
+  const words = verdictText(verdict, model.running.length);
   const seconds = ` ${(elapsedMs / 1000).toFixed(0)} s`;
   const clock = left.length + words.length + seconds.length < columns ? seconds : "";
   const gap = " ".repeat(Math.max(1, columns - left.length - words.length - clock.length - 1));
@@ -140,11 +140,11 @@ function changeLine(change: Change, names: number, columns: number, symbols: Sym
 }
 
 function helpLines({ model }: ViewState, room: number): Line[] {
-  const door = model.running[0];
+  const seed = model.running[0];
   const lines =
-    door === undefined
+    seed === undefined
       ? ["No node runs: press s to start one."]
-      : invitation(door.address ?? "", door.http ?? "");
+      : invitation(seed.address ?? "", seed.http ?? "");
   const shown = lines.length > room ? lines.filter((line) => line !== "") : lines;
   const padded = Array.from({ length: Math.max(room, 1) }, (_, i) => shown[i] ?? "");
   return padded.map((text) => [{ text: ` ${text}` }]);

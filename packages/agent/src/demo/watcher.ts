@@ -8,7 +8,7 @@
  */
 import { isAggregateEvent } from "../answers/aggregates.ts";
 import { isEvent } from "../answers/events.ts";
-import { parsed } from "../answers/form.ts";
+import { parsed } from "../answers/type-guards.ts";
 import { isMapChange } from "../answers/maps.ts";
 import { isMembers } from "../answers/members.ts";
 import { isStateChange } from "../answers/state.ts";
@@ -38,7 +38,7 @@ export interface WatcherListener {
 
 /** These times are our choice: quick for the eye, and little load for 25 agents. */
 const LIST_INTERVAL_MS = 1000;
-const LIST_BOUND_MS = 3000;
+const LIST_TIMEOUT_MS = 3000;
 /** A stream that breaks is opened again after this time. */
 const RETRY_MS = 500;
 
@@ -115,7 +115,7 @@ export class Watcher {
 
   async #list(): Promise<void> {
     try {
-      const bound = AbortSignal.timeout(LIST_BOUND_MS);
+      const bound = AbortSignal.timeout(LIST_TIMEOUT_MS);
       const signal = AbortSignal.any([this.#stop.signal, bound]);
       const answer = await request(this.#http, { method: "GET", path: "/v1/members", signal });
       const list = await jsonOf(answer);

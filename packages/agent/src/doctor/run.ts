@@ -66,13 +66,13 @@ function words({ reports, silent }: Observations, findings: readonly Finding[]):
   const tried = new Set(reports.flatMap(({ paths }) => paths.map(({ name }) => name))).size;
   const asked = `${count(reports.length + silent.length, "agent")} asked, ${count(tried, "member")} tried`;
   if (findings.length === 0) return `No problem found: ${asked}.\n${unseen(reports)}`;
-  const told = findings.map(({ code, sentence, cure, isNote }) => {
+  const shown = findings.map(({ code, sentence, cure, isNote }) => {
     return `${isNote ? "note, " : ""}${code}: ${printable(sentence)}\n  ${printable(cure)}`;
   });
   const notes = findings.filter(({ isNote }) => isNote).length;
   const sum =
     notes === findings.length ? "Nothing new is wrong" : count(findings.length - notes, "finding");
-  return `${told.join("\n\n")}\n\n${sum}${notes === 0 ? "" : `, ${count(notes, "note")}`}: ${asked}.\n`;
+  return `${shown.join("\n\n")}\n\n${sum}${notes === 0 ? "" : `, ${count(notes, "note")}`}: ${asked}.\n`;
 }
 
 /** An agent sees only its own connections and its own process, so "no problem" holds only for those that were asked. */

@@ -21,14 +21,14 @@ import {
 import { basename, dirname, join } from "node:path";
 
 /** The mode of files with secrets. */
-export const OWNER_ALONE = 0o600;
+export const OWNER_ONLY = 0o600;
 
 /** The errors of a file that cannot be replaced by a rename. A full disk is not among these: it would cost the old text, too. */
 const FIXED_PLACE: ReadonlySet<unknown> = new Set(["EBUSY", "EXDEV", "EROFS", "EACCES", "EPERM"]);
 
 /** Only its owner may read a new file; one that is written in place keeps its mode. @throws the errors of the file system */
 export function replaceFile(path: string, text: string): void {
-  const file = behindLinks(path);
+  const file = resolveLinks(path);
   try {
     swap(file, text);
   } catch (error) {
@@ -42,7 +42,7 @@ export function replaceFile(path: string, text: string): void {
  * @throws the errors of the file system
  */
 export function removeDrafts(path: string): void {
-  const file = behindLinks(path);
+  const file = resolveLinks(path);
   const folder = dirname(file);
   const start = `${basename(file)}.`;
   for (const name of existsSync(folder) ? readdirSync(folder) : []) {
@@ -52,7 +52,7 @@ export function removeDrafts(path: string): void {
 }
 
 /** Follows symbolic links and keeps them: one may lead to the only persistent disk of a container. */
-function behindLinks(path: string): string {
+function resolveLinks(path: string): string {
   return existsSync(path) ? realpathSync(path) : path;
 }
 
@@ -61,7 +61,7 @@ function swap(file: string, text: string): void {
   // One that a crash has left behind would keep its mode.
   rmSync(draft, { force: true });
   try {
-    const descriptor = openSync(draft, "wx", OWNER_ALONE);
+    const descriptor = openSync(draft, "wx", OWNER_ONLY);
     try {
       writeFileSync(descriptor, text);
       fsyncSync(descriptor);

@@ -5,7 +5,7 @@
 import { HearsayError } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import * as z from "zod";
-import { createApi, serverOf } from "../http/api.ts";
+import { createApi, dispatcherOf } from "../http/api.ts";
 import type { ApiNode } from "../http/api.ts";
 import { mapBrowserRoutes } from "../http/dashboard-maps.ts";
 import { ApiError, errorAnswer } from "../http/errors.ts";
@@ -34,7 +34,7 @@ export function readOnlyApi(
     whyNotReady: readinessOf(node),
     routes: [...pageRoutes(), ...mapBrowserRoutes(node)],
   });
-  const values = serverOf([valuesRoute(node), ...mapBrowserRoutes(node)], {
+  const values = dispatcherOf([valuesRoute(node), ...mapBrowserRoutes(node)], {
     access: { isGuarded: true },
   });
   return async (request) => {

@@ -24,7 +24,7 @@ import type { StreamSlots } from "./stream-slots.ts";
 export type AggregateNode = Pick<HearsayNode, "aggregates">;
 
 /** Time to wait for a result, and the age at which one is stale. An aggregate that wakes up needs two epochs of 4 s; the rest is margin. */
-const RESULT_BOUND_MS = 13_000;
+const RESULT_TIMEOUT_MS = 13_000;
 /** Results that wait for a slow reader of one stream. Our choice: about a minute of epochs. */
 const RESULT_BUFFER = 16;
 
@@ -128,13 +128,13 @@ function viewOf(aggregate: Aggregate): z.output<typeof aggregatesSchema>["aggreg
 /** @throws HearsayError `ERR_TIMEOUT` if there is none, or only an old one */
 function latestOf(aggregate: Aggregate): AggregateResult {
   const result = aggregate.result();
-  if (result !== undefined && result.ageMs <= RESULT_BOUND_MS) return result;
+  if (result !== undefined && result.ageMs <= RESULT_TIMEOUT_MS) return result;
   const [message, cure] = [noResult(aggregate), "send the same request as POST to ask all nodes"];
   throw new HearsayError("ERR_TIMEOUT", `${message}; ${cure}`);
 }
 
 function noResult({ name }: Aggregate): string {
-  return `no result of ${name} within ${RESULT_BOUND_MS / 1000} s`;
+  return `no result of ${name} within ${RESULT_TIMEOUT_MS / 1000} s`;
 }
 
 /** @throws HearsayError `ERR_TIMEOUT` */
@@ -142,7 +142,7 @@ async function nextOf(aggregate: Aggregate): Promise<AggregateResult> {
   let timer: NodeJS.Timeout | undefined;
   const bound = new Promise<never>((_resolve, reject) => {
     const late = (): void => reject(new HearsayError("ERR_TIMEOUT", noResult(aggregate)));
-    timer = setTimeout(late, RESULT_BOUND_MS);
+    timer = setTimeout(late, RESULT_TIMEOUT_MS);
   });
   try {
     return await Promise.race([aggregate.next(), bound]);

@@ -40,7 +40,7 @@ import type { ViewNode } from "./member-views.ts";
 import { memberRoutes } from "./member-routes.ts";
 import type { MemberNode } from "./member-routes.ts";
 import type { MapNode } from "./opened-maps.ts";
-import { hasBody, ignoredInQuery, naming } from "./parameters.ts";
+import { hasBody, ignoredInQuery, withIgnoredHeader } from "./parameters.ts";
 import type { Tagged } from "./tag-changes.ts";
 import { readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
@@ -123,7 +123,7 @@ export function createApi(node: ApiNode, options: ApiOptions = {}): Api {
     ...keyRoutes(options.keys ?? new AgentKeys(node.keys)),
   ];
   routes.push(openApiRoute(routes));
-  const served = serverOf([...routes, ...(options.routes ?? [])], options);
+  const served = dispatcherOf([...routes, ...(options.routes ?? [])], options);
   const counted = (answer: Answer): Answer => {
     requests.set(answer.status, (requests.get(answer.status) ?? 0) + 1);
     return answer;
@@ -140,7 +140,7 @@ export function createApi(node: ApiNode, options: ApiOptions = {}): Api {
 }
 
 /** Turns each request into an answer, and never throws. */
-export function serverOf(
+export function dispatcherOf(
   routes: readonly Route[],
   { access, logger }: Pick<ApiOptions, "access" | "logger">,
 ): (request: ApiRequest) => Promise<Answer> | Answer {
@@ -153,7 +153,7 @@ export function serverOf(
   };
   return (request) => {
     let ignored: string[] = [];
-    const named = (answer: Answer): Answer => naming(logged(answer, logger), ignored);
+    const named = (answer: Answer): Answer => withIgnoredHeader(logged(answer, logger), ignored);
     try {
       const path = pathOf(request.url);
       const match = router.find(request.method, path);

@@ -6,7 +6,7 @@ import type { HearsayNode } from "hearsay";
 import type { ClientLeases, LeaseClient } from "./client-leases.ts";
 import { ApiError } from "./errors.ts";
 
-interface Line {
+interface JobQueue {
   readonly ring: string;
   readonly clients: Set<LeaseClient>;
 }
@@ -14,7 +14,7 @@ interface Line {
 export class ClientJobs {
   readonly #node: Pick<HearsayNode, "single">;
   readonly #leases: ClientLeases;
-  readonly #lines = new Map<string, Line>();
+  readonly #queues = new Map<string, JobQueue>();
 
   constructor(node: Pick<HearsayNode, "single">, leases: ClientLeases) {
     this.#node = node;
@@ -23,29 +23,31 @@ export class ClientJobs {
 
   /** The client takes part until its feed ends. @throws ApiError `ERR_IN_USE` */
   join(name: string, ring: string, client: LeaseClient): void {
-    const known = this.#lines.get(name);
-    const line = known ?? { ring, clients: new Set() };
-    if (line.ring !== ring) {
-      const [job, other] = [name, line.ring].map((text) => JSON.stringify(text));
+    const known = this.#queues.get(name);
+    const queue = known ?? { ring, clients: new Set() };
+    if (queue.ring !== ring) {
+      const [job, other] = [name, queue.ring].map((text) => JSON.stringify(text));
       throw new ApiError("ERR_IN_USE", `job ${job} is in ring ${other} here; name the same ring`);
     }
-    line.clients.add(client);
-    client.feed.onEnd(() => line.clients.delete(client));
-    if (known === undefined) void this.#serve(name, line);
+    queue.clients.add(client);
+    client.feed.onEnd(() => queue.clients.delete(client));
+    if (known === undefined) void this.#serve(name, queue);
   }
 
-  async #serve(name: string, line: Line): Promise<void> {
-    this.#lines.set(name, line);
+  async #serve(name: string, queue: JobQueue): Promise<void> {
+    this.#queues.set(name, queue);
     // The loop also reaches the clients that are added meanwhile.
-    for (const client of line.clients) {
-      await this.#turn(name, line.ring, client).catch((error: unknown) => client.feed.fail(error));
-      if (line.clients.delete(client)) line.clients.add(client);
+    for (const client of queue.clients) {
+      await this.#runFor(name, queue.ring, client).catch((error: unknown) =>
+        client.feed.fail(error),
+      );
+      if (queue.clients.delete(client)) queue.clients.add(client);
     }
-    this.#lines.delete(name);
+    this.#queues.delete(name);
   }
 
   /** Until the client goes, or gives the job back. After a lost lease, the node asks for the job again by itself. */
-  async #turn(name: string, ring: string, client: LeaseClient): Promise<void> {
+  async #runFor(name: string, ring: string, client: LeaseClient): Promise<void> {
     let end = (): void => {};
     const ended = new Promise<void>((resolve) => (end = resolve));
     const job = this.#node.single(

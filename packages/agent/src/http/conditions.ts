@@ -49,7 +49,7 @@ export function requireConditions(request: ApiRequest, tag: string | undefined):
 }
 
 /** The answer to a GET, or 304 if the client has its value. @throws ApiError `ERR_PRECONDITION` */
-export function unlessKnown(request: ApiRequest, answer: Answer, tag: string): Answer {
+export function unlessNotModified(request: ApiRequest, answer: Answer, tag: string): Answer {
   requireMatch(request, tag);
   return isExcluded(request, tag) ? { status: 304, headers: { etag: tag }, body: "" } : answer;
 }

@@ -17,7 +17,7 @@ import { isTurnOver, nextTurn } from "./turns.ts";
 /** Bytes that the parser gets in one step. It gets less if a head ends earlier. As `MAX_HEAD_BYTES`. */
 const MAX_STEP_BYTES = 8192;
 /** A body may be full of what looks like the end of a head. Our choice: a step then has a few requests at most. */
-const LEAST_STEP_BYTES = 128;
+const MIN_STEP_BYTES = 128;
 /**
  * After the last answer, input is dropped for so long: closing with unread input would destroy that answer on its way.
  * Our choice: above a round trip.
@@ -36,7 +36,7 @@ export class Connection extends Duplex {
   #isWanted = true;
   #hasInputEnded = false;
   /** Whether further input is dropped. */
-  #isDeaf = false;
+  #isInputClosed = false;
   /** An answer that has no end of its own. */
   #followed: ServerResponse | undefined;
   #refusal: ApiError | undefined;
@@ -45,7 +45,7 @@ export class Connection extends Duplex {
     super({ allowHalfOpen: true });
     this.#socket = socket;
     socket.on("data", (chunk: Buffer) => {
-      if (this.#isDeaf) return;
+      if (this.#isInputClosed) return;
       this.#input = chunk;
       void this.#feed();
       if (this.#input.length > 0) socket.pause();
@@ -127,7 +127,7 @@ export class Connection extends Duplex {
     while (this.#canFeed) {
       if (isTurnOver()) await nextTurn();
       if (!this.#canFeed) break;
-      const head = this.#input.subarray(0, MAX_STEP_BYTES).indexOf("\r\n\r\n", LEAST_STEP_BYTES);
+      const head = this.#input.subarray(0, MAX_STEP_BYTES).indexOf("\r\n\r\n", MIN_STEP_BYTES);
       const step = this.#input.subarray(0, head < 0 ? MAX_STEP_BYTES : head + 4);
       this.#input = this.#input.subarray(step.length);
       this.#isWanted = false;
@@ -147,15 +147,15 @@ export class Connection extends Duplex {
     else if (isAnswering) return;
     else if (this.#refusal !== undefined) {
       this.end(first?.outgoing.headersSent === true ? "" : refusalText(this.#refusal));
-    } else if (this.#hasInputEnded && !this.#isDeaf && this.#input.length === 0) {
+    } else if (this.#hasInputEnded && !this.#isInputClosed && this.#input.length === 0) {
       if (this.readableLength > 0) return;
-      this.#isDeaf = true;
+      this.#isInputClosed = true;
       this.push(null);
     }
   }
 
   #dropInput(): void {
-    this.#isDeaf = true;
+    this.#isInputClosed = true;
     this.#input = Buffer.alloc(0);
     this.#socket.resume();
   }

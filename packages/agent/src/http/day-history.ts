@@ -36,7 +36,7 @@ export interface LatestEvent {
 }
 
 /** The events that the history keeps. Changes of tags and messages of programs are left out. */
-const TOLD: ReadonlySet<HearsayEvent["type"]> = new Set([
+const KEPT_TYPES: ReadonlySet<HearsayEvent["type"]> = new Set([
   "join",
   "suspect",
   "alive",
@@ -86,7 +86,7 @@ export class DayHistory {
   }
 
   note(event: HearsayEvent, now: number): void {
-    if (!TOLD.has(event.type)) return;
+    if (!KEPT_TYPES.has(event.type)) return;
     this.#latest.push({ event, seenAt: now });
     if (this.#latest.length > LATEST_EVENTS) this.#latest.shift();
     if (event.type !== "join" && event.type !== "fail" && event.type !== "leave") return;

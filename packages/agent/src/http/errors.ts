@@ -17,7 +17,7 @@ export const errorSchema = z.object({
 export type ErrorJson = z.output<typeof errorSchema>;
 
 /** The error codes of the API itself. All others are the library's. */
-export type EdgeCode =
+export type ApiErrorCode =
   | "ERR_BODY"
   | "ERR_BODY_TOO_LARGE"
   | "ERR_CONDITION"
@@ -63,7 +63,7 @@ type Status =
   | 503
   | 504;
 
-const EDGE_STATUS: Readonly<Record<EdgeCode, Status>> = {
+const API_STATUS: Readonly<Record<ApiErrorCode, Status>> = {
   ERR_BODY: 400,
   ERR_BODY_TOO_LARGE: 413,
   ERR_CONDITION: 400,
@@ -117,17 +117,17 @@ const LIBRARY_STATUS: Readonly<Partial<Record<ErrorCode, Status>>> = {
 /** A request that breaks a rule of the API. */
 export class ApiError extends Error {
   override readonly name = "ApiError";
-  readonly code: EdgeCode;
+  readonly code: ApiErrorCode;
 
-  constructor(code: EdgeCode, message: string) {
+  constructor(code: ApiErrorCode, message: string) {
     super(message);
     this.code = code;
   }
 }
 
 /** The status that goes with a code. */
-export function statusOf(code: EdgeCode | ErrorCode): Status {
-  return { ...LIBRARY_STATUS, ...EDGE_STATUS }[code] ?? 500;
+export function statusOf(code: ApiErrorCode | ErrorCode): Status {
+  return { ...LIBRARY_STATUS, ...API_STATUS }[code] ?? 500;
 }
 
 export function errorAnswer(error: unknown): { status: Status; body: ErrorJson } {

@@ -88,7 +88,7 @@ export class EventRing {
   }
 
   /** Calls back once, at the next event. */
-  onNews(wake: () => void): void {
+  onNextEvent(wake: () => void): void {
     this.#waiting.push(wake);
   }
 
@@ -162,7 +162,7 @@ class RingReader implements AsyncIterator<LongText, void> {
       if (ring.isClosed) break;
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
-        ring.onNews(resolve);
+        ring.onNextEvent(resolve);
       });
       // One event wakes all readers.
       if (isTurnOver()) await nextTurn();

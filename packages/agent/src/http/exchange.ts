@@ -38,7 +38,7 @@ export function jsonAnswer(value: unknown, status = 200): Answer {
 }
 
 /** Joins the pieces of a body. @throws ApiError `ERR_BODY_TOO_LARGE` */
-export async function gathered(
+export async function readBody(
   pieces: AsyncIterable<Uint8Array>,
   maxBytes: number,
 ): Promise<Uint8Array> {
@@ -59,7 +59,7 @@ export function fromFetch(request: Request): ApiRequest {
     method: request.method,
     url: request.url,
     header: (name) => request.headers.get(name) ?? undefined,
-    body: (maxBytes) => gathered((request.body ?? []) as AsyncIterable<Uint8Array>, maxBytes),
+    body: (maxBytes) => readBody((request.body ?? []) as AsyncIterable<Uint8Array>, maxBytes),
   };
 }
 

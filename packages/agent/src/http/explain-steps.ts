@@ -21,7 +21,7 @@ export const stepSchema = z.object({
 
 export type StepJson = z.output<typeof stepSchema>;
 
-const TCP_WORDS: Readonly<Record<string, string>> = {
+const TCP_TEXTS: Readonly<Record<string, string>> = {
   answered: "It answered over TCP.",
   refused: "A TCP connection to it was refused.",
   undecryptable: "Its answer over TCP could not be read: keys or labels differ.",
@@ -65,7 +65,7 @@ function probeSteps(reason: Extract<Reason, { type: "probeFailed" }>): StepJson[
     steps.push({ type: "relay", at: asked, text });
   }
   if (tcp !== "notTried") {
-    const text = TCP_WORDS[tcp] ?? "It did not answer over TCP.";
+    const text = TCP_TEXTS[tcp] ?? "It did not answer over TCP.";
     steps.push({ type: "tcp", at: asked, text });
   }
   return steps;

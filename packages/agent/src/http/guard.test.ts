@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { FakeNode, memberView } from "../test/fake-node.ts";
 import { createApi } from "./api.ts";
 import type { ApiOptions } from "./api.ts";
-import { RateBound } from "./rate-bound.ts";
+import { RateLimiter } from "./rate-limiter.ts";
 
 const TOKEN = "a token of some length";
 
@@ -108,7 +108,7 @@ describe("the rate of requests", () => {
   });
 
   it("comes back with time, and no more than a second of it", () => {
-    const bound = new RateBound(2);
+    const bound = new RateLimiter(2);
     expect([bound.take(0), bound.take(0), bound.take(0)]).toEqual([true, true, false]);
     expect([bound.take(500), bound.take(500)]).toEqual([true, false]);
     const later = [1e6, 1e6, 1e6].map((now) => bound.take(now));

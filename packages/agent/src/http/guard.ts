@@ -17,7 +17,7 @@ import { DEFAULT_HTTP_RATE } from "../configuration/agent-options.ts";
 import { isLoopback } from "../configuration/host-port.ts";
 import { ApiError } from "./errors.ts";
 import type { ApiRequest } from "./exchange.ts";
-import { RateBound } from "./rate-bound.ts";
+import { RateLimiter } from "./rate-limiter.ts";
 import type { Route } from "./route.ts";
 
 export interface Access {
@@ -46,7 +46,7 @@ export class Guard {
   readonly #isPublic: boolean;
   readonly #openMetrics: boolean;
   readonly #isGuarded: boolean;
-  readonly #rate: RateBound;
+  readonly #rate: RateLimiter;
 
   constructor(access: Access = {}) {
     const { token, hosts = [], isPublic = false, openMetrics = false, requestsPerSecond } = access;
@@ -55,7 +55,7 @@ export class Guard {
     this.#isPublic = isPublic;
     this.#isGuarded = access.isGuarded === true;
     this.#openMetrics = openMetrics;
-    this.#rate = new RateBound(requestsPerSecond ?? DEFAULT_HTTP_RATE);
+    this.#rate = new RateLimiter(requestsPerSecond ?? DEFAULT_HTTP_RATE);
   }
 
   /**

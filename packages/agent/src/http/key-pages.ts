@@ -21,7 +21,7 @@ const MAX_PAGE_KEYS = 10_000;
  */
 const MAX_BATCH_KEYS = 131_072;
 /** `MAX_BATCH_KEYS` divided by `MAX_CONNECTIONS`. */
-const LEAST_BATCH_KEYS = 256;
+const MIN_BATCH_KEYS = 256;
 /** Keys between two places to pause. Our choice: far below a slice of the event loop. */
 const STEP_KEYS = 128;
 
@@ -80,7 +80,7 @@ export class KeyPage<T> {
     listings++;
     try {
       for (let isFull = true; isFull;) {
-        const share = Math.max(LEAST_BATCH_KEYS, Math.floor(MAX_BATCH_KEYS / listings));
+        const share = Math.max(MIN_BATCH_KEYS, Math.floor(MAX_BATCH_KEYS / listings));
         // With the key that shows whether there is a next page.
         const size = Math.min(share, left + 1);
         const batch = yield* firstKeys(keys(), prefix, last, size);

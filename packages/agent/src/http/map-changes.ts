@@ -15,7 +15,7 @@ import { isTurnOver, nextTurn } from "./turns.ts";
 /** Changes that wait for a slow reader of one stream. As `EVENT_RING`. */
 const CHANGE_BUFFER = 1024;
 /** Interval of polling for a map that is not open yet. Our choice: quick for people, and little load. */
-const LOOK_MS = 250;
+const POLL_MS = 250;
 
 type Item = MapChange<unknown> | { type: "missed"; count: number };
 
@@ -57,7 +57,7 @@ export class MapChanges implements AsyncIterator<LongText, void> {
     while (this.#changes === undefined && !this.#hasEnded) {
       await this.#pause();
       if (isTurnOver()) await nextTurn();
-      if (!this.#hasEnded) this.#look();
+      if (!this.#hasEnded) this.#poll();
     }
     const change = (await this.#nextFound()) ?? (await this.#nextChange());
     if (change === undefined) return { done: true, value: undefined };
@@ -97,7 +97,7 @@ export class MapChanges implements AsyncIterator<LongText, void> {
     }
   }
 
-  #look(): void {
+  #poll(): void {
     try {
       this.#found = this.#attach()?.items[Symbol.iterator]();
     } catch {
@@ -116,7 +116,7 @@ export class MapChanges implements AsyncIterator<LongText, void> {
 
   #pause(): Promise<void> {
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, LOOK_MS);
+      const timer = setTimeout(resolve, POLL_MS);
       this.#wake = () => {
         clearTimeout(timer);
         resolve();

@@ -60,7 +60,7 @@ export function ignoredInBody(
 }
 
 /** The answer with a header that names what was ignored. */
-export function naming(answer: Answer, ignored: readonly string[]): Answer {
+export function withIgnoredHeader(answer: Answer, ignored: readonly string[]): Answer {
   if (ignored.length === 0) return answer;
   // A name is the client's text. Through bytes, because half of a surrogate pair cannot be encoded.
   const names = ignored.map((name) => encodeURIComponent(Buffer.from(name).toString()));

@@ -93,11 +93,11 @@ export function presenceRoutes(
       errors: ["ERR_OPTION", "ERR_QUERY", "ERR_STATE", "ERR_TIMEOUT"],
       handle: async ({ params, query }) => {
         const room = node.presence(params.room);
-        await whole(room);
-        const most = Number(query.limit ?? MAX_PRESENT_KEYS);
-        const keys = await firstKeys(room.keys(), query.after ?? "", most + 1);
+        await waitUntilReady(room);
+        const maxKeys = Number(query.limit ?? MAX_PRESENT_KEYS);
+        const keys = await firstKeys(room.keys(), query.after ?? "", maxKeys + 1);
         const left = new Set(keys);
-        const present = takePage(room, left, most);
+        const present = takePage(room, left, maxKeys);
         return { present, next: left.size === 0 ? undefined : keys[keys.length - left.size - 1] };
       },
     }),
@@ -165,7 +165,7 @@ async function* follow(
   feed: Feed<RoomChangeJson>,
 ): AsyncGenerator<RoomChangeJson, void> {
   try {
-    await whole(room);
+    await waitUntilReady(room);
   } catch (error) {
     return feed.fail(error);
   }
@@ -191,7 +191,7 @@ async function* follow(
 }
 
 /** @throws HearsayError `ERR_TIMEOUT`, `ERR_STATE` */
-async function whole(room: Presence): Promise<void> {
+async function waitUntilReady(room: Presence): Promise<void> {
   const signal = AbortSignal.timeout(READY_MS);
   try {
     await room.ready({ signal });
@@ -203,18 +203,22 @@ async function whole(room: Presence): Promise<void> {
 }
 
 /** The smallest keys after `after`. To sort a whole large room at once would hold the event loop. */
-async function firstKeys(all: readonly string[], after: string, most: number): Promise<string[]> {
+async function firstKeys(
+  all: readonly string[],
+  after: string,
+  maxKeys: number,
+): Promise<string[]> {
   let first: string[] = [];
   for (let at = 0; at < all.length; at += 4 * MAX_PRESENT_KEYS) {
     if (isTurnOver()) await nextTurn();
     const more = all.slice(at, at + 4 * MAX_PRESENT_KEYS).filter((key) => key > after);
-    first = [...first, ...more].toSorted().slice(0, most);
+    first = [...first, ...more].toSorted().slice(0, maxKeys);
   }
   return first;
 }
 
 /** Takes the keys of one page out of `keys`. */
-function takePage(room: Presence, keys: Set<string>, most: number): RoomJson["present"] {
+function takePage(room: Presence, keys: Set<string>, maxKeys: number): RoomJson["present"] {
   const page: RoomJson["present"] = [];
   let chars = 0;
   for (const key of keys) {
@@ -222,7 +226,7 @@ function takePage(room: Presence, keys: Set<string>, most: number): RoomJson["pr
     const present = room.get(key);
     if (present === undefined) continue;
     chars += JSON.stringify(present).length;
-    if (page.push(presentJson(present)) === most || chars > PAGE_CHARS) break;
+    if (page.push(presentJson(present)) === maxKeys || chars > PAGE_CHARS) break;
   }
   return page;
 }

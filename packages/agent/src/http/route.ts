@@ -10,21 +10,21 @@
  */
 import type { ErrorCode } from "hearsay";
 import type * as z from "zod";
-import { unlessKnown } from "./conditions.ts";
+import { unlessNotModified } from "./conditions.ts";
 import { ApiError } from "./errors.ts";
-import type { EdgeCode } from "./errors.ts";
+import type { ApiErrorCode } from "./errors.ts";
 import { jsonAnswer } from "./exchange.ts";
 import type { Answer, ApiRequest } from "./exchange.ts";
 import type { Listed } from "./json-pieces.ts";
 import { bodyText, parseBody } from "./json-value.ts";
-import { ignoredInBody, naming, queryOf } from "./parameters.ts";
+import { ignoredInBody, withIgnoredHeader, queryOf } from "./parameters.ts";
 import { isTurnOver, nextTurn } from "./turns.ts";
 
 /** Bytes of the body of a request. More are refused with `ERR_BODY_TOO_LARGE`. Our choice: it is parsed and checked in one turn. */
 export const MAX_BODY_BYTES = 16 * 1024;
 
 /** What a route can be refused with, beside what any request can. */
-export type RouteErrorCode = EdgeCode | ErrorCode;
+export type RouteErrorCode = ApiErrorCode | ErrorCode;
 
 export interface Route extends RouteHead<string> {
   readonly params: readonly string[];
@@ -152,7 +152,7 @@ export function writingRoute<
       const json = parseBody(bodyText(bytes), "JSON");
       const ignored = ignoredInBody(json, schema, head.query);
       const call = callOf(head, request, params, checkedBody(json, schema));
-      return naming(await answerOf(call, handle), ignored);
+      return withIgnoredHeader(await answerOf(call, handle), ignored);
     },
   };
 }
@@ -237,7 +237,7 @@ function answerOf<C extends Pick<Call<string, unknown>, "request" | "answerHeade
     const answer = { ...plain, headers: { ...plain.headers, ...answerHeaders } };
     const { etag } = answerHeaders;
     const isReading = request.method === "GET" || request.method === "HEAD";
-    return etag !== undefined && isReading ? unlessKnown(request, answer, etag) : answer;
+    return etag !== undefined && isReading ? unlessNotModified(request, answer, etag) : answer;
   };
   const result = handle(call);
   if (!(result instanceof Promise)) return finish(result);

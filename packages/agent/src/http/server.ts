@@ -12,7 +12,7 @@ import type { HostPort } from "../configuration/host-port.ts";
 import type { Api } from "./api.ts";
 import { Connection } from "./connection.ts";
 import { ApiError, errorAnswer } from "./errors.ts";
-import { gathered, jsonAnswer } from "./exchange.ts";
+import { readBody, jsonAnswer } from "./exchange.ts";
 import type { Answer, ApiRequest } from "./exchange.ts";
 import { hasBody } from "./parameters.ts";
 import { isTurnOver, nextTurn } from "./turns.ts";
@@ -38,9 +38,9 @@ export const MAX_HEAD_BYTES = 8 * 1024;
  * A head that is not complete after this time is refused.
  * Our choice: below Node's 60 s, so that stalled clients free their connections.
  */
-const HEAD_BOUND_MS = 10_000;
+const HEAD_TIMEOUT_MS = 10_000;
 /** The same for a whole request. It does not limit answers, such as streams. */
-const REQUEST_BOUND_MS = 30_000;
+const REQUEST_TIMEOUT_MS = 30_000;
 
 /** How often Node checks these two limits while a client is connected. Our choice: a tenth of the shorter one. */
 const CHECK_MS = 1000;
@@ -51,8 +51,8 @@ const IDLE_CHECK_MS = 30_000;
 export async function serveHttp(api: Pick<Api, "handle">, at: HostPort): Promise<HttpServer> {
   const server = createServer({
     maxHeaderSize: MAX_HEAD_BYTES,
-    headersTimeout: HEAD_BOUND_MS,
-    requestTimeout: REQUEST_BOUND_MS,
+    headersTimeout: HEAD_TIMEOUT_MS,
+    requestTimeout: REQUEST_TIMEOUT_MS,
     connectionsCheckingInterval: IDLE_CHECK_MS,
     // Node's refusal has no sentence.
     requireHostHeader: false,
@@ -153,7 +153,7 @@ function faultOf({ code, message }: NodeJS.ErrnoException): ApiError {
     return new ApiError("ERR_HEAD_TOO_LARGE", `expected ${rule}; use shorter names and headers`);
   }
   if (code === "ERR_HTTP_REQUEST_TIMEOUT") {
-    const rule = `the head of a request within ${HEAD_BOUND_MS / 1000} s, and all of it within ${REQUEST_BOUND_MS / 1000} s`;
+    const rule = `the head of a request within ${HEAD_TIMEOUT_MS / 1000} s, and all of it within ${REQUEST_TIMEOUT_MS / 1000} s`;
     return new ApiError("ERR_REQUEST_TIMEOUT", `expected ${rule}; send it again`);
   }
   return new ApiError(
@@ -173,7 +173,7 @@ function requestOf(incoming: IncomingMessage): ApiRequest {
     // A client that sends too much should be able to read why, so the socket stays open until the
     // answer is sent.
     body: (maxBytes) =>
-      gathered(incoming.iterator({ destroyOnReturn: false }), maxBytes).catch((error: unknown) => {
+      readBody(incoming.iterator({ destroyOnReturn: false }), maxBytes).catch((error: unknown) => {
         // A client that goes in the middle of its body is no mistake of the agent.
         throw error instanceof ApiError ? error : new ApiError("ERR_BODY", "body: it is cut off");
       }),

@@ -5,11 +5,11 @@
 import { ApiError } from "./errors.ts";
 
 export class StreamSlots {
-  readonly #most: number;
+  readonly #limit: number;
   #taken = 0;
 
-  constructor(most: number) {
-    this.#most = most;
+  constructor(limit: number) {
+    this.#limit = limit;
   }
 
   get taken(): number {
@@ -21,8 +21,8 @@ export class StreamSlots {
    * @throws ApiError `ERR_TOO_MANY_STREAMS`
    */
   take(): () => void {
-    if (this.#taken >= this.#most) {
-      const message = `${this.#most} event streams are open already`;
+    if (this.#taken >= this.#limit) {
+      const message = `${this.#limit} event streams are open already`;
       throw new ApiError("ERR_TOO_MANY_STREAMS", message);
     }
     this.#taken++;

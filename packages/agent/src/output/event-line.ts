@@ -8,7 +8,7 @@ import { printable } from "@hearsay/terminal/printable";
 /** Events that follow another one, which says the same. */
 type Repeated = Extract<EventJson, { type: "suspected" | "failed" | "restored" }>;
 
-const READY_WORDS: Readonly<Record<Extract<EventJson, { type: "ready" }>["by"], string>> = {
+const READY_TEXTS: Readonly<Record<Extract<EventJson, { type: "ready" }>["by"], string>> = {
   joined: "this agent has joined its cluster",
   first: "this agent is the first of its cluster",
   alone: "no seed has answered: this agent goes on alone",
@@ -43,7 +43,7 @@ function facts(event: Exclude<EventJson, Repeated>): string[] {
           : `all of it is here, from ${event.from}`,
       ];
     case "ready":
-      return [READY_WORDS[event.by]];
+      return [READY_TEXTS[event.by]];
     case "tenant":
       return [event.event];
     case "neighbourUp":

@@ -3,7 +3,7 @@
  * @module
  */
 import { printable } from "@hearsay/terminal/printable";
-import { parsed } from "../answers/form.ts";
+import { parsed } from "../answers/type-guards.ts";
 import { isRoomChange, isSerfNotice } from "../answers/held.ts";
 import type { RoomJson } from "../http/presence-routes.ts";
 import type { RingJson } from "../http/ring-routes.ts";
@@ -22,7 +22,7 @@ export function serfNoticeLine(data: string): string | undefined {
   return [notice.at, notice.type.padEnd(10), ...facts].join("  ");
 }
 
-export function haltWords(halt: RingJson["halt"]): string {
+export function haltText(halt: RingJson["halt"]): string {
   if (halt === null) return "";
   return printable(`for ${Math.round(halt.forMs / 1000)} s: ${halt.words}. ${halt.cure}`);
 }

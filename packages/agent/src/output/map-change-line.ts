@@ -4,7 +4,7 @@
  */
 import { printable, printableValue } from "@hearsay/terminal/printable";
 import { isMapChange } from "../answers/maps.ts";
-import { parsed } from "../answers/form.ts";
+import { parsed } from "../answers/type-guards.ts";
 
 export function mapChangeLine(data: string): { line: string; counts: boolean } | undefined {
   const change = parsed(data, isMapChange);

@@ -4,7 +4,7 @@
  */
 import { printable } from "@hearsay/terminal/printable";
 import { isTopicMessage } from "../answers/topics.ts";
-import { parsed } from "../answers/form.ts";
+import { parsed } from "../answers/type-guards.ts";
 
 export function messageLine(data: string): { line: string; counts: boolean } | undefined {
   const message = parsed(data, isTopicMessage);

@@ -4,7 +4,7 @@
  */
 import { printable, printableValue } from "@hearsay/terminal/printable";
 import { isStateChange } from "../answers/state.ts";
-import { parsed } from "../answers/form.ts";
+import { parsed } from "../answers/type-guards.ts";
 
 const GONE = {
   deleted: "is deleted",

@@ -32,7 +32,7 @@ export interface KeySettings {
 /** Reads the keys, and writes the keyring if it is due. @throws UsageError, CommandError */
 export function readKeys(settings: KeySettings): KeySource {
   const { keyring } = settings;
-  if (keyring === undefined) return foreseeKeys(settings);
+  if (keyring === undefined) return previewKeys(settings);
   return withFile(keyring, () => {
     removeDrafts(keyring);
     const { source, isKept } = chooseKeys(settings);
@@ -44,7 +44,7 @@ export function readKeys(settings: KeySettings): KeySource {
 }
 
 /** What `readKeys` would return; no file is changed. @throws UsageError */
-export function foreseeKeys(settings: KeySettings): KeySource {
+export function previewKeys(settings: KeySettings): KeySource {
   return chooseKeys(settings).source;
 }
 
@@ -57,7 +57,7 @@ function chooseKeys(settings: KeySettings): { source: KeySource; isKept: boolean
   const kept = readKeyring(keyring);
   const isGiven = encrypt.length > 0 || encryptFile !== undefined;
   if (kept !== undefined && !(isGiven && isUntried(keyring))) {
-    const ignored = isGiven ? strangeKeys(settings, keyring, kept) : [];
+    const ignored = isGiven ? ignoredKeyWarnings(settings, keyring, kept) : [];
     const warnings = [...ignored, ...exposure(keyring, "keys", kept)];
     return { source: { keys: kept.keys, warnings }, isKept: true };
   }
@@ -73,7 +73,7 @@ function givenKeys({ encrypt, encryptFile }: KeySettings): KeySource {
 }
 
 /** An option that names a key which is not in the keyring is out of date, or right and ignored: only the operator knows. */
-function strangeKeys(settings: KeySettings, keyring: string, kept: KeyFile): string[] {
+function ignoredKeyWarnings(settings: KeySettings, keyring: string, kept: KeyFile): string[] {
   const [primary] = readable(() => givenKeys(settings).keys) ?? [];
   if (primary === undefined || kept.keys.includes(primary)) return [];
   return [

@@ -13,7 +13,7 @@ import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { MAX_KEYS } from "hearsay/codec";
 import * as z from "zod";
 import { parseJsonText } from "../files/json-text.ts";
-import { OWNER_ALONE, replaceFile } from "../files/replace-file.ts";
+import { OWNER_ONLY, replaceFile } from "../files/replace-file.ts";
 import { readSmallFile } from "../files/small-file.ts";
 import { UsageError } from "@hearsay/terminal";
 import { isKey, KEY_RULE } from "./key-text.ts";
@@ -64,7 +64,7 @@ export function isUntried(file: string): boolean {
 
 /** @throws the errors of the file system */
 export function setUntried(file: string, on: boolean): void {
-  if (on) writeFileSync(untriedMark(file), "", { mode: OWNER_ALONE });
+  if (on) writeFileSync(untriedMark(file), "", { mode: OWNER_ONLY });
   else rmSync(untriedMark(file), { force: true });
 }
 

@@ -29,12 +29,12 @@ interface Change {
 
 export class ClusterEvents {
   readonly #listeners = new Set<Listener>();
-  readonly #members = new Held(() => this.#tellMembers());
-  readonly #events = new Held(() => this.#tellEvents());
+  readonly #members = new Debounce(() => this.#emitMembers());
+  readonly #events = new Debounce(() => this.#emitEvents());
   /** The last change of each member that is not emitted yet. */
   #changes = new Map<string, Change>();
   /** The last emitted change of each member. */
-  readonly #told = new Map<string, MemberKind>();
+  readonly #lastEmitted = new Map<string, MemberKind>();
   #latest = new Map<string, readonly SerfUserEvent[]>();
   #offs: readonly (() => void)[] = [];
 
@@ -48,7 +48,7 @@ export class ClusterEvents {
         this.#members.extend();
       }),
       node.serf.on("event", (event) => this.#take(event)),
-      node.serf.on("query", (question) => this.#tell({ kind: "query", question })),
+      node.serf.on("query", (question) => this.#emit({ kind: "query", question })),
     ];
   }
 
@@ -66,7 +66,7 @@ export class ClusterEvents {
   }
 
   #take(event: SerfUserEvent): void {
-    if (!event.coalesce) return this.#tell({ kind: "user", event });
+    if (!event.coalesce) return this.#emit({ kind: "user", event });
     const held = this.#latest.get(event.name) ?? [];
     const heldTime = held[0]?.ltime ?? 0;
     // Two members can send at the same Lamport time. Neither is the latest then.
@@ -75,34 +75,34 @@ export class ClusterEvents {
     this.#events.extend();
   }
 
-  #tellMembers(): void {
+  #emitMembers(): void {
     const changes = this.#changes;
     this.#changes = new Map();
     const byKind = new Map<MemberKind, MemberView[]>();
     for (const [name, { kind, member }] of changes) {
-      if (this.#told.get(name) === kind && kind !== "member-update") continue;
-      if (kind === "member-reap") this.#told.delete(name);
-      else this.#told.set(name, kind);
+      if (this.#lastEmitted.get(name) === kind && kind !== "member-update") continue;
+      if (kind === "member-reap") this.#lastEmitted.delete(name);
+      else this.#lastEmitted.set(name, kind);
       if (byKind.get(kind)?.push(member) === undefined) byKind.set(kind, [member]);
     }
-    for (const [kind, members] of byKind) this.#tell({ kind, members });
+    for (const [kind, members] of byKind) this.#emit({ kind, members });
   }
 
-  #tellEvents(): void {
+  #emitEvents(): void {
     const latest = this.#latest;
     this.#latest = new Map();
     for (const events of latest.values()) {
-      for (const event of events) this.#tell({ kind: "user", event });
+      for (const event of events) this.#emit({ kind: "user", event });
     }
   }
 
-  #tell(event: ClusterEvent): void {
+  #emit(event: ClusterEvent): void {
     for (const listener of this.#listeners) listener(event);
   }
 }
 
 /** Calls back after a quiet period, or after the longest period. */
-class Held {
+class Debounce {
   readonly #end: () => void;
   #quiet: NodeJS.Timeout | undefined;
   #longest: NodeJS.Timeout | undefined;

@@ -40,7 +40,7 @@ export interface HandlerResult {
 }
 
 /** The event of a run, with its environment and input. */
-interface Occasion {
+interface Trigger {
   readonly kind: EventKind;
   readonly name?: string;
   readonly environment: Readonly<Record<string, string>>;
@@ -50,7 +50,7 @@ interface Occasion {
 
 interface Run {
   readonly handler: EventHandler;
-  readonly occasion: Occasion;
+  readonly trigger: Trigger;
 }
 
 /** Scripts that wait for their turn. Further ones are not run, and logged. Our choice: a burst fits, and memory stays small. */
@@ -102,7 +102,7 @@ export class EventHandlers {
     this.#node = node;
     this.#logger = logger;
     this.#limitMs = limitMs;
-    events.on((event) => this.#happen(occasionOf(event)));
+    events.on((event) => this.#enqueue(triggerOf(event)));
   }
 
   /** Scripts by the events that they are for, such as `user:deploy`. */
@@ -130,12 +130,12 @@ export class EventHandlers {
     this.#reportDropped("the agent has ended");
   }
 
-  #happen(occasion: Occasion): void {
+  #enqueue(trigger: Trigger): void {
     for (const handler of this.#handlers) {
-      if (!handler.filter.wants(occasion.kind, occasion.name)) continue;
-      if (this.#waiting.length < MAX_WAITING) this.#waiting.push({ handler, occasion });
+      if (!handler.filter.wants(trigger.kind, trigger.name)) continue;
+      if (this.#waiting.length < MAX_WAITING) this.#waiting.push({ handler, trigger });
       else if (this.#dropped++ === 0) {
-        const { kind, name } = occasion;
+        const { kind, name } = trigger;
         this.#logger.warn({ kind, name }, "an event handler was not run: too many are waiting");
       }
     }
@@ -161,14 +161,14 @@ export class EventHandlers {
     this.#dropped = 0;
   }
 
-  async #run({ handler: { script }, occasion }: Run): Promise<void> {
-    const { kind, name, question, input } = occasion;
+  async #run({ handler: { script }, trigger }: Run): Promise<void> {
+    const { kind, name, question, input } = trigger;
     const about = { script, kind, name };
     const slow = setTimeout(() => {
       const facts = { ...about, waiting: this.#waiting.length };
       this.#logger.warn(facts, `an event handler takes longer than ${SLOW_MS / 1000} s`);
     }, SLOW_MS);
-    const environment = this.#environment(occasion);
+    const environment = this.#environment(trigger);
     const call = { environment, input, limitMs: this.#limitMs };
     const start = performance.now();
     const { output, lastOutput, ...end } = await runScript(script, call);
@@ -193,7 +193,7 @@ export class EventHandlers {
       });
   }
 
-  #environment({ kind, environment }: Occasion): Record<string, string | undefined> {
+  #environment({ kind, environment }: Trigger): Record<string, string | undefined> {
     const { name, tags } = this.#node.local;
     const ofTags = [...tags].map(([tag, value]) => {
       return [`SERF_TAG_${tag.toUpperCase().replaceAll(/[^A-Z0-9_]/gu, "_")}`, value];
@@ -212,19 +212,19 @@ export class EventHandlers {
   }
 }
 
-function occasionOf(happening: ClusterEvent): Occasion {
-  if (happening.kind === "user") {
-    const { name, payload, ltime } = happening.event;
+function triggerOf(clusterEvent: ClusterEvent): Trigger {
+  if (clusterEvent.kind === "user") {
+    const { name, payload, ltime } = clusterEvent.event;
     const environment = { SERF_USER_EVENT: name, SERF_USER_LTIME: `${ltime}` };
     return { kind: "user", name, environment, input: lineOf(payload) };
   }
-  if (happening.kind === "query") {
-    const { question } = happening;
+  if (clusterEvent.kind === "query") {
+    const { question } = clusterEvent;
     const { name, payload, ltime } = question;
     const environment = { SERF_QUERY_NAME: name, SERF_QUERY_LTIME: `${ltime}` };
     return { kind: "query", name, environment, input: lineOf(payload), question };
   }
-  const { kind, members } = happening;
+  const { kind, members } = clusterEvent;
   return { kind, environment: {}, input: members.map(memberLine).join("") };
 }
 

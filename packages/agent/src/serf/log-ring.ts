@@ -43,10 +43,10 @@ export class LogRing {
   }
 
   /** Gives the lines that are kept, then each new one. @returns a function that stops it */
-  follow(level: string, tell: (text: string) => void): () => void {
+  follow(level: string, listener: (text: string) => void): () => void {
     const least = LEVELS[level] ?? 0;
     const follower = (line: KeptLine): void => {
-      if (line.level >= least) tell(line.text);
+      if (line.level >= least) listener(line.text);
     };
     for (const line of this.#lines) follower(line);
     this.#followers.add(follower);

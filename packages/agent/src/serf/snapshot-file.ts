@@ -19,7 +19,7 @@ import { replaceFile } from "../files/replace-file.ts";
 const CLOCKS_EVERY_MS = 500;
 
 /** The file is compacted above this size, and above this many bytes for each member. Both are Serf's. */
-const LEAST_BYTES = 128 * 1024;
+const MIN_BYTES = 128 * 1024;
 const BYTES_A_MEMBER = 256;
 
 const CLOCKS = { clock: "members", "event-clock": "events", "query-clock": "queries" } as const;
@@ -39,7 +39,7 @@ export class SerfSnapshot {
   /** Whether the file lacks lines, or ends in the middle of one. */
   #isIncomplete: boolean;
   /** Another member is known, so no search is needed. */
-  #hasCompany = false;
+  #hasPeers = false;
   #isClosed = false;
 
   /**
@@ -65,7 +65,7 @@ export class SerfSnapshot {
   /** Records the node's members and clocks from now on. */
   follow(node: SnapshotNode): void {
     const alive = ({ member }: { member: MemberView }): void => {
-      this.#hasCompany ||= member.name !== node.name;
+      this.#hasPeers ||= member.name !== node.name;
       if (this.#members.get(member.name) === member.address) return;
       this.#members.set(member.name, member.address);
       this.#append(`alive: ${member.name} ${member.address}`);
@@ -110,7 +110,7 @@ export class SerfSnapshot {
   async rejoin(node: SnapshotNode): Promise<void> {
     const previous = [...this.#members].filter(([name]) => name !== node.name);
     for (const [name, address] of previous.toSorted(() => Math.random() - 0.5)) {
-      if (this.#hasCompany || this.#isClosed) return;
+      if (this.#hasPeers || this.#isClosed) return;
       try {
         await node.join(address);
         this.#logger.info({ name, address }, "joined a member from the snapshot");
@@ -137,8 +137,8 @@ export class SerfSnapshot {
   #append(line: string): void {
     const text = recordOf(line);
     try {
-      const most = Math.max(LEAST_BYTES, BYTES_A_MEMBER * this.#members.size);
-      if (this.#isIncomplete || this.#bytes + text.length > most) this.#writeAnew();
+      const most = Math.max(MIN_BYTES, BYTES_A_MEMBER * this.#members.size);
+      if (this.#isIncomplete || this.#bytes + text.length > most) this.#compact();
       appendFileSync(this.#file, text, { mode: 0o600 });
       this.#bytes += Buffer.byteLength(text);
       this.#hasFailed = false;
@@ -151,7 +151,7 @@ export class SerfSnapshot {
     }
   }
 
-  #writeAnew(): void {
+  #compact(): void {
     const lines = [
       ...Array.from(this.#members, ([name, address]) => `alive: ${name} ${address}`),
       ...Array.from(this.#clocks, ([line, time]) => `${line}: ${time}`),

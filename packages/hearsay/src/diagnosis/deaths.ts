@@ -9,11 +9,11 @@
  * @module
  */
 import type { Finding } from "./finding.ts";
-import { groupBy, isThere, traitOf } from "./groups.ts";
+import { groupBy, isLiving, traitOf } from "./groups.ts";
 import { isUnanswered } from "./paths.ts";
 import type { NodeReport, ReportedMember, TriedPort } from "./report.ts";
 import { shellWord } from "./shell-word.ts";
-import { namesOf, time } from "./words.ts";
+import { namesOf, time } from "./format.ts";
 
 /**
  * After this time, nodes that reach each other agree on which members are alive. Deaths further apart have separate causes.
@@ -54,8 +54,8 @@ export function deaths(
   running: ReadonlySet<string>,
   noteAfterMs: number,
 ): Finding[] {
-  const living = new Set(reports.flatMap(({ members }) => names(members.filter(isThere))));
-  const told = new Set(explained);
+  const living = new Set(reports.flatMap(({ members }) => names(members.filter(isLiving))));
+  const reported = new Set(explained);
   const found: Finding[] = [];
   const splits: { far: Set<string>; near: Set<string> }[] = [];
   // The node that saw a death first has the most facts about it.
@@ -63,14 +63,14 @@ export function deaths(
     .map((report) => ({ report, lost: lostTo(report), alone: isAlone(report) }))
     .toSorted((a, b) => +b.alone - +a.alone || oldest(b.lost) - oldest(a.lost));
   for (const { report, lost: all, alone } of views) {
-    const lost = all.filter(({ name }) => !told.has(name));
+    const lost = all.filter(({ name }) => !reported.has(name));
     if (lost.length === 0) continue;
     const silent = new Set(names(all));
-    const rest = report.members.filter((one) => isThere(one) && !silent.has(one.name));
+    const rest = report.members.filter((one) => isLiving(one) && !silent.has(one.name));
     if (alone) {
       found.push(nodeAlone(report.name, lost));
-      told.add(report.name);
-      for (const { name } of lost) if (!running.has(name)) told.add(name);
+      reported.add(report.name);
+      for (const { name } of lost) if (!running.has(name)) reported.add(name);
       continue;
     }
     const isAlive = ({ name, port }: Lost): boolean => {
@@ -91,13 +91,13 @@ export function deaths(
       splits.push({ far: new Set(names(apart)), near: new Set(names(rest)) });
     }
     // If half of the members are dead, the network may be cut. Then no death becomes a note.
-    const newsMs = all.length >= rest.length ? Infinity : noteAfterMs;
+    const noteAfter = all.length >= rest.length ? Infinity : noteAfterMs;
     const gone = lost.filter((one) => !isAlive(one));
-    for (const group of together(gone, rest, newsMs)) {
-      const isNote = group.every(({ agoMs }) => agoMs > newsMs);
+    for (const group of together(gone, rest, noteAfter)) {
+      const isNote = group.every(({ agoMs }) => agoMs > noteAfter);
       const finding = membersLost(report.name, group, rest, group.length === all.length);
       found.push({ ...finding, ...(isNote && { isNote }) });
-      for (const { name } of group) told.add(name);
+      for (const { name } of group) reported.add(name);
     }
   }
   return found;
@@ -126,21 +126,21 @@ function lostTo({ members, paths }: NodeReport): Lost[] {
 
 function isAlone({ name, members }: NodeReport): boolean {
   const others = members.filter((member) => member.name !== name && member.state !== "left");
-  return others.length > 1 && !others.some(isThere);
+  return others.length > 1 && !others.some(isLiving);
 }
 
 /** Splits by time, unless all have one trait; then by what their ports do. Old deaths are one group. */
 function together(
   lost: readonly Lost[],
   rest: readonly ReportedMember[],
-  newsMs: number,
+  noteAfter: number,
 ): Lost[][] {
   const isOne = traitOf(lost, rest)?.count === lost.length;
   let [wave, lastMs] = [0, 0];
   const waves = groupBy(lost, ({ agoMs }) => {
     if (!isOne && agoMs - lastMs > SETTLED_MS) wave++;
     lastMs = agoMs;
-    return agoMs > newsMs ? -1 : wave;
+    return agoMs > noteAfter ? -1 : wave;
   });
   return waves.flatMap((group) => {
     const usual = group.find(({ port }) => port)?.port;
@@ -157,7 +157,7 @@ function membersLost(
   const about = names(group).toSorted();
   const [first] = group as [Lost];
   const { name, address, agoMs } = first;
-  const isDead = !group.some(isThere);
+  const isDead = !group.some(isLiving);
   const isTried = group.some((one) => one.isTried);
   const [seen, causes] = evidenceOf(group);
   const since = agoMs > 0 ? ` for ${time(agoMs)}` : "";
@@ -187,7 +187,7 @@ function clusterSplit(
   const trait = traitOf(lost, rest);
   const common = trait?.count === lost.length ? ` They all have ${trait.words}.` : "";
   return {
-    code: lost.every(isThere) ? "unreachable" : "cluster-split",
+    code: lost.every(isLiving) ? "unreachable" : "cluster-split",
     about: [observer, ...about],
     sentence: `${observer} has lost ${namesOf(about)}, which other agents see alive.${common}${sideOf(observer, lost, rest)}`,
     cure:

@@ -12,12 +12,12 @@
  */
 import { deaths } from "./deaths.ts";
 import type { Finding } from "./finding.ts";
-import { groupBy, hostOf, isThere } from "./groups.ts";
+import { groupBy, hostOf, isLiving } from "./groups.ts";
 import { haltFindings } from "./halts.ts";
 import { brokenLinks, pathFindings, REJECTIONS } from "./paths.ts";
 import { RECENT_MS, refusalFindings, refusalWords } from "./refusal.ts";
 import type { NodeReport, Observations, ReportedMember } from "./report.ts";
-import { namesOf, seconds, time } from "./words.ts";
+import { namesOf, seconds, time } from "./format.ts";
 
 /** The probe timeout of the preset `lan`. A busy machine has shorter pauses now and then. */
 const HARMFUL_PAUSE_MS = 500;
@@ -108,7 +108,7 @@ function agentSilent(at: string): Finding {
   };
 }
 
-/** Whether it was paused for 5 s of its examination. Our choice: half of a usual one. Trials outlast pauses below 1 s. */
+/** Whether it was paused for 5 s of its examination. Our choice. Trials outlast pauses below 1 s. */
 function isStalled({ pauses: all, examinedMs = 10_000 }: NodeReport): boolean {
   const during = all.filter(({ ms, agoMs }) => ms >= 1000 && agoMs < examinedMs);
   return during.reduce((sum, { ms }) => sum + ms, 0) > 5000;
@@ -154,7 +154,7 @@ function otherCluster(members: readonly ReportedMember[]): Finding[] {
 }
 
 function sharedAddresses(reports: readonly NodeReport[]): Finding[] {
-  const living = reports.flatMap(({ members }) => members.filter(isThere));
+  const living = reports.flatMap(({ members }) => members.filter(isLiving));
   return groupBy(living, ({ address }) => address).flatMap((there) => {
     const about = [...new Set(there.map(({ name }) => name))].toSorted();
     if (about.length < 2) return [];
@@ -185,7 +185,7 @@ function failedJoins(
     return !isMember && !(isRefused && REJECTIONS.test(seed.reason));
   });
   if (failed.length === 0) return [];
-  const isNote = members.some((member) => member.name !== name && isThere(member));
+  const isNote = members.some((member) => member.name !== name && isLiving(member));
   const reasons = failed.map(({ address, reason, detail }) => `${address} (${detail ?? reason})`);
   return [
     {

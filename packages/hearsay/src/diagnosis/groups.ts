@@ -18,7 +18,7 @@ export function groupBy<T>(all: readonly T[], keyOf: (one: T) => unknown): [T, .
   return [...groups.values()];
 }
 
-export function isThere({ state }: ReportedMember): boolean {
+export function isLiving({ state }: ReportedMember): boolean {
   return state === "alive" || state === "suspect";
 }
 

@@ -5,10 +5,10 @@
  * @module
  */
 import type { Finding } from "./finding.ts";
-import { groupBy, isThere } from "./groups.ts";
+import { groupBy, isLiving } from "./groups.ts";
 import type { NodeReport, ReportedHalt } from "./report.ts";
 import { shellWord } from "./shell-word.ts";
-import { namesOf, time } from "./words.ts";
+import { namesOf, time } from "./format.ts";
 
 /** Halts with one cause; the first has the most detail. */
 type Alike = [ReportedHalt, ...ReportedHalt[]];
@@ -19,7 +19,7 @@ export function haltFindings(reports: readonly NodeReport[]): Finding[] {
   const byCause = groupBy(byName, ([{ kind, why, missing, words }]) => {
     return JSON.stringify(missing.length > 0 ? [kind, ...missing.toSorted()] : [kind, why, words]);
   });
-  const seen = reports.flatMap(({ members }) => members).filter(isThere);
+  const seen = reports.flatMap(({ members }) => members).filter(isLiving);
   const living = new Set(seen.map(({ name }) => name));
   return byCause.map((halts) => findingOf(halts.flat() as Alike, living));
 }

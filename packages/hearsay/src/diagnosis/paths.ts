@@ -18,7 +18,7 @@
 import type { Finding, FindingCode } from "./finding.ts";
 import { groupBy, traitOf } from "./groups.ts";
 import type { NodeReport, TriedPath } from "./report.ts";
-import { namesOf } from "./words.ts";
+import { namesOf } from "./format.ts";
 
 /** Of the pings that were sent, this share must have been answered. Our choice: a loss of 10 % almost never falls below it. */
 const FAIR_SHARE = 0.5;
@@ -30,7 +30,7 @@ export const REJECTIONS: RegExp = /undecryptable|closed|reset|malformed/u;
 export const SAFE_PACKET_BYTES = 548;
 
 /** `udp-out` is `udp-one-way` where the packets of the other side are lost. */
-type Fault = Extract<FindingCode, keyof typeof WORDS> | "udp-out";
+type Fault = Extract<FindingCode, keyof typeof DESCRIPTIONS> | "udp-out";
 
 /** The two sides as lists of names; `at` has the addresses of `them`. */
 interface Sides {
@@ -40,33 +40,33 @@ interface Sides {
   readonly paths: readonly TriedPath[];
 }
 
-type Words = [sentence: string, cure: string];
+type Description = [sentence: string, cure: string];
 
-const udpOneWay = (passes: string, lost: string): Words => [
+const udpOneWay = (passes: string, lost: string): Description => [
   `UDP packets of ${passes} reach ${lost}, but those of ${lost} do not reach ${passes}. TCP gets through.`,
   `Let UDP come in to ${passes}, from everywhere in the cluster and not only as answers: a stateful firewall or NAT in front of ` +
     "it lets out what it does not let in.",
 ];
 
-const WORDS = {
-  "udp-blocked": ({ us, them, at }: Sides): Words => [
+const DESCRIPTIONS = {
+  "udp-blocked": ({ us, them, at }: Sides): Description => [
     `${us} and ${them} reach each other over TCP, but no UDP packet of ${them} has reached ${us}.`,
     `Open UDP beside TCP, both ways, for the ports of both sides (${at}): in firewalls, in the security groups ` +
       "of a cloud, and in the port mapping of containers (`-p 7946:7946/udp`). Where it cannot be opened, start the " +
       "agents with `--tcp-only`.",
   ],
-  "udp-one-way": ({ us, them }: Sides): Words => udpOneWay(them, us),
-  "udp-out": ({ us, them }: Sides): Words => udpOneWay(us, them),
-  "tcp-blocked": ({ us, them, at }: Sides): Words => [
+  "udp-one-way": ({ us, them }: Sides): Description => udpOneWay(them, us),
+  "udp-out": ({ us, them }: Sides): Description => udpOneWay(us, them),
+  "tcp-blocked": ({ us, them, at }: Sides): Description => [
     `${us} and ${them} reach each other by UDP, but a ping over TCP to ${at} fails.`,
     "Open TCP beside UDP for the same port. Without it, nodes cannot join there, and news that gossip has missed is not repaired.",
   ],
-  "one-way": ({ us, them }: Sides): Words => [
+  "one-way": ({ us, them }: Sides): Description => [
     `Packets of ${them} reach ${us}, but nothing from ${us} reaches ${them}.`,
     `The network is cut in one direction (a rule for the address of ${us}, or a missing route), or the address of ${them} is ` +
       "wrong (`--advertise`).",
   ],
-  "packets-cut": ({ us, them, paths }: Sides): Words => {
+  "packets-cut": ({ us, them, paths }: Sides): Description => {
     const bytes = Math.min(...paths.map(({ fittingBytes = -1 }) => fittingBytes));
     const size = bytes > 0 ? `${bytes}\`, a size that got through` : `${SAFE_PACKET_BYTES}\``;
     return [
@@ -75,7 +75,7 @@ const WORDS = {
         (bytes === 0 ? "`--tcp-only`." : `\`--max-packet-bytes ${size}.`),
     ];
   },
-  "packets-lost": ({ us, them, paths }: Sides): Words => {
+  "packets-lost": ({ us, them, paths }: Sides): Description => {
     const sum = (of: "sent" | "answered"): number => {
       return paths.reduce((count, { packets }) => count + packets[of], 0);
     };
@@ -84,17 +84,17 @@ const WORDS = {
       "A link is full or limits packets, or a process is too slow. Ask again, and on both sides: a few packets are no proof.",
     ];
   },
-  "process-stuck": ({ them, at }: Sides): Words => [
+  "process-stuck": ({ them, at }: Sides): Description => [
     `Connections to ${them} at ${at} open, but get no answer in time.`,
     "The process is stopped (`ps` shows T: `kill -CONT`), swapped out or too slow: ask it with " +
       "`hearsay doctor` on its own machine.",
   ],
-  "duplicate-address": ({ them, at }: Sides): Words => [
+  "duplicate-address": ({ them, at }: Sides): Description => [
     `The node at ${at} does not answer as ${them}.`,
     `Another node is there, or labels differ. Give ${them} the address at which the others reach it (\`--advertise\`): behind NAT ` +
       "and in containers it is not the one that it is bound to.",
   ],
-  "key-differs": ({ us, them }: Sides): Words => [
+  "key-differs": ({ us, them }: Sides): Description => [
     `${us} and ${them} do not understand each other: their keys, labels or encryption differ.`,
     "Compare `hearsay keys list` and `--label` on both, and make them the same.",
   ],
@@ -111,7 +111,7 @@ export function pathFindings(
   reports: readonly NodeReport[],
   refused: ReadonlySet<string>,
 ): Finding[] {
-  const stars = reports.flatMap((report) => {
+  const groups = reports.flatMap((report) => {
     const faults = report.paths.flatMap((path) => {
       const isRejected = path.packets.answered === 0 && REJECTIONS.test(path.stream);
       if (isRejected && (refused.has(path.name) || refused.has(report.name))) return [];
@@ -121,20 +121,20 @@ export function pathFindings(
       return { report, fault: alike[0].fault, paths: alike.map(({ path }) => path) };
     });
   });
-  const keyOf = ({ fault, paths }: (typeof stars)[number]): string => {
+  const keyOf = ({ fault, paths }: (typeof groups)[number]): string => {
     return JSON.stringify([fault, paths.map(({ name }) => name)]);
   };
   // One size must fit all paths, whichever agent has tried them.
-  const cut = stars.flatMap(({ fault, paths }) => (fault === "packets-cut" ? paths : []));
-  return groupBy(stars, keyOf).map((alike) => {
+  const cut = groups.flatMap(({ fault, paths }) => (fault === "packets-cut" ? paths : []));
+  return groupBy(groups, keyOf).map((alike) => {
     const [{ report, fault, paths }] = alike;
-    const us = alike.map((star) => star.report.name);
+    const us = alike.map((group) => group.report.name);
     const them = paths.map(({ name }) => name);
-    const [sentence, cure] = WORDS[fault]({
+    const [sentence, cure] = DESCRIPTIONS[fault]({
       us: namesOf(us),
       them: namesOf(them),
       at: namesOf(paths.map(({ address }) => address)),
-      paths: fault === "packets-cut" ? cut : alike.flatMap((star) => star.paths),
+      paths: fault === "packets-cut" ? cut : alike.flatMap((group) => group.paths),
     });
     const well = new Set(report.paths.map(({ name }) => name).filter((n) => !them.includes(n)));
     const trait = traitOf(

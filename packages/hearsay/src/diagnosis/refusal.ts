@@ -3,11 +3,11 @@
  * @module
  */
 import type { Finding, FindingCode } from "./finding.ts";
-import { groupBy, hostOf, isThere } from "./groups.ts";
+import { groupBy, hostOf, isLiving } from "./groups.ts";
 import { REJECTIONS } from "./paths.ts";
 import type { NodeReport, ReportedRefusal } from "./report.ts";
 import { isMisread } from "./reports-of-9fb040c.ts";
-import { namesOf, time } from "./words.ts";
+import { namesOf, time } from "./format.ts";
 
 /** Older observations do not count. Our choice: time for an operator to react to an alert. */
 export const RECENT_MS = 600_000;
@@ -25,7 +25,7 @@ const KEY_CURE =
   "Compare `hearsay keys list` on both. Install the key that is missing (`hearsay keys install`), on every node, " +
   "before any node uses it; or switch encryption on where it is off.";
 
-const WORDS: Readonly<Record<string, string>> = {
+const DESCRIPTIONS: Readonly<Record<string, string>> = {
   wrongLabel: "it has another label",
   missingLabel: "it has no label",
   unexpectedLabel: "it has a label, but the receiver has none",
@@ -37,14 +37,16 @@ const WORDS: Readonly<Record<string, string>> = {
 
 /** `undefined` for damaged or invalid packets. */
 export function refusalWords(reason: string): RefusalWords | undefined {
-  const why = Object.hasOwn(WORDS, reason) ? WORDS[reason] : undefined;
+  const why = Object.hasOwn(DESCRIPTIONS, reason) ? DESCRIPTIONS[reason] : undefined;
   if (why === undefined) return undefined;
   if (reason.endsWith("Label")) return { code: "label-differs", why, cure: LABEL_CURE };
   return { code: "key-differs", why, cure: KEY_CURE };
 }
 
 /** Recent refusals that keys or labels explain, the latest first. */
-function telling(refusals: readonly ReportedRefusal[]): (ReportedRefusal & RefusalWords)[] {
+function relevantRefusals(
+  refusals: readonly ReportedRefusal[],
+): (ReportedRefusal & RefusalWords)[] {
   const recent = refusals.flatMap((refusal) => {
     const words = refusal.agoMs <= RECENT_MS && refusalWords(refusal.reason);
     return words ? [{ ...refusal, ...words }] : [];
@@ -56,7 +58,7 @@ function telling(refusals: readonly ReportedRefusal[]): (ReportedRefusal & Refus
 
 /** A sentence for `explain`, if the node has lately refused the host of this address. */
 export function refusalSentence(refusals: readonly ReportedRefusal[], address: string): string[] {
-  const ofHost = telling(refusals).filter(({ from }) => from === hostOf({ address }));
+  const ofHost = relevantRefusals(refusals).filter(({ from }) => from === hostOf({ address }));
   const own = ofHost.find((refusal) => isFrom(refusal, address));
   const last = own ?? ofHost[0];
   if (last === undefined) return [];
@@ -69,19 +71,19 @@ export function refusalSentence(refusals: readonly ReportedRefusal[], address: s
 
 /** One finding for the nodes that refuse the same senders for one reason; `refused` gets the names of the senders. */
 export function refusalFindings(reports: readonly NodeReport[], refused: Set<string>): Finding[] {
-  const stars = reports.flatMap((report) => {
-    const all = telling(report.refusals);
+  const groups = reports.flatMap((report) => {
+    const all = relevantRefusals(report.refusals);
     return groupBy(all, ({ why }) => why).map((alike) => {
       const found = alike.flatMap((refusal) => sendersOf(refusal, all, report, reports));
       const senders = [...new Set(found.map(({ name }) => name))].toSorted();
       return { ...alike[0], name: report.name, senders, found };
     });
   });
-  return groupBy(stars, ({ why, senders }) => JSON.stringify([why, senders])).map((alike) => {
+  return groupBy(groups, ({ why, senders }) => JSON.stringify([why, senders])).map((alike) => {
     const [{ code, why, cure, senders }] = alike;
     const names = alike.map(({ name }) => name);
-    const agoMs = Math.min(...alike.map((star) => star.agoMs));
-    const found = alike.flatMap((star) => star.found);
+    const agoMs = Math.min(...alike.map((group) => group.agoMs));
+    const found = alike.flatMap((group) => group.found);
     const shown = senders.map((name) => {
       refused.add(name);
       return found.some((one) => one.name === name && !one.isGuess) ? name : `the host of ${name}`;
@@ -111,7 +113,7 @@ function sendersOf(
   const candidates = there.flatMap(({ name, address, port, state }) => {
     const { stream = port ?? "", packets } = paths.find((path) => path.name === name) ?? {};
     const hasSuccessor =
-      state === "dead" && there.some((one) => one.address === address && isThere(one));
+      state === "dead" && there.some((one) => one.address === address && isLiving(one));
     const isExcluded = /answered|refused|silent|taken/u.test(stream) || packets?.answered;
     return name === own || hasSuccessor || isExcluded ? [] : { name, address, stream };
   });
@@ -123,7 +125,7 @@ function sendersOf(
   if (proven.length > 0) return proven;
   if (there.length === 1 && candidates[0]) return [{ name: candidates[0].name, isGuess: true }];
   const unjoined = reports.filter((one) => {
-    const hasTrouble = one.seeds?.length || telling(one.refusals).length;
+    const hasTrouble = one.seeds?.length || relevantRefusals(one.refusals).length;
     return hasTrouble && hostOf(one) === host && !members.some(({ name }) => name === one.name);
   });
   return unjoined.length === 1 ? unjoined : [{ name: host }];

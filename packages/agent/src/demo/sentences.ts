@@ -5,7 +5,7 @@
 import type { AggregateJson } from "../http/aggregate-routes.ts";
 import type { Belief, Verdict } from "./model.ts";
 
-export function verdictWords(verdict: Verdict, observers: number): string {
+export function verdictText(verdict: Verdict, observers: number): string {
   switch (verdict.type) {
     case "forming":
       return "forming";
@@ -16,7 +16,7 @@ export function verdictWords(verdict: Verdict, observers: number): string {
     case "unnoticed":
       return `not noticed yet: ${names(verdict.about)}`;
     case "agree":
-      return `${agreement(observers)}: ${countWords(verdict.counts)}`;
+      return `${agreement(observers)}: ${countText(verdict.counts)}`;
   }
 }
 
@@ -26,7 +26,7 @@ function agreement(observers: number): string {
 }
 
 /** `4 alive, 1 dead` */
-export function countWords(counts: Readonly<Record<Belief, number>>): string {
+export function countText(counts: Readonly<Record<Belief, number>>): string {
   const states = ["alive", "suspect", "dead", "left"] as const;
   const parts = states
     .filter((state) => counts[state] > 0)
@@ -35,7 +35,7 @@ export function countWords(counts: Readonly<Record<Belief, number>>): string {
 }
 
 /** `memory of all, as n2 knows it: 305 MB in 5 processes, 61 MB each (60 to 64)` */
-export function memoryWords({ sum, count, mean, min, max }: AggregateJson, from: string): string {
+export function memoryText({ sum, count, mean, min, max }: AggregateJson, from: string): string {
   const mega = (bytes: number): string => (bytes / 1e6).toFixed(0);
   const whole =
     sum === undefined || count === undefined
@@ -45,7 +45,7 @@ export function memoryWords({ sum, count, mean, min, max }: AggregateJson, from:
 }
 
 /** How to go on by hand, in a terminal of one's own, when the demo's cluster is gone. */
-export const FAREWELL = `Run a cluster by hand, an agent in each of two terminals, and ask it in a third:
+export const NEXT_STEPS = `Run a cluster by hand, an agent in each of two terminals, and ask it in a third:
 
   npx hearsay agent --name a --bind 127.0.0.1:7950 --http 127.0.0.1:7990
   npx hearsay agent --name b --bind 127.0.0.1:7951 --http 127.0.0.1:7991 \\

@@ -4,7 +4,7 @@
  */
 import { printable } from "@hearsay/terminal/printable";
 import { isAggregateEvent } from "../answers/aggregates.ts";
-import { parsed } from "../answers/form.ts";
+import { parsed } from "../answers/type-guards.ts";
 import type { AggregateJson } from "../http/aggregate-routes.ts";
 
 /** In the order of `aggregateRow`. */
@@ -37,9 +37,9 @@ export function aggregateLines(result: AggregateJson): string[][] {
     ["max", max],
     ["variance", variance],
   ];
-  const told = all.filter(([, value]) => value !== undefined);
+  const shown = all.filter(([, value]) => value !== undefined);
   return [
-    ...told.map(([name, value, error = ""]) => [name, `${short(value)}${error}`]),
+    ...shown.map(([name, value, error = ""]) => [name, `${short(value)}${error}`]),
     ["age", `${seconds(ageMs)}, epoch ${epoch}`],
   ];
 }
@@ -51,14 +51,14 @@ export function aggregateLine(data: string): { line: string; counts: boolean } |
   if (event.type === "missed") {
     return { line: `${event.count} results came too fast to be shown`, counts: false };
   }
-  return { line: `${event.at}  ${aggregateWords(event)}`, counts: true };
+  return { line: `${event.at}  ${aggregateText(event)}`, counts: true };
 }
 
 /** `mean 0.42  count 5  min 0.1  p50 0.4  max 0.9` */
-function aggregateWords({ mean, sum, count, min, max, p50 }: AggregateJson): string {
+function aggregateText({ mean, sum, count, min, max, p50 }: AggregateJson): string {
   const all = { mean, sum, count, min, p50, max };
-  const told = Object.entries(all).filter(([, value]) => value !== undefined);
-  return told.map(([name, value]) => `${name} ${short(value)}`).join("  ");
+  const shown = Object.entries(all).filter(([, value]) => value !== undefined);
+  return shown.map(([name, value]) => `${name} ${short(value)}`).join("  ");
 }
 
 /** Four significant digits, since the values are estimates. */

@@ -2,7 +2,7 @@
  * A token bucket: a rate per second, with a burst of one second.
  * @module
  */
-export class RateBound {
+export class RateLimiter {
   readonly perSecond: number;
   #left: number;
   #at = 0;
