@@ -13,7 +13,7 @@ import type { PeerId, PeerSampler, Rng } from "../kernel/index.ts";
  * Remembered peers that do not take part in an aggregate. Beyond it, the peer contacted least
  * recently is contacted again.
  */
-export const MAX_ABSENTEES = 4096;
+const MAX_ABSENTEES = 4096;
 /** Peers that are drawn at first: where most take part, one of them will do. */
 const DRAWN = 8;
 /** Of so many, one is asked again in each epoch. */

@@ -1,5 +1,5 @@
 /**
- * Options of aggregation: of push-pull averaging and of push-sum.
+ * Options of push-pull averaging.
  * @module
  */
 import { checkInteger, optionError, withDefaults } from "../kernel/index.ts";
@@ -54,29 +54,6 @@ export function resolveAveragingConfig(
   if (typeof config.quantiles !== "boolean") {
     throw optionError("quantiles", "true or false", config.quantiles);
   }
-  RESOLVED.add(config);
-  return config;
-}
-
-/** Pace and length of push-sum, the same on every node. */
-export interface PushSumConfig {
-  /** Ms of a round, in which each node sends half of its sum. Range 1..600,000. @default 200 */
-  readonly intervalMs: number;
-  /** Rounds of an epoch. Each round halves the variance. Range 3..1000. @default 50 */
-  readonly cycles: number;
-}
-
-/** The defaults of `PushSumConfig`. */
-export const PUSH_SUM_DEFAULTS: PushSumConfig = { intervalMs: 200, cycles: 50 };
-
-/** @throws HearsayError `ERR_OPTION` */
-export function resolvePushSumConfig(
-  partial: Partial<PushSumConfig> = PUSH_SUM_DEFAULTS,
-): PushSumConfig {
-  if (RESOLVED.has(partial)) return partial as PushSumConfig;
-  const config: PushSumConfig = withDefaults(PUSH_SUM_DEFAULTS, partial);
-  checkInteger("intervalMs", config.intervalMs, 1, 600_000);
-  checkInteger("cycles", config.cycles, 3, 1000);
   RESOLVED.add(config);
   return config;
 }

@@ -55,7 +55,7 @@ import type { Exchange } from "./wire.ts";
  * Epochs that a peer may be ahead, so that a forged message cannot use up the numbers. A greater
  * distance is `farAhead`, unless a second peer reports it, or no peer answered for an epoch.
  */
-export const MAX_EPOCHS_AHEAD = 1000;
+const MAX_EPOCHS_AHEAD = 1000;
 const TWO_32 = 4294967296;
 /**
  * Exchanges of an epoch whose answers may be late. Beyond it, the oldest counts as lost

@@ -7,24 +7,22 @@ export type { AggregateResult } from "./aggregate-result.ts";
 export { Averaging } from "./averaging.ts";
 export type { Aggregated, AveragingOptions, ValueWanted } from "./averaging.ts";
 export type { AveragingCommand, Contribution, Wish, Withdrawal } from "./contribution.ts";
-export {
-  AVERAGING_DEFAULTS,
-  MAX_AGGREGATES,
-  PUSH_SUM_DEFAULTS,
-  resolveAveragingConfig,
-  resolvePushSumConfig,
-} from "./config.ts";
-export type { AveragingConfig, PushSumConfig } from "./config.ts";
+export { AVERAGING_DEFAULTS, MAX_AGGREGATES, resolveAveragingConfig } from "./config.ts";
+export type { AveragingConfig } from "./config.ts";
 export { isValue, LARGEST_VALUE } from "./limits.ts";
-export { PushSum } from "./push-sum.ts";
-export type { PushSumContribution, PushSumEstimate, PushSumOptions, Summed } from "./push-sum.ts";
 export { addSketches, MAX_BUCKETS, quantileOf, relativeErrorOf, sketchOf } from "./sketch.ts";
 export type { Bucket, SketchData } from "./sketch.ts";
-export {
-  AVERAGING_CHANNEL,
-  AVERAGING_MESSAGES,
-  MAX_AGGREGATE_NAME,
-  PUSH_SUM_CHANNEL,
-  PUSH_SUM_MESSAGES,
-} from "./wire.ts";
-export type { Absent, AveragingMessage, Elsewhere, Exchange, Half, Holding } from "./wire.ts";
+export { AVERAGING_CHANNEL, AVERAGING_MESSAGES, MAX_AGGREGATE_NAME } from "./wire.ts";
+export type { Absent, AveragingMessage, Elsewhere, Exchange, Holding } from "./wire.ts";
+
+export { PushSum } from "./research/push-sum.ts";
+export type {
+  PushSumContribution,
+  PushSumEstimate,
+  PushSumOptions,
+  Summed,
+} from "./research/push-sum.ts";
+export { PUSH_SUM_DEFAULTS, resolvePushSumConfig } from "./research/push-sum-config.ts";
+export type { PushSumConfig } from "./research/push-sum-config.ts";
+export { PUSH_SUM_CHANNEL, PUSH_SUM_MESSAGES } from "./research/push-sum-wire.ts";
+export type { Half } from "./research/push-sum-wire.ts";

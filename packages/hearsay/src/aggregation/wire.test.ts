@@ -2,8 +2,10 @@ import { expect, test } from "vitest";
 import type { Message, MessageType } from "../kernel/index.ts";
 import { MAX_PEAKS } from "./peaks.ts";
 import { MAX_BUCKETS } from "./sketch.ts";
-import { AVERAGING_MESSAGES, PUSH_SUM_MESSAGES } from "./wire.ts";
-import type { Exchange, Half } from "./wire.ts";
+import { AVERAGING_MESSAGES } from "./wire.ts";
+import type { Exchange } from "./wire.ts";
+import { PUSH_SUM_MESSAGES } from "./research/push-sum-wire.ts";
+import type { Half } from "./research/push-sum-wire.ts";
 
 const exchange: Exchange = {
   type: "exchange",

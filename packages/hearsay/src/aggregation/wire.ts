@@ -5,7 +5,6 @@
  *     08 67 02 [the same]                           change      what you are to add to yours; least, most: ours
  *     08 67 03 [name, epoch, cycle]                 elsewhere   I am in this epoch, and so we cannot exchange
  *     08 67 04 [name]                               absent      I take no part in this aggregate
- *     08 77 01 [name, epoch, cycle, sum, weight]    half        push-sum: half of what I held is yours
  *
  * A peak is `[id, weight]`, a bucket `[key, weight]`. Numbers that are not finite, or too large, make a message
  * malformed (`outOfRange`): they reach no machine.
@@ -22,9 +21,6 @@ import { MAX_BUCKETS, LARGEST_KEY, COARSEST_LEVEL } from "./sketch.ts";
 import type { Bucket } from "./sketch.ts";
 
 export const AVERAGING_CHANNEL: Channel = registeredChannel("averaging");
-
-/** The channel of push-sum. */
-export const PUSH_SUM_CHANNEL: Channel = registeredChannel("pushSum");
 
 /**
  * Bytes of an aggregate's name. Longer ones are refused (`nameTooLong`), or invalid in a message
@@ -80,17 +76,7 @@ export interface Absent extends Message {
 /** A message of push-pull averaging. */
 export type AveragingMessage = Exchange | Elsewhere | Absent;
 
-/** Half of a node's sum and weight. */
-export interface Half extends Message {
-  readonly type: "half";
-  readonly aggregate: string;
-  readonly epoch: number;
-  readonly cycle: number;
-  readonly sum: number;
-  readonly weight: number;
-}
-
-function within(low: number, high: number): Field<number> {
+export function floatWithin(low: number, high: number): Field<number> {
   const field = float64();
   return {
     ...field,
@@ -103,24 +89,24 @@ function within(low: number, high: number): Field<number> {
   };
 }
 
-const VALUE = within(-LARGEST_VALUE, LARGEST_VALUE);
-const SQUARE = within(-LARGEST_VALUE * LARGEST_VALUE, LARGEST_VALUE * LARGEST_VALUE);
+export const VALUE_FIELD: Field<number> = floatWithin(-LARGEST_VALUE, LARGEST_VALUE);
+const SQUARE = floatWithin(-LARGEST_VALUE * LARGEST_VALUE, LARGEST_VALUE * LARGEST_VALUE);
 // A change may be negative, and, if exchanges have crossed, an estimate, too.
-const SHARE = within(-1, 1);
-const NAME = text(MAX_AGGREGATE_NAME);
-const CYCLE = int(0, MAX_CYCLES);
+const SHARE = floatWithin(-1, 1);
+export const AGGREGATE_FIELD: Field<string> = text(MAX_AGGREGATE_NAME);
+export const CYCLE_FIELD: Field<number> = int(0, MAX_CYCLES);
 
 const EXCHANGE = {
-  aggregate: NAME,
+  aggregate: AGGREGATE_FIELD,
   number: uint32(),
   epoch: uint32(),
-  cycle: CYCLE,
+  cycle: CYCLE_FIELD,
   wanted: int(0, MAX_WANTED),
   weight: SHARE,
-  mean: VALUE,
+  mean: VALUE_FIELD,
   square: SQUARE,
-  least: VALUE,
-  most: VALUE,
+  least: VALUE_FIELD,
+  most: VALUE_FIELD,
   peaks: list(record<Peak>({ id: uint32(), weight: SHARE }), MAX_PEAKS),
   level: int(0, COARSEST_LEVEL),
   buckets: list(
@@ -134,21 +120,9 @@ export const AVERAGING_MESSAGES: readonly MessageType<AveragingMessage>[] = [
   channelMessage<Exchange>(AVERAGING_CHANNEL, 1, "exchange", EXCHANGE),
   channelMessage<Exchange>(AVERAGING_CHANNEL, 2, "change", EXCHANGE),
   channelMessage<Elsewhere>(AVERAGING_CHANNEL, 3, "elsewhere", {
-    aggregate: NAME,
+    aggregate: AGGREGATE_FIELD,
     epoch: uint32(),
-    cycle: CYCLE,
+    cycle: CYCLE_FIELD,
   }),
-  channelMessage<Absent>(AVERAGING_CHANNEL, 4, "absent", { aggregate: NAME }),
-];
-
-/** The messages of push-sum. */
-export const PUSH_SUM_MESSAGES: readonly MessageType<Half>[] = [
-  channelMessage<Half>(PUSH_SUM_CHANNEL, 1, "half", {
-    aggregate: NAME,
-    epoch: uint32(),
-    cycle: CYCLE,
-    sum: VALUE,
-    // A negative weight could turn any estimate into anything.
-    weight: within(0, LARGEST_VALUE),
-  }),
+  channelMessage<Absent>(AVERAGING_CHANNEL, 4, "absent", { aggregate: AGGREGATE_FIELD }),
 ];

@@ -12,7 +12,7 @@
  * @see Kempe, Dobra, Gehrke 2003, Gossip-based computation of aggregate information, section 2
  * @module
  */
-import { later, NEVER, NO_PEER } from "../kernel/index.ts";
+import { later, NEVER, NO_PEER } from "../../kernel/index.ts";
 import type {
   Command,
   Instant,
@@ -23,12 +23,12 @@ import type {
   TenantEffects,
   TenantInput,
   TenantWire,
-} from "../kernel/index.ts";
-import { resolvePushSumConfig } from "./config.ts";
-import type { PushSumConfig } from "./config.ts";
-import { isValue } from "./limits.ts";
-import { PUSH_SUM_CHANNEL, PUSH_SUM_MESSAGES } from "./wire.ts";
-import type { Half } from "./wire.ts";
+} from "../../kernel/index.ts";
+import { resolvePushSumConfig } from "./push-sum-config.ts";
+import type { PushSumConfig } from "./push-sum-config.ts";
+import { isValue } from "../limits.ts";
+import { PUSH_SUM_CHANNEL, PUSH_SUM_MESSAGES } from "./push-sum-wire.ts";
+import type { Half } from "./push-sum-wire.ts";
 
 /** Options of `PushSum`. */
 export interface PushSumOptions {
