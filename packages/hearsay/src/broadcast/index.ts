@@ -23,12 +23,6 @@ export { RumorMongering } from "./rumor/rumor-mongering.ts";
 export type { RumorOptions } from "./rumor/rumor-mongering.ts";
 export { RUMOR_CHANNEL } from "./rumor/wire.ts";
 export type { RumorMessage } from "./rumor/wire.ts";
-export { Coordinated } from "./baselines/coordinated.ts";
-export type { CoordinatedOptions } from "./baselines/coordinated.ts";
-export { branchesOf, SpanningTree } from "./baselines/spanning-tree.ts";
-export type { SpanningTreeOptions } from "./baselines/spanning-tree.ts";
-export { resolveTreeConfig, TREE_DEFAULTS } from "./baselines/tree-config.ts";
-export type { TreeConfig } from "./baselines/tree-config.ts";
 export type { Broadcaster } from "./broadcaster.ts";
 export { MAIL_DEFAULTS, resolveMailConfig } from "./mail/config.ts";
 export type { MailConfig } from "./mail/config.ts";
@@ -43,3 +37,10 @@ export type { LogDigest, RecentLogLimits, Reconcilable } from "./repair/recent-l
 export { Repaired } from "./repair/repaired.ts";
 export { resolveRepairConfig } from "./repair/config.ts";
 export type { RepairOptions } from "./repair/config.ts";
+
+export { Coordinated } from "./research/coordinated.ts";
+export type { CoordinatedOptions } from "./research/coordinated.ts";
+export { branchesOf, SpanningTree } from "./research/spanning-tree.ts";
+export type { SpanningTreeOptions } from "./research/spanning-tree.ts";
+export { resolveTreeConfig, TREE_DEFAULTS } from "./research/tree-config.ts";
+export type { TreeConfig } from "./research/tree-config.ts";

@@ -5,10 +5,8 @@
  */
 import { Fifo } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
+import { storedSizeOf } from "./publication.ts";
 import type { PublicationId } from "./publication.ts";
-
-/** What a publication costs beside its payload, about. */
-const OVERHEAD_BYTES = 200;
 
 interface Kept extends PublicationId {
   readonly payload: Uint8Array | undefined;
@@ -34,14 +32,6 @@ export class KeptPublications<P extends Kept> {
     this.#maxBytes = maxBytes;
   }
 
-  get size(): number {
-    return this.#order?.size ?? 0;
-  }
-
-  get bytes(): number {
-    return this.#bytes;
-  }
-
   get({ origin, epoch, number }: PublicationId): KeptPublication<P> | undefined {
     const kept = this.#byOrigin?.get(origin)?.get(number);
     return kept?.publication.epoch === epoch ? kept : undefined;
@@ -58,11 +48,11 @@ export class KeptPublications<P extends Kept> {
     const kept: KeptPublication<P> = { publication, since };
     byNumber.set(number, kept);
     order.push(kept);
-    this.#bytes += sizeOf(publication);
+    this.#bytes += storedSizeOf(publication.payload);
     while (order.size > this.#maxCount || this.#bytes > this.#maxBytes) {
       const oldest = order.shift();
       if (oldest === undefined) return;
-      this.#bytes -= sizeOf(oldest.publication);
+      this.#bytes -= storedSizeOf(oldest.publication.payload);
       this.#forget(byOrigin, oldest);
     }
   }
@@ -85,8 +75,4 @@ export class KeptPublications<P extends Kept> {
     byNumber.delete(number);
     if (byNumber.size === 0) byOrigin.delete(origin);
   }
-}
-
-function sizeOf({ payload }: Kept): number {
-  return OVERHEAD_BYTES + (payload?.length ?? 0);
 }

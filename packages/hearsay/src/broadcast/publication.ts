@@ -11,7 +11,7 @@
 import { bytes, text, uint16, uint32 } from "../codec/index.ts";
 import type { RecordTable } from "../codec/index.ts";
 import { MAX_NAME_BYTES, Slab } from "../kernel/index.ts";
-import type { Command, NodeEvent } from "../kernel/index.ts";
+import type { Command, Instant, NodeEvent } from "../kernel/index.ts";
 
 /** Names one publication, the same at every node. */
 export interface PublicationId {
@@ -95,4 +95,17 @@ export function delivered(publication: FetchedPublication, hops: number): Delive
   const { topic, origin, epoch, number, payload = NO_PAYLOAD, ageMs } = publication;
   const event: Delivered = { type: "delivered", topic, origin, epoch, number, payload, hops };
   return ageMs === undefined ? event : { ...event, ageMs };
+}
+
+/** What a stored publication costs in memory beside its payload. An estimate. */
+const OVERHEAD_BYTES = 200;
+
+/** What a stored publication counts toward a limit of bytes. */
+export function storedSizeOf(payload: Uint8Array | undefined): number {
+  return OVERHEAD_BYTES + (payload?.length ?? 0);
+}
+
+/** Rounded down: a message that was published after a topic was opened must not seem older. */
+export function ageSince(publishedAt: Instant, now: Instant): number {
+  return Math.max(0, Math.floor(now - publishedAt));
 }

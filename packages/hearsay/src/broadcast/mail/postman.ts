@@ -26,7 +26,7 @@ export interface SavedPostman<M> {
 }
 
 /** Publications that wait to be mailed. More are refused (`tooMuchMail`). */
-export const MAX_MAILINGS = 256;
+const MAX_MAILINGS = 256;
 
 export class Postman<M extends Message> {
   readonly #limits: PostmanLimits;

@@ -32,6 +32,7 @@ import type {
 } from "../../kernel/index.ts";
 import type { Broadcaster } from "../broadcaster.ts";
 import { DivertedEffects } from "../diverted-effects.ts";
+import { storedSizeOf } from "../publication.ts";
 import type { Delivered, FetchedPublication, PublishCommand } from "../publication.ts";
 import { resolveOrderOptions } from "./config.ts";
 import type { OrderOptions } from "./config.ts";
@@ -87,9 +88,6 @@ interface Line {
  */
 const FIRST_WAIT_MS = 250;
 const HISTORY_WAIT_MS = 2500;
-/** What one that is held back costs beside its payload, about. */
-const OVERHEAD_BYTES = 200;
-
 export class Ordered<M extends Message> implements Broadcaster<M> {
   readonly name: string;
   readonly wire: TenantWire<M>;
@@ -260,7 +258,7 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
   #hold(line: Line, number: number, event: Delivered | undefined): void {
     line.held.set(number, event);
     this.#held++;
-    this.#heldBytes += sizeOf(event);
+    this.#heldBytes += storedSizeOf(event?.payload);
   }
 
   #makeRoom(): void {
@@ -293,7 +291,7 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
       const event = line.held.get(line.next);
       line.held.delete(line.next++);
       this.#held--;
-      this.#heldBytes -= sizeOf(event);
+      this.#heldBytes -= storedSizeOf(event?.payload);
       if (event !== undefined) this.#effects?.notify(event);
     }
     if (line.held.size === 0) this.#gaps.delete(origin);
@@ -306,8 +304,4 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     const first = [...this.#named.values()].includes(true) ? HISTORY_WAIT_MS : FIRST_WAIT_MS;
     this.#gaps.set(origin, later(this.#now, isFirst ? Math.min(first, waitMs) : waitMs));
   }
-}
-
-function sizeOf(event: Delivered | undefined): number {
-  return OVERHEAD_BYTES + (event?.payload.length ?? 0);
 }

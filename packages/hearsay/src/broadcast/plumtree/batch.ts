@@ -17,7 +17,7 @@ import type { PublicationId } from "../publication.ts";
 import { TREE } from "./gossip.ts";
 
 /** Publications in a message of Plumtree. A message with more is invalid (`tooMany`). */
-export const MAX_BATCHED = 1024;
+const MAX_BATCHED = 1024;
 
 /** Publications of one origin on one topic, with numbers that follow each other. */
 export interface Batch extends Message, PublicationId {

@@ -61,10 +61,6 @@ export class MissingPublications {
     this.#config = config;
   }
 
-  get size(): number {
-    return this.#missing?.size ?? 0;
-  }
-
   get deadline(): Instant {
     return this.#deadlines?.next ?? NEVER;
   }

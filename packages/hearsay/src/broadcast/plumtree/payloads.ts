@@ -6,6 +6,7 @@ import { later } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 import { KeptPublications } from "../kept.ts";
 import type { KeptPublication } from "../kept.ts";
+import { ageSince } from "../publication.ts";
 import type { Publication, PublicationId } from "../publication.ts";
 import type { PlumtreeConfig } from "./config.ts";
 import type { Batch, Gossip } from "./wire.ts";
@@ -44,12 +45,12 @@ export class Payloads {
   answerTo(wanted: PublicationId, now: Instant): Gossip | undefined {
     if (this.#held !== undefined) {
       const held = this.#held(wanted);
-      return held && gossipOf(held, held.hops + 1, "", 0, ageOf(held.since, now));
+      return held && gossipOf(held, held.hops + 1, "", 0, ageSince(held.since, now));
     }
     const kept = this.#kept.get(wanted);
     if (kept === undefined) return undefined;
     const { hops, tree, askAfterMs } = kept.publication;
-    return gossipOf(kept.publication, hops, tree, askAfterMs, ageOf(kept.since, now));
+    return gossipOf(kept.publication, hops, tree, askAfterMs, ageSince(kept.since, now));
   }
 
   save(): readonly KeptPublication<Gossip>[] {
@@ -59,11 +60,6 @@ export class Payloads {
   restore(kept: readonly KeptPublication<Gossip>[]): void {
     this.#kept.restore(kept);
   }
-}
-
-/** Rounded down: a message that was published after a topic was opened must not seem older. */
-function ageOf(since: Instant, now: Instant): number {
-  return Math.max(0, Math.floor(now - since));
 }
 
 /** A payload as it is sent. */

@@ -35,21 +35,20 @@ import { delivered, MAX_HOPS } from "../publication.ts";
 import type { FetchedPublication, PublicationId, PublishCommand } from "../publication.ts";
 import { Publisher } from "../publisher.ts";
 import type { SavedPublisher } from "../publisher.ts";
-import { Announcements } from "./announcements.ts";
-import type { SavedAnnouncements } from "./announcements.ts";
 import { resolvePlumtreeConfig } from "./config.ts";
 import type { PlumtreeConfig } from "./config.ts";
 import { MissingPublications } from "./missing.ts";
 import type { Announcer, SavedMissing } from "./missing.ts";
-import { PLUMTREE_CHANNEL, PLUMTREE_MESSAGES, PLUMTREE_RUNS } from "./wire.ts";
+import { PLUMTREE_CHANNEL, PLUMTREE_MESSAGES } from "./wire.ts";
 import type { SavedTreeChoice } from "./tree-choice.ts";
-import { OutgoingBatch } from "./outgoing-batch.ts";
-import type { SavedOutgoingBatch } from "./outgoing-batch.ts";
 import { gossipOf, Payloads, singlesOf } from "./payloads.ts";
 import type { HeldPublication } from "./payloads.ts";
+import { PLUMTREE_RUNS } from "./peers-of-c5a98ea.ts";
+import { TreePush } from "./tree-push.ts";
+import type { SavedTreePush } from "./tree-push.ts";
 import { TreeShaper } from "./tree-shaper.ts";
 import { Trees } from "./trees.ts";
-import type { SavedTree, Tree } from "./trees.ts";
+import type { SavedTree } from "./trees.ts";
 import type { Announcement, Batch, Gossip, Graft, PlumtreeMessage } from "./wire.ts";
 
 /** Options of `Plumtree`. */
@@ -82,12 +81,6 @@ const WIRE: TenantWire<PlumtreeMessage> = {
   messages: PLUMTREE_MESSAGES,
 };
 
-/**
- * With so many neighbours or more, a publication enters another node's tree at all of them: it arrives sooner, at a few more
- * copies.
- */
-const ENTRIES = 6;
-
 interface SavedPlumtree {
   readonly publisher: SavedPublisher;
   readonly neighbours: readonly PeerId[];
@@ -95,8 +88,7 @@ interface SavedPlumtree {
   readonly choice: SavedTreeChoice;
   readonly kept: readonly KeptPublication<Gossip>[];
   readonly missing: SavedMissing;
-  readonly announcements: SavedAnnouncements;
-  readonly outgoing: SavedOutgoingBatch;
+  readonly push: SavedTreePush;
   readonly brokenUntil: Instant;
 }
 
@@ -110,12 +102,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   readonly #shaper: TreeShaper;
   readonly #payloads: Payloads;
   readonly #missing: MissingPublications;
-  readonly #announcements: Announcements;
-  readonly #outgoing = new OutgoingBatch((message, now, effects) => {
-    this.#passOn(message, NO_PEER, now, effects);
-  });
-  readonly #formsBatches: boolean;
-  readonly #readsBatches: (peer: PeerId) => boolean;
+  readonly #push: TreePush;
   /** A field of its own: it is read after every input, and most change nothing here. */
   #deadline: Instant = NEVER;
   /** Until then announced publications are asked for at once: a parent was lost. */
@@ -131,9 +118,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     this.#shaper = new TreeShaper(name, this.#trees, this.#neighbours, config);
     this.#payloads = new Payloads(config, options.kept);
     this.#missing = new MissingPublications(config);
-    this.#formsBatches = options.peers !== undefined;
-    this.#readsBatches = (peer) => options.peers?.understands(peer, PLUMTREE_RUNS) === true;
-    this.#announcements = new Announcements(config.announceEveryMs, this.#readsBatches);
+    this.#push = new TreePush(this.#trees, this.#neighbours, config.announceEveryMs, options.peers);
   }
 
   get deadline(): Instant {
@@ -158,24 +143,22 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
       choice: this.#shaper.choice.save(),
       kept: this.#payloads.save(),
       missing: this.#missing.save(),
-      announcements: this.#announcements.save(),
-      outgoing: this.#outgoing.save(),
+      push: this.#push.save(),
       brokenUntil: this.#brokenUntil,
     };
   }
 
   restore(saved: Saved): void {
-    const { publisher, neighbours, trees, choice, kept, missing, announcements, ...rest } =
+    const { publisher, neighbours, trees, choice, kept, missing, push, brokenUntil } =
       saved as SavedPlumtree;
-    this.#brokenUntil = rest.brokenUntil;
-    this.#outgoing.restore(rest.outgoing);
+    this.#brokenUntil = brokenUntil;
     this.#publisher.restore(publisher);
     this.#neighbours.restore(neighbours);
     this.#trees.restore(trees);
     this.#shaper.choice.restore(choice);
     this.#payloads.restore(kept);
     this.#missing.restore(missing);
-    this.#announcements.restore(announcements);
+    this.#push.restore(push);
     this.#rearm();
   }
 
@@ -226,17 +209,14 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     if (sighting === "new") {
       this.#missing.came(publication);
       const gossip = this.#deliver(publication, "", 0, Math.min(hops, MAX_HOPS - 1), now, effects);
-      for (const peer of this.#neighbours.members) {
-        this.#announcements.add(peer, gossip, true, now, effects);
-      }
+      this.#push.announceRepaired(gossip, now, effects);
     } else effects.drop(sighting);
     this.#rearm();
     return this.#publisher.hasSeen(publication);
   }
 
   #rearm(): void {
-    const deadline = earlier(this.#missing.deadline, this.#announcements.deadline);
-    this.#deadline = earlier(deadline, this.#outgoing.deadline);
+    this.#deadline = earlier(this.#missing.deadline, this.#push.deadline);
   }
 
   #onMessage(message: PlumtreeMessage, from: PeerId, now: Instant, effects: Effects): void {
@@ -270,8 +250,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     const publication = this.#publisher.publish(command, now);
     const tree = this.#shaper.treeFor(publication.origin, now);
     const gossip = this.#deliver(publication, tree, command.askAfterMs ?? 0, 0, now, effects);
-    if (this.#formsBatches) this.#outgoing.add(gossip, now, effects);
-    else this.#passOn(gossip, NO_PEER, now, effects);
+    this.#push.publish(gossip, now, effects);
   }
 
   #onGossip(message: Gossip, from: PeerId, now: Instant, effects: Effects): void {
@@ -286,7 +265,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     const announcers = this.#missing.came(message);
     const { tree: treeName, askAfterMs } = message;
     const gossip = this.#deliver(message, treeName, askAfterMs, hops, now, effects);
-    const tree = this.#passOn(gossip, from, now, effects);
+    const tree = this.#push.forward(gossip, from, now, effects);
     if (from !== NO_PEER) this.#shaper.came(tree, message, from, announcers, now, effects);
   }
 
@@ -317,7 +296,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
         this.#payloads.keep(gossipOf(publication, hops + 1, treeName, askAfterMs, undefined), now);
       }
     }
-    const tree = this.#passOn({ ...batch, hops: hops + 1 }, from, now, effects);
+    const tree = this.#push.forward({ ...batch, hops: hops + 1 }, from, now, effects);
     const latest = { origin, epoch, number: end - 1, hops: batch.hops, tree: treeName };
     if (from !== NO_PEER) this.#shaper.came(tree, latest, from, announcers, now, effects);
   }
@@ -350,9 +329,9 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   }
 
   #onTimeout(now: Instant, effects: Effects): void {
-    this.#outgoing.release(now, effects);
+    this.#push.batch.release(now, effects);
     this.#askForDue(now, effects);
-    this.#announcements.flush(now, effects);
+    this.#push.announcements.flush(now, effects);
   }
 
   #askForDue(now: Instant, effects: Effects): void {
@@ -363,27 +342,6 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
       this.#trees.get(tree).makeEager(peer);
       effects.sendLinked(peer, { type: "graft", wanted: id, tree });
     }
-  }
-
-  /** Sends it along its tree, but not back. Returns the tree. */
-  #passOn(message: Gossip | Batch, from: PeerId, now: Instant, effects: Effects): Tree {
-    const tree = this.#trees.of(message);
-    const neighbours = this.#neighbours.members;
-    const isOwn = message.hops === 1;
-    const entersAnywhere = isOwn && message.tree !== "" && neighbours.length >= ENTRIES;
-    let singles: readonly Gossip[] | undefined;
-    for (const peer of neighbours) {
-      if (peer === from) continue;
-      if (tree.isLazy(peer) && !entersAnywhere) {
-        this.#announcements.add(peer, message, false, now, effects);
-      } else if (message.type === "gossip" || this.#readsBatches(peer)) {
-        effects.sendLinked(peer, message);
-      } else {
-        singles ??= singlesOf(message);
-        for (const gossip of singles) effects.sendLinked(peer, gossip);
-      }
-    }
-    return tree;
   }
 
   /** Delivers it here and keeps it, as it is passed on. */
@@ -407,7 +365,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
    */
   #lose(peer: PeerId, now: Instant, effects: Effects): void {
     this.#missing.forget(peer);
-    this.#announcements.forget(peer);
+    this.#push.announcements.forget(peer);
     if (!this.#shaper.lose(peer, effects)) return;
     this.#brokenUntil = later(now, this.#config.graftAfterMs);
     this.#missing.hurry(now);

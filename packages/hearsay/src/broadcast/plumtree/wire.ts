@@ -8,8 +8,8 @@
  *     08 62 05 [origin, epoch, number, topic, hops, tree, ask after, [payload, …]]      batch      eager push of several
  *
  * `tree` is the name of the node whose tree is meant. It is empty for the tree of the publication's
- * origin, and in `graft` and `prune` for all trees. Versions before 0.1.0 do not send it, and
- * ignore it. They are sent no `batch`, whose payloads have the numbers from `number` on.
+ * origin, and in `graft` and `prune` for all trees. The payloads of a `batch` have the numbers
+ * from `number` on. `peers-of-c5a98ea.ts` says what nodes of that version read.
  *
  * @module
  */
@@ -42,9 +42,6 @@ export const PLUMTREE_CHANNEL: Channel = registeredChannel("plumtree");
 export const MAX_ANNOUNCED = 1024;
 /** Consecutive publications that one announcement can name. */
 export const MAX_RUN = 1024;
-/** A node with this letter reads announcements of several publications, and batches. */
-export const PLUMTREE_RUNS: Channel = registeredChannel("plumtreeRuns");
-
 export interface Announcement extends PublicationId {
   /** Hops that the payload would have crossed. */
   readonly hops: number;

@@ -9,6 +9,7 @@
  */
 import { later } from "../../kernel/index.ts";
 import type { Instant, PeerId, TenantEffects } from "../../kernel/index.ts";
+import { ageSince } from "../publication.ts";
 import type { PublicationId } from "../publication.ts";
 import { isWanted } from "./recent-log.ts";
 import type { Kept, OriginDigest, RecentLog } from "./recent-log.ts";
@@ -201,7 +202,5 @@ function countWithinLimits(all: readonly Kept[], now: Instant): number {
 
 function handOver(kept: Kept, now: Instant): Handed {
   const { topic, origin, epoch, number, payload, hops, since } = kept;
-  // Rounded down: a message that was published after a topic was opened must not seem older.
-  const ageMs = Math.max(0, Math.floor(now - since));
-  return { topic, origin, epoch, number, payload, hops, ageMs };
+  return { topic, origin, epoch, number, payload, hops, ageMs: ageSince(since, now) };
 }

@@ -11,6 +11,7 @@
 import type { Instant } from "../../kernel/index.ts";
 import { Fifo } from "../../kernel/index.ts";
 import { NumberTable } from "../number-table.ts";
+import { storedSizeOf } from "../publication.ts";
 import type { Publication, PublicationId } from "../publication.ts";
 
 /**
@@ -80,9 +81,6 @@ const ORIGIN_BYTES = 16;
 const RUN_BYTES = 10;
 /** Numbers that are tried one by one before all are looked at. */
 const STEPS = 64;
-/** What a publication costs beside its payload, about. */
-const OVERHEAD_BYTES = 200;
-
 /** Entries of the order that are not worth a look for those that are no longer kept. */
 const MIN_ORDER = 1024;
 
@@ -177,7 +175,7 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
     log.kept.set(kept);
     this.#order.push(kept);
     this.#size++;
-    this.#bytes += sizeOf(kept);
+    this.#bytes += storedSizeOf(kept.payload);
     const { maxCount, maxBytes } = this.#limits;
     while (this.#size > maxCount || this.#bytes > maxBytes) {
       const oldest = this.#order.first;
@@ -257,7 +255,7 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
       this.#logOf(one)?.kept.set(one);
       this.#order.push(one);
       this.#size++;
-      this.#bytes += sizeOf(one);
+      this.#bytes += storedSizeOf(one.payload);
     }
     this.#next = next;
   }
@@ -343,7 +341,7 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
     log.kept.delete(kept.number);
     log.floor = Math.max(log.floor, kept.number);
     this.#size--;
-    this.#bytes -= sizeOf(kept);
+    this.#bytes -= storedSizeOf(kept.payload);
   }
 }
 
@@ -357,8 +355,4 @@ export function isWanted({ epoch, floor, ranges }: OriginDigest, kept: Publicati
     }
   }
   return true;
-}
-
-function sizeOf({ payload }: Kept): number {
-  return OVERHEAD_BYTES + (payload?.length ?? 0);
 }

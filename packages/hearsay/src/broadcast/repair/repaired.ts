@@ -46,6 +46,7 @@ import { RecentLog } from "./recent-log.ts";
 import type { LogDigest, SavedRecentLog } from "./recent-log.ts";
 import { MAX_DIGESTED, repairWire } from "./wire.ts";
 import type { RepairDelta, RepairDigest, RepairMessage } from "./wire.ts";
+import { HANDSHAKE_TIMEOUT_MS, UNKNOWN_AGE_MS } from "./peers-of-c5a98ea.ts";
 
 interface SavedRepaired {
   readonly inner: Saved;
@@ -61,14 +62,6 @@ interface SavedRepaired {
 const MAX_DIGESTS = 16;
 /** Bytes of a digest on a link. */
 const LINKED_DIGEST_BYTES: number = 16 << 10;
-/** How long the first neighbour's digest is waited for, ms: versions before 0.1.0 send none to a new neighbour. */
-const GREETING_MS = 100;
-/**
- * c5a98ea does not say how old a publication is, and hands over none that is younger than this. A higher guess would make a topic
- * without history drop what was published after it was opened.
- */
-const UNKNOWN_AGE_MS = 2000;
-
 export class Repaired<M extends Message> implements Broadcaster<M | RepairMessage> {
   readonly name: string;
   readonly wire: TenantWire<M | RepairMessage>;
@@ -199,7 +192,7 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
 
   #onSignal(signal: NodeSignal, effects: TenantEffects<RepairMessage>): void {
     if (signal.type !== "neighbourUp" || signal.overlay !== this.#overlay) return;
-    if (this.#greetedAt === NEVER) this.#greetedAt = later(this.#now, GREETING_MS);
+    if (this.#greetedAt === NEVER) this.#greetedAt = later(this.#now, HANDSHAKE_TIMEOUT_MS);
     const { complete, origins } = this.#digest(LINKED_DIGEST_BYTES);
     const { peer } = signal;
     effects.sendLinked(peer, { type: "digest", asks: false, complete, origins, isNew: true });

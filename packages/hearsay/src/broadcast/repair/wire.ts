@@ -4,8 +4,7 @@
  *     08 letter e0 [asks, complete, [[origin, epoch, floor, [first, last, …]], …], new]       digest
  *     08 letter e1 [more, [[origin, epoch, number, topic, hops, payload, age or nil], …]]     delta
  *
- * A digest is answered with what its sender lacks, and, if it asks and we lack something too, with our own. Versions before
- * 0.1.0 do not send the last field of each, and pass it over.
+ * A digest is answered with what its sender lacks, and, if it asks and we lack something too, with our own. `peers-of-c5a98ea.ts` says what nodes of that version read.
  * @module
  */
 import { bool, channelMessage, int, list, optional, record, uint32 } from "../../codec/index.ts";
