@@ -4,10 +4,11 @@
  * @module
  */
 export type { NeighbourEvent } from "./events.ts";
-export * from "./graph.ts";
 export * from "./hyparview/index.ts";
 export type { PeerEntry } from "./peer-entry.ts";
 export * from "./random-links/index.ts";
-export * from "./sampling/index.ts";
-export * from "./topology/index.ts";
 export { Speakers } from "./speakers.ts";
+
+export * from "./research/graph.ts";
+export * from "./research/sampling/index.ts";
+export * from "./research/topology/index.ts";

@@ -9,7 +9,7 @@
  * @module
  */
 import { later, NEVER, NO_PEER } from "../kernel/index.ts";
-import type { Instant, PeerId, Peers, Rng } from "../kernel/index.ts";
+import type { Instant, Message, PeerId, Peers, Rng, TenantEffects } from "../kernel/index.ts";
 
 interface Petition {
   readonly peer: PeerId;
@@ -68,6 +68,17 @@ export class Petitions {
     const endsAt = later(now, this.#config.neighbourTimeoutMs);
     this.#waiting.push({ peer, priority, endsAt, asked: false });
     return true;
+  }
+
+  /** Like `begin`, and opens the link. */
+  request(
+    peer: PeerId,
+    priority: number,
+    now: Instant,
+    effects: Pick<TenantEffects<Message>, "link" | "drop">,
+  ): void {
+    if (this.begin(peer, priority, now)) effects.link(peer);
+    else effects.drop("tooManyPetitions");
   }
 
   /** The link is up: how much the peer is wanted, if it is to be asked now. */

@@ -30,13 +30,13 @@ import type {
   TenantInput,
   TenantWire,
 } from "../../kernel/index.ts";
-import type { NeighbourEvent } from "../events.ts";
-import { entryOf } from "../peer-entry.ts";
+import { reportNeighbour } from "../events.ts";
 import type { PeerEntry } from "../peer-entry.ts";
 import { View } from "../view.ts";
 import { HYPARVIEW, resolveHyParViewConfig } from "./config.ts";
 import type { HyParViewConfig } from "./config.ts";
 import type { HyParViewCommand } from "./events.ts";
+import { JoinWalks } from "./join-walks.ts";
 import { Petitions } from "../petitions.ts";
 import type { SavedPetitions } from "../petitions.ts";
 import { Pulse } from "./pulse.ts";
@@ -44,7 +44,7 @@ import type { SavedPulse } from "./pulse.ts";
 import { Shuffler } from "./shuffler.ts";
 import type { SavedShuffler } from "./shuffler.ts";
 import { HYPARVIEW_CHANNEL, HYPARVIEW_MESSAGES, PRIORITY } from "./wire.ts";
-import type { ForwardJoin, HyParViewMessage } from "./wire.ts";
+import type { HyParViewMessage } from "./wire.ts";
 
 /** Options of `HyParView`. */
 export interface HyParViewOptions {
@@ -62,9 +62,6 @@ export interface HyParViewOptions {
 }
 
 type Effects = TenantEffects<HyParViewMessage>;
-
-/** Contacts that HyParView remembers in case it loses all peers. Further ones are ignored. */
-const MAX_CONTACTS = 16;
 
 const WIRE: TenantWire<HyParViewMessage> = {
   channel: HYPARVIEW_CHANNEL,
@@ -85,31 +82,36 @@ interface SavedHyParView {
 export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
   readonly name: string = HYPARVIEW;
   readonly wire: TenantWire<HyParViewMessage> = WIRE;
-  readonly #self: PeerEntry;
   readonly #peers: Peers;
   readonly #config: HyParViewConfig;
-  readonly #sampler: PeerSampler | undefined;
   readonly #active: View;
   readonly #passive: View;
   readonly #petitions: Petitions;
   readonly #shuffler: Shuffler;
   /** Only where links alone are not trusted. */
   readonly #pulse: Pulse | undefined;
-  #contacts: readonly PeerEntry[] = [];
+  readonly #joins: JoinWalks;
   #swapAt: Instant = NEVER;
   #deadline: Instant = NEVER;
 
   constructor(options: HyParViewOptions) {
-    const { self, peers } = options;
+    const { self, peers, sampler } = options;
     const config = resolveHyParViewConfig(options.config);
-    this.#self = self;
     this.#peers = peers;
     this.#config = config;
-    this.#sampler = options.sampler;
     this.#active = new View(config.activeSize, peers);
     this.#passive = new View(config.passiveSize, peers);
     this.#petitions = new Petitions(config, peers);
     this.#shuffler = new Shuffler(config, self, peers, this.#active, this.#passive);
+    this.#joins = new JoinWalks({
+      self,
+      peers,
+      config,
+      sampler,
+      active: this.#active,
+      petitions: this.#petitions,
+      shuffler: this.#shuffler,
+    });
     this.#pulse = config.keepAliveMs > 0 ? new Pulse(config.keepAliveMs) : undefined;
   }
 
@@ -134,7 +136,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
       petitions: this.#petitions.save(),
       shuffler: this.#shuffler.save(),
       pulse: this.#pulse?.save(),
-      contacts: this.#contacts,
+      contacts: this.#joins.contacts,
       swapAt: this.#swapAt,
       deadline: this.#deadline,
     };
@@ -147,7 +149,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     this.#petitions.restore(petitions);
     this.#shuffler.restore(shuffler);
     if (pulse !== undefined) this.#pulse?.restore(pulse);
-    this.#contacts = own.contacts;
+    this.#joins.setContacts(own.contacts);
     this.#swapAt = own.swapAt;
     this.#deadline = own.deadline;
   }
@@ -177,8 +179,8 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
         this.#onSignal(input.signal, now, rng, effects);
         break;
       case "command":
-        this.#contacts = input.command.contacts.slice(0, MAX_CONTACTS);
-        this.#enter(now, rng, effects);
+        this.#joins.setContacts(input.command.contacts);
+        this.#joins.join(now, rng, effects);
         break;
       case "start":
         this.#shuffler.start(now, rng);
@@ -222,7 +224,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
         this.#shuffler.keep(peer, rng);
         return this.#fill(now, rng, effects);
       case "forwardJoin":
-        return this.#onForwardJoin(message, peer, now, rng, effects);
+        return this.#joins.onForwardJoin(message, peer, now, rng, effects);
       case "shuffle":
         return this.#shuffler.onShuffle(message, peer, rng, effects);
       case "shuffleReply":
@@ -245,33 +247,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     effects.link(peer);
     effects.sendLinked(peer, { type: "accepted" });
     if (isNew) this.#take(peer, rng, effects);
-    if (priority !== PRIORITY.join) return;
-    const newcomer = entryOf(peer, this.#peers);
-    for (const other of this.#active.members) {
-      if (other === peer) continue;
-      effects.sendLinked(other, { type: "forwardJoin", newcomer, hops: this.#config.activeWalk });
-    }
-  }
-
-  /** A newcomer's walk comes by: it ends here, or goes on. */
-  #onForwardJoin(
-    { newcomer, hops }: ForwardJoin,
-    from: PeerId,
-    now: Instant,
-    rng: Rng,
-    effects: Effects,
-  ): void {
-    if (newcomer.name === this.#self.name) return;
-    const peer = this.#peers.intern(newcomer.name, newcomer.address);
-    const next = this.#active.pick(from, rng);
-    if (hops === 0 || next === NO_PEER || next === peer) {
-      if (!this.#active.has(peer)) this.#petition(peer, PRIORITY.high, now, effects);
-    } else {
-      if (hops === this.#config.passiveWalk) this.#shuffler.keep(peer, rng);
-      const left = Math.min(hops, this.#config.activeWalk) - 1;
-      effects.sendLinked(next, { type: "forwardJoin", newcomer, hops: left });
-    }
-    this.#peers.release(peer);
+    if (priority === PRIORITY.join) this.#joins.startWalks(peer, effects);
   }
 
   #onTimeout(now: Instant, rng: Rng, effects: Effects): void {
@@ -302,7 +278,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     this.#swapAt = later(now, this.#config.swapMs);
     if (!this.#active.isFull) return;
     const spare = this.#petitions.choose(this.#passive.members, rng);
-    if (spare !== NO_PEER) this.#petition(spare, PRIORITY.high, now, effects);
+    if (spare !== NO_PEER) this.#petitions.request(spare, PRIORITY.high, now, effects);
   }
 
   /** The link that a petition waited for. */
@@ -339,18 +315,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
           this.#fill(now, rng, effects);
         }
         return;
-      case "neighbourUp":
-      case "neighbourDown":
-      case "packetsLost":
-      case "packetsPass":
-      case "stateMerged":
-      case "departed":
-      case "backlog":
-      case "outdated":
-      case "probed":
-        return;
       default:
-        assertNever(signal);
     }
   }
 
@@ -359,31 +324,11 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     if (this.#active.isFull || this.#petitions.isWaiting) return;
     const spare = this.#petitions.choose(this.#passive.members, rng);
     if (spare === NO_PEER) {
-      if (this.#active.size === 0) this.#enter(now, rng, effects);
+      if (this.#active.size === 0) this.#joins.join(now, rng, effects);
       return;
     }
     const priority = this.#active.size === 0 ? PRIORITY.high : PRIORITY.low;
-    this.#petition(spare, priority, now, effects);
-  }
-
-  /** Asks a contact to be let in, or a member. */
-  #enter(now: Instant, rng: Rng, effects: Effects): void {
-    if (this.#petitions.isWaiting) return;
-    const others = this.#contacts.filter(({ name }) => name !== this.#self.name);
-    if (others.length === 0) {
-      const [member] = this.#sampler?.sample(1, NO_PEER, rng) ?? [];
-      if (member === undefined || !this.#peers.understands(member, HYPARVIEW_CHANNEL)) return;
-      return this.#petition(member, PRIORITY.high, now, effects);
-    }
-    const { name, address } = others[rng.below(others.length)] as PeerEntry;
-    const contact = this.#peers.intern(name, address);
-    if (!this.#active.has(contact)) this.#petition(contact, PRIORITY.join, now, effects);
-    this.#peers.release(contact);
-  }
-
-  #petition(peer: PeerId, priority: number, now: Instant, effects: Effects): void {
-    if (!this.#petitions.begin(peer, priority, now)) return effects.drop("tooManyPetitions");
-    effects.link(peer);
+    this.#petitions.request(spare, priority, now, effects);
   }
 
   /** A peer that we have asked is a neighbour now. */
@@ -403,21 +348,15 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     }
     this.#active.add(peer);
     this.#passive.delete(peer);
-    this.#tell("neighbourUp", peer, effects);
+    reportNeighbour("neighbourUp", HYPARVIEW, peer, this.#peers, effects);
   }
 
   /** Takes a peer out of the active view, if it is there. */
   #drop(peer: PeerId, effects: Effects): boolean {
     if (!this.#active.has(peer)) return false;
-    this.#tell("neighbourDown", peer, effects);
+    reportNeighbour("neighbourDown", HYPARVIEW, peer, this.#peers, effects);
     this.#active.delete(peer);
     this.#pulse?.forget(peer);
     return true;
-  }
-
-  #tell(type: NeighbourEvent["type"], peer: PeerId, effects: Effects): void {
-    effects.signal({ type, peer, overlay: HYPARVIEW });
-    const name = this.#peers.nameOf(peer);
-    effects.notify({ type, overlay: HYPARVIEW, name } satisfies NeighbourEvent);
   }
 }

@@ -20,7 +20,6 @@ export class Pulse {
   /** The latest sign of life of each neighbour; nothing if beats are off. */
   #heardAt: Map<PeerId, Instant> | undefined;
 
-  /** A period of 0 is no pulse at all. */
   constructor(periodMs: number) {
     this.#periodMs = periodMs;
   }
@@ -30,7 +29,6 @@ export class Pulse {
   }
 
   start(now: Instant): void {
-    if (this.#periodMs === 0) return;
     this.#nextAt = later(now, this.#periodMs);
     this.#heardAt = new Map();
   }

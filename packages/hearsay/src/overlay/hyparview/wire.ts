@@ -22,7 +22,7 @@ import type { PeerEntry } from "../peer-entry.ts";
 export const HYPARVIEW_CHANNEL: Channel = registeredChannel("hyparview");
 
 /** Peers in one shuffle. A message with more is invalid (`tooMany`). */
-export const MAX_SHUFFLED = 129;
+const MAX_SHUFFLED = 129;
 
 /** How much a neighbour is wanted. Only `LOW` may be refused. */
 export const PRIORITY = { low: 0, high: 1, join: 2 } as const;

@@ -28,7 +28,7 @@ import type {
   TenantInput,
   TenantWire,
 } from "../../kernel/index.ts";
-import type { NeighbourEvent } from "../events.ts";
+import { reportNeighbour } from "../events.ts";
 import { Petitions } from "../petitions.ts";
 import type { SavedPetitions } from "../petitions.ts";
 import { View } from "../view.ts";
@@ -239,18 +239,7 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
         return this.#fill(now, rng, effects);
       case "peerDown":
         return this.#lose(signal.peer, now, rng, effects);
-      case "neighbourUp":
-      case "neighbourDown":
-      case "packetsLost":
-      case "packetsPass":
-      case "stateMerged":
-      case "departed":
-      case "backlog":
-      case "outdated":
-      case "probed":
-        return;
       default:
-        assertNever(signal);
     }
   }
 
@@ -306,7 +295,7 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
   #take(peer: PeerId, rng: Rng, effects: Effects): void {
     if (this.#neighbours.isFull) this.#giveUpOne(rng, effects);
     this.#neighbours.add(peer);
-    this.#tell("neighbourUp", peer, effects);
+    reportNeighbour("neighbourUp", RANDOM_LINKS, peer, this.#peers, effects);
   }
 
   #giveUpOne(rng: Rng, effects: Effects): void {
@@ -328,15 +317,9 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
   /** Takes a peer out of the neighbours, if it is one. */
   #drop(peer: PeerId, effects: Effects): boolean {
     if (!this.#neighbours.has(peer)) return false;
-    this.#tell("neighbourDown", peer, effects);
+    reportNeighbour("neighbourDown", RANDOM_LINKS, peer, this.#peers, effects);
     this.#neighbours.delete(peer);
     return true;
-  }
-
-  #tell(type: NeighbourEvent["type"], peer: PeerId, effects: Effects): void {
-    effects.signal({ type, peer, overlay: RANDOM_LINKS });
-    const name = this.#peers.nameOf(peer);
-    effects.notify({ type, overlay: RANDOM_LINKS, name } satisfies NeighbourEvent);
   }
 
   #room(): number {

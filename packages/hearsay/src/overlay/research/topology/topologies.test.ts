@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { NO_PEER, Sfc32 } from "../../kernel/index.ts";
-import type { PeerId } from "../../kernel/index.ts";
+import { NO_PEER, Sfc32 } from "../../../kernel/index.ts";
+import type { PeerId } from "../../../kernel/index.ts";
 import { asymmetry, clustering, components, inDegrees, paths, spread } from "../graph.ts";
 import type { Graph } from "../graph.ts";
 import {

@@ -9,8 +9,8 @@
  * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance, section 3
  * @module
  */
-import { exp, invariant, ln } from "../../kernel/index.ts";
-import type { PeerId, PeerSampler, Rng } from "../../kernel/index.ts";
+import { exp, invariant, ln } from "../../../kernel/index.ts";
+import type { PeerId, PeerSampler, Rng } from "../../../kernel/index.ts";
 import { distancesFrom } from "../graph.ts";
 import type { Graph } from "../graph.ts";
 

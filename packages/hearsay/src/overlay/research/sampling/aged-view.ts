@@ -9,9 +9,9 @@
  * @see Jelasity et al. 2007, section 2.2
  * @module
  */
-import type { Address, PeerId, Peers, PeerSampler, Rng } from "../../kernel/index.ts";
-import { sampleOf } from "../view.ts";
-import type { PeerEntry } from "../peer-entry.ts";
+import type { Address, PeerId, Peers, PeerSampler, Rng } from "../../../kernel/index.ts";
+import { sampleOf } from "../../view.ts";
+import type { PeerEntry } from "../../peer-entry.ts";
 import { OLDEST } from "./wire.ts";
 import type { AgedEntry } from "./wire.ts";
 

@@ -1,6 +1,6 @@
 /** Measures on graphs whose values are known. */
 import { expect, test } from "vitest";
-import { Sfc32 } from "../kernel/index.ts";
+import { Sfc32 } from "../../kernel/index.ts";
 import {
   asymmetry,
   clustering,

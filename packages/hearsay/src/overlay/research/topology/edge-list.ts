@@ -9,7 +9,7 @@
  * Nodes are numbered in the order in which they are first named.
  * @module
  */
-import { HearsayError } from "../../kernel/index.ts";
+import { HearsayError } from "../../../kernel/index.ts";
 import type { Graph } from "../graph.ts";
 import { MAX_NODES } from "./topologies.ts";
 

@@ -14,7 +14,7 @@
  * 2005 (Cyclon); Jelasity, Kowalczyk, van Steen 2003 (Newscast); docs/protocols/peer-sampling.md
  * @module
  */
-import { assertNever, earlier, later, NEVER, NO_PEER } from "../../kernel/index.ts";
+import { earlier, later, NEVER, NO_PEER } from "../../../kernel/index.ts";
 import type {
   Address,
   Instant,
@@ -28,9 +28,9 @@ import type {
   TenantEffects,
   TenantInput,
   TenantWire,
-} from "../../kernel/index.ts";
-import { entryOf } from "../peer-entry.ts";
-import type { PeerEntry } from "../peer-entry.ts";
+} from "../../../kernel/index.ts";
+import { entryOf } from "../../peer-entry.ts";
+import type { PeerEntry } from "../../peer-entry.ts";
 import { AgedView } from "./aged-view.ts";
 import type { SavedAgedView } from "./aged-view.ts";
 import { resolvePeerSamplingConfig } from "./config.ts";
@@ -305,18 +305,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
         return this.#add([entryOf(signal.peer, peers)], 0);
       case "peerDown":
         return this.#view.delete(signal.peer);
-      case "neighbourUp":
-      case "neighbourDown":
-      case "packetsLost":
-      case "packetsPass":
-      case "stateMerged":
-      case "departed":
-      case "backlog":
-      case "outdated":
-      case "probed":
-        return;
       default:
-        assertNever(signal);
     }
   }
 }

@@ -2,8 +2,8 @@
  * Draws from the neighbours that a fixed topology gives a node.
  * @module
  */
-import type { PeerId, PeerSampler, Rng } from "../../kernel/index.ts";
-import { sampleOf } from "../view.ts";
+import type { PeerId, PeerSampler, Rng } from "../../../kernel/index.ts";
+import { sampleOf } from "../../view.ts";
 
 /** Uniform over the neighbours, or over the living ones if `isAlive` is given. */
 export class NeighbourSampler implements PeerSampler {

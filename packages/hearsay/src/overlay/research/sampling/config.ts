@@ -11,7 +11,7 @@
  * @see Jelasity, Voulgaris, Guerraoui, Kermarrec, van Steen 2007, Gossip-based peer sampling, sections 2 and 3
  * @module
  */
-import { checkInteger, optionError } from "../../kernel/index.ts";
+import { checkInteger, optionError } from "../../../kernel/index.ts";
 import { MAX_EXCHANGED } from "./wire.ts";
 
 /** Protocols of the literature, as options. */

@@ -8,7 +8,7 @@
  * section 4
  * @module
  */
-import { invariant } from "../kernel/index.ts";
+import { invariant } from "../../kernel/index.ts";
 
 /** Out-neighbours by node. */
 export type Graph = readonly (readonly number[])[];

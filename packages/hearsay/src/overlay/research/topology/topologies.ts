@@ -11,8 +11,8 @@
  * @see Watts, Strogatz 1998, Collective dynamics of small-world networks
  * @module
  */
-import { optionError, shuffle } from "../../kernel/index.ts";
-import type { Rng } from "../../kernel/index.ts";
+import { optionError, shuffle } from "../../../kernel/index.ts";
+import type { Rng } from "../../../kernel/index.ts";
 import type { Graph } from "../graph.ts";
 
 /** Nodes in a line: each is connected to the next. @param n nodes, 1 or more */
