@@ -88,11 +88,6 @@ export class Waves<P, F, T extends { readonly now: Instant }> {
     return this.#timers.next;
   }
 
-  /** Waves that have not ended here. */
-  get size(): number {
-    return this.#waves.size;
-  }
-
   /** Passes a wave on. Returns its number for `finish`. */
   begin(source: WaveSource, payload: P, turn: T): number {
     const number = ++this.#count;

@@ -20,7 +20,7 @@ import type { StateAck2, StateDigest, OwnerDelta, Pull, StateMessage } from "./w
  * Streams of state answered at the same time. More are refused (`tooManyStateStreams`), and
  * requested again.
  */
-export const MAX_ANSWERED = 4;
+const MAX_ANSWERED = 4;
 /** Ms from the end of a stream to the next that we dial. */
 const PAUSE_MS = 1000;
 /** Bytes of one piece of an answer, about: an owner's whole state goes in one. */

@@ -52,11 +52,6 @@ export class StateTable {
     return this.#ring.length;
   }
 
-  /** Members that are live, with state or without. */
-  get liveMembers(): number {
-    return this.#live.size;
-  }
-
   get bytes(): number {
     return this.#bytes;
   }

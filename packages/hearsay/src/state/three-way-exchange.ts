@@ -15,7 +15,7 @@
  * @see van Renesse et al. 2008 (Scuttlebutt); Lakshman, Malik 2010 (Cassandra)
  * @module
  */
-import { assertNever, earlier, later, NEVER, NO_PEER } from "../kernel/index.ts";
+import { earlier, later, NEVER } from "../kernel/index.ts";
 import type {
   Instant,
   NodeSignal,
@@ -31,29 +31,19 @@ import type {
 } from "../kernel/index.ts";
 import { resolveStateConfig } from "./config.ts";
 import type { StateConfig } from "./config.ts";
-import type { Debt } from "./delta-packing.ts";
+import { DigestExchanges } from "./digest-exchanges.ts";
 import type { StateCommand } from "./events.ts";
 import { GossipTargets } from "./gossip-targets.ts";
 import type { SavedTargets } from "./gossip-targets.ts";
 import { OwnState } from "./own-state.ts";
 import type { SavedOwnState } from "./own-state.ts";
 import type { StateEntry } from "./owner-state.ts";
-import { fit, sendReplies } from "./replies.ts";
-import { StateStreams } from "./state-streams.ts";
 import type { SavedStateStreams } from "./state-streams.ts";
-import { ALL_OWNERS, debtOf, debtsOf, standings, wantOf } from "./standings.ts";
 import { digestOf, StateTable } from "./state-table.ts";
 import type { SavedStateTable } from "./state-table.ts";
 import { lostKeys, reread, StateReporter } from "./state-reporter.ts";
 import { STATE_ACK, STATE_ACK2, STATE_CHANNEL, STATE_SYN } from "./wire.ts";
-import type {
-  StateAck,
-  StateAck2,
-  StateDigest,
-  OwnerDelta,
-  StateMessage,
-  StateSyn,
-} from "./wire.ts";
+import type { StateDigest, StateMessage } from "./wire.ts";
 
 /** Options of `ThreeWayExchange`. */
 export interface ThreeWayExchangeOptions {
@@ -74,17 +64,19 @@ export type StateRow = Pick<StateEntry, "key" | "version"> & { readonly value: U
 
 type Effects = TenantEffects<StateMessage>;
 
-/**
- * Exchanges answered between two of this node's own. More are not answered (`tooManyExchanges`).
- */
-const MAX_ANSWERS = 256;
-/** Owners that each syn names in turn, whatever the sums say: what two sums hide by chance comes out so. */
-const ROTATING_DIGESTS = 4;
-const ROTATING_BYTES = 128;
 const WIRE: TenantWire<StateMessage> = {
   channel: STATE_CHANNEL,
   messages: [STATE_SYN, STATE_ACK, STATE_ACK2],
 };
+
+interface SavedThreeWayExchange extends SavedOwnState {
+  readonly table: SavedStateTable;
+  readonly targets: SavedTargets;
+  readonly streams: SavedStateStreams;
+  readonly roundAt: Instant;
+  readonly expiryAt: Instant;
+  readonly answers: number;
+}
 
 export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
   readonly name: string = "state";
@@ -96,9 +88,8 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
   readonly #teller: StateReporter;
   readonly #own: OwnState;
   readonly #targets: GossipTargets;
-  readonly #streams: StateStreams;
+  readonly #exchanges: DigestExchanges;
   #roundAt: Instant = NEVER;
-  #answers = 0;
 
   constructor({ name, epoch, peers, sampler, config }: ThreeWayExchangeOptions) {
     this.#self = name;
@@ -117,13 +108,14 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
       teller: this.#teller,
       config: this.#config,
     });
-    this.#streams = new StateStreams({
-      digests: () => this.#table.allDigests(),
-      debts: (digests) => standings(this.#table, digests, ALL_OWNERS).debts,
-      debt: (digest) => debtOf(this.#table, digest),
-      take: (deltas, now, effects) => this.#take(deltas, now, effects),
-      maxOwnerBytes: this.#config.maxOwnerBytes,
-    });
+    this.#exchanges = new DigestExchanges(
+      name,
+      peers,
+      this.#config,
+      this.#table,
+      this.#own,
+      this.#teller,
+    );
   }
 
   get deadline(): Instant {
@@ -182,12 +174,13 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     rng: Rng,
     effects: Effects,
   ): void {
+    const { streams } = this.#exchanges;
     // Also before news: a late timeout would no longer find the key that the owner's deletion has replaced.
     const isRead = input.type === "timeout" || input.type === "message" || input.type === "chunk";
     if (isRead && now >= this.#teller.expiryAt) this.#own.expire(now, effects);
     switch (input.type) {
       case "message":
-        this.#onMessage(input.message, input.peer, now, effects);
+        this.#exchanges.onMessage(input.message, input.peer, now, effects);
         break;
       case "timeout":
         if (now >= this.#roundAt) this.#round(now, rng, effects);
@@ -199,28 +192,22 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
         this.#onCommand(input.command, now, effects);
         break;
       case "chunk":
-        this.#streams.chunk(input.exchange, input.bytes, now, effects);
+        streams.chunk(input.exchange, input.bytes, now, effects);
         break;
       case "start":
         return this.#own.start(rng);
       case "accepted":
-        return this.#streams.accepted(input.exchange, effects);
+        return streams.accepted(input.exchange, effects);
       case "opened":
-        return this.#streams.opened(input.exchange, effects);
+        return streams.opened(input.exchange, effects);
       case "writable":
-        return this.#streams.writable(input.exchange, now, effects);
+        return streams.writable(input.exchange, now, effects);
       case "ended":
-        return this.#streams.over(input.exchange, now);
+        return streams.over(input.exchange, now);
       case "failed":
-        return this.#streams.failed(input.exchange, now);
-      case "news":
-      case "spent":
-      case "linkUp":
-      case "linkDown":
-      case "linkFree":
-        return;
+        return streams.failed(input.exchange, now);
       default:
-        assertNever(input);
+        return;
     }
     this.#settleRound(now, rng);
   }
@@ -229,11 +216,11 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     return {
       table: this.#table.save(),
       targets: this.#targets.save(),
-      streams: this.#streams.save(),
+      streams: this.#exchanges.streams.save(),
       ...this.#own.save(),
       roundAt: this.#roundAt,
       expiryAt: this.#teller.expiryAt,
-      answers: this.#answers,
+      answers: this.#exchanges.answers,
     };
   }
 
@@ -241,11 +228,11 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     const { table, targets, streams, ...rest } = saved as SavedThreeWayExchange;
     this.#table.restore(table);
     this.#targets.restore(targets);
-    this.#streams.restore(streams);
+    this.#exchanges.streams.restore(streams);
     this.#own.restore(rest);
     this.#roundAt = rest.roundAt;
     this.#teller.expiryAt = rest.expiryAt;
-    this.#answers = rest.answers;
+    this.#exchanges.answers = rest.answers;
   }
 
   /**
@@ -268,128 +255,14 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     const { intervalMs, eagerMs, toDeadAndSeeds } = this.#config;
     const isEager = this.#table.isHot;
     this.#roundAt = later(now, isEager ? eagerMs : intervalMs);
-    this.#answers = 0;
+    this.#exchanges.answers = 0;
     this.#own.collect(now);
     const first = this.#targets.live(rng);
-    if (first !== undefined) this.#begin(first, effects);
+    if (first !== undefined) this.#exchanges.begin(first, effects);
     else this.#table.cool();
     // News does not bring dead members back earlier.
     if (!toDeadAndSeeds || (isEager && first !== undefined)) return;
-    for (const peer of this.#targets.others(first, rng)) this.#begin(peer, effects);
-  }
-
-  #begin(peer: PeerId, effects: Effects): void {
-    const { digest, packetBytes } = this.#config;
-    if (digest === "full") {
-      for (const part of this.#table.allParts(packetBytes - SYN_BYTES)) {
-        effects.send(peer, { type: "syn", sums: undefined, ...part });
-      }
-      return this.#table.cool();
-    }
-    const sums = this.#table.sums();
-    const hot = this.#table.hotDigests(packetBytes - SYN_BYTES - sums.length - ROTATING_BYTES);
-    const { ranges, digests } = this.#table.rotatingPart(ROTATING_BYTES, ROTATING_DIGESTS);
-    const named = new Set(hot.map(({ owner }) => owner));
-    const others = digests.filter(({ owner }) => !named.has(owner));
-    effects.send(peer, { type: "syn", sums, ranges, digests: [...hot, ...others] });
-  }
-
-  #onMessage(message: StateMessage, from: PeerId, now: Instant, effects: Effects): void {
-    if (from === NO_PEER) return effects.drop("stranger");
-    if (this.#answers >= MAX_ANSWERS) return effects.drop("tooManyExchanges");
-    this.#answers++;
-    switch (message.type) {
-      case "syn":
-        return this.#onSyn(message, from, now, effects);
-      case "ack":
-        return this.#onAck(message, from, now, effects);
-      case "ack2":
-        return this.#onAck2(message, from, now, effects);
-      case "pull":
-        return effects.drop("misplacedPull");
-      default:
-        assertNever(message);
-    }
-  }
-
-  #onSyn({ sums, ranges, digests }: StateSyn, from: PeerId, now: Instant, effects: Effects): void {
-    const { debts, ahead } = standings(this.#table, digests, ranges);
-    const wants = this.#believed(ahead, now, effects);
-    const room = this.#config.packetBytes - ACK_BYTES;
-    const { fitting, left } = fit(wants, room);
-    const elsewhere = sums && this.#table.unexplained(sums, digests, left);
-    // A peer has the same state: the news is a little older.
-    if (debts.length + wants.length === 0 && elsewhere?.ranges.length === 0) this.#table.cool();
-    sendReplies(from, debts, this.#config, now, effects, (deltas, stream, isFirst) => ({
-      type: "ack",
-      ranges: (isFirst && elsewhere?.ranges) || [],
-      digests: (isFirst && elsewhere?.digests) || [],
-      wants: isFirst ? fitting : [],
-      deltas,
-      stream,
-    }));
-  }
-
-  #onAck(message: StateAck, from: PeerId, now: Instant, effects: Effects): void {
-    this.#take(message.deltas, now, effects);
-    const { digests, ranges, wants: theirs } = message;
-    const { debts, ahead } = standings(this.#table, digests, ranges);
-    const wants = this.#believed(ahead, now, effects);
-    const { fitting } = fit(wants, this.#config.packetBytes - ACK_BYTES);
-    this.#answer2(from, [...debtsOf(this.#table, theirs), ...debts], fitting, now, effects);
-    if (message.stream) this.#streams.ask(this.#peers.addressOf(from), now, effects);
-  }
-
-  #onAck2(message: StateAck2, from: PeerId, now: Instant, effects: Effects): void {
-    this.#take(message.deltas, now, effects);
-    this.#answer2(from, debtsOf(this.#table, message.wants), [], now, effects);
-    if (message.stream) this.#streams.ask(this.#peers.addressOf(from), now, effects);
-  }
-
-  #answer2(
-    to: PeerId,
-    debts: readonly Debt[],
-    wants: readonly StateDigest[],
-    now: Instant,
-    effects: Effects,
-  ): void {
-    sendReplies(to, debts, this.#config, now, effects, (deltas, stream, isFirst) => {
-      return { type: "ack2", wants: isFirst ? wants : [], deltas, stream };
-    });
-  }
-
-  /** What this node lacks and a peer has, as far as it is credible; not the own state. */
-  #believed(ahead: readonly StateDigest[], now: Instant, effects: Effects): StateDigest[] {
-    const wants: StateDigest[] = [];
-    for (const digest of ahead) {
-      if (!this.#own.isCredible(digest)) effects.drop("incredibleState");
-      else if (digest.owner === this.#self) this.#own.defend(digest, now, effects);
-      else wants.push(wantOf(this.#table, digest));
-    }
-    return wants;
-  }
-
-  #take(deltas: readonly OwnerDelta[], now: Instant, effects: Effects): void {
-    const { maxBytes } = this.#config;
-    for (const delta of deltas) {
-      const { owner, generation, upTo } = delta;
-      // Membership does not know it yet, or knows that it is gone.
-      if (owner === this.#self || !this.#table.isLive(owner)) continue;
-      if (!this.#own.isCredible({ owner, generation, version: upTo })) {
-        effects.drop("incredibleState");
-        continue;
-      }
-      if (this.#table.bytes >= maxBytes) {
-        effects.drop("stateFull");
-        continue;
-      }
-      const isNewRun = (this.#table.get(owner)?.generation ?? generation) < generation;
-      const outcome = this.#table.change(owner, generation, (state) => {
-        return state.apply(delta, this.#config, now);
-      });
-      if (typeof outcome === "string") effects.drop(outcome);
-      else this.#teller.tell(owner, outcome, isNewRun ? "restarted" : "deleted", now, effects);
-    }
+    for (const peer of this.#targets.others(first, rng)) this.#exchanges.begin(peer, effects);
   }
 
   #onSignal(signal: NodeSignal, now: Instant, effects: Effects): void {
@@ -416,16 +289,3 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     else this.#own.obey(command, now, effects);
   }
 }
-
-interface SavedThreeWayExchange extends SavedOwnState {
-  readonly table: SavedStateTable;
-  readonly targets: SavedTargets;
-  readonly streams: SavedStateStreams;
-  readonly roundAt: Instant;
-  readonly expiryAt: Instant;
-  readonly answers: number;
-}
-
-/** Bytes of a syn or an ack without its contents. */
-const SYN_BYTES = 24;
-const ACK_BYTES = 32;
