@@ -8,8 +8,9 @@
 import { IdTable } from "../kernel/index.ts";
 import type { Instant, PeerId } from "../kernel/index.ts";
 import { SHARES } from "./config.ts";
-import type { RequestsCommand, RequestsEvent } from "./events.ts";
-import type { OwnRequestsParts } from "./own-requests.ts";
+import type { RequestsCommand } from "./events.ts";
+import { notifyOfRequest } from "./parts.ts";
+import type { RequestsParts } from "./parts.ts";
 import { SELF } from "./partners.ts";
 import type { Effects } from "./partners.ts";
 import { refusalOf, roomFor, STREAM_WINDOW_BYTES } from "./wire.ts";
@@ -33,14 +34,14 @@ export interface SavedHandledRequests {
 }
 
 export class HandledRequests {
-  readonly #parts: OwnRequestsParts;
+  readonly #parts: RequestsParts;
   readonly #rows = new IdTable<HandledRequest>();
   readonly #byPeer = new Map<PeerId, IdTable<HandledRequest>>();
   /** How many each handler has. */
   readonly #running = new Map<string, number>();
   #count = 0;
 
-  constructor(parts: OwnRequestsParts) {
+  constructor(parts: RequestsParts) {
     this.#parts = parts;
   }
 
@@ -51,7 +52,7 @@ export class HandledRequests {
     if (running >= config.maxHandled || this.#rows.size >= SHARES * config.maxHandled) {
       effects.drop("tooManyHandled");
       const words = `${name} handles ${this.#rows.size} requests already, ${running} of this name`;
-      return this.#send(peer, refusalOf(id, "ERR_QUEUE_FULL", words, false), now, effects);
+      return this.#parts.send(peer, refusalOf(id, "ERR_QUEUE_FULL", words, false), now, effects);
     }
     if (this.#byPeer.get(peer)?.has(id) === true) return effects.drop("repeatedRequest");
     const handling = ++this.#count;
@@ -60,7 +61,7 @@ export class HandledRequests {
     const from = peer === SELF ? name : peers.nameOf(peer);
     const type = "requestReceived";
     const isPassedOn = message.isPassedOn === true;
-    tell(
+    notifyOfRequest(
       { type, handling, from, handler, key, payload, isJson, isStream, isRetry, isPassedOn, trace },
       effects,
     );
@@ -71,13 +72,13 @@ export class HandledRequests {
     const row = this.#rows.get(handling);
     if (row === undefined) return;
     const words = this.#parts.servers.objection(row.handler, before, now, effects);
-    if (words === undefined) return tell({ type: "requestGranted", handling }, effects);
+    if (words === undefined) return notifyOfRequest({ type: "requestGranted", handling }, effects);
     this.reply(
       { type: "refuse", handling, code: "ERR_NO_OWNER", words, hasRun: false },
       now,
       effects,
     );
-    tell({ type: "requestCancelled", handling }, effects);
+    notifyOfRequest({ type: "requestCancelled", handling }, effects);
   }
 
   /** Sends what the handler has given. */
@@ -87,10 +88,10 @@ export class HandledRequests {
     const { handling, peer } = row;
     const message = this.#messageOf(reply, row);
     if (message.type !== "part") this.#end(row, effects);
-    this.#send(peer, message, now, effects);
+    this.#parts.send(peer, message, now, effects);
     if (message.type !== "part") return;
     row.roomBytes -= roomFor(message);
-    if (row.roomBytes > 0) tell({ type: "requestPartWanted", handling }, effects);
+    if (row.roomBytes > 0) notifyOfRequest({ type: "requestPartWanted", handling }, effects);
   }
 
   /** The asking node has room again. */
@@ -100,14 +101,14 @@ export class HandledRequests {
     const hadRoom = row.roomBytes > 0;
     row.roomBytes = Math.min(row.roomBytes + bytes, STREAM_WINDOW_BYTES);
     if (hadRoom || row.roomBytes <= 0) return;
-    tell({ type: "requestPartWanted", handling: row.handling }, effects);
+    notifyOfRequest({ type: "requestPartWanted", handling: row.handling }, effects);
   }
 
   onCancel(peer: PeerId, id: number, effects: Effects): void {
     const row = this.#byPeer.get(peer)?.get(id);
     if (row === undefined) return;
     this.#end(row, effects);
-    tell({ type: "requestCancelled", handling: row.handling }, effects);
+    notifyOfRequest({ type: "requestCancelled", handling: row.handling }, effects);
   }
 
   onSessionDown(peer: PeerId, effects: Effects): void {
@@ -153,14 +154,4 @@ export class HandledRequests {
     else this.#running.delete(handler);
     this.#parts.partners.count(peer, "handled", -1, effects);
   }
-
-  #send(peer: PeerId, message: RequestsMessage, now: Instant, effects: Effects): void {
-    if (peer === SELF) this.#parts.toSelf(message, now, effects);
-    else effects.post(peer, message);
-  }
-}
-
-/** Reports an event. The parameter type makes the compiler check it. */
-function tell(event: RequestsEvent, effects: Effects): void {
-  effects.notify(event);
 }

@@ -11,7 +11,7 @@
 import { NEVER } from "../kernel/index.ts";
 import type { Instant, PeerId, SessionEnd } from "../kernel/index.ts";
 import type { Effects, Partners } from "./partners.ts";
-import { questionOf } from "./wire.ts";
+import { presenceByRefusal, questionOf } from "./peers-of-9fb040c.ts";
 import type { PresenceMessage, RefusalMessage } from "./wire.ts";
 
 /** Whether a member has a handler. With `ownKeysOnly` it has, but takes no request that has passed another member. */
@@ -86,8 +86,9 @@ export class HandlerDirectory {
     const handler = this.#questions.get(id);
     const entry = handler === undefined ? undefined : this.#byPeer.get(peer)?.get(handler);
     if (entry?.question !== id) return false;
-    if (code === "ERR_NO_HANDLER" || code === "ERR_HANDLER") {
-      entry.presence = code === "ERR_HANDLER" ? "ownKeysOnly" : "absent";
+    const presence = presenceByRefusal(code);
+    if (presence !== undefined) {
+      entry.presence = presence;
       entry.heardAt = now;
     }
     this.#close(peer, entry, effects);

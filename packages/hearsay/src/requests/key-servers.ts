@@ -16,6 +16,7 @@ import type { HandlerDirectory, HandlerPresence } from "./handler-directory.ts";
 import type { OwnHandlers } from "./own-handlers.ts";
 import type { Effects } from "./partners.ts";
 import { REQUESTS_CHANNEL } from "./wire.ts";
+import { upgradeMessage } from "./peers-of-9fb040c.ts";
 
 export interface KeyServersParts {
   readonly name: string;
@@ -132,7 +133,7 @@ export class KeyServers {
     const words =
       old === undefined
         ? `no member of the ring has a handler for ${name}: call node.handle(${name}, …) on at least one`
-        : `${line[0]} owns the key and has no handler for ${name}; ${old} has one, but its version serves only its own keys: upgrade it`;
+        : upgradeMessage(line[0], old, name);
     return { type: "nobody", words };
   }
 

@@ -28,7 +28,8 @@ import { KeyServers } from "./key-servers.ts";
 import { OwnHandlers } from "./own-handlers.ts";
 import type { SavedOwnHandlers } from "./own-handlers.ts";
 import { OwnRequests } from "./own-requests.ts";
-import type { OwnRequestsParts, SavedOwnRequests } from "./own-requests.ts";
+import type { SavedOwnRequests } from "./own-requests.ts";
+import type { RequestsParts } from "./parts.ts";
 import { Partners, SELF } from "./partners.ts";
 import type { Effects, SavedPartners } from "./partners.ts";
 import { MAX_REQUEST_BYTES, REQUESTS_CHANNEL, REQUESTS_MESSAGES } from "./wire.ts";
@@ -81,7 +82,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     const directory = this.#directory;
     this.#members = members;
     this.#servers = new KeyServers({ name, peers, members, directory, handlers: this.#handlers });
-    const parts: OwnRequestsParts = {
+    const parts: RequestsParts = {
       name,
       peers,
       config,
@@ -89,7 +90,10 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
       directory,
       servers: this.#servers,
       partners: this.#partners,
-      toSelf: (message, now, effects) => this.#onMessage(SELF, message, now, effects),
+      send: (peer, message, now, effects) => {
+        if (peer === SELF) this.#onMessage(SELF, message, now, effects);
+        else effects.post(peer, message);
+      },
     };
     this.#own = new OwnRequests(parts);
     this.#handled = new HandledRequests(parts);

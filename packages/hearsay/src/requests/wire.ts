@@ -226,24 +226,6 @@ export const REQUESTS_MESSAGES: readonly MessageType<RequestsMessage>[] = [
   PRESENCE,
 ];
 
-/**
- * Asks whether a member has a handler. A node of 9fb040c takes it for a request whose value is broken JSON, so it calls no handler.
- * It refuses with `ERR_HANDLER` if it has one, and else with `ERR_NO_HANDLER`.
- */
-export function questionOf(question: number, handler: string): RequestMessage {
-  return {
-    type: "request",
-    id: question,
-    handler,
-    key: undefined,
-    payload: Uint8Array.of(0x3f),
-    isJson: true,
-    isStream: false,
-    isRetry: false,
-    isQuestion: true,
-  };
-}
-
 /** Bytes that a part takes of its stream's window. */
 export function roomFor({ payload }: AnswerPart): number {
   return PART_BYTES + (payload?.length ?? 0);
