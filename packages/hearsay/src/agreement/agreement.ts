@@ -124,7 +124,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     const name = this.#nameOf(peer);
     if (name === undefined) return;
     if (reason === "refused") this.roster.refused(name);
-    if (reason === "incapable" && this.roster.isLiving(name)) this.roster.elders.add(name);
+    if (reason === "incapable") this.roster.of9fb040c.add([name]);
     this.#dismissals.lose(name, effects);
     this.#eachRing({ now, rng, effects }, (step) => {
       const wasAsked = step.ring.election?.pending.has(name) === true;

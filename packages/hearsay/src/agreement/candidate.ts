@@ -131,7 +131,7 @@ function ask(step: RingStep, election: Election, name: string): void {
   election.asked.add(name);
   if (name !== step.self && !roster.listens(name)) return;
   // One that has refused is asked, in case it is back, but not waited for twice.
-  const isAwaited = election.term === 0 || !(roster.isGone(name) || roster.elders.has(name));
+  const isAwaited = election.term === 0 || !(roster.isGone(name) || roster.of9fb040c.has(name));
   if (isAwaited) election.pending.add(name);
   const question = {
     attempt: ring.attempts,
@@ -147,7 +147,7 @@ function nearest({ ring, roster, rng }: RingStep): string[] {
   }
   const hinted = roster.hintOf(ring.name)?.coordinator;
   if (hinted !== undefined && roster.listens(hinted)) return [hinted];
-  const others = roster.listeners.filter((name) => !roster.elders.has(name));
+  const others = roster.listeners.filter((name) => !roster.of9fb040c.has(name));
   const draw = (): string[] => others.splice(rng.below(others.length), 1);
   return Array.from({ length: Math.min(GUIDES, others.length) }, draw).flat();
 }

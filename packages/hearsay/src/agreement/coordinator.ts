@@ -199,12 +199,12 @@ function proceed(step: RingStep, lead: Lead, ledger: Ledger): void {
   const members = view.filter((member) => !before.has(member));
   for (const { run } of view) runs.delete(run);
   const { changes, lastToken } = nextGrants(step, lead, ledger, view);
-  const elders = [...roster.elders];
+  const elders = roster.of9fb040c.names;
   const writes = lead.writes.splice(0);
   const written = writes.flatMap((write) => write.records);
   const records = nextRecords(step, lead, ledger, view, written);
   const isSame = members.length + runs.size + changes.size + writes.length + records.length === 0;
-  if (isSame && elders.join("\n") === ledger.elders.join("\n")) return;
+  if (isSame && roster.of9fb040c.areListedIn(ledger)) return;
   for (const run of runs) lead.reweighedIn.delete(run);
   const grants = [...changes.values()].filter((grant) => grant !== undefined);
   const released = [...changes.keys()].filter((key) => changes.get(key) === undefined);
@@ -255,7 +255,7 @@ function handOver(step: RingStep, lead: Lead, ledger: Ledger): boolean {
 function callMissing(step: RingStep, lead: Lead, { members }: Ledger): void {
   const { roster, now, timing } = step;
   const absent = members.filter(({ name }) => !lead.followers.has(name) && !lead.closed.has(name));
-  const names = [...absent.map(({ name }) => name), ...roster.elders].filter((name) =>
+  const names = [...absent.map(({ name }) => name), ...roster.of9fb040c.names].filter((name) =>
     roster.listens(name),
   );
   const isFirst = lead.reviewAt === lead.electedAt;

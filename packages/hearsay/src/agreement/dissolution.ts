@@ -23,7 +23,7 @@ export function awaitsHeir(step: RingStep, lead: Lead, { grants, records }: Ledg
   }
   const { pending, endsAt } = lead.lastCall;
   const isOpen = (name: string): boolean =>
-    !lead.followers.has(name) && !roster.isGone(name) && !roster.elders.has(name);
+    !lead.followers.has(name) && !roster.isGone(name) && !roster.of9fb040c.has(name);
   const hasCandidate = [...lead.followers.values()].some(({ wish }) => wish.isEligible);
   if (now >= endsAt || !(hasCandidate || [...pending].some(isOpen))) return false;
   lead.reviewAt = earlier(lead.reviewAt, endsAt);

@@ -75,8 +75,8 @@ export function takeOffice(step: RingStep, { leasesEndAt, members }: Inheritance
   ring.lead = newLead(now, leasesEndAt, ring.floor, isLeased(ring.rule));
   const ledger = ring.ledger ?? emptyLedger();
   if (ring.ledger === undefined) for (const tick of ring.ticks) ledger.grants.set(tick.key, tick);
-  for (const name of ledger.elders) if (roster.isLiving(name)) roster.elders.add(name);
-  const elders = [...roster.elders];
+  roster.of9fb040c.add(ledger.elders);
+  const elders = roster.of9fb040c.names;
   if (members === undefined) {
     const { lastToken, prior } = ledger;
     const none = { members: [], removed: [], grants: [], released: [], records: [] };

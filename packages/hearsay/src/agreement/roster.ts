@@ -6,6 +6,7 @@
  */
 import { NO_PEER } from "../kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers } from "../kernel/index.ts";
+import { NonVotersOf9fb040c } from "./members-of-9fb040c.ts";
 import { AGREEMENT_LETTER } from "./wire.ts";
 
 /** The last announcement of a ring, which this node need not have open. */
@@ -28,7 +29,7 @@ export interface SavedRoster {
   readonly doomed: ReadonlyMap<string, Instant>;
   readonly hints: ReadonlyMap<string, RingHint>;
   readonly refusing: readonly string[];
-  readonly elders: readonly string[];
+  readonly of9fb040c: readonly string[];
   readonly startedAt: Instant;
   readonly grownAt: Instant;
 }
@@ -39,8 +40,7 @@ const MAX_REMEMBERED = 4096;
 const DOOMED_MS = 30_000;
 
 export class ClusterRoster {
-  /** Members of 9fb040c and earlier. */
-  readonly elders: Set<string> = new Set();
+  readonly of9fb040c: NonVotersOf9fb040c = new NonVotersOf9fb040c((name) => this.isLiving(name));
   startedAt: Instant = 0 as Instant;
   /** When a member last came. */
   grownAt: Instant = -Infinity as Instant;
@@ -142,7 +142,7 @@ export class ClusterRoster {
     } else return false;
     this.#doomed.delete(name);
     this.#refusing.delete(name);
-    this.elders.delete(name);
+    this.of9fb040c.delete(name);
     return true;
   }
 
@@ -150,7 +150,7 @@ export class ClusterRoster {
   hear(name: string, peer: PeerId): void {
     if (!this.#living.has(name)) remember(this.#heard, name, peer);
     this.#refusing.delete(name);
-    this.elders.delete(name);
+    this.of9fb040c.delete(name);
   }
 
   refused(name: string): void {
@@ -171,7 +171,7 @@ export class ClusterRoster {
       doomed: new Map(this.#doomed),
       hints: new Map(this.#hints),
       refusing: [...this.#refusing],
-      elders: [...this.elders],
+      of9fb040c: this.of9fb040c.names,
       startedAt: this.startedAt,
       grownAt: this.grownAt,
     };
@@ -184,7 +184,7 @@ export class ClusterRoster {
     for (const [name, at] of saved.doomed) this.#doomed.set(name, at);
     for (const [ring, hint] of saved.hints) this.#hints.set(ring, hint);
     for (const name of saved.refusing) this.#refusing.add(name);
-    for (const name of saved.elders) this.elders.add(name);
+    this.of9fb040c.add(saved.of9fb040c);
     this.startedAt = saved.startedAt;
     this.grownAt = saved.grownAt;
   }

@@ -170,7 +170,7 @@ function awaitedAtFounding({ ring, roster, self }: RingStep, { answers }: Electi
   const known = [...new Set([self, ...roster.living, ...failed])].toSorted();
   // A session ends before its peer's death is announced. Only a member that cannot answer counts without an answer.
   const isMute = (name: string): boolean => {
-    return !roster.isGone(name) && (!roster.listens(name) || roster.elders.has(name));
+    return !roster.isGone(name) && (!roster.listens(name) || roster.of9fb040c.has(name));
   };
   const present = known.map((name) => name === self || !isMissing(name) || isMute(name));
   return isQuorum(ring.rule, present) ? [] : known.filter((_, i) => present[i] !== true);

@@ -135,7 +135,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   }
 
   get oldMembers(): ReadonlySet<PeerId> {
-    return this.#ring.old;
+    return this.#ring.of9fb040c.peers;
   }
 
   get hasOthers(): boolean {

@@ -5,16 +5,17 @@
 import { HAS_DIRECTORY } from "../kernel/index.ts";
 import type { MemberPlaces, PeerId, Peers } from "../kernel/index.ts";
 import { EVERY_ZONE, MulticastTree, ringPlaceOf, WHOLE_RING } from "../multicast/index.ts";
+import { UnlistedOf9fb040c } from "./members-of-9fb040c.ts";
 
 export interface SavedMemberRing {
   readonly zone: string;
   readonly zones: readonly (readonly [PeerId, string])[];
-  readonly old: readonly PeerId[];
+  readonly of9fb040c: readonly PeerId[];
 }
 
 export class MemberRing implements MemberPlaces {
   zone = "";
-  readonly old: Set<PeerId> = new Set();
+  readonly of9fb040c: UnlistedOf9fb040c = new UnlistedOf9fb040c();
   readonly #self: string;
   readonly #place: number;
   readonly #peers: Peers;
@@ -65,12 +66,12 @@ export class MemberRing implements MemberPlaces {
     const peers = this.#peers;
     if (peers.understands(peer, HAS_DIRECTORY)) {
       this.#insert(peer, this.#lookUpZone(peers.nameOf(peer)));
-    } else if (peers.channelsOf(peer) !== 0) this.old.add(peer);
+    } else this.of9fb040c.add(peer, peers);
     return this.has(peer);
   }
 
   remove(peer: PeerId): void {
-    this.old.delete(peer);
+    this.of9fb040c.peers.delete(peer);
     if (!this.#members.delete(peer)) return;
     this.#byName.delete(this.#peers.nameOf(peer));
     this.#tree = undefined;
@@ -92,13 +93,13 @@ export class MemberRing implements MemberPlaces {
 
   save(): SavedMemberRing {
     const zones = Array.from(this.#members, ([peer, { zone }]) => [peer, zone] as const);
-    return { zone: this.zone, zones, old: [...this.old] };
+    return { zone: this.zone, zones, of9fb040c: [...this.of9fb040c.peers] };
   }
 
-  restore({ zone, zones, old }: SavedMemberRing): void {
+  restore({ zone, zones, of9fb040c }: SavedMemberRing): void {
     this.zone = zone;
     for (const [peer, its] of zones) this.#insert(peer, its);
-    for (const peer of old) this.old.add(peer);
+    for (const peer of of9fb040c) this.of9fb040c.peers.add(peer);
   }
 
   #insert(peer: PeerId, zone: string): void {
