@@ -7,13 +7,13 @@ import { relativeErrorOf } from "./sketch.ts";
 import type { SketchData } from "./sketch.ts";
 import type { Holding } from "./wire.ts";
 
-/** What the network has come to, with its age and an estimate of its error. */
+/** The result over all nodes, with its age and an estimate of its error. */
 export interface AggregateResult {
   readonly aggregate: string;
   readonly epoch: number;
   /** Exchanges of this node in the epoch. After a few, the result means little. */
   readonly exchanges: number;
-  /** Whether the epoch has come to its end: before, it is an estimate under way. */
+  /** Whether the epoch has ended. Before that, the result is an estimate. */
   readonly settled: boolean;
   /** Ms since the values were taken that it is made of. */
   readonly ageMs: number;
@@ -29,7 +29,7 @@ export interface AggregateResult {
   readonly max: number;
   /** Nodes with a value; `undefined` if no node has led a count. */
   readonly count: number | undefined;
-  /** Its standard error, as the instances differ; `undefined` where fewer than four have come. */
+  /** Its standard error, from the spread of the counts; `undefined` with fewer than four. */
   readonly countError: number | undefined;
   readonly sum: number | undefined;
   /** What `quantileOf` reads quantiles from; `undefined` where they are not gathered. */
@@ -38,27 +38,30 @@ export interface AggregateResult {
   readonly quantileError: number | undefined;
 }
 
-/** What goes with a holding in a result. */
+/** The fields of a result that do not come from the averaged values. */
 export type ResultFrame = Pick<
   AggregateResult,
   "aggregate" | "epoch" | "exchanges" | "settled" | "ageMs" | "meanError"
 >;
 
-/** If a smaller share of nodes than this has a value, or none has come yet, there is no result. */
-export const LEAST_WEIGHT = 1e-9;
+/**
+ * There is no result if a smaller share of the nodes has a value. Our choice: one in a billion,
+ * well above errors of rounding.
+ */
+export const MIN_WEIGHT = 1e-9;
 
 export function resultOf(holding: Holding, frame: ResultFrame): AggregateResult | undefined {
   const { weight, least, most, peaks, level, buckets } = holding;
-  if (!(weight > LEAST_WEIGHT)) return undefined;
+  if (!(weight > MIN_WEIGHT)) return undefined;
   const mean = holding.mean / weight;
   const size = estimatedSize(peaks);
   const { drift = 0 } = size ?? {};
   const count = size && size.count * weight;
   const sketch = buckets.length > 0 ? { level, buckets } : undefined;
   const { aggregate, epoch, exchanges, settled, ageMs, meanError } = frame;
-  // Two large numbers that are nearly the same may leave less than nothing.
+  // Rounding can make the difference of two large numbers negative.
   const variance = Math.max(0, holding.square / weight - mean * mean);
-  // Field by field: so many by a spread would make a hash table of three kilobytes.
+  // Field by field: with a spread, V8 would store this object as a hash table of 3 kB.
   return {
     aggregate,
     epoch,

@@ -1,5 +1,6 @@
 /**
- * Push-pull averaging: pairs of nodes exchange their mean, until all nodes have the mean of all.
+ * Push-pull averaging: pairs of nodes average their estimates, until each has the mean of all
+ * values.
  *
  *     a, in its cycle    exchange ──▶    b     takes the half of the difference away from its own
  *                      ◀── change              a adds it: what both hold together stays the same
@@ -7,14 +8,13 @@
  *     epoch 6 ▏cycle 0 … 29▕ ── result ──▶ epoch 7 ▏with the values of then …
  *              ▲ a node that gets a message of a later epoch joins it at its beginning, or the next
  *
- * Promise: as long as no answer is lost, all nodes converge to the mean of the values with which
+ * Guarantee: as long as no answer is lost, all nodes converge to the mean of the values with which
  * they went into the epoch; the variance between them falls by 1 / (2 √e) = 0.303 a cycle, whatever
- * the size. A lost answer moves the mean a little, a node that dies takes its share with it: both
- * last until the epoch ends.
+ * the size. A lost answer or a crashed node shifts the mean a little, until the epoch ends.
  *
- * One machine for synchronous rounds and for nodes with clocks of their own. While a node waits for
- * an answer it does not answer others, so that exchanges do not cross; those that do, after a
- * time-out, keep the sums as well, because it is differences that are exchanged.
+ * It runs in synchronous rounds or on each node's own clock. A node that waits for an answer does
+ * not answer others, so exchanges rarely cross. If they do, the sums stay exact, because answers
+ * carry differences.
  * @see Jelasity, Montresor, Babaoglu 2005, Gossip-based aggregation in large dynamic networks
  * @module
  */
@@ -35,8 +35,8 @@ import type { AggregateResult } from "./aggregate-result.ts";
 import { MAX_AGGREGATES, resolveAveragingConfig } from "./config.ts";
 import type { AveragingConfig } from "./config.ts";
 import type { AveragingCommand, Contribution } from "./contribution.ts";
-import { Course } from "./course.ts";
-import type { SavedCourse } from "./course.ts";
+import { EpochState } from "./epoch-state.ts";
+import type { SavedEpochState } from "./epoch-state.ts";
 import { isValue } from "./limits.ts";
 import { AVERAGING_CHANNEL, AVERAGING_MESSAGES, MAX_AGGREGATE_NAME, MAX_WANTED } from "./wire.ts";
 import type { AveragingMessage, Elsewhere, Exchange } from "./wire.ts";
@@ -47,7 +47,7 @@ export interface AveragingOptions {
   readonly sampler: PeerSampler;
   /** Options that differ from the defaults. */
   readonly config?: Partial<AveragingConfig>;
-  /** How many nodes of a crowd it stands for, see `at`: for so many there is room at first. @default 1 */
+  /** Simulated nodes to reserve room for; see `at`. @default 1 */
   readonly nodes?: number;
 }
 
@@ -63,7 +63,10 @@ export interface ValueWanted {
   readonly aggregate: string;
 }
 
-/** Cycles before the end of an epoch: other clocks may be ahead by that much. */
+/**
+ * So many cycles before an epoch ends, the application is asked for its next value. Our choice:
+ * other nodes may begin the next epoch that much earlier.
+ */
 const VALUE_CYCLES_AHEAD = 3;
 
 type Effects = TenantEffects<AveragingMessage>;
@@ -76,16 +79,16 @@ const WIRE: TenantWire<AveragingMessage> = {
 export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
   readonly #config: AveragingConfig;
   readonly #sampler: PeerSampler;
-  readonly #course: Course;
-  /** Under which our aggregates are kept. */
+  readonly #state: EpochState;
+  /** The index of this node in the table; 0 outside the simulator. */
   #node = 0;
-  #news: (Aggregated | ValueWanted)[] | undefined = undefined;
+  #events: (Aggregated | ValueWanted)[] | undefined = undefined;
   #reaches: ((peer: PeerId) => boolean) | undefined = undefined;
 
   constructor({ sampler, config, nodes = 1 }: AveragingOptions) {
     this.#config = resolveAveragingConfig(config);
     this.#sampler = sampler;
-    this.#course = new Course(nodes);
+    this.#state = new EpochState(nodes);
   }
 
   get name(): string {
@@ -98,49 +101,49 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
   }
 
   get deadline(): Instant {
-    const course = this.#course;
-    if (!course.first(this.#node)) return NEVER;
-    let { deadline } = course;
-    while (course.next()) deadline = earlier(deadline, course.deadline);
+    const state = this.#state;
+    if (!state.first(this.#node)) return NEVER;
+    let { deadline } = state;
+    while (state.next()) deadline = earlier(deadline, state.deadline);
     return deadline;
   }
 
   /** Names of the aggregates that this node takes part in. */
   get aggregates(): readonly string[] {
-    return this.#each((course) => course.aggregate);
+    return this.#each((state) => state.aggregate);
   }
 
-  /** Stands for another node from here on: one machine can for all nodes of a crowd. */
+  /** For simulated crowds, which share one machine: selects the node that it acts as. */
   at(node: number): void {
     this.#node = node;
   }
 
-  /** Nodes of a crowd whose turns are next. */
+  /** For simulated crowds: prefetches the state of these nodes into the CPU's cache. */
   fetch(nodes: Uint32Array, from: number, to: number): void {
-    this.#course.fetch(nodes, from, to);
+    this.#state.fetch(nodes, from, to);
   }
 
-  /** Exchanges with other nodes that it stands for take place without messages where nothing else happens. */
+  /** For simulated crowds: plain exchanges change both nodes directly, without messages. */
   exchangeDirectly(reaches: (peer: PeerId) => boolean): void {
     this.#reaches = reaches;
   }
 
-  /** What the last epoch has come to; before its end, or if `underWay`, what this one has so far. */
+  /** The result of the last epoch. Without one, or with `underWay`, the estimate of this epoch. */
   result(aggregate: string, now: Instant, underWay = false): AggregateResult | undefined {
     return this.#find(aggregate)?.result(now, underWay);
   }
 
-  /** The mean that this node has so far: a part of `result`, for a look at many nodes. */
+  /** Only the current mean: cheaper than `result` when many nodes are read. */
   mean(aggregate: string): number | undefined {
     return this.#find(aggregate)?.mean;
   }
 
-  save(): readonly SavedCourse[] {
-    return this.#each((course) => course.save()).toReversed();
+  save(): readonly SavedEpochState[] {
+    return this.#each((state) => state.save()).toReversed();
   }
 
   restore(saved: Saved): void {
-    for (const one of saved as readonly SavedCourse[]) this.#course.restore(this.#node, one);
+    for (const one of saved as readonly SavedEpochState[]) this.#state.restore(this.#node, one);
   }
 
   handle(
@@ -160,49 +163,49 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
         this.#onCommand(input.command, now, rng, effects);
         break;
       case "start":
-        // A node of a crowd that begins anew remembers nothing.
-        while (this.#course.first(this.#node)) this.#course.delete(this.#node);
+        // A simulated node that restarts loses its state.
+        while (this.#state.first(this.#node)) this.#state.delete(this.#node);
         return;
       default:
         return;
     }
-    if (this.#news === undefined) return;
-    const news = this.#news;
-    this.#news = undefined;
-    for (const event of news) effects.notify(event);
+    if (this.#events === undefined) return;
+    const events = this.#events;
+    this.#events = undefined;
+    for (const event of events) effects.notify(event);
   }
 
-  /** Called after all state is settled, so the handler may read it. */
-  #tell(event: Aggregated | ValueWanted): void {
-    (this.#news ??= []).push(event);
+  /** Events are emitted after all state is settled, so that their handlers may read it. */
+  #queueEvent(event: Aggregated | ValueWanted): void {
+    (this.#events ??= []).push(event);
   }
 
-  /** What the application answers goes into the next epoch. */
-  #askForValue({ aggregate }: Course): void {
-    this.#tell({ type: "valueWanted", aggregate });
+  /** The application's answer goes into the next epoch. */
+  #askForValue({ aggregate }: EpochState): void {
+    this.#queueEvent({ type: "valueWanted", aggregate });
   }
 
-  #each<T>(of: (course: Course) => T): T[] {
+  #each<T>(of: (state: EpochState) => T): T[] {
     const all: T[] = [];
-    const course = this.#course;
-    for (let is = course.first(this.#node); is; is = course.next()) all.push(of(course));
+    const state = this.#state;
+    for (let is = state.first(this.#node); is; is = state.next()) all.push(of(state));
     return all;
   }
 
-  #find(aggregate: string): Course | undefined {
-    return this.#course.find(this.#node, aggregate) ? this.#course : undefined;
+  #find(aggregate: string): EpochState | undefined {
+    return this.#state.find(this.#node, aggregate) ? this.#state : undefined;
   }
 
   #onCommand(command: AveragingCommand, now: Instant, rng: Rng, effects: Effects): void {
     const { aggregate } = command;
-    const course = this.#find(aggregate);
+    const state = this.#find(aggregate);
     switch (command.type) {
       case "contribute":
-        return this.#contribute(command, course, now, rng, effects);
+        return this.#contribute(command, state, now, rng, effects);
       case "withdraw":
-        return course?.delete(this.#node);
+        return state?.delete(this.#node);
       case "want":
-        if (course !== undefined) this.#onWish(course, now, rng);
+        if (state !== undefined) this.#onWant(state, now, rng);
         return;
       default:
         assertNever(command);
@@ -211,7 +214,7 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
 
   #contribute(
     contribution: Contribution,
-    known: Course | undefined,
+    known: EpochState | undefined,
     now: Instant,
     rng: Rng,
     effects: Effects,
@@ -221,56 +224,56 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     if (utf8Size(aggregate) > MAX_AGGREGATE_NAME) return effects.drop("nameTooLong");
     if (known !== undefined) return known.contribute(contribution);
     if (this.aggregates.length >= MAX_AGGREGATES) return effects.drop("tooManyAggregates");
-    const course = this.#course;
-    course.add(this.#node, contribution);
+    const state = this.#state;
+    state.add(this.#node, contribution);
     if (onDemand === true) return;
-    // Anywhere within a cycle, so that a cluster started at once does not exchange at once.
-    course.deadline = later(now, 1 + rng.below(this.#config.intervalMs));
-    course.begin(0, 0, this.#sampler.size, this.#config, now, rng);
+    // At a random time, so that nodes that start together do not exchange together.
+    state.deadline = later(now, 1 + rng.below(this.#config.intervalMs));
+    state.begin(0, 0, this.#sampler.size, this.#config, now, rng);
   }
 
   /** The application wants the next results. */
-  #onWish(course: Course, now: Instant, rng: Rng): void {
-    course.want(course.nextEpoch + MAX_WANTED);
-    if (!course.isAsleep) return;
-    course.wait(course.nextEpoch);
-    course.wakeOthers();
-    course.deadline = later(now, 1 + rng.below(this.#config.intervalMs));
-    this.#askForValue(course);
+  #onWant(state: EpochState, now: Instant, rng: Rng): void {
+    state.want(state.nextEpoch + MAX_WANTED);
+    if (!state.isAsleep) return;
+    state.wait(state.nextEpoch);
+    state.wakeOthers();
+    state.deadline = later(now, 1 + rng.below(this.#config.intervalMs));
+    this.#askForValue(state);
   }
 
   #onTimeout(now: Instant, rng: Rng, effects: Effects): void {
-    const course = this.#course;
-    for (let is = course.first(this.#node); is; is = course.next()) {
-      if (now >= course.deadline) this.#cycle(course, now, rng, effects);
+    const state = this.#state;
+    for (let is = state.first(this.#node); is; is = state.next()) {
+      if (now >= state.deadline) this.#cycle(state, now, rng, effects);
     }
   }
 
-  /** One own cycle: an exchange with a peer, after the end of the epoch if this is it. */
-  #cycle(course: Course, now: Instant, rng: Rng, effects: Effects): void {
+  /** One cycle of this node: begins the next epoch if it is due, and then an exchange. */
+  #cycle(state: EpochState, now: Instant, rng: Rng, effects: Effects): void {
     const { intervalMs, cycles } = this.#config;
-    course.deadline = later(now, intervalMs);
-    if (course.isWaiting || course.cycle >= cycles) {
-      if (!course.isWaiting) this.#settle(course, now);
-      if (!course.isWanted) return course.sleep();
-      this.#begin(course, course.nextEpoch, 0, now, rng);
+    state.deadline = later(now, intervalMs);
+    if (state.isWaiting || state.cycle >= cycles) {
+      if (!state.isWaiting) this.#settle(state, now);
+      if (!state.isWanted) return state.sleep();
+      this.#begin(state, state.nextEpoch, 0, now, rng);
     }
-    if (course.advance() === cycles - VALUE_CYCLES_AHEAD) this.#askForValue(course);
-    // The difference of an answer that is given up would be lost to all.
-    if (course.isOnItsWay(this.#config, now)) return;
-    const peer = course.partner(this.#sampler, rng);
+    if (state.advance() === cycles - VALUE_CYCLES_AHEAD) this.#askForValue(state);
+    // If the node gave up on an answer, the sum over all nodes would change.
+    if (state.awaitsAnswer(this.#config, now)) return;
+    const peer = state.partner(this.#sampler, rng);
     if (peer === undefined) return;
-    if (this.#reaches !== undefined && course.exchange(peer, this.#reaches, rng)) return;
-    effects.send(peer, course.ask(peer, this.#config, now, rng));
+    if (this.#reaches !== undefined && state.exchange(peer, this.#reaches, rng)) return;
+    effects.send(peer, state.ask(peer, this.#config, now, rng));
   }
 
-  #settle(course: Course, now: Instant): void {
-    const result = course.settle(now, this.#config);
-    if (result !== undefined) this.#tell({ type: "aggregated", result });
+  #settle(state: EpochState, now: Instant): void {
+    const result = state.settle(now, this.#config);
+    if (result !== undefined) this.#queueEvent({ type: "aggregated", result });
   }
 
-  #begin(course: Course, epoch: number, cycle: number, now: Instant, rng: Rng): void {
-    course.begin(epoch, cycle, this.#sampler.size, this.#config, now, rng);
+  #begin(state: EpochState, epoch: number, cycle: number, now: Instant, rng: Rng): void {
+    state.begin(epoch, cycle, this.#sampler.size, this.#config, now, rng);
   }
 
   #onMessage(
@@ -282,69 +285,69 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
   ): void {
     if (from === NO_PEER) return effects.drop("stranger");
     const { aggregate } = message;
-    const course = this.#find(aggregate);
+    const state = this.#find(aggregate);
     switch (message.type) {
       case "exchange":
-        if (course === undefined) return effects.send(from, { type: "absent", aggregate });
-        return this.#onExchange(course, message, from, now, rng, effects);
+        if (state === undefined) return effects.send(from, { type: "absent", aggregate });
+        return this.#onExchange(state, message, from, now, rng, effects);
       case "change":
-        if (course?.closes(message, from, this.#config, now) !== true) {
+        if (state?.matchAnswer(message, from, this.#config, now) !== true) {
           return effects.drop("notAsked");
         }
-        if (!course.take(message)) effects.drop("outOfBounds");
+        if (!state.take(message)) effects.drop("outOfBounds");
         return;
       case "elsewhere":
-        if (course === undefined || message.epoch <= course.epoch) return;
-        return this.#follow(course, message, from, now, rng, effects);
+        if (state === undefined || message.epoch <= state.epoch) return;
+        return this.#follow(state, message, from, now, rng, effects);
       case "absent":
-        if (course?.asks(from) !== true) return effects.drop("notAsked");
-        course.giveUp();
-        return course.setAbsent(from, true);
+        if (state?.asks(from) !== true) return effects.drop("notAsked");
+        state.giveUp();
+        return state.setAbsent(from, true);
       default:
         assertNever(message);
     }
   }
 
   #onExchange(
-    course: Course,
+    state: EpochState,
     message: Exchange,
     from: PeerId,
     now: Instant,
     rng: Rng,
     effects: Effects,
   ): void {
-    if (!course.accepts(message)) return effects.drop("outOfBounds");
-    if (course.isOpenFor(message, now)) return this.#answer(course, message, from, effects);
-    course.setAbsent(from, false);
-    if (message.epoch > course.epoch || course.turnsBack(message.epoch, from)) {
-      this.#follow(course, message, from, now, rng, effects);
+    if (!state.accepts(message)) return effects.drop("outOfBounds");
+    if (state.isOpenFor(message, now)) return this.#answer(state, message, from, effects);
+    state.setAbsent(from, false);
+    if (message.epoch > state.epoch || state.rewindsTo(message.epoch, from)) {
+      this.#follow(state, message, from, now, rng, effects);
     }
-    if (course.isWaiting) return effects.drop("waiting");
-    const { aggregate, epoch } = course;
+    if (state.isWaiting) return effects.drop("waiting");
+    const { aggregate, epoch } = state;
     if (message.epoch > epoch) return;
-    if (message.epoch < epoch || course.isAsleep) {
-      // A sleeping node has been at the end of its epoch.
-      const cycle = course.isAsleep ? this.#config.cycles : course.cycle;
+    if (message.epoch < epoch || state.isAsleep) {
+      // A sleeping node has finished its epoch.
+      const cycle = state.isAsleep ? this.#config.cycles : state.cycle;
       return effects.send(from, { type: "elsewhere", aggregate, epoch, cycle });
     }
-    course.want(epoch + message.wanted);
-    if (course.isBusy(now)) {
+    state.want(epoch + message.wanted);
+    if (state.isBusy(now)) {
       const { replyMs } = this.#config;
-      if (course.asks(from)) course.step(rng.below(replyMs + 1) - (replyMs >> 1), now);
+      if (state.asks(from)) state.jitter(rng.below(replyMs + 1) - (replyMs >> 1), now);
       return effects.drop("busy");
     }
-    this.#answer(course, message, from, effects);
+    this.#answer(state, message, from, effects);
   }
 
-  #answer(course: Course, message: Exchange, from: PeerId, effects: Effects): void {
-    const change = course.answer(message);
+  #answer(state: EpochState, message: Exchange, from: PeerId, effects: Effects): void {
+    const change = state.answer(message);
     if (change === undefined) effects.drop("outOfBounds");
     else effects.send(from, change);
   }
 
-  /** Goes into a later epoch, or waits for the one after it where it is too late for this. */
+  /** Joins a later epoch if at most a third of it is over. Otherwise waits for the one after it. */
   #follow(
-    course: Course,
+    state: EpochState,
     message: Exchange | Elsewhere,
     from: PeerId,
     now: Instant,
@@ -352,24 +355,24 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     effects: Effects,
   ): void {
     const { epoch, cycle } = message;
-    if (!course.believes(epoch, from)) return effects.drop("farAhead");
-    if (message.type === "exchange") course.want(epoch + message.wanted);
-    // Epochs that are wanted here are counted from where the others are.
-    if (epoch > course.epoch + 1) course.want(epoch + course.wanted);
+    if (!state.acceptsEpoch(epoch, from)) return effects.drop("farAhead");
+    if (message.type === "exchange") state.want(epoch + message.wanted);
+    // The number of wanted epochs now counts from the peer's epoch.
+    if (epoch > state.epoch + 1) state.want(epoch + state.wanted);
     const { cycles, intervalMs } = this.#config;
-    const { isAsleep, isWaiting } = course;
+    const { isAsleep, isWaiting } = state;
     if (3 * cycle <= cycles) {
-      if (!isAsleep && !isWaiting) this.#settle(course, now);
-      this.#begin(course, epoch, cycle, now, rng);
+      if (!isAsleep && !isWaiting) this.#settle(state, now);
+      this.#begin(state, epoch, cycle, now, rng);
       if (!isAsleep) return;
-      course.wakeOthers();
-      course.deadline = later(now, 1 + rng.below(intervalMs));
-      return this.#askForValue(course);
+      state.wakeOthers();
+      state.deadline = later(now, 1 + rng.below(intervalMs));
+      return this.#askForValue(state);
     }
-    if (isWaiting && course.nextEpoch > epoch) return;
-    course.wait(epoch + 1);
+    if (isWaiting && state.nextEpoch > epoch) return;
+    state.wait(epoch + 1);
     const left = Math.max(1, cycles - cycle);
-    course.deadline = later(now, left * intervalMs + rng.below(intervalMs));
-    this.#askForValue(course);
+    state.deadline = later(now, left * intervalMs + rng.below(intervalMs));
+    this.#askForValue(state);
   }
 }

@@ -9,8 +9,8 @@ export interface Contribution extends Command {
   readonly type: "contribute";
   readonly aggregate: string;
   /**
-   * Goes into the next epoch; the first into this one. Without one the node takes part and learns the result, which is that
-   * of the others.
+   * The first value counts in this epoch, later ones in the next. Without a value, the node still
+   * learns the result.
    */
   readonly value?: number | undefined;
   /** Accepted values of peers. @default all finite ones up to 10^100 */

@@ -1,5 +1,6 @@
 /**
- * Aggregation: what a network comes to, known at every node: means, sums, counts, extrema, variance, quantiles.
+ * Aggregation: each node learns means, sums, counts, extrema, variance and quantiles over all
+ * nodes.
  * @see docs/protocols/aggregation.md
  * @module
  */

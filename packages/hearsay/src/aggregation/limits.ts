@@ -1,13 +1,15 @@
 /**
- * Numbers that aggregation takes, from peers and from its application alike.
+ * The range of values that aggregation accepts from peers and from the application.
  * @module
  */
 
 /** Larger values are refused: their squares must be finite, and sums of a million of those too. */
 export const LARGEST_VALUE = 1e100;
 
-/** Whether numbers can be those of a holding: of a change they are not, its parts may be less than nothing. */
-export function isHolding(
+/**
+ * Whether these numbers are a possible estimate. Not for a `change`, whose parts may be negative.
+ */
+export function isValidEstimate(
   weight: number,
   mean: number,
   square: number,

@@ -1,5 +1,5 @@
 /**
- * What a holding has beside its numbers: instances of COUNT, and the sketch. Both may be empty.
+ * The lists in an estimate: the instances of COUNT, and the quantile sketch. Both may be empty.
  * @module
  */
 import { addPeaks, NO_PEAKS } from "./peaks.ts";
@@ -13,7 +13,9 @@ export interface Lists extends SketchData {
 
 export const NO_LISTS: Lists = { peaks: NO_PEAKS, ...NO_SKETCH };
 
-/** As an epoch begins: a peak of our own if we lead, a sketch of our value if quantiles are gathered. */
+/**
+ * The lists at the start of an epoch: a peak if this node leads a count, and a sketch of its value.
+ */
 export function listsOf(peak: number | undefined, sketched: number | undefined): Lists {
   if (peak === undefined && sketched === undefined) return NO_LISTS;
   const { level, buckets } = sketched === undefined ? NO_SKETCH : sketchOf(sketched);
@@ -24,7 +26,9 @@ function isEmpty({ peaks, buckets }: Lists): boolean {
   return peaks.length === 0 && buckets.length === 0;
 }
 
-/** Half of `ours - theirs`: what they have to add, and we to take away, for both to come to the mean. */
+/**
+ * Half of `ours - theirs`. The peer adds it and this node subtracts it, so that both have the mean.
+ */
 export function halfDifference(ours: Lists, theirs: Lists): Lists {
   if (isEmpty(ours) && isEmpty(theirs)) return NO_LISTS;
   const { peaks, level, buckets } = addLists(ours, theirs, -1);
@@ -44,8 +48,7 @@ export function addLists(a: Lists, b: Lists, factor: number): Lists {
 }
 
 /**
- * Whether these numbers can be parts of a whole, as everything stored or sent is: every peer would
- * refuse impossible ones from a liar or a damaged packet.
+ * Whether all weights are in -1..1. Others must not be stored: each peer would refuse them later.
  */
 export function areShares({ peaks, buckets }: Lists): boolean {
   for (const { weight } of peaks) if (!(weight >= -1 && weight <= 1)) return false;

@@ -12,11 +12,11 @@
 
 /**
  * Counts in an epoch. All nodes keep those with the lowest numbers. A message with more is invalid
- * (`tooMany`).
+ * (`tooMany`). Our choice: four times the default of `leaders`.
  */
 export const MAX_PEAKS = 32;
 
-/** What a node holds of an instance. */
+/** A node's share of one count. */
 export interface Peak {
   readonly id: number;
   readonly weight: number;
@@ -24,7 +24,7 @@ export interface Peak {
 
 export const NO_PEAKS: readonly Peak[] = [];
 
-/** `a + factor · b`, both ordered by number, the lowest numbers alone. */
+/** `a + factor · b`, both ordered by number, cut to the lowest `MAX_PEAKS`. */
 export function addPeaks(a: readonly Peak[], b: readonly Peak[], factor: number): readonly Peak[] {
   if (a.length === 0 && b.length === 0) return a;
   const sum: Peak[] = [];
@@ -59,9 +59,9 @@ export interface SizeEstimate {
   readonly drift: number;
 }
 
-/** The mean of what the instances say without the highest and the lowest third. */
+/** The trimmed mean of the counts, without the highest and the lowest third, as in the paper. */
 export function estimatedSize(peaks: readonly Peak[]): SizeEstimate | undefined {
-  // An average of n nodes cannot exceed 1; what has lost nearly all its mass says nothing.
+  // A count that has lost nearly all its weight is useless.
   const sizes = peaks.filter(({ weight }) => weight > 1e-12).map(({ weight }) => 1 / weight);
   if (sizes.length === 0) return undefined;
   sizes.sort((one, other) => one - other);
@@ -80,7 +80,7 @@ export function estimatedSize(peaks: readonly Peak[]): SizeEstimate | undefined 
   };
 }
 
-/** The standard deviation of what the values are a sample of. */
+/** The sample standard deviation. */
 function deviation(values: readonly number[], average: number): number {
   const squares = values.reduce((sum, value) => sum + (value - average) * (value - average), 0);
   return Math.sqrt(squares / (values.length - 1));

@@ -7,28 +7,28 @@
  *     too many buckets:  g → g², key k → ⌈k / 2⌉: each takes in its neighbour, the relative error doubles
  *
  * A bucket holds which share of all nodes has its value there. Shares are averaged like any other
- * number, which is what makes this sketch fit for gossip: a collapse depends on nothing but the
- * key, so two nodes that have collapsed differently meet at the coarser level without an error of
- * their own.
+ * number, so the sketch suits gossip. A collapse depends only on the key, so two sketches of
+ * different levels merge at the coarser one without further error.
  * @see Epicoco, Melle, Cafaro, Pulimeno, Morleo 2020, UDDSketch; Masson, Rim, Lee 2019, DDSketch
  * @module
  */
 import { exp, ln } from "../kernel/index.ts";
 import { LARGEST_VALUE } from "./limits.ts";
 
+// Our choice: 672 bytes, so that a message with all counts fits a packet.
 /**
  * Buckets for quantiles, 12 bytes each in a packet. Beyond it, neighbours are merged, and the
  * result has a larger error. A message with more is invalid (`tooMany`).
  */
 export const MAX_BUCKETS = 56;
-/** Collapses after which everything is in two buckets and the zero. */
+/** Collapses after which each sign has one bucket: 2¹⁵ is above `LARGEST_KEY`. */
 export const COARSEST_LEVEL = 15;
-/** Values nearer to 0 are 0. */
-const LEAST = 1e-9;
-/** The factor at level 0: a relative error of one per cent. */
+/** Values nearer to 0 count as 0. Our choice: a nanosecond, if values are seconds. */
+const MIN_MAGNITUDE = 1e-9;
+/** The growth of buckets at level 0, (1 + α) / (1 - α) in DDSketch. Our choice: α is 1 %. */
 const LN_FACTOR = ln(1.01 / 0.99);
 /** The key of the largest value at level 0. */
-export const LARGEST_KEY: number = Math.ceil(ln(LARGEST_VALUE / LEAST) / LN_FACTOR);
+export const LARGEST_KEY: number = Math.ceil(ln(LARGEST_VALUE / MIN_MAGNITUDE) / LN_FACTOR);
 
 /** A bucket and the share that it holds. */
 export interface Bucket {
@@ -75,8 +75,8 @@ export function relativeErrorOf({ level }: SketchData): number {
 }
 
 /**
- * The value below which a share `q` of all is; `undefined` of an empty sketch. Where the extrema are known, as of a result,
- * it is none beyond them.
+ * The value below which a share `q` of all is; `undefined` of an empty sketch. It stays within
+ * `min` and `max`, if they are given.
  */
 export function quantileOf(
   { level, buckets }: SketchData,
@@ -92,7 +92,7 @@ export function quantileOf(
     if (bucket.weight <= 0) continue;
     last = bucket;
     left -= bucket.weight;
-    // What rounding has left over belongs to the bucket before.
+    // A remainder from rounding still belongs to this bucket.
     if (left <= 1e-12) break;
   }
   return last && Math.min(max, Math.max(min, valueOf(last.key, level)));
@@ -100,8 +100,8 @@ export function quantileOf(
 
 function keyOf(value: number): number {
   const size = Math.abs(value);
-  if (!(size > LEAST)) return 0;
-  const key = Math.min(LARGEST_KEY, Math.max(1, Math.ceil(ln(size / LEAST) / LN_FACTOR)));
+  if (!(size > MIN_MAGNITUDE)) return 0;
+  const key = Math.min(LARGEST_KEY, Math.max(1, Math.ceil(ln(size / MIN_MAGNITUDE) / LN_FACTOR)));
   return value < 0 ? -key : key;
 }
 
@@ -109,7 +109,8 @@ function keyOf(value: number): number {
 function valueOf(key: number, level: number): number {
   if (key === 0) return 0;
   const width = LN_FACTOR * (1 << level);
-  const upper = LEAST * exp(Math.min(700, width * Math.abs(key)));
+  // 700 keeps `exp` finite: a double overflows near e^709.
+  const upper = MIN_MAGNITUDE * exp(Math.min(700, width * Math.abs(key)));
   const value = Math.min(LARGEST_VALUE, (2 * upper) / (1 + exp(Math.min(700, width))));
   return key < 0 ? -value : value;
 }

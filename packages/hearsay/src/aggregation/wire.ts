@@ -6,8 +6,8 @@
  *     08 67 03 [name, epoch, cycle]                 elsewhere   I am in this epoch, and so we cannot exchange
  *     08 67 04 [name]                               absent      I take no part in this aggregate
  *
- * A peak is `[id, weight]`, a bucket `[key, weight]`. Numbers that are not finite, or too large, make a message
- * malformed (`outOfRange`): they reach no machine.
+ * A peak is `[id, weight]`, a bucket `[key, weight]`. Numbers that are not finite, or too large,
+ * make a message malformed (`outOfRange`): the decoder drops it.
  * @module
  */
 import { channelMessage, float64, int, list, record, text, uint32 } from "../codec/index.ts";
@@ -22,15 +22,19 @@ import type { Bucket } from "./sketch.ts";
 
 export const AVERAGING_CHANNEL: Channel = registeredChannel("averaging");
 
+// Our choice: each message carries the name.
 /**
  * Bytes of an aggregate's name. Longer ones are refused (`nameTooLong`), or invalid in a message
  * (`tooLarge`).
  */
 export const MAX_AGGREGATE_NAME = 64;
-/** As many cycles as an epoch may have. */
+/** Cycles of an epoch: the upper bound of the option `cycles`. */
 const MAX_CYCLES = 1000;
 
-/** Epochs ahead that are wanted at most: a wish is renewed, or lapses. */
+/**
+ * Further epochs that a message may ask for. Our choice: the first may only wake nodes up, and the
+ * second gives a result.
+ */
 export const MAX_WANTED = 2;
 
 /** A node's estimate in an epoch, or a change to it. */

@@ -12,10 +12,12 @@ export interface PushSumConfig {
   readonly cycles: number;
 }
 
+// The interval is that of averaging. Each round halves the variance (Kempe et al. 2003, section 2),
+// so 50 leave about 1e-15.
 /** The defaults of `PushSumConfig`. */
 export const PUSH_SUM_DEFAULTS: PushSumConfig = { intervalMs: 200, cycles: 50 };
 
-/** A resolved configuration is not resolved again: the nodes of an experiment share one. */
+/** Configurations that are checked already. The nodes of an experiment share one. */
 const RESOLVED = new WeakSet<object>([PUSH_SUM_DEFAULTS]);
 
 /** @throws HearsayError `ERR_OPTION` */

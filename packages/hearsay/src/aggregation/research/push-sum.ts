@@ -50,7 +50,7 @@ export interface PushSumContribution extends Command {
   readonly value: number;
 }
 
-/** What a node makes of what it holds. */
+/** A node's current estimate. */
 export interface PushSumEstimate {
   readonly epoch: number;
   /** `undefined` while no weight has come. */
@@ -75,7 +75,7 @@ interface SavedPushSum {
   readonly epoch: number;
   readonly cycle: number;
   readonly held: readonly [sum: number, weight: number];
-  readonly come: readonly [sum: number, weight: number, at: Instant];
+  readonly inbox: readonly [sum: number, weight: number, at: Instant];
   readonly before: number | undefined;
 }
 
@@ -96,10 +96,10 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
   #cycle = 0;
   #sum: number;
   #weight: number;
-  /** What has come at this instant and waits for the next. */
-  #comeSum = 0;
-  #comeWeight = 0;
-  #comeAt: Instant = -Infinity as Instant;
+  /** Received at this instant. It counts from the next round on. */
+  #inboxSum = 0;
+  #inboxWeight = 0;
+  #inboxAt: Instant = -Infinity as Instant;
   #before: number | undefined;
 
   constructor({ aggregate, value, weight = 1, sampler, config }: PushSumOptions) {
@@ -112,9 +112,9 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
     this.#weight = weight;
   }
 
-  /** All that this node holds: what the sums over the network are made of. */
+  /** This node's share of the total sum and the total weight. */
   get mass(): { readonly sum: number; readonly weight: number } {
-    return { sum: this.#sum + this.#comeSum, weight: this.#weight + this.#comeWeight };
+    return { sum: this.#sum + this.#inboxSum, weight: this.#weight + this.#inboxWeight };
   }
 
   /** The present estimate of sum and mean. */
@@ -134,20 +134,20 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
       epoch: this.#epoch,
       cycle: this.#cycle,
       held: [this.#sum, this.#weight],
-      come: [this.#comeSum, this.#comeWeight, this.#comeAt],
+      inbox: [this.#inboxSum, this.#inboxWeight, this.#inboxAt],
       before: this.#before,
     };
   }
 
   restore(saved: Saved): void {
-    const { value, deadline, beganAt, epoch, cycle, held, come, before } = saved as SavedPushSum;
+    const { value, deadline, beganAt, epoch, cycle, held, inbox, before } = saved as SavedPushSum;
     this.#value = value;
     this.deadline = deadline;
     this.#beganAt = beganAt;
     this.#epoch = epoch;
     this.#cycle = cycle;
     [this.#sum, this.#weight] = held;
-    [this.#comeSum, this.#comeWeight, this.#comeAt] = come;
+    [this.#inboxSum, this.#inboxWeight, this.#inboxAt] = inbox;
     this.#before = before;
   }
 
@@ -183,7 +183,7 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
     }
     this.#cycle++;
     this.#before = this.estimate(now).value;
-    this.#takeIn(now);
+    this.#mergeInbox(now);
     const [peer] = this.#sampler.sample(1, NO_PEER, rng);
     if (peer === undefined) return;
     this.#sum /= 2;
@@ -204,12 +204,12 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
     if (!isValue(sum) || !(weight >= 0 && isValue(weight))) return effects.drop("outOfBounds");
     if (epoch < this.#epoch) return effects.drop("pastEpoch");
     if (epoch > this.#epoch) this.#begin(epoch, cycle, now, effects);
-    // What would go beyond all bounds here goes nowhere.
+    // A half that would make the sum overflow is dropped.
     if (!isValue(this.mass.sum + sum)) return effects.drop("outOfBounds");
-    this.#takeIn(now);
-    this.#comeSum += sum;
-    this.#comeWeight += weight;
-    this.#comeAt = now;
+    this.#mergeInbox(now);
+    this.#inboxSum += sum;
+    this.#inboxWeight += weight;
+    this.#inboxAt = now;
   }
 
   #begin(epoch: number, cycle: number, now: Instant, effects: TenantEffects<Half>): void {
@@ -219,17 +219,17 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
     this.#beganAt = now;
     this.#sum = this.#value;
     this.#weight = this.#initialWeight;
-    this.#comeSum = 0;
-    this.#comeWeight = 0;
+    this.#inboxSum = 0;
+    this.#inboxWeight = 0;
     this.#before = undefined;
     effects.notify<Summed>({ type: "summed", aggregate: this.#aggregate, estimate });
   }
 
-  #takeIn(now: Instant): void {
-    if (this.#comeAt === now) return;
-    this.#sum += this.#comeSum;
-    this.#weight += this.#comeWeight;
-    this.#comeSum = 0;
-    this.#comeWeight = 0;
+  #mergeInbox(now: Instant): void {
+    if (this.#inboxAt === now) return;
+    this.#sum += this.#inboxSum;
+    this.#weight += this.#inboxWeight;
+    this.#inboxSum = 0;
+    this.#inboxWeight = 0;
   }
 }

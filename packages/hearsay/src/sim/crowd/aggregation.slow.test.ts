@@ -9,7 +9,7 @@ import type {
   SketchData,
 } from "../../aggregation/index.ts";
 import type { Exchange } from "../../aggregation/wire.ts";
-import { DEADLINE, EPOCH, WANTED_UNTIL } from "../../aggregation/course-table.ts";
+import { DEADLINE, EPOCH, WANTED_UNTIL } from "../../aggregation/epoch-table.ts";
 import type { Command, Instant, PeerId } from "../../kernel/index.ts";
 import { Crowd } from "./crowd.ts";
 import type { CrowdContext, CrowdOptions } from "./crowd.ts";
@@ -248,8 +248,8 @@ describe("averaging", () => {
     const lab = new Lab().all(() => 1).rounds(5);
     const [liar] = lab.crowd.live as [PeerId];
     const saved = structuredClone(lab.machine(liar).save());
-    const [course] = saved as unknown as [{ numbers: number[] }];
-    course.numbers[EPOCH] = 4_000_000_000;
+    const [state] = saved as unknown as [{ numbers: number[] }];
+    state.numbers[EPOCH] = 4_000_000_000;
     const forged = lab.make(lab.contexts[liar] as CrowdContext);
     forged.restore(saved);
     const place = { type: "timeout" } as const;

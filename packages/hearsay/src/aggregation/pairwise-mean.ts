@@ -1,14 +1,14 @@
 /**
- * What two nodes do to each other: both come to the mean of what they hold.
+ * One exchange of push-pull averaging: both nodes end with the mean of their estimates.
  *
- *     who asks   exchange: what I hold            ──▶   answer    ours becomes the mean of both
+ *     initiator  exchange: its estimate           ──▶   answer    the receiver takes the mean of both
  *     take       adds it: the mean of both        ◀──   change: half of the difference
  *
  * @see Jelasity, Montresor, Babaoglu 2005, section 2
  * @module
  */
 import type { PeerId } from "../kernel/index.ts";
-import { LEAST_WEIGHT } from "./aggregate-result.ts";
+import { MIN_WEIGHT } from "./aggregate-result.ts";
 import {
   COLUMNS,
   CYCLE,
@@ -18,33 +18,36 @@ import {
   HAS,
   HAS_BOUNDS,
   HAS_OWN_ROW,
-  LEAST,
+  MIN,
   MEAN,
-  MOST,
+  MAX,
   NAME,
   PENDING,
   SQUARE,
   WANTED_UNTIL,
   WEIGHT,
-} from "./course-table.ts";
-import { CourseRow } from "./course-row.ts";
-import { isHolding } from "./limits.ts";
+} from "./epoch-table.ts";
+import { EpochRow } from "./epoch-row.ts";
+import { isValidEstimate } from "./limits.ts";
 import { addLists, areShares, halfDifference, NO_LISTS } from "./lists.ts";
 import type { Lists } from "./lists.ts";
 import { MAX_WANTED } from "./wire.ts";
 import type { Exchange, Holding } from "./wire.ts";
 
-/** How far sums of a bounded number may be beyond its bounds, relative to them. */
+/**
+ * Relative tolerance of the check of bounds. Our choice: well above the rounding errors of an
+ * epoch.
+ */
 const ROUNDING = 1e-9;
 
-export class CourseMean extends CourseRow {
-  /** Of the values; `undefined` before one has come. */
+export class PairwiseMean extends EpochRow {
+  /** The mean of the values; `undefined` before any has arrived. */
   get mean(): number | undefined {
     const weight = this.get(WEIGHT);
-    return weight > LEAST_WEIGHT ? this.get(MEAN) / weight : undefined;
+    return weight > MIN_WEIGHT ? this.get(MEAN) / weight : undefined;
   }
 
-  /** Nothing is to come of the exchange that is under way. */
+  /** Stops waiting for the answer to the open exchange. */
   giveUp(): void {
     this.set(PENDING, -1);
   }
@@ -55,7 +58,7 @@ export class CourseMean extends CourseRow {
   }
 
   #accepts(weight: number, mean: number, square: number, least: number, most: number): boolean {
-    if (!isHolding(weight, mean, square, least, most)) return false;
+    if (!isValidEstimate(weight, mean, square, least, most)) return false;
     if ((this.get(HAS) & HAS_BOUNDS) === 0) return true;
     const [low, high] = this.record.contribution.bounds as readonly [number, number];
     const slack = ROUNDING * (Math.abs(low) + Math.abs(high));
@@ -80,43 +83,45 @@ export class CourseMean extends CourseRow {
     const weight = (numbers[at + WEIGHT] as number) - message.weight;
     const mean = (numbers[at + MEAN] as number) - message.mean;
     const square = (numbers[at + SQUARE] as number) - message.square;
-    this.#note(at, message.mean, message.weight);
+    this.#recordDifference(at, message.mean, message.weight);
     numbers[at + WEIGHT] = (numbers[at + WEIGHT] as number) - weight / 2;
     numbers[at + MEAN] = (numbers[at + MEAN] as number) - mean / 2;
     numbers[at + SQUARE] = (numbers[at + SQUARE] as number) - square / 2;
-    if (message.least < (numbers[at + LEAST] as number)) numbers[at + LEAST] = message.least;
-    if (message.most > (numbers[at + MOST] as number)) numbers[at + MOST] = message.most;
+    if (message.least < (numbers[at + MIN] as number)) numbers[at + MIN] = message.least;
+    if (message.most > (numbers[at + MAX] as number)) numbers[at + MAX] = message.most;
     return this.#write("change", message.number, weight / 2, mean / 2, square / 2, change);
   }
 
-  /** Adds what an answer says; not if that makes no sense. */
+  /** Applies an answer. Returns false, and changes nothing, if the result would be invalid. */
   take(change: Exchange): boolean {
     const numbers = this.numbers;
     const at = this.at;
     const weight = (numbers[at + WEIGHT] as number) + change.weight;
     const mean = (numbers[at + MEAN] as number) + change.mean;
-    // After an exchange that has crossed others it may be less than nothing for a while: the mean counts more.
+    // After crossed exchanges, the mean square can be negative for a while. Accept the mean anyway.
     const square = Math.max(0, (numbers[at + SQUARE] as number) + change.square);
-    const least = Math.min(numbers[at + LEAST] as number, change.least);
-    const most = Math.max(numbers[at + MOST] as number, change.most);
+    const least = Math.min(numbers[at + MIN] as number, change.least);
+    const most = Math.max(numbers[at + MAX] as number, change.most);
     const lists = addLists(this.lists(), change, 1);
     if (!this.#accepts(weight, mean, square, least, most) || !areShares(lists)) return false;
-    this.#note(this.at, mean + change.mean, weight + change.weight);
+    this.#recordDifference(this.at, mean + change.mean, weight + change.weight);
     numbers[at + WEIGHT] = weight;
     numbers[at + MEAN] = mean;
     numbers[at + SQUARE] = square;
-    numbers[at + LEAST] = least;
-    numbers[at + MOST] = most;
+    numbers[at + MIN] = least;
+    numbers[at + MAX] = most;
     this.keep(lists);
     return true;
   }
 
   /**
-   * Does at once what `answer` and `take` do to two nodes, to the last bit. It only does so where both
-   * are as nearly always: in the same epoch, idle, with one aggregate and nothing beside its numbers.
-   * @param reaches whether messages to the other node arrive; called if nothing else is in the way
+   * For simulated crowds: has exactly the effect of `answer` and `take` on two nodes, without
+   * messages. It handles only the common case: both are idle and in the same epoch, and each has
+   * one aggregate without lists.
+   * @param reaches whether messages to the other node arrive; called only if all other conditions
+   * hold
    */
-  meet(other: PeerId, reaches: (other: PeerId) => boolean): boolean {
+  averageDirectly(other: PeerId, reaches: (other: PeerId) => boolean): boolean {
     const numbers = this.numbers;
     const a = this.at;
     const b = other * COLUMNS;
@@ -131,8 +136,8 @@ export class CourseMean extends CourseRow {
     const weight = numbers[a + WEIGHT] as number;
     const mean = numbers[a + MEAN] as number;
     const square = numbers[a + SQUARE] as number;
-    const least = Math.min(numbers[a + LEAST] as number, numbers[b + LEAST] as number);
-    const most = Math.max(numbers[a + MOST] as number, numbers[b + MOST] as number);
+    const least = Math.min(numbers[a + MIN] as number, numbers[b + MIN] as number);
+    const most = Math.max(numbers[a + MAX] as number, numbers[b + MAX] as number);
     const weightChange = ((numbers[b + WEIGHT] as number) - weight) / 2;
     const meanChange = ((numbers[b + MEAN] as number) - mean) / 2;
     const squareChange = ((numbers[b + SQUARE] as number) - square) / 2;
@@ -140,26 +145,31 @@ export class CourseMean extends CourseRow {
     const newMean = mean + meanChange;
     const newSquare = Math.max(0, square + squareChange);
     const isSound =
-      isHolding(weight, mean, square, numbers[a + LEAST] as number, numbers[a + MOST] as number) &&
-      isHolding(newWeight, newMean, newSquare, least, most);
+      isValidEstimate(
+        weight,
+        mean,
+        square,
+        numbers[a + MIN] as number,
+        numbers[a + MAX] as number,
+      ) && isValidEstimate(newWeight, newMean, newSquare, least, most);
     if (!isSound || !reaches(other)) return false;
-    this.#note(b, mean, weight);
+    this.#recordDifference(b, mean, weight);
     numbers[b + WEIGHT] = (numbers[b + WEIGHT] as number) - weightChange;
     numbers[b + MEAN] = (numbers[b + MEAN] as number) - meanChange;
     numbers[b + SQUARE] = (numbers[b + SQUARE] as number) - squareChange;
-    numbers[b + LEAST] = least;
-    numbers[b + MOST] = most;
-    this.#note(a, newMean + meanChange, newWeight + weightChange);
+    numbers[b + MIN] = least;
+    numbers[b + MAX] = most;
+    this.#recordDifference(a, newMean + meanChange, newWeight + weightChange);
     numbers[a + WEIGHT] = newWeight;
     numbers[a + MEAN] = newMean;
     numbers[a + SQUARE] = newSquare;
-    numbers[a + LEAST] = least;
-    numbers[a + MOST] = most;
+    numbers[a + MIN] = least;
+    numbers[a + MAX] = most;
     return true;
   }
 
-  /** Records how much another node's mean differs from that of the row which begins there. */
-  #note(at: number, mean: number, weight: number): void {
+  /** Records how much a peer's mean differs from that of the row at `at`. */
+  #recordDifference(at: number, mean: number, weight: number): void {
     const numbers = this.numbers;
     numbers[at + EXCHANGES] = (numbers[at + EXCHANGES] as number) + 1;
     const ours = numbers[at + WEIGHT] as number;
@@ -205,8 +215,8 @@ export class CourseMean extends CourseRow {
       weight,
       mean,
       square,
-      least: numbers[at + LEAST] as number,
-      most: numbers[at + MOST] as number,
+      least: numbers[at + MIN] as number,
+      most: numbers[at + MAX] as number,
       peaks,
       level,
       buckets,
@@ -214,7 +224,7 @@ export class CourseMean extends CourseRow {
   }
 }
 
-/** As many epochs after this one as a message may ask for. */
+/** Limits a number of further epochs to what a message may ask for. */
 export function wantedOf(epochs: number): number {
   return Math.min(MAX_WANTED, Math.max(0, epochs));
 }

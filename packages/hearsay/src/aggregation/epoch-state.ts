@@ -1,17 +1,17 @@
 /**
- * The course of an aggregate through its epochs at one node.
+ * The life cycle of an aggregate at one node, from epoch to epoch.
  *
  *     asleep ◀── no node wants the next ─┐
  *        └─ wanted ──▶ waiting ──▶ begin ──▶ exchanging ── cycles over, or a message of a later epoch in time ──▶ settle, begin
  *                         ▲                      └── a message of a later epoch too late
  *                         └──────────────────────────┘
  *
- * Where a course is kept is in `course-row.ts`, what two nodes do to each other in `course-mean.ts`; here is when.
+ * `epoch-row.ts` stores the state, and `pairwise-mean.ts` does the arithmetic of an exchange.
  * @module
  */
 import { later, NEVER, NO_PEER } from "../kernel/index.ts";
 import type { Instant, PeerId, PeerSampler, Rng } from "../kernel/index.ts";
-import { forgetSome, partnerBeside, remember } from "./absentees.ts";
+import { forgetSome, presentPartner, remember } from "./absent-peers.ts";
 import { resultOf } from "./aggregate-result.ts";
 import type { AggregateResult } from "./aggregate-result.ts";
 import type { AveragingConfig } from "./config.ts";
@@ -30,20 +30,20 @@ import {
   HAS_NEXT,
   HAS_OWN_ROW,
   HAS_ROUND_TRIP,
-  LEAST,
+  MIN,
   MEAN,
-  MOST,
+  MAX,
   NAME,
-  NONE,
+  NO_UNANSWERED,
   PARTNER,
   PENDING,
   SQUARE,
   WAITING,
   WANTED_UNTIL,
   WEIGHT,
-} from "./course-table.ts";
-import type { CourseRecord } from "./course-table.ts";
-import { CourseMean, wantedOf } from "./course-mean.ts";
+} from "./epoch-table.ts";
+import type { EpochRecord } from "./epoch-table.ts";
+import { PairwiseMean, wantedOf } from "./pairwise-mean.ts";
 import { LARGEST_VALUE } from "./limits.ts";
 import { listsOf } from "./lists.ts";
 import type { Lists } from "./lists.ts";
@@ -53,31 +53,38 @@ import type { Exchange } from "./wire.ts";
 
 /**
  * Epochs that a peer may be ahead, so that a forged message cannot use up the numbers. A greater
- * distance is `farAhead`, unless a second peer reports it, or no peer answered for an epoch.
+ * distance is `farAhead`, unless a second peer reports it, or no peer answered for an epoch. Our
+ * choice: far more than a connected node lags, and a small share of the 2³² numbers.
  */
 const MAX_EPOCHS_AHEAD = 1000;
 const TWO_32 = 4294967296;
 /**
  * Exchanges of an epoch whose answers may be late. Beyond it, the oldest counts as lost
- * (`notAsked`).
+ * (`notAsked`). Our choice: a bound on memory.
  */
 const MAX_UNANSWERED = 8;
-/** Round trips after which an answer counts as lost. */
-const PATIENCE = 1.5;
-/** The share of the longest round trip that remains after each answer. */
-const FADING = 0.9;
+/**
+ * Round trips after which an answer counts as lost. Our choice: room for jitter, and a short stall
+ * after a loss.
+ */
+const TIMEOUT_ROUND_TRIPS = 1.5;
+/**
+ * The share of the longest round trip that remains after each answer. Our choice: it halves in
+ * seven answers.
+ */
+const ROUND_TRIP_DECAY = 0.9;
 
-export interface SavedCourse {
+export interface SavedEpochState {
   readonly numbers: readonly number[];
   readonly lists: Lists;
-  readonly record: Omit<CourseRecord, "next" | "absent">;
+  readonly record: Omit<EpochRecord, "next" | "absent">;
   readonly absent: readonly PeerId[] | undefined;
 }
 
-export class Course extends CourseMean {
-  /** Gives a node one more, and looks at it. */
+export class EpochState extends PairwiseMean {
+  /** Adds an aggregate to a node, and selects it. */
   add(node: number, contribution: Contribution): void {
-    this.look(this.table.add(node, contribution));
+    this.select(this.table.add(node, contribution));
     this.contribute(contribution);
   }
 
@@ -104,7 +111,10 @@ export class Course extends CourseMean {
     return (numbers[at + PENDING] as number) >= 0 && now < (numbers[at + BUSY_UNTIL] as number);
   }
 
-  /** Whether all is as it nearly always is: under way, in the same epoch, not busy, and nothing to remember. */
+  /**
+   * The fast path: the epoch runs and is the sender's, this node is not busy, and no peer is
+   * absent.
+   */
   isOpenFor({ epoch, wanted }: Exchange, now: Instant): boolean {
     const numbers = this.numbers;
     const at = this.at;
@@ -129,12 +139,12 @@ export class Course extends CourseMean {
     return wantedOf(this.get(WANTED_UNTIL) - this.get(EPOCH));
   }
 
-  /** Whether the next epoch is to be. */
+  /** Whether any node needs the next epoch. */
   get isWanted(): boolean {
     return this.record.contribution.onDemand !== true || this.epoch < this.get(WANTED_UNTIL);
   }
 
-  /** Begins an epoch with the value of now. */
+  /** Begins an epoch with the latest contributed value. */
   begin(
     epoch: number,
     cycle: number,
@@ -145,7 +155,7 @@ export class Course extends CourseMean {
   ): void {
     const record = this.record;
     const { value, leads, onDemand } = record.contribution;
-    // What the epoch before has counted; at first, as many as can be named.
+    // The size is the count of the last epoch; without one, the number of known peers.
     const present = peers + 1 - (record.absent?.size ?? 0);
     const isLeader = leads ?? rng.unit() * (record.size ?? present) < leaders;
     const peak = isLeader ? rng.below(TWO_32) : undefined;
@@ -158,12 +168,12 @@ export class Course extends CourseMean {
     this.set(WEIGHT, hasValue ? 1 : 0);
     this.set(MEAN, value ?? 0);
     this.set(SQUARE, hasValue ? value * value : 0);
-    this.set(LEAST, value ?? LARGEST_VALUE);
-    this.set(MOST, value ?? -LARGEST_VALUE);
+    this.set(MIN, value ?? LARGEST_VALUE);
+    this.set(MAX, value ?? -LARGEST_VALUE);
     this.set(PENDING, -1);
     this.set(EXCHANGES, 0);
     this.set(DIFFERENCE, -1);
-    record.unanswered = NONE;
+    record.unanswered = NO_UNANSWERED;
     if (onDemand !== true) this.set(WANTED_UNTIL, epoch + MAX_WANTED);
     if (record.absent === undefined) return;
     forgetSome(record.absent);
@@ -194,7 +204,7 @@ export class Course extends CourseMean {
     return cycle;
   }
 
-  /** Ends the epoch; a result if there has been enough of it. */
+  /** Ends the epoch. Returns a result only if two thirds of its cycles have run. */
   settle(now: Instant, { cycles }: AveragingConfig): AggregateResult | undefined {
     const record = this.record;
     const { wakes } = record;
@@ -206,7 +216,7 @@ export class Course extends CourseMean {
     return record.settled;
   }
 
-  /** What the last epoch has come to; before its end, or if `underWay`, what this one has so far. */
+  /** The result of the last epoch. Without one, or with `underWay`, the estimate of this epoch. */
   result(now: Instant, underWay: boolean): AggregateResult | undefined {
     const { settled, settledFrom } = this.record;
     const isUnderWay = this.get(CYCLE) >= 0;
@@ -222,7 +232,7 @@ export class Course extends CourseMean {
       exchanges: this.get(EXCHANGES),
       settled,
       ageMs: Math.max(0, now - this.record.beganAt),
-      // Two that are chosen at random differ by twice the variance.
+      // The mean squared difference of two random nodes is twice the variance.
       meanError: difference < 0 ? Infinity : Math.sqrt(difference / 2),
     });
   }
@@ -238,8 +248,8 @@ export class Course extends CourseMean {
 
   /** The whole exchange without messages, if that is possible. */
   exchange(peer: PeerId, reaches: (peer: PeerId) => boolean, rng: Rng): boolean {
-    if (!this.meet(peer, reaches)) return false;
-    // The number that the request would have: so all later random numbers are the same.
+    if (!this.averageDirectly(peer, reaches)) return false;
+    // Draws the request's number anyway, so that all later random numbers stay the same.
     rng.below(TWO_32);
     return true;
   }
@@ -247,10 +257,10 @@ export class Course extends CourseMean {
   /** A random peer that is not known to be absent; none if all are. */
   partner(sampler: PeerSampler, rng: Rng): PeerId | undefined {
     if ((this.get(HAS) & HAS_ABSENT) === 0) return sampler.sample(1, NO_PEER, rng)[0];
-    return partnerBeside(this.record.absent as Set<PeerId>, sampler, rng);
+    return presentPartner(this.record.absent as Set<PeerId>, sampler, rng);
   }
 
-  /** A peer takes no part, or does so after all. */
+  /** Records whether a peer takes part. */
   setAbsent(peer: PeerId, isAbsent: boolean): void {
     const isAny = (this.get(HAS) & HAS_ABSENT) !== 0;
     if (!isAbsent && !isAny) return;
@@ -260,17 +270,20 @@ export class Course extends CourseMean {
     this.flag(HAS_ABSENT, absent.size > 0);
   }
 
-  /** Whether the answer to the last exchange is still to come, by the round trips of late. */
-  isOnItsWay({ replyMs }: AveragingConfig, now: Instant): boolean {
-    // Asked first: it is beside the other numbers, and the record is not.
+  /** Whether the last answer may still come, judged by recent round trips. */
+  awaitsAnswer({ replyMs }: AveragingConfig, now: Instant): boolean {
+    // Checked first, because it is in the row. The record would cost a cache miss.
     if (this.get(PENDING) < 0) return false;
     const { roundTripMs } = this.record;
     if (roundTripMs === 0) return false;
-    return now < this.get(BUSY_UNTIL) - replyMs + PATIENCE * roundTripMs;
+    return now < this.get(BUSY_UNTIL) - replyMs + TIMEOUT_ROUND_TRIPS * roundTripMs;
   }
 
-  /** Whether it answers an exchange of this node, perhaps late; then the exchange is over. */
-  closes(
+  /**
+   * Whether the message answers an exchange of this node, perhaps late. If so, closes that
+   * exchange.
+   */
+  matchAnswer(
     { number, epoch }: Exchange,
     from: PeerId,
     { intervalMs, replyMs }: AveragingConfig,
@@ -290,11 +303,11 @@ export class Course extends CourseMean {
     return true;
   }
 
-  /** Where answers take less than a cycle there is nothing to wait for, and the record need not be read. */
+  /** Tracks the round trip, but only while it is longer than a cycle. */
   #measure(ms: number, intervalMs: number): void {
     if (ms <= intervalMs && (this.get(HAS) & HAS_ROUND_TRIP) === 0) return;
     const record = this.record;
-    const longest = Math.max(ms, record.roundTripMs * FADING);
+    const longest = Math.max(ms, record.roundTripMs * ROUND_TRIP_DECAY);
     record.roundTripMs = longest > intervalMs ? longest : 0;
     this.flag(HAS_ROUND_TRIP, longest > intervalMs);
   }
@@ -317,20 +330,20 @@ export class Course extends CourseMean {
   }
 
   /**
-   * Whether to accept a later epoch. A node that has received nothing for an epoch accepts any: it
-   * has slept, or has just joined. Otherwise a distant epoch needs a second report: clusters that
-   * meet have counted separately, and a liar is alone.
+   * Whether to accept a later epoch. A node without exchanges for an epoch has slept or just
+   * joined, and accepts any. Otherwise two peers must report a distant epoch: merging clusters can
+   * do that, and one faulty node cannot.
    */
-  believes(epoch: number, from: PeerId): boolean {
+  acceptsEpoch(epoch: number, from: PeerId): boolean {
     if (this.#isAlone || epoch - this.epoch <= MAX_EPOCHS_AHEAD) return true;
     return this.#isConfirmed(epoch, from);
   }
 
   /**
-   * Returns to an epoch far behind if two nodes are there and none is with this one: it has counted
+   * Goes back to a much earlier epoch if two peers report it, and this node has counted epochs
    * alone.
    */
-  turnsBack(epoch: number, from: PeerId): boolean {
+  rewindsTo(epoch: number, from: PeerId): boolean {
     if (this.epoch - epoch <= MAX_EPOCHS_AHEAD || !this.#isAlone) return false;
     if (!this.#isConfirmed(epoch, from)) return false;
     this.set(WANTED_UNTIL, epoch + this.wanted);
@@ -343,7 +356,7 @@ export class Course extends CourseMean {
     return this.get(EXCHANGES) === 0 && this.record.exchangesBefore === 0;
   }
 
-  /** Whether another node sent the latest report of that epoch. */
+  /** Whether a different peer has reported about the same epoch before. */
   #isConfirmed(epoch: number, from: PeerId): boolean {
     const record = this.record;
     const { claim } = record;
@@ -352,21 +365,24 @@ export class Course extends CourseMean {
     return Math.abs(claim.epoch - epoch) <= MAX_EPOCHS_AHEAD;
   }
 
-  /** The cycles of two nodes that ask each other at the same time would collide for ever. */
-  step(aside: number, now: Instant): void {
-    this.deadline = Math.max(now + 1, this.deadline + aside) as Instant;
+  /**
+   * Shifts the next cycle. Otherwise two nodes that ask each other at the same time would always
+   * collide.
+   */
+  jitter(offsetMs: number, now: Instant): void {
+    this.deadline = Math.max(now + 1, this.deadline + offsetMs) as Instant;
   }
 
-  save(): SavedCourse {
+  save(): SavedEpochState {
     const numbers = [...this.numbers.subarray(this.at, this.at + COLUMNS)];
-    // Where it is kept is no part of it, and the record has the round trip.
+    // These flags depend on the place in the table and on the record, and are derived again.
     numbers[HAS] = (numbers[HAS] as number) & ~(HAS_OWN_ROW | HAS_ROUND_TRIP);
     const { next: _, absent, ...record } = this.record;
     return { numbers, lists: this.lists(), record, absent: absent && [...absent] };
   }
 
   /** Restores and checks the saved state of a node. */
-  restore(node: number, { numbers, lists, record, absent }: SavedCourse): void {
+  restore(node: number, { numbers, lists, record, absent }: SavedEpochState): void {
     this.add(node, record.contribution);
     const name = this.get(NAME);
     const has = this.get(HAS);

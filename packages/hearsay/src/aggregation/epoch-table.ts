@@ -1,13 +1,13 @@
 /**
- * The numbers of courses, a row each, side by side in one array.
+ * The state of each aggregate's current epoch, one row for each, in one typed array.
  *
  *     row 0   deadline · name · epoch · cycle · weight · mean · square · least · most · …     128 bytes
  *     row 1   …
  *
  *     node 7 ──first──▶ row 9 ──next──▶ row 4      a node's aggregates are a chain of rows
  *
- * An exchange reads and writes two rows and hardly anything beside them. A node has a table of its own, with a
- * row for each aggregate; a crowd of a million shares one: there what an input costs is what it touches.
+ * An exchange touches little but two rows. A real node has a table of its own. A million simulated
+ * nodes share one, and their speed depends on cache misses.
  * @module
  */
 import { NEVER, NO_PEER } from "../kernel/index.ts";
@@ -28,21 +28,21 @@ export const CYCLE = 3;
 export const WEIGHT = 4;
 export const MEAN = 5;
 export const SQUARE = 6;
-export const LEAST = 7;
-export const MOST = 8;
+export const MIN = 7;
+export const MAX = 8;
 /** The number of the exchange that is not answered yet, or -1. */
 export const PENDING = 9;
 /** The peer of the exchange. */
 export const PARTNER = 10;
-/** Until when this node answers no others meanwhile. */
+/** Until then, this node waits for the answer and refuses other exchanges. */
 export const BUSY_UNTIL = 11;
 /** Exchanges that this node has had in the epoch. */
 export const EXCHANGES = 12;
-/** Mean square of how much means differed in exchanges, the last half of it; -1 before the first. */
+/** Moving average of the squared difference of the means in an exchange; -1 before the first. */
 export const DIFFERENCE = 13;
 /** The last epoch that a node needs. */
 export const WANTED_UNTIL = 14;
-/** What there is to look at beside the numbers, in most experiments nothing: `HAS_BOUNDS` and so on. */
+/** Flags, such as `HAS_BOUNDS`, that say which other data of the row must be read. */
 export const HAS = 15;
 export const HAS_BOUNDS = 1;
 export const HAS_LISTS = 2;
@@ -50,14 +50,14 @@ export const HAS_LISTS = 2;
 export const HAS_NEXT = 4;
 /** Peers that take no part. */
 export const HAS_ABSENT = 8;
-/** The first of the node with the row's number, which is therefore found without a search. */
+/** The row is the first of the node with the same index, so it is found without a search. */
 export const HAS_OWN_ROW = 16;
 /** A round trip that takes longer than a cycle. */
 export const HAS_ROUND_TRIP = 32;
 
 export const COLUMNS = 16;
 
-/** A later epoch is waited for. */
+/** The node waits for a later epoch. */
 export const WAITING = -1;
 /** No node needs it: nothing happens until one does. */
 export const ASLEEP = -2;
@@ -70,7 +70,7 @@ export interface Unanswered {
 }
 
 /** Data that is read once in an epoch. */
-export interface CourseRecord {
+export interface EpochRecord {
   contribution: Contribution;
   /** The row of the node's next aggregate, or -1. */
   next: number;
@@ -81,7 +81,7 @@ export interface CourseRecord {
   waitsFor: number;
   /** Whether the epoch wakes nodes up: it gives no result, because some nodes join it too late. */
   wakes: boolean;
-  /** The longest round trip of late; 0 before one is known to take longer than a cycle. */
+  /** The longest round trip recently; 0 before one is known to take longer than a cycle. */
   roundTripMs: number;
   /** Exchanges that were not answered before the next one began. */
   unanswered: readonly Unanswered[];
@@ -96,14 +96,14 @@ export interface CourseRecord {
   size: number | undefined;
 }
 
-/** One for all: most nodes never need another. */
-export const NONE: readonly Unanswered[] = [];
+/** Shared, because most nodes never have an unanswered exchange. */
+export const NO_UNANSWERED: readonly Unanswered[] = [];
 
-/** Numbers in a line of a processor's cache. */
-const LINE = 8;
+/** Numbers in a cache line of 64 bytes. */
+const CACHE_LINE = 8;
 /**
- * Large blocks begin 16 bytes behind a page's beginning; rows begin where a pair of lines does, or each would have a part in a
- * third one.
+ * Padding that aligns rows to 128 bytes, so that each fills exactly two cache lines. Large
+ * allocations begin 16 bytes into a page.
  */
 const BYTES_BEFORE_ROWS = 112;
 
@@ -114,12 +114,12 @@ function rowsOf(count: number): Float64Array {
   return new Float64Array(bytes, before);
 }
 
-export class CourseTable {
-  fetched = false;
-  /** All rows. Replaced when it grows: not to be kept. */
+export class EpochTable {
+  prefetched = false;
+  /** All rows. Do not keep a reference: the array is replaced when it grows. */
   numbers: Float64Array;
   readonly lists: Lists[] = [];
-  readonly records: CourseRecord[] = [];
+  readonly records: EpochRecord[] = [];
   /** The first row of each node, or -1. */
   #firsts: Int32Array;
   readonly #freeRows: number[] = [];
@@ -143,23 +143,24 @@ export class CourseTable {
     return this.#firsts[node] ?? -1;
   }
 
-  /** Reads the first rows of some nodes: memory brings many at once as fast as one. */
+  /** Prefetches the first rows of some nodes: the CPU loads many cache lines in parallel. */
   fetch(nodes: Uint32Array, from: number, to: number): void {
     const { numbers } = this;
     let read = 0;
     for (let i = from; i < to; i++) {
       const at = (nodes[i] as number) * COLUMNS;
-      if (at < numbers.length) read += (numbers[at] as number) + (numbers[at + LINE] as number);
+      if (at < numbers.length)
+        read += (numbers[at] as number) + (numbers[at + CACHE_LINE] as number);
     }
-    // The result has no use, but engines remove code without one.
-    this.fetched = read !== 0;
+    // Stored only so that the engine does not remove the reads.
+    this.prefetched = read !== 0;
   }
 
   nameOf(number: number): string {
     return this.#names[number] as string;
   }
 
-  /** Takes a row, for an aggregate of the node that is asleep. */
+  /** Adds a row for a new aggregate of the node, which starts asleep. */
   add(node: number, contribution: Contribution): number {
     const row = this.#freeRows.pop() ?? this.records.length;
     const first = row * COLUMNS;
@@ -187,7 +188,7 @@ export class CourseTable {
       claim: undefined,
       exchangesBefore: 0,
       roundTripMs: 0,
-      unanswered: NONE,
+      unanswered: NO_UNANSWERED,
       settled: undefined,
       settledFrom: 0 as Instant,
       size: undefined,
@@ -196,16 +197,16 @@ export class CourseTable {
     return row;
   }
 
-  /** Gives a row of the node's back. */
+  /** Frees a row of the node. */
   delete(node: number, row: number): void {
-    const { next } = this.records[row] as CourseRecord;
+    const { next } = this.records[row] as EpochRecord;
     let before = this.first(node);
     if (before === row) this.#setFirst(node, next);
     else {
-      while ((this.records[before] as CourseRecord).next !== row) {
-        before = (this.records[before] as CourseRecord).next;
+      while ((this.records[before] as EpochRecord).next !== row) {
+        before = (this.records[before] as EpochRecord).next;
       }
-      (this.records[before] as CourseRecord).next = next;
+      (this.records[before] as EpochRecord).next = next;
       if (next < 0) this.#flag(before, HAS_NEXT, false);
     }
     this.numbers[row * COLUMNS + HAS] = 0;

@@ -1,5 +1,5 @@
 /**
- * Peers that take no part in an aggregate, remembered so that they are asked seldom.
+ * Peers that have not defined an aggregate. A node remembers them, and rarely asks them again.
  *
  *     a ── exchange ──▶ b      b has not defined it
  *       ◀── absent ───         a asks others, and b again after some epochs
@@ -11,26 +11,31 @@ import type { PeerId, PeerSampler, Rng } from "../kernel/index.ts";
 
 /**
  * Remembered peers that do not take part in an aggregate. Beyond it, the peer contacted least
- * recently is contacted again.
+ * recently is contacted again. Our choice: a bound on memory, above the size of most clusters.
  */
-const MAX_ABSENTEES = 4096;
-/** Peers that are drawn at first: where most take part, one of them will do. */
-const DRAWN = 8;
-/** Of so many, one is asked again in each epoch. */
-const FORGOTTEN_PART = 10;
+const MAX_ABSENT_PEERS = 4096;
+/**
+ * Size of the first sample. Our choice: if most peers take part, it nearly always has one of them.
+ */
+const FIRST_SAMPLE = 8;
+/**
+ * In each epoch, one in so many absent peers is asked again. Our choice: few wasted cycles, and a
+ * late participant is found within some epochs.
+ */
+const RETRY_ONE_IN = 10;
 
 export function remember(absent: Set<PeerId>, peer: PeerId): void {
   absent.add(peer);
-  if (absent.size > MAX_ABSENTEES) forget(absent, 1);
+  if (absent.size > MAX_ABSENT_PEERS) forget(absent, 1);
 }
 
-/** An epoch has passed: the peers asked least recently may take part by now. */
+/** Call it once an epoch: the peers that were asked longest ago may take part by now. */
 export function forgetSome(absent: Set<PeerId>): void {
-  forget(absent, Math.ceil(absent.size / FORGOTTEN_PART));
+  forget(absent, Math.ceil(absent.size / RETRY_ONE_IN));
 }
 
-/** A random other peer; none if all are absent. */
-export function partnerBeside(
+/** A random peer that is not known to be absent; `undefined` if all are. */
+export function presentPartner(
   absent: ReadonlySet<PeerId>,
   sampler: PeerSampler,
   rng: Rng,
@@ -38,7 +43,7 @@ export function partnerBeside(
   const draw = (count: number): PeerId | undefined => {
     return sampler.sample(count, NO_PEER, rng).find((peer) => !absent.has(peer));
   };
-  return draw(DRAWN) ?? (sampler.size > DRAWN ? draw(sampler.size) : undefined);
+  return draw(FIRST_SAMPLE) ?? (sampler.size > FIRST_SAMPLE ? draw(sampler.size) : undefined);
 }
 
 function forget(absent: Set<PeerId>, count: number): void {

@@ -1,66 +1,66 @@
 /**
- * Where a course is looked at: one row of the table at a time.
+ * A cursor on the `EpochTable`: it reads and writes one selected row.
  *
  *     node ── first ──▶ row ── next ──▶ row …      numbers[at + COLUMN], the record, the lists
  *
- * Courses are state, and there may be a million of them; classes that extend this one contain the
- * logic once.
+ * A simulation has up to a million rows, so there is no object for each. The subclasses of this
+ * cursor contain the logic.
  * @module
  */
 import type { Instant } from "../kernel/index.ts";
 import {
   COLUMNS,
-  CourseTable,
+  EpochTable,
   DEADLINE,
   EPOCH,
   HAS,
   HAS_LISTS,
   HAS_NEXT,
   NAME,
-} from "./course-table.ts";
-import type { CourseRecord } from "./course-table.ts";
+} from "./epoch-table.ts";
+import type { EpochRecord } from "./epoch-table.ts";
 import { NO_LISTS } from "./lists.ts";
 import type { Lists } from "./lists.ts";
 
-export class CourseRow {
-  protected readonly table: CourseTable;
+export class EpochRow {
+  protected readonly table: EpochTable;
   protected numbers: Float64Array = new Float64Array(0);
-  /** Where the row begins in them. */
+  /** The offset of the selected row in `numbers`. */
   protected at = 0;
   #row = 0;
 
-  /** @param nodes with these courses */
+  /** @param nodes how many nodes share the table */
   constructor(nodes: number) {
-    this.table = new CourseTable(nodes);
+    this.table = new EpochTable(nodes);
   }
 
-  /** Looks at a node's first aggregate; false if it has none. */
+  /** Selects a node's first aggregate; false if it has none. */
   first(node: number): boolean {
     const row = this.table.first(node);
     if (row < 0) return false;
-    this.look(row);
+    this.select(row);
     return true;
   }
 
-  /** What these nodes have is looked at soon. */
+  /** Prefetches the rows of these nodes. */
   fetch(nodes: Uint32Array, from: number, to: number): void {
     this.table.fetch(nodes, from, to);
   }
 
-  /** Looks at the node's next one; false if there is none. */
+  /** Selects the node's next one; false if there is none. */
   next(): boolean {
     if ((this.get(HAS) & HAS_NEXT) === 0) return false;
-    this.look(this.record.next);
+    this.select(this.record.next);
     return true;
   }
 
-  /** Looks at the node's aggregate of that name; false if it has none. */
+  /** Selects the node's aggregate of that name; false if it has none. */
   find(node: number, aggregate: string): boolean {
     for (let is = this.first(node); is; is = this.next()) if (this.is(aggregate)) return true;
     return false;
   }
 
-  /** Takes the one that is looked at away from its node. */
+  /** Deletes the selected row. */
   delete(node: number): void {
     this.table.delete(node, this.#row);
   }
@@ -86,14 +86,14 @@ export class CourseRow {
     return this.get(EPOCH);
   }
 
-  protected look(row: number): void {
+  protected select(row: number): void {
     this.#row = row;
     this.at = row * COLUMNS;
     this.numbers = this.table.numbers;
   }
 
-  protected get record(): CourseRecord {
-    return this.table.records[this.#row] as CourseRecord;
+  protected get record(): EpochRecord {
+    return this.table.records[this.#row] as EpochRecord;
   }
 
   protected lists(): Lists {
