@@ -1,7 +1,10 @@
 /**
- * Agreement as a protocol of a node: for each ring, a view that a quorum of the view before has decided, leases, and grants.
+ * Agreement as a protocol of a node. For each ring, it keeps a view of the members, leases, and
+ * grants with fencing tokens. A quorum of each view decides the next one, which prevents split
+ * brain.
  *
- * This file carries inputs to the rings and their messages to the sessions. The algorithm is in the files of the roles.
+ * This file carries inputs to the rings and their messages to the sessions. `index.ts` lists the
+ * files with the algorithm.
  * @see docs/protocols/agreement.md
  * @module
  */
@@ -10,20 +13,27 @@ import type { Instant, NodeSignal, PeerId, Peers, Rng, Saved } from "../kernel/i
 import type { SessionEffects, SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
 import type { TenantWire } from "../kernel/index.ts";
 import { askAgain, reconsider } from "./candidate.ts";
-import { Dismissals } from "./dismissals.ts";
-import type { SavedDismissals } from "./dismissals.ts";
+import { ForceLeaves } from "./force-leaves.ts";
+import type { SavedForceLeaves } from "./force-leaves.ts";
 import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
 import { expireLease } from "./follower.ts";
 import { viewsOf } from "./ledger.ts";
-import { copyOfPlain } from "./plain-copy.ts";
-import { advance, deadlineOf, hear, memberCame, memberLost, obeyCommand } from "./ring-inputs.ts";
+import { deepCopy } from "./deep-copy.ts";
+import {
+  advance,
+  deadlineOf,
+  onRingMessage,
+  onMemberUp,
+  onMemberLost,
+  onRingCommand,
+} from "./ring-inputs.ts";
 import { newRingState } from "./ring-state.ts";
 import type { RingState, RingStep } from "./ring-state.ts";
 import { ClusterRoster } from "./roster.ts";
-import type { SavedRoster } from "./roster.ts";
-import { haltOf, mayAct } from "./standing.ts";
-import type { Halt } from "./standing.ts";
-import { closedStatus } from "./statements.ts";
+import type { SavedCluster } from "./roster.ts";
+import { haltOf, mayAct } from "./halt.ts";
+import type { Halt } from "./halt.ts";
+import { closedStatus } from "./status-messages.ts";
 import { timingOf } from "./timing.ts";
 import type { AgreementTiming } from "./timing.ts";
 import { restoreVoter, saveVoter } from "./voter-state.ts";
@@ -36,7 +46,7 @@ export interface AgreementParts {
   readonly probeIntervalMs: number;
 }
 
-interface Turn {
+interface Context {
   readonly now: Instant;
   readonly rng: Rng;
   readonly effects: SessionEffects<AgreementMessage>;
@@ -45,11 +55,14 @@ interface Turn {
 interface SavedAgreement {
   readonly rings: ReadonlyMap<string, RingState>;
   readonly deadlines: readonly (readonly [string, Instant])[];
-  readonly roster: SavedRoster;
-  readonly dismissals: SavedDismissals;
+  readonly cluster: SavedCluster;
+  readonly forceLeaves: SavedForceLeaves;
 }
 
-/** Bytes for one member that are not acknowledged, before the session counts as full. */
+/**
+ * Bytes for one member that are not acknowledged, before the session counts as full. Our choice:
+ * four times `MAX_RECORD_BYTES`, so that a snapshot fits.
+ */
 const FULL_BYTES: number = 64 << 20;
 
 export class AgreementProtocol implements Tenant<AgreementMessage, AgreementCommand> {
@@ -64,21 +77,21 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   readonly #timing: AgreementTiming;
   readonly #rings = new Map<string, RingState>();
   readonly #deadlines = new Deadlines<string>();
-  readonly #dismissals: Dismissals;
+  readonly #forceLeaves: ForceLeaves;
 
   constructor({ name, peers, probeIntervalMs }: AgreementParts) {
     this.#self = name;
     this.#peers = peers;
     this.#timing = timingOf(probeIntervalMs);
     this.roster = new ClusterRoster(peers);
-    this.#dismissals = new Dismissals(this.roster);
+    this.#forceLeaves = new ForceLeaves(this.roster);
   }
 
   get deadline(): Instant {
     return this.#deadlines.next;
   }
 
-  /** To read only. */
+  /** The state of a ring. Do not change it. */
   ring(name: string): Readonly<RingState> | undefined {
     return this.#rings.get(name);
   }
@@ -89,7 +102,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     return ring !== undefined && mayAct(ring, now);
   }
 
-  /** Why it may not, or has no coordinator. */
+  /** Why this node may not act, or has no coordinator. */
   haltOf(ring: Readonly<RingState>): Halt {
     return haltOf(ring, this.roster, this.#self);
   }
@@ -98,19 +111,19 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     input: TenantInput<AgreementMessage, AgreementCommand>,
     now: Instant,
     rng: Rng,
-    effects: Turn["effects"],
+    effects: Context["effects"],
   ): void {
-    const turn = { now, rng, effects };
+    const context = { now, rng, effects };
     switch (input.type) {
       case "message":
         if (input.isPosted !== true) return effects.drop("notLinked");
-        return this.#onMessage(input.peer, input.message, turn);
+        return this.#onMessage(input.peer, input.message, context);
       case "timeout":
-        return this.#onTimeout(turn);
+        return this.#onTimeout(context);
       case "command":
-        return this.#onCommand(input.command, turn);
+        return this.#onCommand(input.command, context);
       case "signal":
-        return this.#onSignal(input.signal, turn);
+        return this.#onSignal(input.signal, context);
       case "start":
         this.roster.startedAt = now;
         return;
@@ -118,56 +131,56 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     }
   }
 
-  handleSession(input: SessionInput, now: Instant, rng: Rng, effects: Turn["effects"]): void {
+  handleSession(input: SessionInput, now: Instant, rng: Rng, effects: Context["effects"]): void {
     if (input.type !== "sessionDown") return;
     const { peer, reason } = input;
     const name = this.#nameOf(peer);
     if (name === undefined) return;
     if (reason === "refused") this.roster.refused(name);
     if (reason === "incapable") this.roster.of9fb040c.add([name]);
-    this.#dismissals.lose(name, effects);
+    this.#forceLeaves.lose(name, effects);
     this.#eachRing({ now, rng, effects }, (step) => {
       const wasAsked = step.ring.election?.pending.has(name) === true;
-      memberLost(step, name);
+      onMemberLost(step, name);
       if (reason !== "replaced") return;
-      // A new process has not read the question. Its silence must not count as an answer.
+      // The new process has not received the request, so its silence must not count as an answer.
       if (wasAsked) askAgain(step, name);
-      memberCame(step, name);
+      onMemberUp(step, name);
     });
   }
 
   save(): SavedAgreement {
     return {
-      rings: copyOfPlain(this.#rings),
+      rings: deepCopy(this.#rings),
       deadlines: this.#deadlines.entries(),
-      roster: this.roster.save(),
-      dismissals: this.#dismissals.save(),
+      cluster: this.roster.save(),
+      forceLeaves: this.#forceLeaves.save(),
     };
   }
 
   restore(given: Saved): void {
     const saved = given as SavedAgreement;
-    for (const [name, ring] of copyOfPlain(saved.rings)) this.#rings.set(name, ring);
+    for (const [name, ring] of deepCopy(saved.rings)) this.#rings.set(name, ring);
     for (const [name, at] of saved.deadlines) this.#deadlines.set(name, at);
-    this.roster.restore(saved.roster);
-    this.#dismissals.restore(saved.dismissals);
+    this.roster.restore(saved.cluster);
+    this.#forceLeaves.restore(saved.forceLeaves);
   }
 
-  #onMessage(peer: PeerId, message: AgreementMessage, turn: Turn): void {
-    const { now, effects } = turn;
+  #onMessage(peer: PeerId, message: AgreementMessage, context: Context): void {
+    const { now, effects } = context;
     const from = this.#peers.nameOf(peer);
     if (from === this.#self) return effects.drop("stranger");
-    this.roster.hear(from, peer);
+    this.roster.onMessageFrom(from, peer);
     if (message.type === "dismissed")
-      return this.#dismissals.hear(from, message.id, message.isKnown, effects);
+      return this.#forceLeaves.onAnswer(from, message.id, message.isKnown, effects);
     if (message.type === "dismiss") {
-      const isKnown = this.#dismiss(message.name, turn);
+      const isKnown = this.#dismiss(message.name, context);
       return effects.post(peer, { type: "dismissed", id: message.id, isKnown });
     }
     this.#noteHint(from, message);
     const ring = this.#rings.get(message.ring);
     if (ring !== undefined && !ring.hasLeft)
-      return this.#step(ring, turn, (step) => hear(step, from, message));
+      return this.#step(ring, context, (step) => onRingMessage(step, from, message));
     if (message.type === "canvass" || (message.type === "announce" && !message.isOver)) {
       effects.notify<AgreementEvent>({ type: "ringAsked", ring: message.ring, rule: message.rule });
     }
@@ -182,57 +195,57 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     this.roster.setHint(ring, isOver ? undefined : { coordinator, rule, witnesses });
   }
 
-  #onCommand(command: AgreementCommand, turn: Turn): void {
+  #onCommand(command: AgreementCommand, context: Context): void {
     if (command.type === "dismiss") {
       const { id, name } = command;
-      return this.#dismissals.spread(id, name, this.#dismiss(name, turn), turn.effects);
+      return this.#forceLeaves.spread(id, name, this.#dismiss(name, context), context.effects);
     }
     const known = this.#rings.get(command.ring);
     if (command.type === "open" && (known?.rule !== command.rule || known.hasLeft)) {
-      return this.#open(command, turn);
+      return this.#open(command, context);
     }
-    if (known !== undefined) this.#step(known, turn, (step) => obeyCommand(step, command));
+    if (known !== undefined) this.#step(known, context, (step) => onRingCommand(step, command));
   }
 
-  #open(command: OpenRingCommand, turn: Turn): void {
-    const ring = newRingState(command, turn.now, turn.rng);
+  #open(command: OpenRingCommand, context: Context): void {
+    const ring = newRingState(command, context.now, context.rng);
     this.#rings.set(ring.name, ring);
-    this.#step(ring, turn, (step) => {
+    this.#step(ring, context, (step) => {
       if (command.saved !== undefined) restoreVoter(step, command.saved);
       const isInUse = this.roster.hintOf(ring.name) !== undefined || ring.ledger !== undefined;
-      if (isInUse) obeyCommand(step, { ...command, isDormant: false });
+      if (isInUse) onRingCommand(step, { ...command, isDormant: false });
     });
   }
 
-  #onSignal(signal: NodeSignal, turn: Turn): void {
+  #onSignal(signal: NodeSignal, context: Context): void {
     if (signal.type !== "peerUp" && signal.type !== "peerDown" && signal.type !== "channelsLearnt")
       return;
     const name = this.#nameOf(signal.peer);
-    if (name === undefined || name === this.#self || !this.roster.handle(signal, name, turn.now))
+    if (name === undefined || name === this.#self || !this.roster.handle(signal, name, context.now))
       return;
-    if (signal.type === "peerDown") this.#dismissals.lose(name, turn.effects);
-    this.#eachRing(turn, (step) => {
-      if (signal.type !== "peerDown") return memberCame(step, name);
-      memberLost(step, name);
+    if (signal.type === "peerDown") this.#forceLeaves.lose(name, context.effects);
+    this.#eachRing(context, (step) => {
+      if (signal.type !== "peerDown") return onMemberUp(step, name);
+      onMemberLost(step, name);
       reconsider(step);
     });
   }
 
-  #onTimeout(turn: Turn): void {
+  #onTimeout(context: Context): void {
     const due: string[] = [];
-    for (let name; (name = this.#deadlines.takeDue(turn.now)) !== undefined;) due.push(name);
-    for (const name of due) this.#step(this.#rings.get(name) as RingState, turn, () => {});
+    for (let name; (name = this.#deadlines.takeDue(context.now)) !== undefined;) due.push(name);
+    for (const name of due) this.#step(this.#rings.get(name) as RingState, context, () => {});
   }
 
   /** Returns whether a view that this node knows has the name. */
-  #dismiss(name: string, turn: Turn): boolean {
+  #dismiss(name: string, context: Context): boolean {
     if (name === this.#self) return false;
     const isInView = [...this.#rings.values()].some(({ ledger, awaited }) => {
       const members = ledger === undefined ? [] : viewsOf(ledger).flat();
       return members.some((member) => member.name === name) || awaited?.includes(name) === true;
     });
-    this.roster.dismiss(name, turn.now);
-    this.#eachRing(turn, (step) => {
+    this.roster.dismiss(name, context.now);
+    this.#eachRing(context, (step) => {
       const awaited = step.ring.awaited?.filter((other) => other !== name);
       step.ring.awaited = awaited?.length === 0 ? undefined : awaited;
       reconsider(step);
@@ -244,25 +257,25 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     return this.#peers.has(peer) ? this.#peers.nameOf(peer) : this.roster.nameOf(peer);
   }
 
-  #eachRing(turn: Turn, act: (step: RingStep) => void): void {
-    for (const ring of this.#rings.values()) this.#step(ring, turn, act);
+  #eachRing(context: Context, act: (step: RingStep) => void): void {
+    for (const ring of this.#rings.values()) this.#step(ring, context, act);
   }
 
   /** Applies an input to a ring, and then the messages that the ring sends to itself. */
-  #step(ring: RingState, { now, rng, effects }: Turn, act: (step: RingStep) => void): void {
+  #step(ring: RingState, { now, rng, effects }: Context, act: (step: RingStep) => void): void {
     const relinked = new Set<string>();
     let isChanged = false;
-    const notify = (event: AgreementEvent): void => effects.notify(event);
+    const report = (event: AgreementEvent): void => effects.notify(event);
     const step: RingStep = {
       self: this.#self,
       ring,
-      roster: this.roster,
+      cluster: this.roster,
       timing: this.#timing,
       now,
       rng,
-      tell: (event) => {
+      notify: (event) => {
         if (event.type === "ringChanged") isChanged = true;
-        else notify({ ...event, ring: ring.name });
+        else report({ ...event, ring: ring.name });
       },
       relink: (name) => void relinked.add(name),
     };
@@ -273,33 +286,35 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     saveVoter(step);
     if (ring.hasLeft && ring.disk.saved === ring.disk.count) {
       this.#rings.delete(ring.name);
-      notify({ type: "ringLeft", ring: ring.name, wasAwake: !ring.isDormant });
-    } else if (isChanged) notify({ type: "ringChanged", ring: ring.name });
+      report({ type: "ringLeft", ring: ring.name, wasAwake: !ring.isDormant });
+    } else if (isChanged) report({ type: "ringChanged", ring: ring.name });
     const deadline = ring.hasLeft ? NEVER : deadlineOf(ring);
     if (deadline === NEVER) this.#deadlines.delete(ring.name);
     else this.#deadlines.set(ring.name, deadline);
     for (const name of relinked) this.#relink(name, effects);
   }
 
-  /** Sends what the disk no longer holds back. Returns whether this node has heard itself. */
-  #flush(step: RingStep, effects: Turn["effects"]): boolean {
+  /**
+   * Sends the messages whose state is on the disk. Returns whether any went to this node itself.
+   */
+  #flush(step: RingStep, effects: Context["effects"]): boolean {
     const { outbox, disk } = step.ring;
     const held = outbox.findIndex(({ count }) => count > disk.saved);
-    let hasHeard = false;
+    let hasReceived = false;
     for (const { to, message } of outbox.splice(0, held === -1 ? outbox.length : held)) {
       if (to === this.#self) {
-        hear(step, to, message);
-        hasHeard = true;
+        onRingMessage(step, to, message);
+        hasReceived = true;
       } else {
         const peer = this.roster.peerOf(to);
         if (peer !== NO_PEER) effects.post(peer, message);
       }
     }
-    return hasHeard;
+    return hasReceived;
   }
 
   /** A coordinator and its followers keep their link, so that each notices at once when the other's process ends. */
-  #relink(name: string, effects: Turn["effects"]): void {
+  #relink(name: string, effects: Context["effects"]): void {
     const peer = this.roster.peerOf(name);
     if (peer === NO_PEER) return;
     const rings = [...this.#rings.values()];

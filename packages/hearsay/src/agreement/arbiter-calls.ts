@@ -2,34 +2,41 @@
  * Calls of a ring's arbiter, one at a time, and the text of its record.
  * @module
  */
-import type { RingStep, Tenure } from "./ring-state.ts";
+import type { RingStep, LeaderRecord } from "./ring-state.ts";
 
 /** Reads the record, unless a call is under way. */
 export function consultArbiter(step: RingStep): void {
   if (step.ring.arbitration.call === undefined) callArbiter(step, undefined);
 }
 
-/** Replaces the record that this node knows by `tenure`; without one, reads it. */
-export function callArbiter(step: RingStep, tenure: Tenure | undefined): void {
+/**
+ * Compare-and-swap of the record that this node last saw for `leader`. Without `leader`, a read.
+ */
+export function callArbiter(step: RingStep, leader: LeaderRecord | undefined): void {
   const { arbitration } = step.ring;
-  arbitration.call = { tenure };
-  const value = tenure && JSON.stringify(tenure).replaceAll(/[^ -~]/g, escaped);
-  step.tell({ type: "arbiterCall", id: ++arbitration.calls, version: arbitration.version, value });
+  arbitration.call = { leader };
+  const value = leader && JSON.stringify(leader).replaceAll(/[^ -~]/g, escaped);
+  step.notify({
+    type: "arbiterCall",
+    id: ++arbitration.calls,
+    version: arbitration.version,
+    value,
+  });
 }
 
 /** A record that another program has written counts as that of a coordinator which this node does not know. */
-export function readTenure(value: string): Tenure {
+export function readLeaderRecord(value: string): LeaderRecord {
   const read = parsed(value);
   const { term, round, coordinator, run, seats, ceiling } = read;
   const numbers = [term, round, run, ceiling, ...(Array.isArray(seats) ? seats : [undefined])];
   const isSound = typeof coordinator === "string" && numbers.every(Number.isSafeInteger);
-  if (isSound) return read as Tenure;
+  if (isSound) return read as LeaderRecord;
   return { term: 0, round: 0, coordinator: "", run: 0, seats: [0], ceiling: 0 };
 }
 
-function parsed(value: string): Partial<Tenure> {
+function parsed(value: string): Partial<LeaderRecord> {
   try {
-    return { ...(JSON.parse(value) as Partial<Tenure>) };
+    return { ...(JSON.parse(value) as Partial<LeaderRecord>) };
   } catch {
     return {};
   }

@@ -1,11 +1,11 @@
 /**
- * Elections. A candidate first polls, which binds no voter, and asks for votes only if it would get them. So a node that is cut off
- * never disturbs a coordinator (Raft's pre-vote).
+ * Elections. A candidate first polls, which binds no voter, and asks for votes only if it would get
+ * them. So a node that is cut off never disturbs a coordinator (Raft's pre-vote).
  *
- *     first attempt    the members of its view; without one, a few members that can name the coordinator
+ *     first attempt    the members of its view; without one, a few members that may know the coordinator
  *     later attempts   all members of the cluster
  *
- * A voter gives each term once, and only to a candidate whose ledger is not behind its own.
+ * A voter votes once in each term, and only to a candidate whose ledger is not behind its own.
  * @module
  */
 import { later } from "../kernel/index.ts";
@@ -15,63 +15,73 @@ import { isAhead, viewsOf } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import { persist, ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { Election, RingStep } from "./ring-state.ts";
-import { becomeOrphan, defect, isStranded, rankOf, staggerOf } from "./roles.ts";
-import { announceTo, sendStatus } from "./statements.ts";
+import { becomeLeaderless, abandonHistory, isLongLeaderless, rankOf, staggerOf } from "./roles.ts";
+import { announceTo, sendStatus } from "./status-messages.ts";
 import { mayRunOtherwise, tally } from "./tally.ts";
-import type { Mandate } from "./tally.ts";
-import type { Canvass, RingStatus } from "./wire.ts";
+import type { ElectionResult } from "./tally.ts";
+import type { VoteRequest, RingStatus } from "./wire.ts";
 
-/** Members that a node without a ledger asks first. */
-const GUIDES = 2;
+/** Members that a node without a ledger asks first. Our choice: one may be down. */
+const FIRST_CONTACTS = 2;
 
-/** Its coordinator is silent, its attempt has taken too long, or its turn has come. */
+/**
+ * The election timer has fired: the coordinator is silent, an attempt has timed out, or a wait is
+ * over.
+ */
 export function campaign(step: RingStep): void {
-  const { ring, roster, now, timing } = step;
-  if (ring.coordinator !== undefined) return becomeOrphan(step);
+  const { ring, cluster, now, timing } = step;
+  if (ring.coordinator !== undefined) return becomeLeaderless(step);
   if (ring.election !== undefined) return fail(step);
   ring.campaignedAt = now;
-  const mayFound = ring.told.isEligible && (ring.failures > 0 || roster.listeners.length === 0);
+  const mayFound = ring.told.isEligible && (ring.failures > 0 || cluster.participants.length === 0);
   const isWide = ring.ledger === undefined ? mayFound : ring.failures > 0;
   // Members that start together must know each other before they found a ring.
-  const settledAt = later(Math.min(roster.grownAt, ring.orphanedAt) as Instant, 2 * timing.beatMs);
+  const settledAt = later(
+    Math.min(cluster.grownAt, ring.leaderlessSince) as Instant,
+    2 * timing.beatMs,
+  );
   const hasQuorums = isLeased(ring.rule) && ring.rule !== "arbiter";
   if (ring.ledger === undefined && isWide && hasQuorums && now < settledAt) {
     ring.campaignAt = later(settledAt, staggerOf(step));
     return;
   }
-  canvass(step, 0, isWide, isWide ? roster.listeners : nearest(step));
+  requestVotes(step, 0, isWide, isWide ? cluster.participants : nearest(step));
   if (ring.rule === "arbiter" && ring.ledger !== undefined) consultArbiter(step);
 }
 
-/** Without a poll: the coordinator has handed over, or is this node and needs a higher term. */
-export function standAtOnce(step: RingStep): void {
+/**
+ * Asks for votes without a pre-vote: the coordinator has handed over, or this node is it and needs
+ * a higher term.
+ */
+export function campaignNow(step: RingStep): void {
   const { ring } = step;
-  becomeOrphan(step, step.timing.silenceMs);
-  if (ring.rule !== "arbiter") return canvass(step, nextTerm(step), false, nearest(step));
+  becomeLeaderless(step, step.timing.silenceMs);
+  if (ring.rule !== "arbiter") return requestVotes(step, nextTerm(step), false, nearest(step));
   ring.arbitration.handedOver = ring.term;
   consultArbiter(step);
 }
 
-export function hearCanvass(step: RingStep, from: string, message: Canvass): void {
+export function onVoteRequest(step: RingStep, from: string, message: VoteRequest): void {
   const { ring, self, timing } = step;
   const { attempt, term, position } = message;
   const own = ledgerPositionOf(ring);
   const isForeign = own.lineage !== 0 && own.lineage !== position.lineage;
   const isFit = message.rule === String(ring.rule) && !isAhead(own, position);
   const isVote =
-    isFit && term > ring.term && (!isForeign || isStranded(step) || !isLeased(ring.rule));
+    isFit && term > ring.term && (!isForeign || isLongLeaderless(step) || !isLeased(ring.rule));
   if (isVote) {
-    if (isForeign) defect(step, from);
-    if (from !== self) becomeOrphan(step, timing.silenceMs);
+    if (isForeign) abandonHistory(step, from);
+    if (from !== self) becomeLeaderless(step, timing.silenceMs);
     ring.term = term;
     persist(ring);
   } else if (ring.lead !== undefined) announceTo(step, [from]);
-  else if (isFit && from !== self && ring.coordinator === undefined) giveWay(step, from, message);
+  else if (isFit && from !== self && ring.coordinator === undefined)
+    yieldToCandidate(step, from, message);
   sendStatus(step, from, attempt, isVote);
 }
 
-export function hearStatus(step: RingStep, from: string, status: RingStatus): void {
-  const { ring, roster } = step;
+export function onStatus(step: RingStep, from: string, status: RingStatus): void {
+  const { ring, cluster } = step;
   const { election } = ring;
   ring.highestTerm = Math.max(ring.highestTerm, status.term);
   if (election === undefined || status.attempt !== ring.attempts) return;
@@ -82,17 +92,17 @@ export function hearStatus(step: RingStep, from: string, status: RingStatus): vo
     ring.awaited = [];
   }
   // A coordinator answers with its announcement.
-  const isNews = !election.asked.has(coordinator) && roster.listens(coordinator);
+  const isNews = !election.asked.has(coordinator) && cluster.participates(coordinator);
   if (isNews && election.term === 0) ask(step, election, coordinator);
 }
 
-/** Goes on with the election, if its answers allow that. Returns what a vote has given. */
-export function countAnswers(step: RingStep): Mandate | undefined {
+/** Advances the election if its answers allow that. Returns the result if this node has won. */
+export function countAnswers(step: RingStep): ElectionResult | undefined {
   const { election, rule } = step.ring;
   if (election === undefined) return undefined;
-  const mandate = rule === "arbiter" ? undefined : tally(step, election);
-  if (mandate !== undefined && election.term !== 0) return mandate;
-  if (mandate !== undefined) canvass(step, nextTerm(step), election.isWide, election.asked);
+  const result = rule === "arbiter" ? undefined : tally(step, election);
+  if (result !== undefined && election.term !== 0) return result;
+  if (result !== undefined) requestVotes(step, nextTerm(step), election.isWide, election.asked);
   else if (election.pending.size === 0) fail(step);
   return undefined;
 }
@@ -111,7 +121,12 @@ export function reconsider(step: RingStep): void {
   ring.campaignAt = later(now, staggerOf(step));
 }
 
-function canvass(step: RingStep, term: number, isWide: boolean, names: Iterable<string>): void {
+function requestVotes(
+  step: RingStep,
+  term: number,
+  isWide: boolean,
+  names: Iterable<string>,
+): void {
   const { ring, now, timing } = step;
   const election: Election = {
     term,
@@ -127,11 +142,12 @@ function canvass(step: RingStep, term: number, isWide: boolean, names: Iterable<
 }
 
 function ask(step: RingStep, election: Election, name: string): void {
-  const { ring, roster } = step;
+  const { ring, cluster } = step;
   election.asked.add(name);
-  if (name !== step.self && !roster.listens(name)) return;
-  // One that has refused is asked, in case it is back, but not waited for twice.
-  const isAwaited = election.term === 0 || !(roster.isGone(name) || roster.of9fb040c.has(name));
+  if (name !== step.self && !cluster.participates(name)) return;
+  // A member that refused the connection may be back, so it is asked. Only the pre-vote waits for
+  // it.
+  const isAwaited = election.term === 0 || !(cluster.isGone(name) || cluster.of9fb040c.has(name));
   if (isAwaited) election.pending.add(name);
   const question = {
     attempt: ring.attempts,
@@ -141,15 +157,15 @@ function ask(step: RingStep, election: Election, name: string): void {
   sendTo(step, name, { type: "canvass", term: election.term, ...question });
 }
 
-function nearest({ ring, roster, rng }: RingStep): string[] {
+function nearest({ ring, cluster, rng }: RingStep): string[] {
   if (ring.ledger !== undefined) {
     return viewsOf(ring.ledger).flatMap((view) => view.map(({ name }) => name));
   }
-  const hinted = roster.hintOf(ring.name)?.coordinator;
-  if (hinted !== undefined && roster.listens(hinted)) return [hinted];
-  const others = roster.listeners.filter((name) => !roster.of9fb040c.has(name));
+  const hinted = cluster.hintOf(ring.name)?.coordinator;
+  if (hinted !== undefined && cluster.participates(hinted)) return [hinted];
+  const others = cluster.participants.filter((name) => !cluster.of9fb040c.has(name));
   const draw = (): string[] => others.splice(rng.below(others.length), 1);
-  return Array.from({ length: Math.min(GUIDES, others.length) }, draw).flat();
+  return Array.from({ length: Math.min(FIRST_CONTACTS, others.length) }, draw).flat();
 }
 
 function nextTerm({ ring }: RingStep): number {
@@ -158,34 +174,38 @@ function nextTerm({ ring }: RingStep): number {
 
 function fail(step: RingStep): void {
   const { ring, now, timing } = step;
-  const pauseMs = timing.turnMs * ((1 << Math.min(ring.failures++, 10)) - 1);
+  // Exponential backoff. The cap of 10 only keeps the shift small.
+  const pauseMs = timing.staggerMs * ((1 << Math.min(ring.failures++, 10)) - 1);
   const longestMs = ring.rule === "arbiter" ? timing.beatMs : timing.leaseMs / 3;
   const { election } = ring;
-  // An arbiter knows nothing of the same ring under another policy.
+  // The arbiter cannot tell whether the same ring runs under another policy.
   const isNew = ring.rule === "arbiter" && ring.ledger === undefined && election?.isWide === true;
   if (isNew && !mayRunOtherwise(step, election)) consultArbiter(step);
   ring.unanswered = election?.pending ?? new Set();
   ring.election = undefined;
   ring.campaignAt = later(now, Math.min(pauseMs, longestMs) + staggerOf(step));
-  step.tell({ type: "ringChanged" });
+  step.notify({ type: "ringChanged" });
 }
 
-/** One candidate is enough. It may be one that cannot win, so each node stands at times, the later ones in line more seldom. */
-function giveWay(step: RingStep, from: string, { position }: Canvass): void {
+/**
+ * Postpones this node's own campaign for another candidate. That one may be unable to win, so each
+ * node still campaigns at times; the higher its rank, the more rarely.
+ */
+function yieldToCandidate(step: RingStep, from: string, { position }: VoteRequest): void {
   const { ring, now, timing } = step;
   const isBetter = isAhead(position, ledgerPositionOf(ring));
   if (isBetter && ring.ledger === undefined && ring.awaited === undefined) {
     ring.awaited = [];
-    step.tell({ type: "ringChanged" });
+    step.notify({ type: "ringChanged" });
   }
   if (ring.election !== undefined && !isBetter && from > step.self) return;
-  // Those without a ledger that only look for the coordinator say nothing about a founding.
+  // A node without a ledger may only be looking for the coordinator, and is then no rival.
   if (position.lineage === 0 && ring.failures === 0) return;
   if (now >= later(ring.campaignedAt, (rankOf(step) + 1) * timing.leaseMs)) return;
-  const waitMs = isStranded(step)
+  const waitMs = isLongLeaderless(step)
     ? timing.leaseMs
     : position.lineage === 0
-      ? timing.turnMs
+      ? timing.staggerMs
       : timing.beatMs;
   if (ring.election !== undefined) ring.failures++;
   ring.election = undefined;

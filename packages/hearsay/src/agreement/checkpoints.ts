@@ -1,23 +1,28 @@
 /**
- * Keeps the records of a ledger few. Their protocol copies them into a store of its own, and they then leave the ledger.
+ * Compaction of a ledger's records: their protocol copies them into its own store, and they then
+ * leave the ledger.
  *
  *     many records ──▶ the coordinator names the next checkpoint ──▶ all members have kept it ──▶ it is the base
  *
- * A node has kept a checkpoint if its store has all records that were committed before. Only such a node is admitted to the view.
- * So each member has all that was ever committed, in its store or in its ledger, as with the snapshots of Raft.
+ * A node has kept a checkpoint if its store has all records that were committed before. Only such a
+ * node is admitted to the view. So each member has all that was ever committed, in its store or in
+ * its ledger, as with the snapshots of Raft.
  * @module
  */
 import { decodeUtf8, encodeUtf8 } from "../codec/index.ts";
 import { later } from "../kernel/index.ts";
 import type { Checkpoints, Ledger, LedgerRecord, ViewMember } from "./ledger.ts";
 import { MAX_RECORD_BYTES, MAX_RECORDS } from "./limits.ts";
-import type { Lead, RingStep } from "./ring-state.ts";
+import type { CoordinatorState, RingStep } from "./ring-state.ts";
 import type { RingWish } from "./wire.ts";
 
 /** The key of the record that has the checkpoints. */
 export const CHECKPOINTS_KEY = "";
 
-/** So little stays in the ledger, and needs no store. */
+/**
+ * Below these limits, records stay in the ledger and need no store. Our choice: a snapshot stays
+ * small.
+ */
 const FEW_RECORDS = 256;
 const FEW_BYTES: number = 32 << 10;
 const NONE: Checkpoints = { base: "", next: "" };
@@ -29,13 +34,13 @@ export function checkpointsOf({ records }: Ledger): Checkpoints {
   return { base, next };
 }
 
-/** Whether a node has all that has left the ledger. */
+/** Whether a node's store has all records that have left the ledger. */
 export function hasKeptBase(ledger: Ledger, { kept }: RingWish): boolean {
   const { base, next } = checkpointsOf(ledger);
   return base === "" || kept === base || kept === next;
 }
 
-/** Whether a node has said nothing of its store, though records have left the ledger. */
+/** Whether records have left the ledger, and this node has reported no checkpoint. */
 export function lacksStore(ledger: Ledger, { kept }: RingWish): boolean {
   return kept === undefined && checkpointsOf(ledger).base !== "";
 }
@@ -48,7 +53,7 @@ export function isLedgerFull(ledger: Ledger): boolean {
 /** The records of the next publication: these writes, after a step towards the next checkpoint. */
 export function nextRecords(
   { now, timing }: RingStep,
-  lead: Lead,
+  lead: CoordinatorState,
   ledger: Ledger,
   view: readonly ViewMember[],
   writes: readonly LedgerRecord[],
@@ -65,7 +70,7 @@ export function nextRecords(
       records.push(recordOf({ base: next, next: "" }));
       for (const key of checkpoint.covered) records.push({ key, value: undefined });
       checkpoint.covered = undefined;
-      // A far node that waits for its admission must not always be a checkpoint behind.
+      // A pause, so that a distant node that waits for admission can catch up.
       checkpoint.dueAt = later(now, timing.beatMs);
     }
   } else if (now >= checkpoint.dueAt && exceeds(ledger, FEW_RECORDS, FEW_BYTES)) {
@@ -82,9 +87,9 @@ function recordOf({ base, next }: Checkpoints): LedgerRecord {
   return { key: CHECKPOINTS_KEY, value: encodeUtf8(`${base} ${next}`) };
 }
 
-function exceeds({ records }: Ledger, most: number, mostBytes: number): boolean {
-  if (records.size > most) return true;
+function exceeds({ records }: Ledger, max: number, maxBytes: number): boolean {
+  if (records.size > max) return true;
   let bytes = 0;
   for (const { length } of records.values()) bytes += length;
-  return bytes > mostBytes;
+  return bytes > maxBytes;
 }

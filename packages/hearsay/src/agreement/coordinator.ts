@@ -1,30 +1,30 @@
 /**
- * The coordinator of a ring: it hears its followers, publishes one change at a time, and commits it when a quorum has accepted it.
- * What comes meanwhile goes into the next change together.
+ * The coordinator, or leader, of a ring. It publishes one change at a time, and commits it when a
+ * quorum has accepted it. Requests that arrive meanwhile are batched into the next change.
  * @module
  */
 import { assertNever, earlier, later, NEVER } from "../kernel/index.ts";
-import { keepTenure, listedSeats } from "./arbitration.ts";
-import { standAtOnce } from "./candidate.ts";
+import { keepLeaderRecord, listedSeats } from "./arbitration.ts";
+import { campaignNow } from "./candidate.ts";
 import { lacksStore, nextRecords } from "./checkpoints.ts";
-import { awaitsHeir, dissolve } from "./dissolution.ts";
+import { awaitsSuccessor, announceRingEnd } from "./ring-end.ts";
 import { takeCommit } from "./follower.ts";
-import { beat, countRound, hurry, isAnswering, isBacked } from "./leases.ts";
+import { beat, countRound, scheduleExtraRound, isAnswering, hasQuorum } from "./leases.ts";
 import { snapshotOf } from "./ledger.ts";
 import type { Ledger } from "./ledger.ts";
 import { nextGrants } from "./next-grants.ts";
 import { followerOf, nextView } from "./next-view.ts";
-import { publish, witnessesOf } from "./office.ts";
+import { publish, witnessesOf } from "./leadership.ts";
 import { isLeased } from "./quorums.ts";
 import { sendTo } from "./ring-state.ts";
-import type { Follower, Lead, RingStep } from "./ring-state.ts";
-import { becomeOrphan } from "./roles.ts";
-import { announceTo, askStatus } from "./statements.ts";
-import type { Accepted, Enrol, FollowerMessage, RingStatus, ToldClaim } from "./wire.ts";
+import type { Follower, CoordinatorState, RingStep } from "./ring-state.ts";
+import { becomeLeaderless } from "./roles.ts";
+import { announceTo, askStatus } from "./status-messages.ts";
+import type { Accepted, Enrol, FollowerMessage, RingStatus, ReportedClaim } from "./wire.ts";
 
-export function hearFollower(
+export function onFollowerMessage(
   step: RingStep,
-  lead: Lead,
+  lead: CoordinatorState,
   from: string,
   message: FollowerMessage,
 ): void {
@@ -33,7 +33,7 @@ export function hearFollower(
   if (follower === undefined) return;
   switch (message.type) {
     case "accepted":
-      return hearAccepted(step, lead, follower, message);
+      return onAccepted(step, lead, follower, message);
     case "wish":
       follower.wish = message.wish;
       break;
@@ -50,43 +50,49 @@ export function hearFollower(
 }
 
 /** The answer of a member that does not follow this coordinator. */
-export function hearOutsider(step: RingStep, lead: Lead, from: string, status: RingStatus): void {
+export function onOutsiderStatus(
+  step: RingStep,
+  lead: CoordinatorState,
+  from: string,
+  status: RingStatus,
+): void {
   const { ring } = step;
   lead.isDue = true;
   if (status.rule !== String(ring.rule) || !status.wish.isEligible)
-    lead.lastCall?.pending.delete(from);
+    lead.finalPoll?.pending.delete(from);
   if (status.rule !== String(ring.rule)) {
     dropFollower(step, lead, from);
     if (ring.ledger?.members.some(({ name }) => name === from) === true) lead.closed.add(from);
   } else if (status.term <= ring.term) {
     if (status.attempt === 0 && status.coordinator === "") announceTo(step, [from]);
-  } else if (status.coordinator !== "" && status.coordinator !== step.self) becomeOrphan(step);
-  else if (lead.committedVersion > 0) standAtOnce(step);
-  // Two that share a voter and do not hear each other would outbid each other without a pause.
-  else becomeOrphan(step, step.timing.turnMs);
+  } else if (status.coordinator !== "" && status.coordinator !== step.self) becomeLeaderless(step);
+  else if (lead.committedVersion > 0) campaignNow(step);
+  // Without a pause, two coordinators that share a voter but cannot reach each other would raise
+  // the term for ever.
+  else becomeLeaderless(step, step.timing.staggerMs);
 }
 
-/** Its session has ended, so what it was sent may be lost. It must enrol again. */
-export function dropFollower(step: RingStep, lead: Lead, name: string): void {
+/** The follower's session has ended, so messages to it may be lost. It must enrol again. */
+export function dropFollower(step: RingStep, lead: CoordinatorState, name: string): void {
   lead.isDue = true;
   if (!lead.followers.delete(name)) return;
-  lead.reviewAt = earlier(lead.reviewAt, later(step.now, step.timing.turnMs));
+  lead.reviewAt = earlier(lead.reviewAt, later(step.now, step.timing.staggerMs));
   step.relink(name);
 }
 
-/** Does all that the last input or the time allows. */
-export function coordinate(step: RingStep, lead: Lead): void {
+/** Does the coordinator's work that the last input or the time has made possible. */
+export function coordinate(step: RingStep, lead: CoordinatorState): void {
   const { ring } = step;
   const ledger = ring.ledger as Ledger;
   beat(step, lead);
   if (ring.lead !== lead) return;
-  if (step.now >= lead.reviewAt) callMissing(step, lead, ledger);
+  if (step.now >= lead.reviewAt) pollMissing(step, lead, ledger);
   if (!ring.isCommitted) commit(step, lead, ledger);
   if (ring.isCommitted && lead.isDue) proceed(step, lead, ledger);
-  if (ring.rule === "arbiter" && ring.lead === lead) keepTenure(step, lead);
+  if (ring.rule === "arbiter" && ring.lead === lead) keepLeaderRecord(step, lead);
 }
 
-function enrolFollower(step: RingStep, lead: Lead, name: string, enrol: Enrol): void {
+function enrolFollower(step: RingStep, lead: CoordinatorState, name: string, enrol: Enrol): void {
   const { ring, now } = step;
   const { seat, run, wish, id, floor, stamp } = enrol;
   const ledger = ring.ledger as Ledger;
@@ -106,7 +112,7 @@ function enrolFollower(step: RingStep, lead: Lead, name: string, enrol: Enrol): 
   };
   for (const claim of enrol.claims) queueClaim(step, follower, claim);
   lead.followers.set(name, follower);
-  lead.lastCall?.pending.delete(name);
+  lead.finalPoll?.pending.delete(name);
   lead.closed.delete(name);
   lead.floor = Math.max(lead.floor, floor);
   lead.strangersFloor = Math.max(lead.strangersFloor, enrol.strangersFloor);
@@ -118,15 +124,20 @@ function enrolFollower(step: RingStep, lead: Lead, name: string, enrol: Enrol): 
     sendTo(step, name, { type: "publish", change: isNext ? opening : snapshotOf(ledger) });
   }
   if (ring.isCommitted) sendTo(step, name, { type: "commit", version, isPriorOnly: false });
-  hurry(step, lead, follower);
+  scheduleExtraRound(step, lead, follower);
 }
 
-function queueClaim({ now }: RingStep, { claims }: Follower, told: ToldClaim): void {
+function queueClaim({ now }: RingStep, { claims }: Follower, told: ReportedClaim): void {
   const { id, key, ttlMs, replaces, rebalances, token, waitedMs } = told;
   claims.set(id, { id, key, ttlMs, replaces, rebalances, token, since: later(now, -waitedMs) });
 }
 
-function hearAccepted(step: RingStep, lead: Lead, follower: Follower, accepted: Accepted): void {
+function onAccepted(
+  step: RingStep,
+  lead: CoordinatorState,
+  follower: Follower,
+  accepted: Accepted,
+): void {
   const { version, round, stamp } = accepted;
   const isAwaited = lead.reweighedIn.size > 0 || !step.ring.told.isEligible;
   const wasSilent = !isAnswering(follower);
@@ -136,37 +147,43 @@ function hearAccepted(step: RingStep, lead: Lead, follower: Follower, accepted: 
   follower.missedBeats = 0;
   follower.latest = { stamp, at: step.now };
   countRound(step, lead, follower.round);
-  if (wasSilent) hurry(step, lead, follower);
+  if (wasSilent) scheduleExtraRound(step, lead, follower);
 }
 
-function commit(step: RingStep, lead: Lead, ledger: Ledger): void {
+function commit(step: RingStep, lead: CoordinatorState, ledger: Ledger): void {
   const { ring } = step;
   const { version } = ledger.position;
   const hasAccepted = (follower: Follower): boolean => follower.version >= version;
-  // Its own answer shows that its disk has the ledger.
+  // The coordinator's answer to itself proves that its disk has the ledger.
   if ((lead.followers.get(step.self)?.version ?? 0) < version) return;
   const isChosen =
     ring.rule === "arbiter"
       ? isWithAllListed(step, lead, hasAccepted)
-      : isBacked(step, lead, hasAccepted);
+      : hasQuorum(step, lead, hasAccepted);
   if (!isChosen) {
-    // It may end before the new voters answer, and they could then never get the votes of the old ones.
-    const isLeaving = ring.told.isClosing && !lead.isPriorTold && ring.rule !== "arbiter";
-    if (!isLeaving || !isBacked(step, lead, hasAccepted, [ledger.prior ?? ledger.members])) return;
-    lead.isPriorTold = true;
+    // A leaving coordinator may exit before the new voters answer. They could then never get the
+    // votes of the previous view.
+    const isLeaving = ring.told.isClosing && !lead.isPriorCommitSent && ring.rule !== "arbiter";
+    if (!isLeaving || !hasQuorum(step, lead, hasAccepted, [ledger.prior ?? ledger.members])) return;
+    lead.isPriorCommitSent = true;
   } else {
     lead.committedVersion = version;
     lead.opening = undefined;
     lead.isDue = true;
     takeCommit(step);
-    for (const id of lead.writing.splice(0)) step.tell({ type: "recorded", id, isCommitted: true });
+    for (const id of lead.writing.splice(0))
+      step.notify({ type: "recorded", id, isCommitted: true });
   }
   const message = { type: "commit", version, isPriorOnly: !isChosen } as const;
   for (const name of lead.followers.keys()) if (name !== step.self) sendTo(step, name, message);
 }
 
-/** Its own lease shows that no seat outside the list has taken the record. */
-function isWithAllListed(step: RingStep, lead: Lead, passes: (one: Follower) => boolean): boolean {
+/** The coordinator's own lease proves that no unlisted seat has taken over the record. */
+function isWithAllListed(
+  step: RingStep,
+  lead: CoordinatorState,
+  passes: (one: Follower) => boolean,
+): boolean {
   if (step.ring.leaseUntil === undefined) return false;
   const missing = listedSeats(step);
   for (const follower of lead.followers.values())
@@ -174,10 +191,13 @@ function isWithAllListed(step: RingStep, lead: Lead, passes: (one: Follower) => 
   return missing.size === 0;
 }
 
-/** The ledger is committed: sees off those that leave, and publishes the next change, if there is one. */
-function proceed(step: RingStep, lead: Lead, ledger: Ledger): void {
-  const { ring, roster, self } = step;
-  if (ledger.members.length === 0) return dissolve(step, lead);
+/**
+ * The ledger is committed: releases the followers that leave, and publishes the next change, if
+ * there is one.
+ */
+function proceed(step: RingStep, lead: CoordinatorState, ledger: Ledger): void {
+  const { ring, cluster, self } = step;
+  if (ledger.members.length === 0) return announceRingEnd(step, lead);
   lead.isDue = false;
   const runs = new Set(ledger.members.map(({ run }) => run));
   for (const { name, run, wish } of lead.followers.values()) {
@@ -188,23 +208,24 @@ function proceed(step: RingStep, lead: Lead, ledger: Ledger): void {
   renewWitnesses(step, lead);
   const isUnfit = !ring.told.isEligible || lacksStore(ledger, ring.told);
   if (isUnfit && lead.writes.length === 0 && handOver(step, lead, ledger)) return;
-  // A change that only a minority accepts would make their ledgers ahead of those that can be elected.
-  if (isLeased(ring.rule) && ring.rule !== "arbiter" && !isBacked(step, lead, isAnswering)) {
+  // If only a minority accepted a change, its ledgers would be ahead of those of all electable
+  // members.
+  if (isLeased(ring.rule) && ring.rule !== "arbiter" && !hasQuorum(step, lead, isAnswering)) {
     if (lead.beats > 1) return;
   }
   const view = nextView(step, lead, ledger);
-  if (view.length > 0) lead.lastCall = undefined;
-  else if (awaitsHeir(step, lead, ledger)) return;
+  if (view.length > 0) lead.finalPoll = undefined;
+  else if (awaitsSuccessor(step, lead, ledger)) return;
   const before = new Set(ledger.members);
   const members = view.filter((member) => !before.has(member));
   for (const { run } of view) runs.delete(run);
   const { changes, lastToken } = nextGrants(step, lead, ledger, view);
-  const elders = roster.of9fb040c.names;
+  const elders = cluster.of9fb040c.names;
   const writes = lead.writes.splice(0);
   const written = writes.flatMap((write) => write.records);
   const records = nextRecords(step, lead, ledger, view, written);
   const isSame = members.length + runs.size + changes.size + writes.length + records.length === 0;
-  if (isSame && roster.of9fb040c.areListedIn(ledger)) return;
+  if (isSame && cluster.of9fb040c.areListedIn(ledger)) return;
   for (const run of runs) lead.reweighedIn.delete(run);
   const grants = [...changes.values()].filter((grant) => grant !== undefined);
   const released = [...changes.keys()].filter((key) => changes.get(key) === undefined);
@@ -220,24 +241,27 @@ function proceed(step: RingStep, lead: Lead, ledger: Ledger): void {
   });
 }
 
-function renewWitnesses(step: RingStep, lead: Lead): void {
+function renewWitnesses(step: RingStep, lead: CoordinatorState): void {
   const witnesses = witnessesOf(step);
   if (witnesses.join("\n") === lead.witnesses.join("\n")) return;
   lead.witnesses = witnesses;
   announceTo(
     step,
-    step.roster.listeners.filter((name) => !lead.followers.has(name)),
+    step.cluster.participants.filter((name) => !lead.followers.has(name)),
   );
 }
 
-/** To the youngest member that has the ledger: a deployment replaces it last. */
-function handOver(step: RingStep, lead: Lead, ledger: Ledger): boolean {
+/**
+ * Transfers leadership to the youngest member that has the ledger: a rolling deployment replaces it
+ * last.
+ */
+function handOver(step: RingStep, lead: CoordinatorState, ledger: Ledger): boolean {
   const { members, position, grants } = ledger;
-  // First it passes on what it has released: if it ended before its heir knew, a returned tick would count as run.
+  // First publish this node's releases. Otherwise its successor would count a returned tick as run.
   if ([...grants.values()].some(({ run, isTaken }) => run === step.ring.run && !isTaken))
     return false;
-  const listed = step.ring.rule === "arbiter" ? step.ring.arbitration.tenure?.seats : undefined;
-  const heir = members.findLast((member) => {
+  const listed = step.ring.rule === "arbiter" ? step.ring.arbitration.leader?.seats : undefined;
+  const successor = members.findLast((member) => {
     const follower = followerOf(lead, member);
     if (follower === undefined || listed?.includes(member.seat) === false) return false;
     if (step.ring.told.isEligible && lacksStore(ledger, follower.wish)) return false;
@@ -245,23 +269,26 @@ function handOver(step: RingStep, lead: Lead, ledger: Ledger): boolean {
       member.name !== step.self && follower.wish.isEligible && follower.version >= position.version
     );
   });
-  if (heir === undefined) return false;
-  sendTo(step, heir.name, { type: "takeOver" });
-  becomeOrphan(step, step.timing.beatMs);
+  if (successor === undefined) return false;
+  sendTo(step, successor.name, { type: "takeOver" });
+  becomeLeaderless(step, step.timing.beatMs);
   return true;
 }
 
-/** Asks members that have not enrolled whether they still have the ring open, and old ones whether they were upgraded. */
-function callMissing(step: RingStep, lead: Lead, { members }: Ledger): void {
-  const { roster, now, timing } = step;
+/**
+ * Asks members that have not enrolled whether they still have the ring open, and those of 9fb040c
+ * whether they were upgraded.
+ */
+function pollMissing(step: RingStep, lead: CoordinatorState, { members }: Ledger): void {
+  const { cluster, now, timing } = step;
   const absent = members.filter(({ name }) => !lead.followers.has(name) && !lead.closed.has(name));
-  const names = [...absent.map(({ name }) => name), ...roster.of9fb040c.names].filter((name) =>
-    roster.listens(name),
+  const names = [...absent.map(({ name }) => name), ...cluster.of9fb040c.names].filter((name) =>
+    cluster.participates(name),
   );
   const isFirst = lead.reviewAt === lead.electedAt;
   lead.isDue = true;
   lead.reviewAt =
-    names.length === 0 ? NEVER : later(now, isFirst ? timing.turnMs * 4 : 2 * timing.beatMs);
+    names.length === 0 ? NEVER : later(now, isFirst ? timing.staggerMs * 4 : 2 * timing.beatMs);
   for (const [run, endsAt] of lead.leasesEndAt) if (endsAt <= now) lead.leasesEndAt.delete(run);
   for (const name of lead.closed)
     if (members.every((one) => one.name !== name)) lead.closed.delete(name);

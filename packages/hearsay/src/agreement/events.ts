@@ -13,9 +13,15 @@ export interface OpenRingCommand {
   readonly rule: QuorumRule;
   readonly isEligible: boolean;
   readonly weight: number;
-  /** Ms since 1970. Tokens begin there, so they grow also when all members have forgotten the last one. */
+  /**
+   * Ms since 1970. Fencing tokens begin there, so they grow even if all members have forgotten the
+   * last one.
+   */
   readonly wallMs: number;
-  /** It sends nothing until it is opened again without this, or another member asks for the ring. */
+  /**
+   * A dormant ring sends nothing until it is opened again without this flag, or another member asks
+   * for it.
+   */
   readonly isDormant: boolean;
   /** Whether `ringSave` must be done before the node's votes count. */
   readonly hasDisk: boolean;
@@ -23,7 +29,10 @@ export interface OpenRingCommand {
   readonly saved: Uint8Array | undefined;
 }
 
-/** The outcome of `arbiterCall`. After a swap, `record` is the new one, or `undefined` if it has not stored. */
+/**
+ * The outcome of `arbiterCall`. After a swap, `record` is the new one, or `undefined` if the
+ * compare-and-swap has lost.
+ */
 export interface ArbiterAnswer {
   readonly type: "arbitrated";
   readonly ring: string;
@@ -67,7 +76,7 @@ export type AgreementCommand =
 export type ClaimEnd =
   /** Another member has run the tick. */
   | "taken"
-  /** The tick is older than its memory. */
+  /** The tick is older than the time for which ticks are remembered. */
   | "late"
   /** This node lacks the tags, or closes the ring. */
   | "ineligible"
@@ -93,7 +102,7 @@ export type RingEvent =
   /** If not `isCommitted`, the records may still be committed by the next coordinator. */
   | { readonly type: "recorded"; readonly id: number; readonly isCommitted: boolean }
   | ({ readonly type: "recordsChanged" } & CommittedRecords)
-  /** The ring goes on without all that was agreed. */
+  /** The ring goes on, but has lost some agreed state. */
   | {
       readonly type: "ringMemoryLost";
       readonly cause: "restarted" | "dismissed" | "foundedApart";

@@ -1,58 +1,63 @@
 /**
  * A node follows a coordinator: it accepts ledgers, answers beats, and gets leases.
  *
- * A lease says that the follower's ledger was the latest one at its own stamp. So it counts from a moment of the follower's own
- * clock, and no delay on the way makes it longer.
+ * A lease confirms that the follower's ledger was the latest at a timestamp of its own clock. It
+ * counts from that stamp, so no network delay makes it longer.
  * @module
  */
 import { assertNever, later, NEVER } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
-import { standAtOnce } from "./candidate.ts";
+import { campaignNow } from "./candidate.ts";
 import { CHECKPOINTS_KEY, checkpointsOf } from "./checkpoints.ts";
 import { applyChange, emptyLedger } from "./ledger.ts";
 import type { LedgerChange } from "./ledger.ts";
-import { reviewClaims, toldClaim } from "./own-claims.ts";
+import { reviewClaims, reportedClaimOf } from "./own-claims.ts";
 import { isLeased } from "./quorums.ts";
 import { persist, ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
-import { becomeOrphan, defect, endLedger, isStranded } from "./roles.ts";
-import { announceTo, sendStatus } from "./statements.ts";
+import { becomeLeaderless, abandonHistory, endLedger, isLongLeaderless } from "./roles.ts";
+import { announceTo, sendStatus } from "./status-messages.ts";
 import type { RingAnnouncement, Beat, CoordinatorMessage, LedgerCommit } from "./wire.ts";
 
-export function hearAnnounce(step: RingStep, from: string, announce: RingAnnouncement): void {
+export function onAnnounce(step: RingStep, from: string, announce: RingAnnouncement): void {
   const { ring } = step;
   const { term, lineage } = announce;
   const own = ledgerPositionOf(ring).lineage;
   if (announce.isOver) return own === lineage && term >= ring.term ? endRing(step) : undefined;
   const isForeign = own !== 0 && own !== lineage;
   const isOutranked = isForeign
-    ? lineage > own && !isStranded(step)
+    ? lineage > own && !isLongLeaderless(step)
     : term === ring.term && ring.coordinator !== undefined && ring.coordinator < from;
   if (isOutranked) return ring.lead === undefined ? undefined : announceTo(step, [from]);
-  if (isForeign) defect(step, from);
+  if (isForeign) abandonHistory(step, from);
   if (term >= ring.term) follow(step, from, term);
   else if (ring.lead === undefined) sendStatus(step, from);
   else announceTo(step, [from]);
 }
 
-export function hearCoordinator(step: RingStep, from: string, message: CoordinatorMessage): void {
+export function onCoordinatorMessage(
+  step: RingStep,
+  from: string,
+  message: CoordinatorMessage,
+): void {
   const { ring, now, timing } = step;
   if (message.term !== ring.term) return sendStatus(step, from);
   if (from !== ring.coordinator) {
-    // It was only slow, and must say so: meanwhile this node may have given up its ledger.
+    // The coordinator was only slow. It must announce itself again, because this node may have
+    // given up its ledger meanwhile.
     const isBack = message.type === "beat" && ring.coordinator === undefined;
     return isBack ? sendStatus(step, from) : undefined;
   }
   if (isLeased(ring.rule) && from !== step.self) ring.campaignAt = later(now, timing.silenceMs);
   switch (message.type) {
     case "beat":
-      return hearBeat(step, from, message);
+      return onBeat(step, from, message);
     case "publish":
       return accept(step, from, message.change);
     case "commit":
-      return hearCommit(step, message);
+      return onCommit(step, message);
     case "takeOver":
-      return standAtOnce(step);
+      return campaignNow(step);
     case "farewell":
       return ring.told.isClosing ? endRing(step) : enrol(step, from);
     default:
@@ -60,13 +65,13 @@ export function hearCoordinator(step: RingStep, from: string, message: Coordinat
   }
 }
 
-/** Before each input, so that no later lease hides a gap. */
+/** Runs before each input, so that a new lease cannot hide that the last one had ended. */
 export function expireLease(step: RingStep): void {
   const { ring } = step;
   if (ring.leaseUntil === undefined || step.now < ring.leaseUntil) return;
   ring.leaseUntil = undefined;
   reviewClaims(step);
-  step.tell({ type: "ringChanged" });
+  step.notify({ type: "ringChanged" });
 }
 
 function endRing(step: RingStep): void {
@@ -78,7 +83,7 @@ function follow(step: RingStep, coordinator: string, term: number): void {
   const { ring, now, timing } = step;
   const isSelf = coordinator === step.self;
   if (isSelf && ring.lead === undefined) return;
-  if (!isSelf) becomeOrphan(step);
+  if (!isSelf) becomeLeaderless(step);
   if (term !== ring.term) persist(ring);
   ring.term = term;
   ring.coordinator = coordinator;
@@ -86,13 +91,13 @@ function follow(step: RingStep, coordinator: string, term: number): void {
   ring.unanswered.clear();
   ring.campaignAt = isLeased(ring.rule) && !isSelf ? later(now, timing.silenceMs) : NEVER;
   step.relink(coordinator);
-  step.tell({ type: "ringChanged" });
+  step.notify({ type: "ringChanged" });
   enrol(step, coordinator);
 }
 
 function enrol(step: RingStep, coordinator: string): void {
   const { seat, run, told: wish, floor, strangersFloor } = step.ring;
-  const claims = Array.from(step.ring.claims.values(), (claim) => toldClaim(step, claim));
+  const claims = Array.from(step.ring.claims.values(), (claim) => reportedClaimOf(step, claim));
   const { id } = ledgerPositionOf(step.ring);
   const floors = { floor, strangersFloor };
   sendTo(step, coordinator, {
@@ -121,7 +126,10 @@ function accept(step: RingStep, from: string, change: LedgerChange): void {
   answer(step, from);
 }
 
-/** From now on it gives up what the change takes, and waits for the commit before it uses what the change gives. */
+/**
+ * Applies a change. The node gives up at once what the change takes, and uses what it grants only
+ * after the commit.
+ */
 export function takeChange(step: RingStep, change: LedgerChange): void {
   const { ring } = step;
   const base = change.baseId === 0 ? undefined : ring.ledger;
@@ -130,17 +138,18 @@ export function takeChange(step: RingStep, change: LedgerChange): void {
   ring.isCommitted = false;
   if (base === undefined) {
     ring.changedRecords = undefined;
-    // It may have missed the commit of a member that this ledger removes again, and must still leave that one its keys.
+    // It may have missed the commit of a member that this ledger removes again. That member's keys
+    // are not free yet.
     ring.committed &&= ring.ledger.prior;
   }
   for (const { key } of change.records) ring.changedRecords?.push(key);
   persist(ring);
-  vouch(step);
+  extendLeaseBound(step);
   reviewClaims(step);
-  if (ring.ledger.members !== before) step.tell({ type: "ringChanged" });
+  if (ring.ledger.members !== before) step.notify({ type: "ringChanged" });
 }
 
-function hearCommit(step: RingStep, { version, isPriorOnly }: LedgerCommit): void {
+function onCommit(step: RingStep, { version, isPriorOnly }: LedgerCommit): void {
   const { ring } = step;
   const { ledger } = ring;
   if (ledger?.position.term !== ring.term || ledger.position.version !== version) return;
@@ -152,7 +161,8 @@ export function takeCommit(step: RingStep): void {
   const { ring } = step;
   if (ring.ledger === undefined) return;
   const { members } = ring.ledger;
-  // Also for a commit that it knows: if it was no member when it retired, no other may follow.
+  // Also for a repeated commit: if the node was no member when it retired, no further commit may
+  // come.
   if (ring.isRetired && members.every(({ run }) => run !== ring.run)) ring.isRetired = false;
   if (ring.isCommitted) return;
   // A view without voters would be a quorum of itself. Only its coordinator keeps it, to end the ring.
@@ -161,13 +171,13 @@ export function takeCommit(step: RingStep): void {
   ring.isCommitted = true;
   ring.ticks = [];
   ring.committed = members;
-  tellRecords(step);
+  reportRecords(step);
   reviewClaims(step);
-  step.tell({ type: "ringChanged" });
+  step.notify({ type: "ringChanged" });
 }
 
 /** Reports the records that have changed, if they are committed. */
-export function tellRecords({ ring, tell }: RingStep): void {
+export function reportRecords({ ring, notify }: RingStep): void {
   const { ledger, changedRecords } = ring;
   if (ledger === undefined || !ring.isCommitted || changedRecords?.length === 0) return;
   ring.changedRecords = [];
@@ -176,7 +186,7 @@ export function tellRecords({ ring, tell }: RingStep): void {
     .filter((key) => key !== CHECKPOINTS_KEY)
     .map((key) => ({ key, value: ledger.records.get(key) }));
   const isWhole = changedRecords === undefined;
-  tell({ type: "recordsChanged", records, checkpoints: checkpointsOf(ledger), isWhole });
+  notify({ type: "recordsChanged", records, checkpoints: checkpointsOf(ledger), isWhole });
 }
 
 function dropPrior({ ring }: RingStep): void {
@@ -185,13 +195,13 @@ function dropPrior({ ring }: RingStep): void {
   ring.ledger.prior = undefined;
 }
 
-function hearBeat(step: RingStep, from: string, beat: Beat): void {
+function onBeat(step: RingStep, from: string, beat: Beat): void {
   const { ring, now } = step;
   const { round, stamp, version, leaseMs, graceMs } = beat;
   if (ledgerPositionOf(ring).term !== ring.term) return;
   ring.lastBeat = { term: ring.term, round };
   ring.graceMs = Math.max(ring.graceMs, graceMs);
-  vouch(step);
+  extendLeaseBound(step);
   answer(step, from);
   if (stamp === undefined || !(stamp <= now && now < stamp + leaseMs)) return;
   if (ledgerPositionOf(ring).version < version) return;
@@ -199,11 +209,14 @@ function hearBeat(step: RingStep, from: string, beat: Beat): void {
   ring.leaseUntil = Math.max(ring.leaseUntil ?? now, stamp + leaseMs) as Instant;
   if (hadLease) return;
   reviewClaims(step);
-  step.tell({ type: "ringChanged" });
+  step.notify({ type: "ringChanged" });
 }
 
-/** Its answer may complete a quorum that grants leases. The next coordinator learns from its vote how long they can last. */
-function vouch({ ring, now, timing }: RingStep): void {
+/**
+ * This node's answer may complete a quorum that grants leases. Its vote reports to the next
+ * coordinator how long they can last.
+ */
+function extendLeaseBound({ ring, now, timing }: RingStep): void {
   ring.leasesEndAt = later(now, Math.max(ring.graceMs, timing.graceMs));
 }
 

@@ -1,9 +1,10 @@
 /**
- * Agreement: who may act. Views, leases, and grants of jobs, locks and ticks, as one pure machine.
+ * Agreement decides which node may act: leader election, views, leases, and grants of jobs, locks
+ * and ticks, as one pure machine.
  *
  *     agreement, ring-inputs                    the protocol of a node, and the inputs of one ring
  *     ledger, quorums, ring-state               what is agreed, who decides, and what a node keeps
- *     candidate, tally, office                  elections
+ *     candidate, tally, leadership               elections
  *     coordinator, next-view, next-grants       changes of the ledger
  *     checkpoints                               how records leave it
  *     leases, follower, own-claims              who may act now
@@ -24,6 +25,6 @@ export type { Checkpoints, LedgerRecord, ViewMember } from "./ledger.ts";
 export { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS } from "./limits.ts";
 export type { QuorumRule } from "./quorums.ts";
 export type { RingState } from "./ring-state.ts";
-export type { Halt } from "./standing.ts";
+export type { Halt } from "./halt.ts";
 export { timingOf } from "./timing.ts";
 export type { AgreementTiming } from "./timing.ts";

@@ -1,35 +1,36 @@
 /**
- * The coordinator's beats, and the leases that they grant.
+ * The coordinator's heartbeats ("beats"), and the leases that they grant.
  *
  *     follower ── stamp ──▶ coordinator ── round r ──▶ a quorum answers ──▶ the stamp goes back, as a lease
  *
- * The quorum has answered after the stamp was taken, and had voted for no later term. Each later coordinator gets the vote of one of
- * them, and so learns until when this lease can last. Leases thus outlive their coordinator, and its crash stops no other member.
+ * The quorum has answered after the stamp was taken, and had voted for no later term. Each later
+ * coordinator needs the vote of one of these members, and learns from it how long this lease can
+ * last. So leases outlive their coordinator, and its crash stops no other member.
  * @module
  */
 import { earlier, later, NEVER } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import { viewsOf } from "./ledger.ts";
 import type { ViewMember } from "./ledger.ts";
-import { isLeased, isQuorum, leastMembers } from "./quorums.ts";
+import { isLeased, isQuorum, minMembers } from "./quorums.ts";
 import { ledgerPositionOf, sendTo } from "./ring-state.ts";
-import type { Follower, Lead, RingStep } from "./ring-state.ts";
-import { becomeOrphan } from "./roles.ts";
+import type { Follower, CoordinatorState, RingStep } from "./ring-state.ts";
+import { becomeLeaderless } from "./roles.ts";
 import { votersOf } from "./tally.ts";
 import { FEW_FOLLOWERS, SILENT_BEATS } from "./timing.ts";
 
 /** Sends a round if one is due. A coordinator whose rounds get no quorum resigns, so that its followers are free to vote. */
-export function beat(step: RingStep, lead: Lead): void {
+export function beat(step: RingStep, lead: CoordinatorState): void {
   const { now, timing } = step;
-  if (now < earlier(lead.beatAt, lead.hurryAt)) return;
+  if (now < earlier(lead.beatAt, lead.extraRoundAt)) return;
   if (now >= lead.beatAt) {
-    if (lead.unconfirmedBeats++ > SILENT_BEATS) return becomeOrphan(step, timing.beatMs);
+    if (lead.unconfirmedBeats++ > SILENT_BEATS) return becomeLeaderless(step, timing.beatMs);
     lead.beatAt = later(now, timing.beatMs);
     lead.beats++;
     lead.isDue = true;
     for (const follower of lead.followers.values()) follower.missedBeats++;
   }
-  lead.hurryAt = NEVER;
+  lead.extraRoundAt = NEVER;
   const round = ++lead.round;
   for (const follower of lead.followers.values()) {
     follower.offer ??= { ...follower.latest, round };
@@ -37,30 +38,34 @@ export function beat(step: RingStep, lead: Lead): void {
   }
 }
 
-/** An extra round soon, for a follower whose lease would end before the usual one brings the next. */
-export function hurry(step: RingStep, lead: Lead, follower: Follower): void {
-  if (!isLeased(step.ring.rule) || !isShort(step, lead, follower)) return;
+/** Schedules an extra round if a follower's lease could end before the next regular one. */
+export function scheduleExtraRound(
+  step: RingStep,
+  lead: CoordinatorState,
+  follower: Follower,
+): void {
+  if (!isLeased(step.ring.rule) || !isLeaseShort(step, lead, follower)) return;
   // Each round costs a message to every follower, so many followers share one.
-  const waitMs = lead.followers.size > FEW_FOLLOWERS ? step.timing.turnMs : 0;
-  lead.hurryAt = earlier(lead.hurryAt, later(step.now, waitMs));
+  const waitMs = lead.followers.size > FEW_FOLLOWERS ? step.timing.staggerMs : 0;
+  lead.extraRoundAt = earlier(lead.extraRoundAt, later(step.now, waitMs));
 }
 
 /** A follower has answered this round. */
-export function countRound(step: RingStep, lead: Lead, round: number): void {
+export function countRound(step: RingStep, lead: CoordinatorState, round: number): void {
   if (round <= lead.leasedRound || step.ring.rule === "arbiter") return;
-  if (isBacked(step, lead, (follower) => follower.round >= round)) confirmRound(step, lead, round);
+  if (hasQuorum(step, lead, (follower) => follower.round >= round)) confirmRound(step, lead, round);
 }
 
 /** No later coordinator had been elected when this round began. */
-export function confirmRound(step: RingStep, lead: Lead, round: number): void {
+export function confirmRound(step: RingStep, lead: CoordinatorState, round: number): void {
   if (round > lead.confirmedRound) lead.unconfirmedBeats = 0;
   lead.confirmedRound = Math.max(lead.confirmedRound, round);
-  if (!hasEnough(step, lead, (follower) => follower.round >= round)) return;
+  if (!meetsFixedQuorum(step, lead, (follower) => follower.round >= round)) return;
   lead.leasedRound = Math.max(lead.leasedRound, round);
   for (const follower of lead.followers.values()) {
     const { offer } = follower;
     if (offer === undefined || offer.round > round) continue;
-    const isUrgent = isShort(step, lead, follower);
+    const isUrgent = isLeaseShort(step, lead, follower);
     follower.offer = undefined;
     follower.granted = offer.stamp;
     lead.leasesEndAt.set(follower.run, later(offer.at, step.timing.graceMs));
@@ -69,9 +74,9 @@ export function confirmRound(step: RingStep, lead: Lead, round: number): void {
 }
 
 /** Whether the followers that pass a test are a quorum of each view that may be in force. */
-export function isBacked(
-  { ring: { ledger, rule }, roster }: RingStep,
-  lead: Lead,
+export function hasQuorum(
+  { ring: { ledger, rule }, cluster }: RingStep,
+  lead: CoordinatorState,
   passes: (follower: Follower) => boolean,
   views: readonly (readonly ViewMember[])[] = ledger === undefined ? [] : viewsOf(ledger),
 ): boolean {
@@ -81,7 +86,7 @@ export function isBacked(
   const isHere = ({ name, seat }: ViewMember): boolean => {
     const follower = lead.followers.get(name);
     return follower === undefined
-      ? !roster.isGone(name) && !lead.closed.has(name)
+      ? !cluster.isGone(name) && !lead.closed.has(name)
       : follower.seat === seat;
   };
   return views.every((view) => {
@@ -93,16 +98,16 @@ export function isBacked(
   });
 }
 
-/** Whether so many members pass a test as a fixed quorum asks for. */
-export function hasEnough(
+/** Whether at least the fixed quorum of members passes a test. True under the other policies. */
+export function meetsFixedQuorum(
   { ring }: RingStep,
-  lead: Lead,
+  lead: CoordinatorState,
   passes: (follower: Follower) => boolean,
 ): boolean {
-  const least = leastMembers(ring.rule);
-  if (least === 0) return true;
+  const min = minMembers(ring.rule);
+  if (min === 0) return true;
   return (
-    [...lead.followers.values()].filter((one) => one.wish.isEligible && passes(one)).length >= least
+    [...lead.followers.values()].filter((one) => one.wish.isEligible && passes(one)).length >= min
   );
 }
 
@@ -111,22 +116,30 @@ export function isAnswering({ missedBeats }: Follower): boolean {
 }
 
 /** Whether a member has stopped answering. One that has not enrolled gets as much time as any other. */
-export function isSilent({ roster }: RingStep, lead: Lead, { name, run }: ViewMember): boolean {
+export function isSilent(
+  { cluster }: RingStep,
+  lead: CoordinatorState,
+  { name, run }: ViewMember,
+): boolean {
   const follower = lead.followers.get(name);
   if (follower !== undefined) return follower.run !== run || !isAnswering(follower);
-  return roster.isGone(name) || lead.closed.has(name) || lead.beats > SILENT_BEATS;
+  return cluster.isGone(name) || lead.closed.has(name) || lead.beats > SILENT_BEATS;
 }
 
 /** When the lease of a run has surely ended. */
-export function leaseEndOf(lead: Lead, run: number): Instant {
+export function leaseEndOf(lead: CoordinatorState, run: number): Instant {
   return Math.max(lead.inheritedEndAt, lead.leasesEndAt.get(run) ?? -Infinity) as Instant;
 }
 
-function isShort({ now, timing }: RingStep, lead: Lead, { run }: Follower): boolean {
+function isLeaseShort(
+  { now, timing }: RingStep,
+  lead: CoordinatorState,
+  { run }: Follower,
+): boolean {
   return (lead.leasesEndAt.get(run) ?? -Infinity) < now + timing.graceMs / 2;
 }
 
-function sendBeat(step: RingStep, { round }: Lead, follower: Follower): void {
+function sendBeat(step: RingStep, { round }: CoordinatorState, follower: Follower): void {
   const times = {
     leaseMs: Math.floor(step.timing.leaseMs),
     graceMs: Math.ceil(step.timing.graceMs),

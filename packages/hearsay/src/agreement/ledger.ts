@@ -9,7 +9,10 @@
 /** One process in a view. */
 export interface ViewMember {
   readonly name: string;
-  /** Identifies the voter. It lasts as long as the memory of its votes: on a disk, also beyond the process and its name. */
+  /**
+   * The voter's id. It lasts as long as its votes are remembered: with a disk, beyond the process
+   * and its name.
+   */
   readonly seat: number;
   /** Identifies the holder of leases and grants: one opening of the ring in one process. */
   readonly run: number;
@@ -20,7 +23,7 @@ export interface ViewMember {
   readonly isVoter: boolean;
 }
 
-/** A job, a lock or a tick that one claim has got. */
+/** A job, a lock or a tick that was granted to one claim. `token` is its fencing token. */
 export interface Grant {
   readonly key: string;
   readonly run: number;
@@ -49,11 +52,17 @@ export interface Checkpoints {
 
 /** The place of a ledger in the history of its ring. */
 export interface LedgerPosition {
-  /** When the ring was founded, with some random bits. Of two rings that were founded apart, the older one goes on. */
+  /**
+   * When the ring was founded, with some random bits. If a split brain has founded a ring twice,
+   * the older one goes on.
+   */
   readonly lineage: number;
   readonly term: number;
   readonly version: number;
-  /** Drawn for each publication: under the policy `all`, two sides can reach the same term and version. */
+  /**
+   * Random for each publication: under the policy `all`, two sides can reach the same term and
+   * version.
+   */
   readonly id: number;
 }
 
@@ -61,7 +70,10 @@ export interface Ledger {
   position: LedgerPosition;
   /** The oldest first. The array is replaced, never changed. */
   members: readonly ViewMember[];
-  /** The view before, until this ledger is known to be committed. Meanwhile both must give a quorum. */
+  /**
+   * The previous view, until this ledger is known to be committed. Until then both need a quorum
+   * (joint consensus).
+   */
   prior: readonly ViewMember[] | undefined;
   readonly grants: Map<string, Grant>;
   readonly records: Map<string, Uint8Array>;
@@ -70,7 +82,7 @@ export interface Ledger {
   elders: readonly string[];
 }
 
-/** What makes the next ledger of one with the id `baseId`; of none, if that is 0. */
+/** The difference from the ledger with the id `baseId`; a whole ledger if that is 0. */
 export interface LedgerChange {
   readonly position: LedgerPosition;
   readonly baseId: number;
@@ -122,7 +134,7 @@ export function applyChange(ledger: Ledger, change: LedgerChange): Ledger {
   return ledger;
 }
 
-/** All of a ledger, for a node that lacks the one before it. */
+/** A snapshot, for a node that lacks the previous ledger. */
 export function snapshotOf(ledger: Ledger): LedgerChange {
   const { position, members, lastToken, elders } = ledger;
   const grants = [...ledger.grants.values()];

@@ -9,13 +9,13 @@
  */
 import { later } from "../kernel/index.ts";
 import { Rendezvous } from "../ownership/index.ts";
-import { hasEnough, isAnswering } from "./leases.ts";
+import { meetsFixedQuorum, isAnswering } from "./leases.ts";
 import type { Grant, Ledger, ViewMember } from "./ledger.ts";
 import { MAX_GRANTS } from "./limits.ts";
 import { followerOf } from "./next-view.ts";
 import { isLeased } from "./quorums.ts";
 import { drawTimed } from "./ring-state.ts";
-import type { Follower, Lead, QueuedClaim, RingStep } from "./ring-state.ts";
+import type { Follower, CoordinatorState, QueuedClaim, RingStep } from "./ring-state.ts";
 
 interface Claimant {
   readonly follower: Follower;
@@ -28,12 +28,15 @@ export interface GrantChanges {
   lastToken: number;
 }
 
-/** Ticks whose time is over are looked for once in so many publications: a ring can remember thousands. */
+/**
+ * Expired ticks are swept in two of so many versions. Our choice: a sweep reads all ticks, and
+ * there can be thousands.
+ */
 const SWEEP_EVERY = 16;
 
 export function nextGrants(
   step: RingStep,
-  lead: Lead,
+  lead: CoordinatorState,
   ledger: Ledger,
   view: readonly ViewMember[],
 ): GrantChanges {
@@ -44,7 +47,7 @@ export function nextGrants(
   const runs = new Set(view.map(({ run }) => run));
   const followers = new Map(Array.from(lead.followers.values(), (one) => [one.run, one]));
   const queues = queuesOf(step, lead, view);
-  const mayGrant = hasEnough(step, lead, isAnswering);
+  const mayGrant = meetsFixedQuorum(step, lead, isAnswering);
   const ticks: Grant[] = [];
   for (const grant of ledger.grants.values()) {
     if (grant.isTaken) ticks.push(grant);
@@ -57,9 +60,9 @@ export function nextGrants(
   for (const [key, queue] of queues) {
     const before = ledger.grants.get(key);
     const grant = next.changes.has(key) ? next.changes.get(key) : before;
-    const contested = contest(step, grant, queue);
-    if (contested !== grant) next.changes.set(key, contested);
-    if (contested !== undefined || !mayGrant) continue;
+    const resolved = resolveConflicts(step, grant, queue);
+    if (resolved !== grant) next.changes.set(key, resolved);
+    if (resolved !== undefined || !mayGrant) continue;
     if (before === undefined && room-- <= 0) {
       const oldest = ticks.shift();
       if (oldest === undefined) continue;
@@ -81,7 +84,7 @@ export function nextGrants(
 /** The claims of members that answer, by key. */
 function queuesOf(
   { now }: RingStep,
-  lead: Lead,
+  lead: CoordinatorState,
   view: readonly ViewMember[],
 ): Map<string, Claimant[]> {
   const queues = new Map<string, Claimant[]>();
@@ -99,12 +102,12 @@ function queuesOf(
   return queues;
 }
 
-/** What becomes of a grant, by what its holder says. */
+/** The next state of a grant, given its holder's claims. */
 function keep(
   grant: Grant,
   holder: Follower | undefined,
   isMember: boolean,
-  lead: Lead,
+  lead: CoordinatorState,
 ): Grant | undefined {
   const claim = holder?.claims.get(grant.claim);
   if (holder !== undefined && claim === undefined) return undefined;
@@ -112,13 +115,17 @@ function keep(
     return !isMember || (claim?.token ?? 0) > 0 ? { ...grant, isTaken: true } : grant;
   }
   if (!isMember) return undefined;
-  // Another history has given greater tokens, so what the work changes may refuse this one.
+  // The other side of a split brain has granted greater fencing tokens, so a guarded resource may
+  // refuse this one.
   const isOutdated = grant.token < lead.strangersFloor && !grant.isRecalled;
   return isOutdated ? { ...grant, isRecalled: true } : grant;
 }
 
-/** Work that runs without its grant has come from another side. And a job may be wanted by a member that is before its holder. */
-function contest(
+/**
+ * Resolves two conflicts: work that the other side of a partition has granted, and a job that
+ * should move to a member earlier in its order.
+ */
+function resolveConflicts(
   { ring }: RingStep,
   before: Grant | undefined,
   queue: readonly Claimant[],
@@ -139,10 +146,10 @@ function contest(
 }
 
 function winnerOf(key: string, queue: readonly Claimant[], before: Grant | undefined): Claimant {
-  const heir = queue.find(({ follower, claim }) => {
+  const successor = queue.find(({ follower, claim }) => {
     return follower.run === before?.run && claim.replaces === before.claim && !before.isRecalled;
   });
-  if (heir !== undefined) return heir;
+  if (successor !== undefined) return successor;
   if (key.startsWith("job:")) return firstInLine(key, queue);
   return queue.reduce((first, one) => (one.claim.since < first.claim.since ? one : first));
 }
@@ -157,14 +164,19 @@ function grantTo({ follower: { run }, claim: { id, key, ttlMs } }: Claimant, tok
   return { key, run, claim: id, token, ttlMs, isRecalled: false, isTaken: false };
 }
 
-/** `undefined` while the arbiter has reserved no more. */
+/** The next fencing token; `undefined` while the arbiter has reserved no more. */
 function nextToken(step: RingStep, last: number): number | undefined {
   const { rule, arbitration } = step.ring;
   if (rule !== "arbiter") return Math.max(last + 1, drawTimed(step));
-  return last < (arbitration.tenure?.ceiling ?? 0) ? last + 1 : undefined;
+  return last < (arbitration.leader?.ceiling ?? 0) ? last + 1 : undefined;
 }
 
-function sweep({ now }: RingStep, lead: Lead, ticks: readonly Grant[], next: GrantChanges): void {
+function sweep(
+  { now }: RingStep,
+  lead: CoordinatorState,
+  ticks: readonly Grant[],
+  next: GrantChanges,
+): void {
   const endsAt = new Map(lead.ticksEndAt);
   lead.ticksEndAt.clear();
   for (const { key, ttlMs } of ticks) {

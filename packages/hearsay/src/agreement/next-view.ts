@@ -2,30 +2,31 @@
  * The view that the coordinator proposes next.
  *
  *     joins      votes at once; gets its keys when all members have accepted a view with it, and so have given them up
- *     is silent  loses its vote, so that a deployment by kill never uses up the quorum; and its keys when its lease has ended
+ *     is silent  loses its vote, at once, so that killed members do not use up the quorum; its keys when its lease ends
  *     leaves     is removed at once: it has stopped acting before it asked
  *
  * @module
  */
 import { earlier, later } from "../kernel/index.ts";
 import { hasKeptBase } from "./checkpoints.ts";
-import { hasEnough, isAnswering, isSilent, leaseEndOf } from "./leases.ts";
+import { meetsFixedQuorum, isAnswering, isSilent, leaseEndOf } from "./leases.ts";
 import type { Ledger, ViewMember } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
-import type { Follower, Lead, RingStep } from "./ring-state.ts";
+import type { Follower, CoordinatorState, RingStep } from "./ring-state.ts";
 import { FEW_FOLLOWERS } from "./timing.ts";
 
-export function nextView(step: RingStep, lead: Lead, ledger: Ledger): ViewMember[] {
-  // Below a fixed quorum no member acts. The view then keeps its voters, because each can restore the quorum.
-  const mayShrink = hasEnough(step, lead, isAnswering);
-  const stayers = ledger.members.filter((member) => {
+export function nextView(step: RingStep, lead: CoordinatorState, ledger: Ledger): ViewMember[] {
+  // Below a fixed quorum no member acts. The view then keeps its voters, because any of them can
+  // restore the quorum.
+  const mayShrink = meetsFixedQuorum(step, lead, isAnswering);
+  const remaining = ledger.members.filter((member) => {
     const follower = followerOf(lead, member);
     if (follower !== undefined && !follower.wish.isEligible) return false;
-    return !(mayShrink && hasLapsed(step, lead, member));
+    return !(mayShrink && mayEvict(step, lead, member));
   });
-  const accepted = stayers.map((member) => followerOf(lead, member)?.version ?? 0);
+  const accepted = remaining.map((member) => followerOf(lead, member)?.version ?? 0);
   const settledVersion = Math.min(...accepted);
-  const view = stayers.map((member) => {
+  const view = remaining.map((member) => {
     const isKept = !isLeased(step.ring.rule) || (!mayShrink && !lead.followers.has(member.name));
     // A new coordinator gives members time to enrol. That must not bring back the vote of one that is cut off.
     const mayVote = member.isVoter || followerOf(lead, member) !== undefined;
@@ -37,8 +38,8 @@ export function nextView(step: RingStep, lead: Lead, ledger: Ledger): ViewMember
   });
   admit(step, lead, ledger, view);
   if (view.some(({ isVoter }) => isVoter)) return view;
-  // From the members as they were: a vote that is taken and given back is no change.
-  return stayers.map((member) => withVote(member, true));
+  // Starts from the unchanged members, so that a vote that was removed and restored is no change.
+  return remaining.map((member) => withVote(member, true));
 }
 
 /** The same object if nothing changes: only changed members are published. */
@@ -46,23 +47,26 @@ function withVote(member: ViewMember, isVoter: boolean): ViewMember {
   return isVoter === member.isVoter ? member : { ...member, isVoter };
 }
 
-export function followerOf(lead: Lead, { name, run }: ViewMember): Follower | undefined {
+export function followerOf(
+  lead: CoordinatorState,
+  { name, run }: ViewMember,
+): Follower | undefined {
   const follower = lead.followers.get(name);
   return follower?.run === run ? follower : undefined;
 }
 
-/** Whether others may take what a member has held. */
-function hasLapsed(step: RingStep, lead: Lead, member: ViewMember): boolean {
-  const { ring, roster, now, timing } = step;
+/** Whether a member may be removed, so that others take over its keys and grants. */
+function mayEvict(step: RingStep, lead: CoordinatorState, member: ViewMember): boolean {
+  const { ring, cluster, now, timing } = step;
   const { name, run } = member;
   let endsAt = leaseEndOf(lead, run);
   if (isLeased(ring.rule)) {
     if (!isSilent(step, lead, member)) return false;
   } else {
     if (lead.followers.has(name)) return followerOf(lead, member) === undefined;
-    if (roster.hasDeparted(name) || lead.closed.has(name)) return true;
-    if (roster.isLiving(name)) return false;
-    // Gossip has not named it yet, or it has died before this node came.
+    if (cluster.hasDeparted(name) || lead.closed.has(name)) return true;
+    if (cluster.isLiving(name)) return false;
+    // Membership does not list it yet, or it died before this node joined.
     endsAt = later(lead.electedAt, timing.graceMs);
   }
   if (now < endsAt) lead.reviewAt = earlier(lead.reviewAt, endsAt);
@@ -71,7 +75,7 @@ function hasLapsed(step: RingStep, lead: Lead, member: ViewMember): boolean {
 
 /** A weight changes in two steps. In between, the member uses the smaller one, and all others leave it the greater one. */
 function reweigh(
-  lead: Lead,
+  lead: CoordinatorState,
   ledger: Ledger,
   member: ViewMember,
   settledVersion: number,
@@ -88,7 +92,12 @@ function reweigh(
   return wished === weight || !(wished >= 0) ? member : { ...member, weight: wished };
 }
 
-function admit({ now, timing }: RingStep, lead: Lead, ledger: Ledger, view: ViewMember[]): void {
+function admit(
+  { now, timing }: RingStep,
+  lead: CoordinatorState,
+  ledger: Ledger,
+  view: ViewMember[],
+): void {
   const runs = new Set(ledger.members.map(({ run }) => run));
   const before = view.length;
   for (const follower of lead.followers.values()) {
@@ -110,5 +119,5 @@ function admit({ now, timing }: RingStep, lead: Lead, ledger: Ledger, view: View
   }
   // Each publication goes to every follower. With an arbiter it can commit at once, and then each newcomer would get its own.
   if (view.length > before && lead.followers.size > FEW_FOLLOWERS)
-    lead.admitsAt = later(now, timing.turnMs);
+    lead.admitsAt = later(now, timing.staggerMs);
 }

@@ -1,5 +1,5 @@
 /**
- * The jobs, locks and ticks that this node wants, and its wish to be a member.
+ * The jobs, locks and ticks that this node wants, and whether it wants to be a member.
  *
  *     waiting ──a committed grant, and a lease──▶ held ──the lease ends, or the grant moves──▶ ending
  *        └──────────────────── release ────────────┴───────────────────────────────────────────┘
@@ -10,7 +10,7 @@ import type { ClaimEnd } from "./events.ts";
 import { isLeased } from "./quorums.ts";
 import { sendTo } from "./ring-state.ts";
 import type { OwnClaim, RingStep } from "./ring-state.ts";
-import type { KeyClaim, ToldClaim } from "./wire.ts";
+import type { KeyClaim, ReportedClaim } from "./wire.ts";
 
 export function addClaim(step: RingStep, asked: KeyClaim): void {
   const { ring } = step;
@@ -28,7 +28,7 @@ export function addClaim(step: RingStep, asked: KeyClaim): void {
   };
   ring.claims.set(id, claim);
   review(step, claim);
-  if (ring.claims.has(id)) tellClaim(step, claim);
+  if (ring.claims.has(id)) sendClaim(step, claim);
   releaseClaim(step, replaces);
 }
 
@@ -39,19 +39,22 @@ export function releaseClaim(step: RingStep, id: number): void {
   }
 }
 
-export function toldClaim({ now }: RingStep, claim: OwnClaim): ToldClaim {
+export function reportedClaimOf({ now }: RingStep, claim: OwnClaim): ReportedClaim {
   const { id, key, ttlMs, replaces, rebalances, since, phase } = claim;
   const token = phase === "held" ? claim.token : 0;
   return { id, key, ttlMs, replaces, rebalances, waitedMs: Math.floor(now - since), token };
 }
 
-/** Ledger, lease or wish have changed. */
+/** Call it when the ledger, the lease or the wanted membership has changed. */
 export function reviewClaims(step: RingStep): void {
   for (const claim of step.ring.claims.values()) review(step, claim);
 }
 
-/** Tells the coordinator what this node wants now. It asks to be removed only when the work of its grants has ended. */
-export function tellWish(step: RingStep): void {
+/**
+ * Sends the coordinator what this node wants now. It asks to be removed only when the work of its
+ * grants has ended.
+ */
+export function sendWish(step: RingStep): void {
   const { ring } = step;
   const { wanted, told } = ring;
   const isWanted = wanted.isEligible && !wanted.isClosing && !ring.isRetired;
@@ -73,7 +76,7 @@ function isAtWork({ phase, ttlMs }: OwnClaim): boolean {
 function review(step: RingStep, claim: OwnClaim): void {
   const why = claim.ttlMs > 0 ? reviewTick(step, claim) : reviewHolding(step, claim);
   if (why === undefined) return;
-  step.tell({ type: "claimEnded", id: claim.id, why });
+  step.notify({ type: "claimEnded", id: claim.id, why });
   if (claim.phase === "waiting") releaseClaim(step, claim.id);
   else claim.phase = "ending";
 }
@@ -92,7 +95,8 @@ function reviewHolding(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
   if (!hasLease) return "leaseEnded";
   if (isLeased(ring.rule) && (!isMine || grant.token !== claim.token)) return "moved";
   if (grant === undefined || !ring.isCommitted) return undefined;
-  // Where two sides meet, the run with the greater token goes on. If both have counted on to the same, the ledger decides.
+  // When a partition heals, the run with the greater token goes on. With equal tokens, the ledger
+  // decides.
   return (isMine ? grant.isRecalled : grant.token >= claim.token) ? "moved" : undefined;
 }
 
@@ -102,7 +106,8 @@ function reviewTick(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
   const grant = ring.isCommitted ? ring.ledger?.grants.get(claim.key) : undefined;
   const isLate = now - claim.since >= claim.ttlMs;
   if (claim.phase === "held") {
-    // Without the claim, the coordinator would take a grant that is still open for returned.
+    // Keep the claim while its grant is open. Otherwise the coordinator would think that the tick
+    // was returned.
     const known = ring.ledger?.grants.get(claim.key);
     const isOpen = known?.run === ring.run && known.claim === claim.id;
     if (grant?.isTaken === true || (isLate && !isOpen)) releaseClaim(step, claim.id);
@@ -114,18 +119,18 @@ function reviewTick(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
     return grant?.isTaken === true ? "taken" : undefined;
   }
   take(step, claim, grant.token);
-  tellClaim(step, claim);
+  sendClaim(step, claim);
   return undefined;
 }
 
 function take(step: RingStep, claim: OwnClaim, token: number): void {
   claim.phase = "held";
   claim.token = token;
-  step.tell({ type: "claimGranted", id: claim.id, token });
+  step.notify({ type: "claimGranted", id: claim.id, token });
 }
 
-function tellClaim(step: RingStep, claim: OwnClaim): void {
+function sendClaim(step: RingStep, claim: OwnClaim): void {
   const { coordinator } = step.ring;
   if (coordinator === undefined) return;
-  sendTo(step, coordinator, { type: "claim", claim: toldClaim(step, claim) });
+  sendTo(step, coordinator, { type: "claim", claim: reportedClaimOf(step, claim) });
 }

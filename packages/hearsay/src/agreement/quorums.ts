@@ -1,14 +1,17 @@
 /**
  * The policies of rings as quorum systems: which voters of a view may decide for it.
  *
- * Any two quorums of one view share a voter, except under `all`, and under a fixed quorum of at most half.
+ * Any two quorums of one view share a voter, which prevents split brain. The exceptions are `all`,
+ * and a fixed quorum of at most half.
  * @module
  */
 
 /** A policy as plain data. A number is a fixed quorum. */
 export type QuorumRule = "all" | "majority" | "oldest" | "none" | "arbiter" | number;
 
-/** Whether nodes act only while a lease lasts. Under `all`, they act until they hear otherwise. */
+/**
+ * Whether nodes act only while a lease lasts. Under `all`, they act until they learn of a change.
+ */
 export function isLeased(rule: QuorumRule): boolean {
   return rule !== "all";
 }
@@ -39,6 +42,6 @@ export function isQuorum(rule: QuorumRule, present: readonly boolean[]): boolean
 }
 
 /** Members that must answer before any of them acts. */
-export function leastMembers(rule: QuorumRule): number {
+export function minMembers(rule: QuorumRule): number {
   return typeof rule === "number" ? rule : 0;
 }

@@ -1,30 +1,30 @@
 /**
- * The inputs of one ring: each goes to the role that it concerns, and `advance` then does what follows from it.
+ * Dispatches the inputs of one ring to its roles. `advance` runs after each.
  * @module
  */
 import { assertNever, earlier, NEVER } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
-import { hearArbiter } from "./arbitration.ts";
-import { campaign, countAnswers, hearCanvass, hearStatus, reconsider } from "./candidate.ts";
-import { coordinate, dropFollower, hearFollower, hearOutsider } from "./coordinator.ts";
+import { onArbiterAnswer } from "./arbitration.ts";
+import { campaign, countAnswers, onVoteRequest, onStatus, reconsider } from "./candidate.ts";
+import { coordinate, dropFollower, onFollowerMessage, onOutsiderStatus } from "./coordinator.ts";
 import type { RingCommand } from "./events.ts";
-import { hearAnnounce, hearCoordinator, tellRecords } from "./follower.ts";
-import { winElection } from "./office.ts";
-import { addClaim, releaseClaim, reviewClaims, tellWish } from "./own-claims.ts";
+import { onAnnounce, onCoordinatorMessage, reportRecords } from "./follower.ts";
+import { winElection } from "./leadership.ts";
+import { addClaim, releaseClaim, reviewClaims, sendWish } from "./own-claims.ts";
 import type { Election, RingState, RingStep } from "./ring-state.ts";
 import { isLeased } from "./quorums.ts";
-import { becomeOrphan, disclaimOffice, staggerOf } from "./roles.ts";
-import { announceTo } from "./statements.ts";
+import { becomeLeaderless, denyLeadership, staggerOf } from "./roles.ts";
+import { announceTo } from "./status-messages.ts";
 import type { RingMessage, RingStatus, RingWish } from "./wire.ts";
 
 export function deadlineOf({ campaignAt, leaseUntil = NEVER, lead }: RingState): Instant {
   const own = earlier(campaignAt, leaseUntil);
   return lead === undefined
     ? own
-    : earlier(own, earlier(lead.reviewAt, earlier(lead.beatAt, lead.hurryAt)));
+    : earlier(own, earlier(lead.reviewAt, earlier(lead.beatAt, lead.extraRoundAt)));
 }
 
-export function obeyCommand(step: RingStep, command: RingCommand): void {
+export function onRingCommand(step: RingStep, command: RingCommand): void {
   const { ring } = step;
   switch (command.type) {
     case "claim":
@@ -33,20 +33,20 @@ export function obeyCommand(step: RingStep, command: RingCommand): void {
       return releaseClaim(step, command.id);
     case "record":
       if (ring.lead === undefined)
-        return step.tell({ type: "recorded", id: command.id, isCommitted: false });
+        return step.notify({ type: "recorded", id: command.id, isCommitted: false });
       ring.lead.writes.push({ id: command.id, records: command.records });
       ring.lead.isDue = true;
       return;
     case "arbitrated":
-      return hearArbiter(step, command);
+      return onArbiterAnswer(step, command);
     case "saved":
       ring.disk.saved = Math.max(ring.disk.saved, Math.min(command.count, ring.disk.asked));
       return;
     case "open":
       if (!command.isDormant) wake(step, 0);
-      // A ring that was still being left has a new reader.
+      // The ring was still closing, and its new user needs all records.
       ring.changedRecords = undefined;
-      tellRecords(step);
+      reportRecords(step);
       return want(step, {
         isEligible: command.isEligible,
         weight: command.weight,
@@ -64,24 +64,24 @@ export function obeyCommand(step: RingStep, command: RingCommand): void {
   }
 }
 
-export function hear(step: RingStep, from: string, message: RingMessage): void {
+export function onRingMessage(step: RingStep, from: string, message: RingMessage): void {
   const { ring } = step;
   const { lead } = ring;
   ring.unanswered.delete(from);
   const rule = "rule" in message ? message.rule : "";
   const isAlike = rule === "" || rule === String(ring.rule);
-  if (!isAlike) step.tell({ type: "ringRuleDiffers", member: from, rule });
+  if (!isAlike) step.notify({ type: "ringRuleDiffers", member: from, rule });
   else if (ring.isDormant) wake(step, step.timing.beatMs + staggerOf(step));
   switch (message.type) {
     case "canvass":
-      return hearCanvass(step, from, message);
+      return onVoteRequest(step, from, message);
     case "status":
-      hearStatus(step, from, message);
-      if (lead !== undefined && from !== step.self) hearOutsider(step, lead, from, message);
-      else if (isDisclaimer(step, from, message)) becomeOrphan(step);
+      onStatus(step, from, message);
+      if (lead !== undefined && from !== step.self) onOutsiderStatus(step, lead, from, message);
+      else if (deniesLeadership(step, from, message)) becomeLeaderless(step);
       return;
     case "announce":
-      if (isAlike) hearAnnounce(step, from, message);
+      if (isAlike) onAnnounce(step, from, message);
       if (!message.isOver) return;
       ring.floor = Math.max(ring.floor, message.lastToken);
       return reconsider(step);
@@ -90,45 +90,46 @@ export function hear(step: RingStep, from: string, message: RingMessage): void {
     case "claim":
     case "release":
     case "accepted":
-      if (lead !== undefined && message.term === ring.term) hearFollower(step, lead, from, message);
-      else if (lead === undefined && message.type === "enrol") disclaimOffice(step, from);
+      if (lead !== undefined && message.term === ring.term)
+        onFollowerMessage(step, lead, from, message);
+      else if (lead === undefined && message.type === "enrol") denyLeadership(step, from);
       return;
     default:
-      return hearCoordinator(step, from, message);
+      return onCoordinatorMessage(step, from, message);
   }
 }
 
-export function memberCame(step: RingStep, name: string): void {
+export function onMemberUp(step: RingStep, name: string): void {
   const { lead } = step.ring;
   if (lead === undefined) return reconsider(step);
   lead.isDue = true;
-  if (step.roster.listens(name) && !lead.followers.has(name)) announceTo(step, [name]);
+  if (step.cluster.participates(name) && !lead.followers.has(name)) announceTo(step, [name]);
 }
 
 /** The member has died or left, or the session with it has ended. */
-export function memberLost(step: RingStep, name: string): void {
+export function onMemberLost(step: RingStep, name: string): void {
   const { ring } = step;
   ring.election?.pending.delete(name);
   if (ring.lead !== undefined) dropFollower(step, ring.lead, name);
-  else if (ring.coordinator === name) becomeOrphan(step);
+  else if (ring.coordinator === name) becomeLeaderless(step);
 }
 
 export function advance(step: RingStep): void {
   const { ring } = step;
   if (ring.hasLeft) return;
-  tellWish(step);
+  sendWish(step);
   if (ring.told.isClosing && ring.ledger === undefined && ring.coordinator === undefined) {
     ring.hasLeft = true;
     return;
   }
-  const mandate = countAnswers(step);
-  if (mandate !== undefined) winElection(step, ring.election as Election, mandate);
+  const result = countAnswers(step);
+  if (result !== undefined) winElection(step, ring.election as Election, result);
   if (step.now >= ring.campaignAt) campaign(step);
   if (ring.lead !== undefined) coordinate(step, ring.lead);
 }
 
 /** An announcement can arrive after its sender has joined another ring. */
-function isDisclaimer({ ring, self }: RingStep, from: string, status: RingStatus): boolean {
+function deniesLeadership({ ring, self }: RingStep, from: string, status: RingStatus): boolean {
   const isOfCoordinator = from === ring.coordinator && from !== self;
   return isOfCoordinator && status.coordinator !== from && !isLeased(ring.rule);
 }
@@ -137,13 +138,13 @@ function want(step: RingStep, wanted: RingWish): void {
   step.ring.wanted = wanted;
   reviewClaims(step);
   if (wanted.isEligible && step.ring.ledger === undefined) reconsider(step);
-  step.tell({ type: "ringChanged" });
+  step.notify({ type: "ringChanged" });
 }
 
 function wake({ ring, now }: RingStep, waitMs: number): void {
   if (!ring.isDormant) return;
   ring.isDormant = false;
-  ring.orphanedAt = now;
+  ring.leaderlessSince = now;
   ring.campaignedAt = now;
   ring.campaignAt = (now + waitMs) as Instant;
 }

@@ -1,8 +1,8 @@
 /**
  * All that a node knows of one ring, as plain data, and the step in which one input changes it.
  *
- *     orphan ──its turn──▶ candidate ──a quorum of votes──▶ coordinator ──no quorum, or hands over──▶ orphan
- *       ▲ └────────announce────┴──────────announce─────────────┴──▶ follower ──silence──▶ orphan
+ *     leaderless ──timer──▶ candidate ──a quorum of votes──▶ coordinator ──no quorum, or hands over──▶ leaderless
+ *         └───────announce──────┴──────────announce─────────────┴──▶ follower ──silence──▶ leaderless
  *
  * A coordinator also follows itself, by the same messages as all others.
  * @module
@@ -39,22 +39,25 @@ export interface RingState {
   /** It accepts nothing of an earlier term. */
   term: number;
   ledger: Ledger | undefined;
-  /** The last token of a ledger that it has given up. */
+  /** New fencing tokens must exceed this: the last one of a ledger that this node has given up. */
   floor: number;
   /** The ticks of a ledger that it has left, for the case that it founds the ring again. */
   ticks: readonly Grant[];
 
   // As a follower.
-  /** The same, if that ledger was of a ring that was founded apart. */
+  /** Like `floor`, for a ledger from the other side of a split brain. */
   strangersFloor: number;
-  /** What the program wants, and what the coordinator is told: a node stays a member while it holds grants. */
+  /**
+   * What the program wants, and what was sent to the coordinator. They differ while the node still
+   * holds grants.
+   */
   wanted: RingWish;
   told: RingWish;
   /** It has asked to be removed, and acts no more until that is done. */
   isRetired: boolean;
   coordinator: string | undefined;
   /** Since when it has no coordinator. */
-  orphanedAt: Instant;
+  leaderlessSince: Instant;
   isCommitted: boolean;
   /** The view of the last ledger that is known to be committed. */
   committed: readonly ViewMember[] | undefined;
@@ -62,7 +65,7 @@ export interface RingState {
   changedRecords: string[] | undefined;
   /** The end of its lease; `undefined` if it has none. */
   leaseUntil: Instant | undefined;
-  /** Until then, leases may last that it has helped to grant. */
+  /** The latest end of the leases that this node has helped to grant. */
   leasesEndAt: Instant;
   /** The longest `graceMs` of a coordinator. */
   graceMs: number;
@@ -70,20 +73,20 @@ export interface RingState {
   readonly claims: Map<number, OwnClaim>;
 
   // As a candidate.
-  /** When it gives up its coordinator or its election, or begins one. */
+  /** The election timer: when the node gives up its coordinator or its attempt, or begins one. */
   campaignAt: Instant;
   campaignedAt: Instant;
-  /** Attempts ever, and since it had a coordinator. */
+  /** Attempts at an election in all, and failed ones since it last had a coordinator. */
   attempts: number;
   failures: number;
   highestTerm: number;
   election: Election | undefined;
-  /** Members that have let its last attempt pass, and have said nothing since. */
+  /** Members that did not answer its last attempt, and have sent nothing since. */
   unanswered: Set<string>;
   /** Members without which it may not found the ring; empty if others have a ledger, but no coordinator. */
   awaited: readonly string[] | undefined;
 
-  lead: Lead | undefined;
+  lead: CoordinatorState | undefined;
   readonly arbitration: Arbitration;
   readonly disk: Disk;
   /** Messages in order. Each waits until the disk has `count` changes. */
@@ -98,7 +101,7 @@ export interface OwnClaim extends KeyClaim {
 }
 
 export interface Election {
-  /** 0 while it only polls. */
+  /** 0 during the pre-vote. */
   readonly term: number;
   /** Whether all members of the cluster are asked. */
   readonly isWide: boolean;
@@ -136,7 +139,7 @@ export interface Follower {
   readonly claims: Map<number, QueuedClaim>;
 }
 
-export interface Lead {
+export interface CoordinatorState {
   readonly electedAt: Instant;
   readonly followers: Map<string, Follower>;
   /** Members of the view that have said that they do not have the ring open. */
@@ -147,17 +150,20 @@ export interface Lead {
   committedVersion: number;
   /** Whether the ledger may need a change. */
   isDue: boolean;
-  isPriorTold: boolean;
-  /** When it next looks at what only time changes. */
+  isPriorCommitSent: boolean;
+  /** When the coordinator next checks its timeouts. */
   reviewAt: Instant;
   witnesses: readonly string[];
-  /** Before the last member leaves: those that may have just opened the ring. */
-  lastCall: { readonly pending: Set<string>; readonly endsAt: Instant } | undefined;
+  /**
+   * Before the last member leaves: the members that were asked whether they have just opened the
+   * ring.
+   */
+  finalPoll: { readonly pending: Set<string>; readonly endsAt: Instant } | undefined;
   /** It admits no member before this. */
   admitsAt: Instant;
   /** New tokens must exceed this. */
   floor: number;
-  /** The last token of a history that a follower has given up. */
+  /** The last token that a follower has brought from the other side of a split brain. */
   strangersFloor: number;
   /** By run, the version in which its weight changed. */
   readonly reweighedIn: Map<number, number>;
@@ -181,19 +187,19 @@ export interface Lead {
   unconfirmedBeats: number;
   beatAt: Instant;
   /** An extra round, for a follower without a lease. */
-  hurryAt: Instant;
+  extraRoundAt: Instant;
   /** When all leases of earlier terms have ended; and by run, those of this term. */
   readonly inheritedEndAt: Instant;
   readonly leasesEndAt: Map<number, Instant>;
 }
 
 /** What a coordinator keeps at an arbiter. */
-export interface Tenure {
+export interface LeaderRecord {
   readonly term: number;
   readonly round: number;
   readonly coordinator: string;
   readonly run: number;
-  /** The seats that have all that is committed. None if the ring is over. */
+  /** The seats that have all commits. None if the ring has ended. */
   readonly seats: readonly number[];
   /** No greater token was given. */
   readonly ceiling: number;
@@ -202,16 +208,16 @@ export interface Tenure {
 export interface Arbitration {
   /** The latest record that this node has read or written, and since when it knows that version. */
   version: string | undefined;
-  tenure: Tenure | undefined;
+  leader: LeaderRecord | undefined;
   seenAt: Instant;
   calls: number;
-  /** The call under way: a read, or a swap for this tenure. */
-  call: { readonly tenure: Tenure | undefined } | undefined;
+  /** The call under way: a read, or a compare-and-swap for this record. */
+  call: { readonly leader: LeaderRecord | undefined } | undefined;
   /** A swap without an answer, which may have taken effect. */
-  doubtful: Tenure | undefined;
+  inDoubt: LeaderRecord | undefined;
   /** After a failure, no call before this. */
   pausedUntil: Instant;
-  /** The term whose coordinator has asked this node to follow it in office. */
+  /** The term whose coordinator has handed over to this node. */
   handedOver: number;
 }
 
@@ -227,11 +233,11 @@ interface Disk {
 export interface RingStep {
   readonly self: string;
   readonly ring: RingState;
-  readonly roster: ClusterRoster;
+  readonly cluster: ClusterRoster;
   readonly timing: AgreementTiming;
   readonly now: Instant;
   readonly rng: Rng;
-  readonly tell: (event: RingEvent) => void;
+  readonly notify: (event: RingEvent) => void;
   /** This node has begun or ceased to depend on that member. */
   readonly relink: (name: string) => void;
 }
@@ -244,7 +250,7 @@ export function sendTo({ ring }: RingStep, to: string, body: Body<RingMessage>):
   ring.outbox.push({ to, message, count: ring.disk.count });
 }
 
-/** What is sent from now on waits for the disk. */
+/** Marks the state as changed. Messages from now on wait until the disk has it. */
 export function persist({ disk }: RingState): void {
   if (disk.isUsed) disk.count++;
 }
@@ -258,7 +264,10 @@ export function drawId(rng: Rng): number {
   return rng.below(0x1_0000) * 0x1_0000_0000 + rng.below(0xffff_ffff) + 1;
 }
 
-/** Two sides of a cut network can draw in the same ms. */
+/**
+ * Random low bits, because two sides of a partition can draw in the same ms. With 10 bits, the
+ * numbers stay safe integers until the year 2248.
+ */
 const DRAWS_PER_MS = 1024;
 
 /** A number that grows with the wall clock. */
@@ -269,8 +278,8 @@ export function drawTimed({ ring, now, rng }: RingStep): number {
 export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): RingState {
   const { ring: name, rule, isEligible, weight, isDormant } = command;
   const wish = { isEligible, weight, isClosing: false };
-  const nothingRead = { version: undefined, tenure: undefined, seenAt: now, handedOver: 0 };
-  const noCall = { calls: 0, call: undefined, doubtful: undefined, pausedUntil: now };
+  const nothingRead = { version: undefined, leader: undefined, seenAt: now, handedOver: 0 };
+  const noCall = { calls: 0, call: undefined, inDoubt: undefined, pausedUntil: now };
   return {
     name,
     rule,
@@ -289,7 +298,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     told: wish,
     isRetired: false,
     coordinator: undefined,
-    orphanedAt: now,
+    leaderlessSince: now,
     isCommitted: false,
     committed: undefined,
     changedRecords: undefined,

@@ -1,5 +1,5 @@
 /**
- * How a node gives up a role in a ring, and how long it then waits before it stands as a candidate.
+ * How a node gives up a role in a ring, and how long it then waits before it becomes a candidate.
  * @module
  */
 import { later } from "../kernel/index.ts";
@@ -8,13 +8,16 @@ import { reviewClaims } from "./own-claims.ts";
 import { isLeased } from "./quorums.ts";
 import { drawId, persist } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
-import { sendStatus } from "./statements.ts";
+import { sendStatus } from "./status-messages.ts";
 
-/** Places in the line of founders that are told apart. */
+/**
+ * Ranks among the founders of a ring. Later ones share the last rank. Our choice: they would wait
+ * only a little longer.
+ */
 const MAX_RANKS = 64;
 
-/** It is no coordinator, candidate or follower any more. Its lease goes on. */
-export function becomeOrphan(step: RingStep, waitMs = 0): void {
+/** The node stops being coordinator, candidate or follower. Its lease stays valid. */
+export function becomeLeaderless(step: RingStep, waitMs = 0): void {
   const { ring, now } = step;
   const { lead, coordinator } = ring;
   ring.lead = undefined;
@@ -23,21 +26,21 @@ export function becomeOrphan(step: RingStep, waitMs = 0): void {
   ring.campaignAt = later(now, waitMs + staggerOf(step));
   if (lead !== undefined) {
     const ids = [...lead.writing, ...lead.writes.map(({ id }) => id)];
-    for (const id of ids) step.tell({ type: "recorded", id, isCommitted: false });
+    for (const id of ids) step.notify({ type: "recorded", id, isCommitted: false });
     for (const name of lead.followers.keys()) step.relink(name);
   }
   if (coordinator === undefined) return;
-  ring.orphanedAt = now;
+  ring.leaderlessSince = now;
   ring.campaignedAt = now;
   ring.failures = 0;
   step.relink(coordinator);
-  step.tell({ type: "ringChanged" });
+  step.notify({ type: "ringChanged" });
 }
 
 /** Gives up the ledger, and with it the seat: a voter that has forgotten must not count as the same one. */
 function forgetLedger(step: RingStep): void {
   const { ring } = step;
-  becomeOrphan(step);
+  becomeLeaderless(step);
   if (ring.ledger === undefined) return;
   ring.floor = Math.max(ring.floor, ring.ledger.lastToken);
   ring.formerSeat = ring.seat;
@@ -47,12 +50,12 @@ function forgetLedger(step: RingStep): void {
   ring.isCommitted = false;
   ring.isRetired = false;
   ring.leaseUntil = undefined;
-  ring.orphanedAt = step.now;
+  ring.leaderlessSince = step.now;
   persist(ring);
-  step.tell({ type: "ringChanged" });
+  step.notify({ type: "ringChanged" });
 }
 
-/** It has left the ring in good order, or the ring is over. */
+/** The node has left the ring gracefully, or the ring has ended. */
 export function endLedger(step: RingStep): void {
   const { ring } = step;
   if (ring.ledger !== undefined)
@@ -60,41 +63,50 @@ export function endLedger(step: RingStep): void {
   forgetLedger(step);
 }
 
-/** Leaves its history for that of a ring which was founded apart. */
-export function defect(step: RingStep, winner: string): void {
+/** Ends a split brain: gives up this ledger for that of a ring which was founded separately. */
+export function abandonHistory(step: RingStep, winner: string): void {
   const hasActed = step.ring.committed !== undefined && isLeased(step.ring.rule);
   const followers = [...(step.ring.lead?.followers.keys() ?? [])];
   forgetLedger(step);
-  for (const name of followers) disclaimOffice(step, name);
+  for (const name of followers) denyLeadership(step, name);
   if (hasActed) step.ring.strangersFloor = step.ring.floor;
   reviewClaims(step);
-  if (hasActed) step.tell({ type: "ringMemoryLost", cause: "foundedApart", names: [winner] });
+  if (hasActed) step.notify({ type: "ringMemoryLost", cause: "foundedApart", names: [winner] });
 }
 
-/** Tells a node that follows this one that it is no coordinator. With a policy, the missing beats say so. */
-export function disclaimOffice(step: RingStep, follower: string): void {
+/**
+ * Sends a follower a status that shows that this node is no coordinator. With a policy, the missing
+ * beats do that.
+ */
+export function denyLeadership(step: RingStep, follower: string): void {
   if (!isLeased(step.ring.rule) && follower !== step.self) sendStatus(step, follower);
 }
 
 /** Whether it may give up its ledger for that of a younger ring: its own has had no coordinator for a whole lease. */
-export function isStranded({ ring, timing, now }: RingStep): boolean {
-  return ring.coordinator === undefined && now >= later(ring.orphanedAt, timing.graceMs);
+export function isLongLeaderless({ ring, timing, now }: RingStep): boolean {
+  return ring.coordinator === undefined && now >= later(ring.leaderlessSince, timing.graceMs);
 }
 
-/** Its place among those that may stand: the oldest voter first, or before there is a view, by the ring's name. */
-export function rankOf({ ring, roster, self }: RingStep): number {
+/**
+ * The node's rank among the candidates: the oldest voter first. Without a view, the hash of the
+ * ring's name decides.
+ */
+export function rankOf({ ring, cluster, self }: RingStep): number {
   if (ring.ledger === undefined) {
-    const all = [self, ...roster.listeners].map((name) => ({ name, weight: 1 }));
+    const all = [self, ...cluster.participants].map((name) => ({ name, weight: 1 }));
     const rank = new Rendezvous(all).owners(ring.name, MAX_RANKS).indexOf(self);
     return rank === -1 ? MAX_RANKS : rank;
   }
-  const line = ring.ledger.members.filter(({ name, isVoter }) => isVoter && !roster.isGone(name));
+  const line = ring.ledger.members.filter(({ name, isVoter }) => isVoter && !cluster.isGone(name));
   const rank = line.findIndex(({ seat }) => seat === ring.seat);
   return rank === -1 ? line.length : rank;
 }
 
-/** Twice as many candidates share each further turn, so the wait hardly grows with the ring. */
+/**
+ * The wait before a campaign. Each further slot has twice as many ranks, so the wait grows with log
+ * n.
+ */
 export function staggerOf(step: RingStep): number {
-  const turns = 32 - Math.clz32(rankOf(step));
-  return turns === 0 ? 0 : (turns + step.rng.below(1024) / 1024) * step.timing.turnMs;
+  const slots = 32 - Math.clz32(rankOf(step));
+  return slots === 0 ? 0 : (slots + step.rng.below(1024) / 1024) * step.timing.staggerMs;
 }

@@ -1,13 +1,14 @@
 /**
- * What a node knows of the cluster, for all of its rings: the living members, those that have gone, and each ring's coordinator.
+ * What a node knows of the cluster, for all of its rings: the living members, those that have gone,
+ * and each ring's coordinator.
  *
- * None of this takes a voter out of a quorum, except the word of an operator.
+ * None of this removes a voter from a quorum, except an operator's `forceLeave`.
  * @module
  */
 import { NO_PEER } from "../kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers } from "../kernel/index.ts";
 import { NonVotersOf9fb040c } from "./members-of-9fb040c.ts";
-import { AGREEMENT_LETTER } from "./wire.ts";
+import { AGREEMENT_CHANNEL } from "./wire.ts";
 
 /** The last announcement of a ring, which this node need not have open. */
 export interface RingHint {
@@ -22,11 +23,11 @@ interface Departure {
   readonly at: Instant;
 }
 
-export interface SavedRoster {
+export interface SavedCluster {
   readonly living: ReadonlyMap<string, PeerId>;
-  readonly heard: ReadonlyMap<string, PeerId>;
+  readonly senders: ReadonlyMap<string, PeerId>;
   readonly departed: ReadonlyMap<string, Departure>;
-  readonly doomed: ReadonlyMap<string, Instant>;
+  readonly dismissedAlive: ReadonlyMap<string, Instant>;
   readonly hints: ReadonlyMap<string, RingHint>;
   readonly refusing: readonly string[];
   readonly of9fb040c: readonly string[];
@@ -34,23 +35,29 @@ export interface SavedRoster {
   readonly grownAt: Instant;
 }
 
-/** Members that have gone, and rings of others, that agreement remembers. Beyond it, the oldest is forgotten. */
+/**
+ * Members that have gone, and rings of others, that agreement remembers. Beyond it, the oldest is
+ * forgotten. Our choice: a bound on memory.
+ */
 const MAX_REMEMBERED = 4096;
-/** A dismissed member that still lives after this time has refuted it. */
-const DOOMED_MS = 30_000;
+/**
+ * A member that still lives so long after its `forceLeave` has refuted it. Our choice: gossip needs
+ * only seconds.
+ */
+const REFUTATION_MS = 30_000;
 
 export class ClusterRoster {
   readonly of9fb040c: NonVotersOf9fb040c = new NonVotersOf9fb040c((name) => this.isLiving(name));
   startedAt: Instant = 0 as Instant;
-  /** When a member last came. */
+  /** When a member last joined. */
   grownAt: Instant = -Infinity as Instant;
   readonly #peers: Peers;
   readonly #living = new Map<string, PeerId>();
-  /** Senders of messages, which gossip may not have named yet. */
-  readonly #heard = new Map<string, PeerId>();
+  /** Senders of messages, which membership may not list yet. */
+  readonly #senders = new Map<string, PeerId>();
   readonly #departed = new Map<string, Departure>();
   /** Members that were dismissed while they still counted as living, and when. */
-  readonly #doomed = new Map<string, Instant>();
+  readonly #dismissedAlive = new Map<string, Instant>();
   readonly #hints = new Map<string, RingHint>();
   /** Living members whose address refuses connections. */
   readonly #refusing = new Set<string>();
@@ -59,36 +66,39 @@ export class ClusterRoster {
     this.#peers = peers;
   }
 
-  /** All other members that live by the failure detector. */
+  /** All other members that the failure detector counts as alive. */
   get living(): string[] {
     return [...this.#living.keys()];
   }
 
   /** Those of them that may read messages of agreement. */
-  get listeners(): string[] {
-    return this.living.filter((name) => this.listens(name));
+  get participants(): string[] {
+    return this.living.filter((name) => this.participates(name));
   }
 
-  listens(name: string): boolean {
+  participates(name: string): boolean {
     const peer = this.#living.get(name);
-    return peer !== undefined && this.#peers.understands(peer, AGREEMENT_LETTER);
+    return peer !== undefined && this.#peers.understands(peer, AGREEMENT_CHANNEL);
   }
 
   peerOf(name: string): PeerId {
-    const peer = this.#living.get(name) ?? this.#heard.get(name) ?? NO_PEER;
+    const peer = this.#living.get(name) ?? this.#senders.get(name) ?? NO_PEER;
     return peer !== NO_PEER && this.#peers.has(peer) ? peer : NO_PEER;
   }
 
   /** For a peer whose row is freed already. */
   nameOf(peer: PeerId): string | undefined {
-    return [...this.#living, ...this.#heard].find(([, one]) => one === peer)?.[0];
+    return [...this.#living, ...this.#senders].find(([, one]) => one === peer)?.[0];
   }
 
   isLiving(name: string): boolean {
     return this.#living.has(name);
   }
 
-  /** Dead or left by the failure detector. A name that it has never heard of is neither living nor departed. */
+  /**
+   * Whether the failure detector counts it as dead or left. An unknown name is neither living nor
+   * departed.
+   */
   hasDeparted(name: string): boolean {
     return this.#departed.has(name);
   }
@@ -107,7 +117,7 @@ export class ClusterRoster {
     return this.#departed.get(name)?.how === "dismissed";
   }
 
-  /** Members that may only be cut off. */
+  /** Members that have failed since then, and may only be partitioned. */
   failedSince(since: number): string[] {
     const failed = [...this.#departed].filter(([, { how, at }]) => how === "failed" && at >= since);
     return failed.map(([name]) => name);
@@ -135,20 +145,20 @@ export class ClusterRoster {
       this.#departed.delete(name);
       this.grownAt = now;
     } else if (signal.type === "peerDown" && isOfLiving && signal.reason !== "moved") {
-      const isDismissed = now - (this.#doomed.get(name) ?? -Infinity) < DOOMED_MS;
+      const isDismissed = now - (this.#dismissedAlive.get(name) ?? -Infinity) < REFUTATION_MS;
       const how = signal.reason === "left" ? "left" : "failed";
       this.#living.delete(name);
       remember(this.#departed, name, { how: isDismissed ? "dismissed" : how, at: now });
     } else return false;
-    this.#doomed.delete(name);
+    this.#dismissedAlive.delete(name);
     this.#refusing.delete(name);
     this.of9fb040c.delete(name);
     return true;
   }
 
   /** A message of agreement has come. */
-  hear(name: string, peer: PeerId): void {
-    if (!this.#living.has(name)) remember(this.#heard, name, peer);
+  onMessageFrom(name: string, peer: PeerId): void {
+    if (!this.#living.has(name)) remember(this.#senders, name, peer);
     this.#refusing.delete(name);
     this.of9fb040c.delete(name);
   }
@@ -157,18 +167,21 @@ export class ClusterRoster {
     if (this.#living.has(name)) this.#refusing.add(name);
   }
 
-  /** Holds until the member is back. If this node has not heard of its death yet, it holds from then on. */
+  /**
+   * An operator has removed the member, until it joins again. If it still counts as alive, this
+   * takes effect at its death.
+   */
   dismiss(name: string, now: Instant): void {
-    if (this.#living.has(name)) remember(this.#doomed, name, now);
+    if (this.#living.has(name)) remember(this.#dismissedAlive, name, now);
     else remember(this.#departed, name, { how: "dismissed", at: now });
   }
 
-  save(): SavedRoster {
+  save(): SavedCluster {
     return {
       living: new Map(this.#living),
-      heard: new Map(this.#heard),
+      senders: new Map(this.#senders),
       departed: new Map(this.#departed),
-      doomed: new Map(this.#doomed),
+      dismissedAlive: new Map(this.#dismissedAlive),
       hints: new Map(this.#hints),
       refusing: [...this.#refusing],
       of9fb040c: this.of9fb040c.names,
@@ -177,11 +190,11 @@ export class ClusterRoster {
     };
   }
 
-  restore(saved: SavedRoster): void {
+  restore(saved: SavedCluster): void {
     for (const [name, peer] of saved.living) this.#living.set(name, peer);
-    for (const [name, peer] of saved.heard) this.#heard.set(name, peer);
+    for (const [name, peer] of saved.senders) this.#senders.set(name, peer);
     for (const [name, departure] of saved.departed) this.#departed.set(name, departure);
-    for (const [name, at] of saved.doomed) this.#doomed.set(name, at);
+    for (const [name, at] of saved.dismissedAlive) this.#dismissedAlive.set(name, at);
     for (const [ring, hint] of saved.hints) this.#hints.set(ring, hint);
     for (const name of saved.refusing) this.#refusing.add(name);
     this.of9fb040c.add(saved.of9fb040c);

@@ -1,45 +1,49 @@
 /**
- * What the answers to a canvass allow. A poll and the vote after it are judged alike.
+ * Counts the answers of an election. The pre-vote and the vote use the same rules.
  *
  *     elected     a quorum of the candidate's view, and of the one before if that may still be in force
  *     recovered   no quorum can exist any more: its voters have restarted without a disk, or an operator has removed them
  *     founded     no living member has a ledger, and none that is missing is known to have had one
  *
- * Only the first keeps all that was agreed. The other two need an answer from every living member of the cluster.
+ * Only the first keeps all that was agreed. The other two need an answer from every living member
+ * of the cluster.
  * @module
  */
 import { isAhead, viewsOf } from "./ledger.ts";
 import type { Ledger, ViewMember } from "./ledger.ts";
-import { isLeased, isQuorum, leastMembers } from "./quorums.ts";
+import { isLeased, isQuorum, minMembers } from "./quorums.ts";
 import { ledgerPositionOf } from "./ring-state.ts";
 import type { Election, RingStep } from "./ring-state.ts";
 import type { RingStatus } from "./wire.ts";
 
-export type Mandate =
+export type ElectionResult =
   | { readonly type: "elected" | "founded" }
   | {
       readonly type: "recovered";
-      /** Voters whose memory is lost, if they may have been the only ones that had something. */
+      /** Voters that lost their state, if they may have been the only ones with some commit. */
       readonly lost: readonly string[];
       readonly isByOperator: boolean;
     };
 
-/** Members that had failed for so long when a ring was opened do not count at its founding. */
+/**
+ * Members that failed longer than this before a ring was opened do not count at its founding. Our
+ * choice: a longer time guards against longer partitions, but blocks a founding after a scale-down.
+ */
 const FAILED_COUNT_MS = 60_000;
 
 /** The members whose answers support the candidate. */
-export function backersOf(step: RingStep, election: Election): Map<string, RingStatus> {
-  return new Map([...election.answers].filter(([, status]) => backs(step, election, status)));
+export function supportersOf(step: RingStep, election: Election): Map<string, RingStatus> {
+  return new Map([...election.answers].filter(([, status]) => supports(step, election, status)));
 }
 
-export function tally(step: RingStep, election: Election): Mandate | undefined {
+export function tally(step: RingStep, election: Election): ElectionResult | undefined {
   const { ring } = step;
   const { ledger, rule } = ring;
   const isAnswered = election.pending.size === 0;
   if (!isAnswered && (ledger === undefined || !isLeased(rule))) return undefined;
-  const backers = backersOf(step, election);
-  if (!backers.has(step.self)) return undefined;
-  const seats = new Set(Array.from(backers.values(), ({ seat }) => seat));
+  const supporters = supportersOf(step, election);
+  if (!supporters.has(step.self)) return undefined;
+  const seats = new Set(Array.from(supporters.values(), ({ seat }) => seat));
   if (ledger !== undefined && isLeased(rule)) {
     const decides = (view: readonly ViewMember[]): boolean => {
       return isQuorum(
@@ -49,19 +53,19 @@ export function tally(step: RingStep, election: Election): Mandate | undefined {
     };
     if (viewsOf(ledger).every(decides)) return { type: "elected" };
   }
-  if (!isAnswered || hasObjection(step, election, backers)) return undefined;
+  if (!isAnswered || hasObjection(step, election, supporters)) return undefined;
   if (ledger !== undefined && !isLeased(rule)) return { type: "elected" };
   if (!election.isWide) return undefined;
   if (ledger !== undefined) return recovery(step, election, ledger, seats);
-  const founders = [...backers.values()].filter(({ wish }) => wish.isEligible);
+  const founders = [...supporters.values()].filter(({ wish }) => wish.isEligible);
   const awaited = isLeased(rule) ? awaitedAtFounding(step, election) : [];
   ring.awaited = awaited.length > 0 ? awaited : undefined;
-  const mayFound = awaited.length === 0 && founders.length >= Math.max(1, leastMembers(rule));
+  const mayFound = awaited.length === 0 && founders.length >= Math.max(1, minMembers(rule));
   return mayFound ? { type: "founded" } : undefined;
 }
 
-function backs(
-  { ring, roster, self }: RingStep,
+function supports(
+  { ring, cluster, self }: RingStep,
   { term, answers }: Election,
   status: RingStatus,
 ): boolean {
@@ -71,19 +75,20 @@ function backs(
   const { coordinator, position } = status;
   const hasResigned = (answers.get(coordinator)?.coordinator ?? coordinator) !== coordinator;
   const isFree = coordinator === "" || coordinator === self || hasResigned;
-  // Without leases, no member notices by itself that a coordinator is silent.
-  const isAbandoned = !isLeased(ring.rule) && roster.isGone(coordinator);
+  // Without leases there are no beats, so only the failure detector shows that a coordinator is
+  // gone.
+  const isAbandoned = !isLeased(ring.rule) && cluster.isGone(coordinator);
   return (isFree || isAbandoned) && !isAhead(position, ledgerPositionOf(ring));
 }
 
 /** Whether the ring may go on under another policy: at a member that has answered, or at one that is missing. */
 export function mayRunOtherwise(step: RingStep, { answers, pending }: Election): boolean {
-  const { ring, roster } = step;
+  const { ring, cluster } = step;
   const own = String(ring.rule);
   const witnesses = new Set([...answers.values()].flatMap((status) => status.witnesses));
-  const missing = [...witnesses].filter((name) => !answers.has(name) && !roster.hasEnded(name));
+  const missing = [...witnesses].filter((name) => !answers.has(name) && !cluster.hasEnded(name));
   ring.awaited = missing.length > 0 ? missing : undefined;
-  const hint = roster.hintOf(ring.name);
+  const hint = cluster.hintOf(ring.name);
   const isHinted = hint !== undefined && hint.rule !== own && pending.has(hint.coordinator);
   const isOther = ({ rule, position }: RingStatus): boolean =>
     rule !== "" && rule !== own && position.lineage !== 0;
@@ -94,40 +99,42 @@ export function mayRunOtherwise(step: RingStep, { answers, pending }: Election):
 function hasObjection(
   { ring }: RingStep,
   { answers }: Election,
-  backers: ReadonlyMap<string, RingStatus>,
+  supporters: ReadonlyMap<string, RingStatus>,
 ): boolean {
   const own = String(ring.rule);
   return [...answers].some(([name, { rule, position }]) => {
-    if (rule === "" || rule === own) return rule === own && !backers.has(name);
+    if (rule === "" || rule === own) return rule === own && !supporters.has(name);
     return ring.ledger === undefined && (position.lineage !== 0 || rule < own);
   });
 }
 
 function recovery(
-  { ring, roster }: RingStep,
+  { ring, cluster }: RingStep,
   { answers }: Election,
   ledger: Ledger,
   seats: ReadonlySet<number>,
-): Mandate | undefined {
+): ElectionResult | undefined {
   const { rule } = ring;
-  // This ledger may be old, and its voters may have left in good order. Then they know who has come after them.
+  // This ledger may be stale, and its voters may have left gracefully. Then their answers name
+  // their successors.
   const known = new Set(viewsOf(ledger).flatMap((view) => view.map(({ name }) => name)));
   const named = [...answers.values()].flatMap((status) =>
     status.rule === "" ? status.witnesses : [],
   );
-  const heirs = named.filter(
-    (name) => !known.has(name) && !answers.has(name) && !roster.hasEnded(name),
+  const successors = named.filter(
+    (name) => !known.has(name) && !answers.has(name) && !cluster.hasEnded(name),
   );
-  ring.awaited = heirs.length > 0 ? [...new Set(heirs)] : undefined;
-  if (heirs.length > 0) return undefined;
+  ring.awaited = successors.length > 0 ? [...new Set(successors)] : undefined;
+  if (successors.length > 0) return undefined;
   const formerSeats = new Set(Array.from(answers.values(), ({ formerSeat }) => formerSeat));
   const isPresent = ({ seat }: ViewMember): boolean => seats.has(seat);
-  const isDismissed = (one: ViewMember): boolean => !isPresent(one) && roster.isDismissed(one.name);
-  const isReborn = (one: ViewMember): boolean => {
+  const isDismissed = (one: ViewMember): boolean =>
+    !isPresent(one) && cluster.isDismissed(one.name);
+  const isRestarted = (one: ViewMember): boolean => {
     const isBack = answers.get(one.name)?.isStarting === false || formerSeats.has(one.seat);
     return isBack && !isPresent(one);
   };
-  const isLost = (one: ViewMember): boolean => isReborn(one) || isDismissed(one);
+  const isLost = (one: ViewMember): boolean => isRestarted(one) || isDismissed(one);
   const mayGoOn = (whole: readonly ViewMember[]): boolean => {
     const view = whole.filter((one) => !isDismissed(one));
     if (isQuorum(rule, votersOf(view, isPresent))) return true;
@@ -135,24 +142,24 @@ function recovery(
     if (
       isQuorum(
         rule,
-        votersOf(view, (one) => !isReborn(one)),
+        votersOf(view, (one) => !isRestarted(one)),
       )
     )
       return false;
     return isQuorum(
       rule,
-      votersOf(view, (one) => isPresent(one) || isReborn(one)),
+      votersOf(view, (one) => isPresent(one) || isRestarted(one)),
     );
   };
   const views = viewsOf(ledger);
   if (!views.every(mayGoOn)) return undefined;
-  const forgetful = views.find((view) =>
+  const lostView = views.find((view) =>
     isQuorum(
       rule,
       votersOf(view, (one) => !isPresent(one)),
     ),
   );
-  const lost = forgetful?.filter((one) => one.isVoter && isLost(one)) ?? [];
+  const lost = lostView?.filter((one) => one.isVoter && isLost(one)) ?? [];
   return {
     type: "recovered",
     lost: lost.map(({ name }) => name),
@@ -160,19 +167,22 @@ function recovery(
   };
 }
 
-/** Members without which the ring may not be founded: they had it, or with them the other side of a cut could found it too. */
-function awaitedAtFounding({ ring, roster, self }: RingStep, { answers }: Election): string[] {
-  const isMissing = (name: string): boolean => !answers.has(name) && !roster.hasEnded(name);
+/**
+ * Missing members that block a founding: they had the ring, or could found it on the other side of
+ * a partition.
+ */
+function awaitedAtFounding({ ring, cluster, self }: RingStep, { answers }: Election): string[] {
+  const isMissing = (name: string): boolean => !answers.has(name) && !cluster.hasEnded(name);
   const witnesses = new Set([...answers.values()].flatMap((status) => status.witnesses));
   const missing = [...witnesses].filter(isMissing);
   if (missing.length > 0 || typeof ring.rule === "number") return missing;
-  const failed = roster.failedSince(ring.orphanedAt - FAILED_COUNT_MS);
-  const known = [...new Set([self, ...roster.living, ...failed])].toSorted();
+  const failed = cluster.failedSince(ring.leaderlessSince - FAILED_COUNT_MS);
+  const known = [...new Set([self, ...cluster.living, ...failed])].toSorted();
   // A session ends before its peer's death is announced. Only a member that cannot answer counts without an answer.
-  const isMute = (name: string): boolean => {
-    return !roster.isGone(name) && (!roster.listens(name) || roster.of9fb040c.has(name));
+  const cannotAnswer = (name: string): boolean => {
+    return !cluster.isGone(name) && (!cluster.participates(name) || cluster.of9fb040c.has(name));
   };
-  const present = known.map((name) => name === self || !isMissing(name) || isMute(name));
+  const present = known.map((name) => name === self || !isMissing(name) || cannotAnswer(name));
   return isQuorum(ring.rule, present) ? [] : known.filter((_, i) => present[i] !== true);
 }
 

@@ -16,22 +16,30 @@ export interface AgreementTiming {
   readonly leaseMs: number;
   /** After this time a lease has surely ended, if no clock is more than a fifth faster than another. */
   readonly graceMs: number;
-  /** The unit of the waits that keep candidates from standing all at once. */
-  readonly turnMs: number;
+  /** The unit of the waits that keep candidates from campaigning all at once. */
+  readonly staggerMs: number;
 }
 
-/** Beats without an answer after which a member is silent. Counted in beats, so a coordinator that stood still blames no member. */
+/**
+ * Beats without an answer after which a member is silent. It counts beats, not time, so a paused
+ * coordinator blames no member. Our choice: two may be late.
+ */
 export const SILENT_BEATS = 3;
-/** A coordinator with more followers waits a turn, so that several of them share a round or a publication. */
+/**
+ * With more followers, a coordinator waits `staggerMs`, so that several share a round or a
+ * publication. Our choice: small rings answer at once.
+ */
 export const FEW_FOLLOWERS = 16;
 
 export function timingOf(probeIntervalMs: number): AgreementTiming {
+  // Our choices. A lease of ten beats outlasts a silence of three and an election. The grace is a
+  // fifth longer, for clock drift. The stagger should exceed a round trip in a LAN.
   const beatMs = probeIntervalMs / 2;
   return {
     beatMs,
     silenceMs: SILENT_BEATS * beatMs,
     leaseMs: 10 * beatMs,
     graceMs: 12 * beatMs,
-    turnMs: Math.min(beatMs / 10, 50),
+    staggerMs: Math.min(beatMs / 10, 50),
   };
 }

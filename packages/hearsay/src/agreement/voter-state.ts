@@ -9,7 +9,7 @@ import { VOTER_STATE } from "./wire.ts";
 import type { VoterState } from "./wire.ts";
 
 /** Asks for a write, if something has changed and none is under way. */
-export function saveVoter({ ring, tell }: RingStep): void {
+export function saveVoter({ ring, notify }: RingStep): void {
   const { disk, name, term, seat, formerSeat, floor, ticks } = ring;
   if (disk.asked === disk.count || disk.saved < disk.asked) return;
   const ledger = ring.ledger && snapshotOf(ring.ledger);
@@ -28,10 +28,10 @@ export function saveVoter({ ring, tell }: RingStep): void {
   const bytes = new Uint8Array(VOTER_STATE.sizeOf(state));
   VOTER_STATE.encodeInto(state, bytes, 0);
   disk.asked = disk.count;
-  tell({ type: "ringSave", count: disk.count, bytes });
+  notify({ type: "ringSave", count: disk.count, bytes });
 }
 
-/** Goes on where an earlier process stood. Of a state under another policy, only the tokens count. */
+/** Restores the state of an earlier process. If that had another policy, only its tokens count. */
 export function restoreVoter({ ring, now, timing }: RingStep, bytes: Uint8Array): void {
   const state = decode(bytes);
   if (state?.ring !== ring.name) return;
@@ -46,7 +46,7 @@ export function restoreVoter({ ring, now, timing }: RingStep, bytes: Uint8Array)
   ring.term = state.term;
   if (state.ledger === undefined) return;
   ring.ledger = applyChange(emptyLedger(), state.ledger);
-  // No disk has the beats that it has answered (PaxosLease).
+  // Answered beats are not stored, so assume that it has just helped to grant a lease (PaxosLease).
   ring.leasesEndAt = later(now, timing.graceMs);
 }
 

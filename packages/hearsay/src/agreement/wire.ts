@@ -1,7 +1,8 @@
 /**
- * Messages of agreement in sessions, each `08 6d kind [fields]`. They share the letter of messages to members.
+ * Messages of agreement in sessions, each `08 6d kind [fields]`. They share the channel id of
+ * messages to members.
  *
- *     candidate     canvass (a poll, then with a term) ──▶ ◀── status
+ *     candidate     canvass (pre-vote, then vote)      ──▶ ◀── status
  *     coordinator   announce ──▶ ◀── enrol, then wish, claim, release
  *                   publish, beat ──▶ ◀── accepted;   commit, takeOver, farewell ──▶
  *     operator      dismiss ──▶ ◀── dismissed
@@ -17,9 +18,9 @@ import type { Channel, MessageType } from "../kernel/index.ts";
 import type { Grant, LedgerChange, LedgerPosition, LedgerRecord, ViewMember } from "./ledger.ts";
 import { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS, MAX_GRANTS, MAX_GROUP_BYTES } from "./limits.ts";
 
-export const AGREEMENT_LETTER: Channel = registeredChannel("messaging");
+export const AGREEMENT_CHANNEL: Channel = registeredChannel("messaging");
 
-/** What a node wants of a ring. */
+/** The membership that a node requests in a ring. */
 export interface RingWish {
   /** Whether it wants to be a member. Others only follow the view. */
   readonly isEligible: boolean;
@@ -29,7 +30,7 @@ export interface RingWish {
   readonly kept?: string | undefined;
 }
 
-/** A wish for a job, a lock or a tick. */
+/** A request for a job, a lock or a tick. */
 export interface KeyClaim {
   readonly id: number;
   /** Begins with its kind: `job:`, `lock:` or `tick:`. */
@@ -42,8 +43,8 @@ export interface KeyClaim {
   readonly rebalances: boolean;
 }
 
-/** A claim as its node tells it. */
-export interface ToldClaim extends KeyClaim {
+/** A claim as its node sends it to the coordinator. */
+export interface ReportedClaim extends KeyClaim {
   /** Keeps its place in the queue when the coordinator changes. */
   readonly waitedMs: number;
   /** The token with which its work runs; 0 if it does not. */
@@ -59,8 +60,8 @@ interface OfTerm<Type extends string> extends OfRing<Type> {
   readonly term: number;
 }
 
-/** With the term 0 it only asks, and binds no voter. */
-export interface Canvass extends OfTerm<"canvass"> {
+/** Raft's RequestVote. With the term 0 it is a pre-vote, and binds no voter. */
+export interface VoteRequest extends OfTerm<"canvass"> {
   readonly attempt: number;
   readonly rule: string;
   readonly position: LedgerPosition;
@@ -80,9 +81,9 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly wish: RingWish;
   /** Within this time, all leases end that it has helped to grant. */
   readonly leasesMs: number;
-  /** The one that it follows; if the ring is not open, the last one that it has heard of. */
+  /** The one that it follows; if the ring is not open, the last one that it knows of. */
   readonly coordinator: string;
-  /** Some voters of the last view that it has heard of. */
+  /** Some voters of the last view that it knows of. */
   readonly witnesses: readonly string[];
   /** Its process is so young that it may yet open the ring, with its votes on a disk. */
   readonly isStarting: boolean;
@@ -103,13 +104,13 @@ export interface Enrol extends OfTerm<"enrol"> {
   readonly seat: number;
   readonly run: number;
   readonly wish: RingWish;
-  /** Of its ledger. */
+  /** The id of its ledger. */
   readonly id: number;
-  /** The last token of a ledger that it has given up; and the same, if that was of a ring that was founded apart. */
+  /** See `RingState.floor` and `RingState.strangersFloor`. */
   readonly floor: number;
   readonly strangersFloor: number;
   readonly stamp: number;
-  readonly claims: readonly ToldClaim[];
+  readonly claims: readonly ReportedClaim[];
 }
 
 export interface Beat extends OfTerm<"beat"> {
@@ -137,12 +138,12 @@ export interface LedgerCommit extends OfTerm<"commit"> {
 
 export type Publish = OfTerm<"publish"> & { readonly change: LedgerChange };
 type WishMessage = OfTerm<"wish"> & { readonly wish: RingWish };
-type ClaimMessage = OfTerm<"claim"> & { readonly claim: ToldClaim };
+type ClaimMessage = OfTerm<"claim"> & { readonly claim: ReportedClaim };
 type Release = OfTerm<"release"> & { readonly id: number };
 
-/** What a follower tells its coordinator. */
+/** What a follower sends its coordinator. */
 export type FollowerMessage = Enrol | WishMessage | ClaimMessage | Release | Accepted;
-/** What a coordinator tells its followers. */
+/** What a coordinator sends its followers. */
 export type CoordinatorMessage =
   | Publish
   | LedgerCommit
@@ -150,7 +151,7 @@ export type CoordinatorMessage =
   | OfTerm<"takeOver">
   | OfTerm<"farewell">;
 export type RingMessage =
-  | Canvass
+  | VoteRequest
   | RingStatus
   | RingAnnouncement
   | FollowerMessage
@@ -181,13 +182,21 @@ export interface VoterState extends OfTerm<"voterState"> {
   readonly ticks: readonly Grant[];
 }
 
-/** Members in a list of a ring. A message with more is dropped. */
+/**
+ * Members in a list of a ring. A message with more is dropped. Our choice: far above any real ring.
+ */
 const MAX_MEMBERS = 65_536;
-/** Records in a message about a ledger. A message with more is dropped. */
+/**
+ * Records in a message about a ledger. A message with more is dropped. Our choice: far above what a
+ * full ledger has, as is the next.
+ */
 const MAX_RECORDS: number = 1 << 22;
 const RECORD_BYTES: number = 64 << 20;
 
-/** Terms, versions and tokens grow from what a peer has sent, and must still be integers that can be written. */
+/**
+ * Terms, versions and tokens grow from what a peer has sent, and must still be integers that can be
+ * written. Our choice: room for 2⁴⁰ steps.
+ */
 const MAX_COUNT: number = Number.MAX_SAFE_INTEGER - 0x100_0000_0000;
 
 const count = int(0, MAX_COUNT);
@@ -212,7 +221,7 @@ const wish = record<RingWish>(
   1,
 );
 const position = record<LedgerPosition>({ lineage: count, term: count, version: count, id: count });
-const claim = record<ToldClaim>({
+const claim = record<ReportedClaim>({
   id: count,
   key,
   ttlMs: count,
@@ -252,11 +261,11 @@ const change = record<LedgerChange>({
   elders: names,
 });
 
-const letter = AGREEMENT_LETTER;
+const channel = AGREEMENT_CHANNEL;
 
 export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
-  channelMessage<Canvass>(letter, 32, "canvass", { ...head, attempt: count, rule, position }),
-  channelMessage<RingStatus>(letter, 33, "status", {
+  channelMessage<VoteRequest>(channel, 32, "canvass", { ...head, attempt: count, rule, position }),
+  channelMessage<RingStatus>(channel, 33, "status", {
     ...head,
     attempt: count,
     rule,
@@ -271,7 +280,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     witnesses: names,
     isStarting: bool(),
   }),
-  channelMessage<RingAnnouncement>(letter, 34, "announce", {
+  channelMessage<RingAnnouncement>(channel, 34, "announce", {
     ...head,
     rule,
     lineage: count,
@@ -279,7 +288,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     isOver: bool(),
     lastToken: count,
   }),
-  channelMessage<Enrol>(letter, 35, "enrol", {
+  channelMessage<Enrol>(channel, 35, "enrol", {
     ...head,
     seat: count,
     run: count,
@@ -290,16 +299,16 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     stamp: float64(),
     claims: list(claim, MAX_CLAIMS),
   }),
-  channelMessage<WishMessage>(letter, 36, "wish", { ...head, wish }),
-  channelMessage<ClaimMessage>(letter, 37, "claim", { ...head, claim }),
-  channelMessage<Release>(letter, 38, "release", { ...head, id: count }),
-  channelMessage<Publish>(letter, 39, "publish", { ...head, change }),
-  channelMessage<LedgerCommit>(letter, 40, "commit", {
+  channelMessage<WishMessage>(channel, 36, "wish", { ...head, wish }),
+  channelMessage<ClaimMessage>(channel, 37, "claim", { ...head, claim }),
+  channelMessage<Release>(channel, 38, "release", { ...head, id: count }),
+  channelMessage<Publish>(channel, 39, "publish", { ...head, change }),
+  channelMessage<LedgerCommit>(channel, 40, "commit", {
     ...head,
     version: count,
     isPriorOnly: bool(),
   }),
-  channelMessage<Beat>(letter, 41, "beat", {
+  channelMessage<Beat>(channel, 41, "beat", {
     ...head,
     round: count,
     stamp: optional(float64()),
@@ -307,21 +316,21 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     leaseMs: count,
     graceMs: count,
   }),
-  channelMessage<Accepted>(letter, 42, "accepted", {
+  channelMessage<Accepted>(channel, 42, "accepted", {
     ...head,
     version: count,
     round: count,
     stamp: float64(),
   }),
-  channelMessage<OfTerm<"takeOver">>(letter, 43, "takeOver", head),
-  channelMessage<OfTerm<"farewell">>(letter, 44, "farewell", head),
-  channelMessage<Dismiss>(letter, 45, "dismiss", { id: count, name }),
-  channelMessage<Dismissed>(letter, 46, "dismissed", { id: count, isKnown: bool() }),
+  channelMessage<OfTerm<"takeOver">>(channel, 43, "takeOver", head),
+  channelMessage<OfTerm<"farewell">>(channel, 44, "farewell", head),
+  channelMessage<Dismiss>(channel, 45, "dismiss", { id: count, name }),
+  channelMessage<Dismissed>(channel, 46, "dismissed", { id: count, isKnown: bool() }),
 ];
 
 /** Never sent. Its kind is the version of the file's format. */
 export const VOTER_STATE: MessageType<VoterState> = channelMessage<VoterState>(
-  letter,
+  channel,
   1,
   "voterState",
   {

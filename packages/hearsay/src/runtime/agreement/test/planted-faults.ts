@@ -45,7 +45,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   {
     name: "a restarted voter counts while the others can still be a quorum",
     file: "agreement/tally.ts",
-    right: "(one) => !isReborn(one)",
+    right: "(one) => !isRestarted(one)",
     wrong: "() => false",
     scope: { ...THREE, faults: [["split a"], ["restart b"]] },
     breaks: "no commit is lost",
@@ -68,7 +68,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a new coordinator ignores inherited leases",
-    file: "agreement/office.ts",
+    file: "agreement/leadership.ts",
     right: "later(now, leasesMs)",
     wrong: "now",
     scope: { ...THREE, faults: [["split"]] },
@@ -76,7 +76,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "the first publication of a term changes the voters",
-    file: "agreement/office.ts",
+    file: "agreement/leadership.ts",
     right: "{ ...none, lastToken, elders }, prior)",
     wrong: "{ ...none, lastToken, elders })",
     scope: { ...THREE, hasDisks: true, faults: [["leave c"], ["restart a"], ["cut a"]] },

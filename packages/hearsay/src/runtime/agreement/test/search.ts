@@ -189,9 +189,9 @@ function standingOf(node: ModelNode | undefined): string {
   const ring = node?.ring;
   if (ring === undefined) return "";
   const { term, coordinator, ledger, isCommitted, leaseUntil, election, disk } = ring;
-  const { call, tenure } = ring.arbitration;
-  const swap = call?.tenure;
-  const isRoutine = swap?.term === tenure?.term && swap?.seats.length === tenure?.seats.length;
+  const { call, leader } = ring.arbitration;
+  const swap = call?.leader;
+  const isRoutine = swap?.term === leader?.term && swap?.seats.length === leader?.seats.length;
   return (
     `${term} ${coordinator} ${election?.term ?? 0} ${ledger?.position.id} ${isCommitted} ` +
     `${leaseUntil === undefined} ${disk.saved} ${swap !== undefined && !isRoutine}`

@@ -8,22 +8,29 @@
 import { earlier, later } from "../kernel/index.ts";
 import { listedSeats } from "./arbitration.ts";
 import type { Ledger } from "./ledger.ts";
-import type { Lead, RingStep } from "./ring-state.ts";
+import type { CoordinatorState, RingStep } from "./ring-state.ts";
 import { endLedger } from "./roles.ts";
-import { announceTo, askStatus } from "./statements.ts";
+import { announceTo, askStatus } from "./status-messages.ts";
 
-/** Whether the last member must stay a moment. It waits one beat at most: a voter that ended without its removal would halt the ring. */
-export function awaitsHeir(step: RingStep, lead: Lead, { grants, records }: Ledger): boolean {
-  const { roster, now, timing } = step;
+/**
+ * Whether the last member must wait for a successor. It waits one beat at most: a voter that ended
+ * without its removal would halt the ring.
+ */
+export function awaitsSuccessor(
+  step: RingStep,
+  lead: CoordinatorState,
+  { grants, records }: Ledger,
+): boolean {
+  const { cluster, now, timing } = step;
   if (records.size === 0 && ![...grants.values()].some(({ ttlMs }) => ttlMs > 0)) return false;
-  if (lead.lastCall === undefined) {
-    const asked = roster.listeners.filter((name) => !lead.followers.has(name));
+  if (lead.finalPoll === undefined) {
+    const asked = cluster.participants.filter((name) => !lead.followers.has(name));
     askStatus(step, asked);
-    lead.lastCall = { pending: new Set(asked), endsAt: later(now, timing.beatMs) };
+    lead.finalPoll = { pending: new Set(asked), endsAt: later(now, timing.beatMs) };
   }
-  const { pending, endsAt } = lead.lastCall;
+  const { pending, endsAt } = lead.finalPoll;
   const isOpen = (name: string): boolean =>
-    !lead.followers.has(name) && !roster.isGone(name) && !roster.of9fb040c.has(name);
+    !lead.followers.has(name) && !cluster.isGone(name) && !cluster.of9fb040c.has(name);
   const hasCandidate = [...lead.followers.values()].some(({ wish }) => wish.isEligible);
   if (now >= endsAt || !(hasCandidate || [...pending].some(isOpen))) return false;
   lead.reviewAt = earlier(lead.reviewAt, endsAt);
@@ -31,12 +38,12 @@ export function awaitsHeir(step: RingStep, lead: Lead, { grants, records }: Ledg
 }
 
 /** The view without members is committed. */
-export function dissolve(step: RingStep, lead: Lead): void {
-  const { ring, roster } = step;
+export function announceRingEnd(step: RingStep, lead: CoordinatorState): void {
+  const { ring, cluster } = step;
   if (ring.rule === "arbiter" && listedSeats(step).size > 0) return;
-  const others = new Set([...roster.listeners, ...lead.followers.keys()]);
+  const others = new Set([...cluster.participants, ...lead.followers.keys()]);
   others.delete(step.self);
   announceTo(step, others, true);
-  roster.setHint(ring.name, undefined);
+  cluster.setHint(ring.name, undefined);
   endLedger(step);
 }

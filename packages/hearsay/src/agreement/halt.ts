@@ -19,7 +19,7 @@ export interface Halt extends Refused<SideRefusal | "notReady"> {
   readonly missing: readonly string[];
 }
 
-/** Names in a sentence about a halt. The others are counted. */
+/** Names in a sentence about a halt. The others are counted. Our choice: a message of one line. */
 const MAX_LISTED = 5;
 const REMOVE = "Bring them back. If they have ended for good, remove each with forceLeave";
 const CONNECT =
@@ -38,23 +38,25 @@ export function mayAct(ring: Readonly<RingState>, now: Instant): boolean {
 }
 
 /** For a node that may not act, or that has no coordinator. */
-export function haltOf(ring: Readonly<RingState>, roster: ClusterRoster, self: string): Halt {
+export function haltOf(ring: Readonly<RingState>, cluster: ClusterRoster, self: string): Halt {
   const { rule, ledger, awaited } = ring;
   if (ring.disk.saved < ring.disk.asked) return DISK_HALT;
   if (rule === "arbiter" && (awaited?.length ?? 0) === 0) return arbitratedHalt(ring);
   const isHere = ({ name, seat }: ViewMember): boolean => {
     if (name === self) return seat === ring.seat;
-    return roster.isLiving(name) && !roster.isGone(name) && !ring.unanswered.has(name);
+    return cluster.isLiving(name) && !cluster.isGone(name) && !ring.unanswered.has(name);
   };
   const views = ledger === undefined || !isLeased(rule) ? [] : viewsOf(ledger);
-  // Members that are back without their memory have no vote while others are missing. Then elections fail although enough are here.
+  // Members that restarted without their state cannot vote while others are missing. So elections
+  // can fail although enough members are present.
   const isStuck = ring.coordinator === undefined && ring.failures > 0;
   const short = views.filter((view) => !isQuorum(rule, votersOf(view, isHere)));
   // In the middle of a change both views count, and an operator must learn of all that are missing at once.
   const waiting = (short.length === 0 && isStuck ? views : short).flat();
   const seats = new Map(waiting.filter(({ isVoter }) => isVoter).map((one) => [one.seat, one]));
-  const voters = [...seats.values()].filter(({ name }) => !roster.isDismissed(name));
-  // An earlier process of this node has no vote, but nobody can bring it back or remove it.
+  const voters = [...seats.values()].filter(({ name }) => !cluster.isDismissed(name));
+  // An earlier process of this node cannot vote, but an operator can neither bring it back nor
+  // remove it.
   const isSeen = (one: ViewMember): boolean => one.name === self || isHere(one);
   const missing = [...new Set(voters.filter((one) => !isSeen(one)).map(({ name }) => name))];
   if (missing.length > 0) {
@@ -90,10 +92,10 @@ export function haltOf(ring: Readonly<RingState>, roster: ClusterRoster, self: s
   return { why: "noLease", words: `${lack}${waits}`, cure: CONNECT, missing };
 }
 
-function arbitratedHalt({ arbitration: { tenure }, run, committed }: Readonly<RingState>): Halt {
-  const isOthers = tenure !== undefined && tenure.run !== run && tenure.seats.length > 0;
+function arbitratedHalt({ arbitration: { leader }, run, committed }: Readonly<RingState>): Halt {
+  const isOthers = leader !== undefined && leader.run !== run && leader.seats.length > 0;
   const words = isOthers
-    ? `this node has no lease: when it last read the arbiter, ${tenure.coordinator} was the coordinator`
+    ? `this node has no lease: when it last read the arbiter, ${leader.coordinator} was the coordinator`
     : "this node has no lease: the arbiter has not confirmed one";
   const cure = "Check that the arbiter answers, and that all members are in one cluster";
   return { why: committed === undefined ? "notAgreed" : "noLease", words, cure, missing: [] };

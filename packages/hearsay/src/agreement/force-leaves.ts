@@ -1,5 +1,6 @@
 /**
- * Brings an operator's `forceLeave` to all members, since any of them may have a view with that name.
+ * Sends an operator's `forceLeave` to all members, since any of them may have a view with that
+ * name.
  * @module
  */
 import type { SessionEffects } from "../kernel/index.ts";
@@ -9,27 +10,29 @@ import type { AgreementMessage } from "./wire.ts";
 
 type Effects = SessionEffects<AgreementMessage>;
 
-export type SavedDismissals = readonly (readonly [id: number, pending: readonly string[]])[];
+export type SavedForceLeaves = readonly (readonly [id: number, pending: readonly string[]])[];
 
-export class Dismissals {
-  readonly #roster: ClusterRoster;
-  /** By command, the members that have not answered, while none has known the name. */
+export class ForceLeaves {
+  readonly #cluster: ClusterRoster;
+  /**
+   * For each command, the members that have not answered. It ends early when one knows the name.
+   */
   readonly #pending = new Map<number, Set<string>>();
 
-  constructor(roster: ClusterRoster) {
-    this.#roster = roster;
+  constructor(cluster: ClusterRoster) {
+    this.#cluster = cluster;
   }
 
   /** @param isKnown whether this node knows the name itself */
   spread(id: number, name: string, isKnown: boolean, effects: Effects): void {
-    const others = this.#roster.listeners.filter((other) => other !== name);
+    const others = this.#cluster.participants.filter((other) => other !== name);
     for (const other of others)
-      effects.post(this.#roster.peerOf(other), { type: "dismiss", id, name });
+      effects.post(this.#cluster.peerOf(other), { type: "dismiss", id, name });
     this.#pending.set(id, new Set(others));
-    this.hear("", id, isKnown, effects);
+    this.onAnswer("", id, isKnown, effects);
   }
 
-  hear(from: string, id: number, isKnown: boolean, effects: Effects): void {
+  onAnswer(from: string, id: number, isKnown: boolean, effects: Effects): void {
     const pending = this.#pending.get(id);
     pending?.delete(from);
     if (pending === undefined || (pending.size > 0 && !isKnown)) return;
@@ -40,14 +43,14 @@ export class Dismissals {
 
   /** This member will not answer. */
   lose(name: string, effects: Effects): void {
-    for (const id of this.#pending.keys()) this.hear(name, id, false, effects);
+    for (const id of this.#pending.keys()) this.onAnswer(name, id, false, effects);
   }
 
-  save(): SavedDismissals {
+  save(): SavedForceLeaves {
     return Array.from(this.#pending, ([id, names]) => [id, [...names]]);
   }
 
-  restore(saved: SavedDismissals): void {
+  restore(saved: SavedForceLeaves): void {
     for (const [id, names] of saved) this.#pending.set(id, new Set(names));
   }
 }

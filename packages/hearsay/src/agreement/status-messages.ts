@@ -1,5 +1,6 @@
 /**
- * What a node says of a ring to any member: its status, and as the coordinator, that the ring exists.
+ * The messages about a ring that go to any member: a node's status, and the coordinator's
+ * announcement.
  * @module
  */
 import type { Instant } from "../kernel/index.ts";
@@ -10,12 +11,15 @@ import type { ClusterRoster } from "./roster.ts";
 import type { AgreementTiming } from "./timing.ts";
 import type { RingStatus } from "./wire.ts";
 
-/** Leases after its start, during which a process may still be opening its rings. */
+/**
+ * For so many lease times after its start, a process may still be opening its rings. Our choice: a
+ * longer time delays recovery.
+ */
 const STARTING_LEASES = 2;
 
-/** @param attempt of the canvass that it answers; 0 if it answers none */
+/** @param attempt of the vote request that it answers; 0 if it answers none */
 export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = false): void {
-  const { ring, roster, now } = step;
+  const { ring, cluster, now } = step;
   const { seat, formerSeat, run, told: wish } = ring;
   sendTo(step, to, {
     type: "status",
@@ -29,7 +33,7 @@ export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = fal
     wish,
     leasesMs: Math.max(0, Math.ceil(ring.leasesEndAt - now)),
     coordinator: ring.lead === undefined ? (ring.coordinator ?? "") : step.self,
-    witnesses: witnessesOf(roster, ring.name),
+    witnesses: witnessesOf(cluster, ring.name),
     isStarting: false,
   });
 }
@@ -50,7 +54,7 @@ export function askStatus(step: RingStep, names: Iterable<string>): void {
 export function closedStatus(
   ring: string,
   attempt: number,
-  roster: ClusterRoster,
+  cluster: ClusterRoster,
   timing: AgreementTiming,
   now: Instant,
 ): RingStatus {
@@ -67,9 +71,9 @@ export function closedStatus(
     run: 0,
     wish: { isEligible: false, weight: 0, isClosing: false },
     leasesMs: 0,
-    coordinator: roster.hintOf(ring)?.coordinator ?? "",
-    witnesses: witnessesOf(roster, ring),
-    isStarting: now - roster.startedAt < STARTING_LEASES * timing.leaseMs,
+    coordinator: cluster.hintOf(ring)?.coordinator ?? "",
+    witnesses: witnessesOf(cluster, ring),
+    isStarting: now - cluster.startedAt < STARTING_LEASES * timing.leaseMs,
   };
 }
 
@@ -83,6 +87,6 @@ export function announceTo(step: RingStep, names: Iterable<string>, isOver = fal
     sendTo(step, name, { type: "announce", rule, lineage, witnesses, isOver, lastToken });
 }
 
-function witnessesOf(roster: ClusterRoster, ring: string): string[] {
-  return roster.hintOf(ring)?.witnesses.filter((name) => !roster.hasEnded(name)) ?? [];
+function witnessesOf(cluster: ClusterRoster, ring: string): string[] {
+  return cluster.hintOf(ring)?.witnesses.filter((name) => !cluster.hasEnded(name)) ?? [];
 }

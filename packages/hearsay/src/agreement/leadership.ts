@@ -10,47 +10,51 @@ import { emptyLedger, snapshotOf } from "./ledger.ts";
 import type { LedgerChange, ViewMember } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import { drawId, drawTimed, ledgerPositionOf, sendTo } from "./ring-state.ts";
-import type { Election, Lead, RingStep } from "./ring-state.ts";
-import { announceTo } from "./statements.ts";
-import { backersOf } from "./tally.ts";
-import type { Mandate } from "./tally.ts";
+import type { Election, CoordinatorState, RingStep } from "./ring-state.ts";
+import { announceTo } from "./status-messages.ts";
+import { supportersOf } from "./tally.ts";
+import type { ElectionResult } from "./tally.ts";
 
 /** What a publication changes. */
-export type Amendment = Omit<LedgerChange, "position" | "baseId" | "prior">;
+export type LedgerEdit = Omit<LedgerChange, "position" | "baseId" | "prior">;
 
-interface Inheritance {
+interface TermStart {
   /** When all leases of earlier terms have ended. */
   readonly leasesEndAt: Instant;
-  /** A view that no quorum of the one before has decided. */
+  /** The view after a founding or a recovery, which no quorum of the previous view has decided. */
   readonly members?: readonly ViewMember[];
 }
 
-/** Voters that an announcement names. */
+/**
+ * Voters that an announcement names. Our choice: one is enough to prevent a second founding, and
+ * some may leave.
+ */
 const MAX_WITNESSES = 5;
 
 /** With an arbiter there is only one history. */
 const ARBITRATED_LINEAGE = 1;
 
-export function winElection(step: RingStep, election: Election, mandate: Mandate): void {
+export function winElection(step: RingStep, election: Election, result: ElectionResult): void {
   const { ring, now, timing } = step;
-  const backers = [...backersOf(step, election)];
-  const leasesMs = backers.reduce((most, [, status]) => Math.max(most, status.leasesMs), 0);
-  if (mandate.type === "elected") return takeOffice(step, { leasesEndAt: later(now, leasesMs) });
+  const supporters = [...supportersOf(step, election)];
+  const leasesMs = supporters.reduce((max, [, status]) => Math.max(max, status.leasesMs), 0);
+  if (result.type === "elected")
+    return becomeCoordinator(step, { leasesEndAt: later(now, leasesMs) });
   const before = ring.ledger?.members ?? [];
   // A process that has given up its ledger votes with a new seat.
-  const seats = new Map(backers.map(([, { run, seat }]) => [run, seat]));
-  const stayers = before.map((member) => {
+  const seats = new Map(supporters.map(([, { run, seat }]) => [run, seat]));
+  const remaining = before.map((member) => {
     return {
       ...member,
       seat: seats.get(member.run) ?? member.seat,
       isVoter: seats.has(member.run),
     };
   });
-  const hasStayers = stayers.some(({ isVoter }) => isVoter);
-  const newcomers = backers
+  const hasRemaining = remaining.some(({ isVoter }) => isVoter);
+  const newcomers = supporters
     .filter(
       ([name, { wish }]) =>
-        wish.isEligible || (name === step.self && !hasStayers && before.length > 0),
+        wish.isEligible || (name === step.self && !hasRemaining && before.length > 0),
     )
     .filter(([, { run }]) => before.every((member) => member.run !== run))
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
@@ -58,25 +62,29 @@ export function winElection(step: RingStep, election: Election, mandate: Mandate
       const settledWeight = before.length === 0 ? wish.weight : 0;
       return { name, seat, run, weight: wish.weight, settledWeight, isVoter: true };
     });
-  if (mandate.type === "recovered" && mandate.lost.length > 0) {
-    const cause = mandate.isByOperator ? "dismissed" : "restarted";
-    step.tell({ type: "ringMemoryLost", cause, names: mandate.lost });
+  if (result.type === "recovered" && result.lost.length > 0) {
+    const cause = result.isByOperator ? "dismissed" : "restarted";
+    step.notify({ type: "ringMemoryLost", cause, names: result.lost });
   }
-  // Voters that have forgotten cannot say what they have granted. They did so before this node lost its coordinator, or soon after.
-  const leasesEndAt = mandate.type === "recovered" ? later(now, timing.graceMs) : now;
-  takeOffice(step, { leasesEndAt, members: [...stayers, ...newcomers] });
+  // Voters that lost their state cannot report the leases that they helped to grant. All such
+  // leases end within `graceMs`.
+  const leasesEndAt = result.type === "recovered" ? later(now, timing.graceMs) : now;
+  becomeCoordinator(step, { leasesEndAt, members: [...remaining, ...newcomers] });
 }
 
-/** Its first publication changes nothing that a quorum must decide: only a commit in this term shows that the ledger is the latest. */
-export function takeOffice(step: RingStep, { leasesEndAt, members }: Inheritance): void {
-  const { ring, roster, now } = step;
+/**
+ * The first publication changes nothing, like Raft's no-op entry: only a commit in this term proves
+ * that the ledger is the latest.
+ */
+export function becomeCoordinator(step: RingStep, { leasesEndAt, members }: TermStart): void {
+  const { ring, cluster, now } = step;
   ring.election = undefined;
   ring.campaignAt = NEVER;
   ring.lead = newLead(now, leasesEndAt, ring.floor, isLeased(ring.rule));
   const ledger = ring.ledger ?? emptyLedger();
   if (ring.ledger === undefined) for (const tick of ring.ticks) ledger.grants.set(tick.key, tick);
-  roster.of9fb040c.add(ledger.elders);
-  const elders = roster.of9fb040c.names;
+  cluster.of9fb040c.add(ledger.elders);
+  const elders = cluster.of9fb040c.names;
   if (members === undefined) {
     const { lastToken, prior } = ledger;
     const none = { members: [], removed: [], grants: [], released: [], records: [] };
@@ -86,38 +94,44 @@ export function takeOffice(step: RingStep, { leasesEndAt, members }: Inheritance
     const { lineage, version } = ledger.position;
     const next = { term: ring.term, version: version + 1, id: drawId(step.rng) };
     const position = { lineage: lineage === 0 ? founded : lineage, ...next };
-    // Perhaps no node has what has left the ledger, and none could ever be admitted.
+    // The compacted records may be lost everywhere. With the checkpoint, no node could ever be
+    // admitted.
     if (lacksStore(ledger, ring.told)) ledger.records.delete(CHECKPOINTS_KEY);
     takeChange(step, { ...snapshotOf(ledger), position, members, prior: members, elders });
   }
   ring.lead.witnesses = witnessesOf(step);
-  announceTo(step, [step.self, ...roster.listeners]);
+  announceTo(step, [step.self, ...cluster.participants]);
 }
 
 export function publish(
   step: RingStep,
-  lead: Lead,
-  amendment: Amendment,
+  lead: CoordinatorState,
+  edit: LedgerEdit,
   prior?: readonly ViewMember[],
 ): void {
   const { ring } = step;
   const { lineage, version, id: baseId } = ledgerPositionOf(ring);
   const position = { lineage, term: ring.term, version: version + 1, id: drawId(step.rng) };
-  const change = { ...amendment, position, baseId, prior };
+  const change = { ...edit, position, baseId, prior };
   takeChange(step, change);
-  lead.isPriorTold = false;
+  lead.isPriorCommitSent = false;
   if (lead.committedVersion === 0) lead.opening = change;
   for (const name of lead.followers.keys()) sendTo(step, name, { type: "publish", change });
 }
 
-/** Only a ring with quorums must not be founded twice. */
+/** The voters that announcements name, so that a ring with quorums is not founded twice. */
 export function witnessesOf({ ring: { rule, ledger } }: RingStep): string[] {
   if (rule === "all" || rule === "arbiter" || ledger === undefined) return [];
   const voters = ledger.members.filter(({ isVoter }) => isVoter);
   return voters.slice(0, MAX_WITNESSES).map(({ name }) => name);
 }
 
-function newLead(now: Instant, inheritedEndAt: Instant, floor: number, hasBeats: boolean): Lead {
+function newLead(
+  now: Instant,
+  inheritedEndAt: Instant,
+  floor: number,
+  hasBeats: boolean,
+): CoordinatorState {
   return {
     electedAt: now,
     followers: new Map(),
@@ -125,7 +139,7 @@ function newLead(now: Instant, inheritedEndAt: Instant, floor: number, hasBeats:
     opening: undefined,
     committedVersion: 0,
     isDue: true,
-    isPriorTold: false,
+    isPriorCommitSent: false,
     reviewAt: now,
     witnesses: [],
     floor,
@@ -141,8 +155,8 @@ function newLead(now: Instant, inheritedEndAt: Instant, floor: number, hasBeats:
     beats: 0,
     unconfirmedBeats: 0,
     beatAt: hasBeats ? now : NEVER,
-    hurryAt: NEVER,
-    lastCall: undefined,
+    extraRoundAt: NEVER,
+    finalPoll: undefined,
     admitsAt: -Infinity as Instant,
     inheritedEndAt,
     leasesEndAt: new Map(),
