@@ -1,5 +1,5 @@
 /**
- * What all broadcast machines are to those that stand around them.
+ * The interface of all broadcast protocols, which wrappers such as `Repaired` use.
  * @module
  */
 import type { Instant, Message, Tenant, TenantEffects } from "../kernel/index.ts";
@@ -7,8 +7,8 @@ import type { FetchedPublication, PublicationId, PublishCommand } from "./public
 
 export interface Broadcaster<M extends Message = Message> extends Tenant<M, PublishCommand> {
   /**
-   * Takes up what has come another way, after `hops`: new, it is delivered and spread as if a peer had sent it; else it
-   * is dropped and counted. False if it has neither been delivered now nor before.
+   * Accepts a publication that came another way, such as by repair. A new one is delivered and
+   * spread, others are dropped and counted. Returns whether it is delivered, now or earlier.
    */
   takeUp(
     publication: FetchedPublication,
@@ -19,8 +19,9 @@ export interface Broadcaster<M extends Message = Message> extends Tenant<M, Publ
   /** Another node has this publication, perhaps from an earlier run of this node. */
   resume?(id: PublicationId): void;
   /**
-   * The machine around this one knows for certain of some publications that they were never delivered here. They are new, however
-   * far behind their numbers are. @default a publication counts as seen when `SEEN_WINDOW` later ones were
+   * Gives the protocol a test for publications that were certainly never delivered here. They count
+   * as new, however old their numbers are. @default a publication counts as seen when `SEEN_WINDOW`
+   * later ones were
    */
   consult?(isUndelivered: (id: PublicationId) => boolean): void;
 }

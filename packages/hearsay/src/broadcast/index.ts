@@ -1,5 +1,6 @@
 /**
- * Broadcast: what one publishes, all get. Each machine says in its first lines what it promises.
+ * Broadcast: each node receives what any node publishes. Each protocol's header states its
+ * guarantee.
  * @module
  */
 export { Flood } from "./flood/flood.ts";

@@ -21,7 +21,10 @@ export interface KeptPublication<P> {
 export class KeptPublications<P extends Kept> {
   readonly #maxCount: number;
   readonly #maxBytes: number;
-  /** In the order in which they came. Made with the first: most nodes of a large experiment never see one. */
+  /**
+   * In the order in which they came. Allocated on first use: most nodes of a large experiment never
+   * see one.
+   */
   #order: Fifo<KeptPublication<P>> | undefined;
   /** By origin and number. */
   #byOrigin: Map<string, Map<number, KeptPublication<P>>> | undefined;
@@ -37,7 +40,7 @@ export class KeptPublications<P extends Kept> {
     return kept?.publication.epoch === epoch ? kept : undefined;
   }
 
-  /** Keeps it, and gives up the oldest until the rest is within bounds. */
+  /** Keeps it, and evicts the oldest ones beyond the limits. */
   add(publication: P, since: Instant): void {
     const { origin, number } = publication;
     const byOrigin = (this.#byOrigin ??= new Map<string, Map<number, KeptPublication<P>>>());
@@ -57,7 +60,7 @@ export class KeptPublications<P extends Kept> {
     }
   }
 
-  /** Of an empty one: what another kept, oldest first. */
+  /** Fills an empty one, oldest first. */
   restore(all: readonly KeptPublication<P>[]): void {
     for (const { publication, since } of all) this.add(publication, since);
   }

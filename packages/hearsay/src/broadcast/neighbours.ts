@@ -24,7 +24,7 @@ export class Neighbours {
     this.#members.push(...members);
   }
 
-  /** Takes what a signal says of our overlay; what has changed, if anything. */
+  /** Applies a signal of this overlay. Returns the change, if there is one. */
   onSignal(signal: NodeSignal): "up" | "down" | undefined {
     if (signal.type !== "neighbourUp" && signal.type !== "neighbourDown") return undefined;
     if (signal.overlay !== this.#overlay) return undefined;

@@ -30,7 +30,7 @@ export interface Publication extends PublicationId {
 
 /** A publication that was fetched after it had travelled. */
 export interface FetchedPublication extends Publication {
-  /** How long ago it was published, about. @default unknown */
+  /** Its approximate age. @default unknown */
   readonly ageMs?: number | undefined;
 }
 
@@ -54,10 +54,11 @@ export interface Delivered extends NodeEvent {
   readonly payload: Uint8Array;
   /** Links that it has crossed; 0 at its origin. */
   readonly hops: number;
-  /** How long ago it was published, about, if it did not come at once but was fetched. */
+  /** Its approximate age, if it did not come at once but was fetched. */
   readonly ageMs?: number;
 }
 
+// Our choice: each message carries the name.
 /** Bytes of a topic's name. Longer ones are refused, or invalid in a message (`tooLarge`). */
 export const MAX_TOPIC_BYTES = 128;
 /**
@@ -65,7 +66,7 @@ export const MAX_TOPIC_BYTES = 128;
  * invalid if received (`tooLarge`).
  */
 export const MAX_PAYLOAD_BYTES: number = 1 << 20;
-/** Counted hops. No useful overlay has more. */
+/** Counted hops. No useful overlay has more. The field on the wire has 16 bits. */
 export const MAX_HOPS = 65_535;
 
 export const PUBLICATION_ID_FIELDS: RecordTable<PublicationId> = {
@@ -74,7 +75,7 @@ export const PUBLICATION_ID_FIELDS: RecordTable<PublicationId> = {
   number: uint32(),
 };
 
-/** Payloads that nodes keep for each other come and go together. */
+/** One slab for all stored payloads: they are freed in about the order in which they came. */
 export const PAYLOADS: Slab = /* @__PURE__ */ new Slab();
 
 export const PUBLICATION_FIELDS: RecordTable<Publication & { readonly hops: number }> = {
@@ -84,7 +85,7 @@ export const PUBLICATION_FIELDS: RecordTable<Publication & { readonly hops: numb
   payload: bytes(MAX_PAYLOAD_BYTES, PAYLOADS),
 };
 
-/** One text for one publication: the number first, because that is where they differ. */
+/** A publication's key in a `Map`. The number is first, because keys differ there. */
 export function keyOf({ origin, epoch, number }: PublicationId): string {
   return `${number} ${epoch} ${origin}`;
 }

@@ -1,5 +1,5 @@
 /**
- * The numbers of a node's own publications, and what it has seen of others'.
+ * Numbers a node's own publications, and detects duplicates of those of others.
  * @module
  */
 import { SeenOrigins } from "../kernel/index.ts";
@@ -7,7 +7,7 @@ import type { Instant, NodeSignal, SavedSeenOrigins, Sighting } from "../kernel/
 import type { Publication, PublicationId, PublishCommand } from "./publication.ts";
 
 export interface PublisherOptions {
-  /** Our own name. */
+  /** The name of this node. */
   readonly name: string;
   /**
    * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
@@ -31,7 +31,7 @@ export class Publisher {
   /** Made when the first publication comes: most nodes of a large experiment never see one. */
   #seen: SeenOrigins | undefined;
   #published = 0;
-  /** Corrects the windows, which count all numbers behind them as seen. */
+  /** Overrides the windows of seen numbers, which count all older numbers as seen. */
   isUndelivered: ((id: PublicationId) => boolean) | undefined;
 
   constructor({ name, epoch, maxOrigins }: PublisherOptions) {
@@ -54,15 +54,18 @@ export class Publisher {
   }
 
   /**
-   * Others have got this publication. If it is of an earlier run of this node within the same second, numbers go on behind it:
-   * used again, they would pass for repetitions.
+   * Another node has this publication. If it is of an earlier run of this node with the same epoch,
+   * numbering continues after it. Reused numbers would look like duplicates.
    */
   resume({ origin, epoch, number }: PublicationId): void {
     const isOurs = origin === this.#name && epoch === this.#epoch;
     if (isOurs && this.#published === 0) this.#published = number;
   }
 
-  /** An earlier run of this node would have the same epoch, or a later one: numbers begin anew under this. */
+  /**
+   * An earlier run of this node had the same epoch or a later one: numbering restarts in a new
+   * epoch.
+   */
   onSignal(signal: NodeSignal): void {
     if (signal.type !== "outdated" || signal.epoch <= this.#epoch) return;
     this.#epoch = signal.epoch;
@@ -91,7 +94,7 @@ export class Publisher {
     return this.has(origin, epoch, number);
   }
 
-  /** The same of a number in a run. */
+  /** Like `hasSeen`, without an object for the id. */
   has(origin: string, epoch: number, number: number): boolean {
     if (this.#seen?.has(origin, epoch, number) !== true) return false;
     return this.isUndelivered?.({ origin, epoch, number }) !== true;

@@ -26,7 +26,7 @@ import type { SavedPublisher } from "../publisher.ts";
 
 /** Options of `Flood`. */
 export interface FloodOptions {
-  /** Our own name. */
+  /** The name of this node. */
   readonly name: string;
   /** Seconds since 1970 at boot. */
   readonly epoch: number;
@@ -58,6 +58,7 @@ export class Flood implements Broadcaster<FloodMessage> {
   readonly #publisher: Publisher;
   readonly #neighbours: Neighbours;
 
+  // The default of `maxOrigins` is Plumtree's.
   constructor({ name, epoch, overlay = "hyparview", maxOrigins = 4096 }: FloodOptions) {
     this.#publisher = new Publisher({ name, epoch, maxOrigins });
     this.#neighbours = new Neighbours(overlay);
@@ -82,7 +83,7 @@ export class Flood implements Broadcaster<FloodMessage> {
     switch (input.type) {
       case "message": {
         const { message, peer } = input;
-        return this.#hear(message, message.hops, peer, now, effects);
+        return this.#receive(message, message.hops, peer, now, effects);
       }
       case "command":
         return this.#spread(this.#publisher.publish(input.command, now), 0, NO_PEER, effects);
@@ -101,11 +102,11 @@ export class Flood implements Broadcaster<FloodMessage> {
     now: Instant,
     effects: TenantEffects<FloodMessage>,
   ): boolean {
-    this.#hear(publication, hops, NO_PEER, now, effects);
+    this.#receive(publication, hops, NO_PEER, now, effects);
     return this.#publisher.hasSeen(publication);
   }
 
-  #hear(
+  #receive(
     { topic, origin, epoch, number, payload }: Publication,
     hops: number,
     from: PeerId,

@@ -1,11 +1,11 @@
 /**
- * Options of direct mail, and of a coordinator, which mails for others.
+ * Options of direct mail, and of the baseline `Coordinated`.
  * @module
  */
 import { checkInteger, withDefaults } from "../../kernel/index.ts";
-import type { PostmanLimits } from "./postman.ts";
+import type { PacingLimits } from "./paced-sender.ts";
 
-export interface MailConfig extends PostmanLimits {
+export interface MailConfig extends PacingLimits {
   /** Packets sent at once; `Infinity` sends all. Range 1..1,000,000 or Infinity. @default 256 */
   readonly burst: number;
   /** Ms between two bursts. Range 1..60,000. @default 10 */
@@ -21,13 +21,17 @@ export interface MailConfig extends PostmanLimits {
 
 /** The defaults of `MailConfig`. */
 export const MAIL_DEFAULTS: MailConfig = {
+  // Our choice: clusters of up to 256 members get a message at once, and larger ones do not
+  // overflow the socket.
   burst: 256,
   burstMs: 10,
+  // Our choice: memberlist's 1400 bytes, less room for label, encryption and gossip.
   packetBytes: 1200,
+  // Our choice: a bound on memory, above the size of most clusters.
   maxOrigins: 4096,
 };
 
-/** A resolved configuration is not resolved again: the nodes of an experiment share one. */
+/** Configurations that are checked already. The nodes of an experiment share one. */
 const RESOLVED = new WeakSet<object>([MAIL_DEFAULTS]);
 
 /** @throws HearsayError `ERR_OPTION` */

@@ -7,7 +7,7 @@
  * repeated, and unknown members and later joiners get nothing. The order is not guaranteed.
  * `Repaired` adds what is missing.
  *
- * What does not fit a packet is refused.
+ * A message must fit one packet.
  * @see Demers et al. 1987, section 1.2
  * @module
  */
@@ -32,12 +32,12 @@ import { Publisher } from "../publisher.ts";
 import type { SavedPublisher } from "../publisher.ts";
 import { resolveMailConfig } from "./config.ts";
 import type { MailConfig } from "./config.ts";
-import { Postman } from "./postman.ts";
-import type { SavedPostman } from "./postman.ts";
+import { PacedSender } from "./paced-sender.ts";
+import type { SavedPacedSender } from "./paced-sender.ts";
 
 /** Options of `DirectMail`. */
 export interface MailOptions {
-  /** Our own name. */
+  /** The name of this node. */
   readonly name: string;
   /**
    * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
@@ -62,7 +62,7 @@ const WIRE: TenantWire<Mail> = { channel: MAIL_CHANNEL, messages: [MAIL] };
 
 interface SavedMail {
   readonly publisher: SavedPublisher;
-  readonly postman: SavedPostman<Mail> | undefined;
+  readonly sender: SavedPacedSender<Mail> | undefined;
 }
 
 export class DirectMail implements Broadcaster<Mail> {
@@ -71,7 +71,7 @@ export class DirectMail implements Broadcaster<Mail> {
   readonly #config: MailConfig;
   readonly #sampler: PeerSampler;
   readonly #publisher: Publisher;
-  #postman: Postman<Mail> | undefined;
+  #sender: PacedSender<Mail> | undefined;
 
   constructor({ name, epoch, sampler, config }: MailOptions) {
     this.#config = resolveMailConfig(config);
@@ -80,17 +80,17 @@ export class DirectMail implements Broadcaster<Mail> {
   }
 
   get deadline(): Instant {
-    return this.#postman?.deadline ?? NEVER;
+    return this.#sender?.deadline ?? NEVER;
   }
 
   save(): SavedMail {
-    return { publisher: this.#publisher.save(), postman: this.#postman?.save() };
+    return { publisher: this.#publisher.save(), sender: this.#sender?.save() };
   }
 
   restore(saved: Saved): void {
-    const { publisher, postman } = saved as SavedMail;
+    const { publisher, sender } = saved as SavedMail;
     this.#publisher.restore(publisher);
-    if (postman !== undefined) (this.#postman = new Postman(this.#config)).restore(postman);
+    if (sender !== undefined) (this.#sender = new PacedSender(this.#config)).restore(sender);
   }
 
   handle(
@@ -104,7 +104,7 @@ export class DirectMail implements Broadcaster<Mail> {
         this.takeUp(input.message, input.message.hops, now, effects);
         return;
       case "timeout":
-        return this.#postman?.onTimeout(now, effects);
+        return this.#sender?.onTimeout(now, effects);
       case "command":
         return this.#publish(input.command, now, rng, effects);
       case "signal":
@@ -114,7 +114,7 @@ export class DirectMail implements Broadcaster<Mail> {
     }
   }
 
-  /** Delivers it, and that is all: mail is not passed on. */
+  /** Delivers a publication. Mail is never forwarded. */
   takeUp(
     publication: Publication,
     hops: number,
@@ -131,10 +131,10 @@ export class DirectMail implements Broadcaster<Mail> {
     const { topic, payload } = command;
     const mail: Mail = { ...this.#publisher.next, type: "mail", topic, payload, hops: 1 };
     if (MAIL.sizeOf(mail) > this.#config.packetBytes) return effects.drop("mailTooLarge");
-    this.#postman ??= new Postman(this.#config);
-    if (this.#postman.isFull) return effects.drop("tooMuchMail");
+    this.#sender ??= new PacedSender(this.#config);
+    if (this.#sender.isFull) return effects.drop("tooMuchMail");
     effects.notify(delivered(this.#publisher.publish(command, now), 0));
     const everybody = this.#sampler.sample(this.#sampler.size, NO_PEER, rng);
-    this.#postman.post(mail, everybody, now, effects);
+    this.#sender.post(mail, everybody, now, effects);
   }
 }

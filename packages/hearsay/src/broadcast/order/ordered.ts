@@ -1,6 +1,6 @@
 /**
- * Order per sender: what a node publishes is delivered everywhere in the order in which it was
- * published.
+ * FIFO order for each sender: all nodes deliver a node's publications in the order in which it
+ * published them.
  *
  *     comes      1  2     4  5        3
  *     delivered  1  2  .  .  .  3 4 5           the gap is waited for
@@ -11,11 +11,10 @@
  *
  * Guarantee: ordered for each sender. Within one run of one origin, a publication is never
  * delivered after a later one. Publications that were given up are reported by the event `skipped`,
- * and dropped if they come later. There is no order between origins. What the machine inside loses
- * stays lost, after a wait: put `Repaired` in between.
+ * and dropped if they come later. There is no order between origins. It repairs nothing: put
+ * `Repaired` between it and the inner protocol.
  *
- * It works around any broadcast machine and sends no messages. Without the need for an order, use
- * the machine inside directly.
+ * It wraps any broadcast protocol, and sends no messages of its own.
  * @module
  */
 import { Deadlines, earlier, later, NEVER, ORIGIN_SILENT_MS } from "../../kernel/index.ts";
@@ -31,7 +30,7 @@ import type {
   TenantWire,
 } from "../../kernel/index.ts";
 import type { Broadcaster } from "../broadcaster.ts";
-import { DivertedEffects } from "../diverted-effects.ts";
+import { InterceptedEffects } from "../intercepted-effects.ts";
 import { storedSizeOf } from "../publication.ts";
 import type { Delivered, FetchedPublication, PublishCommand } from "../publication.ts";
 import { resolveOrderOptions } from "./config.ts";
@@ -60,7 +59,7 @@ export interface Skipped extends NodeEvent {
 
 interface SavedOrdered {
   readonly inner: Saved;
-  readonly lines: readonly {
+  readonly buffers: readonly {
     readonly origin: string;
     readonly epoch: number;
     readonly next: number;
@@ -71,8 +70,8 @@ interface SavedOrdered {
   readonly deadlines: readonly (readonly [origin: string, at: Instant])[];
 }
 
-/** What waits of one origin. */
-interface Line {
+/** The publications of one origin that wait for an earlier one. */
+interface OriginBuffer {
   readonly epoch: number;
   /** The number that is delivered next. */
   next: number;
@@ -83,8 +82,9 @@ interface Line {
 }
 
 /**
- * How long to wait for the first gap of an origin that is new here, if topics are named: neighbours
- * only keep the latest publications. With history, until a comparison with a neighbour.
+ * With named topics, the wait at the first gap of a new origin. It is short, because neighbours
+ * keep only recent publications. Our choices: time for a new neighbour's repair, and with history,
+ * for one regular round of 2 s.
  */
 const FIRST_WAIT_MS = 250;
 const HISTORY_WAIT_MS = 2500;
@@ -94,15 +94,15 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
   readonly #inner: Broadcaster<M>;
   readonly #options: Required<OrderOptions>;
   /** The origin that has been silent longest first. */
-  readonly #lines = new Map<string, Line>();
+  readonly #buffers = new Map<string, OriginBuffer>();
   /** The topics that are ordered, if not all are, and whether their history is wanted. */
   readonly #named = new Map<string, boolean>();
   /** When the gap of an origin is given up, the longest waited for first. */
   readonly #gaps = new Deadlines<string>();
-  readonly #diverted: DivertedEffects<M>;
+  readonly #intercepted: InterceptedEffects<M>;
   #held = 0;
   #heldBytes = 0;
-  /** Those of the turn at hand. */
+  /** Set for the current input. */
   #now = 0 as Instant;
   #effects: TenantEffects<M> | undefined;
 
@@ -111,7 +111,7 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     this.wire = inner.wire;
     this.#inner = inner;
     this.#options = resolveOrderOptions(options);
-    this.#diverted = new DivertedEffects<M>((event) => this.#onEvent(event));
+    this.#intercepted = new InterceptedEffects<M>((event) => this.#onEvent(event));
   }
 
   get deadline(): Instant {
@@ -124,21 +124,21 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
   }
 
   save(): SavedOrdered {
-    const lines = [...this.#lines].map(([origin, { epoch, next, at, held }]) => {
+    const buffers = [...this.#buffers].map(([origin, { epoch, next, at, held }]) => {
       return { origin, epoch, next, at, held: [...held] };
     });
     const named = new Map(this.#named);
-    return { inner: this.#inner.save?.(), lines, deadlines: this.#gaps.entries(), named };
+    return { inner: this.#inner.save?.(), buffers, deadlines: this.#gaps.entries(), named };
   }
 
   restore(saved: Saved): void {
-    const { inner, lines, deadlines, named } = saved as SavedOrdered;
+    const { inner, buffers, deadlines, named } = saved as SavedOrdered;
     for (const [topic, history] of named) this.#named.set(topic, history);
     this.#inner.restore?.(inner);
-    for (const { origin, epoch, next, at, held } of lines) {
-      const line: Line = { epoch, next, at, held: new Map() };
-      this.#lines.set(origin, line);
-      for (const [number, event] of held) this.#hold(line, number, event);
+    for (const { origin, epoch, next, at, held } of buffers) {
+      const buffer: OriginBuffer = { epoch, next, at, held: new Map() };
+      this.#buffers.set(origin, buffer);
+      for (const [number, event] of held) this.#hold(buffer, number, event);
     }
     for (const [origin, at] of deadlines) this.#gaps.set(origin, at);
   }
@@ -149,7 +149,7 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     now: Instant,
     effects: TenantEffects<M>,
   ): boolean {
-    return this.#inner.takeUp(publication, hops, now, this.#divert(now, effects));
+    return this.#inner.takeUp(publication, hops, now, this.#intercept(now, effects));
   }
 
   handle(
@@ -165,21 +165,21 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
       input as TenantInput<M, PublishCommand>,
       now,
       rng,
-      this.#divert(now, effects),
+      this.#intercept(now, effects),
     );
     if (input.type !== "timeout") return;
     for (;;) {
       const origin = this.#gaps.takeDue(now);
-      const line = origin === undefined ? undefined : this.#lines.get(origin);
-      if (origin === undefined || line === undefined) return;
-      this.#skip(origin, line);
+      const buffer = origin === undefined ? undefined : this.#buffers.get(origin);
+      if (origin === undefined || buffer === undefined) return;
+      this.#skip(origin, buffer);
     }
   }
 
-  #divert(now: Instant, effects: TenantEffects<M>): TenantEffects<M> {
+  #intercept(now: Instant, effects: TenantEffects<M>): TenantEffects<M> {
     this.#now = now;
     this.#effects = effects;
-    return this.#diverted.to(effects);
+    return this.#intercepted.to(effects);
   }
 
   #onEvent(event: NodeEvent): void {
@@ -200,63 +200,67 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     this.#take(event, isOrdered);
   }
 
-  /** Numbers count an origin's publications on all topics: each takes its place, also one that was not held back. */
+  /**
+   * An origin numbers its publications across all topics. So one on an unordered topic must fill
+   * its gap, too.
+   */
   #take(event: Delivered, isOrdered: boolean): void {
     const { origin, epoch, number } = event;
     const refuse = (reason: string): void => {
       if (isOrdered) this.#effects?.drop(reason);
     };
-    if (epoch < (this.#lines.get(origin)?.epoch ?? 0)) return refuse("tooLate");
-    const line = this.#lineOf(origin, epoch);
-    if (line === undefined) return refuse("tooManyOrigins");
-    if (number < line.next) return refuse("tooLate");
-    if (number > line.next) {
-      this.#hold(line, number, isOrdered ? event : undefined);
-      if (line.held.size === 1) this.#wait(origin, line);
+    if (epoch < (this.#buffers.get(origin)?.epoch ?? 0)) return refuse("tooLate");
+    const buffer = this.#bufferOf(origin, epoch);
+    if (buffer === undefined) return refuse("tooManyOrigins");
+    if (number < buffer.next) return refuse("tooLate");
+    if (number > buffer.next) {
+      this.#hold(buffer, number, isOrdered ? event : undefined);
+      if (buffer.held.size === 1) this.#wait(origin, buffer);
       return this.#makeRoom();
     }
-    line.next++;
+    buffer.next++;
     if (isOrdered) this.#effects?.notify(event);
-    this.#release(origin, line);
+    this.#release(origin, buffer);
   }
 
-  /** The line of an origin's boot, which ends that of an earlier one. */
-  #lineOf(origin: string, epoch: number): Line | undefined {
-    const known = this.#lines.get(origin);
+  /** The buffer for one run of an origin. A new run ends the buffer of the previous one. */
+  #bufferOf(origin: string, epoch: number): OriginBuffer | undefined {
+    const known = this.#buffers.get(origin);
     if (known?.epoch === epoch) {
       known.at = this.#now;
-      this.#lines.delete(origin);
-      this.#lines.set(origin, known);
+      this.#buffers.delete(origin);
+      this.#buffers.set(origin, known);
       return known;
     }
     if (known !== undefined) this.#end(origin, known);
-    else if (!this.#makePlace()) return undefined;
-    const line: Line = { epoch, next: 1, at: this.#now, held: new Map() };
-    this.#lines.set(origin, line);
-    return line;
+    else if (!this.#evictOrigin()) return undefined;
+    const buffer: OriginBuffer = { epoch, next: 1, at: this.#now, held: new Map() };
+    this.#buffers.set(origin, buffer);
+    return buffer;
   }
 
-  /** Gives up the origin that has been silent longest, if it has been so for long enough and nothing waits. */
-  #makePlace(): boolean {
-    if (this.#lines.size < this.#options.maxOrigins) return true;
-    for (const [origin, { at, held }] of this.#lines) {
+  /**
+   * Makes room for an origin: evicts the one that has been silent longest, if that is long enough
+   * and nothing of it waits.
+   */
+  #evictOrigin(): boolean {
+    if (this.#buffers.size < this.#options.maxOrigins) return true;
+    for (const [origin, { at, held }] of this.#buffers) {
       if (this.#now - at < ORIGIN_SILENT_MS || held.size > 0) return false;
-      this.#lines.delete(origin);
+      this.#buffers.delete(origin);
       return true;
     }
     return false;
   }
 
-  /**
-   * Waiting publications of an origin that has started again: in order, with their gaps reported.
-   */
-  #end(origin: string, line: Line): void {
-    while (line.held.size > 0) this.#skip(origin, line);
-    this.#lines.delete(origin);
+  /** An origin has restarted: delivers its waiting publications in order, and reports the gaps. */
+  #end(origin: string, buffer: OriginBuffer): void {
+    while (buffer.held.size > 0) this.#skip(origin, buffer);
+    this.#buffers.delete(origin);
   }
 
-  #hold(line: Line, number: number, event: Delivered | undefined): void {
-    line.held.set(number, event);
+  #hold(buffer: OriginBuffer, number: number, event: Delivered | undefined): void {
+    buffer.held.set(number, event);
     this.#held++;
     this.#heldBytes += storedSizeOf(event?.payload);
   }
@@ -265,42 +269,42 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     const { maxHeld, maxHeldBytes } = this.#options;
     while (this.#held > maxHeld || this.#heldBytes > maxHeldBytes) {
       const origin = this.#gaps.takeDue(NEVER);
-      const line = origin === undefined ? undefined : this.#lines.get(origin);
-      if (origin === undefined || line === undefined) return;
-      this.#skip(origin, line);
+      const buffer = origin === undefined ? undefined : this.#buffers.get(origin);
+      if (origin === undefined || buffer === undefined) return;
+      this.#skip(origin, buffer);
     }
   }
 
-  /** Goes on behind the first gap. */
-  #skip(origin: string, line: Line): void {
+  /** Skips the first gap. */
+  #skip(origin: string, buffer: OriginBuffer): void {
     let first = Infinity;
-    for (const number of line.held.keys()) first = Math.min(first, number);
+    for (const number of buffer.held.keys()) first = Math.min(first, number);
     if (first === Infinity) return;
-    const { epoch, next } = line;
-    line.next = first;
+    const { epoch, next } = buffer;
+    buffer.next = first;
     const skipped: Skipped = { type: "skipped", origin, epoch, from: next, to: first - 1 };
     this.#effects?.notify(skipped);
-    this.#release(origin, line);
+    this.#release(origin, buffer);
   }
 
   /** Delivers what follows without a gap, and waits for the next. */
-  #release(origin: string, line: Line): void {
-    if (line.held.size === 0) return;
-    const { next } = line;
-    while (line.held.has(line.next)) {
-      const event = line.held.get(line.next);
-      line.held.delete(line.next++);
+  #release(origin: string, buffer: OriginBuffer): void {
+    if (buffer.held.size === 0) return;
+    const { next } = buffer;
+    while (buffer.held.has(buffer.next)) {
+      const event = buffer.held.get(buffer.next);
+      buffer.held.delete(buffer.next++);
       this.#held--;
       this.#heldBytes -= storedSizeOf(event?.payload);
       if (event !== undefined) this.#effects?.notify(event);
     }
-    if (line.held.size === 0) this.#gaps.delete(origin);
-    else if (line.next > next || this.#gaps.get(origin) === NEVER) this.#wait(origin, line);
+    if (buffer.held.size === 0) this.#gaps.delete(origin);
+    else if (buffer.next > next || this.#gaps.get(origin) === NEVER) this.#wait(origin, buffer);
   }
 
-  #wait(origin: string, line: Line): void {
+  #wait(origin: string, buffer: OriginBuffer): void {
     const { waitMs, topics } = this.#options;
-    const isFirst = topics === "named" && line.next === 1;
+    const isFirst = topics === "named" && buffer.next === 1;
     const first = [...this.#named.values()].includes(true) ? HISTORY_WAIT_MS : FIRST_WAIT_MS;
     this.#gaps.set(origin, later(this.#now, isFirst ? Math.min(first, waitMs) : waitMs));
   }

@@ -1,6 +1,7 @@
 /**
- * Announcements on their way out: the first to a peer at once, and what follows within `announceEveryMs` together. Publications of
- * one origin that follow each other are one announcement, if the peer reads such runs.
+ * Sends announcements (IHAVE): the first to a peer at once, and those within the next
+ * `announceEveryMs` in one message. Publications of one origin that follow each other are one
+ * announcement, if the peer reads such runs.
  * @module
  */
 import { later, NEVER } from "../../kernel/index.ts";
@@ -22,7 +23,7 @@ export interface SavedAnnouncements {
 export class Announcements {
   readonly #everyMs: number;
   readonly #readsRuns: (peer: PeerId) => boolean;
-  /** By peer that was sent some lately: those that wait. Made with the first. */
+  /** The waiting announcements for each peer that got one recently. Allocated on first use. */
   #waiting: Map<PeerId, Run[]> | undefined;
   #flushAt: Instant = NEVER;
 
@@ -106,7 +107,7 @@ function announcementOf(message: Gossip | Batch, isLate: boolean): Run {
   return { origin, epoch, number, hops, tree, isLate, askAfterMs, more };
 }
 
-/** Whether a run goes on with the next. */
+/** Whether `next` continues `run`. */
 function follows(run: Run, next: Run): boolean {
   return (
     run.number + run.more + 1 === next.number &&

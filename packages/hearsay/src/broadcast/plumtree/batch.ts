@@ -1,7 +1,7 @@
 /**
- * The message that carries the payloads of a burst, its body written out by hand, as that of a single one.
+ * The message that carries the payloads of a burst. Its decoder is written by hand, for speed.
  *
- * The table of its fields says the same; a test compares both.
+ * A test compares it with the generic one for the same fields.
  * @module
  */
 import { bytes, list, text, uint16, uint32 } from "../../codec/index.ts";
@@ -16,14 +16,17 @@ import {
 import type { PublicationId } from "../publication.ts";
 import { TREE } from "./gossip.ts";
 
-/** Publications in a message of Plumtree. A message with more is invalid (`tooMany`). */
+/**
+ * Publications in a message of Plumtree. A message with more is invalid (`tooMany`). Our choice:
+ * far above the `MAX_BURST` that this version sends.
+ */
 const MAX_BATCHED = 1024;
 
 /** Publications of one origin on one topic, with numbers that follow each other. */
 export interface Batch extends Message, PublicationId {
   readonly type: "batch";
   readonly topic: string;
-  /** As in the message of one, and so are the next two. */
+  /** This field and the next two are as in `Gossip`. */
   readonly hops: number;
   readonly tree: string;
   readonly askAfterMs: number;
@@ -41,14 +44,14 @@ export const BATCH_FIELDS: RecordTable<Batch> = {
 };
 
 /** msgpack's header of an array of eight. */
-const EIGHT = 0x98;
+const ARRAY_OF_8 = 0x98;
 
-/** @param table reads what has fewer or more fields: from nodes of other versions */
+/** @param table the generic decoder, for another number of fields */
 export function batchBody(fields: RecordTable<Batch>, table: Field<Batch>): FastBody<Batch> {
   const { origin, epoch, number, topic, hops, tree, askAfterMs, payloads } = fields;
   return {
     read(reader: Reader): Batch {
-      if (reader.left === 0 || reader.bytes[reader.at] !== EIGHT) return table.read(reader);
+      if (reader.left === 0 || reader.bytes[reader.at] !== ARRAY_OF_8) return table.read(reader);
       reader.at++;
       return {
         type: "batch",

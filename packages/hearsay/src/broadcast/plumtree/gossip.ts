@@ -1,7 +1,8 @@
 /**
- * The message that carries a payload, its body written out by hand: a busy topic sends and reads little else.
+ * The message that carries a payload. Its codec is written by hand, because it dominates the cost
+ * of a busy topic.
  *
- * The table of its fields says the same; a test compares both.
+ * A test compares it with the generic one for the same fields.
  * @module
  */
 import { optional, text, uint32 } from "../../codec/index.ts";
@@ -19,7 +20,7 @@ export interface Gossip extends Message, Publication {
   readonly tree: string;
   /** How long a node to which it is announced waits for it, ms; 0 for the node's own option. */
   readonly askAfterMs: number;
-  /** How long ago it was published, about, if it answers a graft. */
+  /** Its approximate age, if it answers a graft. */
   readonly ageMs: number | undefined;
 }
 
@@ -35,14 +36,14 @@ export const GOSSIP_FIELDS: RecordTable<Gossip> = {
 };
 
 /** msgpack's header of an array of nine. */
-const NINE = 0x99;
+const ARRAY_OF_9 = 0x99;
 
-/** @param table reads what has fewer or more fields: from nodes of other versions */
+/** @param table the generic decoder, for another number of fields */
 export function gossipBody(fields: RecordTable<Gossip>, table: Field<Gossip>): FastBody<Gossip> {
   const { origin, epoch, number, topic, hops, payload, tree, askAfterMs, ageMs } = fields;
   return {
     read(reader: Reader): Gossip {
-      if (reader.left === 0 || reader.bytes[reader.at] !== NINE) return table.read(reader);
+      if (reader.left === 0 || reader.bytes[reader.at] !== ARRAY_OF_9) return table.read(reader);
       reader.at++;
       return {
         type: "gossip",
@@ -58,7 +59,7 @@ export function gossipBody(fields: RecordTable<Gossip>, table: Field<Gossip>): F
       };
     },
     write(writer: Writer, gossip: Gossip): void {
-      writer.uint8(NINE);
+      writer.uint8(ARRAY_OF_9);
       origin.write(writer, gossip.origin);
       epoch.write(writer, gossip.epoch);
       number.write(writer, gossip.number);

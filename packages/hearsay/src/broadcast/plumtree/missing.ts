@@ -44,16 +44,16 @@ export interface SavedMissing {
 }
 
 /**
- * The share of the table that one neighbour's announcements may fill, so that false announcements
- * cannot fill it all.
+ * One neighbour may fill one of so many shares of the table, so that false announcements cannot
+ * fill it all. Our choice: a quarter.
  */
-const SHARE = 4;
+const NEIGHBOUR_SHARES = 4;
 
 export class MissingPublications {
   readonly #config: PlumtreeConfig;
   /** How many each neighbour has announced first. */
   #owned: Map<PeerId, number> | undefined;
-  /** Both made with the first announcement of something unknown. */
+  /** Both are allocated with the first announcement of an unknown message. */
   #missing: Map<string, Missing> | undefined;
   #deadlines: Deadlines<string> | undefined;
 
@@ -88,7 +88,8 @@ export class MissingPublications {
     }
     const { maxMissing } = this.#config;
     const owned = this.#owned?.get(peer) ?? 0;
-    if (this.#missing.size >= maxMissing || owned >= Math.ceil(maxMissing / SHARE)) return false;
+    if (this.#missing.size >= maxMissing || owned >= Math.ceil(maxMissing / NEIGHBOUR_SHARES))
+      return false;
     (this.#owned ??= new Map()).set(peer, owned + 1);
     const announcers = [{ peer, hops }];
     this.#missing.set(key, { id, tree, owner: peer, announcers, isAsked: false });
@@ -98,13 +99,13 @@ export class MissingPublications {
   }
 
   /** Asks for all that is missing without a further wait: the tree is broken. */
-  hurry(now: Instant): void {
+  requestAllNow(now: Instant): void {
     for (const [key, { isAsked }] of this.#missing ?? [])
       if (!isAsked) this.#deadlines?.set(key, now);
   }
 
   /** The message has arrived. Returns its announcers in order. */
-  came(id: PublicationId): readonly Announcer[] {
+  onArrived(id: PublicationId): readonly Announcer[] {
     if (this.#missing === undefined || this.#missing.size === 0) return NOBODY;
     const key = keyOf(id);
     const missing = this.#missing.get(key);
@@ -146,7 +147,7 @@ export class MissingPublications {
     for (const { owner } of missing) this.#owned.set(owner, (this.#owned.get(owner) ?? 0) + 1);
   }
 
-  /** A neighbour is gone: what it has announced it cannot send. */
+  /** Forgets the announcements of a neighbour that is gone. */
   forget(peer: PeerId): void {
     for (const { announcers } of this.#missing?.values() ?? []) {
       const index = announcers.findIndex((one) => one.peer === peer);

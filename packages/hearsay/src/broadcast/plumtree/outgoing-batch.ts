@@ -1,10 +1,10 @@
 /**
- * Own publications on their way out. In a burst, many travel as one message.
+ * Batches this node's publications: in a burst, many travel as one message.
  *
- *     now and then    each leaves at once
- *     in a burst      each waits for others, until the node has done what it is doing now
+ *     single ones     each leaves at once
+ *     in a burst      each waits for others, until the current turn of the event loop ends
  *
- * That takes no time: sockets send when the node has done what it is doing, too.
+ * That adds no delay, because sockets do not send earlier either.
  * @module
  */
 import { later, NEVER } from "../../kernel/index.ts";
@@ -15,13 +15,24 @@ import type { Batch, Gossip, PlumtreeMessage } from "./wire.ts";
 type Effects = TenantEffects<PlumtreeMessage>;
 type Send = (message: Gossip | Batch, now: Instant, effects: Effects) => void;
 
-/** A publication is part of a burst if another one was made within this time before, ms, */
+/**
+ * A publication is part of a burst if it follows another within this time. Our choice: the
+ * resolution of timers.
+ */
 const BURST_MS = 1;
-/** and within this time after several have left together. */
+/**
+ * The same after a batch of several. Our choice: the next turn of a busy event loop still counts.
+ */
 const NEXT_BURST_MS = 20;
-/** Bytes of publications that leave as one message. A larger one leaves alone. */
+/**
+ * Bytes of publications that leave as one message. A larger one leaves alone. Our choice: half of
+ * one read of a socket.
+ */
 const MAX_BATCH_BYTES: number = 32 << 10;
-/** Publications that leave as one message. Others follow in the next. */
+/**
+ * Publications that leave as one message. Others follow in the next. Our choice: larger batches
+ * save little more.
+ */
 const MAX_BURST = 64;
 
 type Growing = Batch & { readonly payloads: (Uint8Array | undefined)[] };
@@ -33,7 +44,7 @@ export interface SavedOutgoingBatch {
 }
 
 export class OutgoingBatch {
-  /** When what waits leaves. */
+  /** When the waiting batch is sent. */
   deadline: Instant = NEVER;
   readonly #send: Send;
   #batch: Growing | undefined;

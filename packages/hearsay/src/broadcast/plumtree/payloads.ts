@@ -1,5 +1,6 @@
 /**
- * The payloads that neighbours may ask for: kept here, or found in the log of a stage around the machine.
+ * The payloads that neighbours may ask for: kept here, or found in the log of a wrapper such as
+ * `Repaired`.
  * @module
  */
 import { later } from "../../kernel/index.ts";
@@ -15,7 +16,7 @@ import type { Batch, Gossip } from "./wire.ts";
 export interface HeldPublication extends Publication {
   /** Links that it had crossed when it came. */
   readonly hops: number;
-  /** When it was published, about. */
+  /** The approximate time of its publication. */
   readonly since: Instant;
 }
 
@@ -23,7 +24,7 @@ export class Payloads {
   readonly #kept: KeptPublications<Gossip>;
   readonly #held: ((id: PublicationId) => HeldPublication | undefined) | undefined;
 
-  /** @param held where they are found instead */
+  /** @param held looks up payloads in a wrapper's log instead */
   constructor(
     { maxKept, maxKeptBytes }: PlumtreeConfig,
     held: ((id: PublicationId) => HeldPublication | undefined) | undefined,

@@ -1,15 +1,14 @@
 /**
- * Plumtree: a spanning tree that grows out of gossip and mends itself by it.
+ * Plumtree: a spanning tree that gossip builds and repairs.
  *
  *     eager links   carry payloads            the tree
- *     lazy links    carry announcements       what mends it
+ *     lazy links    carry announcements       they repair the tree
  *
  *     a payload comes twice      ──▶  prune: this link is lazy from now on
  *     announced, and never came  ──▶  graft: the announcer sends it, and its link is eager from now on
  *
- * Promise: every node that the overlay connects gets each publication once: while it spreads, at
- * one copy for each node once the tree stands; later, as long as a neighbour keeps it. Nothing is
- * promised of the order.
+ * Guarantee: every node that the overlay connects gets each publication once, as long as a
+ * neighbour keeps it. A stable tree sends one copy to each node. The order is not guaranteed.
  *
  * A neighbour starts as eager, so that the first message floods and leaves a tree. `trees.ts`
  * decides which tree is used.
@@ -53,7 +52,7 @@ import type { Announcement, Batch, Gossip, Graft, PlumtreeMessage } from "./wire
 
 /** Options of `Plumtree`. */
 export interface PlumtreeOptions {
-  /** Our own name. */
+  /** The name of this node. */
   readonly name: string;
   /**
    * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
@@ -69,7 +68,9 @@ export interface PlumtreeOptions {
    * publication from its event on. @default the machine keeps them itself, by `maxKept` and `maxKeptBytes`
    */
   readonly kept?: (id: PublicationId) => HeldPublication | undefined;
-  /** Returns which messages a neighbour reads. @default those of every version: then publications of a burst travel one by one */
+  /**
+   * Knows which neighbours read batches. @default none: publications of a burst travel one by one
+   */
   readonly peers?: Pick<Peers, "understands">;
 }
 
@@ -103,7 +104,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   readonly #payloads: Payloads;
   readonly #missing: MissingPublications;
   readonly #push: TreePush;
-  /** A field of its own: it is read after every input, and most change nothing here. */
+  /** Cached: the host reads it after every input, and most inputs do not change it. */
   #deadline: Instant = NEVER;
   /** Until then announced publications are asked for at once: a parent was lost. */
   #brokenUntil: Instant = 0 as Instant;
@@ -180,7 +181,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
       case "message":
         if (this.#neighbours.has(input.peer)) {
           this.#onMessage(input.message, input.peer, now, effects);
-        } else this.#onStranger(input.message, now, effects);
+        } else this.#onNonNeighbour(input.message, now, effects);
         break;
       case "timeout":
         this.#onTimeout(now, effects);
@@ -202,12 +203,13 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   }
 
   /**
-   * It is announced to all neighbours, and sent to none: most of them have it already. A node that lacks it asks at once.
+   * Announces the publication to all neighbours, without its payload: most have it already. The
+   * others request it at once.
    */
   takeUp(publication: FetchedPublication, hops: number, now: Instant, effects: Effects): boolean {
     const sighting = this.#publisher.see(publication, now);
     if (sighting === "new") {
-      this.#missing.came(publication);
+      this.#missing.onArrived(publication);
       const gossip = this.#deliver(publication, "", 0, Math.min(hops, MAX_HOPS - 1), now, effects);
       this.#push.announceRepaired(gossip, now, effects);
     } else effects.drop(sighting);
@@ -239,8 +241,8 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     }
   }
 
-  /** The link was up when this was sent, but is no neighbour's now: a payload is welcome all the same. */
-  #onStranger(message: PlumtreeMessage, now: Instant, effects: Effects): void {
+  /** The sender is no neighbour any more. Its payloads are still accepted. */
+  #onNonNeighbour(message: PlumtreeMessage, now: Instant, effects: Effects): void {
     if (message.type === "gossip") this.#onGossip(message, NO_PEER, now, effects);
     else if (message.type === "batch") this.#onBatch(message, NO_PEER, now, effects);
     else effects.drop("notANeighbour");
@@ -262,14 +264,14 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
       return;
     }
     const hops = Math.min(message.hops, MAX_HOPS - 1);
-    const announcers = this.#missing.came(message);
+    const announcers = this.#missing.onArrived(message);
     const { tree: treeName, askAfterMs } = message;
     const gossip = this.#deliver(message, treeName, askAfterMs, hops, now, effects);
     const tree = this.#push.forward(gossip, from, now, effects);
-    if (from !== NO_PEER) this.#shaper.came(tree, message, from, announcers, now, effects);
+    if (from !== NO_PEER) this.#shaper.onArrived(tree, message, from, announcers, now, effects);
   }
 
-  /** Publications that are all new, as nearly always, are passed on together. */
+  /** Forwards the batch whole if all its publications are new, which is the common case. */
   #onBatch(batch: Batch, from: PeerId, now: Instant, effects: Effects): void {
     const { origin, epoch, number: first, payloads, tree: treeName, askAfterMs } = batch;
     const end = first + payloads.length;
@@ -290,7 +292,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
       const { topic } = batch;
       const publication = { origin, epoch, number: first + i, topic, payload: payloads[i] };
       if (i > 0) this.#publisher.see(publication, now);
-      announcers = this.#missing.came(publication);
+      announcers = this.#missing.onArrived(publication);
       effects.notify(delivered(publication, hops));
       if (this.#payloads.isKeptHere) {
         this.#payloads.keep(gossipOf(publication, hops + 1, treeName, askAfterMs, undefined), now);
@@ -298,7 +300,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     }
     const tree = this.#push.forward({ ...batch, hops: hops + 1 }, from, now, effects);
     const latest = { origin, epoch, number: end - 1, hops: batch.hops, tree: treeName };
-    if (from !== NO_PEER) this.#shaper.came(tree, latest, from, announcers, now, effects);
+    if (from !== NO_PEER) this.#shaper.onArrived(tree, latest, from, announcers, now, effects);
   }
 
   #onAnnouncement(announced: Announcement, from: PeerId, now: Instant, effects: Effects): void {
@@ -314,7 +316,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   /** A neighbour has a publication that this node lacks. False if too many are missing. */
   #miss(announced: Announcement, from: PeerId, now: Instant): boolean {
     const tree = this.#trees.of(announced);
-    // A parent that announces has no payload on its way.
+    // If the parent only announces it, no payload will come by the tree.
     const isParent = this.#shaper.isParent(tree, from);
     const isUrgent = announced.isLate || isParent || now < this.#brokenUntil;
     return this.#missing.announced(announced, tree.name, from, isUrgent, now);
@@ -368,7 +370,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     this.#push.announcements.forget(peer);
     if (!this.#shaper.lose(peer, effects)) return;
     this.#brokenUntil = later(now, this.#config.graftAfterMs);
-    this.#missing.hurry(now);
+    this.#missing.requestAllNow(now);
     this.#askForDue(now, effects);
   }
 }

@@ -9,10 +9,16 @@
 import { later } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 
-/** Publications on others' trees before a node grows its own. */
-const BORROWED = 8;
-/** How long after its owner's last publication a tree is lent, ms. A silent owner repairs nothing. */
-const LENT_MS = 10_000;
+/**
+ * Publications on others' trees before a node grows its own. Our choice: an own tree costs one
+ * flood, and shortens all later paths (decision 0019).
+ */
+const BORROWED_PUBLICATIONS = 8;
+/**
+ * A tree can be borrowed for so long after its owner's last publication. Our choice: only
+ * publications repair a tree, so a quiet one decays.
+ */
+const BORROW_WITHIN_MS = 10_000;
 
 export interface SavedTreeChoice {
   readonly left: number;
@@ -22,14 +28,14 @@ export interface SavedTreeChoice {
 
 export class TreeChoice {
   /** Publications that may still travel on others' trees. */
-  #left = BORROWED;
+  #left = BORROWED_PUBLICATIONS;
   #lender = "";
   #until: Instant = 0 as Instant;
 
   /** The owner of a tree has published on it. */
-  heard(owner: string, now: Instant): void {
+  onPublished(owner: string, now: Instant): void {
     this.#lender = owner;
-    this.#until = later(now, LENT_MS);
+    this.#until = later(now, BORROW_WITHIN_MS);
   }
 
   /** The owner of the tree for the next publication; `self` from the first on that needs a tree of its own. */

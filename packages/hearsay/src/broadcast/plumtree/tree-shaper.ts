@@ -21,17 +21,17 @@ import type { Gossip, PlumtreeMessage, Prune } from "./wire.ts";
 
 type Effects = TenantEffects<PlumtreeMessage>;
 
-/** What counts of a payload that has come; of several, of the latest. */
+/** The fields of a received payload that shape the tree; in a batch, those of the last. */
 type Arrived = Pick<Gossip, "origin" | "epoch" | "number" | "hops" | "tree">;
 
 export class TreeShaper {
   readonly choice: TreeChoice = new TreeChoice();
-  /** Our own name: our tree has no parent here. */
+  /** The name of this node. Its own tree has no parent here. */
   readonly #self: string;
   readonly #trees: Trees;
   readonly #neighbours: Neighbours;
   readonly #config: PlumtreeConfig;
-  /** In a tree for each origin, the ways of its publications say which neighbour is the parent. */
+  /** With a tree for each origin, the neighbour that delivers first is the parent. */
   readonly #hasParents: boolean;
 
   constructor(self: string, trees: Trees, neighbours: Neighbours, config: PlumtreeConfig) {
@@ -53,7 +53,7 @@ export class TreeShaper {
   }
 
   /** A payload has come for the first time. */
-  came(
+  onArrived(
     tree: Tree,
     message: Arrived,
     from: PeerId,
@@ -65,8 +65,8 @@ export class TreeShaper {
     const wasLazy = tree.makeEager(from);
     if (this.#hasParents) {
       tree.broughtBy(from, message);
-      this.choice.heard(message.origin, now);
-      // It was sent before our prune came there.
+      this.choice.onPublished(message.origin, now);
+      // The peer sent it before it received this node's prune.
       if (wasLazy) this.#graft(tree, from, effects);
     } else tree.parent = from;
     if (announcers.length === 0) return;
@@ -76,7 +76,7 @@ export class TreeShaper {
     }
   }
 
-  /** Of a payload that comes twice one link was too many, unless it is the one by which the latest came first. */
+  /** Prunes the link of a duplicate, unless it is the link to the parent. */
   repeated(message: Pick<Gossip, "origin" | "tree">, from: PeerId, effects: Effects): void {
     if (!this.#shapesTree(message)) return;
     const tree = this.#trees.of(message);
@@ -86,7 +86,7 @@ export class TreeShaper {
     else this.#prune(tree, from, effects);
   }
 
-  /** A parent that has got something twice from us does not know yet that it is our parent now. */
+  /** A prune from the parent is stale: it does not know yet that it is the parent. */
   pruned({ tree }: Prune, from: PeerId, effects: Effects): void {
     for (const one of this.#trees.named(tree)) {
       if (tree !== ALL_TREES && this.isParent(one, from)) this.#graft(one, from, effects);
@@ -99,7 +99,7 @@ export class TreeShaper {
     const orphaned = this.#trees.forget(peer);
     if (!this.#config.replaceParent) return false;
     for (const tree of orphaned) {
-      for (const heir of tree.lazy.splice(0)) this.#graft(tree, heir, effects);
+      for (const neighbour of tree.lazy.splice(0)) this.#graft(tree, neighbour, effects);
     }
     return orphaned.length > 0;
   }
@@ -122,7 +122,10 @@ export class TreeShaper {
     this.#prune(tree, parent, effects);
   }
 
-  /** The parent was lost while other copies of its publication were on their way: without this, all their links would be pruned. */
+  /**
+   * Takes the sender of a duplicate as the parent if there is none. Otherwise all links with copies
+   * in flight would be pruned.
+   */
   #adopt(tree: Tree, parent: PeerId, effects: Effects): void {
     tree.parent = parent;
     if (tree.makeEager(parent)) this.#graft(tree, parent, effects);

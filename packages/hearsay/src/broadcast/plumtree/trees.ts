@@ -4,9 +4,9 @@
  *     trees: "one"     the paper's: one tree for all publications
  *     trees: "each"    a tree for each origin, which only its owner's publications shape
  *
- * Two publications of different origins that travel at the same time take different ways. In one tree each prunes links of
- * the other, until parts of the cluster are connected by announcements alone. With a tree for each origin that cannot
- * happen: see decision 0018.
+ * Two publications of different origins that travel at the same time take different ways. In one
+ * tree each prunes links of the other, until parts of the cluster are connected by announcements
+ * alone. With a tree for each origin that cannot happen: see decision 0019.
  * @module
  */
 import { NO_PEER } from "../../kernel/index.ts";

@@ -3,7 +3,7 @@ import type { Publication } from "../publication.ts";
 import { MAX_RUNS, RecentLog } from "./recent-log.ts";
 import type { Kept, LogDigest } from "./recent-log.ts";
 import { repairWire } from "./wire.ts";
-import type { Handed } from "./wire.ts";
+import type { RepairedPublication } from "./wire.ts";
 import { channel, encode, later } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 
@@ -121,7 +121,7 @@ test("digests and deltas read as they were written", () => {
   const wire = repairWire(channel("r"));
   const log = logOf([1, 2, 5]);
   const digest = { type: "digest", asks: true, isNew: true, ...log.digest(ROOM) } as const;
-  const publications: Handed[] = [];
+  const publications: RepairedPublication[] = [];
   log.delta({ complete: true, origins: [] }, START, ({ since, at, ...kept }) => {
     return publications.push({ ...kept, ageMs: at - since }) > 0;
   });

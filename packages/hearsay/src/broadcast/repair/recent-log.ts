@@ -4,8 +4,8 @@
  *     digest    per origin: from where on it is complete, and which numbers are kept      small
  *     delta     what a node with that digest lacks                                        as much as is asked for
  *
- * Bounded by count, bytes and origins. What has been given up is not asked for again: the floor of
- * its origin rises above it.
+ * Bounded by count, bytes and origins. An evicted publication is not requested again, because the
+ * floor of its origin rises above it.
  * @module
  */
 import type { Instant } from "../../kernel/index.ts";
@@ -15,11 +15,11 @@ import { storedSizeOf } from "../publication.ts";
 import type { Publication, PublicationId } from "../publication.ts";
 
 /**
- * Two that can be brought to the same: the interface of anti-entropy. A digest says what one has, a delta is what
- * another has more, merging it is what closes the gap.
+ * The interface of anti-entropy. A digest summarises what a replica has, and a delta contains what
+ * another replica lacks.
  */
 export interface Reconcilable<D, P> {
-  /** What we have, in `maxBytes` at most. */
+  /** A digest of at most `maxBytes`. */
   digest(maxBytes: number): D;
   /**
    * The publications up to the time `until` that a node with this digest lacks, as many as `take`
@@ -43,7 +43,7 @@ export interface RecentLogLimits {
 export interface Kept extends Publication {
   /** Hops that it had crossed when it came. */
   readonly hops: number;
-  /** When it was published, about, and when it came here. */
+  /** The approximate time of its publication, and when it came here. */
   readonly since: Instant;
   readonly at: Instant;
 }
@@ -51,7 +51,7 @@ export interface Kept extends Publication {
 export interface OriginDigest {
   readonly origin: string;
   readonly epoch: number;
-  /** Up to here nothing is wanted. */
+  /** No number up to this one is needed. */
   readonly floor: number;
   /** Ranges beyond it: first, last, first, last … */
   readonly ranges: readonly number[];
@@ -59,7 +59,7 @@ export interface OriginDigest {
 
 /** Which publications a log holds, in short. */
 export interface LogDigest {
-  /** Whether origins that are not in it are unknown, or only left out. */
+  /** Whether it lists all known origins. */
   readonly complete: boolean;
   readonly origins: readonly OriginDigest[];
 }
@@ -73,15 +73,21 @@ export interface SavedRecentLog {
 
 /**
  * Ranges of numbers of one origin in a digest. Lower ones are not requested. A digest with more is
- * invalid (`tooMany`).
+ * invalid (`tooMany`). Our choice: one origin fills at most a third of a packet.
  */
 export const MAX_RUNS = 32;
-/** Bytes that an origin without runs takes in a digest, beside its name, and each run, at most. */
+/**
+ * Bytes that an origin without runs takes in a digest, beside its name, and each run, at most. From
+ * the wire format.
+ */
 const ORIGIN_BYTES = 16;
 const RUN_BYTES = 10;
-/** Numbers that are tried one by one before all are looked at. */
-const STEPS = 64;
-/** Entries of the order that are not worth a look for those that are no longer kept. */
+/**
+ * Numbers above the floor that `lowest` tries before it scans all. Our choice: most gaps are
+ * shorter.
+ */
+const LINEAR_STEPS = 64;
+/** Below this size, `#order` is not compacted. Our choice: it would save little memory. */
 const MIN_ORDER = 1024;
 
 class OriginLog {
@@ -98,8 +104,8 @@ class OriginLog {
   }
 
   lowest(): Kept | undefined {
-    // Where little is missing, it is the next but few.
-    for (let number = this.floor + 1; number <= this.floor + STEPS; number++) {
+    // With few gaps, it is just above the floor.
+    for (let number = this.floor + 1; number <= this.floor + LINEAR_STEPS; number++) {
       const kept = this.kept.get(number);
       if (kept !== undefined) return kept;
     }
@@ -124,13 +130,16 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
   readonly #limits: RecentLogLimits;
   /** The origin that has been silent longest first. */
   readonly #origins = new Map<string, OriginLog>();
-  /** Of the run before, for who was told of its last words: an origin may crash and be back at once. */
+  /**
+   * The previous run of each origin. An origin may restart while peers still lack its last
+   * publications.
+   */
   readonly #former = new Map<string, OriginLog>();
-  /** The first that came first. Some are no longer kept. */
+  /** In the order of arrival. Some entries are evicted already. */
   readonly #order = new Fifo<Kept>();
   #size = 0;
   #bytes = 0;
-  /** The last of the origins, if it is known. */
+  /** The last entry of `#origins`, if it is known. */
   #latest: OriginLog | undefined;
   /** Where the next digest begins, if they cannot hold all origins. */
   #next = 0;
@@ -235,7 +244,7 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
     });
   }
 
-  /** The state, to be written down. */
+  /** The state, for a recording. */
   save(): SavedRecentLog {
     const floors = [...this.#former, ...this.#origins].map(([origin, { epoch, floor }]) => {
       return [origin, epoch, floor] as const;
@@ -244,7 +253,7 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
     return { kept, floors, next: this.#next };
   }
 
-  /** Of an empty one. */
+  /** Call it only on an empty one. */
   restore({ kept, floors, next }: SavedRecentLog): void {
     for (const [origin, epoch, floor] of floors) {
       const log = new OriginLog(epoch);
@@ -281,7 +290,7 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
     return false;
   }
 
-  /** The log of a run, made if need be; nothing of runs before the last two. */
+  /** The log of a run, created if needed; `undefined` for runs before the last two. */
   #open(origin: string, epoch: number): OriginLog | undefined {
     const known = this.#origins.get(origin);
     if (known !== undefined && known.epoch > epoch) return this.#openFormer(origin, epoch);

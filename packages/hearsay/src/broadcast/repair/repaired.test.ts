@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { Sfc32 } from "../../kernel/index.ts";
 import type { Instant, Message, PeerId, TenantEffects, TenantInput } from "../../kernel/index.ts";
-import { DivertedEffects } from "../diverted-effects.ts";
+import { InterceptedEffects } from "../intercepted-effects.ts";
 import { Ordered } from "../order/ordered.ts";
 import { Plumtree } from "../plumtree/plumtree.ts";
 import type { Delivered } from "../publication.ts";
@@ -32,7 +32,7 @@ class Side {
       this.delivered.push((event as Delivered).number);
       this.ages.push((event as Delivered).ageMs);
     };
-    this.#effects = Object.assign(new DivertedEffects(onEvent), {
+    this.#effects = Object.assign(new InterceptedEffects(onEvent), {
       send,
       sendLinked: send,
       awaitLink: (peer: PeerId) => this.#inputs.push({ type: "linkFree", peer }),

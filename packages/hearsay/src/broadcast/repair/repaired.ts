@@ -1,19 +1,19 @@
 /**
- * Repair: what a broadcast has left out is found by comparing recent logs, and handed over.
+ * Anti-entropy for broadcasts: nodes compare their logs of recent publications, and send each other
+ * the missing ones.
  *
- *     every intervalMs:   digest ──▶ one peer        what I have lately been told
+ *     every intervalMs:   digest ──▶ one peer        what I have received recently
  *                         ◀── delta                  what you lack
  *                         ◀── digest                 if you have what I lack
  *                         delta ──▶
  *     at a new link:      digest ──▶  ◀── digest     both at once, and both are answered on the link
  *
- * Guarantee: every connected node, eventually. A node that can reach, by the sampler's choices,
- * another one with a publication in its log gets it, whatever the machine inside has lost. The log
- * has the last `maxCount` or `maxBytes`, and later joiners get these. The order is not guaranteed;
- * `Ordered` adds it.
+ * Guarantee: every connected node, eventually. A node gets each publication that is in the log of a
+ * peer which its sampler can choose. The log has the last `maxCount` or `maxBytes`, and later
+ * joiners get these. The order is not guaranteed; `Ordered` adds it.
  *
- * It works around any broadcast machine, with its letter: `new Repaired(new RumorMongering(…), …)`.
- * The machine inside delivers missing publications and spreads them in its own way. Publications
+ * It wraps any broadcast protocol, and uses its channel: `new Repaired(new RumorMongering(…), …)`.
+ * The inner protocol delivers missing publications and spreads them in its own way. Publications
  * that fit a few packets use datagrams, others a link that is kept meanwhile. Those of the last two
  * seconds are left out, because they are still on their way and would arrive twice.
  * @see Demers et al. 1987, sections 1.3 and 1.5: anti-entropy as a backup, with a list of recent
@@ -36,12 +36,12 @@ import type {
   TenantWire,
 } from "../../kernel/index.ts";
 import type { Broadcaster } from "../broadcaster.ts";
-import { DivertedEffects } from "../diverted-effects.ts";
+import { InterceptedEffects } from "../intercepted-effects.ts";
 import type { Delivered, FetchedPublication, PublishCommand } from "../publication.ts";
 import { resolveRepairConfig } from "./config.ts";
 import type { RepairOptions } from "./config.ts";
-import { Handover, OVERHEAD_BYTES } from "./handover.ts";
-import type { SavedHandover } from "./handover.ts";
+import { DeltaSender, OVERHEAD_BYTES } from "./delta-sender.ts";
+import type { SavedDeltaSender } from "./delta-sender.ts";
 import { RecentLog } from "./recent-log.ts";
 import type { LogDigest, SavedRecentLog } from "./recent-log.ts";
 import { MAX_DIGESTED, repairWire } from "./wire.ts";
@@ -53,14 +53,17 @@ interface SavedRepaired {
   readonly log: SavedRecentLog;
   readonly at: Instant;
   readonly answers: number;
-  readonly owed: SavedHandover;
-  readonly greetedAt: Instant;
+  readonly queued: SavedDeltaSender;
+  readonly handshakeEndsAt: Instant;
   readonly isGreeted: boolean;
 }
 
-/** Digests answered between two of this node's own. More are not answered (`tooManyDigests`). */
+/**
+ * Digests answered between two of this node's own. More are not answered (`tooManyDigests`). Our
+ * choice: one comes on average.
+ */
 const MAX_DIGESTS = 16;
-/** Bytes of a digest on a link. */
+/** Bytes of a digest on a link. Our choice: about as much as `MAX_DIGESTED` origins take. */
 const LINKED_DIGEST_BYTES: number = 16 << 10;
 export class Repaired<M extends Message> implements Broadcaster<M | RepairMessage> {
   readonly name: string;
@@ -71,16 +74,16 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
   readonly #intervalMs: number;
   readonly #packetBytes: number;
   readonly #log: RecentLog;
-  readonly #diverted: DivertedEffects<M>;
-  /** Those of the turn at hand. */
+  readonly #intercepted: InterceptedEffects<M>;
+  /** Set for the current input. */
   #effects: TenantEffects<M | RepairMessage> | undefined;
   #now: Instant = NEVER;
   #at: Instant = NEVER;
   #answers = 0;
-  /** The first neighbour has sent what it has, or the wait for it is over. */
-  #greetedAt: Instant = NEVER;
+  /** When the wait for the first neighbour's digest ends. */
+  #handshakeEndsAt: Instant = NEVER;
   #isGreeted = false;
-  readonly #handover: Handover;
+  readonly #deltas: DeltaSender;
 
   constructor(inner: Broadcaster<M>, options: RepairOptions) {
     const { sampler, overlay, ...config } = options;
@@ -98,13 +101,13 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
     this.#packetBytes = packetBytes;
     this.#log = new RecentLog(limits);
     inner.consult?.((id) => this.#log.lacks(id));
-    this.#handover = new Handover(this.#log, packetBytes);
-    this.#diverted = new DivertedEffects<M>((event) => this.#onEvent(event));
+    this.#deltas = new DeltaSender(this.#log, packetBytes);
+    this.#intercepted = new InterceptedEffects<M>((event) => this.#onEvent(event));
   }
 
   get deadline(): Instant {
-    const greetedAt = this.#isGreeted ? NEVER : this.#greetedAt;
-    return earlier(this.#inner.deadline, earlier(this.#at, greetedAt));
+    const handshakeEndsAt = this.#isGreeted ? NEVER : this.#handshakeEndsAt;
+    return earlier(this.#inner.deadline, earlier(this.#at, handshakeEndsAt));
   }
 
   /** Whether the node knows which numbers an earlier run of it has used: it publishes from then on. */
@@ -119,21 +122,21 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
 
   save(): SavedRepaired {
     const inner = this.#inner.save?.();
-    const owed = this.#handover.save();
-    const greeting = { greetedAt: this.#greetedAt, isGreeted: this.#isGreeted };
+    const queued = this.#deltas.save();
+    const handshake = { handshakeEndsAt: this.#handshakeEndsAt, isGreeted: this.#isGreeted };
     const log = this.#log.save();
-    return { inner, log, at: this.#at, answers: this.#answers, owed, ...greeting };
+    return { inner, log, at: this.#at, answers: this.#answers, queued, ...handshake };
   }
 
   restore(saved: Saved): void {
-    const { inner, log, at, answers, owed, ...greeting } = saved as SavedRepaired;
-    this.#greetedAt = greeting.greetedAt;
-    this.#isGreeted = greeting.isGreeted;
+    const { inner, log, at, answers, queued, ...handshake } = saved as SavedRepaired;
+    this.#handshakeEndsAt = handshake.handshakeEndsAt;
+    this.#isGreeted = handshake.isGreeted;
     this.#inner.restore?.(inner);
     this.#log.restore(log);
     this.#at = at;
     this.#answers = answers;
-    this.#handover.restore(owed);
+    this.#deltas.restore(queued);
   }
 
   takeUp(
@@ -142,7 +145,7 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
     now: Instant,
     effects: TenantEffects<M | RepairMessage>,
   ): boolean {
-    return this.#inner.takeUp(publication, hops, now, this.#divert(now, effects));
+    return this.#inner.takeUp(publication, hops, now, this.#intercept(now, effects));
   }
 
   handle(
@@ -155,7 +158,7 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
       return this.#onRepair(input.message, input.peer, now, effects);
     }
     const inner = input as TenantInput<M, PublishCommand>;
-    this.#inner.handle(inner, now, rng, this.#divert(now, effects));
+    this.#inner.handle(inner, now, rng, this.#intercept(now, effects));
     // Without peers to compare with, the machine has no timer.
     if (this.#at === NEVER && this.#sampler.size > 0) {
       this.#at = later(now, 1 + rng.below(this.#intervalMs));
@@ -167,18 +170,18 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
         return this.#onSignal(input.signal, effects);
       case "linkUp":
       case "linkFree":
-        return this.#handover.sendOwed(input.peer, now, effects);
+        return this.#deltas.sendQueued(input.peer, now, effects);
       case "linkDown":
-        return this.#handover.linkDown(input.peer, now, effects);
+        return this.#deltas.linkDown(input.peer, now, effects);
       default:
         return;
     }
   }
 
-  #divert(now: Instant, effects: TenantEffects<M | RepairMessage>): TenantEffects<M> {
+  #intercept(now: Instant, effects: TenantEffects<M | RepairMessage>): TenantEffects<M> {
     this.#now = now;
     this.#effects = effects;
-    return this.#diverted.to(effects);
+    return this.#intercepted.to(effects);
   }
 
   #onEvent(event: NodeEvent): void {
@@ -192,20 +195,21 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
 
   #onSignal(signal: NodeSignal, effects: TenantEffects<RepairMessage>): void {
     if (signal.type !== "neighbourUp" || signal.overlay !== this.#overlay) return;
-    if (this.#greetedAt === NEVER) this.#greetedAt = later(this.#now, HANDSHAKE_TIMEOUT_MS);
+    if (this.#handshakeEndsAt === NEVER)
+      this.#handshakeEndsAt = later(this.#now, HANDSHAKE_TIMEOUT_MS);
     const { complete, origins } = this.#digest(LINKED_DIGEST_BYTES);
     const { peer } = signal;
     effects.sendLinked(peer, { type: "digest", asks: false, complete, origins, isNew: true });
   }
 
-  #greet(effects: TenantEffects<RepairMessage>): void {
+  #endHandshake(effects: TenantEffects<RepairMessage>): void {
     if (this.#isGreeted) return;
     this.#isGreeted = true;
     effects.notify({ type: "greeted" });
   }
 
   #onTimeout(now: Instant, rng: Rng, effects: TenantEffects<RepairMessage>): void {
-    if (now >= this.#greetedAt) this.#greet(effects);
+    if (now >= this.#handshakeEndsAt) this.#endHandshake(effects);
     if (now < this.#at) return;
     this.#at = this.#sampler.size > 0 ? later(now, this.#intervalMs) : NEVER;
     this.#answers = 0;
@@ -245,10 +249,10 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
       for (const { origin, epoch, floor, ranges } of digest.origins) {
         this.#inner.resume?.({ origin, epoch, number: Math.max(floor, ranges.at(-1) ?? 0) });
       }
-      this.#greet(effects);
-      return this.#handover.giveNew(digest, from, now, effects);
+      this.#endHandshake(effects);
+      return this.#deltas.sendRecent(digest, from, now, effects);
     }
-    this.#handover.give(digest, from, now, effects);
+    this.#deltas.sendMissing(digest, from, now, effects);
     if (digest.asks && this.#log.isBehind(digest)) this.#compare(from, false, effects);
   }
 

@@ -1,10 +1,11 @@
 /**
- * Repair on the wire: beside the messages of the machine that is repaired, under its letter.
+ * Repair on the wire: beside the messages of the machine that is repaired, on its channel.
  *
- *     08 letter e0 [asks, complete, [[origin, epoch, floor, [first, last, …]], …], new]       digest
- *     08 letter e1 [more, [[origin, epoch, number, topic, hops, payload, age or nil], …]]     delta
+ *     08 id e0 [asks, complete, [[origin, epoch, floor, [first, last, …]], …], new]       digest
+ *     08 id e1 [more, [[origin, epoch, number, topic, hops, payload, age or nil], …]]     delta
  *
- * A digest is answered with what its sender lacks, and, if it asks and we lack something too, with our own. `peers-of-c5a98ea.ts` says what nodes of that version read.
+ * A digest is answered with what its sender lacks, and, if it asks and we lack something too, with
+ * our own. `peers-of-c5a98ea.ts` says what nodes of that version read.
  * @module
  */
 import { bool, channelMessage, int, list, optional, record, uint32 } from "../../codec/index.ts";
@@ -17,7 +18,7 @@ import type { LogDigest, OriginDigest } from "./recent-log.ts";
 
 /**
  * Origins in one digest, and publications in one delta. Others go in another message. A message
- * with more is invalid (`tooMany`).
+ * with more is invalid (`tooMany`). Our choice: it bounds the work for one message.
  */
 export const MAX_DIGESTED = 256;
 
@@ -30,10 +31,10 @@ export interface RepairDigest extends Message, LogDigest {
   readonly isNew: boolean;
 }
 
-/** A publication that one node hands to another. */
-export interface Handed extends Publication {
+/** A publication in a delta. */
+export interface RepairedPublication extends Publication {
   readonly hops: number;
-  /** How long ago it was published, about. */
+  /** Its approximate age. */
   readonly ageMs: number | undefined;
 }
 
@@ -41,13 +42,13 @@ export interface RepairDelta extends Message {
   readonly type: "delta";
   /** Whether there is more than this. */
   readonly more: boolean;
-  readonly publications: readonly Handed[];
+  readonly publications: readonly RepairedPublication[];
 }
 
 export type RepairMessage = RepairDigest | RepairDelta;
 
 const KINDS = { digest: 0xe0, delta: 0xe1 };
-const HANDED = record<Handed>({ ...PUBLICATION_FIELDS, ageMs: optional(uint32()) });
+const REPAIRED = record<RepairedPublication>({ ...PUBLICATION_FIELDS, ageMs: optional(uint32()) });
 const ORIGIN = record<OriginDigest>({
   origin: PUBLICATION_ID_FIELDS.origin,
   epoch: PUBLICATION_ID_FIELDS.epoch,
@@ -70,12 +71,12 @@ export function repairWire(channel: Channel): RepairWire {
     }),
     delta: channelMessage<RepairDelta>(channel, KINDS.delta, "delta", {
       more: bool(),
-      publications: list(HANDED, MAX_DIGESTED),
+      publications: list(REPAIRED, MAX_DIGESTED),
     }),
   };
 }
 
 /** Bytes of a publication in a delta. */
-export function handedSize(handed: Handed): number {
-  return HANDED.sizeOf(handed);
+export function repairedSize(repaired: RepairedPublication): number {
+  return REPAIRED.sizeOf(repaired);
 }

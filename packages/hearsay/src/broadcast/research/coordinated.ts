@@ -25,8 +25,8 @@ import type {
 import type { Broadcaster } from "../broadcaster.ts";
 import { resolveMailConfig } from "../mail/config.ts";
 import type { MailConfig } from "../mail/config.ts";
-import { Postman } from "../mail/postman.ts";
-import type { SavedPostman } from "../mail/postman.ts";
+import { PacedSender } from "../mail/paced-sender.ts";
+import type { SavedPacedSender } from "../mail/paced-sender.ts";
 import { delivered, MAX_HOPS, PUBLICATION_FIELDS } from "../publication.ts";
 import type { Publication, PublishCommand } from "../publication.ts";
 import { Publisher } from "../publisher.ts";
@@ -34,7 +34,7 @@ import type { SavedPublisher } from "../publisher.ts";
 
 /** Options of `Coordinated`. */
 export interface CoordinatedOptions {
-  /** Our own name. */
+  /** The name of this node. */
   readonly name: string;
   /**
    * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
@@ -71,7 +71,7 @@ const WIRE: TenantWire<Post> = { channel: COORDINATED_CHANNEL, messages: [POST, 
 
 interface SavedCoordinated {
   readonly publisher: SavedPublisher;
-  readonly postman: SavedPostman<Post> | undefined;
+  readonly sender: SavedPacedSender<Post> | undefined;
 }
 
 export class Coordinated implements Broadcaster<Post> {
@@ -81,7 +81,7 @@ export class Coordinated implements Broadcaster<Post> {
   readonly #coordinator: PeerId;
   readonly #sampler: PeerSampler;
   readonly #publisher: Publisher;
-  #postman: Postman<Post> | undefined;
+  #sender: PacedSender<Post> | undefined;
 
   constructor({ name, epoch, coordinator, sampler, config }: CoordinatedOptions) {
     this.#config = resolveMailConfig(config);
@@ -91,17 +91,17 @@ export class Coordinated implements Broadcaster<Post> {
   }
 
   get deadline(): Instant {
-    return this.#postman?.deadline ?? NEVER;
+    return this.#sender?.deadline ?? NEVER;
   }
 
   save(): SavedCoordinated {
-    return { publisher: this.#publisher.save(), postman: this.#postman?.save() };
+    return { publisher: this.#publisher.save(), sender: this.#sender?.save() };
   }
 
   restore(saved: Saved): void {
-    const { publisher, postman } = saved as SavedCoordinated;
+    const { publisher, sender } = saved as SavedCoordinated;
     this.#publisher.restore(publisher);
-    if (postman !== undefined) (this.#postman = new Postman(this.#config)).restore(postman);
+    if (sender !== undefined) (this.#sender = new PacedSender(this.#config)).restore(sender);
   }
 
   handle(
@@ -118,7 +118,7 @@ export class Coordinated implements Broadcaster<Post> {
         return;
       }
       case "timeout":
-        return this.#postman?.onTimeout(now, effects);
+        return this.#sender?.onTimeout(now, effects);
       case "command":
         return this.#publish(input.command, now, rng, effects);
       default:
@@ -157,10 +157,10 @@ export class Coordinated implements Broadcaster<Post> {
   }
 
   #copy(post: Post, except: PeerId, now: Instant, rng: Rng, effects: TenantEffects<Post>): void {
-    this.#postman ??= new Postman(this.#config);
-    if (this.#postman.isFull) return effects.drop("tooMuchMail");
+    this.#sender ??= new PacedSender(this.#config);
+    if (this.#sender.isFull) return effects.drop("tooMuchMail");
     const others = this.#sampler.sample(this.#sampler.size, except, rng);
     const copy: Post = { ...post, type: "copy", hops: Math.min(post.hops, MAX_HOPS - 1) + 1 };
-    this.#postman.post(copy, others, now, effects);
+    this.#sender.post(copy, others, now, effects);
   }
 }

@@ -2,7 +2,7 @@
  * A fixed spanning tree: a message from one branch goes to all others.
  *
  *     ack    each copy is acknowledged, and sent again until it is
- *     nak    whoever sees a gap in an origin's numbers asks the branch for it; the last is named again when it is quiet
+ *     nak    a node that sees a gap in an origin's numbers requests it; a quiet origin's last number is repeated
  *     none   each copy is sent once
  *
  * Guarantee: every node connected by this tree, eventually. With ack or nak, lost messages are
@@ -35,20 +35,23 @@ import type { Leaf, Named, TreeMessage } from "./tree-wire.ts";
 
 /** Options of `SpanningTree`. */
 export interface SpanningTreeOptions {
-  /** Our own name. */
+  /** The name of this node. */
   readonly name: string;
   /**
    * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
    * one.
    */
   readonly epoch: number;
-  /** Our parent and our children; `branchesOf` counts them off a list of all nodes. */
+  /** Our parent and our children; `branchesOf` computes them from a list of all nodes. */
   readonly branches: readonly PeerId[];
   /** Options that differ from the defaults. */
   readonly config?: Partial<TreeConfig>;
 }
 
-/** The neighbours of the node at a place of a list in the tree that its order makes: each has `degree` children. */
+/**
+ * The parent and the children of the node at index `place`, in a tree of `count` nodes with
+ * `degree` children each.
+ */
 export function branchesOf(place: number, count: number, degree: number): number[] {
   const branches = place === 0 ? [] : [Math.floor((place - 1) / degree)];
   const first = place * degree + 1;
@@ -58,8 +61,10 @@ export function branchesOf(place: number, count: number, degree: number): number
 
 type Effects = TenantEffects<TreeMessage>;
 
-/** Something to send again: a copy that is not acknowledged, a gap that is not filled, a last one that may be lost. */
-interface Chore {
+/**
+ * A message to repeat: an unacknowledged copy, the request for a gap, or an origin's last number.
+ */
+interface Retransmission {
   readonly peer: PeerId;
   readonly message: TreeMessage;
   tries: number;
@@ -68,7 +73,11 @@ interface Chore {
 interface SavedTree {
   readonly publisher: SavedPublisher;
   readonly kept: readonly KeptPublication<Leaf>[];
-  readonly chores: readonly (readonly [key: string, chore: Chore, at: Instant])[];
+  readonly retransmissions: readonly (readonly [
+    key: string,
+    retransmission: Retransmission,
+    at: Instant,
+  ])[];
   readonly highest: readonly (readonly [origin: string, epoch: number, number: number])[];
 }
 
@@ -81,7 +90,7 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
   readonly #branches: readonly PeerId[];
   readonly #publisher: Publisher;
   readonly #kept: KeptPublications<Leaf>;
-  readonly #chores = new Map<string, Chore>();
+  readonly #retransmissions = new Map<string, Retransmission>();
   readonly #deadlines = new Deadlines<string>();
   /** The highest known number of each origin; the one that has been silent longest first. */
   readonly #highest = new Map<string, { readonly epoch: number; readonly number: number }>();
@@ -99,8 +108,8 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
   }
 
   save(): SavedTree {
-    const chores = this.#deadlines.entries().map(([key, at]) => {
-      const { peer, message, tries } = this.#chores.get(key) as Chore;
+    const retransmissions = this.#deadlines.entries().map(([key, at]) => {
+      const { peer, message, tries } = this.#retransmissions.get(key) as Retransmission;
       return [key, { peer, message, tries }, at] as const;
     });
     const highest = [...this.#highest].map(([origin, { epoch, number }]) => {
@@ -109,17 +118,17 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
     return {
       publisher: this.#publisher.save(),
       kept: [...this.#kept.values()],
-      chores,
+      retransmissions,
       highest,
     };
   }
 
   restore(saved: Saved): void {
-    const { publisher, kept, chores, highest } = saved as SavedTree;
+    const { publisher, kept, retransmissions, highest } = saved as SavedTree;
     this.#publisher.restore(publisher);
     this.#kept.restore(kept);
-    for (const [key, { peer, message, tries }, at] of chores) {
-      this.#chores.set(key, { peer, message, tries });
+    for (const [key, { peer, message, tries }, at] of retransmissions) {
+      this.#retransmissions.set(key, { peer, message, tries });
       this.#deadlines.set(key, at);
     }
     for (const [origin, epoch, number] of highest) this.#highest.set(origin, { epoch, number });
@@ -144,7 +153,7 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
   }
 
   takeUp(publication: Publication, hops: number, now: Instant, effects: Effects): boolean {
-    this.#hear({ ...publication, type: "leaf", hops }, NO_PEER, now, effects);
+    this.#receive({ ...publication, type: "leaf", hops }, NO_PEER, now, effects);
     return this.#publisher.hasSeen(publication);
   }
 
@@ -164,27 +173,27 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
           const { origin, epoch, number } = message;
           effects.send(from, { type: "ack", ids: [{ origin, epoch, number }] });
         }
-        return this.#hear(message, from, now, effects);
+        return this.#receive(message, from, now, effects);
       case "ack":
-        for (const id of message.ids) this.#finish(choreOf("leaf", from, id));
+        for (const id of message.ids) this.#finish(retransmissionKey("leaf", from, id));
         return;
       case "nak":
         return this.#onNak(message, from, effects);
       case "tail":
-        if (this.#config.repair === "nak") this.#lookBehind(message, from, true, now, effects);
+        if (this.#config.repair === "nak") this.#requestGaps(message, from, true, now, effects);
         return;
       default:
         assertNever(message);
     }
   }
 
-  #hear(leaf: Leaf, from: PeerId, now: Instant, effects: Effects): void {
+  #receive(leaf: Leaf, from: PeerId, now: Instant, effects: Effects): void {
     if (LEAF.sizeOf(leaf) > this.#config.packetBytes) return effects.drop("leafTooLarge");
     const sighting = this.#publisher.see(leaf, now);
     if (sighting !== "new") return effects.drop(sighting);
-    for (const peer of this.#branches) this.#finish(choreOf("nak", peer, leaf));
+    for (const peer of this.#branches) this.#finish(retransmissionKey("nak", peer, leaf));
     if (this.#config.repair === "nak" && from !== NO_PEER) {
-      this.#lookBehind(leaf, from, false, now, effects);
+      this.#requestGaps(leaf, from, false, now, effects);
     }
     this.#spread(leaf, leaf.hops, from, now, effects);
   }
@@ -206,27 +215,31 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
     for (const peer of this.#branches) {
       if (peer === from) continue;
       effects.send(peer, leaf);
-      if (repair === "ack") this.#begin(choreOf("leaf", peer, leaf), peer, leaf, now, effects);
-      if (repair === "nak") this.#endWith(leaf, peer, now, effects);
+      if (repair === "ack")
+        this.#begin(retransmissionKey("leaf", peer, leaf), peer, leaf, now, effects);
+      if (repair === "nak") this.#repeatTail(leaf, peer, now, effects);
     }
   }
 
-  /** The last of an origin is named until something follows it: a gap behind it would not be seen. */
-  #endWith(
+  /**
+   * Repeats an origin's last number until a later one follows: a loss at the end leaves no visible
+   * gap.
+   */
+  #repeatTail(
     { origin, epoch, number }: PublicationId,
     peer: PeerId,
     now: Instant,
     effects: Effects,
   ): void {
     const key = `tail ${peer} ${origin}`;
-    const known = this.#chores.get(key)?.message;
+    const known = this.#retransmissions.get(key)?.message;
     if (known?.type === "tail" && known.epoch === epoch && known.number > number) return;
     this.#finish(key);
     this.#begin(key, peer, { type: "tail", origin, epoch, number }, now, effects);
   }
 
   /** Requests missing numbers below this one, and this one if it is missing. */
-  #lookBehind(
+  #requestGaps(
     { origin, epoch, number }: PublicationId,
     from: PeerId,
     itself: boolean,
@@ -251,7 +264,7 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
       const id = { origin, epoch, number: one };
       if (this.#publisher.hasSeen(id)) continue;
       const nak: Named = { type: "nak", ids: [id] };
-      if (!this.#begin(choreOf("nak", from, id), from, nak, now, effects)) return;
+      if (!this.#begin(retransmissionKey("nak", from, id), from, nak, now, effects)) return;
       effects.send(from, nak);
     }
   }
@@ -264,40 +277,40 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
     }
   }
 
-  /** Something is done again, until it is finished or tried often enough; false when there is too much of that. */
+  /** Schedules retransmissions. Returns false if too many are pending. */
   #begin(key: string, peer: PeerId, message: TreeMessage, now: Instant, effects: Effects): boolean {
-    if (this.#chores.size >= this.#config.maxChores) {
+    if (this.#retransmissions.size >= this.#config.maxChores) {
       effects.drop("tooManyChores");
       return false;
     }
-    this.#chores.set(key, { peer, message, tries: 1 });
+    this.#retransmissions.set(key, { peer, message, tries: 1 });
     this.#deadlines.set(key, later(now, this.#config.retryMs));
     return true;
   }
 
   #finish(key: string): void {
-    if (this.#chores.delete(key)) this.#deadlines.delete(key);
+    if (this.#retransmissions.delete(key)) this.#deadlines.delete(key);
   }
 
   #onTimeout(now: Instant, effects: Effects): void {
     const { maxTries, retryMs } = this.#config;
     for (;;) {
       const key = this.#deadlines.takeDue(now);
-      const chore = key === undefined ? undefined : this.#chores.get(key);
-      if (key === undefined || chore === undefined) return;
-      if (chore.tries >= maxTries) {
-        this.#chores.delete(key);
-        // A last number has been sent often enough without an answer.
-        if (chore.message.type !== "tail") effects.drop("gaveUp");
+      const retransmission = key === undefined ? undefined : this.#retransmissions.get(key);
+      if (key === undefined || retransmission === undefined) return;
+      if (retransmission.tries >= maxTries) {
+        this.#retransmissions.delete(key);
+        // A tail gets no answer, so its end is no failure.
+        if (retransmission.message.type !== "tail") effects.drop("gaveUp");
         continue;
       }
-      chore.tries++;
-      effects.send(chore.peer, chore.message);
+      retransmission.tries++;
+      effects.send(retransmission.peer, retransmission.message);
       this.#deadlines.set(key, later(now, retryMs));
     }
   }
 }
 
-function choreOf(kind: "leaf" | "nak", peer: PeerId, id: PublicationId): string {
+function retransmissionKey(kind: "leaf" | "nak", peer: PeerId, id: PublicationId): string {
   return `${kind} ${peer} ${keyOf(id)}`;
 }

@@ -41,6 +41,7 @@ export interface TreeConfig {
 /** The defaults of `TreeConfig`. */
 export const TREE_DEFAULTS: TreeConfig = {
   repair: "ack",
+  // Our choices: retries for two seconds, Plumtree's bounds on memory, and the packets of mail.
   retryMs: 200,
   maxTries: 10,
   maxChores: 4096,
@@ -50,7 +51,7 @@ export const TREE_DEFAULTS: TreeConfig = {
   maxOrigins: 4096,
 };
 
-/** A resolved configuration is not resolved again: the nodes of an experiment share one. */
+/** Configurations that are checked already. The nodes of an experiment share one. */
 const RESOLVED = new WeakSet<object>([TREE_DEFAULTS]);
 
 /** @throws HearsayError `ERR_OPTION` */

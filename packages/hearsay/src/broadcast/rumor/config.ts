@@ -5,8 +5,8 @@
 import { checkInteger, optionError, withDefaults } from "../../kernel/index.ts";
 
 /**
- * When a rumor ends by itself, whatever its interest: never, so long after it came, after it was sent so often, or
- * after so many cycles; each is counted by each node for itself.
+ * When a node stops spreading a rumor in any case: never, after a time, after so many pushes, or
+ * after so many cycles.
  */
 export type RumorExpiry =
   | "none"
@@ -77,7 +77,10 @@ export interface RumorConfig {
 
 /** The defaults of `RumorConfig`. */
 export const RUMOR_DEFAULTS: RumorConfig = {
+  // Our choice: the interval at which memberlist gossips in a LAN.
   intervalMs: 200,
+  // The variant of Demers et al. 1987, section 1.4, table 1. There, k = 4 misses 0.36 % of 1,000
+  // nodes, with 5.6 messages for each.
   direction: "push",
   fanout: 1,
   response: "feedback",
@@ -89,14 +92,16 @@ export const RUMOR_DEFAULTS: RumorConfig = {
   connectionLimit: Infinity,
   huntLimit: 0,
   expiry: "none",
+  // Our choices: the packets of mail, and bounds on memory.
   packetBytes: 1200,
   maxHot: 512,
   maxOrigins: 4096,
 };
 
-const MOST = 1_000_000;
+/** The upper bound of counts in options: what a counter on the wire can hold. */
+const LARGEST_COUNT = 1_000_000;
 
-/** A resolved configuration is not resolved again: the nodes of an experiment share one. */
+/** Configurations that are checked already. The nodes of an experiment share one. */
 const RESOLVED = new WeakSet<object>([RUMOR_DEFAULTS]);
 
 /** @throws HearsayError `ERR_OPTION` */
@@ -108,12 +113,12 @@ export function resolveRumorConfig(partial: Partial<RumorConfig> = RUMOR_DEFAULT
   checkInteger("fanout", config.fanout, 1, 64);
   checkChoice("response", config.response, ["blind", "feedback"]);
   checkChoice("interest", config.interest, ["coin", "counter"]);
-  if (config.k !== Infinity) checkInteger("k", config.k, 1, MOST);
+  if (config.k !== Infinity) checkInteger("k", config.k, 1, LARGEST_COUNT);
   checkChoice("judged", config.judged, ["cycleStart", "atOnce"]);
   if (config.connectionLimit !== Infinity) {
-    checkInteger("connectionLimit", config.connectionLimit, 1, MOST);
+    checkInteger("connectionLimit", config.connectionLimit, 1, LARGEST_COUNT);
   }
-  checkInteger("huntLimit", config.huntLimit, 0, MOST);
+  checkInteger("huntLimit", config.huntLimit, 0, LARGEST_COUNT);
   checkExpiry(config.expiry);
   checkInteger("packetBytes", config.packetBytes, 128, 65_000);
   checkInteger("maxHot", config.maxHot, 1, 4096);

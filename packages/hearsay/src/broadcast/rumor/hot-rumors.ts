@@ -15,10 +15,10 @@ import type { Rumor, Rumors } from "./wire.ts";
 export interface HotRumor {
   /** As it is sent, except for the counter. */
   readonly rumor: Rumor;
-  /** That it takes in a packet. */
+  /** Its size in a packet. */
   readonly bytes: number;
   readonly learntAt: Instant;
-  /** Contacts that were in vain: one for each cycle, or all. */
+  /** Unnecessary contacts: at most one for each cycle, unless `judged` is `atOnce`. */
   counter: number;
   /** Cycles in which it was sent, or could have been. */
   rounds: number;
@@ -54,7 +54,7 @@ export class HotRumors {
     return undefined;
   }
 
-  /** Takes a rumor up that has crossed `hops`; false if another has lost its place for it. */
+  /** Adds a rumor that has crossed `hops`. Returns false if that has evicted another. */
   add(publication: Publication, hops: number, bytes: number, now: Instant): boolean {
     const { topic, origin, epoch, number, payload } = publication;
     const next = Math.min(hops, MAX_HOPS - 1) + 1;
@@ -68,7 +68,8 @@ export class HotRumors {
       needed: false,
       needless: false,
     };
-    // As long as it has to be: a list that has grown has room for sixteen more, in each of a million nodes.
+    // A new array of the exact length: `push` would reserve 16 more slots in each of a million
+    // nodes.
     this.#rumors = this.#rumors.length === 0 ? [hot] : [hot, ...this.#rumors];
     this.#only = undefined;
     if (this.#rumors.length <= this.#config.maxHot) return true;
@@ -80,12 +81,12 @@ export class HotRumors {
     return copies(this.#rumors);
   }
 
-  /** Of an empty one. */
+  /** Call it only on an empty one. */
   restore(rumors: readonly HotRumor[]): void {
     this.#rumors = copies(rumors);
   }
 
-  /** Whether it was here before this cycle, where that is asked. */
+  /** Whether the rumor was known before this cycle. Always true with `atOnce`. */
   isOld(hot: HotRumor, now: Instant): boolean {
     return hot.learntAt < now || this.#config.judged === "atOnce";
   }
@@ -94,25 +95,25 @@ export class HotRumors {
    * The rumors of one packet, without those that its receiver has sent itself; nothing if there are
    * none.
    */
-  packet(asks: boolean, heard: readonly PublicationId[], now: Instant): Rumors | undefined {
+  packet(asks: boolean, received: readonly PublicationId[], now: Instant): Rumors | undefined {
     const [first] = this.#rumors;
     if (first === undefined) return undefined;
-    if (this.#rumors.length > 1) return this.#fill(asks, heard, now);
-    if (!this.#mayTell(first, heard, now)) return undefined;
+    if (this.#rumors.length > 1) return this.#fill(asks, received, now);
+    if (!this.#maySend(first, received, now)) return undefined;
     first.pushes++;
     if (this.#only?.asks !== asks || this.#config.minimization) {
-      this.#only = { type: "rumors", asks, rumors: [this.#told(first)] };
+      this.#only = { type: "rumors", asks, rumors: [this.#outgoing(first)] };
     }
     return this.#only;
   }
 
-  #fill(asks: boolean, heard: readonly PublicationId[], now: Instant): Rumors | undefined {
+  #fill(asks: boolean, received: readonly PublicationId[], now: Instant): Rumors | undefined {
     let room = this.#config.packetBytes - PACKET_OVERHEAD;
     const chosen: HotRumor[] = [];
     const left: HotRumor[] = [];
     for (const hot of this.#rumors) {
       const fits = hot.bytes <= room && chosen.length < MAX_RUMORS;
-      if (!fits || !this.#mayTell(hot, heard, now)) {
+      if (!fits || !this.#maySend(hot, received, now)) {
         left.push(hot);
         continue;
       }
@@ -122,15 +123,15 @@ export class HotRumors {
     }
     if (chosen.length === 0) return undefined;
     this.#rumors = left.concat(chosen);
-    return { type: "rumors", asks, rumors: chosen.map((hot) => this.#told(hot)) };
+    return { type: "rumors", asks, rumors: chosen.map((hot) => this.#outgoing(hot)) };
   }
 
   /** Counters are sent if they are compared. */
-  #told({ rumor, counter }: HotRumor): Rumor {
+  #outgoing({ rumor, counter }: HotRumor): Rumor {
     return this.#config.minimization ? { ...rumor, counter } : rumor;
   }
 
-  /** A contact that counts for the interest in a rumor, useful or in vain. */
+  /** Counts a contact that did or did not need the rumor. */
   count(hot: HotRumor, needed: boolean, rng: Rng): void {
     if (needed) hot.needed = true;
     else hot.needless = true;
@@ -156,7 +157,7 @@ export class HotRumors {
     this.#only = undefined;
   }
 
-  /** Counts what the cycle, or one contact, came to; whether that ends the interest. */
+  /** Applies the contacts of a cycle, or a single one. Returns whether the node loses interest. */
   #isStale(hot: HotRumor, rng: Rng): boolean {
     const { needed, needless } = hot;
     if (!needed && !needless) return false;
@@ -172,9 +173,9 @@ export class HotRumors {
     return ++hot.counter >= k;
   }
 
-  #mayTell(hot: HotRumor, heard: readonly PublicationId[], now: Instant): boolean {
+  #maySend(hot: HotRumor, received: readonly PublicationId[], now: Instant): boolean {
     if (!this.isOld(hot, now) || this.#isOver(hot, now)) return false;
-    return heard.length === 0 || !heard.some((id) => isNamed(hot.rumor, id));
+    return received.length === 0 || !received.some((id) => isNamed(hot.rumor, id));
   }
 
   #isOver(hot: HotRumor, now: Instant): boolean {
@@ -208,5 +209,5 @@ function isNamed(rumor: Rumor, { origin, epoch, number }: PublicationId): boolea
   return rumor.number === number && rumor.epoch === epoch && rumor.origin === origin;
 }
 
-/** Marks those that go, in place of their rounds. */
+/** Stored in `rounds` to mark a rumor for removal. */
 const GONE = -1;

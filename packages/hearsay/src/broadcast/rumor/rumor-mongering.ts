@@ -13,8 +13,8 @@
  * and its cost. The order is not guaranteed, and later joiners get nothing; `Repaired` adds what is
  * missing.
  *
- * One machine for synchronous rounds and for nodes with clocks of their own: the state "at the
- * start of the cycle" is what a node knew before this instant, and a round is one instant.
+ * It runs in synchronous rounds or on each node's own clock. The state "at the start of the cycle"
+ * is what a node knew before this instant, and a round is one instant.
  * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance, section 1.4
  * @module
  */
@@ -34,8 +34,8 @@ import { delivered } from "../publication.ts";
 import type { Publication, PublicationId, PublishCommand } from "../publication.ts";
 import { Publisher } from "../publisher.ts";
 import type { SavedPublisher } from "../publisher.ts";
-import { Callers } from "./callers.ts";
-import type { SavedCallers } from "./callers.ts";
+import { ConnectionLimit } from "./connection-limit.ts";
+import type { SavedConnectionLimit } from "./connection-limit.ts";
 import { resolveRumorConfig } from "./config.ts";
 import type { RumorConfig } from "./config.ts";
 import { HotRumors } from "./hot-rumors.ts";
@@ -45,7 +45,7 @@ import type { Call, Rumor, RumorMessage, Rumors, Verdict } from "./wire.ts";
 
 /** Options of `RumorMongering`. */
 export interface RumorOptions {
-  /** Our own name. */
+  /** The name of this node. */
   readonly name: string;
   /**
    * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
@@ -63,12 +63,15 @@ type Effects = TenantEffects<RumorMessage>;
 const WIRE: TenantWire<RumorMessage> = { channel: RUMOR_CHANNEL, messages: RUMOR_MESSAGES };
 /**
  * Peers whose feedback on a rumor counts: those that were sent the rumor last. Other feedback is
- * ignored (`notAsked`).
+ * ignored (`notAsked`). Our choice: many cycles at the default fanout of 1.
  */
-const MAX_TOLD = 16;
+const MAX_RECIPIENTS = 16;
 
-/** Much less than an origin must be silent for to be forgotten. */
-const LATELY_MS = ORIGIN_SILENT_MS / 4;
+/**
+ * A hot rumor of up to this age is a duplicate without a look-up: its origin cannot be forgotten
+ * yet.
+ */
+const RECENTLY_MS = ORIGIN_SILENT_MS / 4;
 
 const NOTHING: readonly PublicationId[] = [];
 const ASK: Rumors = { type: "rumors", asks: true, rumors: [] };
@@ -79,8 +82,8 @@ const REFUSE: Call = { type: "refuse" };
 interface SavedRumors {
   readonly publisher: SavedPublisher;
   readonly hot: readonly HotRumor[];
-  readonly told: readonly PeerId[];
-  readonly callers: SavedCallers | undefined;
+  readonly recipients: readonly PeerId[];
+  readonly connections: SavedConnectionLimit | undefined;
   readonly deadline: Instant;
   readonly cycleAt: Instant;
 }
@@ -94,8 +97,8 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   readonly #publisher: Publisher;
   /** Made when first needed, so that a node without rumors costs nearly nothing. */
   #hot: HotRumors | undefined;
-  #told: PeerId[] | undefined;
-  #callers: Callers | undefined;
+  #recipients: PeerId[] | undefined;
+  #connections: ConnectionLimit | undefined;
   /** Start of the own cycle. */
   #cycleAt: Instant = -Infinity as Instant;
 
@@ -124,19 +127,20 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     return {
       publisher: this.#publisher.save(),
       hot: this.#hot?.save() ?? [],
-      told: [...(this.#told ?? [])],
-      callers: this.#callers?.save(),
+      recipients: [...(this.#recipients ?? [])],
+      connections: this.#connections?.save(),
       deadline: this.deadline,
       cycleAt: this.#cycleAt,
     };
   }
 
   restore(saved: Saved): void {
-    const { publisher, hot, told, callers, deadline, cycleAt } = saved as SavedRumors;
+    const { publisher, hot, recipients, connections, deadline, cycleAt } = saved as SavedRumors;
     this.#publisher.restore(publisher);
     if (hot.length > 0) (this.#hot = new HotRumors(this.#config)).restore(hot);
-    if (told.length > 0) this.#told = [...told];
-    if (callers !== undefined) (this.#callers = new Callers(this.#config)).restore(callers);
+    if (recipients.length > 0) this.#recipients = [...recipients];
+    if (connections !== undefined)
+      (this.#connections = new ConnectionLimit(this.#config)).restore(connections);
     this.deadline = deadline;
     this.#cycleAt = cycleAt;
   }
@@ -181,7 +185,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     return this.#publisher.hasSeen(rumor);
   }
 
-  /** Whether it is new; then it is ours from now on. */
+  /** Returns whether the rumor is new. If so, this node begins to spread it. */
   #see(rumor: Rumor, now: Instant, effects: Effects): boolean {
     const sighting = this.#publisher.see(rumor, now);
     if (sighting !== "new") {
@@ -228,7 +232,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
       return;
     }
     this.deadline = later(now, intervalMs);
-    if (this.#isLimited) (this.#callers ??= new Callers(this.#config)).begin();
+    if (this.#isLimited) (this.#connections ??= new ConnectionLimit(this.#config)).begin();
     for (const peer of this.#sampler.sample(fanout, NO_PEER, rng)) {
       this.#contact(peer, now, rng, effects);
     }
@@ -244,14 +248,16 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     return this.#config.connectionLimit !== Infinity;
   }
 
-  /** Where contacts are limited, asks first, so that a refusal costs no rumors. A pull is a question itself. */
+  /**
+   * With a connection limit, calls first, so that a refusal wastes no rumors. A pull needs no call.
+   */
   #contact(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
-    if (!this.#isLimited) return this.#speak(peer, now, rng, effects);
-    this.#callers?.calls(peer);
+    if (!this.#isLimited) return this.#sendRumors(peer, now, rng, effects);
+    this.#connections?.calls(peer);
     effects.send(peer, this.#config.direction === "pull" ? ASK : CALL);
   }
 
-  #speak(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
+  #sendRumors(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
     const { direction } = this.#config;
     if (direction === "pull") return effects.send(peer, ASK);
     const asks = direction === "pushpull";
@@ -263,21 +269,21 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   #packet(
     peer: PeerId,
     asks: boolean,
-    heard: readonly PublicationId[],
+    received: readonly PublicationId[],
     now: Instant,
     rng: Rng,
   ): Rumors | undefined {
     const hot = this.#hot;
-    const packet = hot?.packet(asks, heard, now);
+    const packet = hot?.packet(asks, received, now);
     if (hot === undefined || packet === undefined) return undefined;
     if (this.#config.response === "feedback") {
-      if (this.#told === undefined) this.#told = [peer];
-      else if (this.#told.push(peer) > MAX_TOLD) this.#told.shift();
+      if (this.#recipients === undefined) this.#recipients = [peer];
+      else if (this.#recipients.push(peer) > MAX_RECIPIENTS) this.#recipients.shift();
       return packet;
     }
     for (const rumor of packet.rumors) {
-      const told = hot.find(rumor);
-      if (told !== undefined) hot.count(told, false, rng);
+      const sent = hot.find(rumor);
+      if (sent !== undefined) hot.count(sent, false, rng);
     }
     return packet;
   }
@@ -292,8 +298,8 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
         if (from === NO_PEER) return effects.drop("stranger");
         return effects.send(from, this.#accepts(now) ? ACCEPT : REFUSE);
       case "accept":
-        if (this.#callers?.answers(from) !== true) return effects.drop("notCalled");
-        return this.#speak(from, now, rng, effects);
+        if (this.#connections?.answers(from) !== true) return effects.drop("notCalled");
+        return this.#sendRumors(from, now, rng, effects);
       case "refuse":
         return this.#onRefuse(from, now, rng, effects);
       default:
@@ -303,12 +309,12 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
 
   #accepts(now: Instant): boolean {
     if (!this.#isLimited) return true;
-    return (this.#callers ??= new Callers(this.#config)).accept(now);
+    return (this.#connections ??= new ConnectionLimit(this.#config)).accept(now);
   }
 
   #onRefuse(from: PeerId, now: Instant, rng: Rng, effects: Effects): void {
-    if (this.#callers?.answers(from) !== true) return effects.drop("notCalled");
-    if (!this.#callers.mayHunt()) return;
+    if (this.#connections?.answers(from) !== true) return effects.drop("notCalled");
+    if (!this.#connections.mayHunt()) return;
     for (const peer of this.#sampler.sample(1, from, rng)) this.#contact(peer, now, rng, effects);
   }
 
@@ -322,14 +328,14 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     const verdicts: Verdict[] = [];
     for (const rumor of rumors) {
       const { origin, epoch, number } = rumor;
-      const verdict = this.#hear(rumor, now, rng, effects);
+      const verdict = this.#receive(rumor, now, rng, effects);
       verdicts.push({ origin, epoch, number, verdict });
     }
     const { response, direction } = this.#config;
     // A rumor from a sender that cannot be answered is accepted all the same.
     if (from === NO_PEER) return effects.drop("stranger");
     if (asks) {
-      // A call has gone before, unless asking is all that they do.
+      // With `pull`, no call came first, so the limit applies here.
       if (direction === "pull" && !this.#accepts(now)) return effects.send(from, REFUSE);
       const packet = this.#packet(from, false, rumors, now, rng);
       if (packet !== undefined) effects.send(from, packet);
@@ -340,16 +346,16 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   }
 
   /** Accepts one rumor, and decides whether it was needed. */
-  #hear(rumor: Rumor, now: Instant, rng: Rng, effects: Effects): number {
+  #receive(rumor: Rumor, now: Instant, rng: Rng, effects: Effects): number {
     const hot = this.#hot;
     const known = hot?.find(rumor);
     // Rumors being spread were seen, so they need no other look-up.
-    if (known !== undefined && now - known.learntAt < LATELY_MS) effects.drop("repeated");
+    if (known !== undefined && now - known.learntAt < RECENTLY_MS) effects.drop("repeated");
     else if (this.#see(rumor, now, effects)) return VERDICT.needed;
     if (hot === undefined || known === undefined) return VERDICT.needless;
     if (!hot.isOld(known, now)) return VERDICT.needed;
     const { direction, minimization } = this.#config;
-    // In a contact both ways it is ours as well as theirs that was in vain.
+    // With push-pull, the contact was unnecessary for both nodes.
     if (direction !== "pushpull") return VERDICT.needless;
     const { counter } = known;
     if (!minimization || counter <= rumor.counter) hot.count(known, false, rng);
@@ -358,9 +364,9 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
 
   #onFeedback(verdicts: readonly Verdict[], from: PeerId, rng: Rng, effects: Effects): void {
     const hot = this.#hot;
-    const place = this.#told?.indexOf(from) ?? -1;
+    const place = this.#recipients?.indexOf(from) ?? -1;
     if (hot === undefined || place < 0) return effects.drop("notAsked");
-    this.#told?.splice(place, 1);
+    this.#recipients?.splice(place, 1);
     for (const verdict of verdicts) {
       const known = verdict.verdict === VERDICT.excused ? undefined : hot.find(verdict);
       if (known !== undefined) hot.count(known, verdict.verdict === VERDICT.needed, rng);

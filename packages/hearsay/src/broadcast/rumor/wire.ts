@@ -21,14 +21,14 @@ export const RUMOR_CHANNEL: Channel = registeredChannel("rumor");
 
 /**
  * Rumors in one packet, and answers to them. Others go in a later cycle. A packet with more is
- * invalid (`tooMany`).
+ * invalid (`tooMany`). Our choice: more than fit a packet of the default size.
  */
 export const MAX_RUMORS = 128;
 
 export interface Rumor extends Publication {
   /** Contacts that it has crossed when it arrives. */
   readonly hops: number;
-  /** How often its sender has sent it in vain. */
+  /** How often its sender has sent it unnecessarily. */
   readonly counter: number;
 }
 
@@ -58,7 +58,7 @@ export interface Call extends Message {
 /** A message of rumor mongering. */
 export type RumorMessage = Rumors | Feedback | Call;
 
-/** As much as k may be. */
+/** The upper bound of a rumor's counter, and of the option `k`. */
 const MAX_COUNTED = 1_000_000;
 const COUNTER = int(0, MAX_COUNTED);
 const RUMOR = record<Rumor>({ ...PUBLICATION_FIELDS, counter: COUNTER });
@@ -80,11 +80,11 @@ export const RUMOR_MESSAGES: readonly MessageType<RumorMessage>[] = [
   channelMessage<Call>(RUMOR_CHANNEL, 5, "refuse", {}),
 ];
 
-/** Bytes of a packet of rumors without any, and as many more as the length of the list may take. */
+/** Bytes of a packet of rumors without any, with room for the list's length. */
 export const PACKET_OVERHEAD: number =
   RUMORS.sizeOf({ type: "rumors", asks: false, rumors: [] }) + 4;
 
-/** Bytes that a rumor takes in a packet, whatever its hops and its counter come to. */
+/** Bytes that a rumor takes in a packet, with the largest hops and counter. */
 export function rumorSize(rumor: Rumor): number {
   return RUMOR.sizeOf({ ...rumor, hops: MAX_HOPS, counter: MAX_COUNTED });
 }

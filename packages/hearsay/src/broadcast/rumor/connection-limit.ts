@@ -1,6 +1,6 @@
 /**
- * Limits contacts: how many a node has accepted in this cycle, which one it has called, and how
- * often it may try another.
+ * The connection limit and hunting of Demers et al. 1987, section 1.4: a node accepts only so many
+ * contacts in a cycle, and a refused one tries other peers.
  *
  *     call ──▶ accept: send the rumors      refuse: call the next peer, until the limit of tries
  *
@@ -9,14 +9,14 @@
 import type { Instant, PeerId } from "../../kernel/index.ts";
 import type { RumorConfig } from "./config.ts";
 
-export interface SavedCallers {
+export interface SavedConnectionLimit {
   readonly since: Instant;
   readonly accepted: number;
   readonly called: readonly PeerId[];
   readonly hunts: number;
 }
 
-export class Callers {
+export class ConnectionLimit {
   readonly #config: RumorConfig;
   #since = -Infinity as Instant;
   #accepted = 0;
@@ -28,12 +28,12 @@ export class Callers {
     this.#config = config;
   }
 
-  save(): SavedCallers {
+  save(): SavedConnectionLimit {
     const called = [...this.#called];
     return { since: this.#since, accepted: this.#accepted, called, hunts: this.#hunts };
   }
 
-  restore({ since, accepted, called, hunts }: SavedCallers): void {
+  restore({ since, accepted, called, hunts }: SavedConnectionLimit): void {
     this.#since = since;
     this.#accepted = accepted;
     this.#called = [...called];

@@ -1,15 +1,15 @@
 /**
- * Letters on their way out: one message to many, so many packets at a time, so that a large cluster's mail does not
- * overflow the sockets on its way.
+ * Sends one message to many peers in paced bursts, so that a large cluster does not overflow the
+ * socket's buffer.
  * @module
  */
 import { later, NEVER } from "../../kernel/index.ts";
 import type { Instant, Message, PeerId, TenantEffects } from "../../kernel/index.ts";
 
-export interface PostmanLimits {
+export interface PacingLimits {
   /** Packets sent at once. */
   readonly burst: number;
-  /** Ms until the next. */
+  /** Ms between two bursts. */
   readonly burstMs: number;
 }
 
@@ -20,20 +20,23 @@ interface Mailing<M> {
   sent: number;
 }
 
-export interface SavedPostman<M> {
+export interface SavedPacedSender<M> {
   readonly mailings: readonly Mailing<M>[];
   readonly deadline: Instant;
 }
 
-/** Publications that wait to be mailed. More are refused (`tooMuchMail`). */
+/**
+ * Publications that wait to be mailed. More are refused (`tooMuchMail`). Our choice: a bound on
+ * memory.
+ */
 const MAX_MAILINGS = 256;
 
-export class Postman<M extends Message> {
-  readonly #limits: PostmanLimits;
+export class PacedSender<M extends Message> {
+  readonly #limits: PacingLimits;
   #mailings: Mailing<M>[] | undefined;
   deadline: Instant = NEVER;
 
-  constructor(limits: PostmanLimits) {
+  constructor(limits: PacingLimits) {
     this.#limits = limits;
   }
 
@@ -41,7 +44,7 @@ export class Postman<M extends Message> {
     return (this.#mailings?.length ?? 0) >= MAX_MAILINGS;
   }
 
-  /** Sends to the first at once, to the others when it is their turn. */
+  /** Sends the first burst at once, unless earlier messages still wait. */
   post(message: M, to: readonly PeerId[], now: Instant, effects: TenantEffects<M>): void {
     (this.#mailings ??= []).push({ message, to, sent: 0 });
     if (this.deadline === NEVER) this.#deliver(now, effects);
@@ -51,13 +54,13 @@ export class Postman<M extends Message> {
     if (now >= this.deadline) this.#deliver(now, effects);
   }
 
-  save(): SavedPostman<M> {
+  save(): SavedPacedSender<M> {
     const mailings: Mailing<M>[] = [];
     for (const mailing of this.#mailings ?? []) mailings.push({ ...mailing });
     return { mailings, deadline: this.deadline };
   }
 
-  restore({ mailings, deadline }: SavedPostman<M>): void {
+  restore({ mailings, deadline }: SavedPacedSender<M>): void {
     this.#mailings = [];
     for (const mailing of mailings) this.#mailings.push({ ...mailing });
     this.deadline = deadline;

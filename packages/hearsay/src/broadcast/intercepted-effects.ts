@@ -1,5 +1,5 @@
 /**
- * Effects that are inspected on their way: the events of a machine.
+ * Effects that give an inner machine's events to a wrapper, and pass all else through.
  *
  *     inner machine ── notify ──▶ stage: `onEvent` ──▶ application, now, later or never
  *                   ── all else ─────────────────────▶ node
@@ -17,16 +17,16 @@ import type {
   TenantEffects,
 } from "../kernel/index.ts";
 
-export class DivertedEffects<M extends Message> implements TenantEffects<M> {
+export class InterceptedEffects<M extends Message> implements TenantEffects<M> {
   readonly #onEvent: (event: NodeEvent) => void;
-  /** Those of the turn at hand. */
+  /** Set for the current input. */
   #effects: TenantEffects<M> | undefined;
 
   constructor(onEvent: (event: NodeEvent) => void) {
     this.#onEvent = onEvent;
   }
 
-  /** The same for another turn. */
+  /** Reuses this object for the next input. */
   to(effects: TenantEffects<M>): this {
     this.#effects = effects;
     return this;
