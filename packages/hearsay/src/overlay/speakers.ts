@@ -5,37 +5,40 @@
  */
 import type { Channel, PeerId, Peers, PeerSampler, Rng } from "../kernel/index.ts";
 
-/** Draws for each wanted member at first: if nearly all read the channel, one is enough. */
-const SPARE_DRAWS = 4;
-const LEAST_DRAWN = 16;
+/**
+ * The first sample has so many members for each wanted one, and at least `MIN_SAMPLE`. Our choice:
+ * enough unless most members lack the channel.
+ */
+const OVERSAMPLING = 4;
+const MIN_SAMPLE = 16;
 
 export class Speakers implements PeerSampler {
   readonly #channel: Channel;
   readonly #peers: Peers;
-  readonly #crowd: PeerSampler;
+  readonly #all: PeerSampler;
 
-  constructor(channel: Channel, peers: Peers, crowd: PeerSampler) {
+  constructor(channel: Channel, peers: Peers, all: PeerSampler) {
     this.#channel = channel;
     this.#peers = peers;
-    this.#crowd = crowd;
+    this.#all = all;
   }
 
   /** The greatest number to choose from: only drawn members are checked for the channel. */
   get size(): number {
-    return this.#crowd.size;
+    return this.#all.size;
   }
 
   sample(count: number, except: PeerId, rng: Rng): PeerId[] {
-    const drawn = Math.max(LEAST_DRAWN, SPARE_DRAWS * count);
+    const drawn = Math.max(MIN_SAMPLE, OVERSAMPLING * count);
     const chosen = this.#draw(drawn, except, rng);
-    const all =
+    const found =
       chosen.length < count && drawn < this.size ? this.#draw(this.size, except, rng) : chosen;
-    if (all.length > count) all.length = count;
-    return all;
+    if (found.length > count) found.length = count;
+    return found;
   }
 
   #draw(count: number, except: PeerId, rng: Rng): PeerId[] {
-    const drawn = this.#crowd.sample(count, except, rng);
+    const drawn = this.#all.sample(count, except, rng);
     return drawn.filter((peer) => this.#peers.understands(peer, this.#channel));
   }
 }

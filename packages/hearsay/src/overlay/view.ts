@@ -1,5 +1,5 @@
 /**
- * A bounded set of peers, held for as long as they are in it: the views of partial overlays.
+ * A bounded set of peers, each retained in the table of peers: the views of partial overlays.
  *
  * A view is a handful of small integers: looking at all of them is faster than any index.
  * @module
@@ -52,7 +52,7 @@ export class View implements PeerSampler {
     return [...this.#members];
   }
 
-  /** Of an empty view. The peers are held already: their table was saved with our holds. */
+  /** Call it only on an empty view. The restored table of peers retains the members already. */
   restore(members: readonly PeerId[]): void {
     this.#members.push(...members);
   }

@@ -40,19 +40,21 @@ export interface HyParViewConfig {
 
 /** The defaults of `HyParViewConfig`. */
 export const HYPARVIEW_DEFAULTS: HyParViewConfig = {
+  // The first six are the paper's, for 10,000 nodes (Leitão et al. 2007, section 5.1).
   activeSize: 5,
   passiveSize: 30,
   activeWalk: 6,
   passiveWalk: 3,
   shuffleActive: 3,
   shufflePassive: 4,
+  // Our choices, since the paper counts cycles: little traffic at rest, and time for a slow dial.
   shuffleIntervalMs: 10_000,
   neighbourTimeoutMs: 2000,
   keepAliveMs: 0,
   swapMs: 0,
 };
 
-/** A resolved configuration is not resolved again: the nodes of an experiment share one. */
+/** Configurations that are checked already. The nodes of an experiment share one. */
 const RESOLVED = new WeakSet<object>([HYPARVIEW_DEFAULTS]);
 
 /** @throws HearsayError `ERR_OPTION` */

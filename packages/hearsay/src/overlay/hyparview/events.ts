@@ -5,5 +5,7 @@
 import type { PeerEntry } from "../peer-entry.ts";
 
 export type HyParViewCommand =
-  /** Enters the overlay by one of these, tried in turn; they are asked again when all others are lost. */
+  /**
+   * Joins the overlay through one of these contacts. They are tried again if all peers are lost.
+   */
   { readonly type: "join"; readonly contacts: readonly PeerEntry[] };

@@ -37,10 +37,10 @@ import { HYPARVIEW, resolveHyParViewConfig } from "./config.ts";
 import type { HyParViewConfig } from "./config.ts";
 import type { HyParViewCommand } from "./events.ts";
 import { JoinWalks } from "./join-walks.ts";
-import { Petitions } from "../petitions.ts";
-import type { SavedPetitions } from "../petitions.ts";
-import { Pulse } from "./pulse.ts";
-import type { SavedPulse } from "./pulse.ts";
+import { PendingRequests } from "../pending-requests.ts";
+import type { SavedPendingRequests } from "../pending-requests.ts";
+import { KeepAlive } from "./keep-alive.ts";
+import type { SavedKeepAlive } from "./keep-alive.ts";
 import { Shuffler } from "./shuffler.ts";
 import type { SavedShuffler } from "./shuffler.ts";
 import { HYPARVIEW_CHANNEL, HYPARVIEW_MESSAGES, PRIORITY } from "./wire.ts";
@@ -48,7 +48,7 @@ import type { HyParViewMessage } from "./wire.ts";
 
 /** Options of `HyParView`. */
 export interface HyParViewOptions {
-  /** Ourselves, as others reach us. */
+  /** This node's name and address. */
   readonly self: PeerEntry;
   /** The table of peers, which all protocols of a node share. */
   readonly peers: Peers;
@@ -71,9 +71,9 @@ const WIRE: TenantWire<HyParViewMessage> = {
 interface SavedHyParView {
   readonly active: readonly PeerId[];
   readonly passive: readonly PeerId[];
-  readonly petitions: SavedPetitions;
+  readonly requests: SavedPendingRequests;
   readonly shuffler: SavedShuffler;
-  readonly pulse: SavedPulse | undefined;
+  readonly keepAlive: SavedKeepAlive | undefined;
   readonly contacts: readonly PeerEntry[];
   readonly swapAt: Instant;
   readonly deadline: Instant;
@@ -86,10 +86,10 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
   readonly #config: HyParViewConfig;
   readonly #active: View;
   readonly #passive: View;
-  readonly #petitions: Petitions;
+  readonly #requests: PendingRequests;
   readonly #shuffler: Shuffler;
-  /** Only where links alone are not trusted. */
-  readonly #pulse: Pulse | undefined;
+  /** Only with `keepAliveMs`. */
+  readonly #keepAlive: KeepAlive | undefined;
   readonly #joins: JoinWalks;
   #swapAt: Instant = NEVER;
   #deadline: Instant = NEVER;
@@ -101,7 +101,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     this.#config = config;
     this.#active = new View(config.activeSize, peers);
     this.#passive = new View(config.passiveSize, peers);
-    this.#petitions = new Petitions(config, peers);
+    this.#requests = new PendingRequests(config, peers);
     this.#shuffler = new Shuffler(config, self, peers, this.#active, this.#passive);
     this.#joins = new JoinWalks({
       self,
@@ -109,10 +109,10 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
       config,
       sampler,
       active: this.#active,
-      petitions: this.#petitions,
+      requests: this.#requests,
       shuffler: this.#shuffler,
     });
-    this.#pulse = config.keepAliveMs > 0 ? new Pulse(config.keepAliveMs) : undefined;
+    this.#keepAlive = config.keepAliveMs > 0 ? new KeepAlive(config.keepAliveMs) : undefined;
   }
 
   get deadline(): Instant {
@@ -133,9 +133,9 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     return {
       active: this.#active.save(),
       passive: this.#passive.save(),
-      petitions: this.#petitions.save(),
+      requests: this.#requests.save(),
       shuffler: this.#shuffler.save(),
-      pulse: this.#pulse?.save(),
+      keepAlive: this.#keepAlive?.save(),
       contacts: this.#joins.contacts,
       swapAt: this.#swapAt,
       deadline: this.#deadline,
@@ -143,12 +143,12 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
   }
 
   restore(saved: Saved): void {
-    const { active, passive, petitions, shuffler, pulse, ...own } = saved as SavedHyParView;
+    const { active, passive, requests, shuffler, keepAlive, ...own } = saved as SavedHyParView;
     this.#active.restore(active);
     this.#passive.restore(passive);
-    this.#petitions.restore(petitions);
+    this.#requests.restore(requests);
     this.#shuffler.restore(shuffler);
-    if (pulse !== undefined) this.#pulse?.restore(pulse);
+    if (keepAlive !== undefined) this.#keepAlive?.restore(keepAlive);
     this.#joins.setContacts(own.contacts);
     this.#swapAt = own.swapAt;
     this.#deadline = own.deadline;
@@ -184,18 +184,18 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
         break;
       case "start":
         this.#shuffler.start(now, rng);
-        this.#pulse?.start(now);
+        this.#keepAlive?.start(now);
         if (this.#config.swapMs > 0) {
           this.#swapAt = later(now, 1 + rng.below(this.#config.swapMs));
         }
         break;
       default:
-        // Neither exchanges nor news are its own.
+        // It uses neither exchanges nor gossip.
         return;
     }
     this.#deadline = earlier(
-      earlier(this.#petitions.deadline, this.#swapAt),
-      earlier(this.#shuffler.deadline, this.#pulse?.deadline ?? NEVER),
+      earlier(this.#requests.deadline, this.#swapAt),
+      earlier(this.#shuffler.deadline, this.#keepAlive?.deadline ?? NEVER),
     );
   }
 
@@ -206,17 +206,17 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     rng: Rng,
     effects: Effects,
   ): void {
-    this.#pulse?.heard(peer, now);
+    this.#keepAlive?.heard(peer, now);
     switch (message.type) {
       case "neighbour":
         return this.#onNeighbour(message.priority, peer, rng, effects);
       case "accepted":
-        if (this.#petitions.end(peer)) this.#adopt(peer, now, rng, effects);
+        if (this.#requests.end(peer)) this.#adopt(peer, now, rng, effects);
         return;
       case "refused":
-        if (!this.#petitions.end(peer)) return;
+        if (!this.#requests.end(peer)) return;
         effects.unlink(peer);
-        this.#petitions.setAside(peer);
+        this.#requests.backOff(peer);
         return this.#fill(now, rng, effects);
       case "disconnect":
         if (!this.#drop(peer, effects)) return;
@@ -243,7 +243,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     if (isNew && priority === PRIORITY.low && this.#active.isFull) {
       return effects.sendLinked(peer, { type: "refused" });
     }
-    this.#petitions.end(peer);
+    this.#requests.end(peer);
     effects.link(peer);
     effects.sendLinked(peer, { type: "accepted" });
     if (isNew) this.#take(peer, rng, effects);
@@ -252,13 +252,13 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
 
   #onTimeout(now: Instant, rng: Rng, effects: Effects): void {
     for (;;) {
-      const late = this.#petitions.takeLate(now);
+      const late = this.#requests.takeLate(now);
       if (late === NO_PEER) break;
       effects.unlink(late);
       this.#passive.delete(late);
     }
-    if (this.#pulse?.isDue(now) === true) {
-      const silent = this.#pulse.beat(this.#active.members, now);
+    if (this.#keepAlive?.isDue(now) === true) {
+      const silent = this.#keepAlive.beat(this.#active.members, now);
       for (const peer of this.#active.members) effects.sendLinked(peer, { type: "beat" });
       for (const peer of silent) {
         this.#drop(peer, effects);
@@ -266,24 +266,24 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
       }
     }
     if (this.#shuffler.isDue(now)) {
-      this.#petitions.forgive();
+      this.#requests.clearBackoffs();
       this.#shuffler.shuffle(now, rng, effects);
     }
     if (now >= this.#swapAt) this.#swap(now, rng, effects);
     this.#fill(now, rng, effects);
   }
 
-  /** A spare replaces a neighbour, on both sides: if the view is not full, `#fill` asks anyway. */
+  /** Replaces a neighbour by a spare. If the view is not full, `#fill` asks one anyway. */
   #swap(now: Instant, rng: Rng, effects: Effects): void {
     this.#swapAt = later(now, this.#config.swapMs);
     if (!this.#active.isFull) return;
-    const spare = this.#petitions.choose(this.#passive.members, rng);
-    if (spare !== NO_PEER) this.#petitions.request(spare, PRIORITY.high, now, effects);
+    const spare = this.#requests.choose(this.#passive.members, rng);
+    if (spare !== NO_PEER) this.#requests.request(spare, PRIORITY.high, now, effects);
   }
 
-  /** The link that a petition waited for. */
+  /** The link for a pending request is up. */
   #onLinkUp(peer: PeerId, effects: Effects): void {
-    const priority = this.#petitions.linked(peer);
+    const priority = this.#requests.linked(peer);
     if (priority !== undefined) effects.sendLinked(peer, { type: "neighbour", priority });
   }
 
@@ -294,7 +294,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     rng: Rng,
     effects: Effects,
   ): void {
-    const asked = this.#petitions.end(peer);
+    const asked = this.#requests.end(peer);
     if (!this.#drop(peer, effects) && !asked) return;
     if (reason === "closed") this.#shuffler.keep(peer, rng);
     else this.#passive.delete(peer);
@@ -310,7 +310,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
         return this.#fill(now, rng, effects);
       case "peerDown":
         this.#passive.delete(signal.peer);
-        if (this.#petitions.end(signal.peer) || this.#drop(signal.peer, effects)) {
+        if (this.#requests.end(signal.peer) || this.#drop(signal.peer, effects)) {
           effects.unlink(signal.peer);
           this.#fill(now, rng, effects);
         }
@@ -321,14 +321,14 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
 
   /** Asks spares, one at a time, while there is a place for one. */
   #fill(now: Instant, rng: Rng, effects: Effects): void {
-    if (this.#active.isFull || this.#petitions.isWaiting) return;
-    const spare = this.#petitions.choose(this.#passive.members, rng);
+    if (this.#active.isFull || this.#requests.isWaiting) return;
+    const spare = this.#requests.choose(this.#passive.members, rng);
     if (spare === NO_PEER) {
       if (this.#active.size === 0) this.#joins.join(now, rng, effects);
       return;
     }
     const priority = this.#active.size === 0 ? PRIORITY.high : PRIORITY.low;
-    this.#petitions.request(spare, priority, now, effects);
+    this.#requests.request(spare, priority, now, effects);
   }
 
   /** A peer that we have asked is a neighbour now. */
@@ -356,7 +356,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     if (!this.#active.has(peer)) return false;
     reportNeighbour("neighbourDown", HYPARVIEW, peer, this.#peers, effects);
     this.#active.delete(peer);
-    this.#pulse?.forget(peer);
+    this.#keepAlive?.forget(peer);
     return true;
   }
 }

@@ -9,7 +9,7 @@ import type { Instant, PeerId, Peers, PeerSampler, Rng } from "../../kernel/inde
 import type { TenantEffects } from "../../kernel/index.ts";
 import { entryOf } from "../peer-entry.ts";
 import type { PeerEntry } from "../peer-entry.ts";
-import type { Petitions } from "../petitions.ts";
+import type { PendingRequests } from "../pending-requests.ts";
 import type { View } from "../view.ts";
 import type { HyParViewConfig } from "./config.ts";
 import type { Shuffler } from "./shuffler.ts";
@@ -24,11 +24,14 @@ interface JoinParts {
   readonly config: HyParViewConfig;
   readonly sampler: PeerSampler | undefined;
   readonly active: View;
-  readonly petitions: Petitions;
+  readonly requests: PendingRequests;
   readonly shuffler: Shuffler;
 }
 
-/** Contacts that HyParView remembers in case it loses all peers. Further ones are ignored. */
+/**
+ * Contacts that HyParView remembers in case it loses all peers. Further ones are ignored. Our
+ * choice: one living contact is enough.
+ */
 const MAX_CONTACTS = 16;
 
 export class JoinWalks {
@@ -45,17 +48,17 @@ export class JoinWalks {
 
   /** Asks a random contact for a link. Without contacts, asks a member of the cluster. */
   join(now: Instant, rng: Rng, effects: Effects): void {
-    const { self, peers, sampler, active, petitions } = this.#parts;
-    if (petitions.isWaiting) return;
+    const { self, peers, sampler, active, requests } = this.#parts;
+    if (requests.isWaiting) return;
     const others = this.contacts.filter(({ name }) => name !== self.name);
     if (others.length === 0) {
       const [member] = sampler?.sample(1, NO_PEER, rng) ?? [];
       if (member === undefined || !peers.understands(member, HYPARVIEW_CHANNEL)) return;
-      return petitions.request(member, PRIORITY.high, now, effects);
+      return requests.request(member, PRIORITY.high, now, effects);
     }
     const { name, address } = others[rng.below(others.length)] as PeerEntry;
     const contact = peers.intern(name, address);
-    if (!active.has(contact)) petitions.request(contact, PRIORITY.join, now, effects);
+    if (!active.has(contact)) requests.request(contact, PRIORITY.join, now, effects);
     peers.release(contact);
   }
 
@@ -77,12 +80,12 @@ export class JoinWalks {
     rng: Rng,
     effects: Effects,
   ): void {
-    const { self, peers, config, active, petitions, shuffler } = this.#parts;
+    const { self, peers, config, active, requests, shuffler } = this.#parts;
     if (newcomer.name === self.name) return;
     const peer = peers.intern(newcomer.name, newcomer.address);
     const next = active.pick(from, rng);
     if (hops === 0 || next === NO_PEER || next === peer) {
-      if (!active.has(peer)) petitions.request(peer, PRIORITY.high, now, effects);
+      if (!active.has(peer)) requests.request(peer, PRIORITY.high, now, effects);
     } else {
       if (hops === config.passiveWalk) shuffler.keep(peer, rng);
       const left = Math.min(hops, config.activeWalk) - 1;

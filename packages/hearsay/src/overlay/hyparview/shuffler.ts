@@ -16,7 +16,7 @@ import type { HyParViewMessage, Shuffle } from "./wire.ts";
 
 /**
  * Shuffles answered between two of this node's own; one on average. More are not answered
- * (`tooManyShuffles`).
+ * (`tooManyShuffles`). Our choice: far above that, and a flood of shuffles cannot replace the view.
  */
 const MAX_ANSWERS = 16;
 
@@ -82,7 +82,7 @@ export class Shuffler {
     effects.sendLinked(next, { type: "shuffle", origin: this.#self, hops: activeWalk, entries });
   }
 
-  /** A walk comes by: it ends here, or goes on. */
+  /** Ends a shuffle's walk here, or forwards it. */
   onShuffle(
     shuffle: Shuffle,
     from: PeerId,
@@ -110,7 +110,7 @@ export class Shuffler {
     this.#sent = [];
   }
 
-  /** Makes a peer a spare; if there is no place, for one at random. */
+  /** Adds a peer to the passive view. If that is full, it replaces a random one. */
   keep(peer: PeerId, rng: Rng): void {
     this.#keep(peer, NONE, rng);
   }

@@ -21,7 +21,10 @@ import type { PeerEntry } from "../peer-entry.ts";
 
 export const HYPARVIEW_CHANNEL: Channel = registeredChannel("hyparview");
 
-/** Peers in one shuffle. A message with more is invalid (`tooMany`). */
+/**
+ * Peers in one shuffle. A message with more is invalid (`tooMany`). The sender, and the upper
+ * bounds of `shuffleActive` and `shufflePassive`.
+ */
 const MAX_SHUFFLED = 129;
 
 /** How much a neighbour is wanted. Only `LOW` may be refused. */

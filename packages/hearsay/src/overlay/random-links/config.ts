@@ -30,7 +30,10 @@ export interface RandomLinksConfig {
 
 /** The defaults of `RandomLinksConfig`. */
 export const RANDOM_LINKS_DEFAULTS: RandomLinksConfig = {
+  // Our choice: few links. Kermarrec et al. 2003 give the chance of a connected graph for each
+  // value.
   spareLinks: 1,
+  // Our choices: enough for a million nodes, time for a slow dial, and little churn at rest.
   maxWanted: 16,
   neighbourTimeoutMs: 2000,
   retryMs: 1000,
@@ -51,8 +54,8 @@ export function resolveRandomLinksConfig(
 }
 
 /**
- * Links that a node with `others` to choose from looks for: ceil(ln n) + spare, in steps that every engine takes
- * alike.
+ * Links that a node with `others` to choose from looks for: ceil(ln n) + spare, computed in a way
+ * that gives the same result in each engine.
  */
 export function wantedLinks(others: number, { spareLinks, maxWanted }: RandomLinksConfig): number {
   let logarithm = 0;

@@ -5,9 +5,9 @@
  *     at most      twice as many: a node that has them refuses; a refused one asks another
  *     renewal      now and then a fresh link in the place of an old one, so that no unlucky graph lasts
  *
- * The links that a broadcast tree needs in a cluster with full membership: not one to each member,
- * and not the same few for all. Members come and go by the signals of membership. Without links, it
- * sleeps until a command or a neighbour wakes it: a cluster without publishers has no links.
+ * It gives a broadcast tree its links in a cluster with full membership. Members come and go by the
+ * signals of membership. Without links, it sleeps until a command or a neighbour wakes it: a
+ * cluster without publishers has no links.
  *
  * Both nodes of a link are neighbours of each other; a node that closes it informs the other. Other
  * tenants learn of neighbours by `neighbourUp` and `neighbourDown`.
@@ -29,8 +29,8 @@ import type {
   TenantWire,
 } from "../../kernel/index.ts";
 import { reportNeighbour } from "../events.ts";
-import { Petitions } from "../petitions.ts";
-import type { SavedPetitions } from "../petitions.ts";
+import { PendingRequests } from "../pending-requests.ts";
+import type { SavedPendingRequests } from "../pending-requests.ts";
 import { View } from "../view.ts";
 import { RANDOM_LINKS, resolveRandomLinksConfig, wantedLinks } from "./config.ts";
 import type { RandomLinksConfig } from "./config.ts";
@@ -56,19 +56,28 @@ export interface WakeCommand {
 
 type Effects = TenantEffects<RandomLinksMessage>;
 
-/** Of so many times as many links as it looks for, a node accepts the wishes of others. */
-const ROOM = 2;
-/** Members that are asked at a time. */
-const AT_ONCE = 2;
-/** Random links of a node. Beyond it, another link is closed. */
+/**
+ * A node accepts requests until it has so many times the links that it looks for. Our choice:
+ * newcomers find room, and no node becomes a hub.
+ */
+const ACCEPT_FACTOR = 2;
+/** Members that are asked at a time. Our choice: see `#fill`. */
+const PARALLEL_REQUESTS = 2;
+/**
+ * Random links of a node. Beyond it, another link is closed. `ACCEPT_FACTOR` times the upper bound
+ * of `maxWanted`.
+ */
 const MAX_RANDOM_LINKS = 128;
-/** Members drawn to find one that reads this channel and is no neighbour yet. */
-const DRAWN = 16;
+/**
+ * Members drawn to find one that reads this channel and is no neighbour yet. Our choice: enough
+ * unless most members are of another kind.
+ */
+const SAMPLE_SIZE = 16;
 
 interface SavedRandomLinks {
   readonly awake: boolean;
   readonly neighbours: readonly PeerId[];
-  readonly petitions: SavedPetitions;
+  readonly requests: SavedPendingRequests;
   readonly retryAt: Instant;
   readonly renewAt: Instant;
 }
@@ -83,7 +92,7 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
   readonly #sampler: PeerSampler;
   readonly #config: RandomLinksConfig;
   readonly #neighbours: View;
-  readonly #petitions: Petitions;
+  readonly #requests: PendingRequests;
   readonly #startsAwake: boolean;
   #awake = false;
   #retryAt: Instant = NEVER;
@@ -94,12 +103,12 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
     this.#sampler = sampler;
     this.#config = resolveRandomLinksConfig(config);
     this.#neighbours = new View(MAX_RANDOM_LINKS, peers);
-    this.#petitions = new Petitions(this.#config, peers);
+    this.#requests = new PendingRequests(this.#config, peers);
     this.#startsAwake = awake;
   }
 
   get deadline(): Instant {
-    return earlier(this.#petitions.deadline, earlier(this.#retryAt, this.#renewAt));
+    return earlier(this.#requests.deadline, earlier(this.#retryAt, this.#renewAt));
   }
 
   /** Peers with a link. */
@@ -116,17 +125,17 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
     return {
       awake: this.#awake,
       neighbours: this.#neighbours.save(),
-      petitions: this.#petitions.save(),
+      requests: this.#requests.save(),
       retryAt: this.#retryAt,
       renewAt: this.#renewAt,
     };
   }
 
   restore(saved: Saved): void {
-    const { awake, neighbours, petitions, retryAt, renewAt } = saved as SavedRandomLinks;
+    const { awake, neighbours, requests, retryAt, renewAt } = saved as SavedRandomLinks;
     this.#awake = awake;
     this.#neighbours.restore(neighbours);
-    this.#petitions.restore(petitions);
+    this.#requests.restore(requests);
     this.#retryAt = retryAt;
     this.#renewAt = renewAt;
   }
@@ -156,7 +165,7 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
         if (this.#startsAwake) this.#wake(now, rng, effects);
         return;
       default:
-        // Neither exchanges nor news are its own.
+        // It uses neither exchanges nor gossip.
         return;
     }
   }
@@ -170,23 +179,23 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
   ): void {
     switch (message.type) {
       case "neighbour":
-        this.#onWish(message.priority, peer, rng, effects);
+        this.#onNeighbourRequest(message.priority, peer, rng, effects);
         return this.#wake(now, rng, effects);
       case "accepted":
-        // Two that ask each other at once have each other's wish before the answer.
+        // Two nodes that ask each other at once each receive the request before the answer.
         if (this.#neighbours.has(peer)) return;
-        if (!this.#petitions.end(peer)) return effects.drop("unasked");
+        if (!this.#requests.end(peer)) return effects.drop("unasked");
         this.#adopt(peer, rng, effects);
         return this.#fill(now, rng, effects);
       case "refused":
-        if (!this.#petitions.end(peer)) return effects.drop("unasked");
+        if (!this.#requests.end(peer)) return effects.drop("unasked");
         effects.unlink(peer);
-        this.#setAside(peer, now);
+        this.#backOff(peer, now);
         return this.#fill(now, rng, effects);
       case "disconnect":
         if (!this.#drop(peer, effects)) return;
         effects.unlink(peer);
-        this.#setAside(peer, now);
+        this.#backOff(peer, now);
         return this.#fill(now, rng, effects);
       default:
         assertNever(message);
@@ -194,12 +203,12 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
   }
 
   /** A peer asks for a link. */
-  #onWish(priority: number, peer: PeerId, rng: Rng, effects: Effects): void {
+  #onNeighbourRequest(priority: number, peer: PeerId, rng: Rng, effects: Effects): void {
     const isNew = !this.#neighbours.has(peer);
     if (isNew && priority === WANT.low && this.#neighbours.size >= this.#room()) {
       return effects.sendLinked(peer, { type: "refused" });
     }
-    this.#petitions.end(peer);
+    this.#requests.end(peer);
     effects.link(peer);
     effects.sendLinked(peer, { type: "accepted" });
     if (isNew) this.#take(peer, rng, effects);
@@ -207,18 +216,18 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
 
   #onTimeout(now: Instant, rng: Rng, effects: Effects): void {
     for (;;) {
-      const late = this.#petitions.takeLate(now);
+      const late = this.#requests.takeLate(now);
       if (late === NO_PEER) break;
       effects.unlink(late);
-      this.#setAside(late, now);
+      this.#backOff(late, now);
     }
     if (now >= this.#retryAt) {
       this.#retryAt = NEVER;
-      this.#petitions.forgive();
+      this.#requests.clearBackoffs();
     }
     if (now >= this.#renewAt) {
       this.#renewAt = later(now, this.#config.renewMs);
-      this.#petitions.forgive();
+      this.#requests.clearBackoffs();
       // The first nodes get most requests; they close surplus links in time.
       if (this.#neighbours.size > this.wanted) this.#giveUpOne(rng, effects);
       else this.#ask(1, now, rng, effects);
@@ -227,7 +236,7 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
   }
 
   #onLinkUp(peer: PeerId, effects: Effects): void {
-    if (this.#petitions.linked(peer) === undefined) return;
+    if (this.#requests.linked(peer) === undefined) return;
     const priority = this.#neighbours.size === 0 ? WANT.high : WANT.low;
     effects.sendLinked(peer, { type: "neighbour", priority });
   }
@@ -256,20 +265,20 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
    */
   #fill(now: Instant, rng: Rng, effects: Effects): void {
     const missing = this.wanted - this.#neighbours.size;
-    const count = Math.min(missing, AT_ONCE) - this.#petitions.size;
+    const count = Math.min(missing, PARALLEL_REQUESTS) - this.#requests.size;
     if (count > 0) return this.#ask(count, now, rng, effects);
     // A suspect is not asked, and no signal reports the end of a suspicion.
-    const isAlone = this.#neighbours.size === 0 && this.#petitions.size === 0;
+    const isAlone = this.#neighbours.size === 0 && this.#requests.size === 0;
     if (this.#awake && isAlone) this.#retryLater(now);
   }
 
   #ask(count: number, now: Instant, rng: Rng, effects: Effects): void {
     let left = count;
-    for (const peer of this.#sampler.sample(Math.max(DRAWN, count), NO_PEER, rng)) {
+    for (const peer of this.#sampler.sample(Math.max(SAMPLE_SIZE, count), NO_PEER, rng)) {
       if (left === 0) return;
       if (!this.#peers.understands(peer, RANDOM_LINKS_CHANNEL)) continue;
-      if (this.#neighbours.has(peer) || this.#petitions.has(peer)) continue;
-      if (!this.#petitions.begin(peer, WANT.low, now)) return effects.drop("tooManyPetitions");
+      if (this.#neighbours.has(peer) || this.#requests.has(peer)) continue;
+      if (!this.#requests.begin(peer, WANT.low, now)) return effects.drop("tooManyPetitions");
       effects.link(peer);
       left--;
     }
@@ -277,8 +286,8 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
   }
 
   /** Not to be asked until the next retry. */
-  #setAside(peer: PeerId, now: Instant): void {
-    this.#petitions.setAside(peer);
+  #backOff(peer: PeerId, now: Instant): void {
+    this.#requests.backOff(peer);
     this.#retryLater(now);
   }
 
@@ -286,7 +295,10 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
     this.#retryAt = earlier(this.#retryAt, later(now, this.#config.retryMs));
   }
 
-  /** A member that we have asked is a neighbour now; if that is one more than we look for, another goes. */
+  /**
+   * A member has accepted the request. If there are enough neighbours already, another one is
+   * dropped.
+   */
   #adopt(peer: PeerId, rng: Rng, effects: Effects): void {
     if (this.#neighbours.size >= this.wanted) this.#giveUpOne(rng, effects);
     this.#take(peer, rng, effects);
@@ -307,8 +319,8 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
 
   /** The link to a peer is lost, or the peer is. */
   #lose(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
-    const asked = this.#petitions.end(peer);
-    if (asked) this.#setAside(peer, now);
+    const asked = this.#requests.end(peer);
+    if (asked) this.#backOff(peer, now);
     if (!this.#drop(peer, effects) && !asked) return;
     effects.unlink(peer);
     this.#fill(now, rng, effects);
@@ -323,6 +335,6 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
   }
 
   #room(): number {
-    return Math.max(1, ROOM * wantedLinks(this.#sampler.size, this.#config));
+    return Math.max(1, ACCEPT_FACTOR * wantedLinks(this.#sampler.size, this.#config));
   }
 }

@@ -18,7 +18,7 @@ export const RANDOM_LINKS_CHANNEL: Channel = registeredChannel("randomLinks");
 /** How urgently a neighbour is needed; a node without any must not be refused. */
 export const WANT = { low: 0, high: 1 } as const;
 
-export interface LinkWish {
+export interface LinkRequest {
   readonly type: "neighbour";
   readonly priority: number;
 }
@@ -27,14 +27,14 @@ export interface LinkAnswer {
   readonly type: "accepted" | "refused" | "disconnect";
 }
 
-export type RandomLinksMessage = LinkWish | LinkAnswer;
+export type RandomLinksMessage = LinkRequest | LinkAnswer;
 
 function bare(kind: number, type: LinkAnswer["type"]): WireMessage<LinkAnswer> {
   return channelMessage<LinkAnswer>(RANDOM_LINKS_CHANNEL, kind, type, {});
 }
 
 export const RANDOM_LINKS_MESSAGES: readonly MessageType<RandomLinksMessage>[] = [
-  channelMessage<LinkWish>(RANDOM_LINKS_CHANNEL, 1, "neighbour", { priority: uint8() }),
+  channelMessage<LinkRequest>(RANDOM_LINKS_CHANNEL, 1, "neighbour", { priority: uint8() }),
   bare(2, "accepted"),
   bare(3, "refused"),
   bare(4, "disconnect"),

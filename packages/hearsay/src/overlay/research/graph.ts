@@ -177,7 +177,7 @@ export function strongComponents(graph: Graph): number[] {
   let visited = 0;
   for (const start of graph.keys()) {
     if (order[start] !== -1) continue;
-    // A stack of our own: paths are longer than the engine's is deep.
+    // An explicit stack: paths can be longer than the engine's stack is deep.
     const path = [{ node: start, next: 0 }];
     while (path.length > 0) {
       const step = path[path.length - 1] as { node: number; next: number };

@@ -53,7 +53,7 @@ export class AgedView implements PeerSampler {
     return this.#members;
   }
 
-  /** In exchanges; only of a member. */
+  /** The age of an entry of the view, in exchanges. */
   ageOf(peer: PeerId): number {
     return this.#ages[this.#members.indexOf(peer)] as number;
   }
@@ -72,7 +72,7 @@ export class AgedView implements PeerSampler {
     return this.#members[this.#oldestBefore(this.#members.length)] as PeerId;
   }
 
-  /** An exchange more. */
+  /** Ages all entries by one exchange. */
   grow(): void {
     const ages = this.#ages;
     for (let i = 0; i < ages.length; i++) {
@@ -150,13 +150,13 @@ export class AgedView implements PeerSampler {
     return { members: [...this.#members], ages: [...this.#ages] };
   }
 
-  /** Of an empty view. The peers are held already: their table was saved with our holds. */
+  /** Call it only on an empty view. The restored table of peers retains the members already. */
   restore({ members, ages }: SavedAgedView): void {
     this.#members.push(...members);
     this.#ages.push(...ages);
   }
 
-  /** Lets those go that are too many: the oldest, those that were sent, any. */
+  /** Removes surplus entries: first the oldest, then those that were sent, then random ones. */
   #select(sent: readonly PeerId[], rng: Rng): void {
     const { viewSize, healing, swapping } = this.#selection;
     let excess = this.size - viewSize;

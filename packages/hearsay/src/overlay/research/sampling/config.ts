@@ -74,7 +74,7 @@ export type PeerSamplingOptions = Partial<PeerSamplingConfig> & {
 
 const LONGEST_INTERVAL_MS = 3_600_000;
 
-/** A resolved configuration is not resolved again: the nodes of an experiment share one. */
+/** Configurations that are checked already. The nodes of an experiment share one. */
 const RESOLVED = new WeakSet<object>();
 
 /** @throws HearsayError `ERR_OPTION` */
@@ -84,6 +84,8 @@ export function resolvePeerSamplingConfig(options: PeerSamplingOptions = {}): Pe
   if (!SAMPLING_PRESETS.includes(preset)) {
     throw optionError("preset", `one of ${SAMPLING_PRESETS.join(", ")}`, preset);
   }
+  // 30 is c in Jelasity et al. 2007, section 4. Cyclon's 35, of which it exchanges 14, are from the
+  // evaluation of HyParView (section 5.1). The times are our choice, as for HyParView.
   const { viewSize = preset === "cyclon" ? 35 : 30, intervalMs = 10_000 } = given;
   checkInteger("viewSize", viewSize, 1, MAX_EXCHANGED - 1);
   checkInteger("intervalMs", intervalMs, 10, LONGEST_INTERVAL_MS);

@@ -40,13 +40,15 @@ import type { AgedEntry, PeerSamplingMessage, SamplingReply, SamplingRequest } f
 
 /** Options of `PeerSampling`. */
 export interface PeerSamplingInit {
-  /** Ourselves, as others reach us. */
+  /** This node's name and address. */
   readonly self: PeerEntry;
   readonly peers: Peers;
   readonly config?: PeerSamplingOptions;
 }
 
-/** Enters the overlay by these: they fill the view, and the first 16 do it again when it is ever empty. */
+/**
+ * Joins the overlay. The contacts fill the view, and the first 16 refill it whenever it is empty.
+ */
 export interface PeerSamplingCommand {
   readonly type: "join";
   readonly contacts: readonly PeerEntry[];
@@ -56,15 +58,19 @@ type Effects = TenantEffects<PeerSamplingMessage>;
 
 /** Name of the tenant. */
 export const PEER_SAMPLING = "peerSampling";
-/** Contacts that peer sampling remembers in case it loses all peers. Further ones are ignored. */
+/**
+ * Contacts that peer sampling remembers in case it loses all peers. Further ones are ignored. Our
+ * choice: one living contact is enough.
+ */
 const MAX_CONTACTS = 16;
 /**
  * Requests answered between two exchanges of this node; one on average. More are not answered
- * (`tooManyRequests`).
+ * (`tooManyRequests`). Our choice: a contact can serve many joins at once.
  */
 const MAX_REQUESTS = 256;
 /**
  * Bytes of the entries in a message, so that it fits into a packet. The last entries are left out.
+ * Our choice: memberlist's 1400 bytes, less room for headers and encryption.
  */
 const MAX_ENTRIES_BYTES = 1280;
 const NUMBERS = 4_294_967_296;
@@ -74,12 +80,12 @@ const WIRE: TenantWire<PeerSamplingMessage> = {
   messages: PEER_SAMPLING_MESSAGES,
 };
 
-interface Gift {
+interface Offer {
   readonly entries: readonly AgedEntry[];
   readonly sent: readonly PeerId[];
 }
 
-const NOTHING: Gift = { entries: [], sent: [] };
+const NOTHING: Offer = { entries: [], sent: [] };
 
 /** An exchange that we have begun. */
 interface Pending {
@@ -95,7 +101,7 @@ interface SavedPeerSampling {
   readonly pending: Pending | undefined;
   readonly nextAt: Instant;
   readonly requests: number;
-  readonly isEntering: boolean;
+  readonly isJoining: boolean;
 }
 
 export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCommand>, PeerSampler {
@@ -111,7 +117,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
   /** Answered since our last exchange. */
   #requests = 0;
   /** Until the exchange that follows a join at once. */
-  #isEntering = false;
+  #isJoining = false;
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor({ self, peers, config }: PeerSamplingInit) {
@@ -152,7 +158,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
       pending: this.#pending,
       nextAt: this.#nextAt,
       requests: this.#requests,
-      isEntering: this.#isEntering,
+      isJoining: this.#isJoining,
     };
   }
 
@@ -163,7 +169,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     this.#pending = own.pending;
     this.#nextAt = own.nextAt;
     this.#requests = own.requests;
-    this.#isEntering = own.isEntering;
+    this.#isJoining = own.isJoining;
   }
 
   handle(
@@ -189,7 +195,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
         this.#nextAt = later(now, rng.unit() * this.#config.intervalMs);
         return;
       default:
-        // Links, exchanges over streams and news are not its own.
+        // It uses no links, streams or gossip.
         return;
     }
   }
@@ -199,15 +205,15 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     const view = this.#view;
     const { peerSelection, propagation, replacesTarget, intervalMs, timeoutMs } = this.#config;
     // Nodes that enter together exchange apart from then on.
-    const sooner = this.#isEntering ? rng.unit() * (intervalMs - timeoutMs) : 0;
+    const sooner = this.#isJoining ? rng.unit() * (intervalMs - timeoutMs) : 0;
     this.#nextAt = later(now, intervalMs - sooner);
-    this.#isEntering = false;
+    this.#isJoining = false;
     this.#requests = 0;
     if (view.size === 0) this.#add(this.#contacts, OLDEST);
     if (view.size === 0) return;
     const peer = peerSelection === "tail" ? view.oldest() : view.any(rng);
     if (replacesTarget) view.delete(peer);
-    const { entries, sent } = propagation === "pull" ? NOTHING : this.#give(true, rng);
+    const { entries, sent } = propagation === "pull" ? NOTHING : this.#offer(true, rng);
     const number = rng.below(NUMBERS);
     this.#pending = { peer, number, sent, endsAt: later(now, timeoutMs) };
     const wants = propagation !== "push";
@@ -222,11 +228,12 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     effects: Effects,
   ): void {
     if (this.#requests >= MAX_REQUESTS) return effects.drop("tooManyRequests");
-    // We ourselves, under an address that we did not know: the silence that follows takes it out of the view.
+    // The request is from this node, sent to another of its addresses. Without an answer, that
+    // address leaves the view.
     if (entries[0]?.name === this.#self.name) return effects.drop("ownRequest");
     this.#requests++;
     const { answersWithSelf, agesWhenAsked } = this.#config;
-    const { entries: given, sent } = wants ? this.#give(answersWithSelf, rng) : NOTHING;
+    const { entries: given, sent } = wants ? this.#offer(answersWithSelf, rng) : NOTHING;
     const reply: SamplingReply = { type: "sampleReply", number, entries: given };
     if (peer === NO_PEER) effects.sendTo(from, reply, "alone");
     else effects.send(peer, reply);
@@ -242,7 +249,10 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     this.#view.grow();
   }
 
-  /** The peer that we have asked is silent. If we were so late ourselves that its answer may wait, it is not blamed. */
+  /**
+   * The peer has not answered. It stays in the view if this node's timer was late, because the
+   * answer may be unread.
+   */
   #giveUp(now: Instant): void {
     const { peer, endsAt } = this.#pending as Pending;
     const { removesSilent, timeoutMs } = this.#config;
@@ -261,7 +271,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
   }
 
   /** The entries to send beside the own one: as many as fit into a packet. */
-  #give(withSelf: boolean, rng: Rng): Gift {
+  #offer(withSelf: boolean, rng: Rng): Offer {
     const view = this.#view;
     const count = this.#config.exchangeSize - (withSelf ? 1 : 0);
     view.arrange(rng);
@@ -277,7 +287,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     this.#contacts = contacts.slice(0, MAX_CONTACTS);
     this.#add(contacts, OLDEST);
     if (!wasEmpty || this.#view.size === 0) return;
-    this.#isEntering = true;
+    this.#isJoining = true;
     this.#nextAt = earlier(this.#nextAt, now);
   }
 
@@ -326,7 +336,7 @@ function fitting(entries: AgedEntry[]): AgedEntry[] {
   return end < 0 ? entries : entries.slice(0, end);
 }
 
-/** Of one unit of UTF-16. */
+/** The most UTF-8 bytes for one UTF-16 unit. */
 const UTF8_BYTES = 3;
-/** What an entry takes beside its name, at most. */
+/** What an entry takes beside its name, at most. From the wire format. */
 const ENTRY_BYTES = 26;

@@ -27,10 +27,10 @@ export const PEER_SAMPLING_CHANNEL: Channel = registeredChannel("peerSampling");
 
 /**
  * Entries in one message. A message with more is invalid (`tooMany`). Entries beyond `exchangeSize`
- * are ignored (`tooManyEntries`).
+ * are ignored (`tooManyEntries`). The largest view, and the sender.
  */
 export const MAX_EXCHANGED = 257;
-/** The greatest age; older entries have it, too. */
+/** The greatest age; older entries have it, too. The field on the wire has 16 bits. */
 export const OLDEST = 65_535;
 
 /** A peer, and how many exchanges the nodes that passed it on have had since its own message. */

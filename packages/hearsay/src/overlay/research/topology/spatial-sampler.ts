@@ -1,11 +1,11 @@
 /**
- * Choice by distance: the near often, the far now and then.
+ * A sampler that chooses near peers often, and distant ones rarely.
  *
  *     "distance"   a site at distance d weighs d^-a
- *     "rank"       the i-th nearest weighs i^-a, equally far ones the mean of theirs: fair where sites stand in crowds
+ *     "rank"       the i-th nearest weighs i^-a, equally far ones the mean of theirs: fair if sites are clustered
  *
- * So links in the middle of a network carry less: with a = 2 on a line the traffic between halves falls from n to
- * log n, while an update still takes a time that is a polynomial of log n.
+ * So links in the middle of a network carry less: with a = 2 on a line the traffic between halves
+ * falls from n to log n, while an update still takes a time that is a polynomial of log n.
  * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance, section 3
  * @module
  */
@@ -74,7 +74,7 @@ export class SpatialSampler implements PeerSampler {
     return chosen;
   }
 
-  /** A place that is not among those taken, which stand in order. */
+  /** Draws an index that is not in `taken`, which is sorted. */
   #draw(taken: readonly number[], rng: Rng): number {
     const sums = this.#sums;
     let left = sums[sums.length - 1] as number;
@@ -116,7 +116,7 @@ export function spatialWeights(
 }
 
 function distanceWeights(sorted: readonly Site[], exponent: number): number[] {
-  // Where there is no distance, the least that there is: no weight is infinite.
+  // A distance of 0 counts as the smallest positive one, so that no weight is infinite.
   const least = sorted.find(({ distance }) => distance > 0)?.distance ?? 1;
   return sorted.map(({ distance }) => exp(-exponent * ln(Math.max(distance, least) / least)));
 }

@@ -91,7 +91,7 @@ export function smallWorld(n: number, reach: number, rewiring: number, rng: Rng)
   return links.graph;
 }
 
-/** How often a random pairing may come to nothing; hardly any does. */
+/** Attempts at a random pairing. Our choice: hardly any fails. */
 const PAIRINGS = 100;
 
 function ringLinks(n: number, reach: number): Links {

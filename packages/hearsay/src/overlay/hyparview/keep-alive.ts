@@ -1,23 +1,23 @@
 /**
- * Signs of life on the links of the active view, where a broken link may not show: a host that lost its power
- * resets nothing.
+ * Heartbeats on the links of the active view. TCP alone does not notice a host that has lost its
+ * power.
  * @module
  */
 import { later, NEVER } from "../../kernel/index.ts";
 import type { Instant, PeerId } from "../../kernel/index.ts";
 
-/** Beats that a neighbour may miss. */
+/** Beats that a neighbour may miss. Our choice: a short pause does not drop a link. */
 const MISSED_BEATS = 3;
 
-export interface SavedPulse {
+export interface SavedKeepAlive {
   readonly nextAt: Instant;
   readonly heardAt: ReadonlyMap<PeerId, Instant> | undefined;
 }
 
-export class Pulse {
+export class KeepAlive {
   readonly #periodMs: number;
   #nextAt: Instant = NEVER;
-  /** The latest sign of life of each neighbour; nothing if beats are off. */
+  /** When each neighbour last sent a message; `undefined` before the start. */
   #heardAt: Map<PeerId, Instant> | undefined;
 
   constructor(periodMs: number) {
@@ -33,11 +33,11 @@ export class Pulse {
     this.#heardAt = new Map();
   }
 
-  save(): SavedPulse {
+  save(): SavedKeepAlive {
     return { nextAt: this.#nextAt, heardAt: this.#heardAt && new Map(this.#heardAt) };
   }
 
-  restore({ nextAt, heardAt }: SavedPulse): void {
+  restore({ nextAt, heardAt }: SavedKeepAlive): void {
     this.#nextAt = nextAt;
     this.#heardAt = heardAt && new Map(heardAt);
   }

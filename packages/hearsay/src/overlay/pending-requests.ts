@@ -1,44 +1,48 @@
 /**
- * Peers that were asked for a link and have not answered yet.
+ * Pending requests to become a neighbour.
  *
  *     begin ──▶ linking ── link is up ──▶ asked ──▶ end: accepted, refused, link lost
  *                  └────────── too late ──────────┘
  *
- * A peer that has refused is set aside until the overlay asks again (HyParView: at the next
- * shuffle), so that a node whose spares are all full asks each of them once and then waits.
+ * A peer that has refused is not asked again until the overlay clears its backoffs (HyParView: at
+ * the next shuffle), so that a node whose spares are all full asks each of them once and then
+ * waits.
  * @module
  */
 import { later, NEVER, NO_PEER } from "../kernel/index.ts";
 import type { Instant, Message, PeerId, Peers, Rng, TenantEffects } from "../kernel/index.ts";
 
-interface Petition {
+interface PendingRequest {
   readonly peer: PeerId;
   readonly priority: number;
   readonly endsAt: Instant;
   asked: boolean;
 }
 
-export interface PetitionsConfig {
+export interface PendingRequestsConfig {
   /** Ms to wait for a new neighbour before another peer is asked. */
   readonly neighbourTimeoutMs: number;
 }
 
-/** Peers asked to be neighbours at the same time. Others are not asked (`tooManyPetitions`). */
-const MAX_PETITIONS = 64;
+/**
+ * Peers asked to be neighbours at the same time. Others are not asked (`tooManyPetitions`). Our
+ * choice: as many as the largest active view.
+ */
+const MAX_PENDING_REQUESTS = 64;
 
-export interface SavedPetitions {
-  readonly waiting: readonly Petition[];
-  readonly aside: readonly PeerId[];
+export interface SavedPendingRequests {
+  readonly waiting: readonly PendingRequest[];
+  readonly backedOff: readonly PeerId[];
 }
 
-export class Petitions {
-  readonly #config: PetitionsConfig;
+export class PendingRequests {
+  readonly #config: PendingRequestsConfig;
   readonly #peers: Peers;
   /** In the order in which they end: they all last equally long. */
-  #waiting: Petition[] = [];
-  #aside: PeerId[] = [];
+  #waiting: PendingRequest[] = [];
+  #backedOff: PeerId[] = [];
 
-  constructor(config: PetitionsConfig, peers: Peers) {
+  constructor(config: PendingRequestsConfig, peers: Peers) {
     this.#config = config;
     this.#peers = peers;
   }
@@ -51,9 +55,9 @@ export class Petitions {
     return this.#waiting.length;
   }
 
-  /** Whether this peer has been asked, or has refused of late. */
+  /** Whether this peer has been asked, or has refused recently. */
   has(peer: PeerId): boolean {
-    return this.#aside.includes(peer) || this.#waiting.some((one) => one.peer === peer);
+    return this.#backedOff.includes(peer) || this.#waiting.some((one) => one.peer === peer);
   }
 
   get deadline(): Instant {
@@ -62,8 +66,8 @@ export class Petitions {
 
   /** False if there are too many. A peer is not asked twice. */
   begin(peer: PeerId, priority: number, now: Instant): boolean {
-    if (this.#waiting.some((petition) => petition.peer === peer)) return true;
-    if (this.#waiting.length >= MAX_PETITIONS) return false;
+    if (this.#waiting.some((one) => one.peer === peer)) return true;
+    if (this.#waiting.length >= MAX_PENDING_REQUESTS) return false;
     this.#peers.retain(peer);
     const endsAt = later(now, this.#config.neighbourTimeoutMs);
     this.#waiting.push({ peer, priority, endsAt, asked: false });
@@ -81,17 +85,17 @@ export class Petitions {
     else effects.drop("tooManyPetitions");
   }
 
-  /** The link is up: how much the peer is wanted, if it is to be asked now. */
+  /** The link is up. Returns the request's priority if it must be sent now. */
   linked(peer: PeerId): number | undefined {
-    const petition = this.#waiting.find((one) => one.peer === peer);
-    if (petition === undefined || petition.asked) return undefined;
-    petition.asked = true;
-    return petition.priority;
+    const request = this.#waiting.find((one) => one.peer === peer);
+    if (request === undefined || request.asked) return undefined;
+    request.asked = true;
+    return request.priority;
   }
 
-  /** The petition is over; false if there was none. */
+  /** Ends a request. Returns false if there was none. */
   end(peer: PeerId): boolean {
-    const index = this.#waiting.findIndex((petition) => petition.peer === peer);
+    const index = this.#waiting.findIndex((one) => one.peer === peer);
     if (index < 0) return false;
     this.#waiting.splice(index, 1);
     this.#peers.release(peer);
@@ -106,31 +110,33 @@ export class Petitions {
     return first.peer;
   }
 
-  save(): SavedPetitions {
-    return { waiting: this.#waiting.map(copyOf), aside: [...this.#aside] };
+  save(): SavedPendingRequests {
+    return { waiting: this.#waiting.map(copyOf), backedOff: [...this.#backedOff] };
   }
 
-  restore({ waiting, aside }: SavedPetitions): void {
+  restore({ waiting, backedOff }: SavedPendingRequests): void {
     this.#waiting = waiting.map(copyOf);
-    this.#aside = [...aside];
+    this.#backedOff = [...backedOff];
   }
 
-  setAside(peer: PeerId): void {
-    this.#aside.push(peer);
+  backOff(peer: PeerId): void {
+    this.#backedOff.push(peer);
   }
 
-  forgive(): void {
-    if (this.#aside.length > 0) this.#aside = [];
+  clearBackoffs(): void {
+    if (this.#backedOff.length > 0) this.#backedOff = [];
   }
 
-  /** A spare that has not refused of late, or `NO_PEER`. */
+  /** A spare that has not refused recently, or `NO_PEER`. */
   choose(spares: readonly PeerId[], rng: Rng): PeerId {
     const open =
-      this.#aside.length === 0 ? spares : spares.filter((peer) => !this.#aside.includes(peer));
+      this.#backedOff.length === 0
+        ? spares
+        : spares.filter((peer) => !this.#backedOff.includes(peer));
     return open.length === 0 ? NO_PEER : (open[rng.below(open.length)] as PeerId);
   }
 }
 
-function copyOf({ peer, priority, endsAt, asked }: Petition): Petition {
+function copyOf({ peer, priority, endsAt, asked }: PendingRequest): PendingRequest {
   return { peer, priority, endsAt, asked };
 }
