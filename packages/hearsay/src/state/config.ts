@@ -1,5 +1,5 @@
 /**
- * Options of the state that each node owns, and the rules that they keep.
+ * Options of the state that each node owns, and their checks.
  * @module
  */
 import { checkInteger, optionError, withDefaults } from "../kernel/index.ts";
@@ -85,17 +85,24 @@ export interface StateConfig {
 
 /** The defaults of `StateConfig`. */
 export const STATE_DEFAULTS: StateConfig = {
+  // Cassandra's interval.
   intervalMs: 1000,
+  // Our choice: the interval at which memberlist gossips in a LAN.
   eagerMs: 200,
   digest: "summary",
   order: "fair",
+  // Our choices: a packet below memberlist's 1400 bytes, about seven of them in a step, and a
+  // stream for more than four steps.
   packetBytes: 1200,
   budgetBytes: 8192,
   budgetKeys: Infinity,
   streamBytes: 32_768,
   toDeadAndSeeds: true,
+  // Our choice: a longer time keeps more tombstones, and a shorter one sends more whole states.
   graceMs: 3_600_000,
+  // Our choice: two runs rarely draw the same start, and versions stay short on the wire.
   versionsBelow: 65_536,
+  // Our choices: bounds on memory. Each node stores the state of all members.
   maxKeyBytes: 256,
   maxValueBytes: 65_536,
   maxKeys: 1024,
@@ -106,7 +113,7 @@ export const STATE_DEFAULTS: StateConfig = {
 /** The digest of an owner with a long name must fit, with a range and its surroundings. */
 export const LEAST_PACKET_BYTES = 192;
 
-/** A resolved configuration is not resolved again: the nodes of an experiment share one. */
+/** Configurations that are checked already. The nodes of an experiment share one. */
 const RESOLVED = new WeakSet<object>([STATE_DEFAULTS]);
 const ORDERS: ReadonlySet<unknown> = new Set<DeltaOrder>(["fair", "breadth", "depth"]);
 

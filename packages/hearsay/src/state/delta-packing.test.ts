@@ -17,8 +17,8 @@ function owner(name: string, sizes: readonly number[]): OwnerState {
 
 function pack(states: readonly OwnerState[], options: Partial<StateConfig> = {}) {
   const config = resolveStateConfig({ packetBytes: 1200, budgetBytes: 4000, ...options });
-  const debts = states.map((state) => ({ state, from: 0 }));
-  const { packets, stream } = packDeltas(debts, config, config.packetBytes, now);
+  const lags = states.map((state) => ({ state, from: 0 }));
+  const { packets, stream } = packDeltas(lags, config, config.packetBytes, now);
   for (const deltas of packets) {
     const size = STATE_ACK2.sizeOf({ type: "ack2", wants: [], deltas, stream });
     expect(size).toBeLessThanOrEqual(config.packetBytes);

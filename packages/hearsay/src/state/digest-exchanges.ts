@@ -7,10 +7,10 @@
 import { assertNever, NO_PEER } from "../kernel/index.ts";
 import type { Instant, PeerId, Peers, TenantEffects } from "../kernel/index.ts";
 import type { StateConfig } from "./config.ts";
-import type { Debt } from "./delta-packing.ts";
+import type { PeerLag } from "./delta-packing.ts";
 import type { OwnState } from "./own-state.ts";
 import { fit, sendReplies } from "./replies.ts";
-import { ALL_OWNERS, debtOf, debtsOf, standings, wantOf } from "./standings.ts";
+import { ALL_OWNERS, lagOf, lagsOf, compareWithTable, wantOf } from "./digest-comparison.ts";
 import type { StateReporter } from "./state-reporter.ts";
 import { StateStreams } from "./state-streams.ts";
 import type { StateTable } from "./state-table.ts";
@@ -21,12 +21,16 @@ type Effects = TenantEffects<StateMessage>;
 
 /**
  * Exchanges answered between two of this node's own. More are not answered (`tooManyExchanges`).
+ * Our choice: far above the few that come on average.
  */
 const MAX_ANSWERS = 256;
-/** Owners that each syn names in turn, whatever the sums say: what two sums hide by chance comes out so. */
+/**
+ * Owners that each syn lists in rotation, and their bytes. This finds differences that a collision
+ * of sums hides. Our choice: a tenth of a packet.
+ */
 const ROTATING_DIGESTS = 4;
 const ROTATING_BYTES = 128;
-/** Bytes of a syn or an ack without its contents. */
+/** Bytes of a syn or an ack without its contents. Rounded up from the wire format. */
 const SYN_BYTES = 24;
 const ACK_BYTES = 32;
 
@@ -39,7 +43,7 @@ export class DigestExchanges {
   readonly #config: StateConfig;
   readonly #table: StateTable;
   readonly #own: OwnState;
-  readonly #teller: StateReporter;
+  readonly #reporter: StateReporter;
 
   constructor(
     self: string,
@@ -47,18 +51,18 @@ export class DigestExchanges {
     config: StateConfig,
     table: StateTable,
     own: OwnState,
-    teller: StateReporter,
+    reporter: StateReporter,
   ) {
     this.#self = self;
     this.#peers = peers;
     this.#config = config;
     this.#table = table;
     this.#own = own;
-    this.#teller = teller;
+    this.#reporter = reporter;
     this.streams = new StateStreams({
       digests: () => this.#table.allDigests(),
-      debts: (digests) => standings(this.#table, digests, ALL_OWNERS).debts,
-      debt: (digest) => debtOf(this.#table, digest),
+      lags: (digests) => compareWithTable(this.#table, digests, ALL_OWNERS).lags,
+      lag: (digest) => lagOf(this.#table, digest),
       take: (deltas, now, effects) => this.#take(deltas, now, effects),
       maxOwnerBytes: this.#config.maxOwnerBytes,
     });
@@ -99,14 +103,14 @@ export class DigestExchanges {
   }
 
   #onSyn({ sums, ranges, digests }: StateSyn, from: PeerId, now: Instant, effects: Effects): void {
-    const { debts, ahead } = standings(this.#table, digests, ranges);
-    const wants = this.#believed(ahead, now, effects);
+    const { lags, ahead } = compareWithTable(this.#table, digests, ranges);
+    const wants = this.#credibleWants(ahead, now, effects);
     const room = this.#config.packetBytes - ACK_BYTES;
     const { fitting, left } = fit(wants, room);
     const elsewhere = sums && this.#table.unexplained(sums, digests, left);
-    // A peer has the same state: the news is a little older.
-    if (debts.length + wants.length === 0 && elsewhere?.ranges.length === 0) this.#table.cool();
-    sendReplies(from, debts, this.#config, now, effects, (deltas, stream, isFirst) => ({
+    // The peer already has everything, so the hot owners cool down.
+    if (lags.length + wants.length === 0 && elsewhere?.ranges.length === 0) this.#table.cool();
+    sendReplies(from, lags, this.#config, now, effects, (deltas, stream, isFirst) => ({
       type: "ack",
       ranges: (isFirst && elsewhere?.ranges) || [],
       digests: (isFirst && elsewhere?.digests) || [],
@@ -119,33 +123,33 @@ export class DigestExchanges {
   #onAck(message: StateAck, from: PeerId, now: Instant, effects: Effects): void {
     this.#take(message.deltas, now, effects);
     const { digests, ranges, wants: theirs } = message;
-    const { debts, ahead } = standings(this.#table, digests, ranges);
-    const wants = this.#believed(ahead, now, effects);
+    const { lags, ahead } = compareWithTable(this.#table, digests, ranges);
+    const wants = this.#credibleWants(ahead, now, effects);
     const { fitting } = fit(wants, this.#config.packetBytes - ACK_BYTES);
-    this.#answer2(from, [...debtsOf(this.#table, theirs), ...debts], fitting, now, effects);
+    this.#sendAck2(from, [...lagsOf(this.#table, theirs), ...lags], fitting, now, effects);
     if (message.stream) this.streams.ask(this.#peers.addressOf(from), now, effects);
   }
 
   #onAck2(message: StateAck2, from: PeerId, now: Instant, effects: Effects): void {
     this.#take(message.deltas, now, effects);
-    this.#answer2(from, debtsOf(this.#table, message.wants), [], now, effects);
+    this.#sendAck2(from, lagsOf(this.#table, message.wants), [], now, effects);
     if (message.stream) this.streams.ask(this.#peers.addressOf(from), now, effects);
   }
 
-  #answer2(
+  #sendAck2(
     to: PeerId,
-    debts: readonly Debt[],
+    lags: readonly PeerLag[],
     wants: readonly StateDigest[],
     now: Instant,
     effects: Effects,
   ): void {
-    sendReplies(to, debts, this.#config, now, effects, (deltas, stream, isFirst) => {
+    sendReplies(to, lags, this.#config, now, effects, (deltas, stream, isFirst) => {
       return { type: "ack2", wants: isFirst ? wants : [], deltas, stream };
     });
   }
 
   /** What this node lacks and a peer has, as far as it is credible; not the own state. */
-  #believed(ahead: readonly StateDigest[], now: Instant, effects: Effects): StateDigest[] {
+  #credibleWants(ahead: readonly StateDigest[], now: Instant, effects: Effects): StateDigest[] {
     const wants: StateDigest[] = [];
     for (const digest of ahead) {
       if (!this.#own.isCredible(digest)) effects.drop("incredibleState");
@@ -174,7 +178,7 @@ export class DigestExchanges {
         return state.apply(delta, this.#config, now);
       });
       if (typeof outcome === "string") effects.drop(outcome);
-      else this.#teller.tell(owner, outcome, isNewRun ? "restarted" : "deleted", now, effects);
+      else this.#reporter.report(owner, outcome, isNewRun ? "restarted" : "deleted", now, effects);
     }
   }
 }

@@ -41,7 +41,10 @@ export interface StateChanged {
   readonly reason: "set" | StateLoss;
 }
 
-/** Others hold more for our state than we have written, of an earlier run or of a liar's: ours begins a new run. */
+/**
+ * A peer has a version of this node's state that this run never wrote, so the node begins a new
+ * generation.
+ */
 export interface StateDefended {
   readonly type: "stateDefended";
   readonly generation: number;

@@ -24,7 +24,7 @@ export function framed<M extends Message>(type: WireMessage<M>, message: M): Uin
   return bytes;
 }
 
-/** What has come of a stream and makes no whole message yet. */
+/** Buffers the chunks of a stream until they form whole messages. */
 export class FrameInbox<M extends Message> {
   readonly #type: WireMessage<M>;
   readonly #maxBytes: number;

@@ -18,13 +18,13 @@ import type { Address, PeerId, Peers, PeerSampler, Rng } from "../kernel/index.t
 /** @internal */
 export interface TargetPorts {
   readonly peers: Peers;
-  /** Live members that understand us. */
+  /** Live members that run this protocol. */
   readonly sampler: PeerSampler;
   /** Whether a peer, dead or a seed, understands us. */
   understands(peer: PeerId): boolean;
 }
 
-/** Dead members that get gossip. Others get none. */
+/** Dead members that get gossip. Others get none. Our choice: a bound on memory. */
 const MAX_DEAD = 4096;
 
 export interface SavedTargets {
@@ -54,7 +54,7 @@ export class GossipTargets {
     this.#dead.push(peer);
   }
 
-  /** A member lives, or is forgotten: wherever it was when it died. */
+  /** Removes a member from the dead ones, at any address: it is alive again, or forgotten. */
   gone(member: string): void {
     const { peers } = this.#ports;
     const gone = this.#dead.filter((peer) => peers.nameOf(peer) === member);
@@ -68,7 +68,7 @@ export class GossipTargets {
     return this.#ports.sampler.sample(1, NO_PEER, rng)[0];
   }
 
-  /** Those beside it: a dead one and a seed, at times. */
+  /** Further targets of the round: sometimes a dead member, and sometimes a seed. */
   others(first: PeerId | undefined, rng: Rng): PeerId[] {
     const chosen: PeerId[] = [];
     const live = this.#ports.sampler.size;
@@ -82,12 +82,12 @@ export class GossipTargets {
     return chosen;
   }
 
-  /** The state, to be written down. */
+  /** The state, for a recording. */
   save(): SavedTargets {
     return { dead: this.#dead.slice(), seeds: this.#seeds };
   }
 
-  /** The peer table has been restored with the hold that we have on each. */
+  /** The restored table of peers retains the dead ones already. */
   restore({ dead, seeds }: SavedTargets): void {
     this.#dead = dead.slice();
     this.#seeds = seeds;

@@ -21,12 +21,12 @@ type Refusal = "tooManyKeys" | "stateTooLarge";
 type Write = Exclude<StateCommand, { readonly type: "seeds" }>;
 
 export interface OwnStateOptions {
-  /** Our own name. */
+  /** The name of this node. */
   readonly name: string;
   /** Seconds since 1970 at boot: our first generation. */
   readonly epoch: number;
   readonly table: StateTable;
-  readonly teller: StateReporter;
+  readonly reporter: StateReporter;
   readonly config: StateConfig;
 }
 
@@ -41,26 +41,32 @@ export interface SavedOwnState {
  * that members with a wrong clock can have state, too. A later one is refused (`incredibleState`).
  */
 export const MAX_GENERATION = 4_060_000_000;
-/** Numbers for later runs that a clock beyond that year leaves. */
+/**
+ * Generations that stay free if the clock is beyond that year. Our choice: more than a node ever
+ * restarts.
+ */
 const MANY_RUNS = 1_000_000;
-/** A version beyond this was not come to by writing. */
+/**
+ * No owner can reach a greater version by writing: 2⁴⁸ takes nine years at a million writes a
+ * second.
+ */
 const LARGEST_VERSION = 0x1_0000_0000_0000;
 
 export class OwnState {
   readonly #name: string;
   readonly #table: StateTable;
-  readonly #teller: StateReporter;
+  readonly #reporter: StateReporter;
   readonly #config: StateConfig;
   #generation: number;
   #defendedAt: Instant = -Infinity as Instant;
-  /** After which our run begins to count. */
+  /** The versions of this run begin after this one. */
   #firstVersion = 0;
 
-  constructor({ name, epoch, table, teller, config }: OwnStateOptions) {
+  constructor({ name, epoch, table, reporter, config }: OwnStateOptions) {
     this.#name = name;
     this.#generation = Math.min(epoch, MAX_GENERATION - MANY_RUNS);
     this.#table = table;
-    this.#teller = teller;
+    this.#reporter = reporter;
     this.#config = config;
   }
 
@@ -69,12 +75,15 @@ export class OwnState {
     this.#firstVersion = versionsBelow === 0 ? 0 : rng.below(versionsBelow);
   }
 
-  /** Why we cannot have this key as well; `undefined` if we can. Deletions make room, and keys that have expired by `now`. */
+  /**
+   * The limit that this write would exceed, if any. Tombstones, and keys that have expired by
+   * `now`, do not count.
+   */
   refusal(key: string, value: Uint8Array, now: number = -Infinity): Refusal | undefined {
     const own = this.#table.get(this.#name);
     let { keys = 0, bytes = 0 } = own?.deleted ?? {};
     // The timer that deletes them is late on a busy machine.
-    if (own !== undefined && now >= this.#teller.expiryAt) {
+    if (own !== undefined && now >= this.#reporter.expiryAt) {
       for (const entry of own.entries.values()) {
         if (now < entry.expiresAt || entry.key === key) continue;
         keys++;
@@ -112,11 +121,11 @@ export class OwnState {
     }
   }
 
-  obey(command: Write, now: Instant, effects: Effects): void {
+  onCommand(command: Write, now: Instant, effects: Effects): void {
     switch (command.type) {
       case "set": {
         const { key, value, ttlMs } = command;
-        if (now >= this.#teller.expiryAt) this.expire(now, effects);
+        if (now >= this.#reporter.expiryAt) this.expire(now, effects);
         const refusal = this.refusal(key, value);
         if (refusal !== undefined) return effects.drop(refusal);
         this.#makeRoom(key, value);
@@ -138,9 +147,10 @@ export class OwnState {
    * them.
    */
   expire(now: Instant, effects: Effects): void {
-    const over = this.#teller.expiryAt;
-    for (const { key } of this.#teller.expire(now, effects)) {
-      // A deletion with a time to live tells others why, if it reaches them before their own copy expires.
+    const over = this.#reporter.expiryAt;
+    for (const { key } of this.#reporter.expire(now, effects)) {
+      // A tombstone with a time to live marks the key as expired, for peers whose own copy has not
+      // expired yet.
       this.#write(key, undefined, over, "expired", over, effects);
     }
   }
@@ -159,7 +169,7 @@ export class OwnState {
   defend({ generation: theirs }: StateDigest, now: Instant, effects: Effects): void {
     if (now < later(this.#defendedAt, this.#config.intervalMs)) return;
     this.#defendedAt = now;
-    // Under the same number others would hold the keys of both runs.
+    // With the same generation, peers would mix the keys of both runs.
     if (theirs >= this.#generation) this.#generation = theirs + 1;
     const generation = this.#generation;
     this.#table.change(this.#name, generation, (state) => state.moveTo(generation, now));
@@ -197,6 +207,6 @@ export class OwnState {
       if (state.version === 0) state.beginAfter(this.#firstVersion);
       return state.write(key, value, expiresAt, now);
     });
-    this.#teller.tell(this.#name, [change], why, now, effects);
+    this.#reporter.report(this.#name, [change], why, now, effects);
   }
 }

@@ -9,8 +9,8 @@
  * has the state up to version v lacks exactly the keys with greater versions, and a delta that ends
  * early leaves out only the newest. That is the invariant of Scuttlebutt.
  *
- * A forgotten deletion leaves a mark, the floor. A node that has less than that may still have
- * deleted keys, and gets the whole state in place of its own.
+ * A deletion is a tombstone. The floor is the version of the last tombstone that was collected. A
+ * node below the floor may still have deleted keys, so it gets the whole state.
  * @see van Renesse, Dumitriu, Gough, Thomas 2008, Efficient reconciliation and flow control for
  * anti-entropy protocols
  * @module
@@ -33,7 +33,7 @@ export interface StateEntry {
   readonly since: Instant;
 }
 
-/** What a delta, or a write of our own, has made of a key. */
+/** A key before and after a delta or a write. */
 export interface KeyChange {
   readonly before: StateEntry | undefined;
   readonly after: StateEntry | undefined;
@@ -50,7 +50,10 @@ export interface SavedOwnerState {
   readonly entries: readonly StateEntry[];
 }
 
-/** What a key takes beside its own bytes and those of its value. */
+/**
+ * What a key takes beside its own bytes and those of its value. Our choice: a round figure for its
+ * version and times.
+ */
 const ENTRY_BYTES = 32;
 
 export class OwnerState {
@@ -107,7 +110,7 @@ export class OwnerState {
   }
 
   /** Whether a node at `version` may have keys whose deletion is forgotten. */
-  isForgottenBy(version: number): boolean {
+  needsWholeState(version: number): boolean {
     return version > 0 && version < this.#floor;
   }
 
@@ -179,11 +182,13 @@ export class OwnerState {
     // others may have been deleted, and the deletion forgotten.
     const isOutrun = delta.from === 0 && known < delta.floor;
     const replaces = isNewRun || delta.whole || isOutrun;
-    const told = replaces ? delta.entries : delta.entries.filter((entry) => entry.version > known);
-    if (!this.#hasRoom(told, replaces, delta.floor, limits)) return "ownerTooLarge";
+    const received = replaces
+      ? delta.entries
+      : delta.entries.filter((entry) => entry.version > known);
+    if (!this.#hasRoom(received, replaces, delta.floor, limits)) return "ownerTooLarge";
     const old = replaces ? this.#clear() : undefined;
     const changes: KeyChange[] = [];
-    for (const { key, version, value, ttlMs } of told) {
+    for (const { key, version, value, ttlMs } of received) {
       const before = old === undefined ? this.#entries.get(key) : old.get(key);
       if (!isNewRun && before?.version === version) {
         this.#put(before);
@@ -289,7 +294,7 @@ export function entryBytes({ key, value }: Pick<StateEntry, "key" | "value">): n
   return ENTRY_BYTES + utf8Size(key) + (value?.length ?? 0);
 }
 
-/** Whether versions rise, no key comes twice, and all is within what the delta says of itself. */
+/** Whether versions rise, no key comes twice, and all is within the delta's range. */
 function isOrdered({ from, upTo, entries, whole }: OwnerDelta): boolean {
   let last = whole ? 0 : from;
   const keys = new Set<string>();

@@ -1,15 +1,15 @@
 /**
- * The messages for a peer, as many as needed.
+ * Sends a reply in as many packets as it needs.
  * @module
  */
 import type { Instant, PeerId, TenantEffects } from "../kernel/index.ts";
 import type { StateConfig } from "./config.ts";
 import { packDeltas } from "./delta-packing.ts";
-import type { Debt } from "./delta-packing.ts";
+import type { PeerLag } from "./delta-packing.ts";
 import { STATE_ACK, STATE_ACK2, digestSize } from "./wire.ts";
 import type { StateAck, StateAck2, StateDigest, OwnerDelta, StateMessage } from "./wire.ts";
 
-/** Makes a message of deltas; the first has what else there is to say as well. */
+/** Makes a message of deltas; the first also carries the other fields. */
 export type ReplyMaker = (
   deltas: readonly OwnerDelta[],
   stream: boolean,
@@ -19,7 +19,7 @@ export type ReplyMaker = (
 /** Sends the pending data, within the budget; nothing if there is none. */
 export function sendReplies(
   to: PeerId,
-  debts: readonly Debt[],
+  lags: readonly PeerLag[],
   config: StateConfig,
   now: Instant,
   effects: TenantEffects<StateMessage>,
@@ -28,7 +28,7 @@ export function sendReplies(
   const head = make([], false, true);
   const size = head.type === "ack" ? STATE_ACK.sizeOf(head) : STATE_ACK2.sizeOf(head);
   const isEmpty = head.wants.length === 0 && (head.type === "ack2" || head.ranges.length === 0);
-  const { packets, stream } = packDeltas(debts, config, config.packetBytes - size, now);
+  const { packets, stream } = packDeltas(lags, config, config.packetBytes - size, now);
   if (packets.length === 0 && (!isEmpty || stream)) packets.push([]);
   for (const [i, deltas] of packets.entries()) {
     // The first packet had no room for a delta, and there is nothing else in it.

@@ -14,7 +14,7 @@ type Effects = TenantEffects<StateMessage>;
 export class StateReporter {
   readonly #self: string;
   readonly #table: StateTable;
-  /** The first end of a key with a time to live; too early, if that key was written over. */
+  /** When the next key expires. It can be too early, if that key was overwritten. */
   expiryAt: Instant = NEVER;
 
   constructor(self: string, table: StateTable) {
@@ -22,8 +22,8 @@ export class StateReporter {
     this.#table = table;
   }
 
-  /** Keys of an owner have changed at `at`; `why` is why those without a value have none. */
-  tell(
+  /** Keys of an owner have changed at `at`; `why` is the reason for those that are gone. */
+  report(
     owner: string,
     changes: readonly KeyChange[],
     why: StateLoss,
@@ -68,7 +68,7 @@ export class StateReporter {
         else if (owner === this.#self) own.push(entry);
         else if (expiresAt >= over) ended.push({ before: entry, after: undefined });
       }
-      if (this.#table.isLive(owner)) this.tell(owner, ended, "expired", over, effects);
+      if (this.#table.isLive(owner)) this.report(owner, ended, "expired", over, effects);
     }
     return own;
   }

@@ -10,7 +10,7 @@
 import { DecodeError, later } from "../kernel/index.ts";
 import type { Address, ExchangeId, Instant, TenantEffects } from "../kernel/index.ts";
 import { wholeDeltas } from "./delta-packing.ts";
-import type { Debt } from "./delta-packing.ts";
+import type { PeerLag } from "./delta-packing.ts";
 import { entryBytes } from "./owner-state.ts";
 import { framed, FrameInbox } from "./frames.ts";
 import { STATE_ACK2, PULL } from "./wire.ts";
@@ -18,12 +18,15 @@ import type { StateAck2, StateDigest, OwnerDelta, Pull, StateMessage } from "./w
 
 /**
  * Streams of state answered at the same time. More are refused (`tooManyStateStreams`), and
- * requested again.
+ * requested again. Our choice: many joins at once must not overload one node.
  */
 const MAX_ANSWERED = 4;
-/** Ms from the end of a stream to the next that we dial. */
+/** Ms from the end of a stream to the next that we dial. Our choice: one default interval. */
 const PAUSE_MS = 1000;
-/** Bytes of one piece of an answer, about: an owner's whole state goes in one. */
+/**
+ * Bytes of one piece of an answer, about: an owner's whole state goes in one. Our choice: one read
+ * of a socket.
+ */
 const PIECE_BYTES = 65_536;
 /**
  * Bytes of a request on a stream: the digests of 65,536 owners. With more, the stream ends
@@ -36,10 +39,10 @@ type Effects = TenantEffects<StateMessage>;
 /** What the streams need of the machine. */
 export interface StreamPorts {
   digests(): StateDigest[];
-  /** What a node with these versions lacks, as far as it has named them. */
-  debts(digests: readonly StateDigest[]): Debt[];
+  /** What a node with these digests lacks. */
+  lags(digests: readonly StateDigest[]): PeerLag[];
   /** The same of one owner, now. */
-  debt(digest: StateDigest): Debt | undefined;
+  lag(digest: StateDigest): PeerLag | undefined;
   take(deltas: readonly OwnerDelta[], now: Instant, effects: Effects): void;
   /** Largest state of an owner. */
   readonly maxOwnerBytes: number;
@@ -48,7 +51,7 @@ export interface StreamPorts {
 interface Answering {
   readonly inbox: FrameInbox<Pull>;
   /** The versions of the peer with what is still to be sent; `undefined` before its request. */
-  debts: StateDigest[] | undefined;
+  lags: StateDigest[] | undefined;
   /** The rest of the owner that is being sent. */
   pieces: OwnerDelta[][];
 }
@@ -66,7 +69,7 @@ export interface SavedStateStreams {
     ExchangeId,
     {
       readonly inbox: Uint8Array;
-      readonly debts: readonly StateDigest[] | undefined;
+      readonly lags: readonly StateDigest[] | undefined;
       readonly pieces: readonly OwnerDelta[][];
     }
   >;
@@ -83,7 +86,7 @@ export class StateStreams {
     this.#ports = ports;
   }
 
-  /** Asks for all that we lack, unless we are about it already. */
+  /** Asks for all that we lack, unless a stream is open or has just ended. */
   ask(to: Address, now: Instant, effects: Effects): void {
     if (this.#asking !== undefined || now < this.#notBefore) return;
     const exchange = ++this.#count as ExchangeId;
@@ -114,10 +117,10 @@ export class StateStreams {
         return;
       }
       const answering = this.#answering.get(exchange);
-      if (answering === undefined || answering.debts !== undefined) return;
+      if (answering === undefined || answering.lags !== undefined) return;
       const [pull] = answering.inbox.push(bytes);
       if (pull === undefined) return;
-      answering.debts = this.#ports.debts(pull.digests).map(standing);
+      answering.lags = this.#ports.lags(pull.digests).map(peerDigestOf);
       this.writable(exchange, now, effects);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
@@ -130,7 +133,7 @@ export class StateStreams {
   /** The last piece has gone out: the next, or the end. */
   writable(exchange: ExchangeId, now: Instant, effects: Effects): void {
     const answering = this.#answering.get(exchange);
-    if (answering?.debts === undefined) return;
+    if (answering?.lags === undefined) return;
     const deltas: OwnerDelta[] = [];
     let bytes = 0;
     while (bytes < PIECE_BYTES) {
@@ -168,8 +171,8 @@ export class StateStreams {
       notBefore: this.#notBefore,
       asking: asking && { exchange: asking.exchange, inbox: asking.inbox.save() },
       answering: new Map(
-        [...this.#answering].map(([exchange, { inbox, debts, pieces }]) => {
-          return [exchange, { inbox: inbox.save(), debts: debts?.slice(), pieces: pieces.slice() }];
+        [...this.#answering].map(([exchange, { inbox, lags, pieces }]) => {
+          return [exchange, { inbox: inbox.save(), lags: lags?.slice(), pieces: pieces.slice() }];
         }),
       ),
     };
@@ -182,8 +185,8 @@ export class StateStreams {
       this.#asking = { exchange: asking.exchange, inbox: this.#answerInbox() };
       this.#asking.inbox.restore(asking.inbox);
     }
-    for (const [exchange, { inbox, debts, pieces }] of answering) {
-      const one = { ...newAnswering(), debts: debts?.slice(), pieces: pieces.slice() };
+    for (const [exchange, { inbox, lags, pieces }] of answering) {
+      const one = { ...newAnswering(), lags: lags?.slice(), pieces: pieces.slice() };
       one.inbox.restore(inbox);
       this.#answering.set(exchange, one);
     }
@@ -193,10 +196,10 @@ export class StateStreams {
     for (;;) {
       const piece = answering.pieces.shift();
       if (piece !== undefined) return piece;
-      const stands = answering.debts?.pop();
-      if (stands === undefined) return undefined;
-      const debt = this.#ports.debt(stands);
-      if (debt !== undefined) answering.pieces = wholeDeltas(debt, PIECE_BYTES, now);
+      const digest = answering.lags?.pop();
+      if (digest === undefined) return undefined;
+      const lag = this.#ports.lag(digest);
+      if (lag !== undefined) answering.pieces = wholeDeltas(lag, PIECE_BYTES, now);
     }
   }
 
@@ -206,13 +209,10 @@ export class StateStreams {
 }
 
 function newAnswering(): Answering {
-  return { inbox: new FrameInbox(PULL, MAX_REQUEST_BYTES), debts: undefined, pieces: [] };
+  return { inbox: new FrameInbox(PULL, MAX_REQUEST_BYTES), lags: undefined, pieces: [] };
 }
 
-/**
- * The versions of the peer, for a caller that cannot keep the state itself, which may be forgotten
- * meanwhile.
- */
-function standing({ state: { owner, generation }, from }: Debt): StateDigest {
+/** The peer's digest. A stream keeps this and not the state, which may be deleted meanwhile. */
+function peerDigestOf({ state: { owner, generation }, from }: PeerLag): StateDigest {
   return { owner, generation, version: from };
 }

@@ -23,13 +23,13 @@ export interface SavedStateTable {
   readonly cursor: number;
 }
 
-/** Digests, and the ranges of hashes in which they are all that there are. */
+/** Digests, and the ranges of hashes that they cover completely. */
 export interface DigestPart {
   readonly ranges: readonly number[];
   readonly digests: readonly StateDigest[];
 }
 
-/** Owners of one part, about. */
+/** The aim for the owners in one part. Our choice: their digests take a small share of a packet. */
 const OWNERS_A_PART = 8;
 const LARGEST_HASH = 0xffff_ffff;
 const TWO_32 = 0x1_0000_0000;
@@ -86,7 +86,7 @@ export class StateTable {
   dismiss(member: string, keep: boolean): OwnerState | undefined {
     const state = this.#owners.get(member);
     const wasLive = this.#live.has(member);
-    // While it is live, or its mark would stay in the sums.
+    // Before it stops being live. Otherwise its hash would stay in the sums.
     if (wasLive && state !== undefined) this.#leave(state);
     this.#live.delete(member);
     if (state === undefined) return undefined;
@@ -139,7 +139,7 @@ export class StateTable {
     return digests;
   }
 
-  /** All have been named, or there is no peer. */
+  /** Counts down all hot owners: all were sent, or there is no peer. */
   cool(): void {
     for (const state of this.#hot.keys()) this.#coolOne(state);
   }
@@ -226,7 +226,7 @@ export class StateTable {
       this.#owners.set(state.owner, state);
       this.#bytes += state.bytes;
     }
-    // We ourselves live from the start, but what we have was not there yet.
+    // This node was admitted before its state was restored, so admit it again.
     this.#live.clear();
     for (const member of live) this.admit(member);
     this.#hot.clear();
@@ -236,7 +236,7 @@ export class StateTable {
 
   /** The digests of as much of the ranges as fits; the cursor is left behind it. */
   #part(ranges: readonly (readonly [number, number])[], room: number, count: number): DigestPart {
-    const told: number[] = [];
+    const covered: number[] = [];
     const digests: StateDigest[] = [];
     let left = room;
     for (const [low, high] of ranges) {
@@ -255,11 +255,11 @@ export class StateTable {
         }
         digests.push(digest);
       }
-      told.push(low, end);
+      covered.push(low, end);
       this.#cursor = end >= LARGEST_HASH ? 0 : end + 1;
       if (end < high) break;
     }
-    return { ranges: told, digests };
+    return { ranges: covered, digests };
   }
 
   #enter(state: OwnerState): void {
@@ -274,7 +274,10 @@ export class StateTable {
     this.#hot.delete(state);
   }
 
-  /** As often as a rumor is passed on until all have it. */
+  /**
+   * Marks an owner as hot for 3 + log₂ n exchanges: push gossip needs about log₂ n rounds, and 3 is
+   * our margin.
+   */
   #heat(state: OwnerState): void {
     if (!this.#live.has(state.owner)) return;
     this.#hot.delete(state);
@@ -287,7 +290,7 @@ export class StateTable {
     else this.#hot.delete(state);
   }
 
-  /** Into the sum, or out of it again. */
+  /** Adds the state to its sum, or removes it again: XOR is its own inverse. */
   #mix(state: OwnerState): void {
     if (!this.#live.has(state.owner) || !this.#owners.has(state.owner)) return;
     const part = state.hash >>> 26;
@@ -317,7 +320,7 @@ export class StateTable {
   }
 }
 
-/** Two hashes, as they are written. */
+/** Two hashes of five bytes on the wire. */
 const RANGE_BYTES = 10;
 
 export function digestOf({ owner, generation, version }: OwnerState): StateDigest {

@@ -47,13 +47,13 @@ import type { StateDigest, StateMessage } from "./wire.ts";
 
 /** Options of `ThreeWayExchange`. */
 export interface ThreeWayExchangeOptions {
-  /** Our own name. */
+  /** The name of this node. */
   readonly name: string;
   /** Seconds since 1970 at boot: our generation. */
   readonly epoch: number;
   /** The table of peers, which all protocols of a node share. */
   readonly peers: Peers;
-  /** Live members that understand us. */
+  /** Live members that run this protocol. */
   readonly sampler: PeerSampler;
   /** Options that differ from the defaults. */
   readonly config?: Partial<StateConfig>;
@@ -85,7 +85,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
   readonly #peers: Peers;
   readonly #config: StateConfig;
   readonly #table = new StateTable();
-  readonly #teller: StateReporter;
+  readonly #reporter: StateReporter;
   readonly #own: OwnState;
   readonly #targets: GossipTargets;
   readonly #exchanges: DigestExchanges;
@@ -100,12 +100,12 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     };
     this.#targets = new GossipTargets({ peers, sampler, understands });
     this.#table.admit(name);
-    this.#teller = new StateReporter(name, this.#table);
+    this.#reporter = new StateReporter(name, this.#table);
     this.#own = new OwnState({
       name,
       epoch,
       table: this.#table,
-      teller: this.#teller,
+      reporter: this.#reporter,
       config: this.#config,
     });
     this.#exchanges = new DigestExchanges(
@@ -114,12 +114,12 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
       this.#config,
       this.#table,
       this.#own,
-      this.#teller,
+      this.#reporter,
     );
   }
 
   get deadline(): Instant {
-    return earlier(this.#roundAt, this.#teller.expiryAt);
+    return earlier(this.#roundAt, this.#reporter.expiryAt);
   }
 
   /** Owners whose state is known, and the bytes of all. */
@@ -127,12 +127,12 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     return { owners: this.#table.size, bytes: this.#table.bytes };
   }
 
-  /** Where we stand with each owner. */
+  /** The digest of each owner. */
   digests(): StateDigest[] {
     return this.#table.allDigests();
   }
 
-  /** Where we stand with a live member's state, if we know any. */
+  /** The digest of a live member's state, if any is known. */
   standing(owner: string): StateDigest | undefined {
     const state = this.#table.get(owner);
     return state && digestOf(state);
@@ -159,7 +159,9 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     return this.#table.allDigests().map(({ owner }) => owner);
   }
 
-  /** Why we cannot have this key as well; `undefined` if we can. Keys that have expired by `now` do not count. */
+  /**
+   * The limit that this write would exceed, if any. Keys that have expired by `now` do not count.
+   */
   refusal(
     key: string,
     value: Uint8Array,
@@ -175,9 +177,10 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     effects: Effects,
   ): void {
     const { streams } = this.#exchanges;
-    // Also before news: a late timeout would no longer find the key that the owner's deletion has replaced.
+    // Also before a delta: after the owner's tombstone has replaced a key, a late timeout would not
+    // find it.
     const isRead = input.type === "timeout" || input.type === "message" || input.type === "chunk";
-    if (isRead && now >= this.#teller.expiryAt) this.#own.expire(now, effects);
+    if (isRead && now >= this.#reporter.expiryAt) this.#own.expire(now, effects);
     switch (input.type) {
       case "message":
         this.#exchanges.onMessage(input.message, input.peer, now, effects);
@@ -209,7 +212,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
       default:
         return;
     }
-    this.#settleRound(now, rng);
+    this.#scheduleRound(now, rng);
   }
 
   save(): SavedThreeWayExchange {
@@ -219,7 +222,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
       streams: this.#exchanges.streams.save(),
       ...this.#own.save(),
       roundAt: this.#roundAt,
-      expiryAt: this.#teller.expiryAt,
+      expiryAt: this.#reporter.expiryAt,
       answers: this.#exchanges.answers,
     };
   }
@@ -231,7 +234,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     this.#exchanges.streams.restore(streams);
     this.#own.restore(rest);
     this.#roundAt = rest.roundAt;
-    this.#teller.expiryAt = rest.expiryAt;
+    this.#reporter.expiryAt = rest.expiryAt;
     this.#exchanges.answers = rest.answers;
   }
 
@@ -239,7 +242,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
    * Without any state there is no timer; with news, a node does not wait for the end of the
    * interval.
    */
-  #settleRound(now: Instant, rng: Rng): void {
+  #scheduleRound(now: Instant, rng: Rng): void {
     if (this.#table.size === 0) {
       this.#roundAt = NEVER;
       return;
@@ -260,7 +263,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     const first = this.#targets.live(rng);
     if (first !== undefined) this.#exchanges.begin(first, effects);
     else this.#table.cool();
-    // News does not bring dead members back earlier.
+    // Eager rounds do not contact dead members and seeds more often.
     if (!toDeadAndSeeds || (isEager && first !== undefined)) return;
     for (const peer of this.#targets.others(first, rng)) this.#exchanges.begin(peer, effects);
   }
@@ -272,7 +275,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     this.#targets.gone(member);
     if (signal.type === "peerUp") {
       const kept = this.#table.admit(member);
-      if (kept !== undefined) this.#teller.tell(member, reread(kept), "deleted", now, effects);
+      if (kept !== undefined) this.#reporter.report(member, reread(kept), "deleted", now, effects);
       return;
     }
     // It is up at another address already, or will be at once.
@@ -281,11 +284,11 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     if (failed) this.#targets.died(peer);
     const lost = this.#table.dismiss(member, failed);
     if (lost === undefined) return;
-    this.#teller.tell(member, lostKeys(lost), "memberGone", now, effects);
+    this.#reporter.report(member, lostKeys(lost), "memberGone", now, effects);
   }
 
   #onCommand(command: StateCommand, now: Instant, effects: Effects): void {
     if (command.type === "seeds") this.#targets.seeds = command.addresses;
-    else this.#own.obey(command, now, effects);
+    else this.#own.onCommand(command, now, effects);
   }
 }

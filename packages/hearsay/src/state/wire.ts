@@ -1,15 +1,16 @@
 /**
- * The state of nodes on the wire. A digest is `[owner, generation, version]`; a range is two hashes of owners, both
- * included, in which the digests beside it are all that the sender has.
+ * The state of nodes on the wire. A digest is `[owner, generation, version]`; a range is two hashes
+ * of owners, both included, in which the digests beside it are all that the sender has.
  *
- *     08 73 01 [sums, ranges, digests]                      syn     where I stand
- *     08 73 02 [ranges, digests, wants, deltas, stream]     ack     what you lack, what I lack, and where I stand
+ *     08 73 01 [sums, ranges, digests]                      syn     my digests
+ *     08 73 02 [ranges, digests, wants, deltas, stream]     ack     what you lack, what I lack, and my digests
  *     08 73 03 [wants, deltas, stream]                      ack2    what you want, and what I want of that
  *     08 73 04 [digests]                                    pull    on a stream: all that I have; replied to by ack2s
  *
  *     delta   [owner, generation, from, upTo, floor, whole, [[key, version, ttl, value], …]]
  *
- * A value that is nil is a deletion; a ttl of 0 is none. On a stream each message has its length in front, in four bytes.
+ * A value that is nil is a deletion; a ttl of 0 is none. On a stream each message has its length in
+ * front, in four bytes.
  * @module
  */
 import { bool, bytes, channelMessage, int, list, record, text, uint32 } from "../codec/index.ts";
@@ -36,7 +37,7 @@ export interface DeltaEntry {
   readonly value: Uint8Array | undefined;
 }
 
-/** All that has changed in one owner's state behind version `from`, up to and with `upTo`. */
+/** All that has changed in one owner's state after version `from`, up to and including `upTo`. */
 export interface OwnerDelta {
   readonly owner: string;
   readonly generation: number;
@@ -85,14 +86,24 @@ export interface Pull extends Message {
 /** A message of three-way exchanges. */
 export type StateMessage = StateSyn | StateAck | StateAck2 | Pull;
 
-/** Parts of the owners for which sums are sent. Beyond it, the parts become larger. */
+/**
+ * Parts of the owners for which sums are sent. Beyond it, the parts become larger. Our choice: 256
+ * bytes of sums in a syn.
+ */
 export const MAX_PARTS = 64;
 /** Ranges in a message: two numbers for each part. A message with more is invalid (`tooMany`). */
 const MAX_RANGES = 128;
-/** Owners in one message. A message with more is invalid (`tooMany`). */
+/**
+ * Owners in one message. A message with more is invalid (`tooMany`). Our choice: far above any real
+ * cluster.
+ */
 export const MAX_DIGESTS = 65_536;
-/** Keys in one message. A message with more is invalid (`tooMany`). */
+/**
+ * Keys in one message. A message with more is invalid (`tooMany`). The upper bound of the option
+ * `maxKeys`.
+ */
 const MAX_ENTRIES = 65_536;
+/** The upper bound of the option `maxValueBytes`. */
 const LARGEST_VALUE_BYTES = 1 << 20;
 
 const VERSION = int(0, Number.MAX_SAFE_INTEGER);

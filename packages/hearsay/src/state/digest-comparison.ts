@@ -8,14 +8,14 @@
  *
  * @module
  */
-import type { Debt } from "./delta-packing.ts";
+import type { PeerLag } from "./delta-packing.ts";
 import { compareDigests } from "./state-table.ts";
 import type { StateTable } from "./state-table.ts";
 import type { StateDigest } from "./wire.ts";
 
-export interface Standings {
+export interface DigestComparison {
   /** What they lack. */
-  readonly debts: Debt[];
+  readonly lags: PeerLag[];
   /** The owners of which the peer knows more, itself and this node included. */
   readonly ahead: StateDigest[];
 }
@@ -23,13 +23,15 @@ export interface Standings {
 /** The range that is all hashes. */
 export const ALL_OWNERS: readonly number[] = [0, 0xffff_ffff];
 
-/** Compares their digests with ours. In the ranges, what they have not named they do not know. */
-export function standings(
+/**
+ * Compares their digests with ours. The peer lacks each owner in `ranges` that it has not listed.
+ */
+export function compareWithTable(
   table: StateTable,
   digests: readonly StateDigest[],
   ranges: readonly number[],
-): Standings {
-  const debts: Debt[] = [];
+): DigestComparison {
+  const lags: PeerLag[] = [];
   const ahead: StateDigest[] = [];
   const named = new Set<string>();
   for (const digest of digests) {
@@ -39,30 +41,30 @@ export function standings(
     if (!table.isLive(owner)) continue;
     const state = table.get(owner);
     if (state === undefined || compareDigests(state, digest) < 0) ahead.push(digest);
-    const debt = debtOf(table, digest);
-    if (debt !== undefined) debts.push(debt);
+    const lag = lagOf(table, digest);
+    if (lag !== undefined) lags.push(lag);
   }
-  for (const state of table.unnamed(ranges, named)) debts.push({ state, from: 0 });
-  return { debts, ahead };
+  for (const state of table.unnamed(ranges, named)) lags.push({ state, from: 0 });
+  return { lags, ahead };
 }
 
 /** What a node lacks of an owner of which it has this version. */
-export function debtOf(
+export function lagOf(
   table: StateTable,
   { owner, generation, version }: StateDigest,
-): Debt | undefined {
+): PeerLag | undefined {
   const state = table.get(owner);
   if (state === undefined || state.generation < generation) return undefined;
   const from = state.generation === generation ? version : 0;
   return from < state.version ? { state, from } : undefined;
 }
 
-/** The same of several, each owner once. */
-export function debtsOf(table: StateTable, wants: readonly StateDigest[]): Debt[] {
-  return standings(table, wants, []).debts;
+/** The same for several owners, each once. */
+export function lagsOf(table: StateTable, wants: readonly StateDigest[]): PeerLag[] {
+  return compareWithTable(table, wants, []).lags;
 }
 
-/** The own version for an owner of which a peer knows more: none, if its run is another. */
+/** What to request of an owner: from this node's version, or from 0 if the generation differs. */
 export function wantOf(table: StateTable, { owner, generation }: StateDigest): StateDigest {
   const state = table.get(owner);
   return { owner, generation, version: state?.generation === generation ? state.version : 0 };
