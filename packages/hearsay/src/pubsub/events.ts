@@ -20,7 +20,7 @@ export interface TopicOrigin {
 
 export type PubSubCommand =
   | { readonly type: "subscribe"; readonly topic: string; readonly isSubscribed: boolean }
-  /** Asks who subscribes to what, ahead of a first publication. */
+  /** Asks the directory for the subscribers, ahead of a first publication. */
   | { readonly type: "wake" }
   | PublishRun
   /** A message has come another way: by flood, rumor or mail. */

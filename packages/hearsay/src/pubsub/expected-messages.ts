@@ -6,11 +6,17 @@
 import { Fifo, later, NEVER } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import type { MessagesLost, TopicOrigin } from "./events.ts";
-import type { PubSubTurn } from "./turn.ts";
+import type { PubSubContext } from "./context.ts";
 
-/** How long such a message may take. A rumor has died out by then, also among thousands of nodes. */
+/**
+ * How long such a message may take. A rumor has died out by then, also among thousands of nodes.
+ * Our choice: 25 cycles of a rumor at its default interval.
+ */
 const EXPECTED_MS = 5000;
-/** Messages by flood, rumor or mail that have come before their publisher has named them. Beyond it, the older half is forgotten. */
+/**
+ * Messages by flood, rumor or mail that have come before their publisher has named them. Beyond it,
+ * the older half is forgotten. Our choice: a bound on memory.
+ */
 const MAX_UNNAMED_MESSAGES = 32_768;
 
 interface Source extends TopicOrigin {
@@ -57,7 +63,7 @@ export class ExpectedMessages {
     this.#unnamed = new Set([...this.#unnamed].slice(MAX_UNNAMED_MESSAGES / 2));
   }
 
-  timeout({ now, effects }: PubSubTurn): void {
+  timeout({ now, effects }: PubSubContext): void {
     while (this.deadline <= now) {
       const { source, number, count } = this.#runs.shift() as Expected;
       const numbers = Array.from({ length: count }, (_, i) => number + i);

@@ -1,26 +1,32 @@
 /**
- * Plumtree's lazy edges: peers that are only told how far a stream has come, and graft if the tree does not bring it.
+ * Plumtree's lazy edges: peers that only get announcements of a stream's head, and graft if the
+ * tree does not bring it.
  *
- *     the substitute of each relay      while the stream grows    takes over the part of a relay that stands still
+ *     the substitute of each relay      while the stream grows    takes over the part of a paused relay
  *     the next subscriber on the ring   when the stream pauses    makes all agree, also if the publisher has crashed while sending
  *
- * One that gets a stream directly from its publisher tells the next only when the publisher is gone. So the subscribers of a small
- * topic need no connections among each other.
+ * A node that gets a stream directly from its publisher announces it to the next only when the
+ * publisher is gone. So the subscribers of a small topic need no connections among each other.
  * @module
  */
 import { earlier, later, NEVER } from "../kernel/index.ts";
 import type { DirectoryView, Instant, PeerId } from "../kernel/index.ts";
-import type { Feeds } from "./feeds.ts";
-import { feedOf } from "./feeds.ts";
+import type { EagerPush } from "./eager-push.ts";
+import { feedOf } from "./eager-push.ts";
 import { runAt } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
-import type { PubSubTurn } from "./turn.ts";
+import type { PubSubContext } from "./context.ts";
 
-/** A stream that has not grown between two looks has paused. One that never does is announced at every tenth look. */
-const LOOK_MS = 100;
-/** Looks at a stream that keeps growing. Then it is announced all the same. */
-const MAX_LOOKS = 10;
+/**
+ * A stream that has not grown between two checks has paused. Our choice: a shorter time repairs
+ * sooner, and announces more often.
+ */
+const CHECK_MS = 100;
+/**
+ * Checks after which a stream that keeps growing is announced anyway. Our choice: once a second.
+ */
+const MAX_CHECKS = 10;
 
 export interface LazyPushConfig {
   readonly announceEveryMs: number;
@@ -29,36 +35,36 @@ export interface LazyPushConfig {
 
 export interface SavedLazyPush {
   readonly grown: readonly number[];
-  readonly watched: readonly (readonly [id: number, head: number, looks: number])[];
-  readonly times: readonly [announceAt: Instant, lookAt: Instant];
+  readonly watched: readonly (readonly [id: number, head: number, checks: number])[];
+  readonly times: readonly [announceAt: Instant, checkAt: Instant];
 }
 
 export class LazyPush {
   readonly #streams: TopicStreams;
   readonly #directory: DirectoryView;
-  readonly #feeds: Feeds;
+  readonly #eager: EagerPush;
   readonly #config: LazyPushConfig;
-  /** Ids of streams that substitutes have not heard of. */
+  /** Ids of streams that have grown since their last announcement to substitutes. */
   readonly #grown = new Set<number>();
-  /** The same for successors, each with its head at the latest look. */
-  readonly #watched = new Map<number, { head: number; looks: number }>();
+  /** The same for successors, each with its head at the latest check. */
+  readonly #watched = new Map<number, { head: number; checks: number }>();
   #announceAt: Instant = NEVER;
-  #lookAt: Instant = NEVER;
+  #checkAt: Instant = NEVER;
 
   constructor(
     streams: TopicStreams,
-    feeds: Feeds,
+    eager: EagerPush,
     directory: DirectoryView,
     config: LazyPushConfig,
   ) {
     this.#directory = directory;
     this.#streams = streams;
-    this.#feeds = feeds;
+    this.#eager = eager;
     this.#config = config;
   }
 
   get deadline(): Instant {
-    return earlier(this.#announceAt, this.#lookAt);
+    return earlier(this.#announceAt, this.#checkAt);
   }
 
   /** How long others wait for the tree to bring this stream. */
@@ -67,7 +73,7 @@ export class LazyPush {
   }
 
   /** The stream has grown, or has other edges. */
-  note(stream: TopicStream, { now, effects }: PubSubTurn): void {
+  note(stream: TopicStream, { now, effects }: PubSubContext): void {
     const { id } = stream.name;
     if (stream.feeds.some(isRelay)) {
       this.#grown.add(id);
@@ -75,38 +81,38 @@ export class LazyPush {
     }
     if (stream.isOwn || this.#watched.has(id)) return;
     if (this.#streams.topicOf(stream).successor === undefined) return;
-    this.#watched.set(id, { head: -1, looks: 0 });
-    // So the end of its process is noticed at once.
+    this.#watched.set(id, { head: -1, checks: 0 });
+    // Keeps the link, so that the end of the publisher's process is noticed at once.
     const publisher = this.#directPublisher(stream);
     if (publisher !== undefined) effects.expect(publisher, true);
-    if (this.#lookAt === NEVER) this.#lookAt = later(now, LOOK_MS);
+    if (this.#checkAt === NEVER) this.#checkAt = later(now, CHECK_MS);
   }
 
-  toSubstitutes(stream: TopicStream, waitMs: number, turn: PubSubTurn): void {
-    for (const { peer } of this.#feeds.substitutesOf(stream)) {
-      if (feedOf(stream, peer) === undefined) this.#feeds.tell(stream, peer, waitMs, turn);
+  toSubstitutes(stream: TopicStream, waitMs: number, context: PubSubContext): void {
+    for (const { peer } of this.#eager.substitutesOf(stream)) {
+      if (feedOf(stream, peer) === undefined) this.#eager.announce(stream, peer, waitMs, context);
     }
   }
 
-  toSuccessor(stream: TopicStream, waitMs: number, turn: PubSubTurn): void {
+  toSuccessor(stream: TopicStream, waitMs: number, context: PubSubContext): void {
     const { successor } = this.#streams.topicOf(stream);
     if (successor === undefined || feedOf(stream, successor) !== undefined) return;
-    this.#feeds.tell(stream, successor, waitMs, turn);
+    this.#eager.announce(stream, successor, waitMs, context);
   }
 
   /** A process has ended, and may have sent its last messages only to some. */
-  onPublisherGone(name: string, turn: PubSubTurn): void {
+  onPublisherGone(name: string, context: PubSubContext): void {
     for (const stream of this.#streams.all) {
-      if (stream.name.origin === name) this.toSuccessor(stream, 1, turn);
+      if (stream.name.origin === name) this.toSuccessor(stream, 1, context);
     }
   }
 
-  timeout(turn: PubSubTurn): void {
-    if (turn.now >= this.#lookAt) this.#look(turn);
-    if (turn.now < this.#announceAt) return;
+  timeout(context: PubSubContext): void {
+    if (context.now >= this.#checkAt) this.#check(context);
+    if (context.now < this.#announceAt) return;
     for (const id of this.#grown) {
       const stream = this.#streams.get(id);
-      if (stream !== undefined) this.toSubstitutes(stream, this.waitOf(stream), turn);
+      if (stream !== undefined) this.toSubstitutes(stream, this.waitOf(stream), context);
     }
     this.#grown.clear();
     this.#announceAt = NEVER;
@@ -115,15 +121,15 @@ export class LazyPush {
   save(): SavedLazyPush {
     return {
       grown: [...this.#grown],
-      watched: Array.from(this.#watched, ([id, { head, looks }]) => [id, head, looks]),
-      times: [this.#announceAt, this.#lookAt],
+      watched: Array.from(this.#watched, ([id, { head, checks }]) => [id, head, checks]),
+      times: [this.#announceAt, this.#checkAt],
     };
   }
 
   restore({ grown, watched, times }: SavedLazyPush): void {
     for (const id of grown) this.#grown.add(id);
-    for (const [id, head, looks] of watched) this.#watched.set(id, { head, looks });
-    [this.#announceAt, this.#lookAt] = times;
+    for (const [id, head, checks] of watched) this.#watched.set(id, { head, checks });
+    [this.#announceAt, this.#checkAt] = times;
   }
 
   /** The publisher of a stream, if it lives and sends to all subscribers itself. */
@@ -134,23 +140,27 @@ export class LazyPush {
       : undefined;
   }
 
-  #look(turn: PubSubTurn): void {
+  #check(context: PubSubContext): void {
     for (const [id, watched] of this.#watched) {
       const stream = this.#streams.get(id);
       const hasPaused = stream?.head === watched.head;
       watched.head = stream?.head ?? 0;
-      if (!hasPaused && ++watched.looks < MAX_LOOKS) continue;
+      if (!hasPaused && ++watched.checks < MAX_CHECKS) continue;
       this.#watched.delete(id);
       if (stream === undefined) continue;
       const publisher = this.#directPublisher(stream);
       if (publisher !== undefined) {
-        turn.effects.expect(publisher, false);
+        context.effects.expect(publisher, false);
         continue;
       }
       // The pause counts as waiting.
-      this.toSuccessor(stream, Math.max(1, this.waitOf(stream) - (hasPaused ? LOOK_MS : 0)), turn);
+      this.toSuccessor(
+        stream,
+        Math.max(1, this.waitOf(stream) - (hasPaused ? CHECK_MS : 0)),
+        context,
+      );
     }
-    this.#lookAt = this.#watched.size === 0 ? NEVER : later(turn.now, LOOK_MS);
+    this.#checkAt = this.#watched.size === 0 ? NEVER : later(context.now, CHECK_MS);
   }
 }
 

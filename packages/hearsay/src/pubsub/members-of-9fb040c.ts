@@ -1,21 +1,24 @@
 /**
- * Members of 9fb040c and earlier say nothing of their topics, and read no streams. While there are any, this node publishes as
- * they do: to all nodes, on the overlay.
+ * Members of 9fb040c and earlier do not announce their topics, and read no streams. While there are
+ * any, this node publishes as they do: to all nodes, on the overlay.
  * @module
  */
 import { HAS_DIRECTORY, later, NEVER, registeredChannel } from "../kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers } from "../kernel/index.ts";
 
-/** How long such a member still counts when it is gone: it may restart, or be behind a partition. */
+/**
+ * How long such a member still counts when it is gone: it may restart, or be behind a partition.
+ * Our choice: a minute for a restart, and ten for a partition.
+ */
 const AFTER_LEAVE_MS = 60_000;
 const AFTER_FAILURE_MS = 600_000;
 
 const PLUMTREE = registeredChannel("plumtree");
 
-export type SavedOldSubscribers = readonly [members: readonly PeerId[], deadline: Instant];
+export type SavedSubscribersOf9fb040c = readonly [members: readonly PeerId[], deadline: Instant];
 
-export class OldSubscribers {
-  /** Until when those that are gone count. */
+export class SubscribersOf9fb040c {
+  /** Until then, such members that are gone still count. */
   deadline: Instant = NEVER;
   readonly #peers: Peers;
   readonly #members = new Set<PeerId>();
@@ -36,10 +39,10 @@ export class OldSubscribers {
     const { type, peer } = signal;
     if (type !== "peerUp" && type !== "peerDown" && type !== "channelsLearnt") return;
     const peers = this.#peers;
-    const isOld = (): boolean => {
+    const isOf9fb040c = (): boolean => {
       return peers.understands(peer, PLUMTREE) && !peers.understands(peer, HAS_DIRECTORY);
     };
-    if (type !== "peerDown" && isOld()) this.#members.add(peer);
+    if (type !== "peerDown" && isOf9fb040c()) this.#members.add(peer);
     else if (this.#members.delete(peer)) {
       const hasFailed = signal.type === "peerDown" && signal.reason === "failed";
       const until = later(now, hasFailed ? AFTER_FAILURE_MS : AFTER_LEAVE_MS);
@@ -47,11 +50,11 @@ export class OldSubscribers {
     }
   }
 
-  save(): SavedOldSubscribers {
+  save(): SavedSubscribersOf9fb040c {
     return [[...this.#members], this.deadline];
   }
 
-  restore([members, deadline]: SavedOldSubscribers): void {
+  restore([members, deadline]: SavedSubscribersOf9fb040c): void {
     for (const peer of members) this.#members.add(peer);
     this.deadline = deadline;
   }

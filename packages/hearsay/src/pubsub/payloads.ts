@@ -5,7 +5,10 @@
  * @module
  */
 
-/** Messages in a run. A run with more is invalid (`outOfRange`). */
+/**
+ * Messages in a run. A run with more is invalid (`outOfRange`). Our choice: it bounds the work for
+ * one message on the wire.
+ */
 export const MAX_RUN_MESSAGES = 1024;
 
 const LONG = 0x80;

@@ -1,11 +1,14 @@
 /**
- * Publish and subscribe: what a process publishes on a topic is a stream, and goes to the members that subscribe to the topic.
+ * Publish and subscribe: what a process publishes on a topic is a stream, and goes to the members
+ * that subscribe to the topic.
  *
  *     few subscribers    the publisher sends to each
- *     many               Plumtree among them: eager edges in `feeds.ts`, lazy ones in `lazy-push.ts`, and `grafts.ts`
+ *     many               Plumtree among them: eager edges in `eager-push.ts`, lazy ones in `lazy-push.ts`, and `grafts.ts`
  *
- * A subscriber gets each message of a stream once and in order. What no log has any more is reported to it.
- * @see docs/protocols/publish-subscribe.md; Leitão, Pereira, Rodrigues 2007, Epidemic Broadcast Trees
+ * A subscriber gets each message of a stream once and in order. Messages that no log has any more
+ * are reported as lost.
+ * @see docs/protocols/publish-subscribe.md; Leitão, Pereira, Rodrigues 2007, Epidemic Broadcast
+ * Trees
  * @module
  */
 import { assertNever, earlier, NEVER } from "../kernel/index.ts";
@@ -14,17 +17,17 @@ import type { PeerId, Peers, Rng, Saved, SessionInput, Tenant } from "../kernel/
 import type { TenantInput, TenantWire } from "../kernel/index.ts";
 import type { PublishRun, PubSubCommand, PubSubProgress } from "./events.ts";
 import { ExpectedMessages } from "./expected-messages.ts";
-import { feedOf, Feeds } from "./feeds.ts";
+import { feedOf, EagerPush } from "./eager-push.ts";
 import { Grafts } from "./grafts.ts";
-import { LANE_BYTES, Lanes } from "./lanes.ts";
+import { SEND_QUEUE_BYTES, TopicSendQueues } from "./send-queues.ts";
 import { LazyPush } from "./lazy-push.ts";
 import type { LazyPushConfig } from "./lazy-push.ts";
-import { OldSubscribers } from "./members-of-9fb040c.ts";
+import { SubscribersOf9fb040c } from "./members-of-9fb040c.ts";
 import { StreamReceiver } from "./receiver.ts";
 import { TopicStreams } from "./streams.ts";
 import type { LogLimits } from "./streams.ts";
 import { Subscriptions } from "./subscriptions.ts";
-import type { PubSubTurn } from "./turn.ts";
+import type { PubSubContext } from "./context.ts";
 import { PUB_SUB_MESSAGES } from "./wire.ts";
 import type { GraftMessage, PubSubMessage } from "./wire.ts";
 
@@ -37,7 +40,7 @@ export interface PubSubOptions {
   readonly config: PubSubConfig;
 }
 
-type Effects = PubSubTurn["effects"];
+type Effects = PubSubContext["effects"];
 
 interface SavedPart {
   save(): Saved;
@@ -50,59 +53,65 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   readonly name = "hearsay.topics";
   readonly wire: TenantWire<PubSubMessage> = {
     messages: PUB_SUB_MESSAGES,
-    sessions: { fullBytes: LANE_BYTES, isReadByOldPeers: false },
+    sessions: { fullBytes: SEND_QUEUE_BYTES, isReadByOldPeers: false },
   };
   readonly #self: string;
   readonly #peers: Peers;
   readonly #directory: DirectoryView;
   readonly #streams: TopicStreams;
-  readonly #lanes: Lanes;
-  readonly #feeds: Feeds;
+  readonly #queues: TopicSendQueues;
+  readonly #eager: EagerPush;
   readonly #lazy: LazyPush;
   readonly #grafts: Grafts;
   readonly #expected = new ExpectedMessages();
   readonly #receiver: StreamReceiver;
   readonly #subscriptions: Subscriptions;
-  readonly #old: OldSubscribers;
+  readonly #of9fb040c: SubscribersOf9fb040c;
 
   constructor({ name, peers, directory, config }: PubSubOptions) {
     const streams = new TopicStreams(directory, config);
-    const lanes = new Lanes(peers);
-    const feeds = new Feeds(streams, lanes);
-    const lazy = new LazyPush(streams, feeds, directory, config);
+    const queues = new TopicSendQueues(peers);
+    const eager = new EagerPush(streams, queues);
+    const lazy = new LazyPush(streams, eager, directory, config);
     const grafts = new Grafts(streams, peers, directory);
     this.#self = name;
     this.#peers = peers;
     this.#directory = directory;
     this.#streams = streams;
-    this.#lanes = lanes;
-    this.#feeds = feeds;
+    this.#queues = queues;
+    this.#eager = eager;
     this.#lazy = lazy;
     this.#grafts = grafts;
-    this.#receiver = new StreamReceiver({ streams, feeds, lazy, grafts, expected: this.#expected });
-    this.#subscriptions = new Subscriptions({ directory, streams, feeds, lazy, grafts });
-    this.#old = new OldSubscribers(peers);
+    this.#receiver = new StreamReceiver({ streams, eager, lazy, grafts, expected: this.#expected });
+    this.#subscriptions = new Subscriptions({ directory, streams, eager, lazy, grafts });
+    this.#of9fb040c = new SubscribersOf9fb040c(peers);
   }
 
   get deadline(): Instant {
     const edges = earlier(this.#lazy.deadline, this.#grafts.deadline);
-    const peers = earlier(this.#lanes.deadline, this.#subscriptions.deadline);
-    return earlier(earlier(edges, peers), earlier(this.#expected.deadline, this.#old.deadline));
+    const peers = earlier(this.#queues.deadline, this.#subscriptions.deadline);
+    return earlier(
+      earlier(edges, peers),
+      earlier(this.#expected.deadline, this.#of9fb040c.deadline),
+    );
   }
 
-  /** Whether messages must take the way of 9fb040c. */
+  /** Whether messages must be broadcast on the overlay, as 9fb040c does. */
   get hasOldMembers(): boolean {
-    return this.#old.mayExist;
+    return this.#of9fb040c.mayExist;
   }
 
-  /** Whether a publisher should wait for a subscriber that is slow; for one that reads nothing, only if no other reads. */
+  /**
+   * Back-pressure: a publisher waits for a slow subscriber. It waits for a stuck one only if no
+   * other reads.
+   */
   mustWait(topic: string): boolean {
     const stream = this.#streams.topic(topic)?.own;
     if (stream === undefined) return false;
     let isStuck = false;
     let isRead = false;
     for (const { peer, next } of stream.feeds) {
-      const state = this.#lanes.stateOf(peer);
+      const state = this.#queues.stateOf(peer);
       if (state === "slow" && next <= stream.head) return true;
       if (state === "stuck") isStuck ||= next <= stream.head;
       else isRead ||= state !== "down";
@@ -123,46 +132,47 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     rng: Rng,
     effects: Effects,
   ): void {
-    const turn = this.#begin(now, effects);
+    const context = this.#begin(now, effects);
     switch (input.type) {
       case "message":
         if (input.isPosted !== true) return effects.drop("notLinked");
-        return this.#onMessage(input.message, input.peer, turn);
+        return this.#onMessage(input.message, input.peer, context);
       case "command":
-        return this.#onCommand(input.command, rng, turn);
+        return this.#onCommand(input.command, rng, context);
       case "signal":
-        return this.#onSignal(input.signal, turn);
+        return this.#onSignal(input.signal, context);
       case "timeout":
-        return this.#onTimeout(turn);
+        return this.#onTimeout(context);
       default:
     }
   }
 
   handleSession(input: SessionInput, now: Instant, _rng: Rng, effects: Effects): void {
-    const turn = this.#begin(now, effects);
+    const context = this.#begin(now, effects);
     const { peer } = input;
-    if (input.type === "sessionFull") this.#lanes.onFull(peer, now);
-    if (input.type === "sessionFree") this.#release(peer, turn);
+    if (input.type === "sessionFull") this.#queues.onFull(peer, now);
+    if (input.type === "sessionFree") this.#release(peer, context);
     if (input.type !== "sessionDown") return;
     const affected: number[] = [];
     for (const stream of this.#streams.all) {
       const feed = feedOf(stream, peer);
       if (feed || this.#streams.topicOf(stream).successor === peer) affected.push(stream.name.id);
-      if (feed !== undefined && feed.reach > 0) this.#lazy.toSubstitutes(stream, 0, turn);
+      if (feed !== undefined && feed.reach > 0) this.#lazy.toSubstitutes(stream, 0, context);
     }
-    this.#lanes.onDown(peer, input.reason === "replaced", affected, now);
+    this.#queues.onDown(peer, input.reason === "replaced", affected, now);
     this.#grafts.onSourceLost(peer, now);
-    this.#onProcessGone(peer, turn);
+    this.#onProcessGone(peer, context);
     effects.notify(FREE);
   }
 
   handleDirectory(input: DirectoryInput, now: Instant, _rng: Rng, effects: Effects): void {
-    const turn = this.#begin(now, effects);
-    this.#subscriptions.onDirectory(input, turn);
-    if (input.type === "restarted") this.#onProcessGone(input.peer, turn);
+    const context = this.#begin(now, effects);
+    this.#subscriptions.onDirectory(input, context);
+    if (input.type === "restarted") this.#onProcessGone(input.peer, context);
     // A process that has just subscribed does not refuse connections.
     const hasOpened = input.type === "changed" && input.isOpen;
-    if (hasOpened && this.#lanes.stateOf(input.peer) === "down") this.#release(input.peer, turn);
+    if (hasOpened && this.#queues.stateOf(input.peer) === "down")
+      this.#release(input.peer, context);
   }
 
   save(): Saved {
@@ -174,29 +184,29 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   }
 
   #savedParts(): readonly SavedPart[] {
-    const edges = [this.#lanes, this.#lazy, this.#grafts];
-    return [this.#streams, ...edges, this.#expected, this.#subscriptions, this.#old];
+    const edges = [this.#queues, this.#lazy, this.#grafts];
+    return [this.#streams, ...edges, this.#expected, this.#subscriptions, this.#of9fb040c];
   }
 
-  #begin(now: Instant, effects: Effects): PubSubTurn {
-    this.#lanes.nextInput();
+  #begin(now: Instant, effects: Effects): PubSubContext {
+    this.#queues.nextInput();
     return { now, effects };
   }
 
-  #onCommand(command: PubSubCommand, rng: Rng, turn: PubSubTurn): void {
+  #onCommand(command: PubSubCommand, rng: Rng, context: PubSubContext): void {
     switch (command.type) {
       case "publish":
-        return this.#publish(command, rng, turn);
+        return this.#publish(command, rng, context);
       case "subscribe":
-        return this.#subscriptions.set(command.topic, command.isSubscribed, turn);
+        return this.#subscriptions.set(command.topic, command.isSubscribed, context);
       case "wake":
-        return turn.effects.signalDirectory({ type: "wake" });
+        return context.effects.signalDirectory({ type: "wake" });
       case "arrived":
         return this.#expected.onArrived(command, command.number);
       case "drain":
-        this.#subscriptions.reshape(turn);
+        this.#subscriptions.reshape(context);
         for (const stream of this.#subscriptions.ownStreams(command.topic)) {
-          this.#feeds.pump(stream, turn, true);
+          this.#eager.pump(stream, context, true);
         }
         return;
       default:
@@ -204,74 +214,75 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     }
   }
 
-  #publish(command: PublishRun, rng: Rng, turn: PubSubTurn): void {
+  #publish(command: PublishRun, rng: Rng, context: PubSubContext): void {
     const { topic, epoch, number, count, payloads } = command;
-    const { now } = turn;
+    const { now } = context;
     const streams = this.#streams;
     let stream = streams.topic(topic)?.own;
     // Numbers begin anew with an epoch, and their subscribers know them by it.
     if (stream?.name.epoch !== epoch) {
       const id = rng.below(0x100_0000) * 0x100_0000 + rng.below(0x100_0000);
       stream = streams.add({ id, topic, origin: this.#self, epoch }, true);
-      this.#feeds.reshape(stream, 1);
+      this.#eager.reshape(stream, 1);
     }
     stream.askAfterMs = command.askAfterMs ?? 0;
     const position = stream.head + 1;
     const run = { position, count, number, hops: 0, publishedAt: now, cameAt: now, payloads };
     streams.append(stream, run);
-    this.#feeds.pump(stream, turn);
-    this.#lazy.note(stream, turn);
+    this.#eager.pump(stream, context);
+    this.#lazy.note(stream, context);
     streams.trim();
   }
 
-  #onMessage(message: PubSubMessage, peer: PeerId, turn: PubSubTurn): void {
-    if (message.type === "graftStream") return this.#onGraft(message, peer, turn);
-    if (message.type !== "pruneStream") return this.#receiver.onMessage(message, peer, turn);
+  #onMessage(message: PubSubMessage, peer: PeerId, context: PubSubContext): void {
+    if (message.type === "graftStream") return this.#onGraft(message, peer, context);
+    if (message.type !== "pruneStream") return this.#receiver.onMessage(message, peer, context);
     const stream = this.#streams.get(message.id);
-    if (stream !== undefined) this.#feeds.onPrune(stream, peer);
+    if (stream !== undefined) this.#eager.onPrune(stream, peer);
   }
 
-  #onGraft({ id, position }: GraftMessage, peer: PeerId, turn: PubSubTurn): void {
+  #onGraft({ id, position }: GraftMessage, peer: PeerId, context: PubSubContext): void {
     const stream = this.#streams.get(id);
     const isMember = this.#directory.member(this.#peers.nameOf(peer)) === peer;
     if (isMember && stream !== undefined && stream.head >= position) {
-      return this.#feeds.onGraft(stream, peer, position, turn);
+      return this.#eager.onGraft(stream, peer, position, context);
     }
     const name = { id, topic: "", origin: "", epoch: 0 };
-    turn.effects.post(peer, { type: "gone", stream: name, position: 0, number: 0, ageMs: 0 });
+    context.effects.post(peer, { type: "gone", stream: name, position: 0, number: 0, ageMs: 0 });
   }
 
-  #onSignal(signal: NodeSignal, turn: PubSubTurn): void {
-    this.#old.onSignal(signal, turn.now);
+  #onSignal(signal: NodeSignal, context: PubSubContext): void {
+    this.#of9fb040c.onSignal(signal, context.now);
     if (signal.type !== "peerDown") return;
-    this.#lanes.forget(signal.peer);
-    if (signal.reason !== "left") this.#grafts.onSourceLost(signal.peer, turn.now);
-    this.#onProcessGone(signal.peer, turn);
-    turn.effects.notify(FREE);
+    this.#queues.forget(signal.peer);
+    if (signal.reason !== "left") this.#grafts.onSourceLost(signal.peer, context.now);
+    this.#onProcessGone(signal.peer, context);
+    context.effects.notify(FREE);
   }
 
-  #onProcessGone(peer: PeerId, turn: PubSubTurn): void {
-    if (this.#peers.has(peer)) this.#lazy.onPublisherGone(this.#peers.nameOf(peer), turn);
+  #onProcessGone(peer: PeerId, context: PubSubContext): void {
+    if (this.#peers.has(peer)) this.#lazy.onPublisherGone(this.#peers.nameOf(peer), context);
   }
 
-  #onTimeout(turn: PubSubTurn): void {
-    if (this.#subscriptions.deadline !== NEVER) this.#subscriptions.reshape(turn);
-    for (let peer; (peer = this.#lanes.takeDue(turn.now)) !== undefined;) {
-      if (this.#lanes.stateOf(peer) === "down") this.#release(peer, turn);
-      else turn.effects.notify(FREE);
+  #onTimeout(context: PubSubContext): void {
+    if (this.#subscriptions.deadline !== NEVER) this.#subscriptions.reshape(context);
+    for (let peer; (peer = this.#queues.takeDue(context.now)) !== undefined;) {
+      if (this.#queues.stateOf(peer) === "down") this.#release(peer, context);
+      else context.effects.notify(FREE);
     }
-    this.#lazy.timeout(turn);
-    this.#grafts.timeout(turn);
-    this.#expected.timeout(turn);
-    this.#old.timeout(turn.now);
+    this.#lazy.timeout(context);
+    this.#grafts.timeout(context);
+    this.#expected.timeout(context);
+    this.#of9fb040c.timeout(context.now);
   }
 
   /** Each stream that has waited for this peer goes on. */
-  #release(peer: PeerId, turn: PubSubTurn): void {
-    for (const id of this.#lanes.release(peer)) {
+  #release(peer: PeerId, context: PubSubContext): void {
+    for (const id of this.#queues.release(peer)) {
       const stream = this.#streams.get(id);
-      if (stream !== undefined) this.#feeds.tell(stream, peer, this.#lazy.waitOf(stream), turn);
+      if (stream !== undefined)
+        this.#eager.announce(stream, peer, this.#lazy.waitOf(stream), context);
     }
-    turn.effects.notify(FREE);
+    context.effects.notify(FREE);
   }
 }

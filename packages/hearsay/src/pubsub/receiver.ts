@@ -1,25 +1,26 @@
 /**
- * What a subscriber does with the messages of a stream. It takes only the next run; one behind a gap is dropped, and its sender
- * goes back. So nothing is held back, and nothing comes twice or out of order.
+ * What a subscriber does with the messages of a stream. It accepts only the next run. A run after a
+ * gap is dropped, and its sender goes back to the gap (go-back-N). So nothing is held back, and
+ * nothing comes twice or out of order.
  * @module
  */
 import { NO_PEER } from "../kernel/index.ts";
 import type { Instant, PeerId } from "../kernel/index.ts";
 import type { MessagesLost, RunReceived } from "./events.ts";
 import type { ExpectedMessages } from "./expected-messages.ts";
-import type { Feeds } from "./feeds.ts";
+import type { EagerPush } from "./eager-push.ts";
 import type { Grafts } from "./grafts.ts";
 import type { LazyPush } from "./lazy-push.ts";
 import { unpackPayloads } from "./payloads.ts";
 import { headNumber, runAt } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicRow, TopicStreams } from "./streams.ts";
-import type { PubSubTurn } from "./turn.ts";
+import type { PubSubContext } from "./context.ts";
 import type { Edge, GoneMessage, HaveMessage, RunMessage } from "./wire.ts";
 
 export interface StreamReceiverParts {
   readonly streams: TopicStreams;
-  readonly feeds: Feeds;
+  readonly eager: EagerPush;
   readonly lazy: LazyPush;
   readonly grafts: Grafts;
   readonly expected: ExpectedMessages;
@@ -32,23 +33,27 @@ export class StreamReceiver {
     this.#parts = parts;
   }
 
-  onMessage(message: RunMessage | HaveMessage | GoneMessage, peer: PeerId, turn: PubSubTurn): void {
+  onMessage(
+    message: RunMessage | HaveMessage | GoneMessage,
+    peer: PeerId,
+    context: PubSubContext,
+  ): void {
     const { streams, grafts } = this.#parts;
     const name = message.stream;
     if (message.type === "gone" && message.position === 0) {
-      return grafts.onSourceLost(peer, turn.now, name.id);
+      return grafts.onSourceLost(peer, context.now, name.id);
     }
     const known = streams.get(name.id);
     const topic = streams.topic(known?.name.topic ?? name.topic);
     if (known?.isOwn === true) return;
-    // The sender has not heard yet that the topic is closed here.
-    if (topic?.isSubscribed !== true) return turn.effects.drop("notSubscribed");
+    // The sender does not know yet that the topic is closed here.
+    if (topic?.isSubscribed !== true) return context.effects.drop("notSubscribed");
     const stream = known ?? streams.add(name, false);
-    if (message.type === "run") this.#onRun(topic, stream, message, peer, turn);
-    else if (message.type === "gone") this.#onGone(topic, stream, message, peer, turn);
+    if (message.type === "run") this.#onRun(topic, stream, message, peer, context);
+    else if (message.type === "gone") this.#onGone(topic, stream, message, peer, context);
     else {
-      if (message.head >= stream.head) this.#follow(stream, message, peer, false, turn);
-      grafts.onAnnounced(stream, message.head, peer, message.waitMs, turn.now);
+      if (message.head >= stream.head) this.#follow(stream, message, peer, false, context);
+      grafts.onAnnounced(stream, message.head, peer, message.waitMs, context.now);
     }
     streams.trim();
   }
@@ -58,28 +63,28 @@ export class StreamReceiver {
     stream: TopicStream,
     message: RunMessage,
     peer: PeerId,
-    turn: PubSubTurn,
+    context: PubSubContext,
   ): void {
-    const { streams, feeds, lazy, grafts, expected } = this.#parts;
+    const { streams, eager, lazy, grafts, expected } = this.#parts;
     const { position, count, number, hops, ageMs, payloads } = message;
-    const { now, effects } = turn;
+    const { now, effects } = context;
     const isWhole = payloads === undefined || unpackPayloads(payloads) === count;
     if (count === 0 || !isWhole) return effects.drop("malformed");
-    if (position <= stream.head) return this.#onRepeated(stream, message, peer, turn);
+    if (position <= stream.head) return this.#onRepeated(stream, message, peer, context);
     if (position > stream.head + 1) {
       effects.drop("afterGap");
       return grafts.onAnnounced(stream, position + count - 1, peer, 0, now);
     }
     const publishedAt = (now - ageMs) as Instant;
     stream.askAfterMs = message.askAfterMs;
-    this.#follow(stream, message, peer, true, turn);
+    this.#follow(stream, message, peer, true, context);
     streams.append(stream, { position, count, number, hops, publishedAt, cameAt: now, payloads });
-    feeds.pump(stream, turn);
+    eager.pump(stream, context);
     grafts.onProgress(stream, now);
-    lazy.note(stream, turn);
+    lazy.note(stream, context);
     // No tree has brought it, so the next subscriber may lack it too.
     if (!message.isTree && stream.treeReach + stream.graftReach === 0 && ageMs > 0) {
-      lazy.toSuccessor(stream, 0, turn);
+      lazy.toSuccessor(stream, 0, context);
     }
     if (publishedAt <= topic.forgottenAt) return;
     const { name } = stream;
@@ -99,18 +104,24 @@ export class StreamReceiver {
     });
   }
 
-  /** Of two edges that bring the same, the one of the tree stays, unless it lags. */
-  #onRepeated(stream: TopicStream, message: RunMessage, peer: PeerId, turn: PubSubTurn): void {
+  /** If two edges deliver the same run, the tree's edge stays, unless it lags. */
+  #onRepeated(
+    stream: TopicStream,
+    message: RunMessage,
+    peer: PeerId,
+    context: PubSubContext,
+  ): void {
     const { position, isTree } = message;
-    turn.effects.drop("repeated");
+    context.effects.drop("repeated");
     if (!isTree) {
       if (peer !== stream.grafted)
-        turn.effects.post(peer, { type: "pruneStream", id: stream.name.id });
+        context.effects.post(peer, { type: "pruneStream", id: stream.name.id });
       return;
     }
     if (position <= stream.floor) return;
-    const lagMs = turn.now - runAt(stream, position).cameAt;
-    if (lagMs < this.#parts.lazy.waitOf(stream)) this.#follow(stream, message, peer, false, turn);
+    const lagMs = context.now - runAt(stream, position).cameAt;
+    if (lagMs < this.#parts.lazy.waitOf(stream))
+      this.#follow(stream, message, peer, false, context);
   }
 
   #onGone(
@@ -118,42 +129,48 @@ export class StreamReceiver {
     stream: TopicStream,
     message: GoneMessage,
     peer: PeerId,
-    turn: PubSubTurn,
+    context: PubSubContext,
   ): void {
-    const { streams, feeds, lazy, grafts } = this.#parts;
+    const { streams, eager, lazy, grafts } = this.#parts;
     const { position, number: to, ageMs } = message;
     if (position <= stream.head) return;
-    const publishedAt = turn.now - ageMs;
+    const publishedAt = context.now - ageMs;
     if (publishedAt >= topic.readyAt && publishedAt > topic.forgottenAt) {
-      if (!grafts.onLacking(stream, peer, position, turn)) return;
+      if (!grafts.onLacking(stream, peer, position, context)) return;
       const { origin, epoch } = stream.name;
       const loss = { from: headNumber(stream) + 1, to, count: position - stream.head };
       const event = { type: "messagesLost", topic: topic.name, origin, epoch, ...loss } as const;
-      turn.effects.notify<MessagesLost>(event);
+      context.effects.notify<MessagesLost>(event);
     }
-    streams.skip(stream, message, turn.now);
-    grafts.onProgress(stream, turn.now);
-    feeds.pump(stream, turn);
-    lazy.note(stream, turn);
+    streams.skip(stream, message, context.now);
+    grafts.onProgress(stream, context.now);
+    eager.pump(stream, context);
+    lazy.note(stream, context);
   }
 
   /**
-   * Takes over the part that an edge in good order gives this node.
-   * @param hasRun a run follows at once, which tells new receivers all they need
+   * Adopts the reach that an edge without a gap assigns to this node.
+   * @param hasRun a run follows at once, so new receivers need no announcement
    */
-  #follow(stream: TopicStream, edge: Edge, peer: PeerId, hasRun: boolean, turn: PubSubTurn): void {
-    const { feeds, grafts, lazy } = this.#parts;
+  #follow(
+    stream: TopicStream,
+    edge: Edge,
+    peer: PeerId,
+    hasRun: boolean,
+    context: PubSubContext,
+  ): void {
+    const { eager, grafts, lazy } = this.#parts;
     const before = Math.max(stream.treeReach, stream.graftReach);
     if (edge.isTree) {
       stream.treeReach = edge.reach;
       if (stream.grafted === peer) stream.grafted = NO_PEER;
-      else grafts.prune(stream, turn);
+      else grafts.prune(stream, context);
     } else if (peer === stream.grafted) stream.graftReach = edge.reach;
     if (stream.grafted === NO_PEER) stream.graftReach = 0;
     if (Math.max(stream.treeReach, stream.graftReach) === before) return;
-    const changed = feeds.reshape(stream, stream.head + 1);
+    const changed = eager.reshape(stream, stream.head + 1);
     if (hasRun) return;
-    for (const feed of changed) feeds.tell(stream, feed.peer, 0, turn);
-    lazy.note(stream, turn);
+    for (const feed of changed) eager.announce(stream, feed.peer, 0, context);
+    lazy.note(stream, context);
   }
 }

@@ -41,7 +41,7 @@ export interface TopicStream {
   /** The log, from `firstRun` on. */
   runs: (KeptRun | undefined)[];
   firstRun: number;
-  /** The publisher's wish; 0 if it has none. */
+  /** The publisher's option; 0 if it has none. */
   askAfterMs: number;
   /** How far this node passes the stream on for its parent in the tree, and for the peer that it has grafted. */
   treeReach: number;

@@ -1,8 +1,9 @@
 /**
- * The topics and streams of a node, and the one log that they share: the oldest run of any stream goes first.
+ * The topics and streams of a node, and the one log that they share: the oldest run of any stream
+ * goes first.
  *
- * A stream whose runs are gone is remembered for longer. Its head keeps a message from coming twice, and tells a subscriber that
- * returns what it has lost.
+ * A stream whose runs are gone is remembered for longer. Its head keeps a message from coming
+ * twice, and shows a returning subscriber what it has lost.
  * @module
  */
 import { Fifo, NEVER } from "../kernel/index.ts";
@@ -13,11 +14,11 @@ import type { KeptRun, TopicStream } from "./stream.ts";
 import type { GoneMessage, StreamName } from "./wire.ts";
 
 /**
- * Pairs of a topic and a publisher that a node remembers after their messages have left the log. Beyond it, the oldest is
- * forgotten.
+ * Pairs of a topic and a publisher that a node remembers after their messages have left the log.
+ * Beyond it, the oldest is forgotten. Our choice: a bound on memory.
  */
 const MAX_IDLE_STREAMS = 16_384;
-/** What a run costs in memory beside its payloads, about. */
+/** What a run costs in memory beside its payloads. An estimate. */
 const RUN_OVERHEAD_BYTES = 256;
 
 export interface LogLimits {
@@ -25,25 +26,25 @@ export interface LogLimits {
   readonly maxBytes: number;
 }
 
-interface TopicFacts {
+interface TopicState {
   readonly name: string;
   isSubscribed: boolean;
   /** Since when a message that does not come is a loss; `NEVER` until the subscription is settled. */
   readyAt: Instant;
   /** Messages that are older may have been delivered, in a stream that is forgotten. */
   forgottenAt: number;
-  /** The subscriber that was told last of all streams. */
+  /** The next subscriber on the ring, to which all streams were last announced. */
   successor: PeerId | undefined;
 }
 
-export interface TopicRow extends TopicFacts {
+export interface TopicRow extends TopicState {
   streams: Set<TopicStream> | undefined;
   own: TopicStream | undefined;
   tree: MulticastTree | undefined;
 }
 
 export interface SavedTopicStreams {
-  readonly topics: readonly TopicFacts[];
+  readonly topics: readonly TopicState[];
   readonly streams: readonly TopicStream[];
   readonly log: readonly (readonly [id: number, position: number])[];
   readonly idle: readonly number[];
@@ -101,8 +102,8 @@ export class TopicStreams {
   }
 
   openTopic(name: string): TopicRow {
-    const facts = { isSubscribed: false, readyAt: NEVER, forgottenAt: -Infinity };
-    return this.#topics.get(name) ?? this.#addTopic({ name, ...facts, successor: undefined });
+    const state = { isSubscribed: false, readyAt: NEVER, forgottenAt: -Infinity };
+    return this.#topics.get(name) ?? this.#addTopic({ name, ...state, successor: undefined });
   }
 
   /** Forgets a topic of which nothing is left. */
@@ -126,7 +127,7 @@ export class TopicStreams {
     this.#bytes += sizeOf(run);
   }
 
-  /** Goes on behind a gap. A log has no holes, so what it has before the gap goes too. */
+  /** Skips a gap. A log has no holes, so the runs before the gap are evicted too. */
   skip(stream: TopicStream, { position, number, ageMs }: GoneMessage, now: Instant): void {
     while (stream.floor < stream.head) this.#dropFirst(stream);
     stream.head = stream.floor = position;
@@ -170,7 +171,7 @@ export class TopicStreams {
 
   restore({ topics, streams, log, idle }: SavedTopicStreams): void {
     const named = (id: number): TopicStream => this.#streams.get(id) as TopicStream;
-    for (const facts of topics) this.#addTopic(facts);
+    for (const state of topics) this.#addTopic(state);
     for (const stream of streams) {
       this.#insert(copyOfStream(stream));
       this.#count += stream.head - stream.floor;
@@ -180,7 +181,7 @@ export class TopicStreams {
     for (const id of idle) this.#idle.add(named(id));
   }
 
-  #addTopic({ name, isSubscribed, readyAt, forgottenAt, successor }: TopicFacts): TopicRow {
+  #addTopic({ name, isSubscribed, readyAt, forgottenAt, successor }: TopicState): TopicRow {
     const topic: TopicRow = {
       name,
       isSubscribed,
@@ -222,7 +223,8 @@ export class TopicStreams {
     this.#streams.delete(stream.name.id);
     topic.streams?.delete(stream);
     if (topic.own === stream) topic.own = undefined;
-    // Its last message seems younger when it comes again, by the time that it travels.
+    // A second copy of its last message would seem younger by its travel time. Our choice: allow
+    // one second.
     if (stream.head > 0) topic.forgottenAt = Math.max(topic.forgottenAt, stream.floorAt + 1000);
     this.tidy(topic);
   }

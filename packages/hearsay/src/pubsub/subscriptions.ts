@@ -1,22 +1,23 @@
 /**
- * The subscriptions of this node, and what follows from those of others: each stream's edges follow the subscribers, and one that
- * is new is told where the streams stand. It then asks for their history.
+ * The subscriptions of this node, and its reaction to those of others. Each stream's edges follow
+ * the subscribers. A new subscriber gets an announcement of each stream, and then requests the
+ * history.
  * @module
  */
 import { NEVER, NO_PEER } from "../kernel/index.ts";
 import type { DirectoryInput, DirectoryView, Instant, PeerId } from "../kernel/index.ts";
 import type { PubSubProgress } from "./events.ts";
-import type { Feeds } from "./feeds.ts";
+import type { EagerPush } from "./eager-push.ts";
 import type { Grafts } from "./grafts.ts";
 import type { LazyPush } from "./lazy-push.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicRow, TopicStreams } from "./streams.ts";
-import type { PubSubTurn } from "./turn.ts";
+import type { PubSubContext } from "./context.ts";
 
 export interface SubscriptionsParts {
   readonly directory: DirectoryView;
   readonly streams: TopicStreams;
-  readonly feeds: Feeds;
+  readonly eager: EagerPush;
   readonly lazy: LazyPush;
   readonly grafts: Grafts;
 }
@@ -28,7 +29,7 @@ export interface SavedSubscriptions {
 }
 
 export class Subscriptions {
-  /** Changes that come together are followed together. */
+  /** Changes of one instant are applied together. */
   deadline: Instant = NEVER;
   readonly #parts: SubscriptionsParts;
   readonly #unsettled = new Set<string>();
@@ -46,48 +47,48 @@ export class Subscriptions {
     return topics.flatMap((one) => one?.own ?? []);
   }
 
-  set(name: string, isSubscribed: boolean, turn: PubSubTurn): void {
+  set(name: string, isSubscribed: boolean, context: PubSubContext): void {
     const { streams } = this.#parts;
     if (isSubscribed === (streams.topic(name)?.isSubscribed ?? false)) return;
     const topic = streams.openTopic(name);
     topic.isSubscribed = isSubscribed;
     topic.readyAt = NEVER;
-    turn.effects.signalDirectory({ type: "declare", kind: "topic", name, isOpen: isSubscribed });
+    context.effects.signalDirectory({ type: "declare", kind: "topic", name, isOpen: isSubscribed });
     if (isSubscribed) {
       this.#unsettled.add(name);
-      return void this.#note(name, turn.now);
+      return void this.#note(name, context.now);
     }
     this.#unsettled.delete(name);
     topic.successor = undefined;
-    for (const stream of topic.streams ?? []) if (!stream.isOwn) this.#leave(stream, turn);
+    for (const stream of topic.streams ?? []) if (!stream.isOwn) this.#leave(stream, context);
     streams.tidy(topic);
   }
 
-  onDirectory(input: DirectoryInput, turn: PubSubTurn): void {
+  onDirectory(input: DirectoryInput, context: PubSubContext): void {
     const { streams } = this.#parts;
     if (input.type === "settled") {
-      if (input.isFirst) this.reshape(turn, true);
-      this.#onSettled(turn);
+      if (input.isFirst) this.reshape(context, true);
+      this.#onSettled(context);
     }
     if (input.type === "zonesChanged") {
-      for (const { name } of streams.topics) this.#note(name, turn.now);
+      for (const { name } of streams.topics) this.#note(name, context.now);
     }
     if (input.type !== "changed" || input.kind !== "topic") return;
     for (const name of input.names) {
-      const newcomers = this.#note(name, turn.now);
+      const newcomers = this.#note(name, context.now);
       if (input.isOpen) newcomers?.add(input.peer);
     }
   }
 
   /**
    * Follows the changes that wait.
-   * @param isSurvey this node learns of the subscribers by its first question. It may end as soon as it knows them, so they get
-   *   what it has published meanwhile without asking.
+   * @param isSurvey this node is learning the subscribers for the first time. It may exit as soon
+   * as it knows them, so they get what it has published meanwhile without asking.
    */
-  reshape(turn: PubSubTurn, isSurvey: boolean = !this.#parts.directory.isComplete): void {
+  reshape(context: PubSubContext, isSurvey: boolean = !this.#parts.directory.isComplete): void {
     for (const [name, newcomers] of this.#changed) {
       const topic = this.#parts.streams.topic(name);
-      if (topic !== undefined) this.#reshapeTopic(topic, newcomers, isSurvey, turn);
+      if (topic !== undefined) this.#reshapeTopic(topic, newcomers, isSurvey, context);
     }
     this.#changed.clear();
     this.deadline = NEVER;
@@ -115,9 +116,9 @@ export class Subscriptions {
     return newcomers;
   }
 
-  #onSettled({ now, effects }: PubSubTurn): void {
+  #onSettled({ now, effects }: PubSubContext): void {
     const { streams, directory } = this.#parts;
-    // A node that is alone has not been promised anything yet.
+    // A node that is alone has no guarantee of delivery yet.
     for (const name of directory.hasOthers ? this.#unsettled : []) {
       if (!directory.isSettled("topic", name)) continue;
       this.#unsettled.delete(name);
@@ -130,9 +131,9 @@ export class Subscriptions {
     topic: TopicRow,
     newcomers: ReadonlySet<PeerId>,
     isSurvey: boolean,
-    turn: PubSubTurn,
+    context: PubSubContext,
   ): void {
-    const { streams, directory, feeds, lazy } = this.#parts;
+    const { streams, directory, eager, lazy } = this.#parts;
     const before = topic.successor;
     const subscribers = directory.membersWith("topic", topic.name);
     const successor = topic.isSubscribed ? nearest(subscribers, directory) : undefined;
@@ -140,21 +141,21 @@ export class Subscriptions {
     topic.successor = successor;
     for (const stream of topic.streams ?? []) {
       const from = stream.isOwn && isSurvey ? 1 : stream.head + 1;
-      const changed = feeds.reshape(stream, from, (peer) => subscribers.includes(peer));
+      const changed = eager.reshape(stream, from, (peer) => subscribers.includes(peer));
       for (const feed of stream.feeds) {
         if (changed.includes(feed) || newcomers.has(feed.peer))
-          feeds.tell(stream, feed.peer, 0, turn);
+          eager.announce(stream, feed.peer, 0, context);
       }
-      if (changed.length > 0) lazy.note(stream, turn);
-      if (hasNewSuccessor) lazy.toSuccessor(stream, lazy.waitOf(stream), turn);
+      if (changed.length > 0) lazy.note(stream, context);
+      if (hasNewSuccessor) lazy.toSuccessor(stream, lazy.waitOf(stream), context);
     }
     streams.tidy(topic);
   }
 
   /** Its head stays, so that nothing comes twice if the topic is opened again. */
-  #leave(stream: TopicStream, turn: PubSubTurn): void {
+  #leave(stream: TopicStream, context: PubSubContext): void {
     const { grafts } = this.#parts;
-    grafts.prune(stream, turn);
+    grafts.prune(stream, context);
     grafts.forget(stream.name.id);
     stream.treeReach = stream.graftReach = 0;
     stream.feeds = [];

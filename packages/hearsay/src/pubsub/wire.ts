@@ -1,5 +1,6 @@
 /**
- * Messages of topics in sessions, each `08 62 kind [fields]`. They share the letter of Plumtree on the overlay.
+ * Messages of topics in sessions, each `08 62 kind [fields]`. They share the channel id of Plumtree
+ * on the overlay.
  *
  *     run ──▶       messages of a stream, in its order
  *     have ──▶      the stream has reached this position             Plumtree's IHAVE
@@ -18,7 +19,7 @@ import { MAX_RUN_MESSAGES } from "./payloads.ts";
 
 /** What one process publishes on one topic. Positions count its messages from 1. */
 export interface StreamName extends TopicOrigin {
-  /** Drawn by lot, with 48 bits. */
+  /** A random number of 48 bits. */
   readonly id: number;
   readonly topic: string;
 }
@@ -73,8 +74,8 @@ interface PruneMessage {
 
 export type PubSubMessage = RunMessage | HaveMessage | GraftMessage | GoneMessage | PruneMessage;
 
-const LETTER = registeredChannel("plumtree");
-/** Room for the longest name of a topic, and for the largest message behind its length. */
+const CHANNEL = registeredChannel("plumtree");
+/** `MAX_TOPIC_BYTES` of broadcast, and its `MAX_PAYLOAD_BYTES` with three bytes for the length. */
 const TOPIC_BYTES = 128;
 const RUN_BYTES = (1 << 20) + 3;
 
@@ -88,7 +89,7 @@ const stream = record<StreamName>({
 });
 
 export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
-  channelMessage<RunMessage>(LETTER, 64, "run", {
+  channelMessage<RunMessage>(CHANNEL, 64, "run", {
     stream,
     position: count,
     count: int(0, MAX_RUN_MESSAGES),
@@ -99,18 +100,18 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
     ...edge,
     payloads: bytes(RUN_BYTES, /* @__PURE__ */ new Slab(BURST_SLAB_BYTES)),
   }),
-  channelMessage<HaveMessage>(LETTER, 65, "have", {
+  channelMessage<HaveMessage>(CHANNEL, 65, "have", {
     stream,
     head: count,
     waitMs: uint32(),
     ...edge,
   }),
-  channelMessage<GraftMessage>(LETTER, 66, "graftStream", { id: count, position: count }),
-  channelMessage<GoneMessage>(LETTER, 67, "gone", {
+  channelMessage<GraftMessage>(CHANNEL, 66, "graftStream", { id: count, position: count }),
+  channelMessage<GoneMessage>(CHANNEL, 67, "gone", {
     stream,
     position: count,
     number: count,
     ageMs: count,
   }),
-  channelMessage<PruneMessage>(LETTER, 68, "pruneStream", { id: count }),
+  channelMessage<PruneMessage>(CHANNEL, 68, "pruneStream", { id: count }),
 ];

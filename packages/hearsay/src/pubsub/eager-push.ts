@@ -8,23 +8,23 @@
 import type { Instant, PeerId } from "../kernel/index.ts";
 import { EVERY_ZONE } from "../multicast/index.ts";
 import type { Branch } from "../multicast/index.ts";
-import type { Lanes } from "./lanes.ts";
+import type { TopicSendQueues } from "./send-queues.ts";
 import { runAt } from "./stream.ts";
 import type { KeptRun, StreamFeed, TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
-import type { PubSubTurn } from "./turn.ts";
+import type { PubSubContext } from "./context.ts";
 import type { RunMessage } from "./wire.ts";
 
-/** Hops that a message counts. After more, the count stays. */
+/** Hops that a message counts. After more, the count stays. The field on the wire has 16 bits. */
 const MAX_HOPS = 0xffff;
 
-export class Feeds {
+export class EagerPush {
   readonly #streams: TopicStreams;
-  readonly #lanes: Lanes;
+  readonly #queues: TopicSendQueues;
 
-  constructor(streams: TopicStreams, lanes: Lanes) {
+  constructor(streams: TopicStreams, queues: TopicSendQueues) {
     this.#streams = streams;
-    this.#lanes = lanes;
+    this.#queues = queues;
   }
 
   /** The receivers of a stream in the multicast tree. */
@@ -68,24 +68,25 @@ export class Feeds {
   }
 
   /** Sends each peer what it lacks, as far as there is room. Peers that get the same share one encoding. */
-  pump(stream: TopicStream, turn: PubSubTurn, ignoresRoom = false): void {
+  pump(stream: TopicStream, context: PubSubContext, ignoresRoom = false): void {
     let latest: RunMessage | undefined;
-    for (const feed of stream.feeds) latest = this.#send(stream, feed, turn, ignoresRoom, latest);
+    for (const feed of stream.feeds)
+      latest = this.#send(stream, feed, context, ignoresRoom, latest);
   }
 
-  /** Tells a peer where the stream stands, behind what it is due to get. */
-  tell(stream: TopicStream, peer: PeerId, waitMs: number, turn: PubSubTurn): void {
+  /** Sends a peer what it is due to get, and then announces the stream's head. */
+  announce(stream: TopicStream, peer: PeerId, waitMs: number, context: PubSubContext): void {
     const feed = feedOf(stream, peer);
-    if (feed !== undefined) this.#send(stream, feed, turn, false, undefined);
-    if (stream.head === 0 || !this.#lanes.hasRoom(peer, stream.name.id)) return;
+    if (feed !== undefined) this.#send(stream, feed, context, false, undefined);
+    if (stream.head === 0 || !this.#queues.hasRoom(peer, stream.name.id)) return;
     const { isTree = false, reach = 0 } = feed ?? {};
     const { name, head } = stream;
     const wait = feed === undefined ? waitMs : 0;
     const have = { type: "have", stream: name, head, waitMs: wait, isTree, reach } as const;
-    this.#lanes.post(peer, have, 0, turn);
+    this.#queues.post(peer, have, 0, context);
   }
 
-  onGraft(stream: TopicStream, peer: PeerId, position: number, turn: PubSubTurn): void {
+  onGraft(stream: TopicStream, peer: PeerId, position: number, context: PubSubContext): void {
     let feed = feedOf(stream, peer);
     if (feed === undefined) {
       const reach = this.substitutesOf(stream).find((one) => one.peer === peer)?.reach ?? 0;
@@ -93,7 +94,7 @@ export class Feeds {
       stream.feeds.push(feed);
     }
     feed.next = Math.max(1, position);
-    this.#send(stream, feed, turn, false, undefined);
+    this.#send(stream, feed, context, false, undefined);
   }
 
   onPrune(stream: TopicStream, peer: PeerId): void {
@@ -104,20 +105,20 @@ export class Feeds {
   #send(
     stream: TopicStream,
     feed: StreamFeed,
-    turn: PubSubTurn,
+    context: PubSubContext,
     ignoresRoom: boolean,
     shared: RunMessage | undefined,
   ): RunMessage | undefined {
-    const lanes = this.#lanes;
+    const queues = this.#queues;
     const { peer, reach, isTree } = feed;
     let message = shared;
     while (feed.next <= stream.head) {
-      const mayOverdraw = ignoresRoom && lanes.stateOf(peer) !== "free";
-      if (!lanes.hasRoom(peer, stream.name.id) && !mayOverdraw) break;
+      const mayOverdraw = ignoresRoom && queues.stateOf(peer) !== "free";
+      if (!queues.hasRoom(peer, stream.name.id) && !mayOverdraw) break;
       if (feed.next <= stream.floor) {
         const { name, floor: position, floorNumber: number } = stream;
-        const ageMs = ageOf(stream.floorAt, turn.now);
-        lanes.post(peer, { type: "gone", stream: name, position, number, ageMs }, 0, turn);
+        const ageMs = ageOf(stream.floorAt, context.now);
+        queues.post(peer, { type: "gone", stream: name, position, number, ageMs }, 0, context);
         feed.next = position + 1;
         continue;
       }
@@ -127,9 +128,9 @@ export class Feeds {
         message.reach !== reach ||
         message.isTree !== isTree
       ) {
-        message = messageOf(stream, run, feed, turn.now);
+        message = messageOf(stream, run, feed, context.now);
       }
-      lanes.post(peer, message, run.payloads?.length ?? 0, turn);
+      queues.post(peer, message, run.payloads?.length ?? 0, context);
       feed.next = run.position + run.count;
     }
     return message;

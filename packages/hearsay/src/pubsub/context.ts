@@ -5,7 +5,7 @@
 import type { DirectoryEffects, Instant } from "../kernel/index.ts";
 import type { PubSubMessage } from "./wire.ts";
 
-export interface PubSubTurn {
+export interface PubSubContext {
   readonly now: Instant;
   readonly effects: DirectoryEffects<PubSubMessage>;
 }
