@@ -16,16 +16,16 @@ export interface PendingCall {
   passesOn: boolean;
   /** The line of the key, if the latest attempt has passed over the owner. */
   line: KeyLine | undefined;
-  /** Whether it pauses until members have said if they have the handler. */
+  /** Whether it waits until members have reported whether they have the handler. */
   isSearching: boolean;
   /** The number of the open attempt on the wire; 0 between two. */
   attempt: number;
   /** Whether a handler may have run in an earlier attempt. */
   isRetry: boolean;
   endsAt: Instant;
-  pauseMs: number;
+  backoffMs: number;
   /** Why the latest attempt has failed. */
-  words: string;
+  lastError: string;
   /** Why it is being recalled. */
   givenUp: "timeout" | "cancel" | undefined;
   hasParts: boolean;
@@ -46,8 +46,8 @@ export function newCall(command: RequestCommand, now: Instant): PendingCall {
     attempt: 0,
     isRetry: command.isRetry,
     endsAt: later(now, command.timeoutMs),
-    pauseMs: 0,
-    words: "",
+    backoffMs: 0,
+    lastError: "",
     givenUp: undefined,
     hasParts: false,
     untakenBytes: 0,

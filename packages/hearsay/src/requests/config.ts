@@ -28,10 +28,14 @@ export interface RequestsConfig {
   readonly maxMembers: number;
 }
 
-/** The limit of a whole node, in limits of one member or handler: so many can hang before the others notice. */
+/**
+ * A node's total limit is so many times that for one member or handler. Our choice: seven can hang
+ * without blocking the others.
+ */
 export const SHARES = 8;
 
 const DEFAULTS: RequestsConfig = {
+  // Our choices: bounds on memory and sockets that ordinary load does not reach.
   maxRequests: 65_536,
   maxHandled: 16_384,
   maxWaitingBytes: 64 << 20,

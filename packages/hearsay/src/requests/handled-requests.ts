@@ -2,7 +2,7 @@
  * Requests that this node's application is handling, also its requests to itself.
  *
  * An answer in parts can be `STREAM_WINDOW_BYTES` ahead of the program that reads it. Then the
- * handler waits.
+ * handler waits (back-pressure).
  * @module
  */
 import { IdTable } from "../kernel/index.ts";
@@ -71,7 +71,7 @@ export class HandledRequests {
   claim(handling: number, before: readonly string[], now: Instant, effects: Effects): void {
     const row = this.#rows.get(handling);
     if (row === undefined) return;
-    const words = this.#parts.servers.objection(row.handler, before, now, effects);
+    const words = this.#parts.servers.whyNotServe(row.handler, before, now, effects);
     if (words === undefined) return notifyOfRequest({ type: "requestGranted", handling }, effects);
     this.reply(
       { type: "refuse", handling, code: "ERR_NO_OWNER", words, hasRun: false },

@@ -1,11 +1,13 @@
 /**
- * What other members have said about their handlers. A member is asked when a key needs it, and tells later changes by itself.
+ * A cache of which members have which handlers. A member is asked when a key needs it, and then
+ * reports changes by itself.
  *
  *     unknown ──question──▶ present ◀──presence──▶ absent
- *        ▲          └─────▶ ownKeysOnly            a node of 9fb040c, which tells no changes
+ *        ▲          └─────▶ ownKeysOnly            a node of 9fb040c, which reports no changes
  *        └── the member is gone, or has restarted
  *
- * An answer holds until the next one comes, so a member that hangs or has crashed holds up no key that it did not serve.
+ * An answer holds until the next one comes, so a member that hangs or has crashed holds up no key
+ * that it did not serve.
  * @module
  */
 import { NEVER } from "../kernel/index.ts";
@@ -21,10 +23,10 @@ export interface DirectoryEntry {
   presence: HandlerPresence;
   /** When the latest question was sent, and when an answer came; `NEVER` before the first. */
   askedAt: Instant;
-  heardAt: Instant;
+  answeredAt: Instant;
   /** The id of the open question; 0 if there is none. */
   question: number;
-  /** Whether the member has promised to tell changes. */
+  /** Whether the member has promised to report changes. */
   isWatched: boolean;
 }
 
@@ -33,7 +35,11 @@ export type SavedHandlerDirectory = readonly (readonly [
   readonly (readonly [handler: string, Readonly<DirectoryEntry>])[],
 ])[];
 
-/** Names of handlers of which a node remembers whether one member has them. Beyond it, the oldest is forgotten (`tooManyRemembered`). */
+/**
+ * Names of handlers of which a node remembers whether one member has them. Beyond it, the oldest is
+ * forgotten (`tooManyRemembered`). Our choice: a bound on memory, above the handlers of most
+ * programs.
+ */
 const MAX_REMEMBERED_HANDLERS = 1024;
 
 export class HandlerDirectory {
@@ -64,11 +70,14 @@ export class HandlerDirectory {
     effects.post(peer, questionOf(entry.question, handler));
   }
 
-  /** A member has refused a request for want of the handler. The question makes it tell when that changes. */
+  /**
+   * A member has refused a request because it lacks the handler. The question subscribes to
+   * changes.
+   */
   onMissing(peer: PeerId, handler: string, now: Instant, effects: Effects): void {
     const entry = this.#entryOf(peer, handler, effects);
     entry.presence = "absent";
-    entry.heardAt = now;
+    entry.answeredAt = now;
     if (entry.askedAt === NEVER) this.ask(peer, handler, now, now, effects);
   }
 
@@ -76,7 +85,7 @@ export class HandlerDirectory {
     const entry = this.#byPeer.get(peer)?.get(message.handler);
     if (entry === undefined) return;
     entry.presence = message.isPresent ? "present" : "absent";
-    entry.heardAt = now;
+    entry.answeredAt = now;
     entry.isWatched = true;
     this.#close(peer, entry, effects);
   }
@@ -89,7 +98,7 @@ export class HandlerDirectory {
     const presence = presenceByRefusal(code);
     if (presence !== undefined) {
       entry.presence = presence;
-      entry.heardAt = now;
+      entry.answeredAt = now;
     }
     this.#close(peer, entry, effects);
     return true;
@@ -139,7 +148,7 @@ export class HandlerDirectory {
     const entry: DirectoryEntry = {
       presence: "unknown",
       askedAt: NEVER,
-      heardAt: NEVER,
+      answeredAt: NEVER,
       question: 0,
       isWatched: false,
     };

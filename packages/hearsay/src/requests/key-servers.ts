@@ -1,11 +1,12 @@
 /**
- * Who serves a key: the first member in its line that has the handler.
+ * Finds the member that serves a key: the first member in its line that has the handler.
  *
  *     line of the key    agent ──▶ serf ──▶ bob ──▶ ann
  *     has the handler    no        no       yes     yes      bob serves it
  *
- * The caller chooses by what it remembers, and may be wrong. The receiver decides: it serves a key of another member only if all
- * before it have told it that they cannot. So two members do not go on serving one key, whatever callers believe.
+ * The caller chooses by what it remembers, and may be wrong. The receiver decides: it serves a key
+ * of another member only if all before it have reported that they cannot. So two members do not go
+ * on serving one key, even if callers have stale caches.
  * @see docs/decisions/0032-receivers-ask-who-has-a-handler.md
  * @module
  */
@@ -29,15 +30,27 @@ export interface KeyServersParts {
 /** Where a request goes; or why it must wait; or why it fails. */
 export type ServerChoice =
   | { readonly type: "member"; readonly name: string }
-  | { readonly type: "wait" | "nobody"; readonly words: string };
+  | { readonly type: "wait" | "nobody"; readonly reason: string };
 
-/** The age at which an answer is checked while requests rely on it: a member that restarts forgets whom it has promised news. */
+/**
+ * A cached answer in use is checked again at this age, because a member that restarts forgets its
+ * subscribers. Our choice: little traffic, and a short stale time.
+ */
 const WATCHED_MS = 5000;
-/** The same without such a promise, or with a reason for doubt. */
+/**
+ * The same if the member reports no changes, or the answer seems wrong. Our choice: one question a
+ * second.
+ */
 const DOUBTED_MS = 1000;
-/** How long a request that nobody seems to serve waits for members to confirm that. */
+/**
+ * If no member seems to have the handler, a request waits so long for them to confirm that. Our
+ * choice: a hung member delays the error only briefly.
+ */
 const CONFIRM_MS = 500;
-/** Each round of a search asks so many times as far down the line. */
+/**
+ * Each round of a search asks so many times as far down the line. Our choice: few rounds, and few
+ * needless questions.
+ */
 const SEARCH_GROWTH = 4;
 
 export class KeyServers {
@@ -66,35 +79,38 @@ export class KeyServers {
     const name = members[rank];
     if (name === undefined) {
       if (isWhole) return this.#confirmNobody(handler, members, beganAt, now, effects);
-      return { type: "wait", words: "the members with the handler have changed" };
+      return { type: "wait", reason: "the members with the handler have changed" };
     }
     if (this.endsLine(handler, name, rank)) return { type: "member", name };
     for (const member of members.slice(rank, SEARCH_GROWTH * rank)) {
       if (this.#presenceOf(handler, member) !== "unknown") continue;
       this.#ask(handler, member, now - DOUBTED_MS, now, effects);
     }
-    return { type: "wait", words: silenceOf(name, handler) };
+    return { type: "wait", reason: noAnswerFrom(name, handler) };
   }
 
-  /** A receiver has refused a request that had passed the others of this line. It may know better. */
-  doubt(handler: string, { members }: KeyLine, now: Instant, effects: Effects): void {
+  /**
+   * The receiver has refused a request that skipped these members, so their cached answers may be
+   * stale.
+   */
+  recheck(handler: string, { members }: KeyLine, now: Instant, effects: Effects): void {
     for (const member of members) this.#ask(handler, member, now - DOUBTED_MS, now, effects);
   }
 
   /** Why this node must not serve a key for which these members are before it; `undefined` if it may. */
-  objection(
+  whyNotServe(
     handler: string,
     before: readonly string[],
     now: Instant,
     effects: Effects,
   ): string | undefined {
-    let words: string | undefined;
+    let reason: string | undefined;
     for (const [rank, member] of before.entries()) {
       const isPassed = this.#isPassed(handler, member, rank);
       if (!isPassed) {
-        words ??=
+        reason ??=
           this.#presenceOf(handler, member) === "unknown"
-            ? silenceOf(member, handler)
+            ? noAnswerFrom(member, handler)
             : `${member} has the handler, and is before ${this.#parts.name} in line for the key`;
       }
       const peer = this.#askable(member);
@@ -103,10 +119,10 @@ export class KeyServers {
       const since = now - (isTrusted ? WATCHED_MS : DOUBTED_MS);
       this.#parts.directory.ask(peer, handler, since, now, effects);
     }
-    return words;
+    return reason;
   }
 
-  /** No request fails by memory alone: a handler may just have been added. */
+  /** A request never fails on cached answers alone: a handler may just have been added. */
   #confirmNobody(
     handler: string,
     line: readonly string[],
@@ -120,21 +136,22 @@ export class KeyServers {
       const peer = this.#askable(member);
       // Only the owner is asked for each request, or a loop of them would keep all members busy.
       const since = rank === 0 ? beganAt : beganAt - DOUBTED_MS;
-      const heardAt = peer === undefined ? now : (directory.get(peer, handler)?.heardAt ?? NEVER);
-      if (heardAt !== NEVER && heardAt >= since) continue;
+      const answeredAt =
+        peer === undefined ? now : (directory.get(peer, handler)?.answeredAt ?? NEVER);
+      if (answeredAt !== NEVER && answeredAt >= since) continue;
       silent ??= member;
       this.#ask(handler, member, since, now, effects);
     }
     if (silent !== undefined && now < beganAt + CONFIRM_MS) {
-      return { type: "wait", words: silenceOf(silent, handler) };
+      return { type: "wait", reason: noAnswerFrom(silent, handler) };
     }
     const name = JSON.stringify(handler);
     const old = line.find((member) => this.#presenceOf(handler, member) === "ownKeysOnly");
-    const words =
+    const reason =
       old === undefined
         ? `no member of the ring has a handler for ${name}: call node.handle(${name}, …) on at least one`
         : upgradeMessage(line[0], old, name);
-    return { type: "nobody", words };
+    return { type: "nobody", reason };
   }
 
   #isPassed(handler: string, member: string, rank: number): boolean {
@@ -163,6 +180,6 @@ export class KeyServers {
   }
 }
 
-function silenceOf(member: string, handler: string): string {
+function noAnswerFrom(member: string, handler: string): string {
   return `${member} has not said yet whether it has a handler for ${JSON.stringify(handler)}`;
 }

@@ -1,11 +1,15 @@
 /**
- * The names of this node's handlers, and the members that have asked for them. Those are told each change, until their session ends.
+ * The names of this node's handlers, and the members that have asked for them. Those get each
+ * change, until their session ends.
  * @module
  */
 import type { PeerId } from "../kernel/index.ts";
 import type { Effects } from "./partners.ts";
 
-/** Names of handlers whose changes a node tells one member. Of further names, the member learns only when it asks (`tooManyWatched`). */
+/**
+ * Names of handlers whose changes a node reports to one member. Of further names, the member learns
+ * only when it asks (`tooManyWatched`). As many as that member remembers.
+ */
 const MAX_WATCHED_HANDLERS = 1024;
 
 export interface SavedOwnHandlers {

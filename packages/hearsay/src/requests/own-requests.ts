@@ -4,7 +4,7 @@
  *     attempt ──answer, end, a failure that is final──▶ done
  *      │ ▲ └─part─▶ the application reads it; the time limit begins anew when it has read all
  *      │ └── to the same member, or to the owner that the application names now ◀─┐
- *      ├─nothing has run and the receiver may have changed; or lost, with `retry`─▶ pause
+ *      ├─nothing has run and the receiver may have changed; or lost, with `retry`─▶ backoff
  *      ├─the member lacks the handler ─▶ the next in line for the key, see `KeyServers`
  *      └─timeout, cancel─▶ recalled if it still waits here, else cancelled there
  *
@@ -25,7 +25,7 @@ import { newCall } from "./call.ts";
 import type { PendingCall } from "./call.ts";
 import { notifyOfRequest } from "./parts.ts";
 import type { RequestsParts } from "./parts.ts";
-import { isRetriedLoss, LONGEST_PAUSE_MS, mayRetry, nextBackoffMs } from "./retries.ts";
+import { isRetriedLoss, LONGEST_BACKOFF_MS, mayRetry, nextBackoffMs } from "./retries.ts";
 import { sessionFailure, timeoutFailure, unknownMember, whyUnsendable } from "./retries.ts";
 import type { AttemptFailure } from "./retries.ts";
 
@@ -58,9 +58,9 @@ export class OwnRequests {
 
   ask(command: RequestCommand, now: Instant, effects: Effects): void {
     const call = newCall(command, now);
-    const most = SHARES * this.#parts.config.maxRequests;
-    if (this.#calls.size >= most) {
-      const message = `${most} requests are under way already`;
+    const max = SHARES * this.#parts.config.maxRequests;
+    if (this.#calls.size >= max) {
+      const message = `${max} requests are under way already`;
       return this.#fail(call, { code: "ERR_QUEUE_FULL", message, mayHaveRun: false }, effects);
     }
     this.#calls.set(command.id, call);
@@ -71,7 +71,7 @@ export class OwnRequests {
   route(id: number, route: RequestRoute, now: Instant, effects: Effects): void {
     const call = this.#calls.get(id);
     if (call === undefined || call.attempt !== 0) return;
-    if (route.noOwner !== undefined) return this.#pause(call, route.noOwner, now);
+    if (route.noOwner !== undefined) return this.#backOff(call, route.noOwner, now);
     call.passesOn = route.passesOn === true;
     call.line = undefined;
     if (route.line === undefined) return this.#attempt(call, route.to, now, effects);
@@ -80,15 +80,19 @@ export class OwnRequests {
     const choice = this.#parts.servers.choose(handler, route.line, beganAt, now, effects);
     if (choice.type === "member") {
       if (choice.name !== route.to) call.line = route.line;
-      // Long pauses of a search are no sign that the receiver has missed news.
-      if (call.isSearching) call.pauseMs = 0;
+      // A long backoff during a search does not mean that the receiver has missed news.
+      if (call.isSearching) call.backoffMs = 0;
       call.isSearching = false;
       return this.#attempt(call, choice.name, now, effects);
     }
     call.to = route.to;
     call.isSearching = true;
-    if (choice.type === "wait") return this.#pause(call, choice.words, now);
-    this.#fail(call, { code: "ERR_NO_HANDLER", message: choice.words, mayHaveRun: false }, effects);
+    if (choice.type === "wait") return this.#backOff(call, choice.reason, now);
+    this.#fail(
+      call,
+      { code: "ERR_NO_HANDLER", message: choice.reason, mayHaveRun: false },
+      effects,
+    );
   }
 
   cancel(id: number, now: Instant, effects: Effects): void {
@@ -125,7 +129,7 @@ export class OwnRequests {
       const { code, words, hasRun } = message;
       if (call.passesOn && !hasRun) this.#learn(call, code, now, effects);
       // Gossip has had time, and the two still see different members: one of them has missed news.
-      const isStale = code === "ERR_NO_OWNER" && call.pauseMs === LONGEST_PAUSE_MS;
+      const isStale = code === "ERR_NO_OWNER" && call.backoffMs === LONGEST_BACKOFF_MS;
       if (isStale && peer !== SELF) effects.signal({ type: "backlog", peer, isStale });
       const failure = { code: code as ErrorCode, message: words, mayHaveRun: hasRun };
       return this.#failAttempt(call, { ...failure, thrown: readThrown(message) }, now, effects);
@@ -172,7 +176,7 @@ export class OwnRequests {
       if (call.givenUp !== undefined) this.#endGivenUp(call, wasSent, effects);
       else if (!wasSent && (reason === "replaced" || reason === "linkDown")) {
         this.#closeAttempt(call, effects);
-        this.#pause(call, failure.message, now);
+        this.#backOff(call, failure.message, now);
       } else this.#failAttempt(call, failure, now, effects);
     }
   }
@@ -226,13 +230,13 @@ export class OwnRequests {
     else effects.post(peer, message, MAIN_FLOW, attempt);
   }
 
-  /** Takes from a refusal what it says about handlers. */
+  /** Updates the cache of handlers from a refusal. */
   #learn({ peer, line, command }: PendingCall, code: string, now: Instant, effects: Effects): void {
     const { directory, servers } = this.#parts;
     if (code === "ERR_NO_HANDLER" && peer !== SELF) {
       directory.onMissing(peer, command.handler, now, effects);
     } else if (code === "ERR_NO_OWNER" && line !== undefined) {
-      servers.doubt(command.handler, line, now, effects);
+      servers.recheck(command.handler, line, now, effects);
     }
   }
 
@@ -249,18 +253,18 @@ export class OwnRequests {
     );
   }
 
-  /** A stream that has begun is not asked for again. */
+  /** Schedules another attempt if the failure allows one, or else fails the request. */
   #failAttempt(call: PendingCall, failure: AttemptFailure, now: Instant, effects: Effects): void {
     if (!mayRetry(call, failure)) return this.#fail(call, failure, effects);
     this.#closeAttempt(call, effects);
     call.isRetry ||= isRetriedLoss(call, failure);
-    this.#pause(call, failure.message, now);
+    this.#backOff(call, failure.message, now);
   }
 
-  #pause(call: PendingCall, words: string, now: Instant): void {
-    call.words = words;
-    call.pauseMs = nextBackoffMs(call.pauseMs);
-    this.#deadlines.set(call.command.id, earlier(later(now, call.pauseMs), call.endsAt));
+  #backOff(call: PendingCall, lastError: string, now: Instant): void {
+    call.lastError = lastError;
+    call.backoffMs = nextBackoffMs(call.backoffMs);
+    this.#deadlines.set(call.command.id, earlier(later(now, call.backoffMs), call.endsAt));
   }
 
   #giveUp(call: PendingCall, why: "timeout" | "cancel", now: Instant, effects: Effects): void {

@@ -23,7 +23,7 @@ interface Partner {
   handled: number;
   /** Too much waits for it. */
   isFull: boolean;
-  /** It has said that it leaves; and this node has answered that. */
+  /** `leaving`: it has announced that it leaves. `released`: this node has confirmed that. */
   departure: "none" | "leaving" | "released";
 }
 
@@ -46,7 +46,7 @@ export class Partners {
 
   /** A request has begun or ended. */
   count(peer: PeerId, side: "asked" | "handled", change: 1 | -1, effects: Effects): void {
-    const partner = change === 1 ? this.#meet(peer, effects) : this.#partners.get(peer);
+    const partner = change === 1 ? this.#partnerOf(peer, effects) : this.#partners.get(peer);
     if (partner === undefined) return;
     if (side === "asked") partner.asked += change;
     else partner.handled += change;
@@ -70,7 +70,7 @@ export class Partners {
   }
 
   onLeaving(peer: PeerId, effects: Effects): void {
-    const partner = this.#meet(peer, effects);
+    const partner = this.#partnerOf(peer, effects);
     partner.departure = "leaving";
     // Its end must be noticed: a new process at its address takes requests again.
     effects.expect(peer, true);
@@ -107,7 +107,7 @@ export class Partners {
     this.#awaited = awaited && new Set(awaited);
   }
 
-  #meet(peer: PeerId, effects: Effects): Partner {
+  #partnerOf(peer: PeerId, effects: Effects): Partner {
     const known = this.#partners.get(peer);
     if (known !== undefined) return known;
     const partner: Partner = { asked: 0, handled: 0, isFull: false, departure: "none" };

@@ -56,7 +56,10 @@ interface SavedRequests {
   readonly directory: SavedHandlerDirectory;
 }
 
-/** Bytes of a message for names and numbers, at most. */
+/**
+ * Bytes of a message for names and numbers, at most. Rounded up from the limits of handler, key and
+ * trace.
+ */
 const MARGIN_BYTES = 2048;
 
 export class Requests implements Tenant<RequestsMessage, RequestsCommand> {

@@ -10,9 +10,12 @@ import { SELF } from "./partners.ts";
 import type { RequestsParts } from "./parts.ts";
 import { REQUESTS_CHANNEL } from "./wire.ts";
 
-/** The first pause before another attempt, and the longest; it doubles. */
-const FIRST_PAUSE_MS = 10;
-export const LONGEST_PAUSE_MS = 200;
+/**
+ * Exponential backoff between attempts. Our choice: a fast first retry, and then the pace of gossip
+ * in a LAN.
+ */
+const FIRST_BACKOFF_MS = 10;
+export const LONGEST_BACKOFF_MS = 200;
 
 /** Errors after which a key may have another owner, if nothing has run. */
 const MOVED: ReadonlySet<string> = new Set(["ERR_NO_OWNER", "ERR_SEND", "ERR_UNKNOWN_MEMBER"]);
@@ -33,7 +36,7 @@ export type AttemptFailure = Omit<RequestFailed, "type" | "id" | "member">;
 type Rejection = readonly [code: ErrorCode, message: string];
 
 export function nextBackoffMs(previousMs: number): number {
-  return Math.min(Math.max(2 * previousMs, FIRST_PAUSE_MS), LONGEST_PAUSE_MS);
+  return Math.min(Math.max(2 * previousMs, FIRST_BACKOFF_MS), LONGEST_BACKOFF_MS);
 }
 
 /** A stream of answers that has begun is never requested again. */
@@ -88,6 +91,6 @@ export function timeoutFailure(call: PendingCall, mayHaveRun: boolean): AttemptF
   const { timeoutMs, isOwned } = call.command;
   const isOpen = call.attempt !== 0;
   const who = isOpen || isOwned !== true ? `${call.to} has not` : "no owner has";
-  const message = `${who} answered within ${timeoutMs} ms${isOpen ? "" : `: ${call.words}`}`;
+  const message = `${who} answered within ${timeoutMs} ms${isOpen ? "" : `: ${call.lastError}`}`;
   return { code: "ERR_TIMEOUT", message, mayHaveRun };
 }

@@ -25,21 +25,30 @@ import type { Channel, ErrorCode, MessageType, Thrown } from "../kernel/index.ts
 
 export const REQUESTS_CHANNEL: Channel = registeredChannel("requests");
 
+// Our choices: each request carries the name, the key and the trace.
 /** Bytes of a handler's name. Longer ones are refused with `ERR_OPTION`. */
 export const MAX_HANDLER_BYTES = 128;
 /** Bytes of a request's key. Longer ones are refused with `ERR_OPTION`. */
 export const MAX_REQUEST_KEY_BYTES = 1024;
+// The default size of a frame on a link.
 /** Bytes of a request or an answer, with 2 KiB for names and numbers. Larger ones are refused with `ERR_MESSAGE_TOO_LARGE`. */
 export const MAX_REQUEST_BYTES: number = 1 << 20;
 /** Bytes of the headers of a trace that go with a request. Beyond them, only `traceparent` goes. @internal */
 export const MAX_TRACE_BYTES = 512;
+// Our choice: room for any message that people read.
 /** Bytes of a handler's error message that the asking member gets. The rest is cut off. */
 export const MAX_WORDS_BYTES = 4096;
-/** Bytes of the name and of the code of a handler's error. The rest is cut off. */
+/**
+ * Bytes of the name and of the code of a handler's error. The rest is cut off. Our choice: 128
+ * characters of three bytes.
+ */
 const MAX_LABEL_BYTES = 384;
-/** Bytes of an answer in parts that may be under way, or wait for the application. */
+/**
+ * Bytes of an answer in parts that may be under way, or wait for the application. Our choice: a
+ * larger window is faster on long links, and holds more memory.
+ */
 export const STREAM_WINDOW_BYTES: number = 256 << 10;
-/** What a part takes of that beside its payload. */
+/** What a part counts toward that window beside its payload: the same as in a session. */
 const PART_BYTES = 128;
 
 /** An encoded value: `undefined` has no bytes. */
@@ -254,7 +263,7 @@ export function refusalOf(
   };
 }
 
-/** Any text as one that UTF-8 can hold. A character has three bytes at most for each unit of its length. */
+/** Cuts a text to `maxBytes` of valid UTF-8. One UTF-16 unit takes at most three bytes. */
 function fitted(given: string, maxBytes: number): string {
   return cutText(given, Math.floor(maxBytes / 3)).replaceAll(/\p{Surrogate}/gu, "\uFFFD");
 }
