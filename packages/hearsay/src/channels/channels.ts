@@ -1,8 +1,8 @@
 /**
  * The channels of programs: sessions under a name, between the members that have this name open.
  *
- * Sessions deliver once and in order. This machine adds which members take part, and how much each has handled: a sender waits for
- * the program at the other end, not only for its node.
+ * Sessions deliver once and in order. This machine adds which members take part, and how much each
+ * has handled: back-pressure reaches from the receiving program to the sender.
  * @see docs/channels.md
  * @module
  */
@@ -14,23 +14,33 @@ import type { TenantWire } from "../kernel/index.ts";
 import { Conversations } from "./conversations.ts";
 import type { Conversation, SavedConversations } from "./conversations.ts";
 import type { ChannelEnd, ChannelsCommand, ChannelsEvent } from "./events.ts";
-import { Receipts, CHANNEL_WINDOW_BYTES } from "./receipts.ts";
-import type { SavedReceipts } from "./receipts.ts";
-import { CHANNELS_LETTER, CHANNELS_MESSAGES, MAX_CHANNEL_VALUE_BYTES } from "./wire.ts";
+import { Acknowledgements, CHANNEL_WINDOW_BYTES } from "./acknowledgements.ts";
+import type { SavedAcknowledgements } from "./acknowledgements.ts";
+import { CHANNELS_ID, CHANNELS_MESSAGES, MAX_CHANNEL_VALUE_BYTES } from "./wire.ts";
 import type { ChannelsMessage, ChannelValue } from "./wire.ts";
 
-/** Bytes of one channel that a member has not handled, for a sender that does not wait. Then `send` is refused with `ERR_QUEUE_FULL`, and `publish` gives the member up. */
+/**
+ * Bytes of one channel that a member has not handled, for a sender that does not wait. Then `send`
+ * is refused with `ERR_QUEUE_FULL`, and `publish` drops the member. Our choice: as much as the
+ * largest value.
+ */
 const MAX_CHANNEL_BACKLOG_BYTES: number = 64 << 20;
-/** What a value counts beside its bytes. */
+/** What a value counts beside its bytes: the same as in a session. */
 const VALUE_BYTES = 128;
-/** A living member whose conversation has ended is asked again after this time. */
+/**
+ * A living member whose conversation has ended is asked again after this time. Our choice: no busy
+ * loop with a member that stays behind.
+ */
 const REOPEN_MS = 1000;
-/** Flows of a session that conversations are spread over. */
+/**
+ * Flows of a session that conversations are spread over. Our choice: so many that two rarely share
+ * one.
+ */
 const FLOWS = 0xff_ffff;
 
 type Effects = SessionEffects<ChannelsMessage>;
 
-interface SavedChannels extends SavedReceipts {
+interface SavedChannels extends SavedAcknowledgements {
   readonly members: ReadonlyMap<string, PeerId>;
   readonly conversations: SavedConversations;
   readonly full: readonly PeerId[];
@@ -51,7 +61,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
   readonly #full = new Set<PeerId>();
   readonly #flushes = new Map<number, PeerId>();
   readonly #reopenings = new Deadlines<PeerId>();
-  readonly #receipts = new Receipts(this.#conversations);
+  readonly #acks = new Acknowledgements(this.#conversations);
 
   constructor(peers: Peers) {
     this.#peers = peers;
@@ -59,7 +69,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
   }
 
   get deadline(): Instant {
-    return earlier(this.#receipts.deadline, this.#reopenings.next);
+    return earlier(this.#acks.deadline, this.#reopenings.next);
   }
 
   /** The conversations of a channel, or the one with a member. */
@@ -80,7 +90,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     const conversation = this.#conversations.of(name)?.get(member);
     const peer = conversation?.peer ?? this.#members.get(member);
     if (peer === undefined) return ["ERR_UNKNOWN_MEMBER", unknownMemberWords(member)];
-    if (!this.#peers.understands(peer, CHANNELS_LETTER)) {
+    if (!this.#peers.understands(peer, CHANNELS_ID)) {
       return ["ERR_PEER_INCAPABLE", `${member} has no channels: it runs plain memberlist or Serf`];
     }
     if (!this.#full.has(peer) && !(conversation && isOverfull(conversation))) return undefined;
@@ -130,7 +140,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
       full: [...this.#full],
       flushes: new Map(this.#flushes),
       reopenings: this.#reopenings.entries(),
-      ...this.#receipts.save(),
+      ...this.#acks.save(),
     };
   }
 
@@ -141,7 +151,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     for (const peer of saved.full) this.#full.add(peer);
     for (const [id, peer] of saved.flushes) this.#flushes.set(id, peer);
     for (const [peer, at] of saved.reopenings) this.#reopenings.set(peer, at);
-    this.#receipts.restore(saved);
+    this.#acks.restore(saved);
   }
 
   #onCommand(command: ChannelsCommand, now: Instant, effects: Effects): void {
@@ -149,18 +159,18 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     switch (command.type) {
       case "open":
         conversations.open(command.name);
-        for (const peer of this.#members.peers) this.#invite(command.name, peer, effects);
+        for (const peer of this.#members.peers) this.#offerChannel(command.name, peer, effects);
         return;
       case "close":
         for (const one of conversations.of(command.name)?.values() ?? []) {
-          this.#hangUp(one, "closed", effects);
+          this.#close(one, "closed", effects);
         }
         return conversations.close(command.name);
       case "send":
         if (command.to === undefined) return this.#publish(command.name, command, now, effects);
         return this.#sendTo(command.name, command.to, command, effects);
       case "take":
-        return this.#receipts.take(command, now, effects);
+        return this.#acks.take(command, now, effects);
       case "ask":
         for (const one of command.conversations.flatMap((n) => conversations.numbered(n) ?? [])) {
           effects.post(
@@ -189,11 +199,11 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
       case "value":
         return this.#onValue(one, message, now, effects);
       case "ask":
-        return this.#receipts.ask(one, message.count, effects);
+        return this.#acks.ask(one, message.count, effects);
       case "taken":
         one.handled = Math.min(message.count, one.sent);
         one.handledBytes = Math.min(message.bytes, one.sentBytes);
-        return tell({ type: "channelProgress", name: one.name }, effects);
+        return notify({ type: "channelProgress", name: one.name }, effects);
       case "decline":
       case "end":
         return this.#end(one, message.type === "end" ? "closed" : "notOpen", effects);
@@ -210,18 +220,19 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     if (all === undefined) return effects.post(peer, { type: "decline", number }, CONTROL_FLOW);
     const known = all.get(member);
     if (known !== undefined && known.peer !== peer) this.#end(known, "replaced", effects);
-    // Its earlier `open` had crossed our `end`. What this node has sent since then counts there.
-    else if (known !== undefined && known.otherNumber !== 0) this.#rehear(known, effects);
-    this.#conversations.hear(all.get(member) ?? this.#begin(name, peer, effects), number);
+    // The peer's earlier `open` crossed this node's `end`. Values that were sent since then still
+    // count at the peer.
+    else if (known !== undefined && known.otherNumber !== 0) this.#resetIncoming(known, effects);
+    this.#conversations.openIncoming(all.get(member) ?? this.#begin(name, peer, effects), number);
     effects.expect(peer, true);
-    tell({ type: "channelUp", name, member }, effects);
+    notify({ type: "channelUp", name, member }, effects);
   }
 
-  #rehear(one: Conversation, effects: Effects): void {
+  #resetIncoming(one: Conversation, effects: Effects): void {
     const { name, member } = one;
-    this.#receipts.forget(one);
-    this.#conversations.unhear(one);
-    tell({ type: "channelDown", name, member, reason: "closed", wasUp: true, lost: 0 }, effects);
+    this.#acks.forget(one);
+    this.#conversations.closeIncoming(one);
+    notify({ type: "channelDown", name, member, reason: "closed", wasUp: true, lost: 0 }, effects);
   }
 
   #onValue(one: Conversation, value: ChannelValue, now: Instant, effects: Effects): void {
@@ -229,9 +240,9 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     const { payload, isJson } = value;
     const bytes = sizeOf(value);
     one.receivedBytes += bytes;
-    const most = MAX_CHANNEL_BACKLOG_BYTES + MAX_CHANNEL_VALUE_BYTES + VALUE_BYTES;
-    if (one.receivedBytes - one.takenBytes > most) return this.#giveUp(one, now, effects);
-    tell(
+    const max = MAX_CHANNEL_BACKLOG_BYTES + MAX_CHANNEL_VALUE_BYTES + VALUE_BYTES;
+    if (one.receivedBytes - one.takenBytes > max) return this.#giveUp(one, now, effects);
+    notify(
       { type: "channelValue", name, member, conversation, direction, payload, isJson, bytes },
       effects,
     );
@@ -241,7 +252,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     this.#members.handle(signal);
     if (signal.type === "peerDown") this.#reopenings.delete(signal.peer);
     if (signal.type !== "peerUp" && signal.type !== "channelsLearnt") return;
-    for (const name of this.#conversations.names) this.#invite(name, signal.peer, effects);
+    for (const name of this.#conversations.names) this.#offerChannel(name, signal.peer, effects);
   }
 
   #onTimeout(now: Instant, effects: Effects): void {
@@ -249,18 +260,18 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
       const peer = this.#reopenings.takeDue(now);
       if (peer === undefined) break;
       if (this.#full.has(peer)) this.#reopenings.set(peer, later(now, REOPEN_MS));
-      else for (const name of this.#conversations.names) this.#invite(name, peer, effects);
+      else for (const name of this.#conversations.names) this.#offerChannel(name, peer, effects);
     }
-    this.#receipts.handleTimeout(now, effects);
+    this.#acks.handleTimeout(now, effects);
   }
 
   #isMember(peer: PeerId): boolean {
     return this.#members.get(this.#peers.nameOf(peer)) === peer;
   }
 
-  #invite(name: string, peer: PeerId, effects: Effects): void {
+  #offerChannel(name: string, peer: PeerId, effects: Effects): void {
     const known = this.#conversations.of(name)?.get(this.#peers.nameOf(peer));
-    if (known?.peer === peer || !this.#peers.understands(peer, CHANNELS_LETTER)) return;
+    if (known?.peer === peer || !this.#peers.understands(peer, CHANNELS_ID)) return;
     if (known !== undefined) this.#end(known, "replaced", effects);
     this.#begin(name, peer, effects);
   }
@@ -279,7 +290,10 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     this.#send(one, value, effects);
   }
 
-  /** A member that is far behind must not cost the others a value, and must not miss one without notice. */
+  /**
+   * Sends to all. A member that is far behind is dropped, so that it neither blocks the others nor
+   * misses a value without notice.
+   */
   #publish(name: string, value: ChannelValue, now: Instant, effects: Effects): void {
     for (const one of this.#conversations.of(name)?.values() ?? []) {
       if (isOverfull(one) || this.#full.has(one.peer)) this.#giveUp(one, now, effects);
@@ -295,13 +309,13 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
   }
 
   #giveUp(one: Conversation, now: Instant, effects: Effects): void {
-    this.#hangUp(one, "overLimit", effects);
+    this.#close(one, "overLimit", effects);
     if (this.#isMember(one.peer)) this.#reopenings.set(one.peer, later(now, REOPEN_MS));
   }
 
-  /** Ends a conversation, and says so to its member. */
-  #hangUp(one: Conversation, reason: ChannelEnd, effects: Effects): void {
-    this.#receipts.flush(one, effects);
+  /** Ends a conversation, and notifies its member. */
+  #close(one: Conversation, reason: ChannelEnd, effects: Effects): void {
+    this.#acks.flush(one, effects);
     effects.post(one.peer, { type: "end", number: one.number }, CONTROL_FLOW);
     this.#end(one, reason, effects);
   }
@@ -310,16 +324,16 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     const { name, member, peer } = one;
     const wasUp = one.otherNumber !== 0;
     this.#conversations.end(one);
-    this.#receipts.forget(one);
+    this.#acks.forget(one);
     if (wasUp && !this.#conversations.isUp(peer)) effects.expect(peer, false);
-    // What was published to a member that has no such channel was not meant for it.
+    // Published values are no loss for a member that never had the channel open.
     const lost = wasUp || one.isAddressed ? one.sent - one.handled : 0;
-    tell({ type: "channelDown", name, member, reason, wasUp, lost }, effects);
+    notify({ type: "channelDown", name, member, reason, wasUp, lost }, effects);
   }
 
   #flush(id: number, member: string, effects: Effects): void {
     const peer = this.#members.get(member);
-    if (peer === undefined || !this.#peers.understands(peer, CHANNELS_LETTER)) {
+    if (peer === undefined || !this.#peers.understands(peer, CHANNELS_ID)) {
       return this.#flushed(id, true, effects);
     }
     this.#flushes.set(id, peer);
@@ -328,7 +342,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
 
   #flushed(id: number, isAcknowledged: boolean, effects: Effects): void {
     this.#flushes.delete(id);
-    tell({ type: "memberFlushed", id, isAcknowledged }, effects);
+    notify({ type: "memberFlushed", id, isAcknowledged }, effects);
   }
 }
 
@@ -341,6 +355,6 @@ function isOverfull({ sentBytes, handledBytes }: Conversation): boolean {
 }
 
 /** Reports an event. The parameter type makes the compiler check it. */
-function tell(event: ChannelsEvent, effects: Effects): void {
+function notify(event: ChannelsEvent, effects: Effects): void {
   effects.notify(event);
 }

@@ -1,5 +1,6 @@
 /**
- * The conversations of a node: one for each open channel and each member that has it open too, or has not said yet.
+ * A conversation is one channel's connection to one member. It exists while that member has the
+ * channel open, or has not answered yet.
  * @module
  */
 import type { PeerId } from "../kernel/index.ts";
@@ -19,7 +20,10 @@ export interface Conversation {
   sentBytes: number;
   handled: number;
   handledBytes: number;
-  /** Bytes that have come; values and bytes that this node has handled; and the bytes of those that the member knows of. */
+  /**
+   * Bytes that were received; values and bytes that this node has handled; and handled bytes that
+   * it has acknowledged.
+   */
   receivedBytes: number;
   taken: number;
   takenBytes: number;
@@ -87,29 +91,29 @@ export class Conversations {
       number,
       otherNumber: 0,
       ...sending,
-      ...NOTHING_CAME,
+      ...NOTHING_RECEIVED,
     });
   }
 
   /** The member has opened its direction. */
-  hear(conversation: Conversation, otherNumber: number): void {
+  openIncoming(conversation: Conversation, otherNumber: number): void {
     conversation.otherNumber = otherNumber;
     const incoming = this.#incoming.get(conversation.peer) ?? new Map<number, Conversation>();
     this.#incoming.set(conversation.peer, incoming.set(otherNumber, conversation));
   }
 
   /** The member's direction is over. */
-  unhear(conversation: Conversation): void {
+  closeIncoming(conversation: Conversation): void {
     const incoming = this.#incoming.get(conversation.peer);
     incoming?.delete(conversation.otherNumber);
     if (incoming?.size === 0) this.#incoming.delete(conversation.peer);
-    Object.assign(conversation, NOTHING_CAME, { otherNumber: 0 });
+    Object.assign(conversation, NOTHING_RECEIVED, { otherNumber: 0 });
   }
 
   end(conversation: Conversation): void {
     this.#channels.get(conversation.name)?.delete(conversation.member);
     this.#byNumber.delete(conversation.number);
-    this.unhear(conversation);
+    this.closeIncoming(conversation);
   }
 
   save(): SavedConversations {
@@ -121,7 +125,7 @@ export class Conversations {
     for (const name of names) this.open(name);
     for (const saved of conversations) {
       const conversation = this.#insert({ ...saved });
-      if (saved.otherNumber !== 0) this.hear(conversation, saved.otherNumber);
+      if (saved.otherNumber !== 0) this.openIncoming(conversation, saved.otherNumber);
     }
     this.#count = count;
   }
@@ -133,4 +137,4 @@ export class Conversations {
   }
 }
 
-const NOTHING_CAME = { receivedBytes: 0, taken: 0, takenBytes: 0, reportedBytes: 0, asked: 0 };
+const NOTHING_RECEIVED = { receivedBytes: 0, taken: 0, takenBytes: 0, reportedBytes: 0, asked: 0 };

@@ -1,5 +1,6 @@
 /**
- * Messages of programs' channels in sessions, each `08 6d kind [fields]`. They share the letter of messages to members.
+ * Messages of programs' channels in sessions, each `08 6d kind [fields]`. They share the channel id
+ * of messages to members.
  *
  *     a   open (name, number) ────▶   b has no such channel: ◀── decline;  else it opens its own direction
  *         value, value, … ────────▶
@@ -14,11 +15,17 @@ import { bool, bytes, channelMessage, int, text } from "../codec/index.ts";
 import { registeredChannel, Slab } from "../kernel/index.ts";
 import type { Channel, MessageType } from "../kernel/index.ts";
 
-export const CHANNELS_LETTER: Channel = registeredChannel("messaging");
+export const CHANNELS_ID: Channel = registeredChannel("messaging");
 
-/** Bytes of a channel's name. Longer ones are refused with `ERR_OPTION`. */
+/**
+ * Bytes of a channel's name. Longer ones are refused with `ERR_OPTION`. Our choice: the same as for
+ * topics.
+ */
 export const MAX_CHANNEL_NAME_BYTES = 128;
-/** Bytes of one value on a channel. Larger ones are refused with `ERR_MESSAGE_TOO_LARGE`. */
+/**
+ * Bytes of one value on a channel. Larger ones are refused with `ERR_MESSAGE_TOO_LARGE`. Our
+ * choice: the receiver holds a whole value in memory.
+ */
 export const MAX_CHANNEL_VALUE_BYTES: number = 64 << 20;
 
 export interface ChannelValue {
@@ -42,14 +49,14 @@ export type ChannelsMessage = Open | Numbered<"decline"> | Value | Ask | Taken |
 const number = int(0);
 
 export const CHANNELS_MESSAGES: readonly MessageType<ChannelsMessage>[] = [
-  channelMessage<Open>(CHANNELS_LETTER, 16, "open", { number, name: text(MAX_CHANNEL_NAME_BYTES) }),
-  channelMessage<Numbered<"decline">>(CHANNELS_LETTER, 17, "decline", { number }),
-  channelMessage<Value>(CHANNELS_LETTER, 18, "value", {
+  channelMessage<Open>(CHANNELS_ID, 16, "open", { number, name: text(MAX_CHANNEL_NAME_BYTES) }),
+  channelMessage<Numbered<"decline">>(CHANNELS_ID, 17, "decline", { number }),
+  channelMessage<Value>(CHANNELS_ID, 18, "value", {
     number,
     payload: bytes(MAX_CHANNEL_VALUE_BYTES, /* @__PURE__ */ new Slab()),
     isJson: bool(),
   }),
-  channelMessage<Ask>(CHANNELS_LETTER, 19, "ask", { number, count: int(0) }),
-  channelMessage<Taken>(CHANNELS_LETTER, 20, "taken", { number, count: int(0), bytes: int(0) }),
-  channelMessage<Numbered<"end">>(CHANNELS_LETTER, 21, "end", { number }),
+  channelMessage<Ask>(CHANNELS_ID, 19, "ask", { number, count: int(0) }),
+  channelMessage<Taken>(CHANNELS_ID, 20, "taken", { number, count: int(0), bytes: int(0) }),
+  channelMessage<Numbered<"end">>(CHANNELS_ID, 21, "end", { number }),
 ];

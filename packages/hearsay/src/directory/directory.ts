@@ -1,9 +1,11 @@
 /**
- * The directory: each node has a row with the open names of each member. `kernel/directory.ts` has its promises.
+ * The directory: each node has a row with the open names of each member. `kernel/directory.ts` has
+ * its guarantees.
  *
- * A member sends its changes to all in a wave. The echo names the members that have one of the opened names too, each with the
- * version of its row. When this node has those versions, the change is settled. The first wave of a process is a survey:
- * its echo names all members that have any name open.
+ * A member sends its changes to all in a wave. The echo names the members that have one of the
+ * opened names too, each with the version of its row. When this node has those versions, the change
+ * is settled. The first wave of a process is a survey: its echo names all members that have any
+ * name open.
  * @see docs/protocols/directory.md, docs/decisions/0034-every-node-knows-who-has-a-name-open.md
  * @module
  */
@@ -26,7 +28,7 @@ import { RowRepair } from "./row-repair.ts";
 import type { SavedRowRepair } from "./row-repair.ts";
 import { DirectoryTable } from "./table.ts";
 import type { SavedDirectoryTable } from "./table.ts";
-import type { DirectoryTurn } from "./turn.ts";
+import type { DirectoryContext } from "./context.ts";
 import { DIRECTORY_MESSAGES } from "./wire.ts";
 import type { DirectoryMessage, RowChanges, RowVersion } from "./wire.ts";
 
@@ -39,16 +41,22 @@ export interface DirectoryOptions {
   readonly zoneOf: (member: string) => string;
 }
 
-/** Time between two checks with a neighbour. Waves miss a member only while the members change, which has checks of its own. */
+/**
+ * Time between two checks with a neighbour. Waves miss a member only while the members change,
+ * which has checks of its own. Our choice: little traffic at rest.
+ */
 const ROUND_MS = 5000;
 /** How long an echo waits for the news that its origin has joined: gossip takes about a second among 500 members. */
 const JOIN_NEWS_MS = 2000;
-/** Bytes of the directory that wait for one peer. It gets further changes when it reads again. */
+/**
+ * Bytes of the directory that wait for one peer. It gets further changes when it reads again. Our
+ * choice: a bound on memory, with room for a large table.
+ */
 const MAX_DIRECTORY_BACKLOG_BYTES: number = 32 << 20;
 
-type Effects = DirectoryTurn["effects"];
+type Effects = DirectoryContext["effects"];
 
-interface HeldEcho {
+interface DelayedEcho {
   readonly origin: string;
   readonly versions: readonly RowVersion[];
 }
@@ -61,8 +69,8 @@ interface SavedDirectory {
   readonly missing: SavedMissingRows;
   readonly repair: SavedRowRepair;
   readonly waves: SavedWaves<RowChanges, RowVersion>;
-  readonly held: ReadonlyMap<number, HeldEcho>;
-  readonly heldUntil: readonly (readonly [number, Instant])[];
+  readonly delayed: ReadonlyMap<number, DelayedEcho>;
+  readonly delayedUntil: readonly (readonly [number, Instant])[];
   readonly times: readonly [roundAt: Instant, waveAt: Instant];
   readonly hasEcho: boolean;
   readonly passedOver: readonly string[];
@@ -82,10 +90,10 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   readonly #posts = new PacedPosts();
   readonly #missing: MissingRows;
   readonly #repair: RowRepair;
-  readonly #waves: Waves<RowChanges, RowVersion, DirectoryTurn>;
+  readonly #waves: Waves<RowChanges, RowVersion, DirectoryContext>;
   /** Echoes, by wave, that wait until their origin is a member here: only then does its row count. */
-  readonly #held = new Map<number, HeldEcho>();
-  readonly #heldUntil = new Deadlines<number>();
+  readonly #delayed = new Map<number, DelayedEcho>();
+  readonly #delayedUntil = new Deadlines<number>();
   /** `NEVER` while the directory sleeps. */
   #roundAt: Instant = NEVER;
   #waveAt: Instant = NEVER;
@@ -108,14 +116,14 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     this.#repair = new RowRepair({ ring, table, own, missing, posts });
     this.#waves = new Waves(peers, {
       treeOf: () => ring.tree,
-      send: (peer, id, reach, changes, turn) => {
+      send: (peer, id, reach, changes, context) => {
         if (id !== 0 || !posts.full.has(peer)) {
-          posts.add(peer, { type: "changes", id, reach, changes }, turn);
+          posts.add(peer, { type: "changes", id, reach, changes }, context);
         }
       },
-      echo: (peer, id, versions, turn) => {
-        if (peer === NO_PEER) this.#onOwnEcho(versions, turn);
-        else posts.add(peer, { type: "echo", id, versions }, turn);
+      echo: (peer, id, versions, context) => {
+        if (peer === NO_PEER) this.#onOwnEcho(versions, context);
+        else posts.add(peer, { type: "echo", id, versions }, context);
       },
       probe: (peer, { effects }) => effects.flush(peer, PROBE_TICKET),
       passedOver: (peer, { base }) => {
@@ -125,7 +133,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   }
 
   get deadline(): Instant {
-    const waves = earlier(earlier(this.#waveAt, this.#waves.deadline), this.#heldUntil.next);
+    const waves = earlier(earlier(this.#waveAt, this.#waves.deadline), this.#delayedUntil.next);
     const repair = earlier(earlier(this.#roundAt, this.#repair.deadline), this.#missing.deadline);
     return earlier(earlier(waves, repair), this.#posts.deadline);
   }
@@ -178,17 +186,17 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   }
 
   handle(input: TenantInput<DirectoryMessage>, now: Instant, rng: Rng, effects: Effects): void {
-    const turn = { now, rng, effects };
-    if (input.type === "signal") this.#onSignal(input.signal, turn);
-    else if (input.type === "timeout") this.#onTimeout(turn);
+    const context = { now, rng, effects };
+    if (input.type === "signal") this.#onSignal(input.signal, context);
+    else if (input.type === "timeout") this.#onTimeout(context);
     else if (input.type !== "message") return;
-    else if (input.isPosted === true) this.#onMessage(input.message, input.peer, turn);
+    else if (input.isPosted === true) this.#onMessage(input.message, input.peer, context);
     else effects.drop("notLinked");
-    this.#advance(turn);
+    this.#advance(context);
   }
 
   handleSession(input: SessionInput, now: Instant, rng: Rng, effects: Effects): void {
-    const turn = { now, rng, effects };
+    const context = { now, rng, effects };
     const { type, peer } = input;
     if (type === "sessionFull") this.#posts.full.add(peer);
     if (type === "sessionFree") this.#posts.full.delete(peer);
@@ -196,19 +204,19 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
       this.#posts.forget(peer);
       this.#missing.onAnswered(peer, input.reason !== "replaced", now);
     }
-    this.#waves.onSession(input, turn);
-    this.#advance(turn);
+    this.#waves.onSession(input, context);
+    this.#advance(context);
   }
 
   handleDirectory(input: DirectoryInput, now: Instant, rng: Rng, effects: Effects): void {
     if (input.type !== "declare" && input.type !== "wake") return;
-    const turn = { now, rng, effects };
-    this.#wake(turn);
-    this.#own.outgrow(0, rng);
+    const context = { now, rng, effects };
+    this.#wake(context);
+    this.#own.raiseAbove(0, rng);
     if (input.type === "declare") {
       this.#own.declare(directoryKey(input.kind, input.name), input.isOpen);
     }
-    this.#advance(turn);
+    this.#advance(context);
   }
 
   save(): SavedDirectory {
@@ -220,8 +228,8 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
       missing: this.#missing.save(),
       repair: this.#repair.save(),
       waves: this.#waves.save(),
-      held: new Map(this.#held),
-      heldUntil: this.#heldUntil.entries(),
+      delayed: new Map(this.#delayed),
+      delayedUntil: this.#delayedUntil.entries(),
       times: [this.#roundAt, this.#waveAt],
       hasEcho: this.#hasEcho,
       passedOver: this.#passedOver,
@@ -237,22 +245,25 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     this.#missing.restore(saved.missing);
     this.#repair.restore(saved.repair);
     this.#waves.restore(saved.waves);
-    for (const [wave, echo] of saved.held) this.#held.set(wave, echo);
-    for (const [wave, at] of saved.heldUntil) this.#heldUntil.set(wave, at);
+    for (const [wave, echo] of saved.delayed) this.#delayed.set(wave, echo);
+    for (const [wave, at] of saved.delayedUntil) this.#delayedUntil.set(wave, at);
     [this.#roundAt, this.#waveAt] = saved.times;
     this.#hasEcho = saved.hasEcho;
     this.#passedOver = saved.passedOver;
   }
 
-  #wake(turn: DirectoryTurn): void {
+  #wake(context: DirectoryContext): void {
     if (this.#roundAt !== NEVER) return;
-    this.#roundAt = later(turn.now, 1 + turn.rng.below(ROUND_MS));
-    this.#renewZones(turn);
-    this.#repair.lookSoon(turn.now);
+    this.#roundAt = later(context.now, 1 + context.rng.below(ROUND_MS));
+    this.#renewZones(context);
+    this.#repair.checkSoon(context.now);
   }
 
-  /** Ends the wave of this node if it can end. The next one begins when the code that runs now has declared all its names. */
-  #advance({ now, effects }: DirectoryTurn): void {
+  /**
+   * Ends this node's wave if it is complete. The next one begins at a timeout, so that names which
+   * are declared together share it.
+   */
+  #advance({ now, effects }: DirectoryContext): void {
     if (this.#hasEcho && !this.#missing.areAwaited) {
       const wasComplete = this.isComplete;
       this.#hasEcho = false;
@@ -262,48 +273,54 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     if (this.#own.isDue) this.#waveAt = earlier(this.#waveAt, now);
   }
 
-  #onTimeout(turn: DirectoryTurn): void {
-    const { now } = turn;
+  #onTimeout(context: DirectoryContext): void {
+    const { now } = context;
     if (now >= this.#waveAt) {
       this.#waveAt = NEVER;
       const source = { peer: NO_PEER, id: 0, reach: EVERY_ZONE };
       const changes = this.#own.beginWave(this.#ring.hasRelays);
-      this.#waves.finish(this.#waves.begin(source, changes, turn), [], turn);
+      this.#waves.finish(this.#waves.begin(source, changes, context), [], context);
     }
     if (now >= this.#roundAt) {
       this.#roundAt = later(now, ROUND_MS);
-      this.#renewZones(turn);
+      this.#renewZones(context);
       this.#table.sweep(now);
-      this.#repair.round(turn);
+      this.#repair.round(context);
     }
-    for (let wave; (wave = this.#heldUntil.takeDue(now)) !== undefined;) this.#release(wave, turn);
-    this.#waves.timeout(turn);
-    this.#missing.timeout(turn);
-    this.#repair.timeout(turn);
-    this.#posts.timeout(turn, (peer) => this.#peers.has(peer));
+    for (let wave; (wave = this.#delayedUntil.takeDue(now)) !== undefined;)
+      this.#release(wave, context);
+    this.#waves.timeout(context);
+    this.#missing.timeout(context);
+    this.#repair.timeout(context);
+    this.#posts.timeout(context, (peer) => this.#peers.has(peer));
   }
 
-  #renewZones({ effects }: DirectoryTurn): void {
+  #renewZones({ effects }: DirectoryContext): void {
     if (this.#ring.renewZones()) effects.signalDirectory({ type: "zonesChanged" });
   }
 
-  #onMessage(message: DirectoryMessage, peer: PeerId, turn: DirectoryTurn): void {
-    this.#wake(turn);
-    if (message.type === "echo") this.#waves.onEcho(peer, message.id, message.versions, turn);
-    else if (message.type !== "changes") this.#repair.onMessage(message, peer, turn);
+  #onMessage(message: DirectoryMessage, peer: PeerId, context: DirectoryContext): void {
+    this.#wake(context);
+    if (message.type === "echo") this.#waves.onEcho(peer, message.id, message.versions, context);
+    else if (message.type !== "changes") this.#repair.onMessage(message, peer, context);
     else {
       const { id, reach, changes } = message;
-      this.#onChanges(this.#waves.begin({ peer, id, reach }, changes, turn), changes, peer, turn);
+      this.#onChanges(
+        this.#waves.begin({ peer, id, reach }, changes, context),
+        changes,
+        peer,
+        context,
+      );
     }
   }
 
-  #onChanges(wave: number, changes: RowChanges, from: PeerId, turn: DirectoryTurn): void {
+  #onChanges(wave: number, changes: RowChanges, from: PeerId, context: DirectoryContext): void {
     const { member: origin, run, version, keys } = changes;
     const own = this.#own;
     const table = this.#table;
-    if (origin === own.member) return this.#waves.finish(wave, [], turn);
-    if (table.apply(changes, turn)) this.#missing.review(origin);
-    else this.#missing.note(changes, from, turn.now);
+    if (origin === own.member) return this.#waves.finish(wave, [], context);
+    if (table.apply(changes, context)) this.#missing.review(origin);
+    else this.#missing.note(changes, from, context.now);
     const needed = own.versionFor(changes, this.#ring.hasRelays);
     const versions = needed === 0 ? [] : [{ member: own.member, version: needed }];
     // The origin has restarted within a second, or its clock was set back.
@@ -311,65 +328,66 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
       versions.push({ member: origin, version: table.versionOf(origin) + 1 });
     }
     if (keys.length === 0 || this.#ring.named(origin) !== undefined) {
-      return this.#waves.finish(wave, versions, turn);
+      return this.#waves.finish(wave, versions, context);
     }
-    this.#held.set(wave, { origin, versions });
-    this.#heldUntil.set(wave, later(turn.now, JOIN_NEWS_MS));
+    this.#delayed.set(wave, { origin, versions });
+    this.#delayedUntil.set(wave, later(context.now, JOIN_NEWS_MS));
   }
 
-  #release(wave: number, turn: DirectoryTurn): void {
-    const { versions } = this.#held.get(wave) as HeldEcho;
-    this.#held.delete(wave);
-    this.#heldUntil.delete(wave);
-    this.#waves.finish(wave, versions, turn);
+  #release(wave: number, context: DirectoryContext): void {
+    const { versions } = this.#delayed.get(wave) as DelayedEcho;
+    this.#delayed.delete(wave);
+    this.#delayedUntil.delete(wave);
+    this.#waves.finish(wave, versions, context);
   }
 
-  #onOwnEcho(all: readonly RowVersion[], { now, rng }: DirectoryTurn): void {
+  #onOwnEcho(all: readonly RowVersion[], { now, rng }: DirectoryContext): void {
     const versions = all.filter(({ version }) => version > 0);
     if (!this.#own.isComplete) {
       this.#passedOver = all.filter(({ version }) => version === 0).map(({ member }) => member);
     }
-    // One that has just reported has answered, and knows most rows.
+    // Prefers a neighbour that is named in the echo: it is alive, and has most rows.
     const source = this.#ring.tree.branches(EVERY_ZONE).find(({ peer }) => {
       const name = this.#peers.nameOf(peer);
       return versions.some(({ member }) => member === name);
     });
     this.#hasEcho = true;
     for (const one of versions) {
-      if (one.member === this.#own.member) this.#own.outgrow(one.version, rng);
+      if (one.member === this.#own.member) this.#own.raiseAbove(one.version, rng);
       else this.#missing.note(one, source?.peer ?? NO_PEER, now, true);
     }
   }
 
-  #onSignal({ type, peer }: NodeSignal, turn: DirectoryTurn): void {
-    if (type === "peerDown") this.#onDown(peer, turn);
-    else if (type === "peerUp" || type === "channelsLearnt") this.#onUp(peer, turn);
+  #onSignal({ type, peer }: NodeSignal, context: DirectoryContext): void {
+    if (type === "peerDown") this.#onDown(peer, context);
+    else if (type === "peerUp" || type === "channelsLearnt") this.#onUp(peer, context);
   }
 
-  #onUp(peer: PeerId, turn: DirectoryTurn): void {
+  #onUp(peer: PeerId, context: DirectoryContext): void {
     const name = this.#peers.nameOf(peer);
     const known = this.#ring.named(name);
     if (known === peer && this.#peers.understands(peer, HAS_DIRECTORY)) return;
-    if (known !== undefined) this.#onDown(known, turn);
+    if (known !== undefined) this.#onDown(known, context);
     this.#ring.remove(peer);
     if (name === this.#own.member || !this.#ring.add(peer)) return;
-    // What was settled while this node was alone is known to nobody.
-    if (this.#ring.size === 1) this.#own.beginAnew();
-    this.#table.attach(name, peer, turn);
-    for (const [wave, { origin }] of this.#held) if (origin === name) this.#release(wave, turn);
-    if (this.#roundAt !== NEVER) this.#repair.lookSoon(turn.now);
+    // No member knows the names that this node declared while it was alone.
+    if (this.#ring.size === 1) this.#own.restartSurvey();
+    this.#table.attach(name, peer, context);
+    for (const [wave, { origin }] of this.#delayed)
+      if (origin === name) this.#release(wave, context);
+    if (this.#roundAt !== NEVER) this.#repair.checkSoon(context.now);
   }
 
-  #onDown(peer: PeerId, turn: DirectoryTurn): void {
+  #onDown(peer: PeerId, context: DirectoryContext): void {
     const wasListed = this.#ring.has(peer);
     this.#ring.remove(peer);
     if (!wasListed) return;
     const name = this.#peers.nameOf(peer);
-    this.#table.detach(name, turn);
+    this.#table.detach(name, context);
     this.#missing.review(name);
-    this.#missing.onAnswered(peer, true, turn.now);
+    this.#missing.onAnswered(peer, true, context.now);
     this.#repair.forget(peer);
-    this.#waves.onGone(peer, turn);
-    if (this.#roundAt !== NEVER) this.#repair.lookSoon(turn.now);
+    this.#waves.onGone(peer, context);
+    if (this.#roundAt !== NEVER) this.#repair.checkSoon(context.now);
   }
 }

@@ -1,5 +1,6 @@
 /**
- * The living members of hearsay: those with a directory, each with its place and zone, and the older ones.
+ * The living members of hearsay: those with a directory, each with its place and zone, and those of
+ * 9fb040c.
  * @module
  */
 import { HAS_DIRECTORY } from "../kernel/index.ts";

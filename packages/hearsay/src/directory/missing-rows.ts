@@ -1,8 +1,9 @@
 /**
  * Rows of which another node has a newer version, and the requests for them.
  *
- * The node that has named the version is asked, twice if need be. If a wave of this node waits for the rows, their own members
- * follow: one at a time, and each for all that are left. So a newcomer gets the whole table on few connections, also among others.
+ * The node that has named the version is asked, twice if need be. If a wave of this node waits for
+ * the rows, their owners are asked next: one at a time, each for all remaining rows. So a newcomer
+ * gets the whole table on few connections, even if many join at once.
  * @module
  */
 import { Deadlines, later, NO_PEER } from "../kernel/index.ts";
@@ -10,13 +11,20 @@ import type { Instant, PeerId } from "../kernel/index.ts";
 import type { PacedPosts } from "./paced-posts.ts";
 import type { MemberRing } from "./member-ring.ts";
 import type { DirectoryTable } from "./table.ts";
-import type { DirectoryTurn } from "./turn.ts";
+import type { DirectoryContext } from "./context.ts";
 import type { RowVersion } from "./wire.ts";
 
-/** Time for a wave that is under way to arrive by itself. */
+/**
+ * Time for a wave that is under way to arrive by itself. Our choice: as long as a wave waits before
+ * it probes.
+ */
 export const WAVE_GRACE_MS = 250;
-/** A node that has not answered by then is not waited for, unless the row is its own. */
+/**
+ * A node that has not answered by then is not waited for, unless the row is its own. Our choice: a
+ * dial between continents fits.
+ */
 const ANSWER_MS = 1000;
+/** Our choice: the source may itself still wait for the row the first time. */
 const ATTEMPTS_AT_SOURCE = 2;
 
 interface MissingRow {
@@ -84,7 +92,10 @@ export class MissingRows {
     if (isGone || this.#table.versionOf(member) >= row.version) this.#delete(member, row);
   }
 
-  /** This node has answered in full, or its session has ended. `isFinal`: it will not say more of its own row. */
+  /**
+   * The peer has answered in full, or its session has ended. With `isFinal`, its own row is not
+   * requested again.
+   */
   onAnswered(peer: PeerId, isFinal: boolean, now: Instant): void {
     for (const [member, row] of this.#rows) {
       if (row.asked !== peer) continue;
@@ -94,11 +105,11 @@ export class MissingRows {
     }
   }
 
-  timeout(turn: DirectoryTurn): void {
+  timeout(context: DirectoryContext): void {
     const wanted = new Map<PeerId, string[]>();
     let firstOwner: PeerId | undefined;
     for (;;) {
-      const member = this.#timers.takeDue(turn.now);
+      const member = this.#timers.takeDue(context.now);
       if (member === undefined) break;
       const row = this.#rows.get(member) as MissingRow;
       const owner = this.#ring.named(member) as PeerId;
@@ -114,12 +125,12 @@ export class MissingRows {
         this.#delete(member, row);
         continue;
       }
-      if (row.asked !== owner) this.#timers.set(member, later(turn.now, ANSWER_MS));
+      if (row.asked !== owner) this.#timers.set(member, later(context.now, ANSWER_MS));
       const members = wanted.get(row.asked) ?? [];
       members.push(member);
       wanted.set(row.asked, members);
     }
-    for (const [peer, members] of wanted) this.#posts.add(peer, { type: "want", members }, turn);
+    for (const [peer, members] of wanted) this.#posts.add(peer, { type: "want", members }, context);
   }
 
   save(): SavedMissingRows {

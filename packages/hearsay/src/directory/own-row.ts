@@ -1,16 +1,20 @@
 /**
- * The keys of this node, and how far the others know them.
+ * The keys of this node, and how far they have spread.
  *
  *     declared ──▶ waits for a wave ──▶ in the wave ──▶ settled
  *
- * One wave is under way at a time, so changes that come fast travel together. The first is a survey. Where members pass
- * messages on, it has no keys: a member must know the others with a key before they rely on it.
+ * One wave is under way at a time, so changes that come fast travel together. The first is a
+ * survey, which asks for all rows. If the tree has relays, it has no keys: a member must know the
+ * others with a key before they use it as a relay.
  * @module
  */
 import type { Rng } from "../kernel/index.ts";
 import type { DirectoryRow, RowChanges } from "./wire.ts";
 
-/** Versions for each second since 1970: a process begins above those of the one before it. */
+/**
+ * Versions for each second since 1970: a process begins above those of the one before it. Our
+ * choice: a million changes a second, and versions stay safe integers.
+ */
 const VERSIONS_A_SECOND: number = 1 << 20;
 
 export interface SavedOwnRow {
@@ -58,20 +62,21 @@ export class OwnRow {
     if (base !== 0) return keys.some((key) => this.#keys.has(key)) ? this.version : 0;
     if (this.#keys.size === 0) return 0;
     if (!hasRelays) return this.version;
-    // Keys that no wave has taken yet will reach the origin in theirs. Many that start at once would ask each other for them.
+    // Keys that were in no wave yet will reach the origin in their own. Otherwise nodes that start
+    // together would all ask each other.
     return this.#base > this.#run ? this.#base : 0;
   }
 
-  /** Begins a run, unless the present one has reached this version, which others have. */
-  outgrow(version: number, rng: Rng): void {
+  /** Begins a run above a version that other nodes have, unless the present run has reached it. */
+  raiseAbove(version: number, rng: Rng): void {
     if (this.version > 0 && this.version >= version) return;
-    const least = Math.max(this.#epoch * VERSIONS_A_SECOND, version);
-    this.version = this.#run = least + 1 + rng.below(VERSIONS_A_SECOND / 2);
-    this.beginAnew();
+    const min = Math.max(this.#epoch * VERSIONS_A_SECOND, version);
+    this.version = this.#run = min + 1 + rng.below(VERSIONS_A_SECOND / 2);
+    this.restartSurvey();
   }
 
   /** The next wave is a survey, and the one after it has the whole row. */
-  beginAnew(): void {
+  restartSurvey(): void {
     this.#base = 0;
     this.isComplete = false;
     for (const key of this.#keys) this.#waiting.add(key);

@@ -1,13 +1,17 @@
 /**
- * Messages of the directory on their way to sessions. While many members change names, those for one peer share a frame.
+ * Rate limit for the directory's messages. While many members change names, the messages for one
+ * peer share a frame.
  * @module
  */
 import { later, NEVER } from "../kernel/index.ts";
 import type { Instant, PeerId } from "../kernel/index.ts";
-import type { DirectoryTurn } from "./turn.ts";
+import type { DirectoryContext } from "./context.ts";
 import type { DirectoryMessage } from "./wire.ts";
 
-/** A node sends at most 250 frames a second for the directory, after a first burst of 50. */
+/**
+ * A node sends at most 250 frames a second for the directory, after a first burst of 50. Our
+ * choice: a cap on the CPU time for the directory.
+ */
 const FRAME_MS = 4;
 const BURST_MS = 200;
 
@@ -26,7 +30,7 @@ export class PacedPosts {
   #freeAt = -Infinity;
 
   /** `peer` is a member, or the sender of the input at hand: `forget` it when it is gone. */
-  add(peer: PeerId, message: DirectoryMessage, { now }: DirectoryTurn): void {
+  add(peer: PeerId, message: DirectoryMessage, { now }: DirectoryContext): void {
     const waiting = this.#waiting.get(peer);
     if (waiting === undefined) this.#waiting.set(peer, [message]);
     else waiting.push(message);
@@ -39,7 +43,7 @@ export class PacedPosts {
   }
 
   /** @param exists whether the row of a peer is still there */
-  timeout({ now, effects }: DirectoryTurn, exists: (peer: PeerId) => boolean): void {
+  timeout({ now, effects }: DirectoryContext, exists: (peer: PeerId) => boolean): void {
     if (now < this.deadline) return;
     this.deadline = NEVER;
     const since = Math.max(this.#freeAt, now - BURST_MS) as Instant;

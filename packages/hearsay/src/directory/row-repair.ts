@@ -17,10 +17,13 @@ import type { PacedPosts } from "./paced-posts.ts";
 import type { MemberRing } from "./member-ring.ts";
 import { sumOfVersions } from "./table.ts";
 import type { DirectoryTable } from "./table.ts";
-import type { DirectoryTurn } from "./turn.ts";
+import type { DirectoryContext } from "./context.ts";
 import type { DirectoryMessage, DirectoryRow, RowVersion } from "./wire.ts";
 
-/** Keys after which an answer goes on in another message, so that reading one does not hold up a process. */
+/**
+ * After so many keys, an answer continues in another message. Our choice: decoding one must not
+ * block the event loop.
+ */
 const KEYS_A_MESSAGE = 8192;
 
 export interface RowRepairParts {
@@ -44,7 +47,7 @@ export class RowRepair {
   deadline: Instant = NEVER;
   readonly #parts: RowRepairParts;
   #neighbours: readonly PeerId[] = [];
-  /** Members whose rows have come by repair since the neighbours were told. */
+  /** Members whose rows have come by repair since the last announcement to the neighbours. */
   readonly #fetched = new Set<string>();
   #rounds = 0;
 
@@ -52,8 +55,8 @@ export class RowRepair {
     this.#parts = parts;
   }
 
-  /** The neighbours may be others now, or need to be told something. */
-  lookSoon(now: Instant): void {
+  /** Schedules a check: the neighbours may have changed, or rows have come by repair. */
+  checkSoon(now: Instant): void {
     this.deadline = earlier(this.deadline, later(now, WAVE_GRACE_MS));
   }
 
@@ -63,43 +66,43 @@ export class RowRepair {
   }
 
   /** Checks with the next neighbour in turn. */
-  round(turn: DirectoryTurn): void {
+  round(context: DirectoryContext): void {
     const branches = this.#parts.ring.tree.branches(EVERY_ZONE);
     const branch = branches[this.#rounds++ % branches.length];
-    if (branch !== undefined) this.#check([branch.peer], turn);
+    if (branch !== undefined) this.#check([branch.peer], context);
   }
 
-  timeout(turn: DirectoryTurn): void {
-    if (turn.now < this.deadline) return;
+  timeout(context: DirectoryContext): void {
+    if (context.now < this.deadline) return;
     const { ring, table, posts } = this.#parts;
     const before = this.#neighbours;
     this.deadline = NEVER;
     this.#neighbours = ring.tree.branches(EVERY_ZONE).map(({ peer }) => peer);
     const added = this.#neighbours.filter((peer) => !before.includes(peer));
-    this.#check(added, turn);
+    this.#check(added, context);
     if (this.#fetched.size === 0) return;
     const versions = Array.from(this.#fetched, (member) => {
       return { member, version: table.versionOf(member) };
     });
     const message = { type: "versions", versions, isAll: false } as const;
     this.#fetched.clear();
-    for (const peer of this.#neighbours) posts.add(peer, message, turn);
+    for (const peer of this.#neighbours) posts.add(peer, message, context);
   }
 
-  onMessage(message: RepairMessage, peer: PeerId, turn: DirectoryTurn): void {
+  onMessage(message: RepairMessage, peer: PeerId, context: DirectoryContext): void {
     switch (message.type) {
       case "check": {
         const versions = this.#versions();
         if (sumOfVersions(versions) === message.sum) return;
-        return this.#parts.posts.add(peer, { type: "versions", versions, isAll: true }, turn);
+        return this.#parts.posts.add(peer, { type: "versions", versions, isAll: true }, context);
       }
       case "versions":
-        return this.#onVersions(message.versions, message.isAll, peer, turn);
+        return this.#onVersions(message.versions, message.isAll, peer, context);
       case "want":
-        return this.#onWant(message.members, peer, turn);
+        return this.#onWant(message.members, peer, context);
       case "rows":
-        for (const row of message.rows) this.#onRow(row, turn);
-        if (message.isLast) this.#parts.missing.onAnswered(peer, true, turn.now);
+        for (const row of message.rows) this.#onRow(row, context);
+        if (message.isLast) this.#parts.missing.onAnswered(peer, true, context.now);
     }
   }
 
@@ -123,30 +126,30 @@ export class RowRepair {
     return versions;
   }
 
-  #check(peers: readonly PeerId[], turn: DirectoryTurn): void {
+  #check(peers: readonly PeerId[], context: DirectoryContext): void {
     if (peers.length === 0) return;
     const check = { type: "check", sum: sumOfVersions(this.#versions()) } as const;
-    for (const peer of peers) this.#parts.posts.add(peer, check, turn);
+    for (const peer of peers) this.#parts.posts.add(peer, check, context);
   }
 
   #onVersions(
     theirs: readonly RowVersion[],
     isAll: boolean,
     peer: PeerId,
-    turn: DirectoryTurn,
+    context: DirectoryContext,
   ): void {
     const { own, missing, posts } = this.#parts;
     for (const one of theirs) {
-      if (one.member === own.member) own.outgrow(one.version, turn.rng);
-      else missing.note(one, peer, later(turn.now, WAVE_GRACE_MS));
+      if (one.member === own.member) own.raiseAbove(one.version, context.rng);
+      else missing.note(one, peer, later(context.now, WAVE_GRACE_MS));
     }
     if (!isAll) return;
     const known = new Map(theirs.map(({ member, version }) => [member, version]));
     const versions = this.#versions().filter((one) => one.version > (known.get(one.member) ?? 0));
-    if (versions.length > 0) posts.add(peer, { type: "versions", versions, isAll: false }, turn);
+    if (versions.length > 0) posts.add(peer, { type: "versions", versions, isAll: false }, context);
   }
 
-  #onWant(members: readonly string[], peer: PeerId, turn: DirectoryTurn): void {
+  #onWant(members: readonly string[], peer: PeerId, context: DirectoryContext): void {
     const { own, table, posts } = this.#parts;
     let rows: DirectoryRow[] = [];
     let keys = 0;
@@ -156,19 +159,19 @@ export class RowRepair {
       rows.push(row);
       keys += row.keys.length;
       if (keys < KEYS_A_MESSAGE) continue;
-      posts.add(peer, { type: "rows", rows, isLast: false }, turn);
+      posts.add(peer, { type: "rows", rows, isLast: false }, context);
       [rows, keys] = [[], 0];
     }
-    posts.add(peer, { type: "rows", rows, isLast: true }, turn);
+    posts.add(peer, { type: "rows", rows, isLast: true }, context);
   }
 
-  #onRow(row: DirectoryRow, turn: DirectoryTurn): void {
+  #onRow(row: DirectoryRow, context: DirectoryContext): void {
     const { own, table, missing } = this.#parts;
-    if (row.member === own.member || !table.replace(row, turn)) return;
+    if (row.member === own.member || !table.replace(row, context)) return;
     // What a newcomer fetches is no news to its neighbours.
     if (!missing.isAwaited(row.member)) {
       this.#fetched.add(row.member);
-      this.lookSoon(turn.now);
+      this.checkSoon(context.now);
     }
     missing.review(row.member);
   }

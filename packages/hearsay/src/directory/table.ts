@@ -1,8 +1,8 @@
 /**
  * The keys of the other members, and for each key the living members that have it.
  *
- * The row of a member that is not known to live is kept for a while, outside the index: it may be ahead of the news of its join, or
- * its member may return.
+ * The row of a member that is not known to live is kept for a while, outside the index: it may have
+ * arrived before the news of the join, or its member may return.
  * @module
  */
 import { later, NO_PEER } from "../kernel/index.ts";
@@ -10,12 +10,18 @@ import type { Instant, PeerId } from "../kernel/index.ts";
 import { ringPlaceOf } from "../multicast/index.ts";
 import { DIRECTORY_KINDS, namesAmong } from "./keys.ts";
 import type { MemberRing } from "./member-ring.ts";
-import type { DirectoryTurn } from "./turn.ts";
+import type { DirectoryContext } from "./context.ts";
 import type { DirectoryRow, RowChanges, RowVersion } from "./wire.ts";
 
-/** Rows of the directory whose members are not known to live. Beyond it, the oldest is forgotten. */
+/**
+ * Rows of the directory whose members are not known to live. Beyond it, the oldest is forgotten.
+ * Our choice: a bound on memory.
+ */
 const MAX_ABSENT_ROWS = 1024;
-/** How long such a row is kept. A member that returns later costs one transfer of its row. */
+/**
+ * How long such a row is kept. A member that returns later costs one transfer of its row. Our
+ * choice: it covers a short partition.
+ */
 const ABSENT_MS = 60_000;
 
 const NOBODY: readonly PeerId[] = [];
@@ -77,51 +83,51 @@ export class DirectoryTable {
   }
 
   /** Returns false if earlier changes are missing. */
-  apply(changes: RowChanges, turn: DirectoryTurn): boolean {
+  apply(changes: RowChanges, context: DirectoryContext): boolean {
     const { member, run, base, version } = changes;
     const row = this.#rows.get(member);
     if (row !== undefined && version <= row.version) return true;
-    if (base === 0 || base === run) return this.replace(changes, turn);
+    if (base === 0 || base === run) return this.replace(changes, context);
     if (row?.run !== run || row.version < base) return false;
     row.version = version;
-    this.#close(row, changes.closed, turn);
-    this.#open(row, changes.keys, turn);
+    this.#close(row, changes.closed, context);
+    this.#open(row, changes.keys, context);
     return true;
   }
 
   /** Returns whether the row is news. */
-  replace({ member, run, version, keys }: DirectoryRow, turn: DirectoryTurn): boolean {
+  replace({ member, run, version, keys }: DirectoryRow, context: DirectoryContext): boolean {
     if (version <= this.versionOf(member)) return false;
-    const row = this.#rows.get(member) ?? this.#add(member, turn.now);
+    const row = this.#rows.get(member) ?? this.#add(member, context.now);
     const kept = new Set(keys);
     const closed = [...row.keys].filter((key) => !kept.has(key));
     const opened = row.run === run ? keys.filter((key) => !row.keys.has(key)) : keys;
     if (row.run !== run && row.run !== 0 && row.peer !== NO_PEER) {
-      turn.effects.signalDirectory({ type: "restarted", peer: row.peer });
+      context.effects.signalDirectory({ type: "restarted", peer: row.peer });
     }
     row.run = run;
     row.version = version;
-    this.#close(row, closed, turn);
-    this.#open(row, opened, turn);
+    this.#close(row, closed, context);
+    this.#open(row, opened, context);
     return true;
   }
 
   /** The member lives. */
-  attach(member: string, peer: PeerId, turn: DirectoryTurn): void {
+  attach(member: string, peer: PeerId, context: DirectoryContext): void {
     const row = this.#rows.get(member);
     if (row === undefined) return;
     this.#absent.delete(member);
     row.peer = peer;
-    this.#list(peer, [...row.keys], turn);
+    this.#list(peer, [...row.keys], context);
   }
 
   /** The member is gone. */
-  detach(member: string, turn: DirectoryTurn): void {
+  detach(member: string, context: DirectoryContext): void {
     const row = this.#rows.get(member);
     if (row === undefined) return;
-    this.#unlist(row.peer, [...row.keys], turn);
+    this.#unlist(row.peer, [...row.keys], context);
     row.peer = NO_PEER;
-    this.#setAbsent(member, turn.now);
+    this.#setAbsent(member, context.now);
   }
 
   /** Forgets the rows of members that have been absent for long, or of too many. */
@@ -161,17 +167,17 @@ export class DirectoryTable {
     this.sweep(now);
   }
 
-  #open(row: KeptRow, keys: readonly string[], turn: DirectoryTurn): void {
+  #open(row: KeptRow, keys: readonly string[], context: DirectoryContext): void {
     for (const key of keys) row.keys.add(key);
-    if (row.peer !== NO_PEER) this.#list(row.peer, keys, turn);
+    if (row.peer !== NO_PEER) this.#list(row.peer, keys, context);
   }
 
-  #close(row: KeptRow, keys: readonly string[], turn: DirectoryTurn): void {
+  #close(row: KeptRow, keys: readonly string[], context: DirectoryContext): void {
     const closed = keys.filter((key) => row.keys.delete(key));
-    if (row.peer !== NO_PEER) this.#unlist(row.peer, closed, turn);
+    if (row.peer !== NO_PEER) this.#unlist(row.peer, closed, context);
   }
 
-  #list(peer: PeerId, keys: readonly string[], turn: DirectoryTurn): void {
+  #list(peer: PeerId, keys: readonly string[], context: DirectoryContext): void {
     // Most keys have one member, and share this list.
     const alone = [peer];
     for (const key of keys) {
@@ -179,10 +185,10 @@ export class DirectoryTable {
       if (others === undefined) this.#index.set(key, alone);
       else if (!others.includes(peer)) this.#index.set(key, others.concat(peer));
     }
-    report(peer, keys, true, turn);
+    report(peer, keys, true, context);
   }
 
-  #unlist(peer: PeerId, keys: readonly string[], turn: DirectoryTurn): void {
+  #unlist(peer: PeerId, keys: readonly string[], context: DirectoryContext): void {
     for (const key of keys) {
       const members = this.membersWith(key);
       const at = members.indexOf(peer);
@@ -190,7 +196,7 @@ export class DirectoryTable {
       if (members.length === 1) this.#index.delete(key);
       else this.#index.set(key, members.toSpliced(at, 1));
     }
-    report(peer, keys, false, turn);
+    report(peer, keys, false, context);
   }
 }
 
@@ -203,11 +209,16 @@ export function sumOfVersions(versions: readonly RowVersion[]): number {
   return sum;
 }
 
-function report(peer: PeerId, keys: readonly string[], isOpen: boolean, turn: DirectoryTurn): void {
+function report(
+  peer: PeerId,
+  keys: readonly string[],
+  isOpen: boolean,
+  context: DirectoryContext,
+): void {
   if (keys.length === 0) return;
   for (const kind of DIRECTORY_KINDS) {
     const names = [...namesAmong(keys, kind)];
     if (names.length === 0) continue;
-    turn.effects.signalDirectory({ type: "changed", kind, peer, names, isOpen });
+    context.effects.signalDirectory({ type: "changed", kind, peer, names, isOpen });
   }
 }

@@ -1,5 +1,6 @@
 /**
- * Messages of the directory in sessions, each `08 6d kind [fields]`. They share the letter of messages to members.
+ * Messages of the directory in sessions, each `08 6d kind [fields]`. They share the channel id of
+ * messages to members.
  *
  *     changes ──▶ down the tree      keys that one member has opened and closed
  *     ◀── echo                       all below have them; which of those have such a key too
@@ -15,11 +16,20 @@ import { MAX_NAME_BYTES, registeredChannel } from "../kernel/index.ts";
 import type { MessageType } from "../kernel/index.ts";
 import { EVERY_ZONE } from "../multicast/index.ts";
 
-/** Keys of one member: its topics and stores. A message with more is invalid (`tooMany`). */
+/**
+ * Keys of one member: its topics and stores. A message with more is invalid (`tooMany`). Our
+ * choice: far above real use.
+ */
 const MAX_MEMBER_KEYS: number = 1 << 21;
-/** Members in one message of the directory. A message with more is invalid (`tooMany`). */
+/**
+ * Members in one message of the directory. A message with more is invalid (`tooMany`). Our choice:
+ * far above any real cluster.
+ */
 const MAX_LISTED_MEMBERS: number = 1 << 16;
-/** Bytes of a key of the directory. Longer ones are invalid (`tooLarge`). */
+/**
+ * Bytes of a key of the directory. Longer ones are invalid (`tooLarge`). Our choice: twice the
+ * longest name of a topic.
+ */
 const MAX_DIRECTORY_KEY_BYTES = 256;
 
 /** A state of the keys of one member. Versions grow, also from one process to the next. */
@@ -61,7 +71,7 @@ interface Check {
 interface Versions {
   readonly type: "versions";
   readonly versions: readonly RowVersion[];
-  /** They are all that the sender has, and it wants to hear of newer ones. */
+  /** They are all that the sender has, and it asks for newer ones. */
   readonly isAll: boolean;
 }
 
@@ -79,26 +89,26 @@ interface Rows {
 
 export type DirectoryMessage = Changes | Echo | Check | Versions | Want | Rows;
 
-const LETTER = registeredChannel("messaging");
+const CHANNEL = registeredChannel("messaging");
 const member = text(MAX_NAME_BYTES);
 const count = int(0);
-/** Leaves room to count on, whatever a peer says. */
+/** Three quarters of the safe integers, so that a version from a peer can still grow. */
 const version = int(0, 0x18_0000_0000_0000);
 const keys = list(text(MAX_DIRECTORY_KEY_BYTES), MAX_MEMBER_KEYS);
 const versions = list(record<RowVersion>({ member, version }), MAX_LISTED_MEMBERS);
 const ROW = { member, version, run: version, keys };
 
 export const DIRECTORY_MESSAGES: readonly MessageType<DirectoryMessage>[] = [
-  channelMessage<Changes>(LETTER, 48, "changes", {
+  channelMessage<Changes>(CHANNEL, 48, "changes", {
     id: count,
     reach: int(0, EVERY_ZONE - 1),
     changes: record<RowChanges>({ ...ROW, base: version, closed: keys }),
   }),
-  channelMessage<Echo>(LETTER, 49, "echo", { id: count, versions }),
-  channelMessage<Check>(LETTER, 50, "check", { sum: uint32() }),
-  channelMessage<Versions>(LETTER, 51, "versions", { versions, isAll: bool() }),
-  channelMessage<Want>(LETTER, 52, "want", { members: list(member, MAX_LISTED_MEMBERS) }),
-  channelMessage<Rows>(LETTER, 53, "rows", {
+  channelMessage<Echo>(CHANNEL, 49, "echo", { id: count, versions }),
+  channelMessage<Check>(CHANNEL, 50, "check", { sum: uint32() }),
+  channelMessage<Versions>(CHANNEL, 51, "versions", { versions, isAll: bool() }),
+  channelMessage<Want>(CHANNEL, 52, "want", { members: list(member, MAX_LISTED_MEMBERS) }),
+  channelMessage<Rows>(CHANNEL, 53, "rows", {
     rows: list(record<DirectoryRow>(ROW), MAX_LISTED_MEMBERS),
     isLast: bool(),
   }),

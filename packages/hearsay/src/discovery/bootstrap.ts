@@ -18,7 +18,7 @@ import type { Acquaintance } from "./candidates.ts";
 
 export type BootstrapInput =
   | { readonly type: "start" | "timeout" }
-  /** The answer to `ask`. It is not whole if some of its entries could not be read or resolved. */
+  /** The answer to `ask`. `isWhole` is false if some entries could not be read or resolved. */
   | { readonly type: "listed"; readonly addresses: readonly Address[]; readonly isWhole: boolean }
   /** The provider has failed. */
   | { readonly type: "unlisted" }
@@ -49,18 +49,32 @@ export interface BootstrapOptions {
   readonly members: () => readonly Acquaintance[];
 }
 
-/** How long the list of a provider may lag. */
+/** How long the list of a provider may lag. The stable margin of Pekko's Cluster Bootstrap. */
 const MARGIN_MS = 5000;
-/** A provider that has not answered by then counts as failed. */
+/**
+ * A provider that has not answered by then counts as failed. Our choice: the same as the margin.
+ */
 export const ANSWER_MS = 5000;
-/** Time between two questions: while the node starts, and later. A provider gets about five a second from a large cluster. */
-const ASK_MS = { starting: 500, least: 5000, aMember: 200 } as const;
-/** For so long a node asks often, and an empty list is no sign of a mistake. */
+/**
+ * Time between two questions: while the node starts, and later. A provider gets about five a second
+ * from a large cluster. Our choice: a fast start, and a bounded load on the provider.
+ */
+const ASK_MS = { starting: 500, min: 5000, perMember: 200 } as const;
+/**
+ * For so long after its start, a node asks often, and does not warn of an empty list. Our choice:
+ * providers can lag for many seconds.
+ */
 const STARTING_MS = 30_000;
-/** An entry in a registry outlasts two lost questions. */
+/**
+ * The lifetime of an entry in a registry, in intervals between questions. Our choice: it outlasts
+ * two lost ones.
+ */
 const TTL_ASKS = 3;
-/** Joins under way: so many more for each answer while the node is forming, up to a limit. One join brings many members. */
-const JOINS = { anAnswer: 4, most: 32 } as const;
+/**
+ * Parallel joins: while the node is forming, so many more with each list, up to a limit. Our
+ * choice: few at first, because one join brings many members.
+ */
+const JOINS = { perAnswer: 4, max: 32 } as const;
 
 export class Bootstrap {
   readonly #options: BootstrapOptions;
@@ -171,7 +185,8 @@ export class Bootstrap {
     for (const at of [this.#wholeAt, this.#firstAt]) {
       if (at > this.#askedAt) this.#dueAt = earlier(this.#dueAt, at > now ? at : now);
     }
-    // Gossip has named it. Only its whole state says who else is there.
+    // This node knows the member only by gossip. Only a state exchange with it shows the whole
+    // cluster.
     const formed = members.find(({ isForming }) => !isForming)?.address;
     if (formed !== undefined && this.#candidates.begin(formed)) effects.join(formed);
   }
@@ -206,10 +221,10 @@ export class Bootstrap {
   #advance(members: readonly Acquaintance[], rng: Rng, effects: BootstrapEffects): void {
     const candidates = this.#candidates;
     const isFormed = this.#phase === "formed";
-    candidates.strike(members);
-    const most = Math.min(JOINS.anAnswer * (isFormed ? 1 : this.#answers), JOINS.most);
-    for (const address of candidates.draw(most, rng)) effects.join(address);
-    if (isFormed) return candidates.rest();
+    candidates.removeMembers(members);
+    const max = Math.min(JOINS.perAnswer * (isFormed ? 1 : this.#answers), JOINS.max);
+    for (const address of candidates.draw(max, rng)) effects.join(address);
+    if (isFormed) return candidates.stopTrying();
     if (members.length === 0) {
       if (this.#listedAt >= this.#firstAt) this.#form("first", effects);
     } else if (this.#listedAt >= this.#wholeAt && candidates.areTried) {
@@ -226,5 +241,5 @@ export class Bootstrap {
 }
 
 function steadyMs({ length }: readonly Acquaintance[]): number {
-  return Math.max(ASK_MS.least, ASK_MS.aMember * length);
+  return Math.max(ASK_MS.min, ASK_MS.perMember * length);
 }

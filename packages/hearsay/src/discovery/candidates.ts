@@ -1,5 +1,5 @@
 /**
- * The listed addresses that belong to no member, and what has come of joining each.
+ * The listed addresses that belong to no member, and the outcome of joining each.
  * @module
  */
 import type { Address, Rng } from "../kernel/index.ts";
@@ -47,15 +47,15 @@ export class Candidates {
   }
 
   /** Forgets the addresses of members. */
-  strike(members: readonly Acquaintance[]): void {
+  removeMembers(members: readonly Acquaintance[]): void {
     for (const { address } of members) this.#outcomes.delete(address);
     this.#due = this.#due.filter((one) => this.#outcomes.has(one) && !this.#underWay.has(one));
   }
 
   /** Draws addresses to join now, so that at most `most` joins are under way. */
-  draw(most: number, rng: Rng): Address[] {
+  draw(max: number, rng: Rng): Address[] {
     const drawn: Address[] = [];
-    while (this.#underWay.size < most && this.#due.length > 0) {
+    while (this.#underWay.size < max && this.#due.length > 0) {
       const [address] = this.#due.splice(rng.below(this.#due.length), 1) as [Address];
       this.#underWay.add(address);
       drawn.push(address);
@@ -74,7 +74,7 @@ export class Candidates {
   }
 
   /** Tries no more of the latest list. */
-  rest(): void {
+  stopTrying(): void {
     this.#due = [];
   }
 }

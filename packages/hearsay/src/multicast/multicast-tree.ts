@@ -19,7 +19,10 @@ export const EVERY_ZONE: number = WHOLE_RING + 1;
 /** The reach of a message that its origin sends to each member itself. */
 export const EACH_MEMBER: number = WHOLE_RING + 2;
 
-/** So many members of a zone get a message directly. Fingers would save hardly a connection, and cost a hop. */
+/**
+ * So many members of a zone get a message directly. Fingers would save hardly a connection, and
+ * cost a hop. Our choice.
+ */
 export const MAX_DIRECT = 12;
 
 interface Place {

@@ -1,12 +1,14 @@
 /**
- * Waves: a message goes down a multicast tree in sessions, and an echo comes back when all below have it.
+ * Waves: a message goes down a multicast tree in sessions, and an echo comes back when all below
+ * have it.
  *
  *     origin ── wave ──▶ relay ── wave ──▶ leaf
  *            ◀─ echo ──        ◀─ echo ──          each with the findings of its part
  *
- * A receiver whose echo is late is asked for an acknowledgement of its session. If that is late too, the receiver is silent: it
- * keeps its copy, and the next member takes over its part. So one that stands still delays a wave by at most `SILENT_WITHIN_MS`,
- * and later waves not at all. Receivers must take a second copy without harm.
+ * A receiver whose echo is late is asked for an acknowledgement of its session. If that is late
+ * too, the receiver is silent: it keeps its copy, and the next member takes over its part. So a
+ * paused member delays a wave by at most `SILENT_WITHIN_MS`, and later waves not at all. Receivers
+ * must be idempotent: they can get a second copy.
  * @see Segall 1983, Distributed network protocols: propagation of information with feedback
  * @module
  */
@@ -14,25 +16,28 @@ import { Deadlines, later, NEVER, NO_PEER } from "../kernel/index.ts";
 import type { Instant, PeerId, Peers, SessionInput } from "../kernel/index.ts";
 import type { Branch, MulticastTree } from "./multicast-tree.ts";
 
-/** How long an echo may take before its sender is probed, and how long the probe: a dial between continents fits. */
+/**
+ * The wait for an echo before its sender is probed, and the wait for the probe. Our choice: a dial
+ * between continents fits.
+ */
 const PROBE_AFTER_MS = 250;
 const PROBE_MS = 500;
 
-/** The longest time for which a wave waits for a member that stands still. */
+/** The longest time for which a wave waits for a paused member. */
 export const SILENT_WITHIN_MS: number = PROBE_AFTER_MS + PROBE_MS;
 
 /** The ticket of the flushes that probe; a tenant's own tickets are above it. */
 export const PROBE_TICKET = 0;
 
-/** What waves ask of their tenant. `T` is the tenant's turn: its effects and the time. */
+/** What waves ask of their tenant. `T` is the context of an input: its effects and the time. */
 export interface WavePorts<P, F, T> {
   treeOf(payload: P): MulticastTree;
   /** Posts a wave. With the `id` 0, no echo is wanted. */
-  send(peer: PeerId, id: number, reach: number, payload: P, turn: T): void;
+  send(peer: PeerId, id: number, reach: number, payload: P, context: T): void;
   /** Posts an echo; or, with `NO_PEER`, a wave of this node has ended. */
-  echo(peer: PeerId, id: number, findings: readonly F[], turn: T): void;
+  echo(peer: PeerId, id: number, findings: readonly F[], context: T): void;
   /** Calls `effects.flush` with `PROBE_TICKET`. */
-  probe(peer: PeerId, turn: T): void;
+  probe(peer: PeerId, context: T): void;
   /** What the echo says of a member that has not answered. @default nothing */
   passedOver?(peer: PeerId, payload: P): readonly F[];
 }
@@ -89,73 +94,73 @@ export class Waves<P, F, T extends { readonly now: Instant }> {
   }
 
   /** Passes a wave on. Returns its number for `finish`. */
-  begin(source: WaveSource, payload: P, turn: T): number {
+  begin(source: WaveSource, payload: P, context: T): number {
     const number = ++this.#count;
     const wave: Wave<P, F> = { source, payload, findings: [], awaited: 1 };
     this.#waves.set(number, wave);
     if (source.reach === 0) return number;
     for (const branch of this.#ports.treeOf(payload).branches(source.reach)) {
-      this.#delegate(number, wave, branch, turn);
+      this.#delegate(number, wave, branch, context);
     }
     return number;
   }
 
-  /** This node has done its own share of a wave. */
-  finish(number: number, findings: readonly F[], turn: T): void {
+  /** This node has handled the wave itself. */
+  finish(number: number, findings: readonly F[], context: T): void {
     const wave = this.#waves.get(number) as Wave<P, F>;
     for (const finding of findings) wave.findings.push(finding);
     if (--wave.awaited > 0) return;
     this.#waves.delete(number);
     const { peer, id } = wave.source;
     const isWanted = peer === NO_PEER || (id !== 0 && this.#peers.has(peer));
-    if (isWanted) this.#ports.echo(peer, id, wave.findings, turn);
+    if (isWanted) this.#ports.echo(peer, id, wave.findings, context);
   }
 
-  onEcho(peer: PeerId, id: number, findings: readonly F[], turn: T): void {
+  onEcho(peer: PeerId, id: number, findings: readonly F[], context: T): void {
     const receiver = this.#receivers.get(peer);
     const delegation = receiver?.delegations.get(id);
     if (receiver === undefined || delegation === undefined) return;
     receiver.delegations.delete(id);
-    this.#heard(peer, receiver, turn);
-    this.finish(delegation.wave, findings, turn);
+    this.#onResponse(peer, receiver, context);
+    this.finish(delegation.wave, findings, context);
   }
 
   /** Give it every input of sessions. */
-  onSession(input: SessionInput, turn: T): void {
+  onSession(input: SessionInput, context: T): void {
     const { peer } = input;
     const receiver = this.#receivers.get(peer);
     if (receiver === undefined) return;
     if (input.type === "flushed" && input.ticket === PROBE_TICKET) {
-      return this.#heard(peer, receiver, turn);
+      return this.#onResponse(peer, receiver, context);
     }
     if (input.type !== "sessionDown") return;
     receiver.isProbed = false;
     // A peer that has lost the session can be reached in a new one.
     receiver.isSilent = input.reason !== "replaced";
-    this.#withdraw(peer, receiver, turn);
+    this.#withdraw(peer, receiver, context);
     if (input.reason === "dead") this.#receivers.delete(peer);
   }
 
   /** The peer is no member any more, and no longer in any tree. */
-  onGone(peer: PeerId, turn: T): void {
+  onGone(peer: PeerId, context: T): void {
     const receiver = this.#receivers.get(peer);
     if (receiver === undefined) return;
     receiver.isSilent = true;
-    this.#withdraw(peer, receiver, turn);
+    this.#withdraw(peer, receiver, context);
     this.#receivers.delete(peer);
   }
 
-  timeout(turn: T): void {
+  timeout(context: T): void {
     for (;;) {
-      const peer = this.#timers.takeDue(turn.now);
+      const peer = this.#timers.takeDue(context.now);
       if (peer === undefined) return;
       const receiver = this.#receivers.get(peer) as Receiver;
       if (receiver.isProbed) {
         receiver.isSilent = true;
-        this.#withdraw(peer, receiver, turn);
+        this.#withdraw(peer, receiver, context);
       } else {
-        this.#probe(peer, receiver, turn);
-        this.#timers.set(peer, later(turn.now, PROBE_MS));
+        this.#probe(peer, receiver, context);
+        this.#timers.set(peer, later(context.now, PROBE_MS));
       }
     }
   }
@@ -177,21 +182,22 @@ export class Waves<P, F, T extends { readonly now: Instant }> {
   }
 
   /** Gives a part to its first member that is not silent. */
-  #delegate(number: number, wave: Wave<P, F>, first: Branch | undefined, turn: T): void {
+  #delegate(number: number, wave: Wave<P, F>, first: Branch | undefined, context: T): void {
     const { payload } = wave;
     for (let branch = first; branch !== undefined; branch = this.#passOver(wave, branch)) {
       const { peer, reach } = branch;
       const receiver = this.#receiverOf(peer);
       if (receiver.isSilent) {
-        this.#ports.send(peer, 0, 0, payload, turn);
-        this.#probe(peer, receiver, turn);
+        this.#ports.send(peer, 0, 0, payload, context);
+        this.#probe(peer, receiver, context);
         continue;
       }
       const id = ++this.#count;
       wave.awaited++;
       receiver.delegations.set(id, { wave: number, branch });
-      if (this.#timers.get(peer) === NEVER) this.#timers.set(peer, later(turn.now, PROBE_AFTER_MS));
-      return this.#ports.send(peer, id, reach, payload, turn);
+      if (this.#timers.get(peer) === NEVER)
+        this.#timers.set(peer, later(context.now, PROBE_AFTER_MS));
+      return this.#ports.send(peer, id, reach, payload, context);
     }
   }
 
@@ -200,30 +206,30 @@ export class Waves<P, F, T extends { readonly now: Instant }> {
     return this.#ports.treeOf(wave.payload).substitute(branch);
   }
 
-  /** The echoes of this receiver will not come: its parts are given out again. */
-  #withdraw(peer: PeerId, receiver: Receiver, turn: T): void {
+  /** This receiver's echoes will not come, so its parts are delegated again. */
+  #withdraw(peer: PeerId, receiver: Receiver, context: T): void {
     const delegations = [...receiver.delegations.values()];
     const { isSilent } = receiver;
     receiver.delegations.clear();
     this.#timers.delete(peer);
     for (const { wave: number, branch } of delegations) {
       const wave = this.#waves.get(number) as Wave<P, F>;
-      this.#delegate(number, wave, isSilent ? this.#passOver(wave, branch) : branch, turn);
-      this.finish(number, [], turn);
+      this.#delegate(number, wave, isSilent ? this.#passOver(wave, branch) : branch, context);
+      this.finish(number, [], context);
     }
   }
 
-  #heard(peer: PeerId, receiver: Receiver, turn: T): void {
+  #onResponse(peer: PeerId, receiver: Receiver, context: T): void {
     receiver.isProbed = receiver.isSilent = false;
     if (receiver.delegations.size > 0) {
-      return this.#timers.set(peer, later(turn.now, PROBE_AFTER_MS));
+      return this.#timers.set(peer, later(context.now, PROBE_AFTER_MS));
     }
     this.#timers.delete(peer);
     this.#receivers.delete(peer);
   }
 
-  #probe(peer: PeerId, receiver: Receiver, turn: T): void {
-    if (!receiver.isProbed) this.#ports.probe(peer, turn);
+  #probe(peer: PeerId, receiver: Receiver, context: T): void {
+    if (!receiver.isProbed) this.#ports.probe(peer, context);
     receiver.isProbed = true;
   }
 

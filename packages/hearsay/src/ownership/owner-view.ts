@@ -74,7 +74,9 @@ const NO_MEMBERS: Refused<NoOwnerReason> = {
 /** The view before the node has joined. */
 export const NO_VIEW: OwnerView = { owners: new Rendezvous([]), refusal: NOT_READY };
 
-/** Heavier members get no more than members of this weight, which keeps shares comparable. */
+/**
+ * The greatest weight of a member. Greater ones count as this. Our choice: shares stay comparable.
+ */
 const MAX_WEIGHT = 1_000_000;
 
 /**

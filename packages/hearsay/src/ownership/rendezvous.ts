@@ -1,6 +1,6 @@
 /**
- * Rendezvous hashing: each member draws a number for each key, and the member with the highest
- * number owns the key.
+ * Rendezvous hashing (highest random weight): each member draws a number for each key, and the
+ * member with the highest number owns the key.
  *
  *     key "report"    ann 0.31    bob 0.87 ◀ owner    cem 0.52 ◀ next in line
  *
@@ -36,7 +36,7 @@ interface Ranked {
   readonly weight: number;
 }
 
-const LEAST_DRAW = -0x8000_0000;
+const MIN_DRAW = -0x8000_0000;
 const TWO_32 = 0x1_0000_0000;
 
 export class Rendezvous {
@@ -62,7 +62,7 @@ export class Rendezvous {
     let best: Ranked | undefined;
     for (const { names, weight, high: highs, low: lows } of this.#groups) {
       let winner = 0;
-      let most = LEAST_DRAW;
+      let most = MIN_DRAW;
       for (let i = 0; i < highs.length; i++) {
         const draw = drawOf((highs[i] as number) ^ high, (lows[i] as number) ^ low);
         if (draw <= most) continue;
@@ -83,7 +83,7 @@ export class Rendezvous {
     for (const { names, weight, high: highs, low: lows } of this.#groups) {
       // Members of one weight are ordered by their numbers. Only those that can be among the first
       // are compared by weight.
-      let least = LEAST_DRAW - 1;
+      let least = MIN_DRAW - 1;
       const ofGroup: Ranked[] = [];
       for (let i = 0; i < names.length; i++) {
         const draw = drawOf((highs[i] as number) ^ high, (lows[i] as number) ^ low);
@@ -126,7 +126,7 @@ function isBefore(a: Ranked, b: Ranked): boolean {
  * member wins, in proportion to its weight.
  */
 function delayOf({ draw, weight }: Ranked): number {
-  return -ln((draw - LEAST_DRAW + 0.5) / TWO_32) / weight;
+  return -ln((draw - MIN_DRAW + 0.5) / TWO_32) / weight;
 }
 
 /** The number that a member draws for a key, from their hashes: 32 bits, signed. */

@@ -30,14 +30,17 @@ const GAP: Refused<NoOwnerReason> = {
   words: "this node has just become the owner, and the earlier one may not know yet",
 };
 
-/** Number of earlier views that are kept for a gap. */
+/**
+ * Number of earlier views that are kept for a gap. Our choice: each lookup of an own key reads all
+ * of them.
+ */
 const MAX_EARLIER = 16;
 
 export class Succession {
   readonly #settleMs: number;
   #earlier: readonly Earlier[] = [];
   #cameAt: Instant | undefined;
-  #holding: Succeeded | undefined;
+  #current: Succeeded | undefined;
 
   constructor(settleMs: number) {
     this.#settleMs = settleMs;
@@ -55,7 +58,7 @@ export class Succession {
    * keys
    */
   take(view: OwnerView, now: Instant, cameAt: Instant): Succeeded {
-    const before = this.#holding;
+    const before = this.#current;
     const isSame = before?.view === view && cameAt === this.#cameAt;
     if (isSame && this.#earlier.length === 0) return before;
     const next = this.#earlier.filter((each) => this.#counts(each, now));
@@ -66,8 +69,8 @@ export class Succession {
     next.push(...added.filter((each) => this.#counts(each, now)));
     this.#cameAt = cameAt;
     this.#earlier = next.length > MAX_EARLIER ? shortened(next) : next;
-    this.#holding = { view, earlier: this.#earlier.map((each) => each.view) };
-    return this.#holding;
+    this.#current = { view, earlier: this.#earlier.map((each) => each.view) };
+    return this.#current;
   }
 
   #counts({ until }: Earlier, now: Instant): boolean {
@@ -89,7 +92,7 @@ export function ownerIn(
   return others.every(isOwned) ? owner : GAP;
 }
 
-/** Removes the older half of the views. This node did not own keys in them. */
+/** Replaces the older half of the views by one in which this node owns nothing. */
 function shortened(all: readonly Earlier[]): Earlier[] {
   const half = all.length >> 1;
   const until = all.slice(0, half).reduce((latest, each) => Math.max(latest, each.until), 0);

@@ -1,5 +1,6 @@
 /**
- * Tells senders how much the program has handled: soon, or at once when a sender asks or would have to wait.
+ * Acknowledges the values that the program has handled: after a short delay, or at once when a
+ * sender asks or would have to wait.
  * @module
  */
 import { CONTROL_FLOW, earlier, later, NEVER } from "../kernel/index.ts";
@@ -8,19 +9,25 @@ import type { Conversation, Conversations } from "./conversations.ts";
 import type { ChannelsCommand } from "./events.ts";
 import type { ChannelsMessage } from "./wire.ts";
 
-/** Bytes of one channel that a member has not handled, from which on a sender waits. */
+/**
+ * Bytes of one channel that a member has not handled, from which on a sender waits. Our choice: a
+ * larger window is faster on long links, and holds more memory.
+ */
 export const CHANNEL_WINDOW_BYTES: number = 1 << 20;
-/** Handled values are reported after this time, or when a quarter of the window is free. */
+/**
+ * Handled values are reported after this time, or when a quarter of the window is free. Our choice:
+ * many values share one acknowledgement.
+ */
 const REPORT_MS = 20;
 
 type Effects = SessionEffects<ChannelsMessage>;
 
-export interface SavedReceipts {
+export interface SavedAcknowledgements {
   readonly unreported: readonly number[];
   readonly reportAt: Instant;
 }
 
-export class Receipts {
+export class Acknowledgements {
   readonly #conversations: Conversations;
   readonly #unreported = new Set<number>();
   #reportAt: Instant = NEVER;
@@ -70,11 +77,11 @@ export class Receipts {
     }
   }
 
-  save(): SavedReceipts {
+  save(): SavedAcknowledgements {
     return { unreported: [...this.#unreported], reportAt: this.#reportAt };
   }
 
-  restore(saved: SavedReceipts): void {
+  restore(saved: SavedAcknowledgements): void {
     for (const number of saved.unreported) this.#unreported.add(number);
     this.#reportAt = saved.reportAt;
   }

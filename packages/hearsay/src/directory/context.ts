@@ -5,7 +5,7 @@
 import type { DirectoryEffects, Instant, Rng } from "../kernel/index.ts";
 import type { DirectoryMessage } from "./wire.ts";
 
-export interface DirectoryTurn {
+export interface DirectoryContext {
   readonly now: Instant;
   readonly rng: Rng;
   readonly effects: DirectoryEffects<DirectoryMessage>;
