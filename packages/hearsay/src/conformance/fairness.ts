@@ -11,7 +11,7 @@ const LIMIT = 3.719;
  * Throws unless the counts are plausible for the shares, which are in proportion.
  * @param spread variance of a count in terms of that of independent draws
  */
-export function judge(
+export function expectFair(
   what: string,
   counts: readonly number[],
   shares: readonly number[],

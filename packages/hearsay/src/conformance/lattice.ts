@@ -46,6 +46,7 @@ interface Story<V> {
   readonly rng: Rng;
 }
 
+/** Our choices: many short histories, so that a failure is easy to read. */
 const STORIES = 60;
 const STEPS = 30;
 const NAMES = ["ann", "bob", "cee"];
@@ -57,7 +58,7 @@ export function latticeConformance<V>(subject: LatticeSubject<V>): readonly Latt
     const run = (): void => {
       for (let seed = 1; seed <= STORIES; seed++) {
         try {
-          check(tell(subject, new Sfc32(seed)));
+          check(play(subject, new Sfc32(seed)));
         } catch (error) {
           throw new Error(`story ${seed}: ${name}`, { cause: error });
         }
@@ -120,7 +121,7 @@ export function latticeConformance<V>(subject: LatticeSubject<V>): readonly Latt
  * Three replicas make changes, and receive some changes of the others: late, in any order, twice or
  * never.
  */
-function tell<V>({ make }: LatticeSubject<V>, rng: Rng): Story<V> {
+function play<V>({ make }: LatticeSubject<V>, rng: Rng): Story<V> {
   const replicas = NAMES.map(make);
   const deltas: Delta<V>[] = [];
   const anyone = (): LatticeReplica<V> => replicas[rng.below(NAMES.length)] as LatticeReplica<V>;

@@ -1,5 +1,5 @@
 /**
- * Bytes that were a message, and are one no more; or are another.
+ * Mutations of encoded messages: into invalid bytes, or into another valid message.
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";

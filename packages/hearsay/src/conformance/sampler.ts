@@ -11,7 +11,7 @@
  */
 import { NO_PEER, Sfc32 } from "../kernel/index.ts";
 import type { PeerId, PeerSampler, Rng } from "../kernel/index.ts";
-import { judge, pairShares } from "./fairness.ts";
+import { expectFair, pairShares } from "./fairness.ts";
 
 /** A sampler under test, and the world that it draws from. */
 export interface SamplerStage {
@@ -40,6 +40,7 @@ export interface SamplerCase {
   run(): void;
 }
 
+/** Our choices: each of the 66 pairs is drawn about 360 times, which is enough for chi-square. */
 const SIZE = 12;
 const DRAWS = 24_000;
 const MANY = 1000;
@@ -158,7 +159,7 @@ function checkSeed(subject: SamplerSubject): void {
 function checkSingle({ sampler, candidates, weights }: SamplerStage, rng: Rng): void {
   const counts = new Map(candidates.map((peer) => [peer, 0]));
   for (let i = 0; i < DRAWS; i++) tally(counts, sampler.sample(1, NO_PEER, rng));
-  judge("single draws", [...counts.values()], weights ?? candidates.map(() => 1));
+  expectFair("single draws", [...counts.values()], weights ?? candidates.map(() => 1));
 }
 
 function checkSingleBesideExcept(stage: SamplerStage, rng: Rng): void {
@@ -167,7 +168,7 @@ function checkSingleBesideExcept(stage: SamplerStage, rng: Rng): void {
   const except = candidates[left] as PeerId;
   const counts = new Map(candidates.filter((peer) => peer !== except).map((peer) => [peer, 0]));
   for (let i = 0; i < DRAWS; i++) tally(counts, sampler.sample(1, except, rng));
-  judge("draws beside an exception", [...counts.values()], weights.toSpliced(left, 1));
+  expectFair("draws beside an exception", [...counts.values()], weights.toSpliced(left, 1));
 }
 
 function checkPairs(stage: SamplerStage, rng: Rng): void {
@@ -183,7 +184,7 @@ function checkPairs(stage: SamplerStage, rng: Rng): void {
     counts[a * n + b] = (counts[a * n + b] as number) + 1;
   }
   const shares = pairShares(weights);
-  judge(
+  expectFair(
     "pairs",
     shares.map(({ a, b }) => counts[a * n + b] as number),
     shares.map(({ share }) => share),
@@ -191,14 +192,14 @@ function checkPairs(stage: SamplerStage, rng: Rng): void {
 }
 
 function checkSeveral({ sampler, candidates, weights }: SamplerStage, rng: Rng): void {
-  // Of unlike weights the larger samples have no simple shares; their pairs have been judged.
+  // With unequal weights, larger samples have no simple shares. Pairs were checked above.
   if (weights !== undefined) return;
   for (const size of [3, SIZE - 1]) {
     const counts = new Map(candidates.map((peer) => [peer, 0]));
     for (let i = 0; i < DRAWS; i++) tally(counts, sampler.sample(size, NO_PEER, rng));
     // Without repetition they vary less than single draws do.
     const spread = (SIZE - size) / (SIZE - 1);
-    judge(
+    expectFair(
       `samples of ${size}`,
       [...counts.values()],
       candidates.map(() => 1),

@@ -75,7 +75,7 @@ export class EffectsCheck {
     this.#trial.breach("lateTimeout", `a late timeout caused ${writePlain(effect)}`);
   }
 
-  /** Throws as well: a node would, too. */
+  /** Also throws, as a node would. */
   #checkPeer(peer: PeerId, verb: string): void {
     if (this.#peers.has(peer)) return;
     const whom = peer === NO_PEER ? "NO_PEER" : `peer ${peer}, which no longer exists`;
@@ -132,7 +132,7 @@ export class EffectsCheck {
   }
 }
 
-/** Asks for it in the tenant's place. */
+/** Passes an effect of the tenant on to its node. */
 export function perform(effect: TenantEffect, effects: SessionEffects): void {
   switch (effect.type) {
     case "send":

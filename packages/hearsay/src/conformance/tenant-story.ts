@@ -19,7 +19,7 @@ import { Cluster } from "../sim/index.ts";
 import type { WireMode } from "../sim/index.ts";
 import { TenantTrial } from "./tenant-trial.ts";
 import type { TenantTrialOptions } from "./tenant-trial.ts";
-import { Witness } from "./tenant-witness.ts";
+import { TenantSpy } from "./tenant-spy.ts";
 
 /** The protocol under test, and what the suite needs to know of it. */
 export interface TenantSubject<C extends Command = Command> {
@@ -53,6 +53,7 @@ const RUNNERS = ["a", "b", "c", "d", "e"];
 const BYSTANDER = "f";
 const NEW_HOME = "10.0.9.9:7946" as Address;
 const SEED = 7;
+/** Our choice: a packet of 1,400 bytes, less room for its envelope. */
 const DATAGRAM_BYTES = 1300;
 const TICK_MS = 100;
 const END_MS = 18_000;
@@ -62,7 +63,7 @@ export class TenantStory {
   readonly cluster: Cluster;
   readonly #options: TenantStoryOptions;
   readonly #subject: TenantSubject;
-  readonly #witnesses = new Map<string, Witness>();
+  readonly #spies = new Map<string, TenantSpy>();
   readonly #rng = new Sfc32(SEED);
 
   constructor(subject: TenantSubject, options: TenantStoryOptions) {
@@ -89,15 +90,15 @@ export class TenantStory {
         const datagramBytes = DATAGRAM_BYTES;
         const context = { name, address, peers, sampler, epoch, now, datagramBytes };
         const companions = subject.companions?.(context) ?? [];
-        const witness = new Witness(subject.make(context), name, peers, trial);
-        this.#witnesses.set(name, witness);
-        return [...companions, witness];
+        const spy = new TenantSpy(subject.make(context), name, peers, trial);
+        this.#spies.set(name, spy);
+        return [...companions, spy];
       },
     });
   }
 
   /** Runs it to its end. Throws what a tenant throws. */
-  tell(): this {
+  play(): this {
     const { cluster } = this;
     const { world } = cluster;
     cluster.form([...RUNNERS, BYSTANDER]);
@@ -144,12 +145,12 @@ export class TenantStory {
 
   /** One of those under test. */
   get tenant(): Tenant {
-    return this.#witnesses.values().next().value as Tenant;
+    return this.#spies.values().next().value as Tenant;
   }
 
   /** The state of the tenant of a node, as text. */
   stateOf(node: string): string {
-    return this.#witnesses.get(node)?.state ?? "";
+    return this.#spies.get(node)?.state ?? "";
   }
 
   /** One command of the application, to one running node. */

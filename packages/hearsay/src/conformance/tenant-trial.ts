@@ -1,10 +1,10 @@
 /**
- * What one story of the tenant suite notes, and what it does to the tenants: shared by the witnesses of all its nodes.
+ * The faults that one run of the tenant suite injects, and the violations that it finds. The spies of all nodes share it.
  * @module
  */
 import type { Message, MessageType, NodeEvent, Rng } from "../kernel/index.ts";
 
-/** What witnesses see in any story. */
+/** What spies see in any story. */
 export type Rule =
   | "messages"
   | "datagramSize"
@@ -43,9 +43,12 @@ export interface Sample {
   readonly bytes: Uint8Array;
 }
 
-/** Enough to meet the rare fields of a message, and few enough to try all. */
+/** Our choice: enough to meet the rare fields of a message, and few enough to try all. */
 const SAMPLES_PER_TYPE = 40;
-/** Far more than news needs to reach all nodes of a story; a lost packet ends a longer chain too often. */
+/**
+ * Our choice: far more than news needs to reach all nodes. A lost packet would often end a longer
+ * chain.
+ */
 const MAX_ANSWERS = 50;
 const SHOWN_LETTERS = 400;
 

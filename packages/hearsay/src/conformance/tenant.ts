@@ -28,102 +28,103 @@ export interface TenantCase {
   run(): void;
 }
 
+/** Our choice: far above the state for six nodes, and below what the flood leaves without a limit. */
 const MAX_STATE_BYTES = 1 << 18;
 
 /** All rules of `Tenant`. */
 export function tenantConformance<C extends Command>(
   subject: TenantSubject<C>,
 ): readonly TenantCase[] {
-  const stage = new Stage(subject);
+  const checks = new TenantChecks(subject);
   const rules: readonly [name: string, mistake: string, run: () => void][] = [
     [
       "its channel letter is free, and all its messages have it",
       "the letter belongs to a protocol of hearsay",
-      () => stage.checkLetter(),
+      () => checks.checkChannelId(),
     ],
     [
       "a message is read as it was sent",
       "a field is missing in the list of fields",
-      () => stage.expectNone("messages"),
+      () => checks.expectNone("messages"),
     ],
     [
       "a message for a datagram fits into one",
       "a list grows with the cluster; send it in parts, or on a stream",
-      () => stage.expectNone("datagramSize"),
+      () => checks.expectNone("datagramSize"),
     ],
     [
       "only members that run the protocol are contacted",
       "`sampler` is used without `Speakers`",
-      () => stage.expectNone("audience"),
+      () => checks.expectNone("audience"),
     ],
     [
       "a peer that no longer exists is not used",
       "a peer is still in a list after `peerDown`",
-      () => stage.expectNone("peers"),
+      () => checks.expectNone("peers"),
     ],
     [
       "the same inputs cause the same effects",
       "`Date.now()`, `Math.random()`, or a variable that all nodes share",
-      () => stage.expectSame({}),
+      () => checks.expectSame({}),
     ],
     [
       "a timeout before the deadline changes nothing",
       "`handle` does not compare `now` with `deadline`",
-      () => stage.tell({ earlyTimeouts: 10 }).trial.expectNone("earlyTimeout"),
+      () => checks.play({ earlyTimeouts: 10 }).trial.expectNone("earlyTimeout"),
     ],
     [
       "a timeout moves the deadline on",
       "`deadline` stays in the past, so the node never rests",
-      () => stage.expectNone("deadline"),
+      () => checks.expectNone("deadline"),
     ],
     [
       "answers to answers come to an end",
       "an answer is answered again; let only a timeout or a command start something new",
-      () => stage.tell({ wire: "objects" }).trial.expectNone("answers"),
+      () => checks.play({ wire: "objects" }).trial.expectNone("answers"),
     ],
     [
       "a late timeout blames no peer",
       "a peer is called failed although this node itself was paused",
-      () => stage.expectNone("lateTimeout"),
+      () => checks.expectNone("lateTimeout"),
     ],
     [
       "messages are not changed, and received bytes are not kept",
       "a `chunk` is kept without a copy",
-      () => stage.expectSame({ wire: "objects", freezes: true, poisons: true }),
+      () => checks.expectSame({ wire: "objects", freezes: true, poisons: true }),
     ],
     [
       "each stream has a number of its own, and ends",
       "`finish` or `abort` is missing",
-      () => stage.expectNone("exchanges"),
+      () => checks.expectNone("exchanges"),
     ],
     [
       "a stream may fail at any point",
       "`failed` leaves a half-read request behind",
       () => {
-        for (const failures of [2, 5, 20]) stage.tell({ failures });
+        for (const failures of [2, 5, 20]) checks.play({ failures });
       },
     ],
     [
       "messages from strangers do no harm",
       "`peer` is `NO_PEER` and is used",
-      () => stage.checkStrangers(),
+      () => checks.checkStrangers(),
     ],
     [
       "damaged messages are refused, or do no harm",
       "a value from the network is trusted",
-      () => stage.checkDamage(),
+      () => checks.checkDamage(),
     ],
   ];
   const ofState: typeof rules = [
     [
       "what was saved and restored goes on as before",
       "`save` leaves a field out",
-      () => stage.expectSame({ renewals: 300 }),
+      () => checks.expectSame({ renewals: 300 }),
     ],
     [
       "its state has a limit",
       "each name from the network gets an entry",
-      () => stage.checkFlood(subject.maxStateBytes ?? MAX_STATE_BYTES),
+      () => checks.checkFlood(subject.maxStateBytes ?? MAX_STATE_BYTES),
     ],
   ];
   const all = subject.isSavable === false ? rules : [...rules, ...ofState];
@@ -140,12 +141,15 @@ function explain(mistake: string, run: () => void): void {
   }
 }
 
-/** Datagrams that come to one node every 100 ms. */
+/**
+ * Datagrams that come to one node every 100 ms. Our choices: enough to find a leak, and the suite
+ * stays fast.
+ */
 const DAMAGED = 10;
 const FLOOD = 100;
 const DAMAGES_OF_EACH = 50;
 
-class Stage {
+class TenantChecks {
   readonly #subject: TenantSubject;
   #plain: TenantStory | undefined;
 
@@ -153,22 +157,22 @@ class Stage {
     this.#subject = subject;
   }
 
-  tell(options: TenantStoryOptions): TenantStory {
-    return new TenantStory(this.#subject, options).tell();
+  play(options: TenantStoryOptions): TenantStory {
+    return new TenantStory(this.#subject, options).play();
   }
 
   /** In the story without a further difficulty. */
   expectNone(rule: Rule): void {
-    this.#told.trial.expectNone(rule);
+    this.#plainStory.trial.expectNone(rule);
   }
 
   /** That a difficulty changes nothing. */
   expectSame(options: TenantStoryOptions): void {
-    this.#told.trial.expectSame(this.tell(options).trial);
+    this.#plainStory.trial.expectSame(this.play(options).trial);
   }
 
-  checkLetter(): void {
-    const { tenant } = this.#told;
+  checkChannelId(): void {
+    const { tenant } = this.#plainStory;
     const borrowed = borrowedLetter(tenant);
     if (borrowed !== undefined) throw borrowed;
     const { channel, messages } = tenant.wire;
@@ -190,7 +194,7 @@ class Stage {
 
   checkDamage(): void {
     const rng = new Sfc32(4);
-    for (const { type, bytes } of this.#told.trial.samples) {
+    for (const { type, bytes } of this.#plainStory.trial.samples) {
       for (let i = 0; i < DAMAGES_OF_EACH; i++) {
         expectDecodeError(type, damaged(bytes, type.prefix.length, rng));
       }
@@ -215,11 +219,11 @@ class Stage {
   #inject(
     count: number,
     change: (bytes: Uint8Array, prefix: number, rng: Rng) => Uint8Array,
-    look: (story: TenantStory) => void = () => {},
+    check: (story: TenantStory) => void = () => {},
   ): void {
-    const { samples } = this.#told.trial;
+    const { samples } = this.#plainStory.trial;
     const rng = new Sfc32(5);
-    this.tell({
+    this.play({
       disturb: (story) => {
         const { world } = story.cluster;
         for (let i = 0; i < count && samples.length > 0; i++) {
@@ -227,13 +231,13 @@ class Stage {
           const from = rng.below(2) === 0 ? STRANGER : world.addressOf("b");
           world.inject(from, VICTIM, change(bytes, type.prefix.length, rng));
         }
-        look(story);
+        check(story);
       },
     });
   }
 
-  get #told(): TenantStory {
-    this.#plain ??= this.tell({ reads: true });
+  get #plainStory(): TenantStory {
+    this.#plain ??= this.play({ reads: true });
     return this.#plain;
   }
 }

@@ -14,11 +14,11 @@
  */
 import { datagramCases } from "./transport-datagrams.ts";
 import { pairCases } from "./transport-pair.ts";
-import type { TransportCase, TransportSubject } from "./transport-scene.ts";
+import type { TransportCase, TransportSubject } from "./transport-fixture.ts";
 import { streamCases } from "./transport-streams.ts";
 import type { DatagramTransport, StreamTransport, Transport } from "../runtime/index.ts";
 
-export type { TransportCase, TransportSubject } from "./transport-scene.ts";
+export type { TransportCase, TransportSubject } from "./transport-fixture.ts";
 
 /** The rules of the half that carries datagrams. */
 export function datagramConformance(

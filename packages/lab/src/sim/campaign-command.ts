@@ -83,8 +83,8 @@ export interface WorkerFlags {
 /** `hearsay sim worker`: runs the seeds of other machines' campaigns. */
 export async function runWorkerCommand(flags: WorkerFlags, terminal: Terminal): Promise<number> {
   const { queue, workers = availableParallelism() } = flags;
-  const { placeOf, workOnQueue } = await import("./seed-queue.ts");
-  const place = placeOf(queue);
+  const { queueHostOf, workOnQueue } = await import("./seed-queue.ts");
+  const place = queueHostOf(queue);
   const controller = new AbortController();
   const stop = (): void => controller.abort();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, stop);

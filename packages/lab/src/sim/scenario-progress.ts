@@ -14,7 +14,7 @@ import { parseCrowdCommand } from "../crowds/crowd-command.ts";
 import { ProgressLine } from "../workers/progress-line.ts";
 import { simulatedText } from "../workers/progress.ts";
 
-/** Parts of the whole that are run without a look at the clock. */
+/** A long `run` is cut into parts of one percent of the whole. */
 const PARTS = 100;
 
 export class ScenarioProgress {
@@ -58,11 +58,11 @@ export class ScenarioProgress {
     this.#line.reach(done, simulatedText(passed, false));
   }
 
-  /** Shows the run of the scenario, which tells its length. */
+  /** Shows the run of the scenario, and measures its length. */
   first<T>(run: () => T): T {
-    return this.#heard(run, (ms) => {
+    return this.#withProgress(run, (ms) => {
       this.#passedMs += ms;
-      // A crowd tells its rounds itself.
+      // A crowd reports its rounds itself.
       if (ms > 0) this.reach(this.#done);
     });
   }
@@ -71,10 +71,10 @@ export class ScenarioProgress {
   second<T>(run: () => T): T {
     this.#line = new ProgressLine(this.#terminal, this.#passedMs, " check");
     let passed = 0;
-    return this.#heard(run, (ms) => this.#line.reach((passed += ms)));
+    return this.#withProgress(run, (ms) => this.#line.reach((passed += ms)));
   }
 
-  #heard<T>(run: () => T, passed: (ms: number) => void): T {
+  #withProgress<T>(run: () => T, passed: (ms: number) => void): T {
     hearPassage(({ ms }) => passed(ms));
     try {
       return run();

@@ -20,18 +20,21 @@ import { moduleBeside } from "../workers/pool.ts";
 import type { SeedJob, SeedResult } from "./seed-work.ts";
 
 const QUEUE = "hearsay-seeds";
-/** Ms after which a worker that has not renewed its lock counts as dead. */
+/**
+ * Ms after which a worker that has not renewed its lock counts as dead. Our choice: shorter than
+ * BullMQ's 30 s, because a seed may run twice.
+ */
 const LOCK_MS = 5000;
-const LOOK_FOR_DEAD_MS = 1000;
-/** How many workers may die with one seed. */
+const STALLED_CHECK_MS = 1000;
+/** How many workers may die with one seed. Our choice: a death is rarely the fault of the seed. */
 const MAX_DEATHS = 100;
-/** Longest time to connect to Redis, ms. */
+/** Longest time to connect to Redis, ms. Our choice: a person waits. */
 const CONNECT_MS = 5000;
-/** Longest time to disconnect, ms. */
-const GOODBYE_MS = 2000;
+/** Longest time to disconnect, ms. Our choice: a person waits. */
+const DISCONNECT_MS = 2000;
 /** The default port of Redis. */
 const DEFAULT_PORT = 6379;
-/** How long results wait in Redis for a campaign that does not return. */
+/** How long results wait in Redis for a campaign that does not return. Our choice: enough to reconnect, and Redis does not fill up. */
 const KEEP_SECONDS = 3600;
 
 interface QueuedSeed {
@@ -58,7 +61,7 @@ export async function runOnQueue(
 ): Promise<(SeedResult | undefined)[]> {
   const { Queue, QueueEvents } = await bullmq();
   const connection = connectionOf(url);
-  await somebodyAnswers(url);
+  await checkReachable(url);
   const campaign = randomUUID();
   const queue = new Queue<QueuedSeed, SeedResult>(QUEUE, { connection });
   const events = new QueueEvents(QUEUE, { connection });
@@ -93,9 +96,9 @@ export async function runOnQueue(
       })),
     );
     await finished;
-    if (signal.aborted) await atMost(GOODBYE_MS, takeBack(queue, jobs.length, campaign));
+    if (signal.aborted) await atMost(DISCONNECT_MS, removeWaiting(queue, jobs.length, campaign));
   } finally {
-    await atMost(GOODBYE_MS, Promise.all([events.close(), queue.close()]));
+    await atMost(DISCONNECT_MS, Promise.all([events.close(), queue.close()]));
   }
   return results;
 }
@@ -112,7 +115,7 @@ async function atMost(ms: number, work: Promise<unknown>): Promise<void> {
 }
 
 /** Removes jobs that no worker has begun. */
-async function takeBack(
+async function removeWaiting(
   queue: { remove(id: string): Promise<number> },
   count: number,
   campaign: string,
@@ -131,7 +134,7 @@ export async function workOnQueue(
 ): Promise<void> {
   const { Worker } = await bullmq();
   const connection = connectionOf(url);
-  await somebodyAnswers(url);
+  await checkReachable(url);
   const filename = fileURLToPath(moduleBeside(import.meta.url, "seed-work"));
   // A seed blocks its thread, and this one must renew locks.
   const pool = new Piscina<SeedJob, SeedResult>({ filename, maxThreads: threads });
@@ -139,7 +142,7 @@ export async function workOnQueue(
     connection,
     concurrency: threads,
     lockDuration: LOCK_MS,
-    stalledInterval: LOOK_FOR_DEAD_MS,
+    stalledInterval: STALLED_CHECK_MS,
     maxStalledCount: MAX_DEATHS,
   });
   const failed = new Promise<never>((_, reject) => {
@@ -149,13 +152,13 @@ export async function workOnQueue(
   try {
     await Promise.race([stopped, failed]);
   } finally {
-    await atMost(GOODBYE_MS, worker.close());
+    await atMost(DISCONNECT_MS, worker.close());
     await pool.destroy();
   }
 }
 
 /** A Redis client tries for ever. This reports a wrong address instead. */
-async function somebodyAnswers(url: string): Promise<void> {
+async function checkReachable(url: string): Promise<void> {
   const { hostname, port } = urlOf(url);
   const host = hostname.replaceAll(/[[\]]/gu, "");
   const socket = connect({ host, port: Number(port || DEFAULT_PORT) });
@@ -164,7 +167,7 @@ async function somebodyAnswers(url: string): Promise<void> {
   } catch (error) {
     const isLate = (error as Error).name === "AbortError";
     const why = isLate ? `no answer within ${CONNECT_MS / 1000} s` : (error as Error).message;
-    throw new CommandError(`--queue: no Redis at ${placeOf(url)}: ${why}`);
+    throw new CommandError(`--queue: no Redis at ${queueHostOf(url)}: ${why}`);
   } finally {
     socket.destroy();
   }
@@ -187,7 +190,7 @@ function connectionOf(text: string): ConnectionOptions {
  * The address of a queue without its password, for messages.
  * @throws UsageError
  */
-export function placeOf(text: string): string {
+export function queueHostOf(text: string): string {
   return urlOf(text).host;
 }
 

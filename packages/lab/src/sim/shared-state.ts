@@ -68,6 +68,7 @@ const encoding = {
 
 /** Error codes of a node that cannot accept or confirm a write now. */
 const REFUSALS: ReadonlySet<unknown> = new Set(["ERR_TIMEOUT", "ERR_STATE", "ERR_QUEUE_FULL"]);
+/** The share of deletions among the writes. Our choice, as are the times below. */
 const DELETED = 0.15;
 /** For so long a node has another key in its state. It has room for eight keys. */
 const BRIEF_MS = 100;
@@ -156,7 +157,7 @@ export function sharedState(seed: number, chosen: readonly SharedStateCheck[] = 
         const isDeletion = platform.random() < DELETED;
         const write = ledger.begin(key, isDeletion ? "delete" : "set");
         const size = load.sizes[draw(load.sizes.length)] as number;
-        tellState(node, i);
+        writeState(node, i);
         try {
           if (isDeletion) await map.delete(key, COPIES);
           else await map.set(key, { write, size }, COPIES);
@@ -179,7 +180,7 @@ export function sharedState(seed: number, chosen: readonly SharedStateCheck[] = 
   };
 }
 
-function tellState({ state }: HearsayNode, write: number): void {
+function writeState({ state }: HearsayNode, write: number): void {
   try {
     state.set(`write ${write}`, true, { ttlMs: BRIEF_MS });
     state.set("writes", write);

@@ -11,7 +11,7 @@
  */
 
 /** A process: the node of one run. */
-interface Holder {
+interface NamedNode {
   readonly name: string;
 }
 
@@ -21,10 +21,10 @@ export type ReadWrite<Node> = (node: Node, key: string) => number | undefined;
 interface Key<Node> {
   readonly kinds: ("set" | "delete")[];
   /** The last acknowledged write, and the processes that have it or a later one. */
-  claim: { readonly write: number; readonly holders: ReadonlySet<Node> } | undefined;
+  claim: { readonly write: number; readonly replicas: ReadonlySet<Node> } | undefined;
 }
 
-export class WriteLedger<Node extends Holder> {
+export class WriteLedger<Node extends NamedNode> {
   readonly #keys = new Map<string, Key<Node>>();
   readonly #read: ReadWrite<Node>;
   /** Number of comparisons. */
@@ -49,7 +49,7 @@ export class WriteLedger<Node extends Holder> {
 
   acknowledged(key: string, write: number, writer: Node): void {
     const known = this.#keys.get(key);
-    if (known !== undefined) known.claim = { write, holders: new Set([writer]) };
+    if (known !== undefined) known.claim = { write, replicas: new Set([writer]) };
   }
 
   /** @throws Error if a running process no longer has a write that it had */
@@ -57,12 +57,12 @@ export class WriteLedger<Node extends Holder> {
     for (const [name, key] of this.#keys) {
       const { claim } = key;
       if (claim === undefined) continue;
-      const holders = running.filter((node) => {
+      const replicas = running.filter((node) => {
         const view = this.#viewOf(node, name, key, claim.write);
-        if (view === "older" && claim.holders.has(node)) throw this.#lost(node, name, claim.write);
-        return view === "has" || (view === "unclear" && claim.holders.has(node));
+        if (view === "older" && claim.replicas.has(node)) throw this.#lost(node, name, claim.write);
+        return view === "has" || (view === "unclear" && claim.replicas.has(node));
       });
-      key.claim = holders.length === 0 ? undefined : { ...claim, holders: new Set(holders) };
+      key.claim = replicas.length === 0 ? undefined : { ...claim, replicas: new Set(replicas) };
     }
   }
 

@@ -11,9 +11,9 @@ import { withProgress } from "../workers/progress.ts";
 import { figure } from "../figures/statistics.ts";
 import { compare } from "./compare.ts";
 import type { Comparison, ComparisonRow } from "./compare.ts";
-import { tellReally } from "./real.ts";
+import { runOnSockets } from "./real.ts";
 import { storyOf } from "./story.ts";
-import { tellVirtually } from "./virtual.ts";
+import { runSimulated } from "./virtual.ts";
 
 export interface CompareFlags {
   readonly n: number;
@@ -27,12 +27,12 @@ export interface CompareFlags {
 export async function runCompareCommand(flags: CompareFlags, terminal: Terminal): Promise<number> {
   const { n, seconds, runs, seed, json, markdown } = flags;
   const story = storyOf(n, seconds);
-  const simulated = Array.from({ length: runs }, (_, i) => tellVirtually(story, seed + i));
+  const simulated = Array.from({ length: runs }, (_, i) => runSimulated(story, seed + i));
   const real = await withProgress(terminal, "seconds", async ({ signal, step, expect }) => {
     expect(Math.ceil(seconds));
     const timer = setInterval(step, 1000);
     try {
-      return await tellReally(story, signal);
+      return await runOnSockets(story, signal);
     } finally {
       clearInterval(timer);
     }

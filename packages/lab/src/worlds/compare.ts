@@ -3,8 +3,8 @@
  * @module
  */
 import { summary } from "../figures/statistics.ts";
-import type { RealTelling } from "./real.ts";
-import type { Story, Telling } from "./story.ts";
+import type { SocketRunCounts } from "./real.ts";
+import type { Story, RunCounts } from "./story.ts";
 
 export interface Comparison {
   readonly n: number;
@@ -30,14 +30,14 @@ const TYPES = ["ping", "ack", "indirectPing", "nack", "suspect", "alive", "dead"
 
 export function compare(
   story: Story,
-  real: RealTelling,
-  simulated: readonly Telling[],
+  real: SocketRunCounts,
+  simulated: readonly RunCounts[],
 ): Comparison {
   const { n, seconds } = story;
   const row = (
     what: string,
     kind: ComparisonRow["kind"],
-    of: (telling: Telling) => number,
+    of: (run: RunCounts) => number,
   ): ComparisonRow => {
     const { mean, deviation } = summary(simulated.map(of));
     return { what, kind, real: of(real), simulated: mean, deviation };

@@ -16,42 +16,42 @@ import type {
   TransportStream,
 } from "hearsay/runtime";
 import { Meter } from "../experiments/meter.ts";
-import { Notices } from "./story.ts";
-import type { Step, Story, Telling } from "./story.ts";
+import { DetectionTimes } from "./story.ts";
+import type { Step, Story, RunCounts } from "./story.ts";
 
 const BIND = "127.0.0.1:0";
-/** Ms between two measurements of the event loop's lateness. */
+/** Ms between two measurements of the event loop's lateness. Our choice: it adds little load. */
 const LATENESS_RESOLUTION_MS = 20;
 /** The percentile of the lateness that is reported. */
 const HIGH_PERCENTILE = 99;
 const NS_PER_MS = 1e6;
 
 /** The results, and how late the process was. On a busy machine, nothing can be compared. */
-export interface RealTelling extends Telling {
+export interface SocketRunCounts extends RunCounts {
   /** The event loop's lateness at the 99th percentile. */
   readonly lateMs: number;
 }
 
-export async function tellReally(
+export async function runOnSockets(
   story: Story,
   signal: AbortSignal,
-): Promise<RealTelling | undefined> {
+): Promise<SocketRunCounts | undefined> {
   const lateness = monitorEventLoopDelay({ resolution: LATENESS_RESOLUTION_MS });
   lateness.enable();
   const meter = new Meter();
-  const notices = new Notices();
+  const detections = new DetectionTimes();
   const nodes = new Map<string, HearsayNode>();
   const began = performance.now();
   const now = (): number => performance.now() - began;
   const act = async (step: Step): Promise<void> => {
-    notices.begin(step, now());
+    detections.begin(step, now());
     if (step.act === "crash") return nodes.get(step.node)?.stop();
     if (step.act === "leave") return void (await nodes.get(step.node)?.leave());
     const node = createNode({
       name: step.node,
       bind: BIND,
       transport: new MeteredTransport(meter, step.node),
-      // Protocols that the simulated nodes lack. Their letters are in every news of a member.
+      // Protocols that the simulated nodes lack. Each `alive` message would list their channel ids.
       topics: false,
       maps: false,
       state: false,
@@ -59,7 +59,7 @@ export async function tellReally(
     });
     nodes.set(step.node, node);
     for (const type of ["fail", "leave"] as const) {
-      node.on(type, ({ member }) => notices.hear(step.node, type, member.name, now()));
+      node.on(type, ({ member }) => detections.record(step.node, type, member.name, now()));
     }
     await node.start();
     const first = nodes.get("n0");
@@ -84,7 +84,7 @@ export async function tellReally(
   const counts = { messages: Object.fromEntries(messages), packets, packetBytes, streamBytes };
   await Promise.allSettled(begun);
   await Promise.all([...nodes.values()].map((node) => node.stop()));
-  return signal.aborted ? undefined : { ...counts, ...notices.times, lateMs };
+  return signal.aborted ? undefined : { ...counts, ...detections.times, lateMs };
 }
 
 /** UDP and TCP, with counters for everything that is sent. */

@@ -23,7 +23,7 @@ export interface Step {
 }
 
 /** Counters of one run of the story. */
-export interface Telling {
+export interface RunCounts {
   /** Messages in packets, by type. */
   readonly messages: Readonly<Record<string, number>>;
   readonly packets: number;
@@ -35,6 +35,7 @@ export interface Telling {
   readonly leftMs: readonly number[];
 }
 
+/** Our choice: joins do not overlap. */
 const JOIN_EVERY_MS = 250;
 
 export function storyOf(n: number, seconds: number): Story {
@@ -42,38 +43,38 @@ export function storyOf(n: number, seconds: number): Story {
   const joins = Array.from({ length: n - 1 }, (_, i): Step => {
     return { atMs: (i + 1) * JOIN_EVERY_MS, act: "join", node: `n${i + 1}` };
   });
-  const troubles: Step[] = [
+  const faults: Step[] = [
     { atMs: 0.2 * end, act: "crash", node: "n1" },
     { atMs: 0.45 * end, act: "crash", node: "n2" },
     { atMs: 0.7 * end, act: "leave", node: "n3" },
   ];
-  const steps: Step[] = [{ atMs: 0, act: "start", node: "n0" }, ...joins, ...troubles];
+  const steps: Step[] = [{ atMs: 0, act: "start", node: "n0" }, ...joins, ...faults];
   return { n, seconds, steps: steps.toSorted((a, b) => a.atMs - b.atMs) };
 }
 
 /** Receives all events, and finds the times. */
-export class Notices {
-  readonly #crashes = new Map<string, { at: number; heard: number[] }>();
-  readonly #leaves = new Map<string, { at: number; heard: number[] }>();
+export class DetectionTimes {
+  readonly #crashes = new Map<string, { at: number; noticedAt: number[] }>();
+  readonly #leaves = new Map<string, { at: number; noticedAt: number[] }>();
 
   begin(step: Step, at: number): void {
-    if (step.act === "crash") this.#crashes.set(step.node, { at, heard: [] });
-    if (step.act === "leave") this.#leaves.set(step.node, { at, heard: [] });
+    if (step.act === "crash") this.#crashes.set(step.node, { at, noticedAt: [] });
+    if (step.act === "leave") this.#leaves.set(step.node, { at, noticedAt: [] });
   }
 
-  hear(node: string, type: string, about: string, at: number): void {
+  record(node: string, type: string, about: string, at: number): void {
     if (node === about) return;
-    if (type === "fail") this.#crashes.get(about)?.heard.push(at);
-    if (type === "leave") this.#leaves.get(about)?.heard.push(at);
+    if (type === "fail") this.#crashes.get(about)?.noticedAt.push(at);
+    if (type === "leave") this.#leaves.get(about)?.noticedAt.push(at);
   }
 
-  get times(): Pick<Telling, "firstMs" | "fullMs" | "leftMs"> {
+  get times(): Pick<RunCounts, "firstMs" | "fullMs" | "leftMs"> {
     const crashes = [...this.#crashes.values()];
     const leaves = [...this.#leaves.values()];
     return {
-      firstMs: crashes.map(({ at, heard }) => Math.min(...heard) - at),
-      fullMs: crashes.map(({ at, heard }) => Math.max(...heard) - at),
-      leftMs: leaves.map(({ at, heard }) => Math.max(...heard) - at),
+      firstMs: crashes.map(({ at, noticedAt }) => Math.min(...noticedAt) - at),
+      fullMs: crashes.map(({ at, noticedAt }) => Math.max(...noticedAt) - at),
+      leftMs: leaves.map(({ at, noticedAt }) => Math.max(...noticedAt) - at),
     };
   }
 }

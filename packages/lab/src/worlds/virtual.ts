@@ -6,36 +6,36 @@ import type { MembershipEvent } from "hearsay/membership";
 import { Messaging } from "hearsay/messaging";
 import { Cluster } from "hearsay/sim";
 import { Meter } from "../experiments/meter.ts";
-import { Notices } from "./story.ts";
-import type { Story, Telling } from "./story.ts";
+import { DetectionTimes } from "./story.ts";
+import type { Story, RunCounts } from "./story.ts";
 
-/** Latency between two sockets of one machine. */
+/** Latency between two sockets of one machine. Our estimate. */
 const LOOPBACK_MS = [0.05, 0.5] as const;
 
-export function tellVirtually(story: Story, seed: number): Telling {
+export function runSimulated(story: Story, seed: number): RunCounts {
   const meter = new Meter();
-  const notices = new Notices();
+  const detections = new DetectionTimes();
   const cluster = new Cluster({
     seed,
     network: { latencyMs: LOOPBACK_MS },
     peers: "each",
     keepEvents: false,
     envelopes: (node) => meter.envelopes(node),
-    // The other protocols of a `createNode` node. Their letters are in every news of a member.
+    // The other protocols of a `createNode` node. Each `alive` message lists their channel ids.
     tenants: ({ name, epochSeconds, peers }) => [
       new Messaging({ name, epoch: epochSeconds, peers }),
     ],
     onEvent: ({ at, node, event }) => {
       if (!("member" in event)) return;
       const { type, member } = event as MembershipEvent;
-      notices.hear(node, type, member.name, at);
+      detections.record(node, type, member.name, at);
     },
   });
   const { world } = cluster;
   for (const step of story.steps) {
     world.run(Math.max(0, step.atMs - world.now));
     const { act, node } = step;
-    notices.begin(step, world.now);
+    detections.begin(step, world.now);
     if (act === "start" || act === "join") cluster.add(node);
     if (act === "join") cluster.join(node, ["n0"]);
     if (act === "crash") world.crash(node);
@@ -44,5 +44,5 @@ export function tellVirtually(story: Story, seed: number): Telling {
   world.run(Math.max(0, story.seconds * 1000 - world.now));
   const { packets, packetBytes, streamBytes, messages } = meter;
   const counts = { messages: Object.fromEntries(messages), packets, packetBytes, streamBytes };
-  return { ...counts, ...notices.times };
+  return { ...counts, ...detections.times };
 }

@@ -2,7 +2,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { transportConformance } from "../../conformance/index.ts";
 import { pause } from "../../conformance/test/pause.ts";
-import { Ear, StreamEar } from "../../conformance/transport-scene.ts";
+import { TransportRecorder, StreamRecorder } from "../../conformance/transport-fixture.ts";
 import { parseAddress } from "../../kernel/index.ts";
 import { MEMORY_DATAGRAM_BYTES, MemoryNetwork, MEMORY_STREAM_BYTES } from "./memory-network.ts";
 
@@ -17,12 +17,12 @@ describe.each([
   });
 });
 
-async function station(network: MemoryNetwork, at = "10.0.0.1:0") {
+async function endpoint(network: MemoryNetwork, at = "10.0.0.1:0") {
   const transport = network.transport(at);
-  const ear = new Ear();
-  const address = await transport.bind(ear);
-  ear.bound = true;
-  return { transport, ear, address };
+  const recorder = new TransportRecorder();
+  const address = await transport.bind(recorder);
+  recorder.bound = true;
+  return { transport, recorder, address };
 }
 
 describe("MemoryNetwork", () => {
@@ -35,18 +35,18 @@ describe("MemoryNetwork", () => {
     };
     const a = network.transport("10.0.0.1:1");
     const b = network.transport("10.0.0.2:1");
-    const ear = new Ear();
-    const bound = [a.bind(new Ear()), b.bind(ear)];
+    const recorder = new TransportRecorder();
+    const bound = [a.bind(new TransportRecorder()), b.bind(recorder)];
     runAll();
     await Promise.all(bound);
-    const stream = a.open(parseAddress("10.0.0.2:1"), new StreamEar());
+    const stream = a.open(parseAddress("10.0.0.2:1"), new StreamRecorder());
     for (let i = 0; i < 10; i++) {
       a.send(parseAddress("10.0.0.2:1"), Uint8Array.of(i));
       stream.write(Uint8Array.of(i));
     }
     runAll();
-    expect(ear.datagrams.map(({ bytes }) => bytes[0])).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
-    expect([...(ear.accepted[0]?.bytes ?? [])]).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
+    expect(recorder.datagrams.map(({ bytes }) => bytes[0])).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
+    expect([...(recorder.accepted[0]?.bytes ?? [])]).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
   });
 
   test("`lose` decides which datagrams are lost, and the network counts them", async () => {
@@ -54,52 +54,52 @@ describe("MemoryNetwork", () => {
       defer: queueMicrotask,
       lose: (_from, _to, bytes) => bytes[0] === 1,
     });
-    const a = await station(network);
-    const b = await station(network);
+    const a = await endpoint(network);
+    const b = await endpoint(network);
     a.transport.send(b.address, Uint8Array.of(1));
     a.transport.send(b.address, Uint8Array.of(2));
     await turn();
-    expect(b.ear.datagrams.map(({ bytes }) => bytes[0])).toEqual([2]);
+    expect(b.recorder.datagrams.map(({ bytes }) => bytes[0])).toEqual([2]);
     expect(network.lost).toBe(1);
   });
 
   test("a Buffer that is reused after send does not change what arrives", async () => {
     const network = new MemoryNetwork({ defer: queueMicrotask });
-    const a = await station(network);
-    const b = await station(network);
+    const a = await endpoint(network);
+    const b = await endpoint(network);
     const buffer = Buffer.from("before");
     a.transport.send(b.address, buffer);
     buffer.write("after!");
     await turn();
-    expect(Buffer.from(b.ear.datagrams[0]?.bytes ?? []).toString()).toBe("before");
+    expect(Buffer.from(b.recorder.datagrams[0]?.bytes ?? []).toString()).toBe("before");
   });
 
   test("a datagram over the limit is trouble for its sender", async () => {
     const network = new MemoryNetwork({ defer: queueMicrotask });
-    const a = await station(network);
+    const a = await endpoint(network);
     a.transport.send(a.address, new Uint8Array(MEMORY_DATAGRAM_BYTES + 1));
     await turn();
-    expect(a.ear.troubles).toMatchObject([{ code: "ERR_SEND" }]);
-    expect(a.ear.datagrams).toEqual([]);
+    expect(a.recorder.troubles).toMatchObject([{ code: "ERR_SEND" }]);
+    expect(a.recorder.datagrams).toEqual([]);
   });
 
   test("a stream with more unsent than the limit fails with overLimit, the other side with reset", async () => {
     const network = new MemoryNetwork({ defer: queueMicrotask });
-    const a = await station(network);
-    const b = await station(network);
-    const near = new StreamEar();
+    const a = await endpoint(network);
+    const b = await endpoint(network);
+    const near = new StreamRecorder();
     const stream = a.transport.open(b.address, near);
     await turn();
     stream.write(new Uint8Array(MEMORY_STREAM_BYTES));
     stream.write(new Uint8Array(1));
     await turn();
     expect(near.text).toBe("opened failed:overLimit");
-    expect(b.ear.accepted[0]?.text).toBe("failed:reset");
+    expect(b.recorder.accepted[0]?.text).toBe("failed:reset");
   });
 
   test("an address that is no address is refused at once", () => {
     const network = new MemoryNetwork({ defer: queueMicrotask });
-    expect(() => network.transport("nowhere")).toThrow(
+    expect(() => network.transport("closedPort")).toThrow(
       expect.objectContaining({ code: "ERR_ADDRESS" }),
     );
   });

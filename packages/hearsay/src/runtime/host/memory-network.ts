@@ -1,5 +1,6 @@
 /**
- * A network inside one process: for pages, examples and tests.
+ * Transports inside one process, on the real clock: for pages, and for nodes that must open no socket.
+ * To test a cluster, use `VirtualCluster` of `hearsay/sim`.
  *
  *     transport A ──┐                                   ┌── transport B
  *                   ├── one queue, oldest first, defer ─┤
@@ -10,7 +11,7 @@
  * says so or a limit below is passed.
  *
  * With `queueMicrotask` a network that always has something to deliver starves timers; give `setImmediate`
- * or a `MessageChannel`'s port where nodes may chat without end.
+ * or a `MessageChannel`'s port if nodes may send without end.
  * @module
  */
 import {
@@ -26,11 +27,13 @@ import type { StreamListener, Transport, TransportListener, TransportStream } fr
 
 /** The largest datagram, as of UDP over IPv4. Larger ones are `trouble`. */
 export const MEMORY_DATAGRAM_BYTES = 65_507;
+// Our choices: far more than a working cluster queues, so they only stop a leak.
 /** Deliveries that may wait in one network; datagrams beyond are lost. */
 export const MEMORY_QUEUE_LENGTH = 65_536;
 /** Bytes of one stream that may wait; beyond, the stream fails with `overLimit`. */
 export const MEMORY_STREAM_BYTES: number = 32 << 20;
 
+/** The first dynamic port (RFC 6335, section 6). */
 const FIRST_FREE_PORT = 49_152;
 
 /** Options of `MemoryNetwork`. */
@@ -88,10 +91,10 @@ class Fabric {
   claim(address: Address, transport: MemoryTransport): Address {
     const concrete = addressPort(address) === 0 ? this.#freePort(address) : address;
     if (this.bound.has(concrete)) {
-      const cure = "choose another, or close the transport that has it";
+      const remedy = "choose another, or close the transport that has it";
       throw new HearsayError(
         "ERR_ADDRESS_IN_USE",
-        `${concrete} is taken in this network; ${cure}`,
+        `${concrete} is taken in this network; ${remedy}`,
         {
           received: concrete,
         },
@@ -180,10 +183,10 @@ class MemoryTransport implements Transport {
     if (this.#state !== "bound") return INERT_STREAM;
     const near = new MemoryEnd(this.#fabric, this, listener);
     this.#fabric.later(() => {
-      if (near.silent) return;
+      if (near.isDetached) return;
       const target = this.#fabric.bound.get(to);
       const acceptor = target?.listener;
-      if (target === undefined || acceptor === undefined) near.breakOff("refused");
+      if (target === undefined || acceptor === undefined) near.fail("refused");
       else
         near.connect(new MemoryEnd(this.#fabric, target, DEAF_LISTENER), acceptor, this.#address);
     });
@@ -204,11 +207,11 @@ class MemoryEnd implements TransportStream {
   #listener: StreamListener;
   #peer: MemoryEnd | undefined;
   /** The listener gets nothing any more. */
-  silent = false;
+  isDetached = false;
   /** Nothing goes out any more, not even what waits. */
   #cut = false;
   #finished = false;
-  #heardEnd = false;
+  #hasReceivedEnd = false;
   #waitingWrites = 0;
   #waitingBytes = 0;
 
@@ -223,15 +226,15 @@ class MemoryEnd implements TransportStream {
     this.#peer = far;
     far.#peer = this;
     far.#listener = acceptor.accept(far, from);
-    if (!this.silent) this.#listener.opened();
+    if (!this.isDetached) this.#listener.opened();
   }
 
   write(bytes: Uint8Array): void {
-    if (this.silent || this.#finished) return;
+    if (this.isDetached || this.#finished) return;
     this.#waitingBytes += bytes.length;
     if (this.#waitingBytes > MEMORY_STREAM_BYTES) {
       this.#cut = true;
-      this.#fabric.later(() => this.#collapse("overLimit"));
+      this.#fabric.later(() => this.#failBothEnds("overLimit"));
       return;
     }
     const copy = copyOf(bytes);
@@ -241,56 +244,57 @@ class MemoryEnd implements TransportStream {
       this.#waitingBytes -= copy.length;
       const peer = this.#peer;
       if (this.#cut || peer === undefined) return;
-      if (!peer.silent && copy.length > 0) peer.#listener.chunk(copy);
-      if (this.#waitingWrites === 0 && !this.silent && !this.#finished) this.#listener.writable();
+      if (!peer.isDetached && copy.length > 0) peer.#listener.chunk(copy);
+      if (this.#waitingWrites === 0 && !this.isDetached && !this.#finished)
+        this.#listener.writable();
     });
   }
 
   finish(): void {
-    if (this.silent || this.#finished) return;
+    if (this.isDetached || this.#finished) return;
     this.#finished = true;
-    if (this.#heardEnd) this.#hush();
+    if (this.#hasReceivedEnd) this.#detach();
     this.#fabric.later(() => {
       const peer = this.#peer;
-      if (!this.#cut && peer !== undefined) peer.#hearEnd();
+      if (!this.#cut && peer !== undefined) peer.#receiveEnd();
     });
   }
 
   abort(): void {
-    if (this.silent) return;
-    this.#hush();
+    if (this.isDetached) return;
+    this.#detach();
     this.#cut = true;
-    this.#fabric.later(() => this.#peer?.breakOff("reset"));
+    this.#fabric.later(() => this.#peer?.fail("reset"));
   }
 
   /** The transport closes: what has ended on our side stays ended, the rest breaks. */
   leave(): void {
-    if (this.#finished) this.#hush();
+    if (this.#finished) this.#detach();
     else this.abort();
   }
 
   /** The stream has ended for the listener at this end. */
-  breakOff(reason: StreamFailure): void {
-    if (this.silent) return;
-    this.#hush();
+  fail(reason: StreamFailure): void {
+    if (this.isDetached) return;
+    this.#detach();
     this.#cut = true;
     this.#listener.failed(reason);
   }
 
-  #collapse(reason: StreamFailure): void {
-    this.breakOff(reason);
-    this.#fabric.later(() => this.#peer?.breakOff("reset"));
+  #failBothEnds(reason: StreamFailure): void {
+    this.fail(reason);
+    this.#fabric.later(() => this.#peer?.fail("reset"));
   }
 
-  #hearEnd(): void {
-    if (this.silent) return;
-    this.#heardEnd = true;
+  #receiveEnd(): void {
+    if (this.isDetached) return;
+    this.#hasReceivedEnd = true;
     this.#listener.ended();
-    if (this.#finished) this.#hush();
+    if (this.#finished) this.#detach();
   }
 
-  #hush(): void {
-    this.silent = true;
+  #detach(): void {
+    this.isDetached = true;
     this.#owner.ends.delete(this);
   }
 }

@@ -2,7 +2,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { transportConformance } from "../../conformance/index.ts";
 import { pause } from "../../conformance/test/pause.ts";
-import { Ear, StreamEar } from "../../conformance/transport-scene.ts";
+import { TransportRecorder, StreamRecorder } from "../../conformance/transport-fixture.ts";
 import { HearsayError } from "../../kernel/index.ts";
 import { MemoryNetwork } from "./memory-network.ts";
 import { pairTransports } from "./transport-pair.ts";
@@ -50,26 +50,30 @@ describe("two halves", () => {
 describe("a port that the datagram half finds taken", () => {
   test("is given up for another one while attempts are left", async () => {
     const { pair, tried, streamNet } = halves(2);
-    const address = await pair("10.0.0.1:0", 3).bind(new Ear());
+    const address = await pair("10.0.0.1:0", 3).bind(new TransportRecorder());
     expect(tried).toHaveLength(3);
     expect(new Set(tried).size).toBe(3);
     expect(address).toBe(tried[2]);
     // The stream halves of the first two attempts are gone: their addresses are free.
-    await expect(streamNet.transport(tried[0] as string).bind(new Ear())).resolves.toBe(tried[0]);
+    await expect(
+      streamNet.transport(tried[0] as string).bind(new TransportRecorder()),
+    ).resolves.toBe(tried[0]);
   });
 
   test("rejects when the attempts are used up, with nothing left open", async () => {
     const { pair, tried, streamNet } = halves(9);
-    await expect(pair("10.0.0.1:0", 4).bind(new Ear())).rejects.toMatchObject({
+    await expect(pair("10.0.0.1:0", 4).bind(new TransportRecorder())).rejects.toMatchObject({
       code: "ERR_ADDRESS_IN_USE",
     });
     expect(tried).toHaveLength(4);
-    await expect(streamNet.transport(tried[3] as string).bind(new Ear())).resolves.toBe(tried[3]);
+    await expect(
+      streamNet.transport(tried[3] as string).bind(new TransportRecorder()),
+    ).resolves.toBe(tried[3]);
   });
 
   test("rejects at once when it was given", async () => {
     const { pair, tried } = halves(9);
-    await expect(pair("10.0.0.1:7").bind(new Ear())).rejects.toMatchObject({
+    await expect(pair("10.0.0.1:7").bind(new TransportRecorder())).rejects.toMatchObject({
       code: "ERR_ADDRESS_IN_USE",
     });
     expect(tried).toEqual(["10.0.0.1:7"]);
@@ -93,16 +97,16 @@ test("a half that is up alone hears nothing: the stream is reset", async () => {
       return half;
     },
   });
-  const ear = new Ear();
-  const bound = transport.bind(ear);
+  const recorder = new TransportRecorder();
+  const bound = transport.bind(recorder);
   await turn();
   const dialer = streamNet.transport("10.0.0.2:7");
-  await dialer.bind(new Ear());
-  const near = new StreamEar();
+  await dialer.bind(new TransportRecorder());
+  const near = new StreamRecorder();
   dialer.open("10.0.0.1:7" as Awaited<typeof bound>, near);
   await turn();
   expect(near.failures).toBe(1);
-  expect(ear.accepted).toEqual([]);
+  expect(recorder.accepted).toEqual([]);
   release();
   await bound;
   await transport.close();
@@ -114,5 +118,7 @@ test("halves at different addresses are refused", async () => {
     streams: () => streamNet.transport("10.0.0.1:7"),
     datagrams: () => datagramNet.transport("10.0.0.1:8"),
   });
-  await expect(transport.bind(new Ear())).rejects.toThrow(/10\.0\.0\.1:7.*10\.0\.0\.1:8/);
+  await expect(transport.bind(new TransportRecorder())).rejects.toThrow(
+    /10\.0\.0\.1:7.*10\.0\.0\.1:8/,
+  );
 });

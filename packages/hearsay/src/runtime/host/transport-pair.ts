@@ -1,5 +1,5 @@
 /**
- * Two halves made one transport.
+ * Combines a transport for streams and one for datagrams.
  *
  *     streams() ── bind ──▶ address ──▶ datagrams(address) ── bind ──▶ the same address
  *        ▲                                     │ address in use, attempts left

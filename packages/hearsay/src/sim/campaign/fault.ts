@@ -3,7 +3,7 @@
  * @module
  */
 import type { Rng } from "../../kernel/index.ts";
-import type { Stage } from "./stage.ts";
+import type { PlannedNodes } from "./planned-nodes.ts";
 
 export interface Fault {
   /** The name in reports; it does not change. */
@@ -11,8 +11,8 @@ export interface Fault {
   /** Whether the fault needs keys and labels. */
   readonly isOfSecrets?: boolean;
   /** The next commands, or nothing if the fault is not possible now. */
-  commands(stage: Stage, rng: Rng): string[];
+  commands(planned: PlannedNodes, rng: Rng): string[];
 }
 
-/** Live nodes that must be left, so that the scenario can continue. */
-export const LEAST_LIVE = 2;
+/** Live nodes that must be left: the smallest cluster. */
+export const MIN_LIVE = 2;

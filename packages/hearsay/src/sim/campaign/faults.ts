@@ -3,24 +3,25 @@
  * @module
  */
 import { LATEST_PROTOCOL } from "../../membership/index.ts";
-import { LEAST_LIVE } from "./fault.ts";
+import { MIN_LIVE } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 import { SECRET_FAULTS } from "./secret-faults.ts";
 
 /** The oldest version of memberlist's protocol. Older ones cannot answer half of the messages. */
 const OLDEST_PROTOCOL = 2;
-/**
- * More nodes than the largest plan starts with, so that a storm of joins cannot grow without end.
- */
+/** Our choice: far above the usual plans, so that a storm of joins cannot grow without end. */
 const MAX_RUNNING = 300;
 
 const crash: Fault = {
   name: "crash",
-  commands: (stage) => {
-    const spare = stage.running.length - LEAST_LIVE;
-    if (spare < 1 || stage.live.length === 0) return [];
-    const names = stage.some(stage.live, Math.max(1, Math.min(spare, stage.live.length >> 1)));
-    for (const name of names) stage.set(name, "dead");
+  commands: (planned) => {
+    const spare = planned.running.length - MIN_LIVE;
+    if (spare < 1 || planned.live.length === 0) return [];
+    const names = planned.some(
+      planned.live,
+      Math.max(1, Math.min(spare, planned.live.length >> 1)),
+    );
+    for (const name of names) planned.set(name, "dead");
     return [`kill ${names.join(" ")}`];
   },
 };
@@ -30,123 +31,123 @@ const MEMORIES = ["", "", " with memory", " with memory", " with old-memory", " 
 
 const restart: Fault = {
   name: "restart",
-  commands: (stage, rng) => {
+  commands: (planned, rng) => {
     // A node that has been dead for a while, or a running one that restarts at once.
-    const wasDead = stage.dead.length > 0;
-    if (!wasDead && stage.live.length === 0) return [];
-    const name = stage.one(wasDead ? stage.dead : stage.live);
-    stage.set(name, "live");
-    const at = stage.isEvicted(name) || rng.below(3) === 0 ? ` at ${stage.move(name)}` : "";
+    const wasDead = planned.dead.length > 0;
+    if (!wasDead && planned.live.length === 0) return [];
+    const name = planned.one(wasDead ? planned.dead : planned.live);
+    planned.set(name, "live");
+    const at = planned.isEvicted(name) || rng.below(3) === 0 ? ` at ${planned.move(name)}` : "";
     const memory = MEMORIES[rng.below(MEMORIES.length)] as string;
     const start = `restart ${name}${at}${memory}`;
-    return [...(wasDead ? [] : [`kill ${name}`]), start, ...stage.joinOf(name)];
+    return [...(wasDead ? [] : [`kill ${name}`]), start, ...planned.joinOf(name)];
   },
 };
 
 const newcomer: Fault = {
   name: "newcomer",
-  commands: (stage, rng) => {
-    if (stage.running.length >= MAX_RUNNING) return [];
+  commands: (planned, rng) => {
+    if (planned.running.length >= MAX_RUNNING) return [];
     // Several at once are a storm of joins.
-    const names = Array.from({ length: rng.below(4) === 0 ? 8 : 1 }, () => stage.newcomer());
-    for (const name of names) stage.set(name, "live");
-    const joins = names.flatMap((name) => stage.joinOf(name));
-    return [`add ${names.join(" ")}`, ...stage.keysOf(names), ...joins];
+    const names = Array.from({ length: rng.below(4) === 0 ? 8 : 1 }, () => planned.newcomer());
+    for (const name of names) planned.set(name, "live");
+    const joins = names.flatMap((name) => planned.joinOf(name));
+    return [`add ${names.join(" ")}`, ...planned.keysOf(names), ...joins];
   },
 };
 
 /** A new node takes the address of a dead one, with a name of its own. */
 const successor: Fault = {
   name: "successor",
-  commands: (stage, rng) => {
-    const vacant = stage.dead.filter((name) => stage.home(name) !== undefined);
+  commands: (planned, rng) => {
+    const vacant = planned.dead.filter((name) => planned.home(name) !== undefined);
     if (vacant.length === 0) return [];
-    const previous = stage.one(vacant);
-    const home = stage.home(previous);
-    const name = stage.newcomer();
+    const previous = planned.one(vacant);
+    const home = planned.home(previous);
+    const name = planned.newcomer();
     // The old node has moved for a moment, or no other node knew it.
     const isSeen = rng.below(2) === 0;
     const move = isSeen
-      ? [`restart ${previous} at ${stage.move(previous)}`, `kill ${previous}`]
+      ? [`restart ${previous} at ${planned.move(previous)}`, `kill ${previous}`]
       : [];
-    if (!isSeen) stage.evict(previous);
-    stage.set(name, "live");
-    stage.move(name);
-    return [...move, `add ${name} at ${home}`, ...stage.keysOf([name]), ...stage.joinOf(name)];
+    if (!isSeen) planned.evict(previous);
+    planned.set(name, "live");
+    planned.move(name);
+    return [...move, `add ${name} at ${home}`, ...planned.keysOf([name]), ...planned.joinOf(name)];
   },
 };
 
 const pause: Fault = {
   name: "pause",
-  commands: (stage, rng) => {
-    if (stage.live.length <= LEAST_LIVE) return [];
-    const names = stage.some(stage.live, Math.max(1, stage.live.length >> 2));
+  commands: (planned, rng) => {
+    if (planned.live.length <= MIN_LIVE) return [];
+    const names = planned.some(planned.live, Math.max(1, planned.live.length >> 2));
     if (rng.below(2) === 0) return [`pause ${names.join(" ")} for ${100 + rng.below(59_900)}ms`];
-    for (const name of names) stage.set(name, "paused");
+    for (const name of names) planned.set(name, "paused");
     return [`pause ${names.join(" ")}`];
   },
 };
 
 const resume: Fault = {
   name: "resume",
-  commands: (stage) => {
-    if (stage.paused.length === 0) return [];
-    const names = stage.some(stage.paused, stage.paused.length);
-    for (const name of names) stage.set(name, "live");
+  commands: (planned) => {
+    if (planned.paused.length === 0) return [];
+    const names = planned.some(planned.paused, planned.paused.length);
+    for (const name of names) planned.set(name, "live");
     return [`resume ${names.join(" ")}`];
   },
 };
 
 const slow: Fault = {
   name: "slow",
-  commands: (stage, rng) => {
-    if (stage.live.length === 0) return [];
-    return [`slow ${stage.one(stage.live)} ${1 + rng.below(100)}ms`];
+  commands: (planned, rng) => {
+    if (planned.live.length === 0) return [];
+    return [`slow ${planned.one(planned.live)} ${1 + rng.below(100)}ms`];
   },
 };
 
 const clock: Fault = {
   name: "clock",
-  commands: (stage, rng) => {
-    if (stage.live.length === 0) return [];
-    return [`clock ${stage.one(stage.live)} ${rng.below(2) === 0 ? "+" : "-"}1h`];
+  commands: (planned, rng) => {
+    if (planned.live.length === 0) return [];
+    return [`clock ${planned.one(planned.live)} ${rng.below(2) === 0 ? "+" : "-"}1h`];
   },
 };
 
 const drift: Fault = {
   name: "drift",
-  commands: (stage, rng) => {
-    if (stage.live.length === 0) return [];
-    return [`drift ${stage.one(stage.live)} ${rng.below(2) === 0 ? "" : "-"}${rng.below(6)}%`];
+  commands: (planned, rng) => {
+    if (planned.live.length === 0) return [];
+    return [`drift ${planned.one(planned.live)} ${rng.below(2) === 0 ? "" : "-"}${rng.below(6)}%`];
   },
 };
 
 const partition: Fault = {
   name: "partition",
-  commands: (stage, rng) => {
-    const names = stage.all;
+  commands: (planned, rng) => {
+    const names = planned.all;
     const shape = rng.below(5);
-    if (shape === 0) return [`isolate ${stage.one(names)}`];
+    if (shape === 0) return [`isolate ${planned.one(names)}`];
     if (shape === 1 && names.length > 2) return [`ring ${names.join(" ")}`];
     const parts = 2 + rng.below(Math.min(4, names.length - 1));
     const groups = Array.from({ length: parts }, (): string[] => []);
     for (const name of names) (groups[rng.below(parts)] as string[]).push(name);
-    const peopled = groups.filter((group) => group.length > 0);
-    if (peopled.length < 2) return [];
-    const verb = shape === 2 && peopled.length > 2 ? "bridge" : "partition";
-    return [`${verb} ${peopled.map((group) => group.join(" ")).join(" | ")}`];
+    const filled = groups.filter((group) => group.length > 0);
+    if (filled.length < 2) return [];
+    const verb = shape === 2 && filled.length > 2 ? "bridge" : "partition";
+    return [`${verb} ${filled.map((group) => group.join(" ")).join(" | ")}`];
   },
 };
 
 const isolation: Fault = {
   name: "isolation",
-  commands: (stage) => [`isolate ${stage.all.join(" ")}`],
+  commands: (planned) => [`isolate ${planned.all.join(" ")}`],
 };
 
 const cut: Fault = {
   name: "cut",
-  commands: (stage, rng) => {
-    return Array.from({ length: 1 + rng.below(stage.all.length) }, () => `cut ${stage.way()}`);
+  commands: (planned, rng) => {
+    return Array.from({ length: 1 + rng.below(planned.all.length) }, () => `cut ${planned.way()}`);
   },
 };
 
@@ -154,15 +155,15 @@ const repair: Fault = { name: "repair", commands: () => ["repair"] };
 
 const clog: Fault = {
   name: "clog",
-  commands: (stage, rng) => [`clog ${stage.way()} for ${100 + rng.below(5000)}ms`],
+  commands: (planned, rng) => [`clog ${planned.way()} for ${100 + rng.below(5000)}ms`],
 };
 
 const firewall: Fault = {
   name: "firewall",
-  commands: (stage, rng) => {
+  commands: (planned, rng) => {
     const protocol = rng.below(2) === 0 ? "udp" : "tcp";
     if (rng.below(3) === 0) return [`unblock ${protocol}`];
-    return [`block ${protocol}${rng.below(2) === 0 ? "" : ` ${stage.one(stage.all)}`}`];
+    return [`block ${protocol}${rng.below(2) === 0 ? "" : ` ${planned.one(planned.all)}`}`];
   },
 };
 
@@ -173,10 +174,10 @@ function share(name: string, command: string, mostPercent: number): Fault {
 
 const delay: Fault = {
   name: "delay",
-  commands: (stage, rng) => {
+  commands: (planned, rng) => {
     const ms = 1 + rng.below(200);
     const shapes = [`${ms}ms`, `${ms}..${2 * ms}ms`, `exponential ${ms}ms`, `lognormal ${ms}ms`];
-    const where = rng.below(2) === 0 ? `${stage.way()} ` : "";
+    const where = rng.below(2) === 0 ? `${planned.way()} ` : "";
     return [`latency ${where}${shapes[rng.below(shapes.length)]}`];
   },
 };
@@ -192,8 +193,8 @@ const jitter: Fault = {
  */
 const narrow: Fault = {
   name: "narrow",
-  commands: (stage, rng) => {
-    const way = stage.way();
+  commands: (planned, rng) => {
+    const way = planned.way();
     const width = rng.below(60);
     return [width % 2 === 0 ? `bandwidth ${way} ${4 + width}kbit` : `mtu ${way} ${50 + 5 * width}`];
   },
@@ -201,17 +202,17 @@ const narrow: Fault = {
 
 const translation: Fault = {
   name: "translation",
-  commands: (stage) => (stage.live.length === 0 ? [] : [`nat ${stage.one(stage.live)}`]),
+  commands: (planned) => (planned.live.length === 0 ? [] : [`nat ${planned.one(planned.live)}`]),
 };
 
 /** A node runs an older or newer program: an upgrade, or a return to the old version. */
 const program: Fault = {
   name: "program",
-  commands: (stage, rng) => {
-    if (stage.live.length === 0) return [];
-    const name = stage.one(stage.live);
+  commands: (planned, rng) => {
+    if (planned.live.length === 0) return [];
+    const name = planned.one(planned.live);
     const version = `version ${name} ${OLDEST_PROTOCOL + rng.below(LATEST_PROTOCOL - 1)}`;
-    return [version, `kill ${name}`, `restart ${name} with memory`, ...stage.joinOf(name)];
+    return [version, `kill ${name}`, `restart ${name} with memory`, ...planned.joinOf(name)];
   },
 };
 
@@ -220,11 +221,11 @@ const renewal: Fault = { name: "renewal", commands: () => ["renew"] };
 
 const leave: Fault = {
   name: "leave",
-  commands: (stage) => {
-    const leavers = stage.live.filter((name) => !stage.seeds.includes(name));
-    if (stage.live.length <= LEAST_LIVE || leavers.length === 0) return [];
-    const name = stage.one(leavers);
-    stage.set(name, "left");
+  commands: (planned) => {
+    const leavers = planned.live.filter((name) => !planned.seeds.includes(name));
+    if (planned.live.length <= MIN_LIVE || leavers.length === 0) return [];
+    const name = planned.one(leavers);
+    planned.set(name, "left");
     return [`leave ${name}`];
   },
 };
@@ -235,20 +236,20 @@ const leave: Fault = {
  */
 const comeback: Fault = {
   name: "comeback",
-  commands: (stage, rng) => {
-    if (stage.left.length === 0) return [];
-    const name = stage.one(stage.left);
-    stage.set(name, "live");
-    const at = rng.below(2) === 0 ? ` at ${stage.move(name)}` : "";
-    return [`kill ${name}`, `restart ${name}${at}`, ...stage.joinOf(name)];
+  commands: (planned, rng) => {
+    if (planned.left.length === 0) return [];
+    const name = planned.one(planned.left);
+    planned.set(name, "live");
+    const at = rng.below(2) === 0 ? ` at ${planned.move(name)}` : "";
+    return [`kill ${name}`, `restart ${name}${at}`, ...planned.joinOf(name)];
   },
 };
 
 const tags: Fault = {
   name: "tags",
-  commands: (stage, rng) => {
-    if (stage.live.length === 0) return [];
-    return [`tags ${stage.one(stage.live)} role=r${rng.below(100)}`];
+  commands: (planned, rng) => {
+    if (planned.live.length === 0) return [];
+    return [`tags ${planned.one(planned.live)} role=r${rng.below(100)}`];
   },
 };
 

@@ -18,7 +18,7 @@ import { FAULTS } from "./faults.ts";
 import { appendFaults, checkNodeRange, pickOne, swarmOf } from "./planning.ts";
 import type { Pace } from "./planning.ts";
 import { RARE_FAULTS } from "./rare-faults.ts";
-import { FIRST_KEY, LABEL, Stage } from "./stage.ts";
+import { FIRST_KEY, LABEL, PlannedNodes } from "./planned-nodes.ts";
 
 /** What the plan of a campaign may contain. */
 export interface PlanOptions {
@@ -76,14 +76,14 @@ const STREAMS = {
  * Faults after which a node can number its publications from the beginning again. It then publishes
  * nothing more.
  */
-const UNSETTLES = /^(?:kill|restart|clock|drift|add|leave|renew|keys|label|version) /;
+const RESETS_NUMBERS = /^(?:kill|restart|clock|drift|add|leave|renew|keys|label|version) /;
 /** Our choice: few keys, so that several nodes write the same ones. */
 const MAP_KEYS = 5;
 /** Jumps of a wall clock. Such a node writes with times so far in the future that others refuse them. */
-const MISDATES = /^(?:clock) /;
+const SETS_CLOCK = /^(?:clock) /;
 /**
  * Time from the end of the faults until all nodes have the same data. After packet loss, a stream
- * can stall this long: ten retransmissions from 200 ms on, each twice as late, take 204.6 s.
+ * can stall this long: ten retransmissions from 200 ms on, each twice as late, take about 200 s.
  */
 const CATCH_UP_MS = 200_000;
 /** Our choice: waits from less than a probe to longer than a suspicion. */
@@ -120,36 +120,36 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const aggregates = has(options.aggregates, stream("aggregates")) ? " aggregates=on" : "";
   const words = { topics, maps, state, detector, aggregates };
   const parts = Object.values(words).join("");
-  const stage = new Stage(nodes, rng, isSealed);
+  const planned = new PlannedNodes(nodes, rng, isSealed);
   const swarm = swarmOf(FAULTS, rng).filter(({ isOfSecrets = false }) => isSealed || !isOfSecrets);
   const rareRng = stream("rare");
   swarm.push(...RARE_FAULTS.filter(() => rareRng.below(ONE_IN) === 0));
   const secretFaults = swarm.filter((fault) => fault.isOfSecrets);
-  const seeds = stage.seeds.join(",");
+  const seeds = planned.seeds.join(",");
   const secrets = isSealed ? ` key=${FIRST_KEY} label=${LABEL}` : "";
   const lines = [
-    `cluster ${stage.range} preset=${preset} seed=${seed} seeds=${seeds}${secrets}${parts}`,
+    `cluster ${planned.range} preset=${preset} seed=${seed} seeds=${seeds}${secrets}${parts}`,
   ];
   const played = new Set<string>();
   const nextFault = (): string[] => {
     const isOfSecrets = secretFaults.length > 0 && rng.below(SECRETS_ONE_IN) === 0;
     const fault = pickOne(isOfSecrets ? secretFaults : swarm, rng);
     // Before the fault is planned: nodes that it adds do not exist yet.
-    const writes = maps === "" ? [] : writing(stage, lines, mapsRng);
-    const stateChanges = state === "" ? [] : changingState(stage, stateRng);
-    const commands = fault.commands(stage, rng);
+    const writes = maps === "" ? [] : writing(planned, lines, mapsRng);
+    const stateChanges = state === "" ? [] : changingState(planned, stateRng);
+    const commands = fault.commands(planned, rng);
     if (commands.length > 0) played.add(fault.name);
-    const published = hasTopics ? publishing(stage, lines, topicsRng) : [];
+    const published = hasTopics ? publishing(planned, lines, topicsRng) : [];
     return [...published, ...writes, ...stateChanges, ...commands];
   };
   if (swarm.length > 0) appendFaults(lines, PACE, rng, nextFault);
-  lines.push(...ending(stage, preset, rng));
+  lines.push(...ending(planned, preset, rng));
   // If one part stays broken, the connected part may lack its data.
   const isWhole = !lines.some((line) => line.startsWith("run until agreed among"));
   if (parts !== "" && isWhole) lines.push(`run ${CATCH_UP_MS}ms`);
   if (aggregates !== "" && isWhole) lines.push("aggregates");
   if (topics !== "" && isWhole) lines.push("topics");
-  if (maps !== "" && isWhole && canTellTime(stage, lines)) lines.push("maps");
+  if (maps !== "" && isWhole && haveEnoughRightClocks(planned, lines)) lines.push("maps");
   if (state !== "" && isWhole) lines.push("state");
   if (detector !== "" && isWhole) lines.push("judgements");
   const carried = Object.entries(words).flatMap(([name, word]) => (word === "" ? [] : [name]));
@@ -157,16 +157,16 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
 }
 
 /** A node that no fault has affected publishes something, if there is one. */
-function publishing(stage: Stage, lines: readonly string[], rng: Rng): string[] {
+function publishing(planned: PlannedNodes, lines: readonly string[], rng: Rng): string[] {
   const unsettled = new Set(
-    lines.filter((line) => UNSETTLES.test(line)).flatMap((line) => line.split(" ")),
+    lines.filter((line) => RESETS_NUMBERS.test(line)).flatMap((line) => line.split(" ")),
   );
-  const settled = stage.live.filter((name) => name.startsWith("n") && !unsettled.has(name));
+  const settled = planned.live.filter((name) => name.startsWith("n") && !unsettled.has(name));
   return settled.length === 0 ? [] : [`publish ${settled[rng.below(settled.length)]}`];
 }
 
 /** Some live nodes change their state. */
-function changingState({ live }: Stage, rng: Rng): string[] {
+function changingState({ live }: PlannedNodes, rng: Rng): string[] {
   if (live.length === 0) return [];
   const writers = new Set(
     Array.from({ length: rng.below(5) }, () => live[rng.below(live.length)] as string),
@@ -175,19 +175,19 @@ function changingState({ live }: Stage, rng: Rng): string[] {
 }
 
 /** Whether enough clocks are right for the other nodes to notice that theirs are wrong. */
-function canTellTime(stage: Stage, lines: readonly string[]): boolean {
-  const wrong = stage.running.filter((name) => misdated(lines).has(name)).length;
-  return wrong === 0 || stage.running.length - wrong >= wrong + 2;
+function haveEnoughRightClocks(planned: PlannedNodes, lines: readonly string[]): boolean {
+  const wrong = planned.running.filter((name) => withWrongClocks(lines).has(name)).length;
+  return wrong === 0 || planned.running.length - wrong >= wrong + 2;
 }
 
-function misdated(lines: readonly string[]): ReadonlySet<string> {
-  return new Set(lines.filter((line) => MISDATES.test(line)).flatMap((line) => line.split(" ")));
+function withWrongClocks(lines: readonly string[]): ReadonlySet<string> {
+  return new Set(lines.filter((line) => SETS_CLOCK.test(line)).flatMap((line) => line.split(" ")));
 }
 
 /** A node with a correct clock sets one or two keys, or deletes one. */
-function writing(stage: Stage, lines: readonly string[], rng: Rng): string[] {
-  const wrong = misdated(lines);
-  const writers = stage.live.filter((name) => !wrong.has(name));
+function writing(planned: PlannedNodes, lines: readonly string[], rng: Rng): string[] {
+  const wrong = withWrongClocks(lines);
+  const writers = planned.live.filter((name) => !wrong.has(name));
   const count = rng.below(4);
   if (writers.length === 0) return [];
   return Array.from({ length: count }, () => {
@@ -203,20 +203,20 @@ function writing(stage: Stage, lines: readonly string[], rng: Rng): string[] {
  * same. One seed node always lives, because parts that never knew of each other could not meet
  * without it.
  */
-function ending(stage: Stage, preset: MembershipPreset, rng: Rng): string[] {
+function ending(planned: PlannedNodes, preset: MembershipPreset, rng: Rng): string[] {
   const lines: string[] = [];
-  const [first] = stage.seeds;
-  if (first !== undefined && !stage.seeds.some((seed) => stage.running.includes(seed))) {
-    lines.push(`restart ${first}${stage.isEvicted(first) ? ` at ${stage.move(first)}` : ""}`);
-    stage.set(first, "live");
+  const [first] = planned.seeds;
+  if (first !== undefined && !planned.seeds.some((seed) => planned.running.includes(seed))) {
+    lines.push(`restart ${first}${planned.isEvicted(first) ? ` at ${planned.move(first)}` : ""}`);
+    planned.set(first, "live");
   }
-  const gone = stage.dead.length + stage.left.length;
-  lines.push("calm", ...stage.putRight());
-  const boundMs = Math.ceil(agreementBoundMs(stage.running.length, gone, { preset }));
-  const core = stage.running.filter((name) => stage.seeds.includes(name) || rng.below(4) > 0);
-  const isWhole = core.length === stage.running.length || rng.below(3) > 0;
+  const gone = planned.dead.length + planned.left.length;
+  lines.push("calm", ...planned.putRight());
+  const boundMs = Math.ceil(agreementBoundMs(planned.running.length, gone, { preset }));
+  const core = planned.running.filter((name) => planned.seeds.includes(name) || rng.below(4) > 0);
+  const isWhole = core.length === planned.running.length || rng.below(3) > 0;
   if (isWhole) return [...lines, `run until agreed max ${boundMs}ms`];
-  const outside = stage.all.filter((name) => !core.includes(name));
+  const outside = planned.all.filter((name) => !core.includes(name));
   const broken = `partition ${core.join(" ")} | ${outside.join(" | ")}`;
   return [...lines, broken, `run until agreed among ${core.join(" ")} max ${boundMs}ms`];
 }

@@ -9,9 +9,10 @@
  * @module
  */
 import type { Rng } from "../../kernel/index.ts";
-import { LEAST_LIVE } from "./fault.ts";
+import { MIN_LIVE } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 
+/** Our choices: enough for mixtures, and plans stay short. */
 const MAX_SWIZZLED = 6;
 const MAX_NAMESAKES = 2;
 /**
@@ -22,8 +23,8 @@ const STEPS_MS = [100, 300, 1000, 2000] as const;
 
 const swizzle: Fault = {
   name: "swizzle",
-  commands: (stage, rng) => {
-    const names = stage.some(stage.all, MAX_SWIZZLED);
+  commands: (planned, rng) => {
+    const names = planned.some(planned.all, MAX_SWIZZLED);
     const clogs = shuffled(names, rng).map((name) => `clog ${name}`);
     const unclogs = shuffled(names, rng).map((name) => `unclog ${name}`);
     const all = [...clogs, ...unclogs];
@@ -38,11 +39,15 @@ const swizzle: Fault = {
  */
 const namesake: Fault = {
   name: "namesake",
-  commands: (stage) => {
-    if (stage.live.length <= LEAST_LIVE || stage.strangers.length >= MAX_NAMESAKES) return [];
-    const [name, claimed, via] = [stage.stranger(), stage.one(stage.live), stage.one(stage.live)];
-    stage.set(name, "stranger");
-    return [`add ${name} as ${claimed}`, ...stage.keysOf([name]), `join ${name} ${via}`];
+  commands: (planned) => {
+    if (planned.live.length <= MIN_LIVE || planned.strangers.length >= MAX_NAMESAKES) return [];
+    const [name, claimed, via] = [
+      planned.stranger(),
+      planned.one(planned.live),
+      planned.one(planned.live),
+    ];
+    planned.set(name, "stranger");
+    return [`add ${name} as ${claimed}`, ...planned.keysOf([name]), `join ${name} ${via}`];
   },
 };
 

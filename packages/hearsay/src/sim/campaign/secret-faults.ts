@@ -2,25 +2,26 @@
  * Classes of faults of keys and labels: changes while nodes run, wrong ones, and missing ones.
  * @module
  */
-import { LEAST_LIVE } from "./fault.ts";
+import { MIN_LIVE } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 
+/** Our choice: enough that strangers meet each other. */
 const MAX_STRANGERS = 3;
 
 const rotation: Fault = {
   name: "rotation",
   isOfSecrets: true,
-  commands: (stage) => stage.rotate(),
+  commands: (planned) => planned.rotate(),
 };
 
 /** An operator gives a node a key that no other node has, or none. */
 const wrongKey: Fault = {
   name: "wrongKey",
   isOfSecrets: true,
-  commands: (stage, rng) => {
-    if (stage.live.length <= LEAST_LIVE) return [];
-    const name = stage.one(stage.live);
-    stage.mistake(name);
+  commands: (planned, rng) => {
+    if (planned.live.length <= MIN_LIVE) return [];
+    const name = planned.one(planned.live);
+    planned.mistake(name);
     return [`keys ${name} only ${rng.below(3) === 0 ? "none" : "wrong"}`];
   },
 };
@@ -28,10 +29,10 @@ const wrongKey: Fault = {
 const wrongLabel: Fault = {
   name: "wrongLabel",
   isOfSecrets: true,
-  commands: (stage, rng) => {
-    if (stage.live.length <= LEAST_LIVE) return [];
-    const name = stage.one(stage.live);
-    stage.mistake(name);
+  commands: (planned, rng) => {
+    if (planned.live.length <= MIN_LIVE) return [];
+    const name = planned.one(planned.live);
+    planned.mistake(name);
     return [`label ${name} ${rng.below(3) === 0 ? "none" : "dc2"}`];
   },
 };
@@ -40,13 +41,13 @@ const wrongLabel: Fault = {
 const stranger: Fault = {
   name: "stranger",
   isOfSecrets: true,
-  commands: (stage, rng) => {
-    if (stage.strangers.length >= MAX_STRANGERS || stage.live.length === 0) return [];
-    const name = stage.stranger();
-    stage.set(name, "stranger");
+  commands: (planned, rng) => {
+    if (planned.strangers.length >= MAX_STRANGERS || planned.live.length === 0) return [];
+    const name = planned.stranger();
+    planned.set(name, "stranger");
     const kinds = [`keys ${name} only none`, `keys ${name} only stolen`, `label ${name} dc3`];
     const kind = kinds[rng.below(kinds.length)] as string;
-    const [via, misled] = [stage.one(stage.live), stage.one(stage.live)];
+    const [via, misled] = [planned.one(planned.live), planned.one(planned.live)];
     return [`add ${name}`, kind, `join ${name} ${via}`, `join ${misled} ${name}`];
   },
 };

@@ -70,12 +70,12 @@ function checkersOf(text: string, wire: StoryWire): Checker[] {
   const [head = ""] = text.match(/^cluster .*/m) ?? [];
   const isSealed = wire === "sealed" || / key=/.test(head);
   const isEncoded = isSealed || wire === "bytes" || / label=/.test(head);
-  const isTopical = / (?:topics|maps|state|detector|aggregates)=/.test(head);
+  const hasParts = / (?:topics|maps|state|detector|aggregates)=/.test(head);
   const isDamaged = !isSealed && /^corrupt (?!0%)/m.test(text);
   return allCheckers().filter((one) => {
     if (one instanceof Incarnations || one instanceof Metadata) return !isDamaged;
     // This checker only knows the traffic of membership.
-    if (one instanceof Traffic) return !isTopical;
+    if (one instanceof Traffic) return !hasParts;
     if (one instanceof Keys) return isSealed || / label=/.test(head);
     return isEncoded || !(one instanceof Codec);
   });

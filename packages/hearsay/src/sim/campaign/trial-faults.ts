@@ -6,7 +6,7 @@ import { optionError } from "../../kernel/index.ts";
 import type { Fault } from "./fault.ts";
 import { FAULTS } from "./faults.ts";
 import { RARE_FAULTS } from "./rare-faults.ts";
-import type { Stage } from "./stage.ts";
+import type { PlannedNodes } from "./planned-nodes.ts";
 
 const OF_THE_NETWORK: ReadonlySet<string> = new Set([
   "partition",
@@ -34,51 +34,51 @@ const CLOCK_STEPS = ["1h", "1h", "30h", "8760h"] as const;
 
 const clock: Fault = {
   name: "clock",
-  commands: (stage, rng) => {
-    if (stage.live.length === 0) return [];
+  commands: (planned, rng) => {
+    if (planned.live.length === 0) return [];
     const step = CLOCK_STEPS[rng.below(CLOCK_STEPS.length)];
-    return [`clock ${stage.one(stage.live)} ${rng.below(2) === 0 ? "+" : "-"}${step}`];
+    return [`clock ${planned.one(planned.live)} ${rng.below(2) === 0 ? "+" : "-"}${step}`];
   },
 };
 
 /** One node at a time, because the others still have its data. */
 const crash: Fault = {
   name: "crash",
-  commands: (stage) => {
-    if (stage.live.length < 2 || stage.dead.length > 0) return [];
-    const name = stage.one(stage.live);
-    stage.set(name, "dead");
+  commands: (planned) => {
+    if (planned.live.length < 2 || planned.dead.length > 0) return [];
+    const name = planned.one(planned.live);
+    planned.set(name, "dead");
     return [`kill ${name}`];
   },
 };
 
 const restart: Fault = {
   name: "restart",
-  commands: (stage) => {
-    const gone = [...stage.dead, ...stage.left];
-    if (gone.length === 0 && stage.live.length < 2) return [];
-    const name = stage.one(gone.length > 0 ? gone : stage.live);
-    stage.set(name, "live");
+  commands: (planned) => {
+    const gone = [...planned.dead, ...planned.left];
+    if (gone.length === 0 && planned.live.length < 2) return [];
+    const name = planned.one(gone.length > 0 ? gone : planned.live);
+    planned.set(name, "live");
     return [`restart ${name}`];
   },
 };
 
 const leave: Fault = {
   name: "leave",
-  commands: (stage) => {
-    if (stage.live.length < 2 || stage.left.length > 0) return [];
-    const name = stage.one(stage.live);
-    stage.set(name, "left");
+  commands: (planned) => {
+    if (planned.live.length < 2 || planned.left.length > 0) return [];
+    const name = planned.one(planned.live);
+    planned.set(name, "left");
     return [`leave ${name}`];
   },
 };
 
 const newcomer: Fault = {
   name: "newcomer",
-  commands: (stage) => {
-    if (stage.running.length >= MAX_RUNNING) return [];
-    const name = stage.newcomer();
-    stage.set(name, "live");
+  commands: (planned) => {
+    if (planned.running.length >= MAX_RUNNING) return [];
+    const name = planned.newcomer();
+    planned.set(name, "live");
     return [`add ${name}`];
   },
 };
@@ -86,10 +86,11 @@ const newcomer: Fault = {
 function ofDisks(name: string, state: string): Fault {
   return {
     name,
-    commands: (stage: Stage) => [`disk ${stage.one(stage.all)} ${state}`],
+    commands: (planned: PlannedNodes) => [`disk ${planned.one(planned.all)} ${state}`],
   };
 }
 
+/** Our choice: whole nodes are slow. */
 const MAX_RUNNING = 16;
 
 /** Faults of a trial that names none. */

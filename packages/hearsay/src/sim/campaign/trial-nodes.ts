@@ -8,8 +8,9 @@ import type { ScenarioCommand } from "../scenario/scenario-command.ts";
 import { ScenarioError } from "../scenario/scenario-text.ts";
 import type { DiskCommand, DiskState } from "./trial-command.ts";
 
-/** Delay of a virtual disk on a busy machine, ms. */
+/** Delay of a virtual disk on a busy machine, ms. Our choice: other faults then strike during a write. */
 const SLOW_DISK_MS = 2000;
+/** As in `VirtualCluster.form`. */
 const SEEDS = 3;
 
 export class TrialNodes {
@@ -61,7 +62,7 @@ export class TrialNodes {
       case "disk":
         for (const name of command.names) {
           if (!this.#exists(name)) throw new ScenarioError(line, `there is no node ${name}`);
-          await this.#befall(name, command);
+          await this.#applyToNode(name, command);
         }
         return;
       default:
@@ -91,7 +92,7 @@ export class TrialNodes {
     await this.#cluster.launch({ ...this.#optionsOf(name), name }, this.#program);
   }
 
-  async #befall(name: string, command: NodeFault): Promise<void> {
+  async #applyToNode(name: string, command: NodeFault): Promise<void> {
     const cluster = this.#cluster;
     switch (command.type) {
       case "kill":

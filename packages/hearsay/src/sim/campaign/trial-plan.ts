@@ -13,7 +13,7 @@
 import { Sfc32 } from "../../kernel/index.ts";
 import { appendFaults, checkNodeRange, pickOne, swarmOf } from "./planning.ts";
 import type { Pace } from "./planning.ts";
-import { Stage } from "./stage.ts";
+import { PlannedNodes } from "./planned-nodes.ts";
 import { trialFaults } from "./trial-faults.ts";
 
 export interface TrialPlanOptions {
@@ -41,15 +41,15 @@ export function planTrial(seed: number, options: TrialPlanOptions = {}): string 
   checkNodeRange([least, most], 1, MAX_NODES);
   const faults = trialFaults(options.faults);
   const rng = new Sfc32(seed);
-  const stage = new Stage(least + rng.below(most - least + 1), rng);
-  const lines = [`cluster ${stage.range} seed=${seed}`];
+  const planned = new PlannedNodes(least + rng.below(most - least + 1), rng);
+  const lines = [`cluster ${planned.range} seed=${seed}`];
   const drawn = swarmOf(faults, rng);
   const swarm = drawn.length === 0 ? faults : drawn;
   if (swarm.length > 0) {
     appendFaults(lines, PACE, rng, () => {
       const fault = pickOne(swarm, rng);
-      const isPossible = stage.all.length > 1 || !NEEDS_TWO.has(fault.name);
-      return isPossible ? fault.commands(stage, rng) : [];
+      const isPossible = planned.all.length > 1 || !NEEDS_TWO.has(fault.name);
+      return isPossible ? fault.commands(planned, rng) : [];
     });
   }
   lines.push("calm");

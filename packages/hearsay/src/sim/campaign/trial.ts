@@ -57,9 +57,11 @@ export interface TrialReport {
 /** `program` includes that the nodes cannot find each other. */
 export type TrialPhase = "program" | "always" | "reunion" | "check";
 
-const LOOK_MS = 100;
+/** Our choice: the gossip interval of `local`. */
+const ALWAYS_MS = 100;
+/** Our choice: enough for a stream that has lost packets, and for several reconnects. */
 const REUNION = "10m";
-/** Virtual time for the whole trial. */
+/** Virtual time for the whole trial. Our choice: it only ends a trial that hangs. */
 const WITHIN = "24h";
 
 /**
@@ -76,12 +78,12 @@ export async function runTrial(trial: Trial, faults: string): Promise<TrialRepor
   });
   const nodes = new TrialNodes(cluster, trial.options, trial.program);
   let phase: TrialPhase = "program";
-  const look = (): void => {
+  const checkAlways = (): void => {
     const before = phase;
     phase = "always";
     trial.always?.(cluster);
     phase = before;
-    cluster.setTimeout(look, LOOK_MS);
+    cluster.setTimeout(checkAlways, ALWAYS_MS);
   };
   let failure: { readonly error: unknown } | undefined;
   try {
@@ -89,7 +91,7 @@ export async function runTrial(trial: Trial, faults: string): Promise<TrialRepor
       async () => {
         trial.begin?.(cluster, names);
         await nodes.form(names);
-        look();
+        checkAlways();
         for (const line of lines) {
           const usual = (): Promise<void> => nodes.obey(parseTrialCommand(line), line.number);
           await (trial.obey === undefined ? usual() : trial.obey(line.text, cluster, usual));

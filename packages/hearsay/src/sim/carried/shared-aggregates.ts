@@ -18,8 +18,8 @@ import type { World } from "../world/world.ts";
 
 const AGGREGATE = "x";
 
-/** An epoch of four seconds. */
-export const STORY_AVERAGING: Partial<AveragingConfig> = {
+/** Our choice: an epoch of four seconds, so that scenarios stay short. */
+const STORY_AVERAGING: Partial<AveragingConfig> = {
   intervalMs: 200,
   cycles: 20,
   replyMs: 100,

@@ -13,7 +13,7 @@ export type TopicOverlay = typeof RANDOM_LINKS | typeof HYPARVIEW;
 
 export const TOPIC_OVERLAYS: ReadonlySet<string> = new Set<TopicOverlay>([RANDOM_LINKS, HYPARVIEW]);
 
-/** Times for links with a latency of some milliseconds. */
+/** Our choice, for links with a latency of some milliseconds. */
 const PLUMTREE: Partial<PlumtreeConfig> = {
   trees: "each",
   announceEveryMs: 50,

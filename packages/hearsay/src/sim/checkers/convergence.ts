@@ -43,7 +43,7 @@ export class Convergence {
       const stamp = store.map.stampOf(key) ?? 0;
       const before = had.get(key);
       if (before !== undefined && stamp < before.stamp) {
-        return `has gone back from ${words(before.stamp)} to ${words(stamp)} at key ${key}`;
+        return `has gone back from ${stampText(before.stamp)} to ${stampText(stamp)} at key ${key}`;
       }
       had.set(key, { stamp, isDeleted: values.length === 0 });
     }
@@ -73,7 +73,7 @@ export class Convergence {
       const now = store?.map.stampOf(key);
       // A deletion is forgotten when all nodes have seen it.
       if ((now === undefined && isDeleted) || (now ?? 0) >= stamp) return [];
-      return [`${node} has lost key ${key}, which it had at ${words(stamp)}`];
+      return [`${node} has lost key ${key}, which it had at ${stampText(stamp)}`];
     });
   }
 }
@@ -92,11 +92,11 @@ function differenceOf(
   for (const key of new Set([...ofA.keys(), ...ofB.keys()])) {
     const [here, there] = [ofA.get(key), ofB.get(key)];
     if (here === there) continue;
-    return [`${a} has key ${key} ${words(here)}, and ${b} ${words(there)}`];
+    return [`${a} has key ${key} ${stampText(here)}, and ${b} ${stampText(there)}`];
   }
   return [];
 }
 
-function words(stamp: number | undefined): string {
+function stampText(stamp: number | undefined): string {
   return stamp === undefined ? "not at all" : `at ${stampMs(stamp)}.${stampCount(stamp)}`;
 }

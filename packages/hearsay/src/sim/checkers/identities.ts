@@ -52,14 +52,14 @@ export class Metadata implements Checker {
   looks = 0;
   #cluster: Cluster | undefined;
   /** What the first node reported, by name and incarnation. */
-  readonly #said = new Map<string, string>();
+  readonly #reported = new Map<string, string>();
   /** The highest reported incarnation of each name. */
   readonly #highest = new Map<string, number>();
   /**
    * By name: a node counts from here again, after a start in the same second or with a clock that
    * was set back.
    */
-  readonly #twice = new Map<string, number>();
+  readonly #reusedUpTo = new Map<string, number>();
 
   began(cluster: Cluster): void {
     this.#cluster = cluster;
@@ -71,15 +71,15 @@ export class Metadata implements Checker {
     if (type !== "join" && type !== "alive" && type !== "update") return undefined;
     const { name, incarnation } = member;
     const highest = this.#highest.get(name) ?? -1;
-    if (reason.type === "started" && incarnation <= highest) this.#twice.set(name, highest);
+    if (reason.type === "started" && incarnation <= highest) this.#reusedUpTo.set(name, highest);
     this.#highest.set(name, Math.max(highest, incarnation));
     this.looks++;
     const key = `${name} ${incarnation}`;
-    const [said, is] = [this.#said.get(key), looksOf(member)];
-    if (said === undefined) this.#said.set(key, is);
-    if (said === undefined || said === is) return undefined;
-    if (incarnation <= (this.#twice.get(name) ?? -1) || this.#isShared(name)) return undefined;
-    return `knows ${name} under incarnation ${incarnation} ${is}, another one ${said}`;
+    const [reported, is] = [this.#reported.get(key), describe(member)];
+    if (reported === undefined) this.#reported.set(key, is);
+    if (reported === undefined || reported === is) return undefined;
+    if (incarnation <= (this.#reusedUpTo.get(name) ?? -1) || this.#isShared(name)) return undefined;
+    return `knows ${name} under incarnation ${incarnation} ${is}, another one ${reported}`;
   }
 
   /** Two nodes with one name have different histories. */
@@ -117,7 +117,7 @@ export class Selves implements Checker {
   }
 }
 
-function looksOf({ address, tags }: MemberView): string {
+function describe({ address, tags }: MemberView): string {
   const sorted = [...tags].map(([key, value]) => ` ${key}=${value}`).toSorted();
   return `at ${address}${sorted.join("")}`;
 }

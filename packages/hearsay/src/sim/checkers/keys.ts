@@ -21,9 +21,9 @@ export class Keys implements Checker {
   looks = 0;
   #cluster: Cluster | undefined;
   /** A packet that was wrongly accepted or refused. Reported at the end of the step. */
-  #seen: string | undefined;
-  /** For each node, another one with which it shares or shared a key and label. */
-  readonly #kin = new Map<string, string>();
+  #violation: string | undefined;
+  /** Union-find: the nodes of one group share or shared a key and a label, perhaps through others. */
+  readonly #parents = new Map<string, string>();
   /** Numbers of changes and of nodes when this was last computed. */
   #state = 0;
 
@@ -35,54 +35,54 @@ export class Keys implements Checker {
       const may = mayOpen(datagram, holding);
       if (may === undefined) return;
       this.looks++;
-      if (isOpened && !may) this.#seen ??= "takes a packet for which it has no key";
+      if (isOpened && !may) this.#violation ??= "takes a packet for which it has no key";
     };
   }
 
   started(node: string): void {
-    if (!this.#kin.has(node)) this.#kin.set(node, node);
+    if (!this.#parents.has(node)) this.#parents.set(node, node);
   }
 
   event({ node, event }: WorldEvent): string | undefined {
     const cluster = this.#cluster as Cluster;
     const { type, member } = event as MembershipEvent;
     if (member === undefined || type === "conflict" || !cluster.hasSecrets) return undefined;
-    this.#befriend();
+    this.#mergeGroups();
     this.looks++;
     const root = this.#rootOf(node);
-    for (const one of this.#kin.keys()) {
+    for (const one of this.#parents.keys()) {
       if (cluster.memberNameOf(one) === member.name && this.#rootOf(one) === root) return undefined;
     }
     return `speaks of ${member.name}, with whom it has never had a key and a label in common`;
   }
 
   step(): string | undefined {
-    return this.#seen;
+    return this.#violation;
   }
 
   /** Joins the groups of all nodes that share a key and label now. */
-  #befriend(): void {
+  #mergeGroups(): void {
     const { secrets } = this.#cluster as Cluster;
-    const state = secrets.changes + this.#kin.size;
+    const state = secrets.changes + this.#parents.size;
     if (this.#state === state) return;
     this.#state = state;
     const groups = new Map<string, string>();
-    for (const node of this.#kin.keys()) {
+    for (const node of this.#parents.keys()) {
       const { keys, label } = secrets.holdingOf(node);
       for (const key of keys.size === 0 ? ["no key"] : keys) {
         const group = `${label} ${key}`;
         const first = groups.get(group);
         if (first === undefined) groups.set(group, node);
-        else this.#kin.set(this.#rootOf(node), this.#rootOf(first));
+        else this.#parents.set(this.#rootOf(node), this.#rootOf(first));
       }
     }
   }
 
   #rootOf(node: string): string {
     let root = node;
-    for (let next = this.#kin.get(root); next !== undefined && next !== root;) {
+    for (let next = this.#parents.get(root); next !== undefined && next !== root;) {
       root = next;
-      next = this.#kin.get(root);
+      next = this.#parents.get(root);
     }
     return root;
   }

@@ -7,7 +7,7 @@ import type { Delivered, PublicationId } from "../../broadcast/index.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 import type { Checker } from "./checker.ts";
 
-interface Got {
+interface Publication {
   readonly payload: string;
   /** Nodes that have it, with the run in which they got it. */
   readonly runs: Set<string>;
@@ -20,7 +20,7 @@ export class Promises implements Checker {
   looks = 0;
   /** Number of starts of each node. */
   readonly #starts = new Map<string, number>();
-  readonly #got = new Map<string, Got>();
+  readonly #publications = new Map<string, Publication>();
 
   started(node: string): void {
     this.#starts.set(node, (this.#starts.get(node) ?? 0) + 1);
@@ -30,14 +30,14 @@ export class Promises implements Checker {
     if (event.type !== "delivered") return undefined;
     this.looks++;
     const { origin, payload } = event as Delivered;
-    const what = wordsOf(event as Delivered);
+    const what = describe(event as Delivered);
     const run = this.#runOf(node);
     const text = payload.join();
-    const got = this.#got.get(what);
+    const got = this.#publications.get(what);
     if (got === undefined) {
       if (origin !== node) return `got ${what}, which ${origin} has not published`;
       const witnesses = [...this.#starts.keys()].map((name) => this.#runOf(name));
-      this.#got.set(what, { payload: text, runs: new Set([run]), witnesses });
+      this.#publications.set(what, { payload: text, runs: new Set([run]), witnesses });
       return undefined;
     }
     if (got.payload !== text) return `got ${what} with other bytes than ${origin} has published`;
@@ -53,7 +53,7 @@ export class Promises implements Checker {
   missing(isThere: (node: string) => boolean): string[] {
     const there = [...this.#starts.keys()].filter(isThere);
     const runs = new Set(there.map((name) => this.#runOf(name)));
-    return [...this.#got].flatMap(([what, { runs: having, witnesses }]) => {
+    return [...this.#publications].flatMap(([what, { runs: having, witnesses }]) => {
       if (![...having].some((run) => runs.has(run))) return [];
       const owed = witnesses.filter((run) => runs.has(run) && !having.has(run));
       return owed.map((run) => `${run} has not got ${what}`);
@@ -65,6 +65,6 @@ export class Promises implements Checker {
   }
 }
 
-function wordsOf({ origin, epoch, number }: PublicationId): string {
+function describe({ origin, epoch, number }: PublicationId): string {
   return `publication ${number} of ${origin} (epoch ${epoch})`;
 }

@@ -20,7 +20,7 @@ interface Written extends StateDigest {
   readonly rows: readonly StateRow[];
 }
 
-interface Home {
+interface NodeState {
   /** The node's name in the cluster. */
   readonly member: string;
   readonly machine: StateReader;
@@ -30,7 +30,7 @@ export class Scuttlebutt implements Checker {
   readonly name = "scuttlebutt";
   looks = 0;
   /** The machine of each node's latest run. */
-  readonly #homes = new Map<string, Home>();
+  readonly #states = new Map<string, NodeState>();
   /** What each owner has written, after its latest step that changed it. */
   readonly #written = new Map<string, Written>();
   /** Names that two nodes have: what one of them writes, the other lacks. */
@@ -38,27 +38,27 @@ export class Scuttlebutt implements Checker {
 
   /** A run of a node begins, with this machine. */
   made(node: string, member: string, machine: StateReader): void {
-    this.#homes.set(node, { member, machine });
-    for (const [other, home] of this.#homes) {
-      if (other !== node && home.member === member) this.#contested.add(member);
+    this.#states.set(node, { member, machine });
+    for (const [other, state] of this.#states) {
+      if (other !== node && state.member === member) this.#contested.add(member);
     }
   }
 
   event({ node, event, at }: WorldEvent): string | undefined {
     if (event.type !== "stateChanged") return undefined;
     const { owner } = event as StateChanged;
-    const home = this.#homes.get(node);
-    if (home === undefined) return undefined;
-    if (home.member === owner) {
-      this.#note(home, at);
+    const state = this.#states.get(node);
+    if (state === undefined) return undefined;
+    if (state.member === owner) {
+      this.#note(state, at);
       return undefined;
     }
-    return this.#violation(home, owner, at);
+    return this.#violation(state, owner, at);
   }
 
   /** Differences between live nodes after they had enough time. */
   missing(isThere: (node: string) => boolean, at: Instant): string[] {
-    const there = [...this.#homes].filter(([node]) => isThere(node));
+    const there = [...this.#states].filter(([node]) => isThere(node));
     const members = new Set(there.map(([, { member }]) => member));
     const missing: string[] = [];
     for (const [node, { machine }] of there) {
@@ -75,14 +75,14 @@ export class Scuttlebutt implements Checker {
     return missing;
   }
 
-  #note({ member, machine }: Home, at: Instant): void {
+  #note({ member, machine }: NodeState, at: Instant): void {
     const standing = machine.standing(member);
     if (standing !== undefined) {
       this.#written.set(member, { ...standing, rows: machine.of(member, at) });
     }
   }
 
-  #violation({ machine }: Home, owner: string, at: Instant): string | undefined {
+  #violation({ machine }: NodeState, owner: string, at: Instant): string | undefined {
     const written = this.#written.get(owner);
     const told = machine.standing(owner);
     if (written === undefined || told === undefined || this.#contested.has(owner)) return undefined;

@@ -13,14 +13,14 @@ import type { WorldEvent } from "../world/world-options.ts";
 import type { Checker } from "./checker.ts";
 
 /** The last event of an observer's present run about a member. */
-interface Told {
+interface LastEvent {
   readonly state: MemberState;
   readonly incarnation: number;
 }
 
 /**
  * A member is compared at once after an event about it. The whole table is compared at most this
- * often.
+ * often. Our choice: that costs one step for each member.
  */
 const WHOLE_TABLE_MS = 200;
 
@@ -50,14 +50,14 @@ export class Stories implements Checker {
   looks = 0;
   #cluster: Cluster | undefined;
   /** By observer, then by member. */
-  readonly #told = new Map<string, Map<string, Told>>();
+  readonly #lastEvents = new Map<string, Map<string, LastEvent>>();
 
   began(cluster: Cluster): void {
     this.#cluster = cluster;
   }
 
   started(node: string): void {
-    this.#told.set(node, new Map());
+    this.#lastEvents.set(node, new Map());
   }
 
   event({ node, event }: WorldEvent): string | undefined {
@@ -67,7 +67,7 @@ export class Stories implements Checker {
       | undefined;
     if (transition === undefined) return undefined;
     this.looks++;
-    const told = this.#toldBy(node);
+    const told = this.#lastEventsOf(node);
     const { name, incarnation } = member;
     const before = told.get(name);
     told.set(name, { state: transition.to, incarnation });
@@ -91,9 +91,9 @@ export class Stories implements Checker {
     return undefined;
   }
 
-  #toldBy(node: string): Map<string, Told> {
-    let told = this.#told.get(node);
-    if (told === undefined) this.#told.set(node, (told = new Map()));
+  #lastEventsOf(node: string): Map<string, LastEvent> {
+    let told = this.#lastEvents.get(node);
+    if (told === undefined) this.#lastEvents.set(node, (told = new Map()));
     return told;
   }
 }
@@ -129,7 +129,7 @@ export class Replay implements Checker {
     if (name === (this.#cluster as Cluster).memberNameOf(node)) return undefined;
     let table = this.#tables.get(node);
     if (table === undefined) this.#tables.set(node, (table = new Map()));
-    table.set(name, lookOf(member));
+    table.set(name, describe(member));
     const changed = this.#changed.get(node);
     if (changed === undefined) this.#changed.set(node, [name]);
     else changed.push(name);
@@ -153,7 +153,7 @@ export class Replay implements Checker {
     for (const member of members) {
       if (member === undefined || member.name === own) continue;
       const told = table.get(member.name);
-      const is = lookOf(member);
+      const is = describe(member);
       if (told !== is) {
         return `holds ${member.name} for ${is}, but has told ${told ?? "nothing of it"}`;
       }
@@ -162,7 +162,7 @@ export class Replay implements Checker {
   }
 }
 
-function lookOf({ state, address, tags }: MemberView): string {
+function describe({ state, address, tags }: MemberView): string {
   if (tags.size === 0) return `${state} at ${address}`;
   const sorted = [...tags].map(([key, value]) => ` ${key}=${value}`).toSorted();
   return `${state} at ${address}${sorted.join("")}`;

@@ -22,18 +22,18 @@ import type { Checker } from "./checker.ts";
 
 const { packetBytes: MAX_PACKET_BYTES } = resolveCompositionConfig();
 const MS_PER_SECOND = 1000;
-/** Clocks can be up to half too fast. */
+/** Clocks can be fast by up to `MAX_DRIFT`. */
 const FASTEST = 1.5;
-/** Ms of its rate that a node can save. */
+/** Ms of its rate that a node can save. Our choice: two probe intervals of `lan`. */
 const MAX_SAVED_MS = 2000;
 /**
  * Datagrams that one datagram can cause: an ack and answers to accusations, or a forwarded ping and
  * a nack.
  */
 const ANSWERS = 3;
-/** Last calls to one suspect in a probe interval. */
+/** Pings that carry a suspicion to one suspect ("last calls"), in a probe interval. Our bound. */
 const LAST_CALLS = 10;
-/** Addresses of one join in a scenario: stored by the application, or named by a command. */
+/** Addresses of one join in a scenario: as many as the application of a `Cluster` stores. */
 const MAX_ADDRESSES = 8;
 
 export class Traffic implements Checker {
@@ -41,7 +41,7 @@ export class Traffic implements Checker {
   looks = 0;
   #cluster: Cluster | undefined;
   #rates: Rates | undefined;
-  readonly #accounts = new Map<string, Account>();
+  readonly #accounts = new Map<string, TokenBuckets>();
 
   began(cluster: Cluster): void {
     this.#cluster = cluster;
@@ -51,7 +51,7 @@ export class Traffic implements Checker {
   started(node: string): void {
     const { now } = (this.#cluster as Cluster).world;
     const rates = this.#rates as Rates;
-    this.#accounts.set(node, new Account(rates, now));
+    this.#accounts.set(node, new TokenBuckets(rates, now));
   }
 
   sent({ node, to, packet }: WorldSend): string | undefined {
@@ -59,7 +59,7 @@ export class Traffic implements Checker {
     if (account === undefined) return undefined;
     this.looks++;
     const { now } = (this.#cluster as Cluster).world;
-    account.earn(now);
+    account.refill(now);
     if (packet === undefined) {
       account.streams--;
       return undefined;
@@ -87,7 +87,7 @@ export class Traffic implements Checker {
 interface Rates {
   readonly datagramsPerMs: number;
   /** How many of these tokens a node can save. */
-  readonly mostDatagrams: number;
+  readonly maxDatagrams: number;
   readonly streamsPerMs: number;
   readonly callsPerMs: number;
   /** Each address of a join is tried several times. */
@@ -95,7 +95,7 @@ interface Rates {
 }
 
 /** What one run of a node may still send. */
-class Account {
+class TokenBuckets {
   readonly #rates: Rates;
   datagrams: number;
   streams: number;
@@ -107,15 +107,15 @@ class Account {
   constructor(rates: Rates, now: number) {
     this.#rates = rates;
     this.#at = now;
-    this.datagrams = rates.mostDatagrams;
+    this.datagrams = rates.maxDatagrams;
     this.streams = rates.streamsOfCommand + rates.streamsPerMs * MAX_SAVED_MS;
   }
 
-  earn(now: number): void {
-    const { datagramsPerMs, mostDatagrams, streamsPerMs, streamsOfCommand } = this.#rates;
+  refill(now: number): void {
+    const { datagramsPerMs, maxDatagrams, streamsPerMs, streamsOfCommand } = this.#rates;
     const ms = now - this.#at;
     this.#at = now;
-    this.datagrams = Math.min(this.datagrams + ms * datagramsPerMs, mostDatagrams);
+    this.datagrams = Math.min(this.datagrams + ms * datagramsPerMs, maxDatagrams);
     const most = streamsOfCommand + MAX_SAVED_MS * streamsPerMs;
     this.streams = Math.min(this.streams + ms * streamsPerMs, most);
   }
@@ -147,7 +147,7 @@ function ratesOf(config: MembershipConfig): Rates {
   const round = gossipNodes + 1 + indirectChecks + reconnectNodes;
   return {
     datagramsPerMs,
-    mostDatagrams: Math.max(MAX_SAVED_MS * datagramsPerMs, round),
+    maxDatagrams: Math.max(MAX_SAVED_MS * datagramsPerMs, round),
     streamsPerMs: FASTEST * (exchanges + lost + 1 / probeIntervalMs),
     callsPerMs: (FASTEST * LAST_CALLS) / probeIntervalMs,
     streamsOfCommand: MAX_ADDRESSES * joinTries,

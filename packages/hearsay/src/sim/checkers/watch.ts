@@ -30,7 +30,7 @@ export function allCheckers(): Checker[] {
 }
 
 /** The checker for waits until all agree. */
-export const LIVENESS = "liveness";
+const LIVENESS = "liveness";
 
 /** Thrown to end a run in which a checker found an error. */
 export class Violated extends Error {
@@ -45,7 +45,7 @@ export class Violated extends Error {
 
 export class Watch {
   readonly #checkers: readonly Checker[];
-  #carried: readonly PartChecker[] = [];
+  #partCheckers: readonly PartChecker[] = [];
   #cluster: Cluster | undefined;
   /** Found during a step, and thrown at its end, because no machine is at work then. */
   #violation: Violation | undefined;
@@ -67,7 +67,7 @@ export class Watch {
 
   /** How often each checker had something to compare. */
   get looks(): Readonly<Record<string, number>> {
-    const all = [...this.#checkers, ...this.#carried];
+    const all = [...this.#checkers, ...this.#partCheckers];
     return Object.fromEntries(all.map(({ name, looks }) => [name, looks]));
   }
 
@@ -79,7 +79,7 @@ export class Watch {
 
   /** Adds the checkers for what nodes have beside membership. */
   carries(checkers: readonly PartChecker[]): void {
-    this.#carried = checkers;
+    this.#partCheckers = checkers;
   }
 
   /** Passes the start of a node to the checkers. */

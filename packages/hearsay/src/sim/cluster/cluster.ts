@@ -16,8 +16,8 @@ import type {
   Tags,
 } from "../../membership/index.ts";
 import type { StateCommand } from "../../state/index.ts";
-import { Agreement } from "./agreement.ts";
-import type { Disagreement } from "./agreement.ts";
+import { MemberViews } from "./member-views.ts";
+import type { Disagreement } from "./member-views.ts";
 import type { NodeContext } from "../world/node-spec.ts";
 import type { Secrets } from "../secrets/secrets.ts";
 import { World } from "../world/world.ts";
@@ -53,18 +53,18 @@ export interface ClusterWorldOptions extends WorldOptions {
 }
 
 /** What an application finds on its disk. */
-interface Memories {
+interface StoredData {
   readonly others: readonly Address[];
   readonly kept: unknown;
 }
 
 type Joined = Extract<MembershipOutcome, { readonly type: "joined" }>;
 
-/** Ms between two checks whether all agree. */
+/** Ms between two checks whether all agree. Our choice: a tenth of the gossip interval of `local`. */
 const AGREEMENT_STEP_MS = 10;
-/** Ms after which a node that has not joined tries again, as applications do. */
+/** Ms after which a node that has not joined tries again, as applications do. Our choice: a few round trips. */
 const JOIN_AGAIN_MS = 250;
-/** Number of addresses that an application stores. */
+/** Number of addresses that an application stores. Our choice: enough that one of them lives. */
 const REMEMBERED_ADDRESSES = 8;
 
 export class Cluster {
@@ -91,10 +91,10 @@ export class Cluster {
   readonly #installed = new Map<string, number>();
   readonly #running = new Map<string, number>();
   #oldStarts = 0;
-  readonly #agreement: Agreement;
+  readonly #views: MemberViews;
   #commands = 0;
   #publications = 0;
-  #tellings = 0;
+  #stateChanges = 0;
 
   constructor(options: ClusterWorldOptions) {
     const { secrets } = options;
@@ -108,7 +108,7 @@ export class Cluster {
         options.onEvent?.(event);
       },
     });
-    this.#agreement = new Agreement(this.world, (name) => this.membership(name));
+    this.#views = new MemberViews(this.world, (name) => this.membership(name));
     this.#options = options.membership ?? {};
     this.#seeds = options.seeds ?? [];
     this.#tenants = options.tenants;
@@ -132,17 +132,17 @@ export class Cluster {
     this.#memberNames.set(name, as);
     this.world.add(name, {
       name: as,
-      remember: (): Memories => ({ others: this.#othersOf(name), kept: this.#keep?.(name) }),
-      tear: (memory): Memories => {
-        const { others, kept } = memory as Memories;
+      remember: (): StoredData => ({ others: this.#othersOf(name), kept: this.#keep?.(name) }),
+      tear: (memory): StoredData => {
+        const { others, kept } = memory as StoredData;
         return { others: torn(others), kept: this.#tear?.(kept) };
       },
       tenants: (context) => {
         const { peers, epochSeconds, now } = context;
         // A restored machine continues the same run, which may have left already.
         const isNew = this.#startedAt.get(name) !== now;
-        const memories = context.memory as Memories | undefined;
-        if (isNew) this.#begin(name, memories?.kept);
+        const stored = context.memory as StoredData | undefined;
+        if (isNew) this.#begin(name, stored?.kept);
         const membership = new Membership({
           name: as,
           address: context.address,
@@ -156,7 +156,7 @@ export class Cluster {
           now,
         });
         this.#memberships.set(name, membership);
-        if (isNew) this.#rejoin(name, memories?.others ?? []);
+        if (isNew) this.#rejoin(name, stored?.others ?? []);
         this.#startedAt.set(name, now);
         return [membership, ...(this.#tenants?.(context, membership, name) ?? [])];
       },
@@ -236,7 +236,7 @@ export class Cluster {
 
   /** Makes a node set one of four keys of its state, or delete it. Some values fit no packet. */
   tell(name: string): void {
-    const count = ++this.#tellings;
+    const count = ++this.#stateChanges;
     const key = `k${count % 4}`;
     const value = encodeUtf8(`${name} ${count}`.padEnd(count % 7 === 0 ? 3000 : 0));
     const command: StateCommand =
@@ -290,19 +290,19 @@ export class Cluster {
    * Dead, left and forgotten members count as gone.
    */
   disagreements(): Disagreement[] {
-    return this.#agreement.disagreements(this.live, this.#memberNamesOf(this.world.names));
+    return this.#views.disagreements(this.live, this.#memberNamesOf(this.world.names));
   }
 
   /** Whether every live node sees every live node alive and alike, and all others gone. */
   get agreed(): boolean {
     const { live } = this;
     const unclear = this.#memberNamesOf(this.unclear);
-    return this.#agreement.isWhole(live, this.#memberNamesOf(live), unclear);
+    return this.#views.isWhole(live, this.#memberNamesOf(live), unclear);
   }
 
   /** Whether all of these nodes see each other alive and alike. */
   agreedAmong(names: readonly string[]): boolean {
-    return this.#agreement.isAmong(names);
+    return this.#views.isAmong(names);
   }
 
   /**

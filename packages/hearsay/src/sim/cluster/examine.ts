@@ -9,7 +9,7 @@ import type { Command } from "../../kernel/index.ts";
 import type { PathTried } from "../../membership/index.ts";
 import type { Cluster } from "./cluster.ts";
 
-/** The longest time of a trial, with any preset. */
+/** Our choice: longer than a test of a path takes with any preset. */
 const TRIALS_MS = 15_000;
 /** First id of these commands, far from those of the cluster itself. */
 const FIRST_TRIAL = 1_000_000_000;
@@ -31,9 +31,11 @@ export function diagnoseCluster(cluster: Cluster, asked: readonly string[]): rea
     }
   }
   world.run(TRIALS_MS);
-  const told = world.events.slice(since).filter(({ event }) => event.type === "pathTried");
+  const tried = world.events.slice(since).filter(({ event }) => event.type === "pathTried");
   const reports = begun.map(({ node, members }) => {
-    const trials = told.filter((line) => line.node === node).map(({ event }) => event as PathTried);
+    const trials = tried
+      .filter((line) => line.node === node)
+      .map(({ event }) => event as PathTried);
     const now = world.clockOf(node);
     return reportOf(cluster.membership(node), world.troubles(node), trials, members, now);
   });

@@ -8,11 +8,11 @@ import type { CrowdPeers } from "./crowd-peers.ts";
 
 /** A message or signal under way to a node. */
 export interface Arrival {
-  arrive(place: ArrivalPlace): void;
+  arrive(target: ArrivalTarget): void;
 }
 
-/** The receiving node. */
-export interface ArrivalPlace {
+/** The network of the crowd, as an arrival sees it. */
+export interface ArrivalTarget {
   readonly links: CrowdLinks;
   readonly peers: CrowdPeers;
   isAlive(node: PeerId): boolean;
@@ -27,7 +27,7 @@ export interface ArrivalPlace {
   /** Later informs a node that `left`, the other end of its link, is gone. */
   broken(node: PeerId, end: LinkEnd, left: LinkEnd): void;
   /** The same, unless peers notice a death only when they use the link. */
-  mourn(node: PeerId, end: LinkEnd, left: LinkEnd): void;
+  peerDied(node: PeerId, end: LinkEnd, left: LinkEnd): void;
   /** Sends something back. Later messages on this end arrive after it. */
   reply(arrival: Arrival, end?: LinkEnd): void;
 }
@@ -55,9 +55,9 @@ export class DatagramArrival implements Arrival {
     return this.#peers.addressOf(this.peer);
   }
 
-  arrive(place: ArrivalPlace): void {
-    if (!place.isAlive(this.#to)) return place.missed();
-    place.message(this.#to, this.#tenant, this);
+  arrive(target: ArrivalTarget): void {
+    if (!target.isAlive(this.#to)) return target.missed();
+    target.message(this.#to, this.#tenant, this);
   }
 }
 
@@ -76,16 +76,16 @@ export class LinkedArrival implements Arrival {
     this.#message = message;
   }
 
-  arrive(place: ArrivalPlace): void {
+  arrive(target: ArrivalTarget): void {
     const end = this.#end;
-    if (end.meets) {
-      const input = new LinkedInput(this.#message, this.#from, place.peers);
-      return place.message(end.peer, this.#tenant, input);
+    if (end.isPeerUp) {
+      const input = new LinkedInput(this.#message, this.#from, target.peers);
+      return target.message(end.peer, this.#tenant, input);
     }
-    place.missed();
+    target.missed();
     const { other } = end;
     // The sender's own host answers for the dead process: its port is closed.
-    if (other?.died === true && !end.gone) place.broken(this.#from, end, other);
+    if (other?.died === true && !end.gone) target.broken(this.#from, end, other);
   }
 }
 
@@ -118,26 +118,27 @@ export class Dial implements Arrival {
     this.#end = end;
   }
 
-  arrive(place: ArrivalPlace): void {
+  arrive(target: ArrivalTarget): void {
     const from = this.#from;
     const dialer = this.#end;
     const to = dialer.peer;
-    if (!place.isAlive(to)) return place.reply(new HangUp(from, dialer, "refused", undefined));
-    const end = place.links.find(to, from) ?? place.links.add(to, from, false);
+    if (!target.isAlive(to))
+      return target.reply(new LinkClosed(from, dialer, "refused", undefined));
+    const end = target.links.find(to, from) ?? target.links.add(to, from, false);
     end.other = dialer;
-    end.meets = dialer.up;
+    end.isPeerUp = dialer.up;
     // Two dials cross: the first to arrive makes the link, and the second finds it.
     if (!end.up) {
       end.up = true;
-      if (dialer.other === end) dialer.meets = true;
-      place.linkUp(to, from);
+      if (dialer.other === end) dialer.isPeerUp = true;
+      target.linkUp(to, from);
     }
-    place.reply(new Answer(to, end, dialer), end);
+    target.reply(new DialAccepted(to, end, dialer), end);
   }
 }
 
 /** The dialed node has accepted. */
-class Answer implements Arrival {
+class DialAccepted implements Arrival {
   readonly #from: PeerId;
   readonly #end: LinkEnd;
   readonly #dialer: LinkEnd;
@@ -148,23 +149,23 @@ class Answer implements Arrival {
     this.#dialer = dialer;
   }
 
-  arrive(place: ArrivalPlace): void {
+  arrive(target: ArrivalTarget): void {
     const dialer = this.#dialer;
     const end = this.#end;
     // The dialer has closed the link meanwhile, or is dead: the other side must close it.
-    if (dialer.died) return place.mourn(this.#from, end, dialer);
-    if (dialer.gone) return place.reply(new HangUp(this.#from, end, "closed", dialer));
+    if (dialer.died) return target.peerDied(this.#from, end, dialer);
+    if (dialer.gone) return target.reply(new LinkClosed(this.#from, end, "closed", dialer));
     dialer.other = end;
-    dialer.meets = end.up;
+    dialer.isPeerUp = end.up;
     if (dialer.up) return;
     dialer.up = true;
-    if (end.other === dialer) end.meets = true;
-    place.linkUp(end.peer, this.#from);
+    if (end.other === dialer) end.isPeerUp = true;
+    target.linkUp(end.peer, this.#from);
   }
 }
 
 /** The other side of a link has closed it, or is dead. */
-export class HangUp implements Arrival {
+export class LinkClosed implements Arrival {
   readonly #to: PeerId;
   readonly #end: LinkEnd;
   readonly #reason: StreamFailure | "closed";
@@ -186,9 +187,9 @@ export class HangUp implements Arrival {
     this.#left = left;
   }
 
-  arrive(place: ArrivalPlace): void {
+  arrive(target: ArrivalTarget): void {
     const end = this.#end;
     if (end.gone || (end.other !== undefined && end.other !== this.#left)) return;
-    place.linkDown(this.#to, end, this.#reason);
+    target.linkDown(this.#to, end, this.#reason);
   }
 }

@@ -17,13 +17,13 @@ export class LinkEnd {
   readonly dialed: boolean;
   up = false;
   /** Whether the other side is up and takes messages. */
-  meets = false;
+  isPeerUp = false;
   /** Removed: closed here, or the node has died. */
   gone = false;
   /** The node has died, and the other side does not know yet. */
   died = false;
   /** Tenants that hold it, one bit each. */
-  holders = 0;
+  userBits = 0;
   /** Arrival time of the last message from here. The next one may not overtake it. */
   arrivesAt = 0;
   /** The other side's end. */
@@ -62,7 +62,7 @@ export class CrowdLinks {
   /**
    * Removes all ends of a node that dies, and returns them in the order in which they were made.
    */
-  bury(node: PeerId): readonly LinkEnd[] {
+  removeAll(node: PeerId): readonly LinkEnd[] {
     const ends = this.#ends[node] ?? [];
     for (const end of ends) {
       leave(end);
@@ -77,5 +77,5 @@ export class CrowdLinks {
 function leave(end: LinkEnd): void {
   end.up = false;
   end.gone = true;
-  if (end.other?.other === end) end.other.meets = false;
+  if (end.other?.other === end) end.other.isPeerUp = false;
 }

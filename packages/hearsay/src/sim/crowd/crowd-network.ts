@@ -11,8 +11,8 @@
  */
 import { optionError } from "../../kernel/index.ts";
 import type { Message, PeerId, Rng, StreamFailure, TenantInput } from "../../kernel/index.ts";
-import { Dial, HangUp, LinkedArrival } from "./crowd-arrivals.ts";
-import type { Arrival, ArrivalPlace } from "./crowd-arrivals.ts";
+import { Dial, LinkClosed, LinkedArrival } from "./crowd-arrivals.ts";
+import type { Arrival, ArrivalTarget } from "./crowd-arrivals.ts";
 import { CrowdLinks } from "./crowd-links.ts";
 import type { LinkEnd } from "./crowd-links.ts";
 import type { CrowdPeers } from "./crowd-peers.ts";
@@ -54,16 +54,16 @@ export interface NetworkSurroundings {
   schedule(at: number, arrival: Arrival): void;
 }
 
-export class CrowdNetwork implements ArrivalPlace {
+export class CrowdNetwork implements ArrivalTarget {
   readonly links: CrowdLinks = new CrowdLinks();
   readonly peers: CrowdPeers;
   readonly #around: NetworkSurroundings;
   readonly #latencyRng: Rng;
   readonly #lossRng: Rng;
-  readonly #leastMs: number;
+  readonly #minMs: number;
   readonly #spanMs: number;
   readonly #loss: number;
-  readonly #tellsAtOnce: boolean;
+  readonly #noticesAtOnce: boolean;
   readonly #brokenAfterMs: number;
   readonly #onMessage: CrowdNetworkOptions["onMessage"];
   #sent = 0;
@@ -86,10 +86,10 @@ export class CrowdNetwork implements ArrivalPlace {
     this.peers = around.peers;
     this.#latencyRng = rng.fork();
     this.#lossRng = rng.fork();
-    this.#leastMs = least;
+    this.#minMs = least;
     this.#spanMs = most - least;
     this.#loss = loss;
-    this.#tellsAtOnce = brokenLinks === "atOnce";
+    this.#noticesAtOnce = brokenLinks === "atOnce";
     this.#brokenAfterMs = brokenAfterMs;
     this.#onMessage = options.onMessage;
   }
@@ -142,11 +142,11 @@ export class CrowdNetwork implements ArrivalPlace {
   }
 
   /** Removes this end and informs the other side, after all messages that were sent on it. */
-  hangUp(from: PeerId, end: LinkEnd): void {
+  close(from: PeerId, end: LinkEnd): void {
     const { peer, other } = end;
     this.links.delete(from, end);
     // If the dial has not arrived yet, the other node will find this end gone.
-    if (other !== undefined) this.reply(new HangUp(peer, other, "closed", end), end);
+    if (other !== undefined) this.reply(new LinkClosed(peer, other, "closed", end), end);
   }
 
   /**
@@ -154,8 +154,8 @@ export class CrowdNetwork implements ArrivalPlace {
    * message.
    */
   kill(node: PeerId): void {
-    for (const end of this.links.bury(node)) {
-      if (end.other !== undefined) this.mourn(end.peer, end.other, end);
+    for (const end of this.links.removeAll(node)) {
+      if (end.other !== undefined) this.peerDied(end.peer, end.other, end);
     }
   }
 
@@ -181,11 +181,11 @@ export class CrowdNetwork implements ArrivalPlace {
 
   broken(node: PeerId, end: LinkEnd, left: LinkEnd): void {
     const at = this.#around.now() + this.#brokenAfterMs + this.#latency();
-    this.#around.schedule(at, new HangUp(node, end, "reset", left));
+    this.#around.schedule(at, new LinkClosed(node, end, "reset", left));
   }
 
-  mourn(node: PeerId, end: LinkEnd, left: LinkEnd): void {
-    if (this.#tellsAtOnce) this.broken(node, end, left);
+  peerDied(node: PeerId, end: LinkEnd, left: LinkEnd): void {
+    if (this.#noticesAtOnce) this.broken(node, end, left);
   }
 
   reply(arrival: Arrival, end?: LinkEnd): void {
@@ -198,6 +198,6 @@ export class CrowdNetwork implements ArrivalPlace {
   }
 
   #latency(): number {
-    return this.#leastMs + (this.#spanMs === 0 ? 0 : this.#latencyRng.unit() * this.#spanMs);
+    return this.#minMs + (this.#spanMs === 0 ? 0 : this.#latencyRng.unit() * this.#spanMs);
   }
 }

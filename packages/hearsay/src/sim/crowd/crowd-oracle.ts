@@ -52,10 +52,10 @@ export class LiveNodes {
   }
 }
 
-/** Up to one in so many nodes, drawing until all differ is cheaper than a shuffle. */
+/** Up to one in so many nodes, drawing until all differ is cheaper than a shuffle. Our estimate. */
 const SPARSE = 8;
 
-/** Samples the live nodes without one: `self`, or the node whose turn it is. */
+/** Samples the live nodes without one: `self`, or the node that handles an input now. */
 export class CrowdOracle implements PeerSampler {
   readonly #live: LiveNodes;
   #self: PeerId;

@@ -10,7 +10,9 @@ import type { Address, AddressParts, ChannelSet, PeerId, Peers } from "../../ker
 /** Nodes that one crowd can hold: those with an address of 10.0.0.0/8. */
 export const MAX_CROWD: number = (1 << 24) - 2;
 
+/** One bit for each of the 26 channel ids. */
 const ALL_CHANNELS = 0x3ff_ffff as ChannelSet;
+/** memberlist's default. */
 const PORT = 7946;
 const ADDRESS = /^10\.(\d+)\.(\d+)\.(\d+):7946$/;
 

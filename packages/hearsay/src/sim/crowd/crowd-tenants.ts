@@ -14,6 +14,7 @@ import type { Instant, PeerId, Tenant } from "../../kernel/index.ts";
 import type { CrowdMachine } from "./crowd-machine.ts";
 import type { CrowdOracle } from "./crowd-oracle.ts";
 
+/** Our choice; the arrays double when they are full. */
 const FIRST_NODES = 16;
 
 export class CrowdTenants {
@@ -48,7 +49,7 @@ export class CrowdTenants {
       for (let i = 0; i < width; i++) this.#tenants[node * width + i] = tenants[i] as Tenant;
     }
     if ((node + 1) * (width + 1) > this.#times.length) this.#grow(2 * (node + FIRST_NODES));
-    this.silence(node);
+    this.clearDeadlines(node);
   }
 
   /**
@@ -72,7 +73,7 @@ export class CrowdTenants {
   }
 
   /** Removes all deadlines of a node. */
-  silence(node: number): void {
+  clearDeadlines(node: number): void {
     const first = node * (this.#width + 1);
     this.#times.fill(NEVER, first, first + this.#width + 1);
   }
@@ -94,11 +95,11 @@ export class CrowdTenants {
   }
 
   /** When the node's timer is due. A timer that comes at another time does nothing. */
-  ringsAt(node: number): number {
+  timerAt(node: number): number {
     return this.#times[node * (this.#width + 1)] as number;
   }
 
-  ring(node: number, at: number): void {
+  setTimer(node: number, at: number): void {
     this.#times[node * (this.#width + 1)] = at;
   }
 

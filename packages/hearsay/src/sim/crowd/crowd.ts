@@ -27,10 +27,10 @@ import type {
   TenantInput,
 } from "../../kernel/index.ts";
 import { EventQueue } from "../time/event-queue.ts";
-import { Passing } from "../time/passage.ts";
+import { PassageReporter } from "../time/passage.ts";
 import { rngOfSeed } from "../time/seed.ts";
 import type { Arrival } from "./crowd-arrivals.ts";
-import { CrowdDesk } from "./crowd-desk.ts";
+import { CrowdEffects } from "./crowd-effects.ts";
 import type { CrowdMachine, CrowdMachineContext } from "./crowd-machine.ts";
 import { CrowdNetwork } from "./crowd-network.ts";
 import type { CrowdCounts, CrowdNetworkOptions, NetworkSurroundings } from "./crowd-network.ts";
@@ -64,13 +64,16 @@ export interface CrowdOptions extends CrowdNetworkOptions {
 }
 
 const TIMEOUT: TenantInput = { type: "timeout" };
-/** Inputs that one turn may cause. With more, tenants answer each other without end. */
-const MAX_CONSEQUENCES = 1 << 26;
+/**
+ * Inputs that one turn may cause. With more, tenants answer each other without end. Our choice:
+ * four for each node of the largest crowd.
+ */
+const MAX_CAUSED_INPUTS = 1 << 26;
 /**
  * Turns of a round whose memory is loaded together: about as many requests as a processor has open
  * at a time.
  */
-const AHEAD = 16;
+const PREFETCH_NODES = 16;
 
 export class Crowd {
   readonly peers: CrowdPeers = new CrowdPeers();
@@ -78,7 +81,7 @@ export class Crowd {
   readonly #live = new LiveNodes();
   readonly #tenants: CrowdTenants;
   readonly #network: CrowdNetwork;
-  readonly #desk: CrowdDesk;
+  readonly #effects: CrowdEffects;
   readonly #tenantsRng: Rng;
   readonly #orderRng: Rng;
   /**
@@ -94,7 +97,7 @@ export class Crowd {
   #due = new Uint32Array(0);
   /** Inputs for tenants of the present node, after the present tenant has returned. */
   readonly #pending: { readonly tenant: number; readonly input: TenantInput }[] = [];
-  readonly #passing = new Passing();
+  readonly #passage = new PassageReporter();
   #handling = false;
   #now = 0 as Instant;
   #events = 0;
@@ -117,8 +120,8 @@ export class Crowd {
     this.#tenantsRng = root.fork();
     this.#orderRng = root.fork();
     this.#network = new CrowdNetwork(root.fork(), options, this.#surroundings());
-    this.#desk = new CrowdDesk(this.peers, this.#network, {
-      pend: (tenant, input) => this.#pending.push({ tenant, input }),
+    this.#effects = new CrowdEffects(this.peers, this.#network, {
+      enqueue: (tenant, input) => this.#pending.push({ tenant, input }),
       notify: (node, event) => options.onEvent?.(node, event),
     });
     for (let i = 0; i < size; i++) this.add();
@@ -136,7 +139,7 @@ export class Crowd {
 
   /** Counters of drops by tenants, by reason. */
   get drops(): Readonly<Record<string, number>> {
-    return this.#desk.drops;
+    return this.#effects.drops;
   }
 
   /** Numbers of received messages, due deadlines, and links that came up and went down. */
@@ -172,7 +175,7 @@ export class Crowd {
   kill(node: PeerId): void {
     if (!this.isAlive(node)) throw optionError("node", "a node that lives", node);
     this.#live.delete(node);
-    this.#tenants.silence(node);
+    this.#tenants.clearDeadlines(node);
     this.#network.kill(node);
   }
 
@@ -205,7 +208,7 @@ export class Crowd {
     if (predicate()) return true;
     while (this.#queue.size > 0 && this.#queue.nextAt <= end) {
       this.#step();
-      this.#passing.event(this.#now, this.#now);
+      this.#passage.event(this.#now, this.#now);
       if (predicate()) return true;
     }
     if (end > this.#now) this.#now = end;
@@ -220,20 +223,20 @@ export class Crowd {
   round(ms: number): void {
     if (this.#round === undefined) this.#beginRounds();
     this.#now = later(this.#now, ms);
-    this.#settle();
-    const due = this.#whoIsDue();
+    this.#deliverWaiting();
+    const due = this.#dueNodes();
     shuffle(due, this.#orderRng);
     for (let i = 0; i < due.length; i++) {
-      if (i % AHEAD === 0) {
-        this.#tenants.fetch(due, i, Math.min(i + AHEAD, due.length));
-        this.#passing.turns(i, due.length);
+      if (i % PREFETCH_NODES === 0) {
+        this.#tenants.fetch(due, i, Math.min(i + PREFETCH_NODES, due.length));
+        this.#passage.turns(i, due.length);
       }
       const node = due[i] as PeerId;
       if (!this.isAlive(node)) continue;
       this.#onTimeout(node);
-      this.#settle();
+      this.#deliverWaiting();
     }
-    this.#passing.turns(due.length, due.length);
+    this.#passage.turns(due.length, due.length);
   }
 
   #beginRounds(): void {
@@ -247,7 +250,7 @@ export class Crowd {
     });
   }
 
-  #whoIsDue(): Uint32Array {
+  #dueNodes(): Uint32Array {
     const live = this.#live;
     if (this.#due.length < live.size) this.#due = new Uint32Array(live.size);
     const due = this.#due;
@@ -260,10 +263,10 @@ export class Crowd {
   }
 
   /** Delivers all messages that wait within a round, in their order. */
-  #settle(): void {
+  #deliverWaiting(): void {
     const waiting = this.#round as Arrival[];
     for (let i = 0; i < this.#waiting; i++) {
-      invariant(i < MAX_CONSEQUENCES, "tenants answer each other without end");
+      invariant(i < MAX_CAUSED_INPUTS, "tenants answer each other without end");
       this.#events++;
       (waiting[i] as Arrival).arrive(this.#network);
     }
@@ -277,8 +280,8 @@ export class Crowd {
       this.#events++;
       return next.arrive(this.#network);
     }
-    if (this.#tenants.ringsAt(next) !== this.#now) return;
-    this.#tenants.ring(next, NEVER);
+    if (this.#tenants.timerAt(next) !== this.#now) return;
+    this.#tenants.setTimer(next, NEVER);
     this.#onTimeout(next as PeerId);
     this.#rearm(next as PeerId);
   }
@@ -322,21 +325,21 @@ export class Crowd {
   #handle(node: PeerId, tenant: number, input: TenantInput): void {
     invariant(!this.#handling, "a crowd was called from inside an effect");
     const tenants = this.#tenants;
-    const desk = this.#desk;
+    const effects = this.#effects;
     this.#handling = true;
-    desk.node = node;
-    desk.tenants = tenants.width;
-    desk.tenant = tenant;
+    effects.node = node;
+    effects.tenants = tenants.width;
+    effects.tenant = tenant;
     const first = tenants.at(node, tenant) as Tenant;
-    first.handle(input, this.#now, this.#tenantsRng, desk);
+    first.handle(input, this.#now, this.#tenantsRng, effects);
     tenants.due(node, tenant, first.deadline);
     const pending = this.#pending;
     for (let i = 0; i < pending.length; i++) {
-      invariant(i < MAX_CONSEQUENCES, "tenants signal each other without end");
+      invariant(i < MAX_CAUSED_INPUTS, "tenants signal each other without end");
       const next = pending[i] as { tenant: number; input: TenantInput };
-      desk.tenant = next.tenant;
+      effects.tenant = next.tenant;
       const other = tenants.at(node, next.tenant) as Tenant;
-      other.handle(next.input, this.#now, this.#tenantsRng, desk);
+      other.handle(next.input, this.#now, this.#tenantsRng, effects);
       tenants.due(node, next.tenant, other.deadline);
     }
     if (pending.length > 0) pending.length = 0;
@@ -348,9 +351,9 @@ export class Crowd {
     if (this.#round !== undefined) return;
     const tenants = this.#tenants;
     const deadline = tenants.earliest(node);
-    if (deadline < tenants.ringsAt(node)) {
+    if (deadline < tenants.timerAt(node)) {
       const at = deadline > this.#now ? deadline : this.#now;
-      tenants.ring(node, at);
+      tenants.setTimer(node, at);
       this.#queue.push(at, node);
     }
   }

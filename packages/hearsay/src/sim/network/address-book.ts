@@ -11,17 +11,17 @@ import { HearsayError, parseAddress } from "../../kernel/index.ts";
 import type { Address } from "../../kernel/index.ts";
 
 /** A host with an address. */
-export interface Inhabitant {
+export interface AddressOwner {
   readonly address: Address;
   readonly seenAs: Address;
   readonly alive: boolean;
 }
 
-export class AddressBook<T extends Inhabitant> {
-  readonly #inhabitants = new Map<Address, T>();
+export class AddressBook<T extends AddressOwner> {
+  readonly #owners = new Map<Address, T>();
 
   at(address: Address): T | undefined {
-    return this.#inhabitants.get(address);
+    return this.#owners.get(address);
   }
 
   /**
@@ -29,22 +29,22 @@ export class AddressBook<T extends Inhabitant> {
    * @throws HearsayError `ERR_ADDRESS_IN_USE`
    */
   check(address: Address): "free" | "takenOver" {
-    const holder = this.#inhabitants.get(address);
-    if (holder === undefined) return "free";
-    if (!holder.alive && holder.address === address) return "takenOver";
+    const owner = this.#owners.get(address);
+    if (owner === undefined) return "free";
+    if (!owner.alive && owner.address === address) return "takenOver";
     throw new HearsayError("ERR_ADDRESS_IN_USE", `a node lives at ${address} already`, {
       option: "address",
       received: address,
     });
   }
 
-  enter(address: Address, inhabitant: T): void {
-    this.#inhabitants.set(address, inhabitant);
+  enter(address: Address, owner: T): void {
+    this.#owners.set(address, owner);
   }
 
   /** Removes an address, if the host still has it. */
-  leave(address: Address, inhabitant: T): void {
-    if (this.#inhabitants.get(address) === inhabitant) this.#inhabitants.delete(address);
+  leave(address: Address, owner: T): void {
+    if (this.#owners.get(address) === owner) this.#owners.delete(address);
   }
 }
 

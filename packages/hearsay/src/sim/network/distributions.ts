@@ -30,7 +30,9 @@ export type Latency =
       readonly sigma?: number | undefined;
     };
 
-export const DEFAULT_SIGMA = 0.5;
+/** Our choice: the 99th percentile is then 3.2 times the median. */
+const DEFAULT_SIGMA = 0.5;
+/** Our choice: the 99th percentile is then a thousand times the median. */
 const MAX_SIGMA = 3;
 const EXPECTED =
   "ms >= 0, a range of two with the lesser first, or an exponential or lognormal distribution";
@@ -67,30 +69,30 @@ function check(holds: boolean, received: unknown): void {
 }
 
 class Uniform implements Distribution {
-  readonly #least: number;
+  readonly #min: number;
   readonly #span: number;
 
   constructor(least: number, span: number) {
-    this.#least = least;
+    this.#min = least;
     this.#span = span;
   }
 
   at(unit: number): number {
-    return this.#least + unit * this.#span;
+    return this.#min + unit * this.#span;
   }
 }
 
 class Exponential implements Distribution {
-  readonly #least: number;
+  readonly #min: number;
   readonly #mean: number;
 
   constructor(least: number, mean: number) {
-    this.#least = least;
+    this.#min = least;
     this.#mean = mean;
   }
 
   at(unit: number): number {
-    return this.#least - this.#mean * ln(1 - unit);
+    return this.#min - this.#mean * ln(1 - unit);
   }
 }
 
@@ -110,7 +112,7 @@ class LogNormal implements Distribution {
 
 /** Half of the finest step of `Rng.unit`: no random number is nearer to 0. */
 const FINEST = 1 / 8_589_934_592;
-/** Below this, and above 1 minus this, the formula of the tail applies. */
+/** Below this, and above 1 minus this, the formula of the tail applies (Acklam). */
 const TAIL = 0.02425;
 
 /* Coefficients of Acklam's rational approximations, highest power first. */

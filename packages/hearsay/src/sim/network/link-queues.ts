@@ -9,13 +9,13 @@
  * @module
  */
 import { optionError } from "../../kernel/index.ts";
-import { ANYBODY, wayKey, WayMap } from "./ways.ts";
+import { ANY_HOST, wayKey, WayMap } from "./ways.ts";
 import type { Way } from "./ways.ts";
 
 /** Bytes of headers below a payload: IPv4 and UDP. */
 const HEADER_BYTES = 28;
-/** Bytes that can wait for a link. More are dropped. */
-export const LINK_QUEUE_BYTES = 65_536;
+/** Bytes that can wait for a link. More are dropped. Our choice: a small buffer of a router. */
+const LINK_QUEUE_BYTES = 65_536;
 
 export class LinkQueues {
   readonly #bytesPerMs = new WayMap<number>();
@@ -53,7 +53,7 @@ export class LinkQueues {
     isBounded: boolean,
   ): number | undefined {
     const bytesPerMs = from === to ? undefined : this.#bytesPerMs.get(from, to);
-    if (bytesPerMs === undefined || to === ANYBODY) return 0;
+    if (bytesPerMs === undefined || to === ANY_HOST) return 0;
     const key = wayKey(from, to);
     const free = Math.max(now, this.#freeAt.get(key) ?? 0);
     const size = bytes + HEADER_BYTES;

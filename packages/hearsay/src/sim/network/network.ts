@@ -4,7 +4,7 @@
  *     obstacles   partitions, bridges, rings, cuts, firewalls, MTUs, clogs    obstacles.ts
  *     loss        of datagrams; streams send lost data again, later
  *     latency     any distribution, jitter, the queue of a slow link          distributions.ts, link-queues.ts
- *     mischief    duplicates, replays and damaged datagrams                   mischief.ts
+ *     mischief    duplicates, replays and damaged datagrams                   datagram-faults.ts
  *
  * Hosts are indices here. Each kind of decision has its own random source, and a decision about a
  * datagram depends only on its number. So switching one fault on or off does not change other
@@ -16,13 +16,13 @@ import type { Rng } from "../../kernel/index.ts";
 import { distributionOf } from "./distributions.ts";
 import type { Distribution, Latency } from "./distributions.ts";
 import { LinkQueues } from "./link-queues.ts";
-import { Lots } from "../time/lots.ts";
-import { Mischief } from "./mischief.ts";
+import { IndexedRandom } from "../time/indexed-random.ts";
+import { DatagramFaults } from "./datagram-faults.ts";
 import { NetworkCounters } from "./network-counts.ts";
 import type { NetworkCounts } from "./network-counts.ts";
 import type { NetworkOptions } from "./network-options.ts";
 import { Obstacles } from "./obstacles.ts";
-import { ANYBODY, WayMap } from "./ways.ts";
+import { ANY_HOST, WayMap } from "./ways.ts";
 import type { Way } from "./ways.ts";
 
 /** Result for a datagram that does not arrive. Otherwise the result is its latency in ms. */
@@ -31,24 +31,24 @@ export const LOST = -1;
 export const CLOGGED = -2;
 
 /** All ways. */
-export const EVERY_WAY: readonly Way[] = [[ANYBODY, ANYBODY]];
+export const EVERY_WAY: readonly Way[] = [[ANY_HOST, ANY_HOST]];
 
-/** Linux' shortest retransmission timeout. Each further one is twice as long. */
+/** Linux' shortest retransmission timeout (`TCP_RTO_MIN`). Each further one is twice as long. */
 const RETRANSMIT_MS = 200;
-/** The first one for a SYN. */
+/** The first one for a SYN (RFC 6298, section 2.1). */
 const HANDSHAKE_RETRANSMIT_MS = 1000;
-/** After so many losses, a part gets through all the same. */
+/** After so many losses, a part gets through all the same. Our choice: that is over three minutes. */
 const MAX_RETRANSMITS = 10;
 /** Random numbers for streams, separate from those for datagrams. */
 const OF_STREAMS = 1;
 
 export class Network {
-  readonly mischief: Mischief;
+  readonly mischief: DatagramFaults;
   readonly #clock: { readonly now: number };
   readonly #latencyRng: Rng;
   readonly #lossRng: Rng;
-  readonly #jitterLots: Lots;
-  readonly #againLots: Lots;
+  readonly #jitterRandom: IndexedRandom;
+  readonly #resendRandom: IndexedRandom;
   readonly #firstLatency: Latency;
   #latency: Distribution = distributionOf(1);
   #loss = 0;
@@ -70,9 +70,9 @@ export class Network {
     this.#clock = clock;
     this.#latencyRng = rng.fork();
     this.#lossRng = rng.fork();
-    this.#jitterLots = new Lots(rng);
-    this.#againLots = new Lots(rng);
-    this.mischief = new Mischief(rng, this.#counts);
+    this.#jitterRandom = new IndexedRandom(rng);
+    this.#resendRandom = new IndexedRandom(rng);
+    this.mischief = new DatagramFaults(rng, this.#counts);
     this.#firstLatency = options.latencyMs ?? 1;
     this.setLatency(this.#firstLatency);
     for (const [from, row] of (options.latencyMatrixMs ?? []).entries()) {
@@ -107,7 +107,7 @@ export class Network {
       this.#latency = latency;
       this.#latencies.clear();
     } else for (const way of ways) this.#latencies.set(way, latency);
-    this.#settle();
+    this.#updateIsPlain();
   }
 
   /** As `setLatency`. @throws HearsayError `ERR_OPTION` */
@@ -117,14 +117,14 @@ export class Network {
       this.#loss = loss;
       this.#losses.clear();
     } else for (const way of ways) this.#losses.set(way, loss);
-    this.#settle();
+    this.#updateIsPlain();
   }
 
   /** @throws HearsayError `ERR_OPTION` */
   setJitter(ms: number): void {
     if (!(ms >= 0 && ms < Infinity)) throw optionError("jitterMs", "ms >= 0", ms);
     this.#jitterMs = ms;
-    this.#settle();
+    this.#updateIsPlain();
   }
 
   /**
@@ -133,7 +133,7 @@ export class Network {
    */
   setBandwidth(bitsPerSecond: number | undefined, ways: readonly Way[] = EVERY_WAY): void {
     this.#queues.limit(ways, bitsPerSecond);
-    this.#settle();
+    this.#updateIsPlain();
   }
 
   /**
@@ -149,7 +149,7 @@ export class Network {
   /** Lets `change` add or remove obstacles. */
   obstruct(change: (obstacles: Obstacles) => void): void {
     change(this.#obstacles);
-    this.#settle();
+    this.#updateIsPlain();
   }
 
   /** Ends all faults, and restores the first latency. */
@@ -168,7 +168,7 @@ export class Network {
     this.mischief.set("corrupt", 0);
   }
 
-  /** Whether streams between two hosts are blocked. */
+  /** Whether packets from one host to another wait in a clog. */
   isClogged(from: number, to: number): boolean {
     return this.#obstacles.clogs(from, to);
   }
@@ -185,7 +185,7 @@ export class Network {
     counts.datagramBytes += bytes;
     const latencyDraw = this.#latencyRng.unit();
     const lossDraw = this.#lossRng.unit();
-    if (!this.#isPlain) return this.#troubled(from, to, bytes, latencyDraw, lossDraw);
+    if (!this.#isPlain) return this.#withFaults(from, to, bytes, latencyDraw, lossDraw);
     if (lossDraw >= this.#loss) return this.#latency.at(latencyDraw);
     counts.lost++;
     return LOST;
@@ -197,7 +197,7 @@ export class Network {
    */
   again(from: number, to: number, number: number, aspect: number): number {
     if (!this.#obstacles.lets("udp", from, to)) return LOST;
-    return this.#latencyOf(from, to).at(this.#againLots.unit(number, aspect));
+    return this.#latencyOf(from, to).at(this.#resendRandom.unit(number, aspect));
   }
 
   /**
@@ -241,7 +241,7 @@ export class Network {
     this.#counts.rewritten++;
   }
 
-  #troubled(
+  #withFaults(
     from: number,
     to: number,
     bytes: number,
@@ -291,10 +291,10 @@ export class Network {
   #jitter(number: number, aspect: number): number {
     if (this.#jitterMs === 0) return 0;
     this.#counts.jittered++;
-    return this.#jitterMs * this.#jitterLots.unit(number, aspect);
+    return this.#jitterMs * this.#jitterRandom.unit(number, aspect);
   }
 
-  #settle(): void {
+  #updateIsPlain(): void {
     this.#isPlain =
       this.#jitterMs === 0 &&
       this.#latencies.size === 0 &&

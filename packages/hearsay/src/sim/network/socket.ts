@@ -7,8 +7,9 @@ import type { Address, StreamId, StreamPart } from "../../kernel/index.ts";
 
 /**
  * Written bytes that the other process has not read yet. Further ones wait in the writing process.
+ * Our choice: about Linux' default buffer of a socket.
  */
-export const WINDOW_BYTES: number = 256 << 10;
+const WINDOW_BYTES: number = 256 << 10;
 
 /** What streams need of a host. */
 export interface TcpHost {
@@ -42,7 +43,7 @@ export class Socket {
   otherIndex = -1;
   connected = false;
   /** The process gets no more inputs of the stream: it has failed, was aborted, or is over. */
-  deaf = false;
+  isClosed = false;
   /** This process has finished writing. */
   finishing = false;
   /** This process has received the end of the other side. */

@@ -26,13 +26,14 @@ import { SegmentArrival, Drained, GiveUp, segmentSize, StreamPartChunk } from ".
 import type { SegmentReceiver } from "./tcp-arrivals.ts";
 import type { Timeline } from "../time/timeline.ts";
 
-/** The largest part that arrives at once. */
-export const CHUNK_BYTES: number = 64 << 10;
+/** The largest part that arrives at once: the size of a read in Node.js. */
+const CHUNK_BYTES: number = 64 << 10;
 /** Ms until a dial without an answer fails, as after Linux' six SYNs. */
-export const DIAL_PATIENCE_MS = 127_000;
+const DIAL_TIMEOUT_MS = 127_000;
 /** Ms until a stream that cannot send fails, as after Linux' fifteen retransmissions. */
-export const SEND_PATIENCE_MS = 924_600;
+const SEND_TIMEOUT_MS = 924_600;
 
+/** Linux' default `ip_local_port_range`, 32768 to 60999. */
 const FIRST_EPHEMERAL_PORT = 32_768;
 const EPHEMERAL_PORTS = 28_232;
 
@@ -103,7 +104,7 @@ export class VirtualTcp implements SegmentReceiver {
    * state that depends on what the process has read, not on what its system has received.
    */
   consume(socket: Socket, input: StreamInput): boolean {
-    if (socket.deaf) return false;
+    if (socket.isClosed) return false;
     if (input.type === "failed") this.#close(socket);
     if (input.type === "ended") {
       socket.ended = true;
@@ -117,7 +118,7 @@ export class VirtualTcp implements SegmentReceiver {
   }
 
   #close(socket: Socket): void {
-    socket.deaf = true;
+    socket.isClosed = true;
     socket.host.sockets.delete(socket.id);
   }
 
@@ -178,8 +179,8 @@ export class VirtualTcp implements SegmentReceiver {
     if (socket.held.length > 1) return;
     this.#held.add(socket);
     socket.heldSince = this.#timeline.now;
-    const patience = segment === "syn" ? DIAL_PATIENCE_MS : SEND_PATIENCE_MS;
-    this.#timeline.after(patience, new GiveUp(this, socket, socket.heldSince));
+    const timeoutMs = segment === "syn" ? DIAL_TIMEOUT_MS : SEND_TIMEOUT_MS;
+    this.#timeline.after(timeoutMs, new GiveUp(this, socket, socket.heldSince));
   }
 
   #open(socket: Socket, segment: Segment): boolean {
@@ -248,12 +249,12 @@ export class VirtualTcp implements SegmentReceiver {
     acceptor.otherIndex = dialer.host.index;
     dialer.other = acceptor;
     if (host.alive) host.sockets.set(id, acceptor);
-    else acceptor.deaf = true;
+    else acceptor.isClosed = true;
     this.#send(acceptor, host.alive ? "synAck" : "refuse");
   }
 
   #onSynAck(dialer: Socket): void {
-    if (dialer.deaf) return;
+    if (dialer.isClosed) return;
     dialer.connected = true;
     this.#send(dialer, "ack");
     dialer.host.receiveStream(dialer, { type: "opened", stream: dialer.id });

@@ -11,7 +11,7 @@ import type { Envelope } from "../../codec/index.ts";
 import type { NodeInput, Packet } from "../../composition/index.ts";
 import { DecodeError } from "../../kernel/index.ts";
 import type { Address } from "../../kernel/index.ts";
-import type { OldDatagram } from "./mischief.ts";
+import type { OldDatagram } from "./datagram-faults.ts";
 import { CLOGGED, LOST } from "./network.ts";
 import type { Network } from "./network.ts";
 import type { Due, Timeline } from "../time/timeline.ts";
@@ -22,7 +22,7 @@ export type WireMode = "bytes" | "objects";
 
 /** The envelope of a node's packets. */
 export interface PacketEnvelope extends Envelope {
-  /** Whether the node's program drops packets with a checksum, because it is too old for them. */
+  /** Whether the node's program drops packets with a checksum, as memberlist's protocol before version 5 does. */
   readonly refusesChecksums?: boolean;
 }
 
@@ -56,7 +56,7 @@ export class Datagram implements Due {
   }
 }
 
-/** Datagrams that can wait in one clogged way. More are lost. */
+/** Datagrams that can wait in one clogged way. More are lost. It is Linux' default `txqueuelen`. */
 const CLOGGED_DATAGRAMS = 1000;
 /** Random numbers for a second latency, by reason. */
 const OF_DUPLICATES = 1;
@@ -132,7 +132,7 @@ export class VirtualUdp {
         this.#network.mischief.flip(bytes, this.#network.datagrams);
         content = bytes;
       }
-      this.#meddle({ index, from: seenAs, to, size, content }, latency, target);
+      this.#duplicateAndReplay({ index, from: seenAs, to, size, content }, latency, target);
     }
     if (latency === LOST || target === undefined) return;
     const datagram = new Datagram(seenAs, target, size, content);
@@ -162,7 +162,7 @@ export class VirtualUdp {
   }
 
   /** Sends duplicates of this datagram, and replays old ones. */
-  #meddle(sent: OldDatagram, latency: number, target: UdpHost | undefined): void {
+  #duplicateAndReplay(sent: OldDatagram, latency: number, target: UdpHost | undefined): void {
     const { mischief, datagrams: number } = this.#network;
     const old = mischief.replays(number);
     if (old !== undefined && this.#sendAgain(old, this.#hostAt(old.to), number, OF_REPLAYS)) {

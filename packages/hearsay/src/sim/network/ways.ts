@@ -7,11 +7,12 @@
  */
 
 /** Stands for any host. */
-export const ANYBODY = -1;
+export const ANY_HOST = -1;
 
 /** One way, from a host to a host, or to any. */
 export type Way = readonly [from: number, to: number];
 
+/** 2²⁴: more than the hosts that have an address in 10.0.0.0/8. */
 const STRIDE = 16_777_216;
 
 export class WayMap<T> {
@@ -30,9 +31,9 @@ export class WayMap<T> {
     if (values.size === 0) return undefined;
     return (
       values.get(wayKey(from, to)) ??
-      values.get(wayKey(from, ANYBODY)) ??
-      values.get(wayKey(ANYBODY, to)) ??
-      values.get(wayKey(ANYBODY, ANYBODY))
+      values.get(wayKey(from, ANY_HOST)) ??
+      values.get(wayKey(ANY_HOST, to)) ??
+      values.get(wayKey(ANY_HOST, ANY_HOST))
     );
   }
 
@@ -43,11 +44,11 @@ export class WayMap<T> {
 
   /** The same; for a way to or from any host, also removes the values of all ways of its host. */
   deleteWithin([from, to]: Way): void {
-    if (from === ANYBODY && to === ANYBODY) return this.clear();
-    if (from !== ANYBODY && to !== ANYBODY) return this.delete([from, to]);
+    if (from === ANY_HOST && to === ANY_HOST) return this.clear();
+    if (from !== ANY_HOST && to !== ANY_HOST) return this.delete([from, to]);
     for (const key of this.#values.keys()) {
       const [otherFrom, otherTo] = wayOf(key);
-      if (from === ANYBODY ? otherTo === to : otherFrom === from) this.#values.delete(key);
+      if (from === ANY_HOST ? otherTo === to : otherFrom === from) this.#values.delete(key);
     }
   }
 
@@ -56,7 +57,7 @@ export class WayMap<T> {
   }
 }
 
-/** A number for a way, which can include `ANYBODY`. */
+/** A number for a way, which can include `ANY_HOST`. */
 export function wayKey(from: number, to: number): number {
   return (from + 1) * STRIDE + to + 1;
 }

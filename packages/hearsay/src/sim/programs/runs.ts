@@ -12,8 +12,9 @@ import type { Timeline } from "../time/timeline.ts";
 import { HostTurns } from "./host-turns.ts";
 
 /**
- * With more callbacks at one moment, time does not move. Those that were scheduled before it, and a few that each causes, come on
- * top: the end of a partition delivers all that hundreds of nodes have sent.
+ * With more callbacks at one instant, a loop waits for 0 ms. Each event that was already scheduled
+ * may cause some more, because the end of a partition delivers all that hundreds of nodes have
+ * sent. Our choice: far above correct runs, and reached in seconds.
  */
 const MAX_AT_ONCE = 100_000;
 const CAUSED_BY_EACH = 10;
@@ -32,7 +33,7 @@ export class Runs {
   #hasRun = false;
   /** Callbacks at the present moment. */
   #atOnce = 0;
-  #mostAtOnce = MAX_AT_ONCE;
+  #maxAtOnce = MAX_AT_ONCE;
 
   constructor(timeline: Timeline) {
     this.#timeline = timeline;
@@ -90,8 +91,8 @@ export class Runs {
     }
     if (this.#runs.size === 0) return;
     this.#atOnce = nextAt > now ? 0 : this.#atOnce + 1;
-    if (nextAt > now) this.#mostAtOnce = MAX_AT_ONCE + CAUSED_BY_EACH * this.#timeline.pending;
-    if (this.#atOnce > this.#mostAtOnce) {
+    if (nextAt > now) this.#maxAtOnce = MAX_AT_ONCE + CAUSED_BY_EACH * this.#timeline.pending;
+    if (this.#atOnce > this.#maxAtOnce) {
       const message = `time stands still at ${now} ms: over ${MAX_AT_ONCE} callbacks were due at once; a loop waits for 0 ms`;
       throw new HearsayError("ERR_STALLED", message);
     }

@@ -13,11 +13,12 @@ import type { HearsayEvent, HearsayNode } from "../../runtime/index.ts";
 import { sentence } from "../cluster/transcript.ts";
 
 /** Events about members. Others are for the application. */
-const TOLD = ["join", "suspect", "alive", "update", "leave", "fail", "conflict"] as const;
-/** Lines that are kept. Older ones are removed. */
+const LOGGED_EVENTS = ["join", "suspect", "alive", "update", "leave", "fail", "conflict"] as const;
+/** Lines that are kept. Older ones are removed. Our choice: under a megabyte. */
 const MAX_LINES = 10_000;
 const TIME_WIDTH = 7;
 const NAME_WIDTH = 6;
+/** FNV's 32-bit prime. */
 const PRIME = 0x0100_0193;
 
 interface Located {
@@ -27,13 +28,13 @@ interface Located {
 
 export class Story {
   readonly #clock: { readonly now: Instant };
-  readonly #machines: () => readonly Located[];
+  readonly #hosts: () => readonly Located[];
   readonly #lines: string[] = [];
   #hash = 0;
 
-  constructor(clock: { readonly now: Instant }, machines: () => readonly Located[]) {
+  constructor(clock: { readonly now: Instant }, hosts: () => readonly Located[]) {
     this.#clock = clock;
-    this.#machines = machines;
+    this.#hosts = hosts;
   }
 
   get text(): string {
@@ -45,7 +46,7 @@ export class Story {
     return (this.#hash >>> 0).toString(16).padStart(8, "0");
   }
 
-  tell(who: string, what: string): void {
+  log(who: string, what: string): void {
     const time = `${Math.round(this.#clock.now)}ms`.padStart(TIME_WIDTH + 2);
     this.#lines.push(`${time}  ${who.padEnd(NAME_WIDTH)}  ${what}`);
     if (this.#lines.length > MAX_LINES) this.#lines.shift();
@@ -55,13 +56,13 @@ export class Story {
     const nameOf = (address: Address): string => {
       // Only by host, because streams come from ports on which no process listens.
       const host = addressHost(address);
-      return this.#machines().find((one) => addressHost(one.address) === host)?.name ?? address;
+      return this.#hosts().find((one) => addressHost(one.address) === host)?.name ?? address;
     };
-    const tell = (event: HearsayEvent): void => {
+    const log = (event: HearsayEvent): void => {
       const text = sentence({ at: this.#clock.now, node: node.name, event }, nameOf);
-      if (text !== undefined) this.tell(node.name, text);
+      if (text !== undefined) this.log(node.name, text);
     };
-    for (const type of TOLD) node.on(type, tell);
+    for (const type of LOGGED_EVENTS) node.on(type, log);
   }
 
   received(index: number, content: Uint8Array | string): void {

@@ -77,11 +77,12 @@ interface Launch {
   readonly program: Program | undefined;
 }
 
+/** Our choice: longer than any timeout of a node, and over soon if a test hangs. */
 const RUN_WITHIN = "10m";
 const UNTIL_WITHIN = "1m";
-/** Virtual time between two checks of a condition. */
-const LOOK_MS = 10;
-/** Nodes of a formed cluster that the others join through. */
+/** Virtual time between two checks of a condition. Our choice: finer than any interval of a node. */
+const POLL_MS = 10;
+/** Nodes of a formed cluster that the others join through. Our choice: two of them can fail. */
 const SEEDS = 3;
 
 export class VirtualCluster {
@@ -204,7 +205,7 @@ export class VirtualCluster {
 
   /** Lets time pass: ms, or a time such as `"30s"`. */
   sleep(time: number | string): Promise<void> {
-    return this.#runs.run(() => this.#test.sleep(time), msOf(time) + LOOK_MS);
+    return this.#runs.run(() => this.#test.sleep(time), msOf(time) + POLL_MS);
   }
 
   /**
@@ -220,7 +221,7 @@ export class VirtualCluster {
       if (this.now() >= end) {
         throw new HearsayError("ERR_TIMEOUT", `not within ${String(within)}: ${String(condition)}`);
       }
-      await this.sleep(LOOK_MS);
+      await this.sleep(POLL_MS);
     }
   }
 
@@ -263,7 +264,7 @@ export class VirtualCluster {
    */
   async kill(target: NodeOrName): Promise<void> {
     const { node } = this.#launchOf(target);
-    this.#story.tell("test", `kill ${node.name}`);
+    this.#story.log("test", `kill ${node.name}`);
     this.#hostedOf(target).kill();
     // Nothing of the process runs any more: this only settles promises, and the cluster need not wait for that.
     node.stop().catch((error: unknown) => this.#runs.fail(error));
@@ -276,7 +277,7 @@ export class VirtualCluster {
   async restart(target: NodeOrName): Promise<HearsayNode> {
     const { node, options, program } = this.#launchOf(target);
     if (this.#fleet.get(node.name).alive) await this.kill(target);
-    this.#story.tell("test", `restart ${node.name}`);
+    this.#story.log("test", `restart ${node.name}`);
     return this.launch(options, program);
   }
 
@@ -284,7 +285,7 @@ export class VirtualCluster {
   pause(target: NodeOrName, time?: number | string): void {
     const host = this.#fleet.get(nameOf(target));
     const { loop } = host;
-    this.#story.tell("test", `pause ${host.name}`);
+    this.#story.log("test", `pause ${host.name}`);
     host.pause();
     if (time !== undefined) this.setTimeout(() => loop.resume(), time);
   }
@@ -292,7 +293,7 @@ export class VirtualCluster {
   /** As SIGCONT. */
   resume(target: NodeOrName): void {
     const host = this.#fleet.get(nameOf(target));
-    this.#story.tell("test", `resume ${host.name}`);
+    this.#story.log("test", `resume ${host.name}`);
     host.resume();
   }
 
@@ -304,7 +305,7 @@ export class VirtualCluster {
   /** Sets a node's wall clock forward, or back: `"-1h"`. */
   stepClock(target: NodeOrName, time: number | string): void {
     const { name, clock } = this.#fleet.get(nameOf(target));
-    this.#story.tell("test", `clock ${name} ${time}`);
+    this.#story.log("test", `clock ${name} ${time}`);
     clock.jump(signedMsOf(time));
   }
 
@@ -321,19 +322,19 @@ export class VirtualCluster {
   /** Cuts groups of nodes off from each other. A node in no group reaches all. */
   partition(...groups: readonly (readonly NodeOrName[])[]): void {
     const names = groups.map((group) => group.map(nameOf));
-    this.#story.tell("test", `partition ${names.map((group) => group.join(" ")).join(" | ")}`);
+    this.#story.log("test", `partition ${names.map((group) => group.join(" ")).join(" | ")}`);
     this.links.partition(names);
   }
 
   /** Ends partitions and cuts. Streams then deliver what they have held back. */
   repair(): void {
-    this.#story.tell("test", "repair");
+    this.#story.log("test", "repair");
     this.links.repair();
   }
 
   /** Ends all faults of the network, the disks and the clocks' pace, and resumes paused nodes. Killed nodes stay down. */
   calm(): void {
-    this.#story.tell("test", "calm");
+    this.#story.log("test", "calm");
     this.#fleet.calm();
     for (const { disk } of this.#hosted.values()) disk.mend();
   }

@@ -82,7 +82,7 @@ export class VirtualTransport implements Transport, Guest {
     if (this.#state === "bound" && !loop.isEnded) {
       for (const socket of host.sockets.values()) {
         // A direction that this side has ended stays ended; the other one breaks.
-        if (socket.finishing) socket.deaf = true;
+        if (socket.finishing) socket.isClosed = true;
         else tcp.abort(host, socket.id);
       }
       host.sockets.clear();

@@ -92,7 +92,7 @@ export class Scenario {
   /** Starts nodes that are members of one cluster. */
   cluster(names: Names, settings: ClusterSettings = {}): this {
     const { latency, loss, seeds, ...rest } = settings;
-    return this.#say("cluster", namesText(names), [
+    return this.#append("cluster", namesText(names), [
       ...Object.entries(rest).map(([key, value]) => `${key}=${String(value)}`),
       latency === undefined ? "" : `latency=${latencyWords(latency).join(":")}`,
       loss === undefined ? "" : `loss=${share(loss)}`,
@@ -107,28 +107,28 @@ export class Scenario {
     names: Names,
     { at, as }: { readonly at?: Address | string; readonly as?: string } = {},
   ): this {
-    return this.#say("add", namesText(names), as && `as ${as}`, at && `at ${at}`);
+    return this.#append("add", namesText(names), as && `as ${as}`, at && `at ${at}`);
   }
 
   /** Makes nodes join others. */
   join(names: Names, via: Names): this {
-    return this.#say("join", namesText(names), "via", namesText(via));
+    return this.#append("join", namesText(names), "via", namesText(via));
   }
 
   /** Makes nodes leave. */
   leave(names: Names): this {
-    return this.#say("leave", namesText(names));
+    return this.#append("leave", namesText(names));
   }
 
   /** Changes tags of a node. */
   tags(name: string, tags: Readonly<Record<string, string>>): this {
     const settings = Object.entries(tags).map(([key, value]) => `${key}=${value}`);
-    return this.#say("tags", name, settings);
+    return this.#append("tags", name, settings);
   }
 
   /** Kills nodes. */
   kill(names: Names): this {
-    return this.#say("kill", namesText(names));
+    return this.#append("kill", namesText(names));
   }
 
   /** Starts killed nodes again, with the memory of their application or without. */
@@ -140,7 +140,7 @@ export class Scenario {
     }: { readonly at?: Address | string; readonly memory?: boolean | "old" | "torn" } = {},
   ): this {
     const kept = memory === true ? "with memory" : memory && `with ${memory}-memory`;
-    return this.#say("restart", namesText(names), at && `at ${at}`, kept);
+    return this.#append("restart", namesText(names), at && `at ${at}`, kept);
   }
 
   /**
@@ -148,163 +148,163 @@ export class Scenario {
    * "k2")`.
    */
   keys(names: Names, act: "install" | "use" | "remove" | "only", keys: Names): this {
-    return this.#say("keys", namesText(names), act, namesText(keys) || "none");
+    return this.#append("keys", namesText(names), act, namesText(keys) || "none");
   }
 
   /** Sets the label; `""` is none. */
   label(names: Names, label: string): this {
-    return this.#say("label", namesText(names), label || "none");
+    return this.#append("label", namesText(names), label || "none");
   }
 
   /** Sets the version of memberlist's protocol that the nodes have from their next start on. */
   version(names: Names, protocol: number): this {
-    return this.#say("version", namesText(names), String(protocol));
+    return this.#append("version", namesText(names), String(protocol));
   }
 
   /** Pauses nodes until `resume`, or for a time. */
   pause(names: Names, time?: Time): this {
-    return this.#say("pause", namesText(names), forTime(time));
+    return this.#append("pause", namesText(names), forTime(time));
   }
 
   /** Ends a pause. */
   resume(names: Names): this {
-    return this.#say("resume", namesText(names));
+    return this.#append("resume", namesText(names));
   }
 
   /** Makes each input take this long; 0 ends that. */
   slow(names: Names, time: Time): this {
-    return this.#say("slow", namesText(names), timeText(time));
+    return this.#append("slow", namesText(names), timeText(time));
   }
 
   /** Moves the wall clock, by ms or as in `"+1h"`. */
   clock(names: Names, jump: Time): this {
     const text = typeof jump === "string" ? jump : signed(jump, durationText(Math.abs(jump)));
-    return this.#say("clock", namesText(names), text);
+    return this.#append("clock", namesText(names), text);
   }
 
   /** Makes the clocks of nodes run fast by this share. */
   drift(names: Names, fast: Share): this {
-    return this.#say("drift", namesText(names), share(fast));
+    return this.#append("drift", namesText(names), share(fast));
   }
 
   /** Puts nodes behind an address translation. */
   nat(names: Names, at?: Address | string): this {
-    return this.#say("nat", namesText(names), at && `at ${at}`);
+    return this.#append("nat", namesText(names), at && `at ${at}`);
   }
 
   /** Ends the address translation. */
   natOff(names: Names): this {
-    return this.#say("nat", namesText(names), "off");
+    return this.#append("nat", namesText(names), "off");
   }
 
   /** Cuts the network into groups. */
   partition(...groups: readonly Names[]): this {
-    return this.#say("partition", groups.map(namesText).join(" | "));
+    return this.#append("partition", groups.map(namesText).join(" | "));
   }
 
   /** Arranges groups in a line: each reaches only its neighbours. */
   bridge(...groups: readonly Names[]): this {
-    return this.#say("bridge", groups.map(namesText).join(" | "));
+    return this.#append("bridge", groups.map(namesText).join(" | "));
   }
 
   /** Lets each node reach only its two neighbours. */
   ring(names: Names): this {
-    return this.#say("ring", namesText(names));
+    return this.#append("ring", namesText(names));
   }
 
   /** Cuts nodes off from all others. */
   isolate(names: Names): this {
-    return this.#say("isolate", namesText(names));
+    return this.#append("isolate", namesText(names));
   }
 
   /** Cuts a way: `"a -> b"` or `"a <-> b"`. */
   cut(way: string): this {
-    return this.#say("cut", way);
+    return this.#append("cut", way);
   }
 
   /** Ends all cuts, or those of one place. */
   repair(place?: string): this {
-    return this.#say("repair", place);
+    return this.#append("repair", place);
   }
 
   /** Loses this share of the datagrams. */
   loss(lost: Share, place?: string): this {
-    return this.#say("loss", place, share(lost));
+    return this.#append("loss", place, share(lost));
   }
 
   /** Sets the delay of packets. */
   latency(latency: Latency, place?: string): this {
-    return this.#say("latency", place, latencyWords(latency));
+    return this.#append("latency", place, latencyWords(latency));
   }
 
   /** Adds up to this much to the delay of each datagram, so that they overtake each other. */
   jitter(time: Time): this {
-    return this.#say("jitter", timeText(time));
+    return this.#append("jitter", timeText(time));
   }
 
   /** Bits per second, or `"1mbit"`; `"off"` removes the limit. */
   bandwidth(bits: number | string, place?: string): this {
-    return this.#say("bandwidth", place, typeof bits === "string" ? bits : bandwidthText(bits));
+    return this.#append("bandwidth", place, typeof bits === "string" ? bits : bandwidthText(bits));
   }
 
   /** Bytes of the largest datagram; `"off"` removes the limit. */
   mtu(bytes: number | "off", place?: string): this {
-    return this.#say("mtu", place, mtuText(bytes === "off" ? undefined : bytes));
+    return this.#append("mtu", place, mtuText(bytes === "off" ? undefined : bytes));
   }
 
   /** Delivers this share of the datagrams twice. */
   duplicate(twice: Share): this {
-    return this.#say("duplicate", share(twice));
+    return this.#append("duplicate", share(twice));
   }
 
   /** Delivers this share of the datagrams again later. */
   replay(again: Share): this {
-    return this.#say("replay", share(again));
+    return this.#append("replay", share(again));
   }
 
   /** Damages this share of the datagrams. */
   corrupt(damaged: Share): this {
-    return this.#say("corrupt", share(damaged));
+    return this.#append("corrupt", share(damaged));
   }
 
   /** Makes everything wait until `unclog`, or for a time. */
   clog(place?: string, time?: Time): this {
-    return this.#say("clog", place, forTime(time));
+    return this.#append("clog", place, forTime(time));
   }
 
   /** Ends a clog: everything that waits continues. */
   unclog(place?: string): this {
-    return this.#say("unclog", place);
+    return this.#append("unclog", place);
   }
 
   /** Blocks datagrams or streams, as a firewall does. */
   block(protocol: Protocol, place?: string): this {
-    return this.#say("block", protocol, place);
+    return this.#append("block", protocol, place);
   }
 
   /** Ends such a block. */
   unblock(protocol?: Protocol, place?: string): this {
-    return this.#say("unblock", protocol, place);
+    return this.#append("unblock", protocol, place);
   }
 
   /** Saves and restores all running nodes. */
   renew(): this {
-    return this.#say("renew");
+    return this.#append("renew");
   }
 
   /** Ends all faults. */
   calm(): this {
-    return this.#say("calm");
+    return this.#append("calm");
   }
 
   /** Lets time pass. */
   run(time: Time): this {
-    return this.#say("run", timeText(time));
+    return this.#append("run", timeText(time));
   }
 
   /** Lets time pass until all nodes see the same members. */
   runUntilAgreed(most: Time, among?: Names): this {
-    return this.#say(
+    return this.#append(
       "run until agreed",
       among && `among ${namesText(among)}`,
       `max ${timeText(most)}`,
@@ -313,63 +313,63 @@ export class Scenario {
 
   /** Prints the members as a node sees them. */
   members(name: string): this {
-    return this.#say("members", name);
+    return this.#append("members", name);
   }
 
   /** Prints whether all nodes see the same members. */
   agree(): this {
-    return this.#say("agree");
+    return this.#append("agree");
   }
 
   /** Prints the counters of the network. */
   counts(): this {
-    return this.#say("counts");
+    return this.#append("counts");
   }
 
   /** Each node publishes on a topic of the cluster: `topics=randomLinks`. */
   publish(names: Names): this {
-    return this.#say("publish", namesText(names));
+    return this.#append("publish", namesText(names));
   }
 
   /** Each node sets or deletes a key of its state: `state=on`. */
   tell(names: Names): this {
-    return this.#say("tell", namesText(names));
+    return this.#append("tell", namesText(names));
   }
 
   /** Sets keys of the shared map: `maps=on`. */
   set(name: string, entries: Readonly<Record<string, string | number>>): this {
     const settings = Object.entries(entries).map(([key, value]) => `${key}=${value}`);
-    return this.#say("set", name, settings);
+    return this.#append("set", name, settings);
   }
 
   /** Deletes keys of the shared map. */
   delete(name: string, keys: Names): this {
-    return this.#say("delete", name, namesText(keys));
+    return this.#append("delete", name, namesText(keys));
   }
 
   /** Checks that the nodes have each other's publications. */
   topics(): this {
-    return this.#say("topics");
+    return this.#append("topics");
   }
 
   /** Checks that the maps of all live nodes are equal, and that no write is lost. */
   maps(): this {
-    return this.#say("maps");
+    return this.#append("maps");
   }
 
   /** Checks that all live nodes read the same state of each node. */
   state(): this {
-    return this.#say("state");
+    return this.#append("state");
   }
 
   /** Checks the second failure detector: `detector=phi`. */
   judgements(): this {
-    return this.#say("judgements");
+    return this.#append("judgements");
   }
 
   /** Checks that all live nodes have the right aggregate: `aggregates=on`. */
   aggregates(): this {
-    return this.#say("aggregates");
+    return this.#append("aggregates");
   }
 
   /** Runs the scenario. @throws ScenarioError for a command that cannot be carried out */
@@ -387,7 +387,7 @@ export class Scenario {
     return formatScenario(this.#blocks(), []);
   }
 
-  #say(...words: readonly (string | false | undefined | readonly string[])[]): this {
+  #append(...words: readonly (string | false | undefined | readonly string[])[]): this {
     const texts = words.flatMap((word) => word || []).filter((word) => word !== "");
     return this.command(texts.join(" "));
   }
@@ -397,7 +397,7 @@ export class Scenario {
     const blocks: ScenarioLine[][] = [[]];
     for (const line of this.#lines) {
       const last = blocks.at(-1) as ScenarioLine[];
-      const ended = last.some(({ text }) => ENDS.test(text)) && !LOOKS.test(line.text);
+      const ended = last.some(({ text }) => ENDS_BLOCK.test(text)) && !IS_QUESTION.test(line.text);
       if (ended) blocks.push([line]);
       else last.push(line);
     }
@@ -406,8 +406,8 @@ export class Scenario {
 }
 
 const QUESTIONS = "members|agree|counts|topics|maps|state|judgements|aggregates";
-const ENDS = new RegExp(`^(cluster|run|${QUESTIONS})\\b`);
-const LOOKS = new RegExp(`^(${QUESTIONS})\\b`);
+const ENDS_BLOCK = new RegExp(`^(cluster|run|${QUESTIONS})\\b`);
+const IS_QUESTION = new RegExp(`^(${QUESTIONS})\\b`);
 
 function namesText(names: Names): string {
   return typeof names === "string" ? names : names.join(" ");

@@ -11,7 +11,7 @@ import type { LinkCommand, NodeCommand, ShapeCommand } from "./scenario-command.
 import type { StoryParts } from "./story-parts.ts";
 
 /** Carries out a command that changes the cluster or its world. */
-export function obey(
+export function applyCommand(
   command: NodeCommand | ShapeCommand | LinkCommand,
   cluster: Cluster,
   parts: StoryParts,
@@ -21,7 +21,7 @@ export function obey(
     case "calm":
       return cluster.world.calm();
     case "renew":
-      return cluster.world.renew(filed);
+      return cluster.world.renew(throughText);
     case "tags":
       return cluster.setTags(command.name, command.tags);
     case "set":
@@ -33,12 +33,12 @@ export function obey(
     default:
       if (command.type === "publish") parts.need("topics");
       if (command.type === "tell") parts.need("state");
-      for (const name of command.names) befall(name, command, cluster);
+      for (const name of command.names) applyToNode(name, command, cluster);
   }
 }
 
 /** Carries out a command for one of its nodes. */
-function befall(
+function applyToNode(
   name: string,
   command: Exclude<NodeCommand, { type: "tags" | "set" | "delete" }>,
   cluster: Cluster,
@@ -112,6 +112,6 @@ function write(
 }
 
 /** Writes the data as text and reads it again, as through a file. */
-function filed<T extends Saved>(saved: T): T {
+function throughText<T extends Saved>(saved: T): T {
   return readPlain(writePlain(saved)) as T;
 }

@@ -10,7 +10,7 @@ import type { Place } from "../network/place.ts";
 import type { ClusterCommand, ScenarioCommand } from "./scenario-command.ts";
 
 /** From this many on, numbered names are written as a range. */
-const LEAST_RANGE = 3;
+const MIN_RANGE = 3;
 
 /** The line that `parseCommand` reads as this command. */
 export function commandText(command: ScenarioCommand): string {
@@ -157,7 +157,7 @@ function namesText(names: readonly string[]): string {
   for (let at = 0; at < names.length;) {
     let end = at + 1;
     while (end < names.length && follows(names[end - 1] as string, names[end] as string)) end++;
-    if (end - at >= LEAST_RANGE) texts.push(`${names[at]}..${names[end - 1]}`);
+    if (end - at >= MIN_RANGE) texts.push(`${names[at]}..${names[end - 1]}`);
     else texts.push(...names.slice(at, end));
     at = end;
   }

@@ -22,7 +22,7 @@ import type { ClusterCommand, LookCommand, ScenarioCommand } from "./scenario-co
 import { parseCommand } from "./scenario-parser.ts";
 import { isCommand, ScenarioError } from "./scenario-text.ts";
 import type { ScenarioBlock, ScenarioLine } from "./scenario-text.ts";
-import { obey } from "./scenario-faults.ts";
+import { applyCommand } from "./scenario-faults.ts";
 import { StoryParts } from "./story-parts.ts";
 import type { StoryQuestion } from "./story-parts.ts";
 import { sentence, tagsText } from "../cluster/transcript.ts";
@@ -65,7 +65,10 @@ export interface ScenarioWatch {
 
 /** Name of the key for scenarios that have none of their own. */
 const FIRST_KEY = "k1";
-/** Longest time in which the nodes of `cluster` must find each other. */
+/**
+ * Longest time in which the nodes of `cluster` must find each other. Our choice: two state
+ * exchanges of `lan`.
+ */
 const FORMATION_MS = 60_000;
 /** Width of the times at the beginning of lines. */
 const TIME_WIDTH = 6;
@@ -77,7 +80,7 @@ export class ScenarioRunner {
   #parts: StoryParts | undefined;
   #startedAt = 0;
   /** Number of events that were already returned. */
-  #told = 0;
+  #reportedEvents = 0;
 
   constructor(options: ScenarioOptions = {}) {
     this.#options = options;
@@ -113,7 +116,7 @@ export class ScenarioRunner {
       }
       if (this.#cluster === undefined) throw new ScenarioError(line, "begin with a cluster");
       const output = this.#obey(command, this.#cluster);
-      return [...this.#news(this.#cluster), ...output];
+      return [...this.#newEvents(this.#cluster), ...output];
     } catch (error) {
       if (!(error instanceof HearsayError) || error instanceof ScenarioError) throw error;
       throw new ScenarioError(line, error.message, error);
@@ -167,7 +170,7 @@ export class ScenarioRunner {
     }
     this.#cluster = cluster;
     this.#startedAt = cluster.world.now;
-    this.#told = cluster.world.events.length;
+    this.#reportedEvents = cluster.world.events.length;
   }
 
   #obey(command: Exclude<ScenarioCommand, ClusterCommand>, cluster: Cluster): string[] {
@@ -188,7 +191,7 @@ export class ScenarioRunner {
       case "members":
       case "agree":
       case "counts":
-        return look(command, cluster);
+        return inspect(command, cluster);
       case "topics":
       case "maps":
       case "state":
@@ -196,20 +199,20 @@ export class ScenarioRunner {
       case "aggregates":
         return this.#ask(command.type, cluster);
       default:
-        obey(command, cluster, this.#parts as StoryParts);
+        applyCommand(command, cluster, this.#parts as StoryParts);
         if (command.type === "leave") for (const name of command.names) this.#parts?.left(name);
         return [];
     }
   }
 
   #ask(question: StoryQuestion, cluster: Cluster): string[] {
-    const complain = (message: string, checker: string): void =>
+    const report = (message: string, checker: string): void =>
       this.#options.watch?.broken?.("somebody", message, checker);
-    return this.#parts?.ask(question, cluster, complain) ?? [];
+    return this.#parts?.ask(question, cluster, report) ?? [];
   }
 
   /** The events of the nodes since the last call. */
-  #news({ world }: Cluster): string[] {
+  #newEvents({ world }: Cluster): string[] {
     // Only by host, because streams come from ports on which no process listens.
     const names = new Map(
       world.names.flatMap((name) => [
@@ -219,13 +222,13 @@ export class ScenarioRunner {
     );
     const nameOf = (address: Address): string => names.get(addressHost(address)) ?? address;
     const width = Math.max(...world.names.map((name) => name.length));
-    const lines = world.events.slice(this.#told).flatMap((entry) => {
+    const lines = world.events.slice(this.#reportedEvents).flatMap((entry) => {
       const text = sentence(entry, nameOf);
       if (text === undefined) return [];
       const time = String(Math.round(entry.at - this.#startedAt)).padStart(TIME_WIDTH);
       return [`${time}ms  ${entry.node.padEnd(width)}  ${text}`];
     });
-    this.#told = world.events.length;
+    this.#reportedEvents = world.events.length;
     return lines;
   }
 
@@ -253,7 +256,10 @@ export function runBlocks(blocks: readonly ScenarioBlock[], runner: LineRunner):
   });
 }
 
-function look(command: Exclude<LookCommand, { type: StoryQuestion }>, cluster: Cluster): string[] {
+function inspect(
+  command: Exclude<LookCommand, { type: StoryQuestion }>,
+  cluster: Cluster,
+): string[] {
   switch (command.type) {
     case "members":
       return members(cluster, command.name);
@@ -289,6 +295,6 @@ function agreement(cluster: Cluster): string[] {
 
 /** The faults that have happened, with their numbers. */
 function counts({ faultCounts }: Cluster): string[] {
-  const struck = Object.entries(faultCounts).filter(([, count]) => count > 0);
-  return [struck.map(([fault, count]) => `${fault} ${count}`).join("  ")];
+  const fired = Object.entries(faultCounts).filter(([, count]) => count > 0);
+  return [fired.map(([fault, count]) => `${fault} ${count}`).join("  ")];
 }

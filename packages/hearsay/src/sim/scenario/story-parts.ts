@@ -12,7 +12,7 @@ import type { Membership } from "../../membership/index.ts";
 import type { PartChecker } from "../checkers/checker.ts";
 import { Promises } from "../checkers/promises.ts";
 import { Scuttlebutt } from "../checkers/scuttlebutt.ts";
-import { SecondOpinions } from "../checkers/second-opinions.ts";
+import { SecondDetector } from "../checkers/second-detector.ts";
 import { Totals } from "../checkers/totals.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { Detectors } from "../carried/detectors.ts";
@@ -44,7 +44,7 @@ interface StoryPart {
   fine(cluster: Cluster): string;
 }
 
-const HOW: Readonly<Record<StoryQuestion, string>> = {
+const MISSING_PART: Readonly<Record<StoryQuestion, string>> = {
   topics: "the nodes have no topics: cluster a b topics=randomLinks",
   maps: "the nodes share no map: cluster a b maps=on",
   state: "the nodes have no state: cluster a b state=on",
@@ -95,10 +95,10 @@ export class StoryParts {
   }
 
   /** Gives an event to every part, and reports what is wrong with it. */
-  event(event: WorldEvent, complain: (message: string, checker: string) => void): void {
+  event(event: WorldEvent, report: (message: string, checker: string) => void): void {
     for (const part of this.#parts.values()) {
-      const complaint = part.event?.(event);
-      if (complaint !== undefined) complain(complaint, part.checker.name);
+      const violation = part.event?.(event);
+      if (violation !== undefined) report(violation, part.checker.name);
     }
   }
 
@@ -108,7 +108,7 @@ export class StoryParts {
    */
   need(question: StoryQuestion): StoryPart {
     const part = this.#parts.get(question);
-    if (part === undefined) throw new HearsayError("ERR_STATE", HOW[question]);
+    if (part === undefined) throw new HearsayError("ERR_STATE", MISSING_PART[question]);
     return part;
   }
 
@@ -119,13 +119,13 @@ export class StoryParts {
   ask(
     question: StoryQuestion,
     cluster: Cluster,
-    complain: (message: string, checker: string) => void,
+    report: (message: string, checker: string) => void,
   ): string[] {
     const part = this.need(question);
     const wrong = part.wrong(cluster);
     const [first] = wrong;
     if (first === undefined) return [part.fine(cluster)];
-    complain(first, part.checker.name);
+    report(first, part.checker.name);
     return wrong;
   }
 }
@@ -178,7 +178,7 @@ function statePart(): StoryPart {
 }
 
 function judgementsPart(detectors: Detectors): StoryPart {
-  const checker = new SecondOpinions(detectors.detector);
+  const checker = new SecondDetector(detectors.detector);
   return {
     checker,
     tenants: (node, context, own) => [detectors.tenant(node, context, own)],

@@ -36,7 +36,9 @@ export interface HeldSecrets {
 /** Called for every datagram that a node has tried to open, with the result. */
 export type Report = (datagram: Uint8Array, isOpened: boolean) => void;
 
+/** As for AES-256. */
 const KEY_BYTES = 32;
+// Our choice: each packet keeps room for the longest label.
 export const MAX_VIRTUAL_LABEL_BYTES = 16;
 /** The first version of memberlist's protocol that reads checksums. */
 const READS_CHECKSUMS = 5;
@@ -68,7 +70,7 @@ export class NodeSecrets implements HeldSecrets {
     return this.#label;
   }
 
-  speak(protocol: number): void {
+  setProtocol(protocol: number): void {
     if (protocol === this.#protocol) return;
     this.#protocol = protocol;
     this.#wrap();
@@ -109,15 +111,16 @@ export class NodeSecrets implements HeldSecrets {
       keyring === undefined
         ? undefined
         : { keyring, nonces: this.#nonces, version: 1, verifyIncoming: true, verifyOutgoing: true };
-    const plain = this.#protocol < READS_CHECKSUMS ? new OldEnvelope() : new PlainEnvelope(crc32);
+    const plain =
+      this.#protocol < READS_CHECKSUMS ? new EnvelopeOfProtocol4() : new PlainEnvelope(crc32);
     const inner = sealing === undefined ? plain : new SealedEnvelope(sealing, label, plain);
-    this.packets.turnTo(label.length === 0 ? inner : new LabelledEnvelope(rule, inner));
-    this.streams.turnTo(new StreamEnvelope(rule, sealing));
+    this.packets.switchTo(label.length === 0 ? inner : new LabelledEnvelope(rule, inner));
+    this.streams.switchTo(new StreamEnvelope(rule, sealing));
   }
 }
 
-/** The envelope of a program that does not know checksums, and drops packets with one. */
-class OldEnvelope extends PlainEnvelope {
+/** The envelope of memberlist's protocol up to version 4, which drops packets with a checksum. */
+class EnvelopeOfProtocol4 extends PlainEnvelope {
   constructor() {
     super(crc32);
   }
@@ -144,10 +147,10 @@ class SwitchedEnvelope implements PacketEnvelope {
   }
 
   get refusesChecksums(): boolean {
-    return this.#inner instanceof OldEnvelope;
+    return this.#inner instanceof EnvelopeOfProtocol4;
   }
 
-  turnTo(envelope: Envelope): void {
+  switchTo(envelope: Envelope): void {
     this.#inner = envelope;
   }
 
@@ -185,7 +188,7 @@ class SwitchedStreams extends StreamEnvelope {
     return !this.#isOn;
   }
 
-  turnTo(envelope: StreamEnvelope): void {
+  switchTo(envelope: StreamEnvelope): void {
     this.#inner = envelope;
   }
 

@@ -72,7 +72,7 @@ export class Secrets {
 
   /** The node starts with a program that has this version of memberlist's protocol. */
   started(node: string, protocol: number): void {
-    this.#of(node).speak(protocol);
+    this.#of(node).setProtocol(protocol);
   }
 
   /** Adds a key for reading. */

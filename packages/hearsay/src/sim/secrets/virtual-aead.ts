@@ -11,6 +11,7 @@
 import { NONCE_BYTES, TAG_BYTES } from "../../codec/index.ts";
 import type { Aead, AeadKey, NonceSource } from "../../codec/index.ts";
 
+/** FNV's 32-bit prime, a multiplier of MurmurHash3, and 2³² over the golden ratio. */
 const PRIME = 0x0100_0193;
 const OTHER_PRIME = 0x85eb_ca6b;
 const GOLDEN = 0x9e37_79b9;

@@ -13,8 +13,12 @@
  */
 import { EventHeap, widened } from "./event-heap.ts";
 
-/** Milliseconds on the wheel: a power of two. */
+/**
+ * Milliseconds on the wheel: a power of two. Our choice: most latencies and timers are shorter than
+ * a second.
+ */
 const SPOKES = 1024;
+/** Our choice; it doubles when it is full. */
 const FIRST_CAPACITY = 256;
 /** The end of a list. */
 const NONE = -1;

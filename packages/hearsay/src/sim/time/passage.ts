@@ -1,14 +1,14 @@
 /**
- * Tells a program how virtual time passes in its simulations, to show how far they are.
+ * Reports how virtual time passes, so that a program can show the progress of its simulations.
  *
- *     World.run, runUntil ─▶ Timeline ─▶ Passing ─┐
- *     Crowd.run, runUntil, round ──────▶ Passing ─┴─▶ the one listener of the thread
+ *     World.run, runUntil ─▶ Timeline ─▶ PassageReporter ─┐
+ *     Crowd.run, runUntil, round ──────▶ PassageReporter ─┴─▶ the one listener of the thread
  *
- * The listener learns numbers alone, so it cannot change what happens.
+ * The listener gets only numbers, so it cannot change what happens.
  * @module
  */
 
-/** Virtual time that has passed in a simulation since it last told. */
+/** Virtual time that has passed in a simulation since its last report. */
 export interface Passage {
   readonly ms: number;
   /** Synchronous rounds of a crowd, also parts of one. Their `ms` are 0. */
@@ -17,10 +17,10 @@ export interface Passage {
   readonly aheadMs: number;
 }
 
-/** Learns how virtual time passes. */
+/** Receives how virtual time passes. */
 export type PassageListener = (passage: Passage) => void;
 
-/** Events between two calls, less one: a power of two, less one. */
+/** One report for 1,024 events. Our choice: often enough for a progress line, and it costs nothing. */
 const EVENTS_MASK = 1023;
 
 let listener: PassageListener | undefined;
@@ -33,18 +33,18 @@ export function hearPassage(next: PassageListener | undefined): void {
   listener = next;
 }
 
-/** What one simulation tells. */
-export class Passing {
+/** The reports of one simulation. */
+export class PassageReporter {
   #events = 0;
-  #toldAt = 0;
-  /** The part of the present round that was told. */
-  #toldPart = 0;
+  #reportedAt = 0;
+  /** The part of the present round that was reported. */
+  #reportedPart = 0;
 
   /** An event is over. */
   event(now: number, end: number): void {
     if ((++this.#events & EVENTS_MASK) !== 0 || listener === undefined) return;
-    const ms = now - this.#toldAt;
-    this.#toldAt = now;
+    const ms = now - this.#reportedAt;
+    this.#reportedAt = now;
     listener({ ms, rounds: 0, aheadMs: end - now });
   }
 
@@ -52,8 +52,8 @@ export class Passing {
   turns(done: number, all: number): void {
     if ((done & EVENTS_MASK) !== 0 && done !== all) return;
     const part = all === 0 ? 1 : done / all;
-    if (part === this.#toldPart) return;
-    listener?.({ ms: 0, rounds: part - this.#toldPart, aheadMs: 0 });
-    this.#toldPart = done === all ? 0 : part;
+    if (part === this.#reportedPart) return;
+    listener?.({ ms: 0, rounds: part - this.#reportedPart, aheadMs: 0 });
+    this.#reportedPart = done === all ? 0 : part;
   }
 }

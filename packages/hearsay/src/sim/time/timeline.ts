@@ -5,7 +5,7 @@
 import { later, NEVER } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 import { EventQueue } from "./event-queue.ts";
-import { Passing } from "./passage.ts";
+import { PassageReporter } from "./passage.ts";
 
 /** An event. */
 export interface Due {
@@ -15,7 +15,7 @@ export interface Due {
 export class Timeline {
   #now = 0 as Instant;
   readonly #queue = new EventQueue<Due>();
-  readonly #passing = new Passing();
+  readonly #passage = new PassageReporter();
 
   get now(): Instant {
     return this.#now;
@@ -48,7 +48,7 @@ export class Timeline {
     if (next === undefined) return false;
     this.#now = at;
     next.due();
-    this.#passing.event(at, at);
+    this.#passage.event(at, at);
     return true;
   }
 
@@ -59,7 +59,7 @@ export class Timeline {
       const next = queue.pop() as Due;
       this.#now = at as Instant;
       next.due();
-      this.#passing.event(at, end);
+      this.#passage.event(at, end);
     }
     this.rest(end);
   }

@@ -17,7 +17,7 @@ import type { Obstacles } from "../network/obstacles.ts";
 import { around, EVERYWHERE } from "../network/place.ts";
 import type { Place, Protocol } from "../network/place.ts";
 import type { Shape } from "../network/reach.ts";
-import { ANYBODY } from "../network/ways.ts";
+import { ANY_HOST } from "../network/ways.ts";
 import type { Way } from "../network/ways.ts";
 
 /** What the links need of their world. */
@@ -206,8 +206,8 @@ export class WorldLinks {
     };
     if (place.kind === "nodes") {
       return indices(place.names).flatMap((host): Way[] => [
-        [host, ANYBODY],
-        [ANYBODY, host],
+        [host, ANY_HOST],
+        [ANY_HOST, host],
       ]);
     }
     const [from, to] = [indices(place.from), indices(place.to)];

@@ -16,7 +16,7 @@ export const RING = "ring";
 export const NAMES = ["a", "b", "c", "d", "e"];
 export const PROBE_INTERVAL_MS = 1000;
 
-/** What a node gets from the world. */
+/** What a node gets from the model. */
 export type NodeInput = Input | { type: "sessionDown"; peer: PeerId; reason: SessionEnd };
 
 /** What it gives back. */
@@ -89,7 +89,7 @@ export class ModelNode {
     return this.protocol.ring(RING);
   }
 
-  /** The first whole ms of the world at which its timer is due. */
+  /** The first whole ms of the model at which its timer is due. */
   get dueAt(): number {
     const { deadline } = this.protocol;
     const at = Math.ceil(deadline / this.#rate);

@@ -18,14 +18,14 @@ export interface ArbiterCall {
   readonly value: string | undefined;
 }
 
-export interface Parcel {
+export interface InFlight {
   readonly from: number;
   readonly to: number;
   readonly body: NodeInput | ArbiterCall | { type: "ringSave"; count: number; bytes: Uint8Array };
 }
 
 export class Network {
-  parcels: Parcel[] = [];
+  inFlight: InFlight[] = [];
   /** A bit for each receiver, by sender. */
   blocked: number[] = Array.from({ length: ARBITER + 1 }, () => 0);
   /** The same for sessions whose end the sender has yet to learn: what it posts is lost. */
@@ -37,7 +37,7 @@ export class Network {
 
   copy(): Network {
     const copy = new Network();
-    copy.parcels = [...this.parcels];
+    copy.inFlight = [...this.inFlight];
     copy.blocked = [...this.blocked];
     copy.ended = [...this.ended];
     return copy;
@@ -47,35 +47,35 @@ export class Network {
     this.blocked[from]! |= 1 << to;
   }
 
-  isBlocked({ from, to }: Omit<Parcel, "body">): boolean {
+  isBlocked({ from, to }: Omit<InFlight, "body">): boolean {
     return (this.blocked[from]! & (1 << to)) !== 0;
   }
 
-  send(from: number, to: number, body: Parcel["body"]): void {
-    if ((this.ended[from]! & (1 << to)) === 0) this.parcels.push({ from, to, body });
+  send(from: number, to: number, body: InFlight["body"]): void {
+    if ((this.ended[from]! & (1 << to)) === 0) this.inFlight.push({ from, to, body });
   }
 
-  /** The index of the oldest parcel that can arrive, or -1. */
+  /** The index of the oldest message that can arrive, or -1. */
   get next(): number {
-    return this.parcels.findIndex((parcel) => !this.isBlocked(parcel));
+    return this.inFlight.findIndex((message) => !this.isBlocked(message));
   }
 
   /** The indexes of all that can. */
   get heads(): number[] {
-    const links = this.parcels.map(linkOf);
+    const links = this.inFlight.map(linkOf);
     const isHead = (i: number): boolean => links.indexOf(links[i]!) === i;
-    return [...links.keys()].filter((i) => isHead(i) && !this.isBlocked(this.parcels[i]!));
+    return [...links.keys()].filter((i) => isHead(i) && !this.isBlocked(this.inFlight[i]!));
   }
 
-  take(index: number): Parcel {
-    const parcel = this.parcels.splice(index, 1)[0]!;
-    if (parcel.body.type === "sessionDown") this.ended[parcel.to]! &= ~(1 << parcel.from);
-    return parcel;
+  take(index: number): InFlight {
+    const message = this.inFlight.splice(index, 1)[0]!;
+    if (message.body.type === "sessionDown") this.ended[message.to]! &= ~(1 << message.from);
+    return message;
   }
 
   /** Loses all between two ends. */
   clear(one: number, other: number): void {
-    this.parcels = this.parcels.filter(({ from, to }) => {
+    this.inFlight = this.inFlight.filter(({ from, to }) => {
       return !(from === one && to === other) && !(from === other && to === one);
     });
     this.ended[one]! &= ~(1 << other);
@@ -83,17 +83,17 @@ export class Network {
   }
 
   /** `to` learns that its session with `from` has ended, before it gets anything of the next. */
-  tellEnd(from: number, to: number, reason: SessionEnd): void {
-    this.parcels.push({ from, to, body: { type: "sessionDown", peer: from as PeerId, reason } });
+  reportEnd(from: number, to: number, reason: SessionEnd): void {
+    this.inFlight.push({ from, to, body: { type: "sessionDown", peer: from as PeerId, reason } });
     this.ended[to]! |= 1 << from;
   }
 
-  /** Where any parcel may come next, the order between links does not matter. */
+  /** Where any message may come next, the order between links does not matter. */
   sort(): void {
-    this.parcels.sort((a, b) => linkOf(a) - linkOf(b));
+    this.inFlight.sort((a, b) => linkOf(a) - linkOf(b));
   }
 }
 
-function linkOf({ from, to }: Parcel): number {
+function linkOf({ from, to }: InFlight): number {
   return from * 8 + to;
 }

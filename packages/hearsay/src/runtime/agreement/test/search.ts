@@ -14,14 +14,14 @@ import type { FaultKind } from "./faults.ts";
 import type { Machine, ModelNode } from "./model-node.ts";
 import { Violation } from "./properties.ts";
 import type { Milestone, Property } from "./properties.ts";
-import { isSettled, settledWorld } from "./stages.ts";
-import { World } from "./world.ts";
-import type { Setting } from "./world.ts";
+import { isSettled, settledState } from "./settled-state.ts";
+import { ModelState } from "./model-state.ts";
+import type { Setting } from "./model-state.ts";
 
 export interface Scope extends Setting {
   /** What the first fault can be, what the second, and so on: kinds such as `cut`, or single instances such as `cut a`. */
   readonly faults: readonly (readonly (FaultKind | `${FaultKind} ${string}`)[])[];
-  /** Whether parcels on different links arrive in each order. Otherwise the oldest comes first. */
+  /** Whether messages on different links arrive in each order. Otherwise the oldest comes first. */
   readonly isAnyOrder?: boolean;
   /** Whether the search begins before the ring is founded. */
   readonly isCold?: boolean;
@@ -53,7 +53,7 @@ export function search(scope: Scope, machine: Machine): Finding {
 
 class Search {
   readonly #scope: Scope;
-  readonly #world: World;
+  readonly #model: ModelState;
   readonly #seen = new Set<string>();
   readonly #story: string[] = [];
   #paths = 0;
@@ -61,48 +61,49 @@ class Search {
 
   constructor(scope: Scope, machine: Machine) {
     this.#scope = scope;
-    this.#world = scope.isCold === true ? new World(scope, machine) : settledWorld(scope, machine);
+    this.#model =
+      scope.isCold === true ? new ModelState(scope, machine) : settledState(scope, machine);
     if (scope.isCold !== true) return;
-    for (let i = 0; i < scope.nodes - (scope.spares ?? 0); i++) this.#world.open(i);
+    for (let i = 0; i < scope.nodes - (scope.spares ?? 0); i++) this.#model.open(i);
   }
 
   run(): Finding {
-    const world = this.#world;
+    const model = this.#model;
     let found = {};
     try {
-      this.#follow(0, world.around.time, true);
+      this.#follow(0, model.around.time, true);
     } catch (error) {
       if (!(error instanceof Violation)) throw error;
-      const story = [...this.#story, `${world.around.time} ms: ${error.message}`].join("\n");
+      const story = [...this.#story, `${model.around.time} ms: ${error.message}`].join("\n");
       found = { violation: { property: error.property, story } };
     }
-    const counts = { steps: world.steps, states: this.#seen.size, paths: this.#paths };
-    return { ...counts, voidPaths: this.#voidPaths, reached: world.properties.reached, ...found };
+    const counts = { steps: model.steps, states: this.#seen.size, paths: this.#paths };
+    return { ...counts, voidPaths: this.#voidPaths, reached: model.properties.reached, ...found };
   }
 
   /** Follows one path to its end, and all that branch off. `depth` faults have struck, the last one at `since`. */
   #follow(depth: number, since: number, isAtMoment: boolean): void {
-    const world = this.#world;
+    const model = this.#model;
     const hasFaults = depth < this.#scope.faults.length;
     const isAnyOrder = this.#scope.isAnyOrder === true;
     let isMoment = isAtMoment;
     let hasRested = false;
     this.#paths++;
-    for (let step = 0; !world.around.isVoid; step++) {
+    for (let step = 0; !model.around.isVoid; step++) {
       if (step > MAX_STEPS || this.#story.length > MAX_FORKS)
         throw new Violation("it comes to rest", "nodes answer each other without end");
-      if (isAnyOrder) world.network.sort();
-      const { next } = world.network;
-      const timer = next === -1 ? world.timer : undefined;
+      if (isAnyOrder) model.network.sort();
+      const { next } = model.network;
+      const timer = next === -1 ? model.timer : undefined;
       const isEnd = timer !== undefined && this.#isEnd(since, timer.at);
-      const heads = isAnyOrder ? world.network.heads : [];
+      const heads = isAnyOrder ? model.network.heads : [];
       const isFork = hasFaults && (isMoment || isEnd);
       // Paths whose faults struck one moment apart have often met when all has arrived.
       const isMeeting: boolean = timer !== undefined && !isEnd && (!hasRested || isAnyOrder);
       hasRested ||= isMeeting;
       if (isFork || isMeeting || heads.length > 1) {
         if (!this.#isNew(`${depth} ${since} ${isFork}`)) return;
-        if (isFork) this.#strikeEach(depth, step);
+        if (isFork) this.#injectEach(depth, step);
         if (heads.length > 1) this.#deliverEach(heads.slice(1), depth, since);
       }
       if (isEnd) return;
@@ -111,27 +112,27 @@ class Search {
     this.#voidPaths++;
   }
 
-  /** Delivers a parcel, or with -1 fires the next timer. Returns whether that makes a moment. */
+  /** Delivers a message, or with -1 fires the next timer. Returns whether that makes a moment. */
   #step(index: number, isWatched: boolean): boolean {
-    const world = this.#world;
-    const timer = index === -1 ? world.timer : undefined;
-    const node = world.nodes[timer?.node ?? world.network.parcels[index]!.to];
-    const before = isWatched && standingOf(node);
-    if (timer === undefined) world.deliver(index);
-    else world.wake(timer);
-    return isWatched && standingOf(node) !== before;
+    const model = this.#model;
+    const timer = index === -1 ? model.timer : undefined;
+    const node = model.nodes[timer?.node ?? model.network.inFlight[index]!.to];
+    const before = isWatched && progressOf(node);
+    if (timer === undefined) model.deliver(index);
+    else model.wake(timer);
+    return isWatched && progressOf(node) !== before;
   }
 
-  #strikeEach(depth: number, step: number): void {
-    const world = this.#world;
+  #injectEach(depth: number, step: number): void {
+    const model = this.#model;
     const faults = this.#scope.faults[depth]!.flatMap((wanted) => {
       const kind = wanted.split(" ")[0] as FaultKind;
-      return FAULTS[kind](world).filter(({ name }) => wanted === kind || wanted === name);
+      return FAULTS[kind](model).filter(({ name }) => wanted === kind || wanted === name);
     });
-    const ways = faults.map(({ name, strike }) => () => {
-      const { time } = world.around;
+    const ways = faults.map(({ name, inject }) => () => {
+      const { time } = model.around;
       this.#story.push(`${time} ms, ${step} steps later: ${name}`);
-      strike();
+      inject();
       this.#follow(depth + 1, time, true);
       this.#story.pop();
     });
@@ -140,7 +141,7 @@ class Search {
 
   #deliverEach(indexes: readonly number[], depth: number, since: number): void {
     const ways = indexes.map((index) => () => {
-      const { from, to, body } = this.#world.network.parcels[index]!;
+      const { from, to, body } = this.#model.network.inFlight[index]!;
       this.#story.push(`first from ${from} to ${to}: ${body.type}`);
       this.#follow(depth, since, this.#step(index, depth < this.#scope.faults.length));
       this.#story.pop();
@@ -150,31 +151,31 @@ class Search {
 
   #tryEach(ways: readonly (() => void)[]): void {
     if (ways.length === 0) return;
-    const snapshot = this.#world.save();
+    const snapshot = this.#model.save();
     for (const way of ways) {
       way();
-      this.#world.restore(snapshot);
+      this.#model.restore(snapshot);
     }
   }
 
   /** Nothing can arrive, and the next timer is at `dueAt`. */
   #isEnd(since: number, dueAt: number): boolean {
-    const world = this.#world;
+    const model = this.#model;
     const { rule } = this.#scope;
-    if (world.network.isWhole && isSettled(world)) return true;
+    if (model.network.isWhole && isSettled(model)) return true;
     if (dueAt <= since + FAULTY_MS) return false;
-    const wanting = world.nodes.filter(
+    const wanting = model.nodes.filter(
       ({ ring }) => ring?.wanted.isEligible && !ring.wanted.isClosing,
     );
     const isAble = wanting.length >= (typeof rule === "number" ? rule : 1);
-    const hasDead = world.around.hosts.some(({ state }) => state === "dead");
-    if (!world.network.isWhole || hasDead || !isAble) return true;
+    const hasDead = model.around.hosts.some(({ state }) => state === "dead");
+    if (!model.network.isWhole || hasDead || !isAble) return true;
     if (dueAt <= since + SETTLING_MS) return false;
     throw new Violation("a whole network settles", `not in ${SETTLING_MS} ms`);
   }
 
   #isNew(progress: string): boolean {
-    const { nodes, network, around } = this.#world;
+    const { nodes, network, around } = this.#model;
     const machines = nodes.map(({ openings, ring, protocol }) => {
       return [openings, ring, protocol.roster.save()];
     });
@@ -185,7 +186,7 @@ class Search {
 }
 
 /** What a step must change to make a moment. Beats, polls and the renewal of a lease do not. */
-function standingOf(node: ModelNode | undefined): string {
+function progressOf(node: ModelNode | undefined): string {
   const ring = node?.ring;
   if (ring === undefined) return "";
   const { term, coordinator, ledger, isCommitted, leaseUntil, election, disk } = ring;

@@ -15,12 +15,12 @@
 import { Sfc32 } from "../../../kernel/index.ts";
 import type { Rng } from "../../../kernel/index.ts";
 import { pickOne, swarmOf } from "../../campaign/planning.ts";
-import { Stage } from "../../campaign/stage.ts";
+import { PlannedNodes } from "../../campaign/planned-nodes.ts";
 import { trialFaults } from "../../campaign/trial-faults.ts";
 import type { Setup } from "./setup.ts";
 
 interface Scene {
-  readonly stage: Stage;
+  readonly planned: PlannedNodes;
   readonly rng: Rng;
   readonly setup: Setup;
 }
@@ -35,37 +35,42 @@ const MAX_DRIFT_PERCENT = 8;
 
 const pick = <T>(rng: Rng, all: readonly T[]): T => pickOne(all, rng);
 
-function end({ stage }: Scene, how: string, names: readonly string[], isForGood = false): string[] {
-  for (const name of names) stage.set(name, isForGood ? "left" : "dead");
+function end(
+  { planned }: Scene,
+  how: string,
+  names: readonly string[],
+  isForGood = false,
+): string[] {
+  for (const name of names) planned.set(name, isForGood ? "left" : "dead");
   return [`${how} ${names.join(" ")}`, ...(isForGood ? [`retire ${names.join(" ")}`] : [])];
 }
 
-function start({ stage, rng, setup }: Scene, name: string, how = rng.below(4)): string[] {
-  if (how < 2 || !setup.hasDisks) stage.set(name, "live");
+function start({ planned, rng, setup }: Scene, name: string, how = rng.below(4)): string[] {
+  if (how < 2 || !setup.hasDisks) planned.set(name, "live");
   if (how < 2 || !setup.hasDisks) return [`restart ${name}`];
-  if (how === 2) return (stage.set(name, "live"), [`reinstall ${name}`]);
-  const heir = stage.newcomer();
-  stage.set(name, "left");
-  stage.set(heir, "live");
+  if (how === 2) return (planned.set(name, "live"), [`reinstall ${name}`]);
+  const heir = planned.newcomer();
+  planned.set(name, "left");
+  planned.set(heir, "live");
   return [`replace ${name} ${heir}`];
 }
 
-function add({ stage, setup }: Scene): string[] {
-  if (stage.running.length + stage.dead.length > setup.nodes) return [];
-  const name = stage.newcomer();
-  stage.set(name, "live");
+function add({ planned, setup }: Scene): string[] {
+  if (planned.running.length + planned.dead.length > setup.nodes) return [];
+  const name = planned.newcomer();
+  planned.set(name, "live");
   return [`add ${name}`];
 }
 
 /** One node a second. Other faults may strike in between. */
 const deploy: Act = (scene) => {
-  const { stage, rng, setup } = scene;
+  const { planned, rng, setup } = scene;
   const how = pick(rng, ["leave", "stop", "close", "kill"]);
   const style = rng.below(6);
-  const names = rng.below(2) === 0 ? stage.live : stage.live.toReversed();
+  const names = rng.below(2) === 0 ? planned.live : planned.live.toReversed();
   const lines: string[] = [];
   for (const name of names.slice(0, MAX_DEPLOYED)) {
-    if (!stage.live.includes(name)) continue;
+    if (!planned.live.includes(name)) continue;
     if (style < 4)
       lines.push(...end(scene, how, [name]), "run 500ms", ...start(scene, name, style));
     else if (style === 4) lines.push(...end(scene, how, [name], true), ...add(scene), "run 500ms");
@@ -78,10 +83,10 @@ const deploy: Act = (scene) => {
 };
 
 const scale: Act = (scene) => {
-  const { stage, rng } = scene;
-  if (stage.live.length < 2) return [];
-  const last = stage.one(stage.live);
-  const others = stage.live.filter((name) => name !== last);
+  const { planned, rng } = scene;
+  if (planned.live.length < 2) return [];
+  const last = planned.one(planned.live);
+  const others = planned.live.filter((name) => name !== last);
   const how = pick(rng, ["leave", "stop", "close"]);
   const isAtOnce = others.length > MAX_DEPLOYED || rng.below(2) === 0;
   const down = isAtOnce
@@ -90,21 +95,21 @@ const scale: Act = (scene) => {
   return [...down, "run 3000ms", ...others.flatMap((name) => start(scene, name))];
 };
 
-const role: Act = ({ stage, rng }) => {
-  if (stage.live.length === 0) return [];
-  const names = stage.some(stage.live, stage.live.length).join(" ");
+const role: Act = ({ planned, rng }) => {
+  if (planned.live.length === 0) return [];
+  const names = planned.some(planned.live, planned.live.length).join(" ");
   const back = [`run ${pick(rng, PAUSES_MS)}ms`, `role ${names} worker`];
   return [`role ${names} idle`, ...(rng.below(3) > 0 ? back : [])];
 };
 
-const weight: Act = ({ stage, rng }) => {
-  if (stage.live.length === 0) return [];
-  return stage.some(stage.live, 3).map((name) => `weight ${name} ${1 + rng.below(8)}`);
+const weight: Act = ({ planned, rng }) => {
+  if (planned.live.length === 0) return [];
+  return planned.some(planned.live, 3).map((name) => `weight ${name} ${1 + rng.below(8)}`);
 };
 
-function partition({ stage, rng }: Scene): string[] {
-  const { all } = stage;
-  const side = stage.some(all, all.length - 1);
+function partition({ planned, rng }: Scene): string[] {
+  const { all } = planned;
+  const side = planned.some(all, all.length - 1);
   const [one, other] = [side.join(" "), all.filter((name) => !side.includes(name)).join(" ")];
   return [rng.below(4) === 0 ? `cut ${one} -> ${other}` : `partition ${one} | ${other}`];
 }
@@ -115,7 +120,7 @@ const coordinator: Act = ({ rng }) => {
 
 const usual = (name: string): Act => {
   const [fault] = trialFaults([name]);
-  return ({ stage, rng }) => fault?.commands(stage, rng) ?? [];
+  return ({ planned, rng }) => fault?.commands(planned, rng) ?? [];
 };
 
 const FAULTS: Readonly<Record<string, Act>> = {
@@ -127,35 +132,35 @@ const FAULTS: Readonly<Record<string, Act>> = {
     return [...once, ...once, ...once];
   },
   end: (scene) => {
-    const { stage, rng } = scene;
-    if (stage.live.length < 2) return [];
-    const names = stage.some(stage.live, rng.below(4) === 0 ? stage.live.length - 1 : 1);
+    const { planned, rng } = scene;
+    if (planned.live.length < 2) return [];
+    const names = planned.some(planned.live, rng.below(4) === 0 ? planned.live.length - 1 : 1);
     const how = pick(rng, ["kill", "kill", "kill", "leave", "stop", "close"]);
     return end(scene, how, names, rng.below(3) === 0);
   },
   restart: (scene) => {
-    const { dead, running } = scene.stage;
+    const { dead, running } = scene.planned;
     const from = dead.length > 0 ? dead : running;
     if (from.length === 0) return [];
-    const names = scene.stage.some(from, scene.rng.below(3) === 0 ? from.length : 1);
+    const names = scene.planned.some(from, scene.rng.below(3) === 0 ? from.length : 1);
     return names.flatMap((name) => start(scene, name));
   },
   add,
   coordinator,
-  pause: ({ stage, rng }) => {
-    if (stage.live.length === 0) return [];
-    const names = stage.some(stage.live, 1 + (stage.live.length >> 1)).join(" ");
+  pause: ({ planned, rng }) => {
+    if (planned.live.length === 0) return [];
+    const names = planned.some(planned.live, 1 + (planned.live.length >> 1)).join(" ");
     return [`pause ${names} for ${100 + rng.below(12_000)}ms`];
   },
-  drift: ({ stage, rng }) => {
-    const fast = stage.some(stage.all, stage.all.length - 1);
-    const slow = stage.all.filter((name) => !fast.includes(name));
+  drift: ({ planned, rng }) => {
+    const fast = planned.some(planned.all, planned.all.length - 1);
+    const slow = planned.all.filter((name) => !fast.includes(name));
     const percent = MAX_DRIFT_PERCENT >> rng.below(2);
     return [`drift ${fast.join(" ")} ${percent}%`, `drift ${slow.join(" ")} -${percent}%`];
   },
-  disk: ({ stage, rng, setup }) => {
+  disk: ({ planned, rng, setup }) => {
     const state = pick(rng, ["slow", "slow", "full", "denied", "mended"]);
-    return setup.hasDisks ? [`disk ${stage.one(stage.all)} ${state}`] : [];
+    return setup.hasDisks ? [`disk ${planned.one(planned.all)} ${state}`] : [];
   },
   ...Object.fromEntries(
     "partition cut repair clog firewall loss delay slow clock"
@@ -164,8 +169,8 @@ const FAULTS: Readonly<Record<string, Act>> = {
   ),
 };
 
-const arbiter: Act = ({ stage, rng }) => {
-  const cut = `cut ${stage.some(stage.all, stage.all.length - 1).join(" ")}`;
+const arbiter: Act = ({ planned, rng }) => {
+  const cut = `cut ${planned.some(planned.all, planned.all.length - 1).join(" ")}`;
   const slow = `slow ${pick(rng, [100, 400, 1000, 3000])}`;
   const mended = rng.below(2) === 0 ? [`run ${pick(rng, PAUSES_MS)}ms`, "arbiter mended"] : [];
   return [`arbiter ${pick(rng, ["down", "lossy", slow, cut])}`, ...mended];
@@ -174,14 +179,14 @@ const arbiter: Act = ({ stage, rng }) => {
 export function planOf(setup: Setup): string {
   const { seed, nodes, policy, isOrderly } = setup;
   const rng = new Sfc32(seed);
-  const scene = { stage: new Stage(nodes, rng), rng, setup };
+  const scene = { planned: new PlannedNodes(nodes, rng), rng, setup };
   const steps = [deploy, scale, role, weight];
   const swarm = swarmOf([...steps, ...Object.values(FAULTS)], rng);
   swarm.push(partition, coordinator, FAULTS["end"] as Act, FAULTS["restart"] as Act);
   if (policy === "arbiter") swarm.push(arbiter, arbiter, arbiter);
   // Some faults strike while the rings are founded.
   const firstMs = isOrderly || rng.below(8) > 0 ? 3000 : rng.below(1500);
-  const lines = [`cluster ${scene.stage.range} seed=${seed}`, `run ${firstMs}ms`];
+  const lines = [`cluster ${scene.planned.range} seed=${seed}`, `run ${firstMs}ms`];
   for (let acts = isOrderly ? 2 + rng.below(2) : 4 + rng.below(7); acts > 0; acts--) {
     lines.push(...pick(rng, isOrderly ? [deploy, ...steps] : swarm)(scene));
     lines.push(`run ${isOrderly ? 2000 : pick(rng, PAUSES_MS)}ms`);

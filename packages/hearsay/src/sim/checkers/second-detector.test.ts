@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Judgement } from "../../detection/index.ts";
-import { wrongJudgements } from "./second-opinions.ts";
+import { wrongJudgements } from "./second-detector.ts";
 
 function judged(states: Record<string, Judgement["state"]>): Judgement[] {
   return Object.entries(states).map(([name, state]) => {

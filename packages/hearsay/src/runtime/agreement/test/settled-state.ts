@@ -5,40 +5,40 @@
 import { NAMES, RING } from "./model-node.ts";
 import type { Machine } from "./model-node.ts";
 import { heldBy } from "./properties.ts";
-import { LOCKS, World } from "./world.ts";
-import type { Setting } from "./world.ts";
+import { LOCKS, ModelState } from "./model-state.ts";
+import type { Setting } from "./model-state.ts";
 
 /** The coordinator holds one lock, the youngest other member holds the second, and all members wait for both. */
-export function settledWorld(setting: Setting, machine: Machine): World {
-  const world = new World(setting, machine);
-  const all = [...world.nodes.keys()].slice(0, setting.nodes - (setting.spares ?? 0));
+export function settledState(setting: Setting, machine: Machine): ModelState {
+  const model = new ModelState(setting, machine);
+  const all = [...model.nodes.keys()].slice(0, setting.nodes - (setting.spares ?? 0));
   const settle = (): void => {
-    if (!world.runUntil(() => isSettled(world))) throw new Error("the ring does not settle");
+    if (!model.runUntil(() => isSettled(model))) throw new Error("the ring does not settle");
   };
-  for (const i of all) world.open(i, []);
+  for (const i of all) model.open(i, []);
   settle();
-  const founder = all.find((i) => world.nodes[i]!.ring?.lead !== undefined)!;
+  const founder = all.find((i) => model.nodes[i]!.ring?.lead !== undefined)!;
   const coordinator = NAMES.indexOf(setting.coordinator ?? "a");
   if (founder !== coordinator) {
-    const { term } = world.nodes[founder]!.ring!;
-    world.post(founder, coordinator, { type: "takeOver", ring: RING, term });
+    const { term } = model.nodes[founder]!.ring!;
+    model.post(founder, coordinator, { type: "takeOver", ring: RING, term });
     settle();
   }
   const holders = [coordinator, all.findLast((i) => i !== coordinator) ?? coordinator];
   for (const [k, key] of LOCKS.entries()) {
     const first = holders[k]!;
     for (const i of [first, ...all.filter((other) => other !== first)]) {
-      world.command(i, world.claim(i, key));
+      model.command(i, model.claim(i, key));
       settle();
     }
   }
-  world.properties.reached.clear();
-  return world;
+  model.properties.reached.clear();
+  return model;
 }
 
 /** All that have the ring open have a lease and the same committed ledger, which has all that they want. */
-export function isSettled({ nodes, network, around }: World): boolean {
-  if (network.parcels.length > 0) return false;
+export function isSettled({ nodes, network, around }: ModelState): boolean {
+  if (network.inFlight.length > 0) return false;
   const open = nodes.filter(({ ring }) => ring !== undefined);
   const ledger = open.find(({ ring }) => ring?.lead !== undefined)?.ring?.ledger;
   if (ledger === undefined) return open.length === 0;

@@ -11,7 +11,7 @@
 import type { Packet } from "../../composition/index.ts";
 import { optionError } from "../../kernel/index.ts";
 import type { Address, Rng } from "../../kernel/index.ts";
-import { Lots } from "../time/lots.ts";
+import { IndexedRandom } from "../time/indexed-random.ts";
 import type { NetworkCounters } from "./network-counts.ts";
 
 /** A datagram that can be sent again. */
@@ -23,13 +23,19 @@ export interface OldDatagram {
   readonly content: Uint8Array | Packet;
 }
 
-export type MischiefKind = "duplicate" | "replay" | "corrupt";
+export type DatagramFault = "duplicate" | "replay" | "corrupt";
 
-/** Number of stored datagrams. A new one replaces a random one. */
-export const REPLAY_DATAGRAMS = 256;
-/** When the memory is full, one datagram of so many is stored, so that some old ones remain. */
+/**
+ * Number of stored datagrams. A new one replaces a random one. Our choice: some seconds of a small
+ * cluster.
+ */
+const REPLAY_DATAGRAMS = 256;
+/**
+ * When the memory is full, one datagram of so many is stored, so that some old ones remain. Our
+ * choice: it mixes old and new ones.
+ */
 const REMEMBERED_OF = 4;
-/** Most bytes that are changed in a damaged datagram. */
+/** Most bytes that are changed in a damaged datagram. Our choice: most of it stays readable. */
 const MAX_FLIPS = 4;
 
 /** The random decisions about one datagram. */
@@ -39,16 +45,20 @@ const PLACE = 3;
 const FLIPS = 3 + MAX_FLIPS;
 const REMEMBER = 3 + 2 * MAX_FLIPS;
 
-export class Mischief {
+export class DatagramFaults {
   readonly #counts: NetworkCounters;
-  readonly #lots: Readonly<Record<MischiefKind, Lots>>;
-  readonly #shares: Record<MischiefKind, number> = { duplicate: 0, replay: 0, corrupt: 0 };
+  readonly #random: Readonly<Record<DatagramFault, IndexedRandom>>;
+  readonly #shares: Record<DatagramFault, number> = { duplicate: 0, replay: 0, corrupt: 0 };
   readonly #old: OldDatagram[] = [];
   #isOn = false;
 
   constructor(rng: Rng, counts: NetworkCounters) {
     this.#counts = counts;
-    this.#lots = { duplicate: new Lots(rng), replay: new Lots(rng), corrupt: new Lots(rng) };
+    this.#random = {
+      duplicate: new IndexedRandom(rng),
+      replay: new IndexedRandom(rng),
+      corrupt: new IndexedRandom(rng),
+    };
   }
 
   get isOn(): boolean {
@@ -56,7 +66,7 @@ export class Mischief {
   }
 
   /** @throws HearsayError `ERR_OPTION` */
-  set(kind: MischiefKind, share: number): void {
+  set(kind: DatagramFault, share: number): void {
     if (!(share >= 0 && share <= 1)) throw optionError(kind, "a probability in 0..1", share);
     this.#shares[kind] = share;
     this.#isOn = Object.values(this.#shares).some((other) => other > 0);
@@ -65,30 +75,30 @@ export class Mischief {
 
   /** Whether the datagram with this number is damaged. */
   corrupts(number: number): boolean {
-    return this.#lots.corrupt.unit(number) < this.#shares.corrupt;
+    return this.#random.corrupt.unit(number) < this.#shares.corrupt;
   }
 
   /** Changes some of its bytes. */
   flip(bytes: Uint8Array, number: number): void {
     if (bytes.length === 0) return;
     this.#counts.corrupted++;
-    const lots = this.#lots.corrupt;
-    for (let i = lots.below(MAX_FLIPS, number, HOW_MANY); i >= 0; i--) {
-      const at = lots.below(bytes.length, number, PLACE + i);
-      bytes[at] = (bytes[at] as number) ^ (1 + lots.below(255, number, FLIPS + i));
+    const random = this.#random.corrupt;
+    for (let i = random.below(MAX_FLIPS, number, HOW_MANY); i >= 0; i--) {
+      const at = random.below(bytes.length, number, PLACE + i);
+      bytes[at] = (bytes[at] as number) ^ (1 + random.below(255, number, FLIPS + i));
     }
   }
 
   /** Whether it arrives twice. */
   duplicates(number: number): boolean {
-    return this.#lots.duplicate.unit(number) < this.#shares.duplicate;
+    return this.#random.duplicate.unit(number) < this.#shares.duplicate;
   }
 
   /** An old datagram to be sent again beside the one with this number. */
   replays(number: number): OldDatagram | undefined {
-    const lots = this.#lots.replay;
-    if (this.#old.length === 0 || lots.unit(number) >= this.#shares.replay) return undefined;
-    return this.#old[lots.below(this.#old.length, number, WHICH)];
+    const random = this.#random.replay;
+    if (this.#old.length === 0 || random.unit(number) >= this.#shares.replay) return undefined;
+    return this.#old[random.below(this.#old.length, number, WHICH)];
   }
 
   /** Stores the datagram with this number for a replay, perhaps. */
@@ -98,7 +108,7 @@ export class Mischief {
       this.#old.push(datagram());
       return;
     }
-    const place = this.#lots.replay.below(REMEMBERED_OF * REPLAY_DATAGRAMS, number, REMEMBER);
+    const place = this.#random.replay.below(REMEMBERED_OF * REPLAY_DATAGRAMS, number, REMEMBER);
     if (place < REPLAY_DATAGRAMS) this.#old[place] = datagram();
   }
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { Sfc32 } from "../../kernel/index.ts";
-import { Lots } from "./lots.ts";
+import { IndexedRandom } from "./indexed-random.ts";
 
 const numbers = Array.from({ length: 20_000 }, (_, i) => i);
 const mean = (values: readonly number[]): number => {
@@ -15,7 +15,7 @@ function correlation(a: readonly number[], b: readonly number[]): number {
 }
 
 test("lots fill the range evenly", () => {
-  const lots = new Lots(new Sfc32(1));
+  const lots = new IndexedRandom(new Sfc32(1));
   const bins = Array.from({ length: 20 }, () => 0);
   for (const number of numbers) {
     const bin = lots.below(20, number);
@@ -26,7 +26,7 @@ test("lots fill the range evenly", () => {
 
 test("neighbours, aspects of one thing, and lots of other sources do not hang together", () => {
   const rng = new Sfc32(1);
-  const [lots, others] = [new Lots(rng), new Lots(rng)];
+  const [lots, others] = [new IndexedRandom(rng), new IndexedRandom(rng)];
   const own = numbers.map((number) => lots.unit(number));
   const rows = [
     numbers.map((number) => lots.unit(number + 1)),
@@ -38,8 +38,8 @@ test("neighbours, aspects of one thing, and lots of other sources do not hang to
 });
 
 test("the same question has the same answer, whatever was asked before", () => {
-  const [one, other] = [new Lots(new Sfc32(9)), new Lots(new Sfc32(9))];
+  const [one, other] = [new IndexedRandom(new Sfc32(9)), new IndexedRandom(new Sfc32(9))];
   one.unit(3);
   expect(one.unit(17, 2)).toBe(other.unit(17, 2));
-  expect(new Lots(new Sfc32(10)).unit(17, 2)).not.toBe(other.unit(17, 2));
+  expect(new IndexedRandom(new Sfc32(10)).unit(17, 2)).not.toBe(other.unit(17, 2));
 });

@@ -13,11 +13,14 @@ import type { DetectorName, Judgement } from "../../detection/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { PartChecker } from "./checker.ts";
 
-/** How often, and how far apart, a wrong judgement must be seen before it counts. */
-const SECOND_LOOKS = 6;
-const SECOND_LOOK_MS = 5000;
+/**
+ * How often, and how far apart, a wrong judgement must be seen before it counts. Our choice: half a
+ * minute.
+ */
+const RECHECKS = 6;
+const RECHECK_MS = 5000;
 
-export class SecondOpinions implements PartChecker {
+export class SecondDetector implements PartChecker {
   readonly name = "judgements";
   /** Judgements that were looked at. */
   looks = 0;
@@ -30,8 +33,8 @@ export class SecondOpinions implements PartChecker {
   /** Wrong judgements that stay wrong. Time passes while the checker looks again. */
   wrong(cluster: Cluster, judgementsOf: (node: string) => readonly Judgement[]): string[] {
     let wrong = this.#errors(cluster, judgementsOf);
-    for (let waited = 0; wrong.length > 0 && waited < SECOND_LOOKS; waited++) {
-      cluster.world.run(SECOND_LOOK_MS);
+    for (let waited = 0; wrong.length > 0 && waited < RECHECKS; waited++) {
+      cluster.world.run(RECHECK_MS);
       wrong = this.#errors(cluster, judgementsOf);
     }
     return wrong;

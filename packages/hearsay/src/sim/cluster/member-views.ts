@@ -32,15 +32,15 @@ interface KeptView {
 /** What a node sees of a member that is gone or unknown to it. */
 const GONE = "gone";
 
-export class Agreement {
+export class MemberViews {
   readonly #world: World;
   readonly #membershipOf: (node: string) => Membership;
   readonly #views = new Map<string, KeptView>();
   /**
-   * The nodes that disagreed last time. They are compared first, because they will probably
-   * disagree again.
+   * The node that disagreed last time. It is compared first, because it will probably disagree
+   * again.
    */
-  #dissenter: string | undefined;
+  #lastDiffering: string | undefined;
 
   /** @param membershipOf returns the membership of a node's latest run */
   constructor(world: World, membershipOf: (node: string) => Membership) {
@@ -96,10 +96,11 @@ export class Agreement {
     const view = this.#view(first);
     if (!isRight(view)) return false;
     const differs = (node: string): boolean => !isAlike(this.#view(node), view, about);
-    const dissenter = this.#dissenter;
-    if (dissenter !== undefined && others.includes(dissenter) && differs(dissenter)) return false;
-    this.#dissenter = others.find(differs);
-    return this.#dissenter === undefined;
+    const lastDiffering = this.#lastDiffering;
+    if (lastDiffering !== undefined && others.includes(lastDiffering) && differs(lastDiffering))
+      return false;
+    this.#lastDiffering = others.find(differs);
+    return this.#lastDiffering === undefined;
   }
 
   #view(node: string): View {
@@ -117,8 +118,8 @@ function viewOf(membership: Membership): View {
   const view = new Map<string, string>();
   for (const { name, state, incarnation, address, tags } of membership.members()) {
     if (state === "dead" || state === "left") continue;
-    const said = [...tags].map(([key, value]) => ` ${key}=${value}`).toSorted();
-    view.set(name, `${state} at ${address}, incarnation ${incarnation}${said.join("")}`);
+    const pairs = [...tags].map(([key, value]) => ` ${key}=${value}`).toSorted();
+    view.set(name, `${state} at ${address}, incarnation ${incarnation}${pairs.join("")}`);
   }
   return view;
 }

@@ -1,5 +1,8 @@
 /**
  * The state of the model: nodes, what is under way, disks, the arbiter and the time. A step gives one input to one node.
+ *
+ * This is data for a search, and no simulator: it is copied, compared and restored at each fork, and its messages arrive in any
+ * order. A `World` of `sim/` cannot do that, because its future events are callbacks.
  * @module
  */
 import type { AgreementEvent, QuorumRule, RingCommand } from "../../../agreement/index.ts";
@@ -63,7 +66,7 @@ export const LOCKS = ["lock:x", "lock:y"];
 const CALL_LIMIT_MS = 2500;
 const HOUR_MS = 3_600_000;
 
-export class World implements NodeOutputs {
+export class ModelState implements NodeOutputs {
   readonly setting: Setting;
   readonly properties: Properties;
   nodes: ModelNode[];
@@ -114,11 +117,11 @@ export class World implements NodeOutputs {
     const node = this.#newNode(i);
     node.openings = this.nodes[i]!.openings;
     this.nodes[i] = node;
-    this.amend(i, { state: "running", call: undefined });
-    this.give(i, { type: "start" } as NodeInput);
+    this.updateHost(i, { state: "running", call: undefined });
+    this.handle(i, { type: "start" } as NodeInput);
     for (const peer of this.nodes.keys())
       if (peer !== i)
-        this.give(i, { type: "signal", signal: { type: "peerUp", peer: peer as PeerId } });
+        this.handle(i, { type: "signal", signal: { type: "peerUp", peer: peer as PeerId } });
   }
 
   open(i: number, locks: readonly string[] = LOCKS): void {
@@ -140,20 +143,20 @@ export class World implements NodeOutputs {
 
   claim(i: number, key: string): Body<RingCommand> {
     const id = this.around.hosts[i]!.claims + 1;
-    this.amend(i, { claims: id });
+    this.updateHost(i, { claims: id });
     const ttlMs = key.startsWith("tick:") ? 60_000 : 0;
     return { type: "claim", claim: { id, key, ttlMs, replaces: 0, rebalances: false } };
   }
 
-  amend(i: number, change: Partial<Host>): void {
+  updateHost(i: number, change: Partial<Host>): void {
     this.around.hosts[i] = { ...this.around.hosts[i]!, ...change };
   }
 
   command(i: number, body: Body<RingCommand>): void {
-    this.give(i, commandOf(body));
+    this.handle(i, commandOf(body));
   }
 
-  give(i: number, input: NodeInput): void {
+  handle(i: number, input: NodeInput): void {
     const { time, history, hosts } = this.around;
     const node = this.nodes[i]!;
     if (hosts[i]!.state === "dead") return;
@@ -179,12 +182,12 @@ export class World implements NodeOutputs {
     }
     if (from === ARBITER && body.type === "command" && "id" in body.command) {
       if (body.command.id !== this.around.hosts[to]!.call?.id) return undefined;
-      this.amend(to, { call: undefined });
+      this.updateHost(to, { call: undefined });
     }
     if (body.type === "ringSave") {
-      this.amend(to, { file: body.bytes });
+      this.updateHost(to, { file: body.bytes });
       this.command(to, { type: "saved", count: body.count });
-    } else this.give(to, body);
+    } else this.handle(to, body);
     return to;
   }
 
@@ -203,7 +206,7 @@ export class World implements NodeOutputs {
 
   failCall(i: number): void {
     const id = this.around.hosts[i]!.call?.id ?? 0;
-    this.amend(i, { call: undefined });
+    this.updateHost(i, { call: undefined });
     this.command(i, { type: "arbitrated", id, record: undefined, hasFailed: true });
   }
 
@@ -217,10 +220,10 @@ export class World implements NodeOutputs {
     return timer;
   }
 
-  wake({ node, at }: World["timer"]): void {
+  wake({ node, at }: ModelState["timer"]): void {
     const time = (this.around.time = Math.max(this.around.time, at));
     if ((this.around.hosts[node]!.call?.failsAt ?? Infinity) <= time) this.failCall(node);
-    else this.give(node, { type: "timeout" });
+    else this.handle(node, { type: "timeout" });
   }
 
   /** Goes on without faults until a condition holds. Returns whether it does within that time. */
@@ -255,7 +258,7 @@ export class World implements NodeOutputs {
     if (this.#isPromised) this.properties.checkGrant(around.history, node, event);
     if (event.type === "ringSave") network.send(DISK, i, event);
     else if (event.type === "arbiterCall") {
-      this.amend(i, { call: { id: event.id, failsAt: around.time + CALL_LIMIT_MS } });
+      this.updateHost(i, { call: { id: event.id, failsAt: around.time + CALL_LIMIT_MS } });
       network.send(i, ARBITER, event);
     } else if (event.type === "claimEnded") {
       const key = node.ring?.claims.get(event.id)?.key ?? "";

@@ -24,11 +24,11 @@ export interface TransportCase {
   run(): Promise<void>;
 }
 
-/** How long something may take that must happen. */
-const PATIENCE_MS = 10_000;
-/** How long to watch that something does not happen. */
+/** How long something may take that must happen. Our choice: only a failure waits so long. */
+const TIMEOUT_MS = 10_000;
+/** How long to watch that something does not happen. Our choice: far above the latency of loopback. */
 const WATCH_MS = 60;
-/** A datagram may be lost: it is sent again after this. */
+/** A datagram may be lost: it is sent again after this. Our choice: many tries fit into the timeout. */
 const RESEND_MS = 200;
 
 /** What every transport has, whichever halves it is made of. */
@@ -38,13 +38,13 @@ export interface Closable {
 }
 
 /** A bound transport and its received data. */
-export interface Station<T> {
+export interface BoundTransport<T> {
   readonly transport: T;
   readonly address: Address;
-  readonly ear: Ear;
+  readonly recorder: TransportRecorder;
 }
 
-export class Scene<T extends Closable> {
+export class TransportFixture<T extends Closable> {
   readonly #subject: TransportSubject<T>;
   readonly #made: T[] = [];
 
@@ -58,22 +58,22 @@ export class Scene<T extends Closable> {
     return transport;
   }
 
-  async station(at?: Address): Promise<Station<T>> {
+  async endpoint(at?: Address): Promise<BoundTransport<T>> {
     const transport = this.make(at);
-    const ear = new Ear();
-    const bound = transport.bind(ear);
+    const recorder = new TransportRecorder();
+    const bound = transport.bind(recorder);
     bound.then(
       () => {
-        ear.bound = true;
+        recorder.bound = true;
       },
       () => {},
     );
-    return { transport, address: await bound, ear };
+    return { transport, address: await bound, recorder };
   }
 
   /** A closed port on a running machine. */
-  async nowhere(): Promise<Address> {
-    const { transport, address } = await this.station();
+  async closedPort(): Promise<Address> {
+    const { transport, address } = await this.endpoint();
     await transport.close();
     return address;
   }
@@ -91,7 +91,7 @@ export class Scene<T extends Closable> {
   async until(what: string, happened: () => boolean, again?: () => void): Promise<void> {
     let sinceAgain = 0;
     for (let waited = 0; !happened();) {
-      if (waited >= PATIENCE_MS) throw new Error(`${what}: not within ${PATIENCE_MS} ms`);
+      if (waited >= TIMEOUT_MS) throw new Error(`${what}: not within ${TIMEOUT_MS} ms`);
       const step = waited < 20 ? 1 : 5;
       await this.#subject.pause(step);
       waited += step;
@@ -107,38 +107,38 @@ export class Scene<T extends Closable> {
   }
 }
 
-/** A case that gets a scene and leaves nothing open. */
-export function sceneCase<T extends Closable>(
+/** A case that gets a fixture and leaves nothing open. */
+export function fixtureCase<T extends Closable>(
   subject: TransportSubject<T>,
   name: string,
-  play: (scene: Scene<T>) => Promise<void>,
+  play: (fixture: TransportFixture<T>) => Promise<void>,
 ): TransportCase {
   return {
     name,
     async run() {
-      const scene = new Scene(subject);
+      const fixture = new TransportFixture(subject);
       try {
-        await play(scene);
+        await play(fixture);
       } finally {
-        await scene.end();
+        await fixture.end();
       }
     },
   };
 }
 
 /** Listens to one transport. */
-export class Ear implements TransportListener {
+export class TransportRecorder implements TransportListener {
   readonly datagrams: { readonly from: Address; readonly bytes: Uint8Array }[] = [];
-  readonly accepted: StreamEar[] = [];
+  readonly accepted: StreamRecorder[] = [];
   readonly troubles: Error[] = [];
-  /** Set by the scene when `bind` has resolved. */
+  /** Set by the fixture when `bind` has resolved. */
   bound = false;
   /** Calls at a time when none may come, with that time. */
   readonly tooEarly: string[] = [];
   /** Set while a method of the transport is on the stack. */
   insideCall: string | undefined;
   /** Runs inside `accept`. */
-  onAccept: (ear: StreamEar) => void = () => {};
+  onAccept: (recorder: StreamRecorder) => void = () => {};
   /** Runs inside `datagram`, after it was written down. */
   onDatagram: (bytes: Uint8Array) => void = () => {};
 
@@ -150,11 +150,11 @@ export class Ear implements TransportListener {
 
   accept(stream: TransportStream, from: Address): StreamListener {
     this.#check("a stream");
-    const ear = new StreamEar(from);
-    ear.stream = stream;
-    this.accepted.push(ear);
-    this.onAccept(ear);
-    return ear;
+    const recorder = new StreamRecorder(from);
+    recorder.stream = stream;
+    this.accepted.push(recorder);
+    this.onAccept(recorder);
+    return recorder;
   }
 
   trouble(error: Error): void {
@@ -169,7 +169,7 @@ export class Ear implements TransportListener {
 }
 
 /** Listens to one stream. */
-export class StreamEar implements StreamListener {
+export class StreamRecorder implements StreamListener {
   /** Where an accepted stream came from. */
   readonly from: Address | undefined;
   stream: TransportStream | undefined;

@@ -1,7 +1,7 @@
 /**
  * Random numbers by index: the same index gives the same number, whichever others were used before.
  *
- *     lots.unit(17)      the number for the seventeenth datagram, whether or not the other sixteen needed one
+ *     random.unit(17)      the number for the seventeenth datagram, whether or not the other sixteen needed one
  *
  * With a sequential source, switching a fault off would change all later decisions. These numbers
  * cost nothing where none is needed.
@@ -12,7 +12,7 @@ import type { Rng } from "../../kernel/index.ts";
 
 const TWO_32 = 4_294_967_296;
 
-export class Lots {
+export class IndexedRandom {
   readonly #first: number;
   readonly #second: number;
 

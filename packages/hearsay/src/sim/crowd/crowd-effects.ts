@@ -1,5 +1,5 @@
 /**
- * The effects of a crowd's tenants: `TenantEffects` for the node whose turn it is. One object
+ * The effects of a crowd's tenants: `TenantEffects` for the node that handles an input now. One object
  * serves all nodes.
  * @module
  */
@@ -18,23 +18,23 @@ import type { CrowdNetwork } from "./crowd-network.ts";
 import type { CrowdPeers } from "./crowd-peers.ts";
 
 /** What these effects need of their crowd. */
-export interface DeskSurroundings {
+export interface CrowdEffectsSurroundings {
   /** An input for other tenants of the same node, after the present one has returned. */
-  pend(tenant: number, input: TenantInput): void;
+  enqueue(tenant: number, input: TenantInput): void;
   notify(node: PeerId, event: NodeEvent): void;
 }
 
-export class CrowdDesk implements TenantEffects {
-  /** The node whose turn it is, and its number of tenants. */
+export class CrowdEffects implements TenantEffects {
+  /** The node that handles an input now, and its number of tenants. */
   node: PeerId = 0 as PeerId;
   tenant = 0;
   tenants = 0;
   readonly #drops = new Map<string, number>();
   readonly #peers: CrowdPeers;
   readonly #network: CrowdNetwork;
-  readonly #around: DeskSurroundings;
+  readonly #around: CrowdEffectsSurroundings;
 
-  constructor(peers: CrowdPeers, network: CrowdNetwork, around: DeskSurroundings) {
+  constructor(peers: CrowdPeers, network: CrowdNetwork, around: CrowdEffectsSurroundings) {
     this.#peers = peers;
     this.#network = network;
     this.#around = around;
@@ -60,8 +60,8 @@ export class CrowdDesk implements TenantEffects {
     const { node, tenant } = this;
     const known = this.#network.links.find(node, peer);
     const end = known ?? this.#network.dial(node, peer);
-    end.holders |= 1 << tenant;
-    if (end.up) this.#around.pend(tenant, { type: "linkUp", peer });
+    end.userBits |= 1 << tenant;
+    if (end.up) this.#around.enqueue(tenant, { type: "linkUp", peer });
   }
 
   sendLinked(peer: PeerId, message: Message): void {
@@ -71,28 +71,28 @@ export class CrowdDesk implements TenantEffects {
     this.#network.linked(node, end, tenant, message);
   }
 
-  /** The links of a crowd hand on everything at once. */
+  /** The links of a crowd have no back-pressure. */
   awaitLink(peer: PeerId): void {
     const isUp = this.#network.links.find(this.node, peer)?.up === true;
-    if (isUp) this.#around.pend(this.tenant, { type: "linkFree", peer });
+    if (isUp) this.#around.enqueue(this.tenant, { type: "linkFree", peer });
   }
 
   unlink(peer: PeerId): void {
     const end = this.#network.links.find(this.node, peer);
     if (end === undefined) return;
-    end.holders &= ~(1 << this.tenant);
-    if (end.holders !== 0 || !end.dialed) return;
+    end.userBits &= ~(1 << this.tenant);
+    if (end.userBits !== 0 || !end.dialed) return;
     const wasUp = end.up;
-    this.#network.hangUp(this.node, end);
+    this.#network.close(this.node, end);
     if (!wasUp) return;
     for (let tenant = 0; tenant < this.tenants; tenant++) {
-      this.#around.pend(tenant, { type: "linkDown", peer, reason: "closed" });
+      this.#around.enqueue(tenant, { type: "linkDown", peer, reason: "closed" });
     }
   }
 
   signal(signal: NodeSignal): void {
     for (let other = 0; other < this.tenants; other++) {
-      if (other !== this.tenant) this.#around.pend(other, { type: "signal", signal });
+      if (other !== this.tenant) this.#around.enqueue(other, { type: "signal", signal });
     }
   }
 

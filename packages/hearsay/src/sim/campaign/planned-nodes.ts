@@ -12,13 +12,16 @@ type Condition = "live" | "paused" | "dead" | "left" | "stranger";
 /** The first key and the label of all nodes. */
 export const FIRST_KEY = "k1";
 export const LABEL = "dc1";
-/** Time between the two halves of a cluster in a step of a key rotation. */
+/**
+ * Time between the two halves of a cluster in a step of a key rotation. Our choice: a few rounds of
+ * gossip.
+ */
 const HALF_STEP = "run 300ms";
 
-/** This many of the first nodes are seeds of all nodes. */
+/** This many of the first nodes are seeds of all nodes. Our choice: two of them can fail. */
 const SEEDS = 3;
 
-export class Stage {
+export class PlannedNodes {
   /** All nodes of the beginning, as scenarios write them. */
   readonly range: string;
   /** The seeds of all nodes. They do not leave. */

@@ -1,11 +1,11 @@
 /**
- * Stands in a node in the place of the tenant under test, passes inputs and effects on, and notes what it does wrong.
+ * Wraps the tenant under test: passes inputs and effects on, and records violations of the contract.
  *
- *     node ── input ──▶ witness ── input ──▶ tenant
- *      ▲                  │ ▲                  │
- *      └──── effects ─────┘ └──── effects ─────┘
+ *     node ── input ──▶ spy ── input ──▶ tenant
+ *      ▲                │ ▲                │
+ *      └─── effects ────┘ └─── effects ────┘
  *
- * Effects return nothing: so the witness can collect those of an input, and pass them on when the tenant has returned.
+ * Effects return nothing: so the spy can collect those of an input, and pass them on when the tenant has returned.
  * @module
  */
 import { RecordedEffects } from "../kernel/index.ts";
@@ -29,21 +29,24 @@ import { StreamTurns } from "./tenant-streams.ts";
 import type { SavedStreamTurns } from "./tenant-streams.ts";
 import type { TenantTrial } from "./tenant-trial.ts";
 
-/** From here on a timeout is late: the node stood still while time went on. */
+/**
+ * A timeout that comes so much later is late: the node was paused. Our choice: a quarter of the
+ * pause in the story.
+ */
 const LATE_MS = 1000;
-/** Timeouts that one instant may bring: after more, time would never go on. */
+/** Timeouts at one instant after which a deadline is stuck. As in the simulator's `DeadlineTimer`. */
 const MAX_TIMEOUTS_AT_ONCE = 1000;
 /** What received bytes are overwritten with. */
 const POISON = 0xa5;
 
-interface SavedWitness {
+interface SavedSpy {
   readonly tenant: Saved;
   readonly dialed: ReadonlySet<ExchangeId>;
   readonly broken: ReadonlySet<ExchangeId>;
   readonly turns: SavedStreamTurns;
 }
 
-export class Witness implements Tenant {
+export class TenantSpy implements Tenant {
   readonly name: string;
   readonly wire: TenantWire;
   readonly #tenant: Tenant;
@@ -77,7 +80,7 @@ export class Witness implements Tenant {
     if ("exchange" in input) this.#onStream(input, now, rng, effects);
     else this.#pass(input, now, rng, effects);
     const { earlyTimeouts } = this.#trial.options;
-    if (now < this.deadline && this.#trial.happens(earlyTimeouts)) this.#ringEarly(now);
+    if (now < this.deadline && this.#trial.happens(earlyTimeouts)) this.#timeoutEarly(now);
   }
 
   handleSession(input: SessionInput, now: Instant, rng: Rng, effects: SessionEffects): void {
@@ -90,14 +93,14 @@ export class Witness implements Tenant {
     }
   }
 
-  save(): SavedWitness {
+  save(): SavedSpy {
     const tenant = needed(this.#tenant, "save").call(this.#tenant);
     const [dialed, broken] = [new Set(this.#check.dialed), new Set(this.#broken)];
     return { tenant, dialed, broken, turns: this.#turns.save() };
   }
 
   restore(saved: Saved): void {
-    const { tenant, dialed, broken, turns } = saved as SavedWitness;
+    const { tenant, dialed, broken, turns } = saved as SavedSpy;
     needed(this.#tenant, "restore").call(this.#tenant, tenant);
     for (const exchange of dialed) this.#check.dialed.add(exchange);
     for (const exchange of broken) this.#broken.add(exchange);
@@ -153,11 +156,11 @@ export class Witness implements Tenant {
     if (poisons === true) bytes.fill(POISON);
   }
 
-  #ringEarly(now: Instant): void {
+  #timeoutEarly(now: Instant): void {
     const breach = (what: string): void => {
       this.#trial.breach("earlyTimeout", `a timeout before the deadline ${what}`);
     };
-    const before = this.#look();
+    const before = this.#snapshot();
     const asked = new RecordedEffects();
     const rng: Rng = {
       below: () => (breach("draws random numbers"), 0),
@@ -167,11 +170,11 @@ export class Witness implements Tenant {
     this.#tenant.handle({ type: "timeout" }, now, rng, asked);
     const [first] = asked.take();
     if (first !== undefined) breach(`causes ${writePlain(first)}`);
-    const after = this.#look();
+    const after = this.#snapshot();
     if (after !== before) breach(`changes the tenant from\n  ${before}\nto\n  ${after}`);
   }
 
-  #look(): string {
+  #snapshot(): string {
     return `${this.deadline} ${this.state}`;
   }
 
