@@ -2,7 +2,7 @@
  * Whether a state exchange has reached the intended node, because addresses are reused.
  *
  *     a join           is meant for any node at that address
- *     a regular one    is opened with a member: it names the other side, and the answer names itself
+ *     a regular one    is meant for one member: both states must contain that member
  *
  * So two clusters never become one because an address was reused.
  * @module
@@ -20,7 +20,7 @@ export interface AddresseeNeeds {
   at(address: Address): Pick<Member, "name" | "address"> | undefined;
 }
 
-/** The fault if the state of the other side does not contain the intended member. */
+/** A failure if the state of the other side does not contain the intended member. */
 export function checkAddressee(
   rows: readonly PushNodeState[],
   { role, address, isJoin }: CheckedExchange,

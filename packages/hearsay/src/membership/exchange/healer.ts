@@ -14,7 +14,7 @@
  * time that gossip takes, spreads the refutations.
  *
  * All members of a large cluster lose the same members, and share the work of contacting them: the
- * interval grows with the number of members for each lost one, and `SEEKERS` lost ones cause as many
+ * interval grows with the number of members for each lost one, and `CLUSTER_ROUNDS` lost ones cause as many
  * rounds as a thousand.
  * @see docs/protocols/healing.md
  * @module
@@ -30,13 +30,16 @@ export type HealerConfig = Pick<
   "reconnectIntervalMs" | "reconnectNodes" | "probeIntervalMs" | "gossipIntervalMs"
 >;
 
+// Our choice: enough that a few lost packets do not delay healing.
 /**
- * Rounds that all members together begin in one interval, at most: parts of a cluster meet as soon as one of them has an answer, and
- * members that are gone for good should cost the others nothing.
+ * Rounds that all members together begin in one interval, at most. One answer is enough to heal a partition, and members that are
+ * gone for good should cost little.
  */
-const SEEKERS = 8;
+const CLUSTER_ROUNDS = 8;
+// Our choice: long enough for a refutation to spread on one side.
 /** Rounds of gossip between the two exchanges with a lost member. */
 const SECOND_EXCHANGE_GOSSIPS = 10;
+// Our choice: each exchange holds a whole state in memory.
 /**
  * Exchanges with lost members at the same time. Others follow in a later round
  * (`tooManyExchanges`).
@@ -47,7 +50,7 @@ export interface HealerNeeds {
   readonly lost: LostMembers;
   /** Whether the host answers `seedsWanted`. */
   readonly hasSeeds: boolean;
-  /** Alive members but ourselves. */
+  /** Alive members without this node. */
   alive(): number;
   isAliveAt(address: Address): boolean;
   /** A number that no other probe of this node has. */
@@ -64,7 +67,7 @@ export interface HealerEffects {
 }
 
 /** An exchange that waits for its time. */
-interface Again {
+interface SecondExchange {
   readonly at: Instant;
   readonly address: Address;
 }
@@ -73,11 +76,11 @@ export interface SavedHealer {
   readonly next: Instant;
   readonly lastAt: Instant;
   readonly lossesSeen: number;
-  readonly strangers: number;
-  readonly asked: ReadonlyMap<ProbeSeq, Address>;
+  readonly unjoined: number;
+  readonly pinged: ReadonlyMap<ProbeSeq, Address>;
   readonly answersUntil: Instant;
   readonly open: ReadonlyMap<ExchangeId, Address>;
-  readonly again: readonly Again[];
+  readonly secondExchanges: readonly SecondExchange[];
 }
 
 export class Healer {
@@ -86,15 +89,15 @@ export class Healer {
   #next: Instant = NEVER;
   #lastAt = -Infinity as Instant;
   #lossesSeen = 0;
-  /** Seeds, by the last look, that are no members. */
-  #strangers = 0;
+  /** Seeds that were no members at the last lookup. */
+  #unjoined = 0;
   /** Lost members that were pinged and may still answer: until `#answersUntil`. */
-  readonly #asked = new Map<ProbeSeq, Address>();
+  readonly #pinged = new Map<ProbeSeq, Address>();
   #answersUntil: Instant = NEVER;
   /** First exchanges under way. */
   readonly #open = new Map<ExchangeId, Address>();
   /** Where to go for a second exchange, and when; the earliest first. */
-  readonly #again: Again[] = [];
+  readonly #secondExchanges: SecondExchange[] = [];
 
   constructor(config: HealerConfig, needs: HealerNeeds) {
     this.#config = config;
@@ -103,7 +106,7 @@ export class Healer {
 
   /** When `handleTimeout` must next be called. */
   get deadline(): Instant {
-    return earlier(this.#next, this.#again[0]?.at ?? NEVER);
+    return earlier(this.#next, this.#secondExchanges[0]?.at ?? NEVER);
   }
 
   start(now: Instant, rng: Rng): void {
@@ -113,7 +116,7 @@ export class Healer {
   /** Stops contacting members. */
   stop(): void {
     this.#next = NEVER;
-    this.#again.length = 0;
+    this.#secondExchanges.length = 0;
   }
 
   /** Called after every input: a newly lost member may need an earlier round. */
@@ -129,20 +132,20 @@ export class Healer {
 
   /** An ack that may be for us; returns whether it was. */
   handleAck(seq: ProbeSeq, now: Instant, effects: HealerEffects): boolean {
-    const address = this.#asked.get(seq);
+    const address = this.#pinged.get(seq);
     if (address === undefined || now > this.#answersUntil) return false;
-    this.#asked.delete(seq);
+    this.#pinged.delete(seq);
     this.#exchange(address, effects);
     return true;
   }
 
   /** Where the seeds are now. */
   handleSeeds(addresses: readonly Address[], rng: Rng, effects: HealerEffects): void {
-    const strangers = addresses.filter((address) => !this.#needs.isAliveAt(address));
-    this.#strangers = strangers.length;
+    const unjoined = addresses.filter((address) => !this.#needs.isAliveAt(address));
+    this.#unjoined = unjoined.length;
     if (this.#next === NEVER) return;
-    for (let left = this.#config.reconnectNodes; left > 0 && strangers.length > 0; left--) {
-      const [address] = strangers.splice(rng.below(strangers.length), 1) as [Address];
+    for (let left = this.#config.reconnectNodes; left > 0 && unjoined.length > 0; left--) {
+      const [address] = unjoined.splice(rng.below(unjoined.length), 1) as [Address];
       this.#exchange(address, effects);
     }
   }
@@ -151,22 +154,22 @@ export class Healer {
     const address = this.#open.get(exchange);
     if (address === undefined) return;
     this.#open.delete(exchange);
-    if (failed || this.#next === NEVER || this.#again.length >= MAX_EXCHANGES) return;
+    if (failed || this.#next === NEVER || this.#secondExchanges.length >= MAX_EXCHANGES) return;
     const at = later(now, SECOND_EXCHANGE_GOSSIPS * this.#config.gossipIntervalMs);
-    this.#again.push({ at, address });
+    this.#secondExchanges.push({ at, address });
   }
 
   handleTimeout(now: Instant, rng: Rng, effects: HealerEffects): void {
-    while ((this.#again[0]?.at ?? NEVER) <= now) {
-      effects.openExchange((this.#again.shift() as { address: Address }).address);
+    while ((this.#secondExchanges[0]?.at ?? NEVER) <= now) {
+      effects.openExchange((this.#secondExchanges.shift() as { address: Address }).address);
     }
     if (now < this.#next) return;
     this.#lastAt = now;
-    this.#asked.clear();
+    this.#pinged.clear();
     this.#answersUntil = later(now, this.#config.probeIntervalMs);
     for (const { name, address } of this.#needs.lost.take(this.#config.reconnectNodes, now)) {
       const seq = this.#needs.nextSeq();
-      this.#asked.set(seq, address);
+      this.#pinged.set(seq, address);
       effects.pingAt(address, name, seq);
     }
     if (this.#needs.hasSeeds) effects.notify({ type: "seedsWanted" });
@@ -178,11 +181,11 @@ export class Healer {
       next: this.#next,
       lastAt: this.#lastAt,
       lossesSeen: this.#lossesSeen,
-      strangers: this.#strangers,
-      asked: new Map(this.#asked),
+      unjoined: this.#unjoined,
+      pinged: new Map(this.#pinged),
       answersUntil: this.#answersUntil,
       open: new Map(this.#open),
-      again: [...this.#again],
+      secondExchanges: [...this.#secondExchanges],
     };
   }
 
@@ -190,11 +193,11 @@ export class Healer {
     this.#next = saved.next;
     this.#lastAt = saved.lastAt;
     this.#lossesSeen = saved.lossesSeen;
-    this.#strangers = saved.strangers;
-    for (const [seq, address] of saved.asked) this.#asked.set(seq, address);
+    this.#unjoined = saved.unjoined;
+    for (const [seq, address] of saved.pinged) this.#pinged.set(seq, address);
     this.#answersUntil = saved.answersUntil;
     for (const [exchange, address] of saved.open) this.#open.set(exchange, address);
-    this.#again.push(...saved.again);
+    this.#secondExchanges.push(...saved.secondExchanges);
   }
 
   #exchange(address: Address, effects: HealerEffects): void {
@@ -209,8 +212,8 @@ export class Healer {
   }
 
   get #intervalMs(): number {
-    const missing = Math.max(1, this.#needs.lost.size + this.#strangers);
-    const scale = Math.max(1, this.#needs.alive() / Math.min(missing, SEEKERS));
+    const missing = Math.max(1, this.#needs.lost.size + this.#unjoined);
+    const scale = Math.max(1, this.#needs.alive() / Math.min(missing, CLUSTER_ROUNDS));
     return Math.floor(this.#config.reconnectIntervalMs * scale);
   }
 }

@@ -52,13 +52,13 @@ interface SavedAttempt {
 export interface SavedJoins {
   readonly joins: readonly Join[];
   readonly open: ReadonlyMap<ExchangeId, SavedAttempt>;
-  readonly again: readonly (readonly [attempt: SavedAttempt, at: Instant])[];
+  readonly retries: readonly (readonly [attempt: SavedAttempt, at: Instant])[];
 }
 
 export class Joins {
   readonly #config: JoinsConfig;
   readonly #byExchange = new Map<ExchangeId, Attempt>();
-  readonly #again = new Deadlines<Attempt>();
+  readonly #retries = new Deadlines<Attempt>();
   #size = 0;
 
   constructor(config: JoinsConfig) {
@@ -67,7 +67,7 @@ export class Joins {
 
   /** When `handleTimeout` must next be called. */
   get deadline(): Instant {
-    return this.#again.next;
+    return this.#retries.next;
   }
 
   /** Joins under way. */
@@ -99,9 +99,9 @@ export class Joins {
     const { join, address, tries } = attempt;
     this.#byExchange.delete(exchange);
     if (failure !== undefined && wasCutOff(failure) && tries < this.#config.joinTries) {
-      const most = this.#config.joinRetryMs * (1 << (tries - 1));
-      const waitMs = Math.ceil(most / 2) + rng.below(Math.ceil(most / 2));
-      return this.#again.set({ join, address, tries: tries + 1 }, later(now, waitMs));
+      const maxMs = this.#config.joinRetryMs * (1 << (tries - 1));
+      const waitMs = Math.ceil(maxMs / 2) + rng.below(Math.ceil(maxMs / 2));
+      return this.#retries.set({ join, address, tries: tries + 1 }, later(now, waitMs));
     }
     join.open--;
     if (failure === undefined) join.contacted.push(address);
@@ -111,7 +111,7 @@ export class Joins {
 
   handleTimeout(now: Instant, effects: JoinsEffects): void {
     for (;;) {
-      const attempt = this.#again.takeDue(now);
+      const attempt = this.#retries.takeDue(now);
       if (attempt === undefined) return;
       this.#byExchange.set(effects.openExchange(attempt.address), attempt);
     }
@@ -126,8 +126,8 @@ export class Joins {
     const open = new Map(
       [...this.#byExchange].map(([exchange, attempt]) => [exchange, savedOf(attempt)]),
     );
-    const again = this.#again.entries().map(([attempt, at]) => [savedOf(attempt), at] as const);
-    return { joins: joins.map(copyOf), open, again };
+    const retries = this.#retries.entries().map(([attempt, at]) => [savedOf(attempt), at] as const);
+    return { joins: joins.map(copyOf), open, retries };
   }
 
   restore(saved: SavedJoins): void {
@@ -138,7 +138,7 @@ export class Joins {
     this.#size = joins.length;
     for (const [exchange, attempt] of saved.open)
       this.#byExchange.set(exchange, attemptOf(attempt));
-    for (const [attempt, at] of saved.again) this.#again.set(attemptOf(attempt), at);
+    for (const [attempt, at] of saved.retries) this.#retries.set(attemptOf(attempt), at);
   }
 
   #proceed(join: Join, effects: JoinsEffects): void {

@@ -1,8 +1,8 @@
 /**
  * One stream of membership, from its opening to its end.
  *
- *     dialed      dialing ──opened──▶ telling ──▶ hearing ──whole──▶ merge
- *     accepted    hearing ──whole──▶ telling ──all written──▶ merge
+ *     dialed      dialing ──opened──▶ writing ──▶ reading ──whole──▶ merging
+ *     accepted    reading ──whole──▶ writing ──all written──▶ merging
  *                    └── a ping: answered and closed
  *
  * The accepting side checks the state, answers, and then merges it, so that its answer is what it
@@ -23,7 +23,7 @@ import type { TellableMember } from "../members/member.ts";
 import { ACK, ERROR_REPLY, NODE_STATE } from "../wire.ts";
 import type { Ping, PushNodeState } from "../wire.ts";
 import type { ExchangeFailure } from "./state-check.ts";
-import { plainRow, StateWriter, StreamMessageReader, ToldRow } from "./state-stream.ts";
+import { plainRow, StateWriter, StreamMessageReader, TableRow } from "./state-stream.ts";
 import type {
   RemoteState,
   SavedStateWriter,
@@ -35,12 +35,12 @@ import type {
 export type CheckedExchange = Pick<PushPullSession, "role" | "address" | "isJoin">;
 
 export interface SessionNeeds {
-  /** Our own name: pings of another are not answered. */
+  /** This node's name. A ping for another name gets no answer. */
   readonly name: string;
   readonly limits: StateLimits;
   /** Our state as of now, to be written piece by piece. */
   openState(join: boolean): StateWriter;
-  /** The fault of a received state. */
+  /** Why a received state is refused, if it is. */
   check(state: RemoteState, exchange: CheckedExchange): ExchangeFailure | undefined;
   /** The member with this name in a state. */
   member(name: string): TellableMember | undefined;
@@ -77,7 +77,7 @@ const REFUSALS: Readonly<Partial<Record<ExchangeFailure["reason"], string>>> = {
 };
 
 /** The text for the other side, if there is no detail. */
-const REFUSAL_WORDS: Readonly<Partial<Record<ExchangeFailure["reason"], string>>> = {
+const REFUSAL_TEXTS: Readonly<Partial<Record<ExchangeFailure["reason"], string>>> = {
   vetoed: "this cluster does not admit yours",
   otherCluster: "this is a member of another cluster",
 };
@@ -90,7 +90,7 @@ export interface SavedPushPullSession {
   readonly receivedBytes: number;
   readonly reader: SavedStreamMessage;
   readonly writer: SavedStateWriter | undefined;
-  readonly heard: RemoteState | undefined;
+  readonly received: RemoteState | undefined;
   readonly mergedRows: number | undefined;
 }
 
@@ -104,8 +104,8 @@ export class PushPullSession {
   receivedBytes = 0;
   #join: boolean;
   #writer: StateWriter | undefined;
-  /** Received data that waits until everything is sent. */
-  #heard: RemoteState | undefined;
+  /** The other side's state. It is merged when the own one is written. */
+  #received: RemoteState | undefined;
   /** Set once a merge in steps has begun. */
   #mergedRows: number | undefined;
 
@@ -136,15 +136,15 @@ export class PushPullSession {
 
   handleOpened(effects: PushPullSessionEffects): void {
     this.#writer = this.#needs.openState(this.#join);
-    this.#tellMore(effects);
+    this.#writeMore(effects);
   }
 
   handleWritable(effects: PushPullSessionEffects): void {
-    if (this.#writer !== undefined) this.#tellMore(effects);
+    if (this.#writer !== undefined) this.#writeMore(effects);
   }
 
   handleChunk(chunk: Chunk, effects: PushPullSessionEffects): void {
-    if (this.#heard !== undefined) return;
+    if (this.#received !== undefined) return;
     let message: StreamMessage | undefined;
     try {
       message =
@@ -154,21 +154,22 @@ export class PushPullSession {
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       effects.drop(error.reason);
-      return this.#break({ reason: "malformed", detail: error.message }, effects);
+      return this.#fail({ reason: "malformed", detail: error.message }, effects);
     }
     if (message === undefined) return;
-    if (message.type === "state") return this.#hear(message, effects);
-    if (message.type === "ping" && this.role === "accepted") return this.#answer(message, effects);
+    if (message.type === "state") return this.#onState(message, effects);
+    if (message.type === "ping" && this.role === "accepted")
+      return this.#answerPing(message, effects);
     if (message.type === "err" && this.role === "dialed") {
-      return this.#break({ reason: "remoteError", detail: message.error }, effects);
+      return this.#fail({ reason: "remoteError", detail: message.error }, effects);
     }
     effects.drop("misplacedType");
-    this.#break({ reason: "malformed", detail: `an unexpected ${message.type}` }, effects);
+    this.#fail({ reason: "malformed", detail: `an unexpected ${message.type}` }, effects);
   }
 
-  /** The other side says no more. */
+  /** The other side has finished writing. */
   handleEnded(effects: PushPullSessionEffects): void {
-    if (this.#heard === undefined) this.#break({ reason: "closed" }, effects);
+    if (this.#received === undefined) this.#fail({ reason: "closed" }, effects);
   }
 
   /** The stream is gone. */
@@ -178,17 +179,17 @@ export class PushPullSession {
 
   /** There is no room for the incoming data. */
   handleOverload(effects: PushPullSessionEffects): void {
-    this.#break({ reason: "overLimit" }, effects);
+    this.#fail({ reason: "overLimit" }, effects);
   }
 
   /** The session has taken too long, or has asked to go on with its merge. */
   handleTimeout(effects: PushPullSessionEffects): void {
     if (this.#mergedRows !== undefined) return this.#mergeMore(this.#mergedRows, effects);
-    this.#break({ reason: "timedOut" }, effects);
+    this.#fail({ reason: "timedOut" }, effects);
   }
 
   save(): SavedPushPullSession {
-    const heard = this.#heard;
+    const received = this.#received;
     return {
       id: this.id,
       role: this.role,
@@ -197,7 +198,7 @@ export class PushPullSession {
       receivedBytes: this.receivedBytes,
       reader: this.#reader.save(),
       writer: this.#writer?.save((member) => this.#needs.member(member.said.node) === member),
-      heard: heard && { ...heard, rows: heard.rows.map(plainRow) },
+      received: received && { ...received, rows: received.rows.map(plainRow) },
       mergedRows: this.#mergedRows,
     };
   }
@@ -210,7 +211,7 @@ export class PushPullSession {
     const session = new PushPullSession(saved.id, saved.role, saved.address, saved.join, needs);
     session.receivedBytes = saved.receivedBytes;
     session.#reader.restore(saved.reader);
-    session.#heard = saved.heard;
+    session.#received = saved.received;
     session.#mergedRows = saved.mergedRows;
     if (saved.writer === undefined) return session;
     const rows = saved.writer.rows.map((row) => {
@@ -226,17 +227,17 @@ export class PushPullSession {
     return session;
   }
 
-  #hear(state: RemoteState, effects: PushPullSessionEffects): void {
-    this.#heard = state;
+  #onState(state: RemoteState, effects: PushPullSessionEffects): void {
+    this.#received = state;
     if (this.role === "accepted") this.#join = state.join;
     const failure = this.#needs.check(state, this);
     if (failure !== undefined) return this.#refuse(failure, effects);
     if (this.role === "dialed") return this.#close(effects);
     this.#writer = this.#needs.openState(this.#join);
-    this.#tellMore(effects);
+    this.#writeMore(effects);
   }
 
-  #tellMore(effects: PushPullSessionEffects): void {
+  #writeMore(effects: PushPullSessionEffects): void {
     const writer = this.#writer as StateWriter;
     effects.writePart(this.id, writer.next());
     if (!writer.isDone) return;
@@ -244,12 +245,12 @@ export class PushPullSession {
     if (this.role === "accepted") this.#close(effects);
   }
 
-  /** Both states are on their way: the own one is sent, the other one is merged. */
+  /** The own state is written and the other one is read: ends the stream, and merges. */
   #close(effects: PushPullSessionEffects): void {
     effects.finish(this.id);
-    const { rows } = this.#heard as RemoteState;
+    const { rows } = this.#received as RemoteState;
     // Only simulators pass rows as objects, and they have no event loop to hold.
-    if (rows.length > WHOLE_MERGE_ROWS && !(rows[0] instanceof ToldRow)) {
+    if (rows.length > WHOLE_MERGE_ROWS && !(rows[0] instanceof TableRow)) {
       this.#mergedRows = 0;
       return effects.yieldTurn(this.id);
     }
@@ -258,7 +259,7 @@ export class PushPullSession {
   }
 
   #mergeMore(start: number, effects: PushPullSessionEffects): void {
-    const { rows } = this.#heard as RemoteState;
+    const { rows } = this.#received as RemoteState;
     if (start === rows.length) return this.#endMerge(effects);
     let newsLeft = rows.length / STEPS_WITH_NEWS;
     let end = start;
@@ -273,13 +274,13 @@ export class PushPullSession {
   }
 
   #endMerge(effects: PushPullSessionEffects): void {
-    const state = this.#heard as RemoteState;
+    const state = this.#received as RemoteState;
     effects.merged(state, this.address, this.role === "dialed" && this.#join);
     effects.done(this, undefined);
   }
 
   #refuse(failure: ExchangeFailure, effects: PushPullSessionEffects): void {
-    const { reason, detail = REFUSAL_WORDS[reason] ?? reason } = failure;
+    const { reason, detail = REFUSAL_TEXTS[reason] ?? reason } = failure;
     if (this.role === "accepted") {
       const reply = { type: "err", error: `state refused: ${detail}` } as const;
       effects.write(this.id, encode(ERROR_REPLY, reply));
@@ -289,7 +290,7 @@ export class PushPullSession {
     effects.done(this, failure);
   }
 
-  #answer(ping: Ping, effects: PushPullSessionEffects): void {
+  #answerPing(ping: Ping, effects: PushPullSessionEffects): void {
     if (ping.node === "" || ping.node === this.#needs.name) {
       const ack = { type: "ack", seq: ping.seq, payload: undefined } as const;
       effects.write(this.id, encode(ACK, ack));
@@ -298,7 +299,7 @@ export class PushPullSession {
     effects.done(this, undefined);
   }
 
-  #break(failure: ExchangeFailure, effects: PushPullSessionEffects): void {
+  #fail(failure: ExchangeFailure, effects: PushPullSessionEffects): void {
     effects.abort(this.id);
     effects.done(this, failure);
   }

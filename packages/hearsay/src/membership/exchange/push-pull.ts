@@ -40,15 +40,17 @@ export type PushPullConfig = Pick<
   | "stateRowsPerWrite"
 >;
 
-/** How much more often exchanges are where they have to do gossip's work, too. */
-const ONLY_WAY_HASTE = 10;
+// Our choice: news in seconds instead of half a minute, for ten times the traffic.
+/** How much more frequent exchanges are while gossip cannot reach some members. */
+const STREAMS_ONLY_SPEEDUP = 10;
+// Our choice: an earlier exchange would repeat what gossip is about to bring.
 /** Rounds of gossip between a join and the exchange that follows it up: by then the news has spread. */
 const FOLLOW_UP_GOSSIPS = 8;
 
 export interface PushPullNeeds extends SessionNeeds {
   /** Living members with this node. */
   living(): number;
-  /** Whether state exchanges are the only news for some of them. */
+  /** Whether some of them get news only by state exchanges. */
   isOnlyWay(): boolean;
   /** Where an alive member is, chosen at random. */
   exchangeTarget(rng: Rng): Address | undefined;
@@ -69,7 +71,7 @@ export interface SavedPushPull {
   readonly deadlines: readonly (readonly [exchange: ExchangeId, at: Instant])[];
   readonly next: Instant;
   readonly followUpMs: number;
-  readonly livingThen: number;
+  readonly lastLiving: number;
   readonly hastenAt: Instant;
   readonly dialed: number;
 }
@@ -80,10 +82,10 @@ export class PushPull {
   readonly #sessions = new Map<ExchangeId, PushPullSession>();
   readonly #deadlines = new Deadlines<ExchangeId>();
   #next: Instant = NEVER;
-  /** Wait after the last exchange, if it was a join or followed one up, until the next; otherwise 0. */
+  /** Delay of the next follow-up exchange after a join; 0 if none is planned. */
   #followUpMs = 0;
   /** Living members after that exchange. */
-  #livingThen = 0;
+  #lastLiving = 0;
   /** When an exchange may be hastened again. */
   #hastenAt = -Infinity as Instant;
   /** Living members that the other side of the latest exchange knew before it. */
@@ -113,7 +115,7 @@ export class PushPull {
     this.#next = later(now, rng.below(this.#config.pushPullIntervalMs));
   }
 
-  /** Opens no more exchanges of its own accord; those under way end, and others may open theirs. */
+  /** Ends the periodic exchanges. Running ones complete, and inbound ones are still accepted. */
   stop(): void {
     this.#next = NEVER;
   }
@@ -156,37 +158,37 @@ export class PushPull {
     if (input.type === "accepted") return this.#accept(input.exchange, input.from, now, effects);
     const session = this.#sessions.get(input.exchange);
     if (session === undefined || session.isMerging) return;
-    const ask = this.#sessionEffects(now, effects);
+    const sessionEffects = this.#sessionEffects(now, effects);
     switch (input.type) {
       case "chunk":
         if (!this.#hasRoomFor(session, input.part?.size ?? input.bytes.length)) {
           effects.drop("tooManyInboundBytes");
-          return session.handleOverload(ask);
+          return session.handleOverload(sessionEffects);
         }
-        return session.handleChunk(input, ask);
+        return session.handleChunk(input, sessionEffects);
       case "writable":
-        return session.handleWritable(ask);
+        return session.handleWritable(sessionEffects);
       case "opened":
-        return session.handleOpened(ask);
+        return session.handleOpened(sessionEffects);
       case "ended":
-        return session.handleEnded(ask);
+        return session.handleEnded(sessionEffects);
       case "failed":
-        return session.handleFailed(input.reason, ask);
+        return session.handleFailed(input.reason, sessionEffects);
       default:
         assertNever(input);
     }
   }
 
   /**
-   * We were `lateMs` late ourselves: every exchange gets that time back, and a probe interval at
+   * This node was `lateMs` late: every exchange gets that time back, and a probe interval at
    * least, because the other side may still wait for our next step.
    */
   excuse(lateMs: number, now: Instant): void {
     const { probeIntervalMs, streamTimeoutMs } = this.#config;
-    const leastMs = Math.min(probeIntervalMs, streamTimeoutMs);
+    const minMs = Math.min(probeIntervalMs, streamTimeoutMs);
     for (const [id, at] of this.#deadlines.entries()) {
       if (this.#sessions.get(id)?.isMerging === true) continue;
-      this.#deadlines.set(id, later(now, Math.max(at + lateMs - now, leastMs)));
+      this.#deadlines.set(id, later(now, Math.max(at + lateMs - now, minMs)));
     }
   }
 
@@ -196,14 +198,14 @@ export class PushPull {
       deadlines: this.#deadlines.entries(),
       next: this.#next,
       followUpMs: this.#followUpMs,
-      livingThen: this.#livingThen,
+      lastLiving: this.#lastLiving,
       hastenAt: this.#hastenAt,
       dialed: this.#dialed,
     };
   }
 
   restore(saved: SavedPushPull): void {
-    const { sessions, deadlines, next, followUpMs, livingThen, hastenAt, dialed } = saved;
+    const { sessions, deadlines, next, followUpMs, lastLiving, hastenAt, dialed } = saved;
     for (const one of sessions) {
       const { stateRowsPerWrite } = this.#config;
       const session = PushPullSession.restored(one, this.#needs, stateRowsPerWrite);
@@ -215,14 +217,14 @@ export class PushPull {
     for (const [exchange, at] of deadlines) this.#deadlines.set(exchange, at);
     this.#next = next;
     this.#followUpMs = followUpMs;
-    this.#livingThen = livingThen;
+    this.#lastLiving = lastLiving;
     this.#hastenAt = hastenAt;
     this.#dialed = dialed;
   }
 
   get #intervalMs(): number {
     const ms = this.#config.pushPullIntervalMs * pushPullScale(this.#needs.living());
-    return this.#needs.isOnlyWay() ? Math.ceil(ms / ONLY_WAY_HASTE) : ms;
+    return this.#needs.isOnlyWay() ? Math.ceil(ms / STREAMS_ONLY_SPEEDUP) : ms;
   }
 
   /**
@@ -233,8 +235,8 @@ export class PushPull {
   #followUp({ isJoin }: PushPullSession, hasFailed: boolean, now: Instant): void {
     if (isJoin && hasFailed) return;
     const living = this.#needs.living();
-    const isSettled = living === this.#livingThen && living === this.#theirLiving && !hasFailed;
-    this.#livingThen = living;
+    const isSettled = living === this.#lastLiving && living === this.#theirLiving && !hasFailed;
+    this.#lastLiving = living;
     if (isJoin) this.#followUpMs = FOLLOW_UP_GOSSIPS * this.#config.gossipIntervalMs;
     else this.#followUpMs = isSettled ? 0 : 2 * this.#followUpMs;
     if (this.#followUpMs > this.#intervalMs) this.#followUpMs = 0;
@@ -242,7 +244,7 @@ export class PushPull {
     this.#next = earlier(this.#next, later(now, this.#followUpMs));
   }
 
-  /** All states on their way in are held until they are whole: together they may not be too large. */
+  /** Inbound states are buffered until they are whole, so their total size has a limit. */
   #hasRoomFor(session: PushPullSession, bytes: number): boolean {
     session.receivedBytes += bytes;
     if (session.role === "dialed") return true;

@@ -1,5 +1,5 @@
 /**
- * The check of a received state: it is taken over whole or not at all.
+ * The check of a received state: it is merged whole or not at all.
  * @module
  */
 import { utf8Size } from "../../codec/index.ts";
@@ -12,9 +12,9 @@ import { incompatibleNode, OWN_VERSIONS } from "../versions.ts";
 import type { VersionedMember } from "../versions.ts";
 import { NODE_STATE } from "../wire.ts";
 import type { PushNodeState } from "../wire.ts";
-import { ToldRow } from "./state-stream.ts";
+import { TableRow } from "./state-stream.ts";
 
-/** Faults of a state, and reasons for a failed exchange. */
+/** Why a state was refused, or an exchange has failed. */
 export interface ExchangeFailure {
   readonly reason: JoinFailure;
   readonly detail?: string;
@@ -42,22 +42,22 @@ export function checkState(
       return malformed(`a member whose name is not of 1 to ${config.maxNameBytes} bytes`);
     }
     // Rows that were never encoded come from a table, which has each member once.
-    if (row instanceof ToldRow) continue;
+    if (row instanceof TableRow) continue;
     if (names.has(name)) return malformed(`two rows for ${name}`);
     if (state > NODE_STATE.left) return malformed(`${name} in an unknown state (${state})`);
     names.add(name);
   }
   if (areAlike) return undefined;
-  const stranger = incompatibleNode(dialects(rows, known.all()));
-  if (stranger === undefined) return undefined;
+  const incompatible = incompatibleNode(distinctVersions(rows, known.all()));
+  if (incompatible === undefined) return undefined;
   return {
     reason: "incompatible",
-    detail: `${stranger} has a protocol version that not all members support`,
+    detail: `${incompatible} has a protocol version that not all members support`,
   };
 }
 
 /**
- * The fault if all members in `rows` with a cluster name have another one than `ours`. Members
+ * A failure if all members in `rows` with a cluster name have another one than `ours`. Members
  * without a name fit any cluster, so names can be given node by node.
  */
 export function checkCluster(
@@ -77,20 +77,21 @@ export function checkCluster(
   return { reason: "otherCluster", detail };
 }
 
-/** The first of each kind: nearly all members have the same versions, and count as one. */
-function dialects(
+/** One member for each set of versions. Nearly all members have the same. */
+function distinctVersions(
   rows: readonly PushNodeState[],
   known: Iterable<Member>,
 ): readonly VersionedMember[] {
   const found: VersionedMember[] = [];
   for (const { name, state, versions } of rows) {
-    note(name, state === NODE_STATE.alive, versions, found);
+    addDistinct(name, state === NODE_STATE.alive, versions, found);
   }
-  for (const { name, state, versions } of known) note(name, state === "alive", versions, found);
+  for (const { name, state, versions } of known)
+    addDistinct(name, state === "alive", versions, found);
   return found;
 }
 
-function note(
+function addDistinct(
   name: string,
   isAlive: boolean,
   versions: Uint8Array,

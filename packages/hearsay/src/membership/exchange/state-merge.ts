@@ -1,8 +1,8 @@
 /**
- * Takes over the state of another member: row by row, by the rules for single claims.
+ * Merges the state of another member: row by row, by the rules for single claims.
  *
- *     alive           an alive claim, in the member's own words
- *     left            a farewell
+ *     alive           an alive claim
+ *     left            a leave
  *     suspect, dead   a rumour: the member gets time to refute
  *
  * The state was checked as a whole before: see `state-check.ts`.
@@ -16,7 +16,7 @@ import type { LocalMember } from "../members/local-member.ts";
 import type { MemberTable } from "../members/member-table.ts";
 import { NODE_STATE } from "../wire.ts";
 import type { Alive, PushNodeState } from "../wire.ts";
-import { ToldRow } from "./state-stream.ts";
+import { TableRow } from "./state-stream.ts";
 import type { RemoteState } from "./state-stream.ts";
 
 export interface StateMergeNeeds {
@@ -35,22 +35,22 @@ export function mergeRows(
   rng: Rng,
   effects: AliveClaimsEffects,
 ): void {
-  const teller = { via: "pushPull", address: from } as const;
+  const source = { via: "pushPull", address: from } as const;
   for (const row of rows) {
-    if (row instanceof ToldRow && isKnown(row, table)) continue;
+    if (row instanceof TableRow && isKnown(row, table)) continue;
     const { name: node, incarnation } = row;
     switch (row.state) {
       case NODE_STATE.alive:
-        aliveClaims.handleAlive(claimOf(row), teller, now, rng, effects);
+        aliveClaims.handleAlive(claimOf(row), source, now, rng, effects);
         break;
       case NODE_STATE.left: {
         const claim = { type: "dead", incarnation, node, from: node } as const;
-        deathClaims.handleDead(claim, teller, now, effects);
+        deathClaims.handleDead(claim, source, now, effects);
         break;
       }
       default: {
         const rumour = row.state === NODE_STATE.dead ? "dead" : "suspect";
-        deathClaims.handleRumour({ node, incarnation }, rumour, teller, now, effects);
+        deathClaims.handleRumour({ node, incarnation }, rumour, source, now, effects);
       }
     }
   }
@@ -71,18 +71,18 @@ export function refuteEarlierRun(
   aliveClaims.hearOfEarlierRun(own.incarnation, { via: "pushPull", address: from }, now, effects);
 }
 
-/** Whether a row says of an alive member nothing but the very words that we have of it. */
-function isKnown({ said, incarnation, state, peer }: ToldRow, table: MemberTable): boolean {
-  // To find it by its name would take as long as all the rest; that the number is ours, too, its words prove.
+/** Whether a row repeats the very claim that the table has for an alive member. */
+function isKnown({ said, incarnation, state, peer }: TableRow, table: MemberTable): boolean {
+  // A lookup by name would double the time. The same claim object proves that the id is right.
   const guess = table.byPeer(peer);
   const member = guess?.said === said ? guess : table.get(said.node);
   const isAlive = state === NODE_STATE.alive && member?.state === "alive";
   return isAlive && member.said === said && incarnation <= member.incarnation;
 }
 
-/** What a row says, in the member's own words if they came with it. */
+/** The row as an alive claim; the member's original claim if the row has it. */
 function claimOf(row: PushNodeState): Alive {
   const { name: node, addr, port, meta, incarnation, versions } = row;
-  if (row instanceof ToldRow && row.said.incarnation === incarnation) return row.said;
+  if (row instanceof TableRow && row.said.incarnation === incarnation) return row.said;
   return { type: "alive", incarnation, node, addr, port, meta, versions };
 }

@@ -4,9 +4,8 @@
  *     06 · header · row · row · … · row · user state        push/pull
  *     00 · ping          02 · ack          0d · error
  *
- * A state of a large cluster is megabytes. It is written some rows at a time, the next when the stream has
- * room, each row as it is at that moment; and read row by row, nothing being made for what a header merely
- * promises.
+ * The state of a large cluster has megabytes. The writer encodes some rows whenever the stream has room, each
+ * as it is at that moment. The reader decodes row by row, and allocates nothing for the sizes in a header.
  * @see docs/wire/memberlist.md, push/pull
  * @module
  */
@@ -27,11 +26,11 @@ import {
 import type { Alive, ErrorReply, Ping, PushNodeState, PushPullHeader } from "../wire.ts";
 
 /** A copy of the member's row: the member may change while the state is being sent. */
-export class ToldRow implements PushNodeState {
+export class TableRow implements PushNodeState {
   readonly said: Alive;
   readonly incarnation: Incarnation;
   readonly state: number;
-  /** The teller's number of the member: the reader's, too, where tables are shared. */
+  /** The member's id at the sender. In simulators with one peer table, it is the receiver's too. */
   readonly peer: PeerId;
 
   constructor({ said, incarnation, state, peer = NO_PEER }: TellableMember) {
@@ -65,14 +64,14 @@ export class ToldRow implements PushNodeState {
 /** Some rows of a state, the first part with the header. */
 export class StatePart implements StreamPart {
   readonly header: PushPullHeader | undefined;
-  readonly rows: readonly ToldRow[];
+  readonly rows: readonly TableRow[];
   /** What the application adds, behind the last row. */
   readonly application: Uint8Array;
   readonly size: number;
 
   constructor(
     header: PushPullHeader | undefined,
-    rows: readonly ToldRow[],
+    rows: readonly TableRow[],
     rowBytes: number,
     application: Uint8Array = NO_BYTES,
   ) {
@@ -147,21 +146,21 @@ export class StateWriter {
     return { rows, join: this.#join, application: this.#application, hasBegun };
   }
 
-  /** Of a writer of the rows that were saved. */
+  /** For a writer that was made with the saved rows. */
   restore({ hasBegun }: SavedStateWriter): void {
     if (hasBegun) this.#next = 0;
   }
 
-  /** The next part; not to be asked for when all is written. */
+  /** The next part. Do not call it after `isDone`. */
   next(): StatePart {
     const isFirst = this.#next < 0;
     const start = Math.max(this.#next, 0);
     const end = Math.min(start + this.#rowsPerWrite, this.#members.length);
-    const rows: ToldRow[] = [];
+    const rows: TableRow[] = [];
     let bytes = 0;
     for (let i = start; i < end; i++) {
       const member = this.#members[i] as TellableMember;
-      const row = new ToldRow(member);
+      const row = new TableRow(member);
       rows.push(row);
       bytes += member.rowBytes || countRow(member, row);
     }
@@ -173,8 +172,8 @@ export class StateWriter {
   }
 }
 
-/** To be counted again when the member says something else, or something else is said of it. */
-function countRow(member: { rowBytes?: number }, row: ToldRow): number {
+/** Caches the size of a member's row. A new claim about the member resets it. */
+function countRow(member: { rowBytes?: number }, row: TableRow): number {
   const bytes = PUSH_NODE_STATE.sizeOf(row);
   member.rowBytes = bytes;
   return bytes;
@@ -207,7 +206,7 @@ export interface SavedStreamMessage {
   readonly userStateLeft: number;
 }
 
-/** A row that may be a `ToldRow`, as literal data. */
+/** A row that may be a `TableRow`, as literal data. */
 export function plainRow(row: PushNodeState): PushNodeState {
   const { name, addr, port, meta, incarnation, state, versions } = row;
   return { name, addr, port, meta, incarnation, state, versions };
@@ -255,7 +254,7 @@ export class StreamMessageReader {
   }
 
   /**
-   * Takes a part as it is, if it comes where one may begin; otherwise its bytes.
+   * Takes the rows of a part without encoding, unless earlier bytes are still incomplete.
    * @throws DecodeError
    */
   pushPart(part: StreamPart): StreamMessage | undefined {
@@ -354,7 +353,7 @@ function joined(pieces: readonly Uint8Array[]): Uint8Array {
   return bytes;
 }
 
-// One function each for all streams: the stream reader knows a question that it was asked before.
+// One function each for all streams: the stream reader recognizes it, and does not retry before enough bytes have come.
 const readHeader = (reader: Reader): PushPullHeader => PUSH_PULL_HEADER.read(reader);
 const readRow = (reader: Reader): PushNodeState => PUSH_NODE_STATE.read(reader);
 const readPing = (reader: Reader): Ping => PING.read(reader);

@@ -1,7 +1,7 @@
 /**
  * One run of `close`, `leave` or `stop`: the callers that wait for it, the work that it waits for, and what it has cut short.
  *
- * It never waits for work that waits for it.
+ * It detects work that awaits the run itself, and does not wait for that.
  * @module
  */
 import { HearsayError, later } from "../../kernel/index.ts";
@@ -9,12 +9,14 @@ import type { Clock } from "../host/clock.ts";
 import type { Deadline, Limit } from "./deadline.ts";
 import { Work } from "./work.ts";
 
-/** How often a run that waits for work looks whether the work has begun to wait for the run, ms. */
-const LOOK_MS = 100;
+// Our choice: each poll takes a stack trace.
+/** Ms between two checks for a deadlock: work that the run waits for, and that waits for the run. */
+const POLL_MS = 100;
+// Our choice: a line of log that can still be read.
 /** Things that the `trouble` of an ending node names in its message. `received` has all. */
 const MAX_NAMED = 20;
 
-export class Ending {
+export class ShutdownRun {
   readonly #method: "close" | "leave" | "stop";
   readonly #clock: Clock;
   readonly #deadline: Deadline;
@@ -23,7 +25,7 @@ export class Ending {
   readonly #awaited = new Map<Work, () => void>();
   /** Wakes the callers. */
   readonly #callers: (() => void)[] = [];
-  #cancelLook: (() => void) | undefined;
+  #cancelPoll: (() => void) | undefined;
   #outcome: Promise<boolean> | undefined;
 
   constructor(method: "close" | "leave" | "stop", clock: Clock, deadline: Deadline) {
@@ -33,16 +35,16 @@ export class Ending {
   }
 
   /** Its callers get the outcome of the steps. */
-  run(steps: Promise<boolean>): void {
+  start(steps: Promise<boolean>): void {
     const end = (): void => {
       this.#outcome = steps;
-      this.#cancelLook?.();
+      this.#cancelPoll?.();
       this.#wakeCallers();
     };
     steps.then(end, end);
   }
 
-  /** A promise for one caller. Only from inside it can the engine show who awaits it. */
+  /** A promise for one caller. A stack trace from inside this function lists the functions that await it. */
   async follow(): Promise<boolean> {
     while (this.#outcome === undefined) {
       await new Promise<void>((resolve) => this.#callers.push(resolve));
@@ -56,7 +58,7 @@ export class Ending {
   /**
    * Waits until all have ended, or wait for this run themselves.
    * @param excused is called for each that waits for this run
-   * @returns those that the limit has overtaken
+   * @returns those that have not ended at the limit
    */
   async work(all: readonly Work[], limit: Limit, excused?: (work: Work) => void): Promise<Work[]> {
     if (all.length === 0) return [];
@@ -74,7 +76,7 @@ export class Ending {
         void work.ended.then(end);
       });
     });
-    this.#lookIn(0);
+    this.#pollIn(0);
     try {
       await this.#deadline.wait(Promise.all(ends), limit);
       return all.filter((work) => this.#awaited.has(work));
@@ -103,12 +105,12 @@ export class Ending {
     return new HearsayError("ERR_TIMEOUT", message, { received: all });
   }
 
-  #lookIn(ms: number): void {
-    this.#cancelLook?.();
-    this.#cancelLook = this.#clock.wake(later(this.#clock.now(), ms), () => {
+  #pollIn(ms: number): void {
+    this.#cancelPoll?.();
+    this.#cancelPoll = this.#clock.wake(later(this.#clock.now(), ms), () => {
       if (this.#awaited.size === 0) return;
       this.#wakeCallers();
-      this.#lookIn(LOOK_MS);
+      this.#pollIn(POLL_MS);
     });
   }
 

@@ -1,20 +1,21 @@
 /**
- * Reads from a ring who is in line for a key, and no more of it than a request needs: a long line costs more to sort.
+ * The preference list of a key: its owner and the members next in line. Only its start is read, because a long list costs more to sort.
  * @module
  */
 import type { KeyLine } from "../../requests/index.ts";
 import type { Ring } from "../ownership/ring.ts";
 
+// Our choice: one of the first few nearly always has the handler, and eight reads reach the limit.
 const FIRST_COUNT = 4;
 const GROWTH = 4;
-/** What `ring.owners` takes. */
+/** Owners of a key that a request considers; the limit of `ring.owners`. */
 const MAX_COUNT = 65_536;
 
 /**
  * The owner of a key and those next in line, up to the first for which `isLast` holds.
  * @throws HearsayError as `ring.owners` does
  */
-export function keyLineOf(
+export function preferenceListOf(
   ring: Pick<Ring, "owners">,
   key: string,
   isLast: (member: string, rank: number) => boolean,

@@ -6,16 +6,17 @@ import { HearsayError, optionError } from "../../kernel/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import { Work } from "./work.ts";
 
-interface Part {
+interface CloseHook {
   readonly name: string;
   readonly end: () => unknown;
 }
 
+// Our choice: only a leak gets there.
 /** Functions given to `node.onClose`. More are refused with `ERR_QUEUE_FULL`. */
 const MAX_CLOSING_PARTS = 65_536;
 
-export class Parts {
-  readonly #parts = new Set<Part>();
+export class CloseHooks {
+  readonly #hooks = new Set<CloseHook>();
   readonly #threw: (what: string, error: unknown) => void;
   #isOver = false;
 
@@ -27,28 +28,28 @@ export class Parts {
   add(name: string, end: () => unknown): Unsubscribe {
     if (typeof name !== "string" || name === "") throw optionError("name", "some text", name);
     if (typeof end !== "function") throw optionError("end", "a function", end);
-    if (this.#parts.size >= MAX_CLOSING_PARTS) {
+    if (this.#hooks.size >= MAX_CLOSING_PARTS) {
       const message = `onClose has ${MAX_CLOSING_PARTS} functions already: remove those of parts that have ended`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
-    const part = { name, end };
-    this.#parts.add(part);
-    // A part that comes too late would keep the process alive. Its maker gets the result of this call first.
-    if (this.#isOver) void Promise.resolve().then(() => this.#parts.has(part) && this.#end(part));
-    return () => void this.#parts.delete(part);
+    const hook = { name, end };
+    this.#hooks.add(hook);
+    // A hook that is added during the shutdown runs too, after this call has returned.
+    if (this.#isOver) void Promise.resolve().then(() => this.#hooks.has(hook) && this.#end(hook));
+    return () => void this.#hooks.delete(hook);
   }
 
-  /** Begins the end of one part at each step, the latest first: it may use the earlier ones. */
+  /** Starts one hook at each step, the latest first: its part may use the earlier ones. */
   *endEach(): Generator<Work, void> {
     this.#isOver = true;
-    for (const part of [...this.#parts].toReversed()) {
-      if (this.#parts.has(part)) yield this.#end(part);
+    for (const hook of [...this.#hooks].toReversed()) {
+      if (this.#hooks.has(hook)) yield this.#end(hook);
     }
   }
 
-  #end(part: Part): Work {
-    this.#parts.delete(part);
-    const { name, end } = part;
+  #end(hook: CloseHook): Work {
+    this.#hooks.delete(hook);
+    const { name, end } = hook;
     let call: Promise<void> | undefined;
     const run = async (done: () => void): Promise<void> => {
       try {
