@@ -11,7 +11,7 @@ interface Typed {
   readonly type: string;
 }
 
-/** What an iterator holds for a reader that lags: of more, the oldest are dropped and counted. */
+/** The buffer of an iterator. When it is full, the oldest events are dropped and counted. */
 export interface EventBuffer {
   /**
    * Events for a slow reader. Beyond it, the oldest are dropped, and the reader gets an event
@@ -32,6 +32,7 @@ type Listener = (event: never) => void;
 
 const NONE: readonly never[] = [];
 
+// Our choice: only an endless cycle gets there.
 /** Events that listeners cause, each by the one before it. Further ones are dropped, and `trouble` reports the circle. */
 const MAX_NESTED_EVENTS = 10_000;
 
@@ -48,9 +49,9 @@ export class Emitter<E extends Typed> {
   #called: ReadonlyMap<Listener, Listener> | undefined;
   /** They wait until all listeners have had the event at hand, so that each sees the same order. */
   #nested: Nested<E>[] | undefined;
-  /** Of the event at hand; -1 without one. */
+  /** Nesting depth of the event being emitted; -1 without one. */
   #depth = -1;
-  readonly #feeds = new Set<Feed<E>>();
+  readonly #iterators = new Set<BufferedIterator<E>>();
   readonly #onError: (error: unknown, event: E) => void;
   readonly #bytesOf: (event: E) => number;
   #missed = 0;
@@ -98,7 +99,7 @@ export class Emitter<E extends Typed> {
 
   /** Whether there is a listener for events of this type. */
   hears(type: E["type"]): boolean {
-    return this.#feeds.size > this.#observers || (this.#listeners.get(type)?.size ?? 0) > 0;
+    return this.#iterators.size > this.#observers || (this.#listeners.get(type)?.size ?? 0) > 0;
   }
 
   /** Gives an event to all listeners and readers. One that a listener causes follows the event at hand. */
@@ -108,12 +109,12 @@ export class Emitter<E extends Typed> {
       return void (this.#nested ??= []).push({ event, bytes, depth: this.#depth + 1 });
     const wasClosed = this.#isClosed;
     try {
-      this.#handOut(event, bytes, 0);
+      this.#dispatch(event, bytes, 0);
       // An array grows while it is walked.
       for (const one of this.#nested ?? NONE) {
         if (this.#isClosed !== wasClosed) break;
-        if (one.depth <= MAX_NESTED_EVENTS) this.#handOut(one.event, one.bytes, one.depth);
-        else return this.#reportCircle(one.event);
+        if (one.depth <= MAX_NESTED_EVENTS) this.#dispatch(one.event, one.bytes, one.depth);
+        else return this.#reportCycle(one.event);
       }
     } finally {
       this.#depth = -1;
@@ -121,12 +122,13 @@ export class Emitter<E extends Typed> {
     }
   }
 
-  #handOut(event: E, bytes: number, depth: number): void {
+  #dispatch(event: E, bytes: number, depth: number): void {
     const wasClosed = this.#isClosed;
     const listeners = (this.#called = this.#listeners.get(event.type));
     this.#depth = depth;
-    if (this.#feeds.size > 0) {
-      for (const feed of this.#feeds) this.#missed += feed.push(event, EVENT_BYTES + bytes);
+    if (this.#iterators.size > 0) {
+      for (const iterator of this.#iterators)
+        this.#missed += iterator.push(event, EVENT_BYTES + bytes);
     }
     for (const [given, called] of listeners ?? NONE) {
       const present = this.#listeners.get(event.type);
@@ -140,7 +142,7 @@ export class Emitter<E extends Typed> {
     }
   }
 
-  #reportCircle(event: E): void {
+  #reportCycle(event: E): void {
     this.#depth = -1;
     this.#nested = undefined;
     const words = `it causes the next event each time, ${MAX_NESTED_EVENTS} times in a row`;
@@ -160,12 +162,12 @@ export class Emitter<E extends Typed> {
     buffer: EventBuffer,
     onEnd: () => void = () => {},
   ): AsyncIterableIterator<E | MissedEvents> {
-    const feed: Feed<E> = new Feed<E>(buffer, () => {
-      if (this.#feeds.delete(feed)) onEnd();
+    const iterator: BufferedIterator<E> = new BufferedIterator<E>(buffer, () => {
+      if (this.#iterators.delete(iterator)) onEnd();
     });
-    this.#feeds.add(feed);
-    if (this.#isClosed) void feed.return();
-    return feed;
+    this.#iterators.add(iterator);
+    if (this.#isClosed) void iterator.return();
+    return iterator;
   }
 
   /** As `events`, for a reader that does not count as a listener. */
@@ -182,19 +184,19 @@ export class Emitter<E extends Typed> {
     };
   }
 
-  /** Ends every iterator, also those of later. */
+  /** Ends every iterator, also later ones. */
   close(): void {
     this.#isClosed = true;
-    for (const feed of this.#feeds) void feed.return();
+    for (const iterator of this.#iterators) void iterator.return();
   }
 }
 
-/** What an event takes beside the payload that it may have, generously. */
+/** Our estimate of the memory of an event without its payload, rounded up. */
 const EVENT_BYTES = 256;
 
 type Waiting<E> = (result: IteratorResult<E | MissedEvents>) => void;
 
-class Feed<E> implements AsyncIterableIterator<E | MissedEvents> {
+class BufferedIterator<E> implements AsyncIterableIterator<E | MissedEvents> {
   readonly #limits: EventBuffer;
   readonly #onEnd: () => void;
   readonly #buffer: { readonly event: E; readonly bytes: number }[] = [];
@@ -212,7 +214,7 @@ class Feed<E> implements AsyncIterableIterator<E | MissedEvents> {
     return this;
   }
 
-  /** Returns how many events, this one among them, are missed for it. */
+  /** Returns how many events were dropped to make room, perhaps this one too. */
   push(event: E, bytes: number): number {
     const reader = this.#waiting.shift();
     if (reader !== undefined) {

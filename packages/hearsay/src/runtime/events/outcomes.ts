@@ -1,5 +1,5 @@
 /**
- * What became of commands: events with the number that the command had.
+ * The results of commands: events with the id of their command.
  * @module
  */
 import type { AntiEntropyEvent } from "../../anti-entropy/index.ts";

@@ -3,7 +3,7 @@
  *
  *     a handler of the application throws ─┐            ┌─▶ event `trouble`
  *     no seed answers, a foreign node ─────┼─▶ Troubles ┼─▶ logger
- *     a socket, a disk, a bug in hearsay ──┘            └─▶ the host, if neither hears it and it must not be missed
+ *     a socket, a disk, a bug in hearsay ──┘            └─▶ the host, if there is neither and it must not be missed
  *
  * Reports repeated troubles once a minute.
  * @module
@@ -14,6 +14,7 @@ import { SILENT } from "../host/clock.ts";
 import type { Logger, Ports } from "../host/clock.ts";
 import type { HearsayEvent } from "./node-events.ts";
 
+// Our choice, like the next: a lasting fault stays visible, and does not flood the log.
 /** At most one report of the same in this time. */
 const REPEAT_MS = 60_000;
 /** Kinds of `trouble` reported in one minute. Others are not reported. */
@@ -26,9 +27,9 @@ export class Troubles {
   readonly #logger: Logger;
   readonly #ports: TroublePorts;
   readonly #warnsOfAll: boolean;
-  readonly #seldom = new Throttle(REPEAT_MS, MAX_KINDS);
+  readonly #throttle = new Throttle(REPEAT_MS, MAX_KINDS);
 
-  /** `warnsOfAll`: the host gets every trouble that nobody hears. */
+  /** `warnsOfAll`: the host gets every trouble that has no listener and no logger. */
   constructor(
     emitter: Pick<Emitter<HearsayEvent>, "emit" | "hears">,
     logger: Logger,
@@ -41,11 +42,11 @@ export class Troubles {
     this.#ports = ports;
   }
 
-  get #isHeard(): boolean {
+  get #hasListener(): boolean {
     return this.#logger !== SILENT || this.#emitter.hears("trouble");
   }
 
-  tell(cause: Error): void {
+  report(cause: Error): void {
     const { message } = cause;
     const error =
       cause instanceof HearsayError ? cause : new HearsayError("ERR_INTERNAL", message, { cause });
@@ -56,13 +57,14 @@ export class Troubles {
 
   /** For a program that neither listens nor has a logger. `key` identifies the trouble. */
   warnIfUnheard(describe: () => HearsayError, key: string): void {
-    if (this.#isHeard || !this.#seldom.passes(`warning ${key}`, this.#ports.clock.now())) return;
+    if (this.#hasListener || !this.#throttle.passes(`warning ${key}`, this.#ports.clock.now()))
+      return;
     this.#ports.warn?.(describe());
   }
 
   /** The same for a trouble that goes on; `key` identifies it. */
-  tellSeldom(key: string, describe: () => Error): void {
-    if (this.#seldom.passes(key, this.#ports.clock.now())) this.tell(describe());
+  reportThrottled(key: string, describe: () => Error): void {
+    if (this.#throttle.passes(key, this.#ports.clock.now())) this.report(describe());
   }
 
   /** A function of the application's has thrown; `what` names it: `a listener`. */
@@ -70,9 +72,9 @@ export class Troubles {
     this.#logger.error({ err: error }, `${what} threw`);
     const said = describeThrown(error).message;
     const wrapped = new HearsayError("ERR_HANDLER", `${what} threw: ${said}`, { cause: error });
-    const isHeard = this.#isHeard;
+    const hasListener = this.#hasListener;
     this.#emitter.emit({ type: "trouble", error: wrapped });
-    if (!isHeard) this.#giveToHost(wrapped);
+    if (!hasListener) this.#giveToHost(wrapped);
   }
 
   /** A listener of `trouble` has thrown an exception, which another `trouble` must not report. */
@@ -84,6 +86,6 @@ export class Troubles {
   }
 
   #giveToHost(error: HearsayError): void {
-    if (this.#seldom.passes(error.message, this.#ports.clock.now())) this.#ports.unheard?.(error);
+    if (this.#throttle.passes(error.message, this.#ports.clock.now())) this.#ports.unheard?.(error);
   }
 }

@@ -48,17 +48,17 @@ export interface Logger {
   error(details: object, message: string): void;
 }
 
-/** A logger that says nothing. */
+/** A logger that writes nothing. */
 export const SILENT: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 
-/** Everything a node takes from the world, in one place. */
+/** All that a node needs from its platform. */
 export interface Ports {
   readonly clock: Clock;
   readonly rng: Rng;
   readonly resolver: Resolver;
   /** The address to announce if a wildcard was bound; any other address is returned unchanged. */
   readonly advertisable: (bound: Address) => Address;
-  /** What else it could have been. @default nothing */
+  /** Other addresses that it could announce. @default nothing */
   readonly otherAddresses?: (bound: Address) => readonly Address[];
   /** UDP and TCP, or TCP alone, or whatever the platform has. */
   readonly transport: (host: string, port: number, tcpOnly: boolean) => Transport;
@@ -77,7 +77,7 @@ export interface Ports {
   readonly crc32?: Crc32;
   /** Bytes that the heap can hold. The default of `maps.maxBytes` follows it. @default 2 GiB */
   readonly heapBytes?: () => number;
-  /** What encryption stands on. Without both there is none. */
+  /** The cipher. Encryption needs it and `nonces`. */
   readonly aead?: Aead;
   readonly nonces?: NonceSource;
   /** 32 bytes for a secret. Without it, the option `secret` is refused. */

@@ -11,52 +11,33 @@
  * event loops run timers first, and a paused process would blame its peers for its own sleep.
  * @module
  */
-import type { Envelope, StreamEnvelope, WrappedStream } from "../../codec/index.ts";
+import type { Envelope, StreamEnvelope } from "../../codec/index.ts";
 import type { NodeInput, NodeMachine } from "../../composition/index.ts";
 import { RecentTroubles } from "../../diagnosis/index.ts";
 import type { TriedPort } from "../../diagnosis/index.ts";
 import { DecodeError, NEVER } from "../../kernel/index.ts";
-import type {
-  Address,
-  Command,
-  DecodeReason,
-  Instant,
-  NodeEvent,
-  Rng,
-  StreamFailure,
-  StreamId,
-} from "../../kernel/index.ts";
+import type { Address, Command, Instant, NodeEvent, Rng, StreamId } from "../../kernel/index.ts";
 import type { Clock } from "./clock.ts";
 import { HostEffects } from "./host-effects.ts";
 import { MemberLists } from "./member-lists.ts";
 import { Pacer } from "./pacer.ts";
+import { StreamInputs } from "./stream-inputs.ts";
 import { DEAF_LISTENER } from "./transport.ts";
 import type { StreamListener, Transport, TransportListener, TransportStream } from "./transport.ts";
 
+// Timers of Node and of browsers ring about 1 ms late anyway.
 /** Lateness of a wake-up, in ms, from which on waiting packets go first. */
 const LATE_MS = 2;
 
-/** Lateness of a wake-up, in ms, from which on this process stood still. */
-const STOOD_STILL_MS = 250;
+// Our choice: far more than a usual garbage collection.
+/** Lateness of a wake-up, in ms, from which on this process counts as paused. */
+const PAUSE_MS = 250;
 
+// Our choice: smaller parts cost more writes, larger ones leave the peer idle.
 /** A burst is sent in parts of so many commands, so that the peer can begin while this node makes the rest. */
 const BURST_COMMANDS = 32;
 
-/** How long a refused node may take to read the reason. */
-const FAREWELL_MS = 1000;
-
-/** Failures that two sides with the same keys and label do not have. */
-const SETTINGS_DIFFER: ReadonlySet<string> = new Set<DecodeReason>([
-  "wrongLabel",
-  "missingLabel",
-  "unexpectedLabel",
-  "encrypted",
-  "notEncrypted",
-  "undecryptable",
-  "badPadding",
-]);
-
-/** Where inputs go: the machine, or what stands in front of it and passes them on. */
+/** Takes the inputs: the machine, or a recorder in front of it. */
 export type InputHandler = Pick<NodeMachine, "handle">;
 
 /** Options of `Driver`. */
@@ -75,10 +56,10 @@ export interface DriverOptions {
   readonly allows?: ((from: Address) => boolean) | undefined;
   /** An event of the machine, never from inside `handle`. */
   readonly onEvent: (event: NodeEvent) => void;
-  /** Something of this address could not be opened, for this reason. */
+  /** A packet or stream from this address was refused. */
   readonly onRefused?: (reason: string, from: Address) => void;
   /**
-   * This process has stood still, and has read now what came meanwhile.
+   * This process was paused, and has now read what came meanwhile.
    * @deprecated Use `Driver.whenCaughtUp`.
    */
   readonly onCaughtUp?: () => void;
@@ -98,7 +79,7 @@ export interface DriverStats {
 export class Driver implements TransportListener {
   readonly #options: DriverOptions;
   readonly #effects: HostEffects;
-  readonly #pacer: Pacer;
+  readonly #streams: StreamInputs;
   /** Recent refusals, and recent pauses of the process. */
   readonly troubles: RecentTroubles = new RecentTroubles();
   /** @internal */
@@ -108,27 +89,27 @@ export class Driver implements TransportListener {
   #handler: InputHandler | undefined;
   #armedAt: Instant = NEVER;
   #disarm: (() => void) | undefined;
-  /** Whether the present timeout came right after another input: a machine that is due again has to let others have their turn. */
+  /** Whether the present timeout came right after another input. The next one then waits for a timer, so that sockets are read. */
   #isSoon = false;
-  /** Timers of refused nodes that still read the reason, and of knocks. */
-  readonly #farewells = new Set<() => void>();
   #accepted = 0;
   #datagrams = 0;
   /** Commands given to `post` by the code that runs now. */
   #burst = 0;
-  /** Whether the events of a chunk are being handed out, and the calls that wait for the end of their stream's data. */
-  #isReading = false;
-  #afterReading: (() => void)[] = [];
-  /** Calls that wait until all has been read that came while this process stood still; `undefined` if it did not. */
+  /** Calls that wait until all has been read that came while this process was paused; `undefined` if it was not. */
   #catchingUp: (() => void)[] | undefined;
   #lateWakeUps = 0;
   #worstLatenessMs = 0;
 
   constructor(options: DriverOptions) {
     this.#options = options;
-    this.#pacer = new Pacer(options.clock);
-    this.memberLists = new MemberLists(options, this.#pacer);
-    this.#effects = new HostEffects(options, (stream, to) => this.#listenerOf(stream, to));
+    const pacer = new Pacer(options.clock);
+    this.memberLists = new MemberLists(options, pacer);
+    this.#effects = new HostEffects(options, (stream, to) => this.#streams.listenerOf(stream, to));
+    this.#streams = new StreamInputs(options, this.#effects, pacer, {
+      handle: (input) => this.#handle(input),
+      drop: (reason, from) => this.#drop(reason, from),
+      isCatchingUp: () => this.#catchingUp !== undefined,
+    });
   }
 
   /** Opens the sockets. The machine is made after, when the address is known. */
@@ -166,14 +147,13 @@ export class Driver implements TransportListener {
   async stop(): Promise<void> {
     this.#machine = undefined;
     this.#disarm?.();
-    for (const cancel of this.#farewells) cancel();
-    this.#farewells.clear();
+    this.#streams.close();
     this.memberLists.close();
     this.#effects.abortAll();
     await this.#options.transport.close();
   }
 
-  /** Calls back at once, or when all has been read that came while this process stood still. */
+  /** Calls back at once, or when all has been read that came while this process was paused. */
   whenCaughtUp(callback: () => void): void {
     if (this.#catchingUp === undefined) callback();
     else this.#catchingUp.push(callback);
@@ -181,11 +161,10 @@ export class Driver implements TransportListener {
 
   /**
    * Calls back when what waits behind the message at hand has been read, such as its cancellation. That costs no turn of the event
-   * loop, unless this process has stood still and more may wait on the same stream.
+   * loop, unless this process was paused and more may wait on the same stream.
    */
   whenRead(callback: () => void): void {
-    if (this.#isReading) this.#afterReading.push(callback);
-    else callback();
+    this.#streams.whenRead(callback);
   }
 
   /** Counters since the start. */
@@ -219,7 +198,7 @@ export class Driver implements TransportListener {
     const id = -++this.#accepted as StreamId;
     this.#effects.adopt(id, stream, "acceptor");
     this.#handle({ type: "accepted", stream: id, from });
-    return this.#listenerOf(id, from);
+    return this.#streams.listenerOf(id, from);
   }
 
   trouble(error: Error): void {
@@ -227,108 +206,8 @@ export class Driver implements TransportListener {
   }
 
   /** Whether a connection to the address opens. It sends nothing, and the machine does not learn of it. */
-  knock(address: Address, patienceMs: number): Promise<TriedPort | undefined> {
-    const { transport, clock } = this.#options;
-    return new Promise((resolve) => {
-      const end = (port?: TriedPort): void => {
-        this.#farewells.delete(end);
-        cancel();
-        stream.abort();
-        resolve(port);
-      };
-      const cancel = clock.wake((clock.now() + patienceMs) as Instant, () => end("silent"));
-      const stream = transport.open(address, {
-        ...DEAF_LISTENER,
-        opened: () => end("open"),
-        failed: (reason) => end(reason === "refused" ? reason : undefined),
-      });
-      this.#farewells.add(end);
-    });
-  }
-
-  #listenerOf(stream: StreamId, other: Address): StreamListener {
-    const readPaced = this.#pacer.reader(stream, (piece) => {
-      this.#read(stream, piece);
-      if (this.#catchingUp === undefined) this.#endReading();
-    });
-    return {
-      opened: () => this.#pace(stream, () => this.#handle({ type: "opened", stream })),
-      chunk: (bytes, isAll) => {
-        const plain = this.#unwrap(stream, other, (wrapped) => wrapped.open(bytes));
-        if (plain !== undefined && plain.length > 0) {
-          if (this.#effects.isMemberlists(stream, plain)) readPaced(plain);
-          else this.#read(stream, plain);
-        }
-        if (isAll === true || this.#catchingUp === undefined) this.#endReading();
-      },
-      writable: () => this.#pace(stream, () => this.#handle({ type: "writable", stream })),
-      ended: () =>
-        this.#pace(stream, () => {
-          this.#unwrap(stream, other, (wrapped) => wrapped.ended());
-          this.#effects.ended(stream);
-          this.#handle({ type: "ended", stream });
-        }),
-      failed: (reason) =>
-        this.#pace(stream, () => {
-          this.#effects.release(stream);
-          this.#handle({ type: "failed", stream, reason });
-        }),
-    };
-  }
-
-  /** Links and the exchanges of other protocols never wait. */
-  #pace(stream: StreamId, step: () => void): void {
-    if (this.#effects.isMemberlists(stream)) this.#pacer.run(stream, step);
-    else step();
-  }
-
-  #read(stream: StreamId, bytes: Uint8Array): void {
-    this.#isReading = true;
-    try {
-      this.#handle({ type: "chunk", stream, bytes });
-    } finally {
-      this.#isReading = false;
-    }
-  }
-
-  #endReading(): void {
-    const calls = this.#afterReading;
-    if (calls.length === 0) return;
-    this.#afterReading = [];
-    for (const call of calls) call();
-  }
-
-  /** Removes the envelope of a stream; a stream that cannot be read ends. */
-  #unwrap<T>(stream: StreamId, other: Address, step: (wrapped: WrappedStream) => T): T | undefined {
-    const wrapped = this.#effects.wrapped(stream);
-    if (wrapped === undefined) return undefined;
-    try {
-      return step(wrapped);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      this.#drop(error.reason, other);
-      this.#dismiss(stream, wrapped.refuse(error));
-      const reason: StreamFailure = SETTINGS_DIFFER.has(error.reason)
-        ? "undecryptable"
-        : "malformed";
-      this.#handle({ type: "failed", stream, reason });
-      return undefined;
-    }
-  }
-
-  /** Closes a stream. A node that gets a reason has time to read it. */
-  #dismiss(stream: StreamId, farewell: Uint8Array): void {
-    if (farewell.length === 0) return this.#effects.abort(stream);
-    const told = this.#effects.release(stream);
-    if (told === undefined) return;
-    told.write(farewell);
-    told.finish();
-    const { clock } = this.#options;
-    const cancel = clock.wake((clock.now() + FAREWELL_MS) as Instant, () => {
-      this.#farewells.delete(cancel);
-      told.abort();
-    });
-    this.#farewells.add(cancel);
+  knock(address: Address, timeoutMs: number): Promise<TriedPort | undefined> {
+    return this.#streams.tryConnect(address, timeoutMs);
   }
 
   #allows(from: Address): boolean {
@@ -358,12 +237,12 @@ export class Driver implements TransportListener {
     for (const event of this.#effects.takeEvents()) this.#options.onEvent(event);
   }
 
-  /** What the transport cannot say of streams, because nothing was written, comes later and in turn. */
+  /** A write that never reached the transport gets its `writable` or `failed` from here, after the waiting packets. */
   #followUp(): void {
     const inputs = this.#effects.takeFollowUps();
     if (inputs.length === 0) return;
     this.#options.clock.afterIo(() => {
-      for (const input of inputs) this.#pace(input.stream, () => this.#handle(input));
+      for (const input of inputs) this.#streams.pace(input.stream, () => this.#handle(input));
     });
   }
 
@@ -400,14 +279,14 @@ export class Driver implements TransportListener {
     this.#lateWakeUps++;
     this.#worstLatenessMs = Math.max(this.#worstLatenessMs, latenessMs);
     this.troubles.wokeLate(latenessMs, clock.now());
-    if (latenessMs > STOOD_STILL_MS) this.#catchingUp ??= [];
+    if (latenessMs > PAUSE_MS) this.#catchingUp ??= [];
     clock.afterIo(
       () => {
         const calls = this.#catchingUp;
         this.#catchingUp = undefined;
         this.#handle({ type: "timeout" });
         if (calls === undefined) return;
-        this.#endReading();
+        this.#streams.endReading();
         for (const call of calls) call();
         this.#options.onCaughtUp?.();
       },

@@ -10,7 +10,7 @@ import type { Clock } from "./clock.ts";
 import { Pacer } from "./pacer.ts";
 import type { StreamListener, Transport, TransportStream } from "./transport.ts";
 
-/** Room for a packet of the usual size. */
+/** The next power of two above the default packet size. It grows on demand. */
 const FIRST_BUFFER_BYTES = 2048;
 
 // Our choice: a datagram costs about 0.1 ms. Gossip goes to 3 members at once, and Serf's query to a hundred.
@@ -29,8 +29,8 @@ interface OpenStream {
   ended: boolean;
 }
 
-/** Where a node's words go, and what goes around them. */
-export interface HostWays {
+/** The transport of a node, and the envelopes of its packets and streams. */
+export interface HostIo {
   readonly transport: Transport;
   readonly clock: Clock;
   readonly envelope: Envelope;
@@ -38,14 +38,14 @@ export interface HostWays {
   readonly streams?: StreamEnvelope;
 }
 
-/** What the machine asks for, done. */
+/** Carries out the effects of the machine. */
 export class HostEffects implements NodeEffects {
   readonly #transport: Transport;
   readonly #envelope: Envelope;
-  readonly #wraps: StreamEnvelope;
+  readonly #streamEnvelope: StreamEnvelope;
   readonly #listenerOf: (stream: StreamId, to: Address) => StreamListener;
   readonly #streams = new Map<StreamId, OpenStream>();
-  /** Streams that collect data, and those that could not take it. */
+  /** Inputs that the transport will not cause: a write was only buffered for encryption, or was too large. */
   readonly #followUps = new Map<StreamId, FollowUp>();
   readonly #pacer: Pacer;
   /** The first receivers of datagrams since `takeEvents`, which ends each input. */
@@ -55,12 +55,12 @@ export class HostEffects implements NodeEffects {
   /** Every packet is made here: transports copy what they keep. */
   #buffer = new Uint8Array(FIRST_BUFFER_BYTES);
 
-  constructor(ways: HostWays, listenerOf: (stream: StreamId, to: Address) => StreamListener) {
-    this.#transport = ways.transport;
-    this.#envelope = ways.envelope;
-    this.#wraps = ways.streams ?? new StreamEnvelope();
+  constructor(io: HostIo, listenerOf: (stream: StreamId, to: Address) => StreamListener) {
+    this.#transport = io.transport;
+    this.#envelope = io.envelope;
+    this.#streamEnvelope = io.streams ?? new StreamEnvelope();
     this.#listenerOf = listenerOf;
-    this.#pacer = new Pacer(ways.clock);
+    this.#pacer = new Pacer(io.clock);
   }
 
   datagram(to: Address, _peer: PeerId, packet: Packet, checksum: boolean): void {
@@ -124,7 +124,7 @@ export class HostEffects implements NodeEffects {
   }
 
   adopt(id: StreamId, stream: TransportStream, role: StreamRole): void {
-    const wrapped = this.#wraps.begin(role);
+    const wrapped = this.#streamEnvelope.begin(role);
     this.#streams.set(id, { stream, wrapped, opener: undefined, finished: false, ended: false });
   }
 
@@ -147,7 +147,7 @@ export class HostEffects implements NodeEffects {
     if (row.finished) this.release(stream);
   }
 
-  /** Takes a stream out of the books. */
+  /** Forgets a stream, and returns it. */
   release(stream: StreamId): TransportStream | undefined {
     const row = this.#streams.get(stream);
     if (row === undefined) return undefined;

@@ -13,22 +13,23 @@ import { addressParts, DecodeError, HearsayError, later } from "../../kernel/ind
 import type { Incarnation } from "../../kernel/index.ts";
 import { NODE_STATE, StateWriter, StreamMessageReader } from "../../membership/index.ts";
 import type { MembershipConfig, MemberView } from "../../membership/index.ts";
-import type { HostWays } from "./host-effects.ts";
+import type { HostIo } from "./host-effects.ts";
 import type { Pacer } from "./pacer.ts";
 
+// Our choice: each holds a whole list in memory.
 /** Member lists that `seenBy` reads at a time. More are refused with `ERR_QUEUE_FULL`. */
 const MAX_MEMBER_LISTS = 32;
 
 /** @internal */
 export class MemberLists {
   readonly #pacer: Pacer;
-  readonly #ways: HostWays;
+  readonly #io: HostIo;
   /** Each fails a request that is under way. */
   readonly #open = new Set<(reason: string) => void>();
 
-  constructor(ways: HostWays, pacer: Pacer) {
+  constructor(io: HostIo, pacer: Pacer) {
     this.#pacer = pacer;
-    this.#ways = ways;
+    this.#io = io;
   }
 
   /** The names that `member` has as alive, sorted. */
@@ -37,7 +38,7 @@ export class MemberLists {
       const message = `${MAX_MEMBER_LISTS} members are being asked for their lists; try again later`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
-    const { transport, clock, streams = new StreamEnvelope() } = this.#ways;
+    const { transport, clock, streams = new StreamEnvelope() } = this.#io;
     const wrapped = streams.begin("dialer");
     const reader = new StreamMessageReader(config);
     return new Promise((resolve, reject) => {

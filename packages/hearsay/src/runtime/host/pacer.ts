@@ -16,6 +16,7 @@ const SLICE_MS = 2;
 const PLAIN_PIECE_BYTES = 8192;
 const COMPRESSED_PIECE_BYTES = 256;
 
+// Our choice: the lists of 16,000 members with full tags.
 /** Bytes of memberlist's streams that wait for their turn. More are read at once, which slows their senders down. */
 const MAX_WAITING_BYTES = 8 << 20;
 

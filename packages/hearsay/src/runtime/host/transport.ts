@@ -13,7 +13,7 @@
  *   be sent is reported to `listener.trouble` or lost; a stream that breaks is `failed`.
  * - A transport is bound once. `close` may be called at any time and more than once; a `bind` that it
  *   overtakes rejects with `ERR_STATE`. A transport that is not bound, or is closed, does nothing.
- * - What has a limit says so by name: beyond it datagrams are lost, and streams fail with `overLimit`.
+ * - Each limit has a name. Beyond it, datagrams are lost, and streams fail with `overLimit`.
  * @module
  */
 import type { Address, StreamFailure } from "../../kernel/index.ts";
@@ -81,10 +81,10 @@ export interface TransportStream {
   abort(): void;
 }
 
-/** A stream that was gone before it began. */
+/** A stream whose methods do nothing. */
 export const INERT_STREAM: TransportStream = { write() {}, finish() {}, abort() {} };
 
-/** Listens to a stream that no protocol wants. */
+/** A listener that ignores everything. */
 export const DEAF_LISTENER: StreamListener = {
   opened() {},
   chunk() {},

@@ -1,5 +1,5 @@
 /**
- * What a node's machine is made of: plain data, so that it can stand in a recording, and what an application
+ * What a node's machine is made of: plain data, so that a recording can store it, and what an application
  * adds in code.
  * @module
  */
@@ -23,7 +23,7 @@ import { configOf } from "../methods/node-state.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 import type { NodeWire } from "./node-wire.ts";
 
-/** Never a key, nor anything that is made of one. */
+/** It never contains an encryption key, or data derived from one. */
 export interface Blueprint {
   readonly name: string;
   readonly address: Address;
@@ -36,17 +36,17 @@ export interface Blueprint {
   readonly membership: MembershipOptions;
   readonly messaging: Partial<MessagingConfig>;
   readonly composition: Partial<CompositionConfig>;
-  /** Nothing where a node has no topics. */
+  /** Absent if the node has no topics. */
   readonly topics: TopicsOptions | undefined;
-  /** Nothing where a node has no aggregates. */
+  /** Absent if the node has no aggregates. */
   readonly aggregates: AggregatesOptions | undefined;
-  /** Nothing where a node has no state. */
+  /** Absent if the node has no state. */
   readonly state: Partial<StateConfig> | undefined;
-  /** Nothing where a node has no maps. */
+  /** Absent if the node has no maps. */
   readonly maps: MapsConfig | undefined;
-  /** Nothing where a node has no requests. */
+  /** Absent if the node has no requests. */
   readonly requests: Partial<RequestsConfig> | undefined;
-  /** Nothing where a node has no second opinion on members. */
+  /** Absent if the node has no second failure detector. */
   readonly detection: DetectionOptions | undefined;
   readonly applicationVersions: ApplicationVersions | undefined;
   readonly serf: Partial<SerfConfig>;
@@ -55,11 +55,11 @@ export interface Blueprint {
   readonly isForming?: boolean;
   /** What label, encryption and checksum add to each datagram. */
   readonly envelopeBytes: number;
-  /** What the application is asked. */
+  /** Which hooks the application has given. */
   readonly asks: { readonly [Ask in keyof NodeHooks]: boolean };
 }
 
-/** What an application has a say in. */
+/** The hooks of an application. */
 export interface NodeHooks extends MembershipHooks {
   /** Whether an expression of a query's filter is found in a text. */
   readonly matchPattern?: ((pattern: string, text: string) => boolean) | undefined;

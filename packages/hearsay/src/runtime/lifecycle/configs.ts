@@ -29,6 +29,7 @@ export interface Configs extends Pick<
   readonly topics: DeliveryConfigs | undefined;
 }
 
+// memberlist's compound takes 2 bytes, and 2 for each part; the rest is our margin.
 /** What a packet spends on a message beside the message: headers of a compound, with room to spare. */
 const PACKET_MARGIN_BYTES = 16;
 

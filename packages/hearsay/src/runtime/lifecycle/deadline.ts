@@ -1,5 +1,5 @@
 /**
- * The deadline of a node that closes. It cuts every wait on the way out, also those of a `leave` or `stop` that began earlier.
+ * The deadline of a node that closes. It limits every wait of the shutdown, also those of a `leave` or `stop` that began earlier.
  * @module
  */
 import { later, NEVER } from "../../kernel/index.ts";

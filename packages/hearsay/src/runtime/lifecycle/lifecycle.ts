@@ -5,7 +5,7 @@
  *      │                 └─ a socket is refused, or stop ─▶ stopped
  *      └──────────────────stop────────────────────────────▶ stopped
  *
- * Whichever way a node comes to be stopped, nothing of it is left open. `WayOut` has the steps of `close`, `leave` and `stop`.
+ * Whichever way a node comes to be stopped, nothing of it is left open. `Shutdown` has the steps of `close`, `leave` and `stop`.
  *
  * @module
  */
@@ -32,21 +32,22 @@ import type { NodeHost, RunningNode } from "./running-node.ts";
 import { knowsOthers, noSeedAnswered } from "./seeds.ts";
 import type { JoinResult } from "./seeds.ts";
 import { Troubles } from "../events/troubles.ts";
-import { stopped, WayOut } from "./way-out.ts";
-import type { EndingNode } from "./way-out.ts";
+import { stopped, Shutdown } from "./shutdown.ts";
+import type { ShutdownNode } from "./shutdown.ts";
 
-/** Nodes that start together miss each other at first. A node that has not joined after this time says so, also without a listener. */
+// Our choice: nodes that start together are up by then, and a person still watches.
+/** Nodes that start together miss each other at first. A node that has not joined after this time warns, also without a listener. */
 const QUIET_START_MS = 3000;
 
 type State = "new" | "starting" | "running" | "stopped";
 
 type Options = Omit<ResolvedNodeOptions, "metadataCodec">;
 
-export class Lifecycle implements EndingNode {
+export class Lifecycle implements ShutdownNode {
   readonly wire: NodeWire;
   readonly emitter: Emitter<HearsayEvent>;
   readonly subsystems: Subsystems;
-  readonly wayOut: WayOut;
+  readonly wayOut: Shutdown;
   readonly #options: Options;
   readonly #ports: Ports;
   readonly #troubles: Troubles;
@@ -56,7 +57,7 @@ export class Lifecycle implements EndingNode {
   #driver: Driver | undefined;
   #starting: Promise<void> | undefined;
   #hasRun = false;
-  #ignoreSignals: (() => void) | undefined;
+  #removeSignalHandlers: (() => void) | undefined;
 
   constructor(options: Options, ports: Ports) {
     this.#options = options;
@@ -70,7 +71,7 @@ export class Lifecycle implements EndingNode {
     }, payloadBytes);
     this.#troubles = new Troubles(this.emitter, options.logger, ports, !!options.discovery);
     this.subsystems = new Subsystems(options, ports, this);
-    this.wayOut = new WayOut(this, ports.clock);
+    this.wayOut = new Shutdown(this, ports.clock);
   }
 
   get running(): RunningNode | undefined {
@@ -112,7 +113,7 @@ export class Lifecycle implements EndingNode {
   finish(): void {
     this.#commands.rejectAll(stopped());
     this.emitter.close();
-    this.#ignoreSignals?.();
+    this.#removeSignalHandlers?.();
     const { name, logger } = this.#options;
     if (this.#hasRun) logger.info({ name }, "node stopped");
     this.#hasRun = false;
@@ -161,7 +162,7 @@ export class Lifecycle implements EndingNode {
   }
 
   trouble(error: Error): void {
-    this.#troubles.tell(error);
+    this.#troubles.report(error);
   }
 
   threw(what: string, error: unknown): void {
@@ -206,11 +207,11 @@ export class Lifecycle implements EndingNode {
       unanswered: (failed, retryMs) => {
         const describe = (): HearsayError => noSeedAnswered(failed, retryMs);
         readiness.tried();
-        this.#troubles.tellSeldom("seeds", describe);
+        this.#troubles.reportThrottled("seeds", describe);
         const isLost = readiness.by !== "joined" && clock.now() - startedAt >= QUIET_START_MS;
         if (isLost) this.#troubles.warnIfUnheard(describe, "seeds");
       },
-      trouble: (key, error) => this.#troubles.tellSeldom(key, () => error),
+      trouble: (key, error) => this.#troubles.reportThrottled(key, () => error),
       threw: (what, error) => this.threw(what, error),
     };
   }
@@ -219,7 +220,7 @@ export class Lifecycle implements EndingNode {
     driver.start(machine, handler);
     const { name, address } = machine;
     this.#options.logger.info({ name, bound, address }, "node started");
-    this.#tellChoice(bound, address);
+    this.#logChosenAddress(bound, address);
     if (this.#options.discovery !== undefined) this.#options.logger.info({}, this.describe());
     for (const warning of warnings) this.trouble(warning);
     const doubt = this.#ports.choice?.doubt;
@@ -229,19 +230,19 @@ export class Lifecycle implements EndingNode {
     seeds.start();
     this.subsystems.start();
     this.#hasRun = true;
-    if (this.#options.closeOnSignals && !this.#isStopped()) this.#heedSignals();
+    if (this.#options.closeOnSignals && !this.#isStopped()) this.#closeOnSignals();
   }
 
-  #heedSignals(): void {
+  #closeOnSignals(): void {
     const { name, logger, closeTimeoutMs } = this.#options;
-    this.#ignoreSignals = this.#ports.onSignal?.(() => {
+    this.#removeSignalHandlers = this.#ports.onSignal?.(() => {
       logger.info({ name }, "node closes at a signal");
       this.wayOut.close(closeTimeoutMs).catch((error: Error) => this.trouble(error));
     });
   }
 
   /** An address that was chosen may be the wrong one, and then the others lose this node again and again. */
-  #tellChoice(bound: Address, address: Address): void {
+  #logChosenAddress(bound: Address, address: Address): void {
     const { advertise, logger } = this.#options;
     if (advertise !== undefined || address === bound) return;
     const others = this.#ports.otherAddresses?.(bound) ?? [];
@@ -288,7 +289,7 @@ export class Lifecycle implements EndingNode {
     const words = refusalWords(reason);
     if (words === undefined) return;
     const host = splitHostPort(from)?.host ?? from;
-    this.#troubles.tellSeldom(`${reason} ${host}`, () => {
+    this.#troubles.reportThrottled(`${reason} ${host}`, () => {
       const message = `refused what ${host} sends: ${words.why}. ${words.cure}`;
       return new HearsayError("ERR_STRANGER", message, { received: host });
     });
@@ -296,7 +297,7 @@ export class Lifecycle implements EndingNode {
 
   #onConflict({ member, claimed }: ConflictEvent): void {
     const { name, address } = member;
-    this.#troubles.tellSeldom(`conflict ${name}`, () => {
+    this.#troubles.reportThrottled(`conflict ${name}`, () => {
       const cure = "Give one of them another name and start it again";
       const message = `two nodes have the name ${name}: one at ${address}, one at ${claimed}. ${cure}`;
       return new HearsayError("ERR_NAME_TAKEN", message, { received: name });
@@ -307,8 +308,8 @@ export class Lifecycle implements EndingNode {
     if (settle(event as Outcome, this.#commands)) return;
     if (event.type === "seedsWanted") return void this.#running?.seeds.wanted();
     if (this.subsystems.deliver(event)) return;
-    const told = asHearsayEvent(event);
-    this.emitter.emit(told);
-    if (told.type === "conflict") this.#onConflict(told);
+    const emitted = asHearsayEvent(event);
+    this.emitter.emit(emitted);
+    if (emitted.type === "conflict") this.#onConflict(emitted);
   }
 }

@@ -1,5 +1,5 @@
 /**
- * What stands between a node's machine and its sockets, made of options and ports.
+ * Makes the envelopes of a node: checksum, compression, encryption and label.
  * @module
  */
 import {

@@ -33,20 +33,20 @@ export function replayNode(
   let made: MadeNode | undefined;
   const replayer = new Replayer(recording, (_, { ask }) => {
     const { admit, admitMerge, allows, matchPattern } = blueprint.asks;
-    const judgement: NodeHooks = {
+    const hooks: NodeHooks = {
       ...(admit && { admit: ask }),
       ...(admitMerge && { admitMerge: ask }),
       ...(allows && { allows: ask }),
       ...(matchPattern && { matchPattern: ask }),
     };
-    made = madeOf(blueprint, judgement, tenants);
+    made = madeOf(blueprint, hooks, tenants);
     return made;
   });
   const { membership } = made as unknown as MadeNode;
   return { blueprint, replayer, membership };
 }
 
-/** The file may say anything in the place of an option: whatever a node cannot be made of is its fault. */
+/** The file can contain any options, so every error here is an error of the recording. */
 function madeOf(...parts: Parameters<typeof makeNode>): MadeNode {
   try {
     return makeNode(...parts);

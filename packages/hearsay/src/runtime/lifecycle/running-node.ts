@@ -63,14 +63,14 @@ export interface RunningNode {
   readonly warnings: readonly Error[];
 }
 
-/** What a running node asks of the one that holds it. */
+/** What a running node needs of its `Lifecycle`. */
 export interface NodeHost extends JoiningHost {
   threw(what: string, error: unknown): void;
 }
 
 type Options = Omit<CheckedNodeOptions, "metadataCodec">;
 
-function judgementOf({ admit, admitMerge, wire, serf }: Options, host: NodeHost): NodeHooks {
+function hooksOf({ admit, admitMerge, wire, serf }: Options, host: NodeHost): NodeHooks {
   return {
     admit: guarded("admit", admit, host),
     admitMerge: guarded("admitMerge", admitMerge, host),
@@ -79,7 +79,7 @@ function judgementOf({ admit, admitMerge, wire, serf }: Options, host: NodeHost)
   };
 }
 
-/** A hook that throws has not said yes. */
+/** A hook that throws counts as a refusal. */
 function guarded<Args extends readonly unknown[]>(
   name: string,
   hook: ((...args: Args) => boolean | undefined) | undefined,
@@ -96,8 +96,8 @@ function guarded<Args extends readonly unknown[]>(
   };
 }
 
-/** Seconds since 1970 begin the numbers of a run, which have 32 bits. Clocks that were never set can show less than 1. */
-const LAST_EPOCH = 0xffff_ffff;
+/** The epoch is the first incarnation, which has 32 bits on the wire. Clocks that were never set can show less than 1. */
+const LARGEST_EPOCH = 0xffff_ffff;
 
 export function compose(
   options: Options,
@@ -109,15 +109,15 @@ export function compose(
 ): RunningNode {
   const { clock } = ports;
   const address = advertisedAddress(options.advertise, bound, ports.advertisable);
-  const judgement = judgementOf(options, host);
-  const epoch = Math.min(Math.max(1, clock.epochSeconds()), LAST_EPOCH);
+  const hooks = hooksOf(options, host);
+  const epoch = Math.min(Math.max(1, clock.epochSeconds()), LARGEST_EPOCH);
   const boot = { address, epoch, now: clock.now() };
   const blueprint = { ...boot, ...blueprintOf(options, wire) };
   const { recording, tenants } = options;
   const { made, handler } =
     recording === undefined
-      ? { made: makeNode(blueprint, judgement, tenants), handler: undefined }
-      : recordedNode(blueprint, judgement, tenants, recording, ports.rng);
+      ? { made: makeNode(blueprint, hooks, tenants), handler: undefined }
+      : recordedNode(blueprint, hooks, tenants, recording, ports.rng);
   const { machine, membership, messaging, ...others } = made;
   const seeds = seedSourceOf(options, ports, { ...made, address, driver }, host);
   return {
@@ -133,6 +133,7 @@ export function compose(
   };
 }
 
+/** 2^32: each seed of `Sfc32` has 32 bits. */
 const SEED_BOUND = 0x1_0000_0000;
 
 /** The same node with a recorder in front, and a random source of its own. */
@@ -144,13 +145,13 @@ function recordedNode(
   entropy: Rng,
 ): { readonly made: MadeNode; readonly handler: Recorder } {
   const answers = new Answers();
-  const judgement = {
+  const hooks = {
     admit: answers.heard(admit),
     admitMerge: answers.heard(admitMerge),
     allows: answers.heard(allows),
     matchPattern: answers.heard(matchPattern),
   };
-  const made = makeNode(blueprint, judgement, tenants);
+  const made = makeNode(blueprint, hooks, tenants);
   const draw = (): number => entropy.below(SEED_BOUND);
   const rng = new Sfc32(draw(), draw(), draw());
   const { machine, peers } = made;

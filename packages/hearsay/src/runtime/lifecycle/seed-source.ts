@@ -15,7 +15,7 @@ import type { MadeNode } from "./make-node.ts";
 import { knowsOthers, Seeds } from "./seeds.ts";
 import type { JoinResult, SeedSource } from "./seeds.ts";
 
-/** What joining asks of the one that holds the node. */
+/** What joining needs of the `Lifecycle`. */
 export interface JoiningHost {
   /** Exchanges state with these addresses. */
   exchange(addresses: readonly Address[]): Promise<JoinResult>;
@@ -39,17 +39,17 @@ export function seedSourceOf(
   { address, driver, membership, exchange }: JoiningNode,
   host: JoiningHost,
 ): SeedSource {
-  const tellMembership = (command: MembershipCommand): void => {
+  const commandMembership = (command: MembershipCommand): void => {
     driver.command(membership.name, command);
   };
   // State is gossiped to seeds as well, at times.
-  const tellState = (addresses: readonly Address[]): void => {
+  const setStateSeeds = (addresses: readonly Address[]): void => {
     const command: StateCommand = { type: "seeds", addresses };
     if (exchange !== undefined) driver.command(exchange.name, command);
   };
   const ask = (addresses: readonly Address[]): void => {
-    tellState(addresses);
-    tellMembership({ type: "askSeeds", addresses });
+    setStateSeeds(addresses);
+    commandMembership({ type: "askSeeds", addresses });
   };
   const { name, cluster, discovery, seeds, bind, aloneAfterMs, seedRetryMs, logger } = options;
   const shared = { clock, resolver, rng, ask };
@@ -64,7 +64,7 @@ export function seedSourceOf(
       join: (addresses) => host.exchange(addresses),
       tried: () => host.tried(),
       ready: (by) => {
-        if (by !== "alone") tellMembership({ type: "formed" });
+        if (by !== "alone") commandMembership({ type: "formed" });
         host.ready(by);
       },
       trouble: (key, error) => host.trouble(`discovery ${key}`, error),
@@ -81,7 +81,7 @@ export function seedSourceOf(
     isFirst: () => host.ready("first"),
     self: address,
     join: async (addresses) => {
-      tellState(addresses);
+      setStateSeeds(addresses);
       const result = await host.exchange(addresses);
       if (result.contacted.length > 0 && hasOthers()) host.ready("joined");
       return result;

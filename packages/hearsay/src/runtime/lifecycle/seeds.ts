@@ -29,11 +29,11 @@ export interface SeedSource {
   readonly failed: JoinResult["failed"];
   /** Returns at once. */
   start(): void;
-  /** Membership would ask the seeds for members that it has lost or does not know. */
+  /** Membership needs the addresses of the seeds, to find lost or unknown members. */
   wanted(): unknown;
   /** The program has joined a member. */
   joinedByHand?(): void;
-  /** Stops, and ends what others could find of this node. */
+  /** Stops, and removes the registration of this node. */
   withdraw?(): Promise<void>;
   stop(): void;
 }
@@ -58,6 +58,7 @@ export interface SeedsOptions {
   readonly rng: Pick<Rng, "unit">;
 }
 
+// Our choice: 32 times `seedRetryMs` spares absent seeds, and still finds one that returns.
 /** How often the wait between two attempts to reach a seed doubles. */
 const MAX_DOUBLINGS = 5;
 
@@ -66,7 +67,7 @@ export class Seeds implements SeedSource {
   readonly #options: SeedsOptions;
   #cancel: (() => void) | undefined;
   #stopped = false;
-  /** Seeds are being resolved, or tried at start: a further wish waits for none. */
+  /** A lookup or the first join is running; `wanted` then returns at once. */
   #busy = false;
   #tries = 0;
 
@@ -121,7 +122,7 @@ export class Seeds implements SeedSource {
     }
     this.#tries++;
     this.failed = failed;
-    // Nodes that a failure has stopped start together: they must not come back together.
+    // Jitter: nodes that restart after one failure must not all retry at once.
     const jitter = 0.5 + this.#options.rng.unit() / 2;
     const waitMs = Math.ceil(this.#options.retryMs * backoff(this.#tries) * jitter);
     this.#options.unanswered(failed, waitMs);
@@ -142,7 +143,7 @@ export function noSeedAnswered(
   retryMs: number,
   seed = "seed",
 ): HearsayError {
-  const reasons = failed.map(failureWords).join("; ");
+  const reasons = failed.map(describeFailure).join("; ");
   const seconds = Math.ceil(retryMs / 1000);
   const cure = `Trying again in ${seconds} s and on. If it stays so, check the addresses, the firewall, label, and secret or keys`;
   return new HearsayError("ERR_JOIN", `no ${seed} answered (${reasons}). ${cure}`, {
@@ -152,7 +153,7 @@ export function noSeedAnswered(
 }
 
 /** `10.0.0.7:7946: refused`. */
-export function failureWords({ address, reason, detail }: JoinResult["failed"][number]): string {
+export function describeFailure({ address, reason, detail }: JoinResult["failed"][number]): string {
   return `${address}: ${reason}${detail === undefined ? "" : `, ${detail}`}`;
 }
 

@@ -4,7 +4,7 @@
  */
 import type { Address, Instant, PeerSampler, Peers } from "../../kernel/index.ts";
 
-/** What a tenant of your own can stand on. */
+/** What a protocol of your own gets from its node. */
 export interface TenantContext {
   readonly name: string;
   readonly address: Address;
@@ -14,8 +14,7 @@ export interface TenantContext {
   /** Seconds since 1970 at boot. */
   readonly epoch: number;
   /**
-   * What the clock shows that the tenant is given with every input: monotonic ms. Where it starts differs from run to
-   * run, on sockets and in the simulator: count from here, not from 0.
+   * The monotonic time at the start, in ms, on the clock of all inputs. It differs from run to run: count from here, not from 0.
    */
   readonly now: Instant;
   /** The largest message that fits into a datagram: a larger one waits in its queue for ever, or is lost on the way. */

@@ -1,5 +1,5 @@
 /**
- * A node looks at itself and at its ways to the others, for a diagnosis.
+ * A node examines itself and its paths to the others, for a diagnosis.
  *
  *     members ─▶ a trial of each, some at a time ─▶ smaller packets where large ones were lost ─┐
  *     the dead that it has forgotten ─▶ a connection to each ───────────────────────────────────┼─▶ NodeReport
@@ -16,14 +16,18 @@ import type { Clock } from "../host/clock.ts";
 import type { Driver } from "../host/driver.ts";
 import { paced, nextTurn } from "./pacing.ts";
 
+// Our choice: enough to show a pattern, and done in seconds.
 /** Members that `examine` tries. Of more, it takes suspect and dead ones for half of the trials, and an even sample of the others. */
 export const MAX_TRIED = 64;
+// RFC 6298, section 2: a first timeout of 1 s, which doubles.
 /** TCP itself tries again after one second and after three. */
-const KNOCK_MS = 4000;
+const CONNECT_TIMEOUT_MS = 4000;
+// Our choice: few sizes, because each failed trial takes seconds.
 /** What tunnels usually leave of a packet, largest first. */
 const PACKET_SIZES = [1350, 1200, 1000, 800, SAFE_PACKET_BYTES];
 /** Pings have no checksum, so they are this much smaller than other packets. */
 const CHECKSUM_BYTES = 5;
+// Our choice: a person waits for the doctor.
 /** After this time, no further size is tried. */
 const MEASURE_MS = 15_000;
 
@@ -48,20 +52,20 @@ export async function examine(examined: Examined): Promise<NodeReport> {
   const others = members.filter(({ name, state }) => name !== own && state !== "left");
   const alive = others.filter(({ state }) => state === "alive");
   const taken = new Set(alive.map(({ address }) => address));
-  const doubted = sample(
+  const notAlive = sample(
     others.filter(({ state }) => state !== "alive"),
     Math.max(MAX_TRIED / 2, MAX_TRIED - alive.length),
   );
   const trials: PathTried[] = [];
   const ports = new Map<string, TriedPort | undefined>();
-  const chosen = [...doubted, ...sample(alive, MAX_TRIED - doubted.length)];
-  // A small cluster needs no rest.
+  const chosen = [...notAlive, ...sample(alive, MAX_TRIED - notAlive.length)];
+  // Only a large cluster needs a pause here.
   if (others.length > MAX_TRIED) await nextTurn(clock);
   await paced(chosen, clock, async ({ name, address }) => {
     const trial = await tried(examined, name, 0);
     if (trial !== undefined) trials.push(trial);
-    // The port of a successor shows nothing about this member.
-    else if (!taken.has(address)) ports.set(name, await driver.knock(address, KNOCK_MS));
+    // If another member has the address now, its port shows nothing about this one.
+    else if (!taken.has(address)) ports.set(name, await driver.knock(address, CONNECT_TIMEOUT_MS));
   });
   const sizes = await fittingSizes(examined, trials);
   const report = reportOf(membership, driver.troubles, trials, members, clock.now());

@@ -1,5 +1,5 @@
 /**
- * A node's keys, as an application holds them. Changes take effect with the next packet; they are this node's
+ * `node.keys`: the encryption keys of a node. Changes take effect with the next packet; they are this node's
  * alone and are not kept: give the new keys as options at the next start.
  * @see docs/encryption.md
  * @module

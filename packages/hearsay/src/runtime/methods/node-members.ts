@@ -27,7 +27,7 @@ import { decodeMetadata, encodeMetadata, METADATA_TAG } from "../options/metadat
 import type { MetadataCodec } from "../options/metadata.ts";
 import { checkPayload, copyOf } from "./payload.ts";
 import { checkTags } from "../options/resolve-options.ts";
-import { failureWords, resolveAll } from "../lifecycle/seeds.ts";
+import { describeFailure, resolveAll } from "../lifecycle/seeds.ts";
 import type { JoinResult } from "../lifecycle/seeds.ts";
 
 /** The answer to a ping. */
@@ -75,7 +75,7 @@ export class NodeMembers<Metadata> {
     const result = await this.#life.joinAddresses(addresses);
     const failed = [...unresolved, ...result.failed];
     if (result.contacted.length > 0) return { contacted: result.contacted, failed };
-    const reasons = failed.map(failureWords).join("; ");
+    const reasons = failed.map(describeFailure).join("; ");
     throw new HearsayError("ERR_JOIN", `no member answered (${reasons || "no address given"})`, {
       expected: "an address of a running member",
       received: texts,
@@ -153,7 +153,7 @@ export class NodeMembers<Metadata> {
     return decodeMetadata(this.#metadataCodec, member.tags);
   }
 
-  /** The detector that the node has beside membership's. */
+  /** The second failure detector, of the option `detection`. */
   detection(): HeartbeatDetection {
     const { detection } = this.#life.need();
     if (detection !== undefined) return detection;

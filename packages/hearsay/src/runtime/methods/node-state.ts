@@ -70,18 +70,19 @@ export interface StateView {
 
 /** What the state needs of its node. */
 export interface NodeStatePorts {
-  /** What holds it, while the node runs. @throws HearsayError `ERR_STATE` */
+  /** The protocol that stores it. @throws HearsayError `ERR_STATE` */
   machine(): ThreeWayExchange;
   now(): Instant;
   command(command: StateCommand): void;
   undecodable(member: string, key: string, error: unknown): void;
-  /** Our state has begun another run. */
+  /** This node's state has begun a new generation. */
   defended(generation: number): void;
   onError(error: unknown): void;
   readonly buffer: EventBuffer;
 }
 
 const SET_OPTIONS: Readonly<Record<keyof StateSetOptions, true>> = { ttlMs: true };
+// Our choice: 2^40, about 35 years, so that sums with times stay exact.
 /** Time to live of a key of state, in ms. A longer one is refused. */
 const MAX_TTL_MS = 0x100_0000_0000;
 
@@ -161,7 +162,7 @@ export class NodeState implements Subsystem {
     return [...this.eachMember()];
   }
 
-  /** @internal The same one by one: each takes a look at all its keys. */
+  /** @internal The same one by one, because each reads all keys of its member. */
   *eachMember(): IterableIterator<StateView> {
     const exchange = this.#ports.machine();
     for (const { owner: member, generation, version } of exchange.digests()) {
@@ -228,11 +229,11 @@ export class NodeState implements Subsystem {
       return true;
     }
     if (event.type !== "stateChanged") return false;
-    if (this.#watchers > 0) this.#tell(event as StateChanged);
+    if (this.#watchers > 0) this.#emitChange(event as StateChanged);
     return true;
   }
 
-  #tell({ owner: member, key, value: bytes, reason }: StateChanged): void {
+  #emitChange({ owner: member, key, value: bytes, reason }: StateChanged): void {
     this.#bytes = key.length + (bytes?.length ?? 0);
     if (bytes === undefined) {
       this.#emitter.emit({ type: "delete", member, key, reason: reason as StateLoss });

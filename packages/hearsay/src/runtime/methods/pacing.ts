@@ -7,9 +7,10 @@
 import { later } from "../../kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
 
+// Our choice, like the next: a faster pace shortens the examination, and delays acks.
 /** Members that an examination asks at once. The others wait. */
 const MAX_AT_ONCE = 16;
-/** Between two further workers. If the packets that wait then take half as long again, the process is busy. */
+/** Ms between the starts of two workers. If a start is late by half of that, the process is busy, and it is skipped. */
 const STAGGER_MS = 100;
 
 /** Between steps that each read all members, so that pings are answered meanwhile. */

@@ -1,5 +1,5 @@
 /**
- * An answer in parts, as its reader holds it.
+ * A streamed answer at its reader, with back-pressure.
  *
  *     part ──▶ buffer ──next()──▶ program
  *                └─ taken ─▶ the other side may send more
@@ -17,7 +17,7 @@ export interface AnswerStreamPorts {
   cancel(): void;
 }
 
-/** A value, and the bytes that it takes of the room for parts. */
+/** A value, and the bytes that it takes of the window. */
 type Part = EncodedValue & { readonly bytes: number };
 
 interface Reader<T> {
@@ -33,7 +33,7 @@ export class AnswerStream<T> implements AsyncIterableIterator<T> {
   /** Those that wait for a part. */
   readonly #readers: Reader<T>[] = [];
   #isOver = false;
-  /** Told once, after the parts that came before it. */
+  /** Thrown once, after the parts that came before it. */
   #failure: { readonly error: unknown } | undefined;
 
   constructor(ports: AnswerStreamPorts) {

@@ -1,5 +1,5 @@
 /**
- * The functions of an application that answer requests, and the requests that they are at work on.
+ * The functions of an application that answer requests, and the requests that they are handling.
  *
  *     requestReceived ──▶ is there a handler, and ──▶ it runs ──┬─ a value ─────▶ answer
  *                         is the key ours? else refuse          ├─ a generator ─▶ part, wait for room, part, … end
@@ -36,6 +36,7 @@ export interface HandlerPorts {
   maxValueBytes(): number;
 }
 
+// Our choice: far more than a program names by hand.
 /** Handlers of a node. More are refused with `ERR_OPTION`. */
 const MAX_HANDLERS = 1024;
 
@@ -47,8 +48,8 @@ export class HandlerRefusal extends Error {
   readonly code: ErrorCode;
   readonly #hasRun: boolean;
 
-  constructor(code: ErrorCode, words: string, hasRun: boolean) {
-    super(words);
+  constructor(code: ErrorCode, message: string, hasRun: boolean) {
+    super(message);
     this.code = code;
     this.#hasRun = hasRun;
   }
@@ -99,7 +100,7 @@ export class Handlers {
   receive(event: RequestReceived): void {
     const running = new RunningRequest(event);
     this.#running.set(event.handling, running);
-    // What was cancelled while this process stood still comes with its cancellation behind it, and must not begin.
+    // What was cancelled while this process was paused is followed by its cancellation, and must not begin.
     this.#ports.whenRead(() => running.begin(this.#run(event, running)));
   }
 
@@ -161,8 +162,8 @@ export class Handlers {
     const { handling, handler: name, key } = event;
     const handler = this.#byName.get(name);
     if (handler === undefined) {
-      const words = `no handler for ${JSON.stringify(name)}: call node.handle there`;
-      return this.#refuse(handling, "ERR_NO_HANDLER", words, false);
+      const message = `no handler for ${JSON.stringify(name)}: call node.handle there`;
+      return this.#refuse(handling, "ERR_NO_HANDLER", message, false);
     }
     if (key !== undefined && this.#withoutKeys.has(name)) {
       return this.#refuse(handling, "ERR_NO_OWNER", "its owner is closing", false);
@@ -170,8 +171,8 @@ export class Handlers {
     if (key !== undefined && !this.#ports.isMine(name, key)) {
       const before = event.isPassedOn ? this.#ports.before(name, key) : undefined;
       if (before === undefined) {
-        const words = `${JSON.stringify(key)} belongs to another member: do all nodes open the ring with the same options?`;
-        return this.#refuse(handling, "ERR_NO_OWNER", words, false);
+        const message = `${JSON.stringify(key)} belongs to another member: do all nodes open the ring with the same options?`;
+        return this.#refuse(handling, "ERR_NO_OWNER", message, false);
       }
       const verdict = running.suspend();
       this.#ports.command({ type: "claim", handling, before });
@@ -211,8 +212,8 @@ export class Handlers {
     running: RunningRequest,
   ): Promise<void> {
     if (!isWanted) {
-      const words = "the handler answers with a stream: ask by node.stream or node.streamFrom";
-      return this.#refuse(handling, "ERR_OPTION", words, true);
+      const message = "the handler answers with a stream: ask by node.stream or node.streamFrom";
+      return this.#refuse(handling, "ERR_OPTION", message, true);
     }
     for await (const answer of answers) {
       if (running.isCancelled) return;
@@ -239,7 +240,7 @@ export class Handlers {
   #refuse(
     handling: number,
     code: ErrorCode,
-    words: string,
+    message: string,
     hasRun: boolean,
     thrown?: Pick<Thrown, "name" | "code">,
   ): void {
@@ -248,14 +249,14 @@ export class Handlers {
       type: "refuse",
       handling,
       code,
-      words,
+      words: message,
       hasRun,
       ...(thrown && { thrown }),
     });
   }
 }
 
-/** One request that a handler is at work on, as the handler sees it. */
+/** One request that a handler is handling, as the handler sees it. */
 class RunningRequest implements ReceivedRequest {
   readonly from: string;
   readonly key: string | undefined;

@@ -20,7 +20,7 @@ import type { Ring } from "../ownership/ring.ts";
 import { AnswerStream } from "./answer-stream.ts";
 import { Handlers } from "./handlers.ts";
 import type { HandlerPorts } from "./handlers.ts";
-import { keyLineOf } from "./key-line.ts";
+import { preferenceListOf } from "./preference-list.ts";
 import { RequestError } from "./request-error.ts";
 import { checkShortText, resolveRequestOptions } from "./request-options.ts";
 import type { RequestHandler, RequestOptions } from "./request-options.ts";
@@ -55,7 +55,7 @@ export interface NodeRequestsPorts extends Omit<HandlerPorts, "isMine" | "before
 }
 
 /** A request with checked arguments. */
-interface Question {
+interface PreparedRequest {
   readonly command: { -readonly [Field in keyof RequestCommand]: RequestCommand[Field] };
   readonly signal: AbortSignalLike | undefined;
   /** Names the owner, in place of a ring. */
@@ -67,13 +67,13 @@ interface OpenRequest {
   readonly command: RequestCommand;
   readonly answer: AnswerStream<unknown> | ((value: unknown) => void);
   readonly fail: (error: unknown) => void;
-  readonly ownerOf: Question["ownerOf"];
+  readonly ownerOf: PreparedRequest["ownerOf"];
   /** Takes the listener off the caller's signal. */
   readonly release: (() => void) | undefined;
 }
 
 /** Why this node names no owner now and will soon: it joins, has come back from a pause, or has just become the owner. */
-const PASSING: ReadonlySet<unknown> = new Set<NoOwnerReason>([
+const TRANSIENT_REASONS: ReadonlySet<unknown> = new Set<NoOwnerReason>([
   "notReady",
   "notAgreed",
   "noLease",
@@ -142,8 +142,8 @@ export class NodeRequests implements Subsystem {
     value: unknown,
     options: RequestOptions,
   ): AsyncGenerator<unknown, undefined> {
-    const question = this.#toOwner(name, key, value, options);
-    const begin = (): AnswerStream<unknown> => this.#stream(question);
+    const prepared = this.#toOwner(name, key, value, options);
+    const begin = (): AnswerStream<unknown> => this.#stream(prepared);
     return (async function* () {
       yield* begin();
       return undefined;
@@ -173,34 +173,34 @@ export class NodeRequests implements Subsystem {
   }
 
   deliver(event: NodeEvent): boolean {
-    const told = event as RequestsEvent;
-    switch (told.type) {
+    const outcome = event as RequestsEvent;
+    switch (outcome.type) {
       case "requestReceived":
         this.#stats.received++;
-        this.handlers.receive(told);
+        this.handlers.receive(outcome);
         break;
       case "requestCancelled":
-        this.handlers.cancel(told.handling);
+        this.handlers.cancel(outcome.handling);
         break;
       case "requestGranted":
       case "requestPartWanted":
-        this.handlers.resume(told.handling);
+        this.handlers.resume(outcome.handling);
         break;
       case "requestAnswered":
-        this.#onAnswer(told);
+        this.#onAnswer(outcome);
         break;
       case "requestPart":
-        streamOf(this.#open.get(told.id))?.push(told);
+        streamOf(this.#open.get(outcome.id))?.push(outcome);
         break;
       case "requestEnded":
-        streamOf(this.#end(told.id))?.end();
+        streamOf(this.#end(outcome.id))?.end();
         break;
       case "requestFailed":
         this.#stats.failed++;
-        this.#end(told.id)?.fail(errorOf(told));
+        this.#end(outcome.id)?.fail(errorOf(outcome));
         break;
       case "requestOwnerWanted":
-        this.#route(told.id);
+        this.#route(outcome.id);
         break;
       case "requestsDrained":
         for (const resolve of this.#onDrained.splice(0)) resolve();
@@ -217,15 +217,15 @@ export class NodeRequests implements Subsystem {
     for (const resolve of this.#onDrained.splice(0)) resolve();
   }
 
-  #toOwner(name: string, key: string, value: unknown, options: RequestOptions): Question {
+  #toOwner(name: string, key: string, value: unknown, options: RequestOptions): PreparedRequest {
     checkShortText("key", key, MAX_REQUEST_KEY_BYTES);
-    const question = this.#toMember("", name, value, options);
-    question.command.key = key;
-    question.command.isOwned = true;
-    return question;
+    const prepared = this.#toMember("", name, value, options);
+    prepared.command.key = key;
+    prepared.command.isOwned = true;
+    return prepared;
   }
 
-  #toMember(to: string, handler: string, value: unknown, options: RequestOptions): Question {
+  #toMember(to: string, handler: string, value: unknown, options: RequestOptions): PreparedRequest {
     const { timeoutMs, retry, signal } = resolveRequestOptions(options);
     checkShortText("name", handler, MAX_HANDLER_BYTES);
     const { payload, isJson } = encodeArgument(value, this.#ports.maxValueBytes());
@@ -250,19 +250,19 @@ export class NodeRequests implements Subsystem {
     return { command, signal };
   }
 
-  #stream(question: Question): AnswerStream<unknown> {
-    const { id } = question.command;
+  #stream(prepared: PreparedRequest): AnswerStream<unknown> {
+    const { id } = prepared.command;
     const stream = new AnswerStream<unknown>({
       take: (bytes) => this.#ports.command({ type: "take", id, bytes }),
       cancel: () => this.#cancel(id),
     });
-    question.command.isStream = true;
-    this.#begin(question, stream, (error) => stream.fail(error));
+    prepared.command.isStream = true;
+    this.#begin(prepared, stream, (error) => stream.fail(error));
     return stream;
   }
 
   #begin(
-    { command, signal, ownerOf }: Question,
+    { command, signal, ownerOf }: PreparedRequest,
     answer: OpenRequest["answer"],
     fail: OpenRequest["fail"],
   ): void {
@@ -296,7 +296,10 @@ export class NodeRequests implements Subsystem {
   }
 
   /** @throws HearsayError `ERR_NO_OWNER` if that will not change soon */
-  #ownerOf({ handler, key = "" }: RequestCommand, ownerOf: Question["ownerOf"]): RequestRoute {
+  #ownerOf(
+    { handler, key = "" }: RequestCommand,
+    ownerOf: PreparedRequest["ownerOf"],
+  ): RequestRoute {
     const { endsLine } = this.#ports;
     try {
       if (ownerOf !== undefined) return { to: ownerOf(), passesOn: false };
@@ -304,10 +307,10 @@ export class NodeRequests implements Subsystem {
       const to = ring.owner(key);
       const passesOn = passesKeysOn(ring);
       if (!passesOn || endsLine(handler, to, 0)) return { to, passesOn };
-      const line = keyLineOf(ring, key, (member, rank) => endsLine(handler, member, rank));
+      const line = preferenceListOf(ring, key, (member, rank) => endsLine(handler, member, rank));
       return { to, passesOn, line };
     } catch (error) {
-      if (!(error instanceof HearsayError && PASSING.has(error.received))) throw error;
+      if (!(error instanceof HearsayError && TRANSIENT_REASONS.has(error.received))) throw error;
       return { to: "", noOwner: error.message };
     }
   }
@@ -317,7 +320,7 @@ export class NodeRequests implements Subsystem {
     const ring = this.#ports.ring(name);
     if (!passesKeysOn(ring)) return undefined;
     try {
-      const { members } = keyLineOf(ring, key, (member) => member === self);
+      const { members } = preferenceListOf(ring, key, (member) => member === self);
       return members.at(-1) === self ? members.slice(0, -1) : undefined;
     } catch (error) {
       // This node names no owners now.

@@ -1,5 +1,5 @@
 /**
- * What programs give to the calls of `node.serf`. Wrong arguments are refused, before a call does something else than they mean.
+ * What programs give to the calls of `node.serf`. Wrong arguments are refused before anything is sent.
  * @module
  */
 import { checkInteger, checkNames, optionError } from "../../kernel/index.ts";
@@ -38,6 +38,7 @@ export function checkQueryOptions(
   checkNames(options, QUERY_OPTIONS);
   const { filter = {}, timeoutMs, acks = false, relayFactor = 0 } = options;
   checkFilter(filter, matcher);
+  // A day is our choice. The relay factor has one byte in Serf.
   if (timeoutMs !== undefined) checkInteger("timeoutMs", timeoutMs, 1, 86_400_000);
   checkFlag("acks", acks);
   checkInteger("relayFactor", relayFactor, 0, 255);

@@ -1,5 +1,5 @@
 /**
- * Serf's events and queries, as an application holds them: `node.serf`.
+ * `node.serf`: Serf's events and queries.
  *
  * They reach Serf agents and hearsay nodes alike. Between hearsay nodes, topics and messages do the
  * same with larger payloads, repair and order.
@@ -267,19 +267,21 @@ export class NodeSerf implements Subsystem {
 
   /** @internal */
   deliver(event: NodeEvent): boolean {
-    const told = event as SerfLayerEvent;
-    switch (told.type) {
+    const serfEvent = event as SerfLayerEvent;
+    switch (serfEvent.type) {
       case "serfEvent":
-        this.#emitter.emit({ ...told, type: "event" });
+        this.#emitter.emit({ ...serfEvent, type: "event" });
         return true;
       case "serfQuery":
-        this.#deliverQuery(told);
+        this.#deliverQuery(serfEvent);
         return true;
       case "serfAck":
-        this.#queries.get(told.id)?.handleAck(told.from);
+        this.#queries.get(serfEvent.id)?.handleAck(serfEvent.from);
         return true;
       case "serfAnswer":
-        this.#queries.get(told.id)?.handleAnswer(new SerfAnswer(told.from, told.payload));
+        this.#queries
+          .get(serfEvent.id)
+          ?.handleAnswer(new SerfAnswer(serfEvent.from, serfEvent.payload));
         return true;
       default:
         return false;

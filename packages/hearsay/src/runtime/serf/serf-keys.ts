@@ -20,7 +20,7 @@ import {
 import type { KeyAnswer } from "../../serf/index.ts";
 import type { SerfQuery } from "./serf-query.ts";
 
-/** What became of a change, or of the question for keys. */
+/** The result of a change or a listing of keys. */
 export interface ClusterKeys {
   /** Members that were asked. */
   readonly members: number;
@@ -42,7 +42,7 @@ export interface KeyChanges {
   remove(key: string): void;
 }
 
-/** What packets in clear are allowed. */
+/** Whether unencrypted packets are refused. */
 export interface KeyRules {
   readonly verifyIncoming: boolean;
   readonly verifyOutgoing: boolean;
@@ -133,6 +133,7 @@ export class SerfKeys {
       return encodeKeyAnswer(answer);
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
+      // Cut, so that the answer fits into Serf's 1,024 bytes.
       return encodeKeyAnswer({ ...answer, result: false, message: cutText(message, 200) });
     }
   }

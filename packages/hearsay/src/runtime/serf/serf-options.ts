@@ -54,9 +54,10 @@ const NAMES = {
   reapLeftMs: true,
 };
 
-const LEAST_BYTES = 64;
+// Our choice: below it, the fixed fields leave no room for a name.
+const MIN_BYTES = 64;
 
-/** Serf's `UserEventSizeLimit` goes no further. */
+/** Bytes that `maxEventBytes` and `maxQueryBytes` may be set to; Serf's `UserEventSizeLimit`. */
 const MAX_BYTES = 9216;
 
 /** @throws HearsayError `ERR_OPTION` */
@@ -70,7 +71,7 @@ export function resolveSerfOptions(options: SerfOptions): ResolvedSerfOptions {
   }
   const { coordinates = false, ...limits } = config;
   for (const [name, value] of Object.entries(limits)) {
-    checkInteger(`serf.${name}`, value, LEAST_BYTES, MAX_BYTES);
+    checkInteger(`serf.${name}`, value, MIN_BYTES, MAX_BYTES);
   }
   if (typeof coordinates !== "boolean") {
     throw optionError("serf.coordinates", "true or false", coordinates);
