@@ -2,9 +2,9 @@
  * The result of a campaign, as text and as data.
  * @module
  */
-import { quantile } from "../figures/statistics.ts";
+import { quantile, sum } from "../figures/statistics.ts";
 import { columns } from "@hearsay/terminal/tables";
-import { countsText, doneText, MS_PER_HOUR, sum, total } from "./seed-batch.ts";
+import { countersText, doneText, MS_PER_HOUR, total } from "./seed-batch.ts";
 import type { SeedResult } from "./seed-work.ts";
 import type { Elapsed } from "./stopwatch.ts";
 
@@ -79,9 +79,9 @@ export function campaignText(
       "agreement after the last fault",
       `p50 ${agreement.p50} ms, p99 ${agreement.p99} ms, most ${agreement.most} ms`,
     ],
-    ["classes of faults, by seeds", countsText(report.faults) || "none"],
-    ["struck", countsText(report.fired) || "none"],
-    ["looks of checkers", countsText(report.looks) || "none"],
+    ["classes of faults, by seeds", countersText(report.faults) || "none"],
+    ["struck", countersText(report.fired) || "none"],
+    ["looks of checkers", countersText(report.looks) || "none"],
     ["violations", `${failures.length}`],
   ];
   return [

@@ -39,7 +39,7 @@ export function doneText(done: number, missing: number): string {
   return missing === 0 ? `${done}` : `${done} of ${done + missing}, stopped`;
 }
 
-export function countsText(counts: Readonly<Record<string, number>>): string {
+export function countersText(counts: Readonly<Record<string, number>>): string {
   const words = Object.entries(counts).filter(([, count]) => count > 0);
   return words.map(([name, count]) => `${name} ${count}`).join("  ");
 }
@@ -51,8 +51,4 @@ export function total(parts: readonly Readonly<Record<string, number>>[]): Recor
     for (const [name, count] of Object.entries(part)) totals[name] = (totals[name] ?? 0) + count;
   }
   return totals;
-}
-
-export function sum(values: readonly number[]): number {
-  return values.reduce((all, value) => all + value, 0);
 }

@@ -7,19 +7,12 @@ import { planTrial } from "hearsay/sim";
 import { expected } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { columns } from "@hearsay/terminal/tables";
+import { sum } from "../figures/statistics.ts";
 import { moduleBeside, runJobs } from "../workers/pool.ts";
 import type { Work } from "../workers/pool.ts";
 import { withProgress } from "../workers/progress.ts";
 import { nodesOf } from "./campaign-command.ts";
-import {
-  countsText,
-  doneText,
-  jobsOf,
-  MS_PER_HOUR,
-  printReport,
-  sum,
-  total,
-} from "./seed-batch.ts";
+import { countersText, doneText, jobsOf, MS_PER_HOUR, printReport, total } from "./seed-batch.ts";
 import runTrialJob from "./trial-work.ts";
 import type { TrialJob, TrialResult } from "./trial-work.ts";
 
@@ -81,7 +74,7 @@ function textOf({ trials, missing, virtualHours, faults, failures }: TrialsRepor
   const figures = [
     ["trials", doneText(trials, missing)],
     ["virtual time", `${virtualHours.toFixed(1)} h`],
-    ["commands", countsText(faults)],
+    ["commands", countersText(faults)],
     ["failures", `${failures.length}`],
   ];
   const words = failures.map(({ failure }) => `\n${failure?.message}`);

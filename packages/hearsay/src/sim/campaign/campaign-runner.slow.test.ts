@@ -1,6 +1,7 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import { HearsayError } from "../../kernel/index.ts";
+import { Stories } from "../checkers/stories.ts";
 import { planSeed, runCampaignSeed } from "./campaign.ts";
 import { planOf } from "./plan.ts";
 import { RARE_FAULTS } from "./rare-faults.ts";
@@ -11,6 +12,18 @@ test("the same seed gives the same report", () => {
   const options = { nodes: [2, 12] } as const;
   expect(runCampaignSeed(7, options)).toEqual(runCampaignSeed(7, options));
   expect(planOf(7, options).text).not.toBe(planOf(8, options).text);
+});
+
+test("a seed that fails is shrunk if it may try, to a scenario in which the same checker fails", () => {
+  const planted = vi.spyOn(Stories.prototype, "event");
+  planted.mockImplementation(({ event }) => (event.type === "suspect" ? "suspects" : undefined));
+  onTestFinished(() => planted.mockRestore());
+  const plain = runCampaignSeed(7, { nodes: [4, 4] });
+  const { shrunk = "", ...report } = runCampaignSeed(7, { nodes: [4, 4], maxTries: 20 });
+  expect(report).toStrictEqual(plain);
+  expect(report.violation?.checker).toBe("stories");
+  expect(shrunk.length).toBeLessThan(report.scenario.length / 2);
+  expect(checkStory(shrunk).violation?.checker).toBe("stories");
 });
 
 test("objects and bytes tell the same story", () => {

@@ -8,7 +8,7 @@
  */
 import { checkInteger } from "../../kernel/index.ts";
 import { shrink } from "./shrink.ts";
-import { resultOf } from "./steps.ts";
+import { awaited } from "./steps.ts";
 import type { Steps } from "./steps.ts";
 
 /** What a campaign tests. */
@@ -45,12 +45,12 @@ export function* runSeeds<Report>(
   checkInteger("maxTries", maxTries, 0, 1_000_000);
   for (let seed = firstSeed, left = seeds; ; seed++) {
     const plan = subject.plan(seed);
-    const report = yield* resultOf(subject.run(plan, seed));
+    const report = yield* awaited(subject.run(plan, seed));
     const failure = subject.failureOf(report);
     if (failure !== undefined) {
       let last = report;
       const smallest = yield* shrink(plan, maxTries, function* (text) {
-        const tried = yield* resultOf(subject.run(text, seed));
+        const tried = yield* awaited(subject.run(text, seed));
         const isSame = subject.failureOf(tried) === failure;
         if (isSame) last = tried;
         return isSame;

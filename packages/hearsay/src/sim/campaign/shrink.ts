@@ -10,7 +10,7 @@
  * @module
  */
 import { ScenarioError } from "../scenario/scenario-text.ts";
-import { resultOf, runSync } from "./steps.ts";
+import { awaited, runSync } from "./steps.ts";
 import type { Steps } from "./steps.ts";
 
 /** Says whether a scenario still fails. A scenario that cannot be carried out does not. */
@@ -28,7 +28,7 @@ export function shrinkScenario(
   stillFails: StillFails,
   { maxTries = 300 }: ShrinkOptions = {},
 ): string {
-  return runSync(shrink(text, maxTries, (tried) => resultOf(stillFails(tried))));
+  return runSync(shrink(text, maxTries, (tried) => awaited(stillFails(tried))));
 }
 
 type Try = (text: string) => Steps<boolean>;

@@ -8,8 +8,8 @@
 
 export type Steps<Result = void> = Generator<unknown, Result, unknown>;
 
-/** `yield* resultOf(x)` is `await x`. */
-export function* resultOf<T>(value: T | Promise<T>): Steps<T> {
+/** `yield* awaited(x)` is `await x`. */
+export function* awaited<T>(value: T | Promise<T>): Steps<T> {
   return (yield value) as T;
 }
 
