@@ -213,6 +213,11 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     return this.#holders.of(store).map((peer) => this.#peers.nameOf(peer));
   }
 
+  /** Whether there is such a member. @internal */
+  isListed(store: string): boolean {
+    return this.#holders.of(store).length > 0;
+  }
+
   /** The store of this name, to read. */
   store(name: string): Store | undefined {
     return this.#stores.get(name)?.store;

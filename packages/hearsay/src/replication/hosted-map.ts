@@ -215,15 +215,11 @@ export class HostedMap {
       if (saved === "unreadable") return done();
       this.#isUnread = false;
       if (saved === "none") return this.save(done);
-      const { store: name } = this;
-      this.#host.command(
-        mutationOf(this.#host, name, { type: "load", saved, patienceMs: 0 }),
-        () => {
-          this.#host.command(mutationOf(this.#host, name, { type: "takeUp" }), () =>
-            this.save(done),
-          );
-        },
-      );
+      const mutate = (mutation: MapMutation, next: () => void): void =>
+        this.#host.command(mutationOf(this.#host, this.store, mutation), next);
+      mutate({ type: "load", saved, patienceMs: 0 }, () => {
+        mutate({ type: "takeUp" }, () => this.save(done));
+      });
     });
   }
 

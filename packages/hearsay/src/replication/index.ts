@@ -31,6 +31,8 @@ export { HostedMaps } from "./hosted-maps.ts";
 export type { HostedMapsOptions } from "./hosted-maps.ts";
 export { mutationOf, numbered } from "./map-host.ts";
 export type { MapCommand, MapHost, MapSnapshots, SnapshotRead } from "./map-host.ts";
+export { NodeMapHost } from "./node-map-host.ts";
+export type { MapNode } from "./node-map-host.ts";
 export { adviceFor } from "./shortage.ts";
 export type { Shortage } from "./shortage.ts";
 export { mapMachine, mapMaker } from "./map-machine.ts";

@@ -1,11 +1,11 @@
 /**
- * What maps need of the node that hosts them. A node on sockets and a node in virtual time differ in nothing else.
+ * What maps need of the node that hosts them. `NodeMapHost` provides it.
  *
  *     HostedMaps ── command ──▶ AntiEntropy ──▶ MapStore
  *         │  └───── after, wallMs ──▶ clocks
  *         └──────── read, write ────▶ snapshots
  *
- * It calls back instead of returning promises: the simulator finishes a moment before it goes on to the next.
+ * It calls back instead of returning promises: a scenario runs synchronously.
  * @module
  */
 import type { AntiEntropyCommand } from "../anti-entropy/index.ts";
@@ -21,7 +21,7 @@ export interface MapHost {
   wallMs(): number;
   /** Calls back once, after `ms`; the returned function cancels that. */
   after(ms: number, callback: () => void): () => void;
-  /** Calls back when what has come from other nodes was read. `HostedMaps` does not need it. */
+  /** Calls back when the waiting input was read. @default the node never counts as overloaded */
   nextTurn?(callback: () => void): void;
   /** Hands a command to the node's anti-entropy. `done` gets the error of a command that is refused. */
   command(command: MapCommand, done?: (error?: Error) => void): void;

@@ -8,14 +8,14 @@
  * @module
  */
 import type { HearsayError } from "../../kernel/index.ts";
-import type { HostedMaps } from "../../replication/index.ts";
+import type { HostedMaps, NodeMapHost } from "../../replication/index.ts";
 import type { LastWrites } from "./last-writes.ts";
 import { unconfirmedError } from "./map-troubles.ts";
-import type { MapWrites, WritingHost } from "./map-writes.ts";
+import type { MapWrites } from "./map-writes.ts";
 import type { CloseOptions } from "./shared-value.ts";
 
 export interface ClosingPorts {
-  readonly host: WritingHost;
+  readonly host: NodeMapHost;
   readonly trouble: (error: HearsayError) => void;
 }
 

@@ -4,12 +4,12 @@
  * @module
  */
 import { mutationOf } from "../../replication/index.ts";
-import type { HandedOn, MapMutation } from "../../replication/index.ts";
-import type { MapWrites, WritingHost } from "./map-writes.ts";
+import type { HandedOn, MapMutation, NodeMapHost } from "../../replication/index.ts";
+import type { MapWrites } from "./map-writes.ts";
 import { WorkSlices } from "./work-slices.ts";
 
 export interface LastWritesPorts {
-  readonly host: WritingHost;
+  readonly host: NodeMapHost;
   /** Resolves when the node's first attempt to join has ended; `undefined` if it is not under way. */
   readonly firstJoin: () => Promise<void> | undefined;
 }

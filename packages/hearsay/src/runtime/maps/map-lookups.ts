@@ -7,12 +7,11 @@
  * @module
  */
 import { KIND_NAMES, storeNameOf } from "../../replication/index.ts";
-import type { HostedMaps } from "../../replication/index.ts";
-import type { WritingHost } from "./map-writes.ts";
+import type { HostedMaps, NodeMapHost } from "../../replication/index.ts";
 import type { Snapshots } from "./snapshots.ts";
 
 export interface LookupPorts {
-  readonly host: WritingHost;
+  readonly host: NodeMapHost;
   readonly snapshots: Snapshots | undefined;
 }
 

@@ -11,8 +11,6 @@ test("a program that awaits one write after the other waits for the event loop n
   const host: WritingHost = {
     isAlone: false,
     holdersOf: () => [],
-    listedStores: [],
-    hasOldMembers: false,
     now: () => 0 as Instant,
     wallMs: () => 0,
     after: () => () => {},

@@ -14,26 +14,16 @@
 import { assertNever, earlier, HearsayError, later, NEVER } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 import { MANY_WRITES, mutationOf } from "../../replication/index.ts";
-import type { MapCommand, MapHost, MapWrite } from "../../replication/index.ts";
+import type { MapCommand, MapHost, MapWrite, NodeMapHost } from "../../replication/index.ts";
 import type { CheckedWriteOptions } from "./write-options.ts";
 
 /** A write without its copies. */
 export type AskedWrite = OmitAwaited<MapWrite>;
 type OmitAwaited<W> = W extends unknown ? Omit<W, "awaited"> : never;
 
-/** The host of a node's own maps. */
-export interface WritingHost extends MapHost {
-  /** Calls back when the event loop has gone on. */
-  nextTurn(callback: () => void): void;
-  /** The other living members that have a store open. */
-  holdersOf(store: string): string[];
-  /** Whether the directory lists another living member that has a store open. */
-  isListed(store: string): boolean;
-  /** The stores that other members have open, but for those of older versions. */
-  readonly listedStores: Iterable<string>;
-  /** Whether a member of an older version lives, which does not say what it has open. */
-  readonly hasOldMembers: boolean;
-}
+export type WritingHost = MapHost &
+  Required<Pick<MapHost, "nextTurn">> &
+  Pick<NodeMapHost, "holdersOf">;
 
 /** Writes in one turn of the event loop, after which a program waits for the next turn. */
 const WRITES_IN_TURN = 100;

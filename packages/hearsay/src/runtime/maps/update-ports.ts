@@ -2,12 +2,11 @@
  * What updates need of their node and of their map.
  * @module
  */
-import type { MapStore } from "../../replication/index.ts";
+import type { MapStore, NodeMapHost } from "../../replication/index.ts";
 import type { Groups } from "../agreement/groups.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Rings } from "../ownership/rings.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
-import type { WritingHost } from "./map-writes.ts";
 
 /** The name of these requests, and of the ring that has their policy and tags. */
 export const UPDATE_REQUESTS = "hearsay.maps";
@@ -25,7 +24,7 @@ export interface UpdatingNode {
 export interface UpdatedMap {
   /** Its name in the cluster. */
   readonly store: string;
-  readonly host: WritingHost;
+  readonly host: NodeMapHost;
   /** Its store, once it has its snapshot and has looked for other holders. */
   ready(): MapStore | undefined;
   /** Takes effect at once; resolves when the value is on its way. */

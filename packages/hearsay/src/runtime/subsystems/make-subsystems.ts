@@ -19,7 +19,7 @@ import type { SubsystemHost } from "./subsystem-host.ts";
 import { Maps, withinHeap } from "../maps/index.ts";
 import type { ResolvedMaps } from "../maps/index.ts";
 import { UPDATE_REQUESTS } from "../maps/update-ports.ts";
-import { NodeMapHost } from "./node-map-host.ts";
+import { makeMapHost } from "./make-map-host.ts";
 import { NodeState } from "../methods/node-state.ts";
 import type { StateOptions } from "../methods/node-state.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
@@ -264,7 +264,7 @@ function makeMaps(
   host: SubsystemHost,
   undecodable: Undecodable,
 ): Maps {
-  const mapHost = new NodeMapHost(host, ports, seeds.length > 0 || !!discovery, store);
+  const mapHost = makeMapHost(host, ports, seeds.length > 0 || !!discovery, store);
   return new Maps({
     options: withinHeap(options, ports.heapBytes),
     host: mapHost,

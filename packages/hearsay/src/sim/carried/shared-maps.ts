@@ -1,8 +1,7 @@
 /**
- * A shared map of the nodes in a scenario. `HostedMaps` hosts it, as on sockets; only the host is
- * virtual.
+ * A shared map of the nodes in a scenario. It has the same host as on sockets.
  *
- *     start ──▶ HostedMaps ──▶ VirtualMapHost ──▶ world
+ *     start ──▶ HostedMaps ──▶ NodeMapHost ──▶ world
  *     kill  ──▶ a snapshot, as it would be in a file
  *
  * @module
@@ -18,6 +17,8 @@ import {
   kindOf,
   mapMachine,
   mutationOf,
+  NodeMapHost,
+  readMapSnapshot,
   storeNameOf,
   writeMapSnapshot,
 } from "../../replication/index.ts";
@@ -26,6 +27,8 @@ import type {
   LastWriterMap,
   MapKind,
   MapMutation,
+  MapNode,
+  MapSnapshots,
   MapStore,
   MapStoreConfig,
   ObservedRemoveMap,
@@ -35,7 +38,6 @@ import { Convergence } from "../checkers/convergence.ts";
 import { Counts } from "../checkers/counts.ts";
 import { KeptValues } from "../checkers/kept-values.ts";
 import type { NodeContext } from "../world/node-spec.ts";
-import { VirtualMapHost } from "./virtual-map-host.ts";
 import type { World } from "../world/world.ts";
 
 /** Checks the guarantees of a map. */
@@ -52,7 +54,7 @@ export interface MapChecker extends PartChecker {
 /** The one map that all nodes have open. */
 const MAP = "map";
 
-/** Time between two readings of a node's wall clock. */
+/** Time between two readings of a node's wall clock. This and the next two are the defaults of a node. */
 const CLOCK_MS = 5000;
 const PACKET_BYTES = 1200;
 const CONFIG: MapStoreConfig = { limits: {}, maxDriftMs: 60_000, forgetAfterMs: 86_400_000 };
@@ -64,7 +66,7 @@ export class SharedMaps {
   /** The map of each node's latest run. */
   readonly #machines = new Map<string, AntiEntropy>();
   readonly #runs = new Map<string, number>();
-  readonly #hosts = new Map<string, VirtualMapHost>();
+  readonly #hosts = new Map<string, NodeMapHost>();
   #world: World | undefined;
   #ids = 0;
 
@@ -90,22 +92,15 @@ export class SharedMaps {
   started(node: string, kept: Uint8Array | undefined): void {
     const run = (this.#runs.get(node) ?? 0) + 1;
     this.#runs.set(node, run);
-    const world = this.#need();
-    const host = new VirtualMapHost({
-      world,
-      node,
-      kept,
-      lives: () => this.#runs.get(node) === run && world.isAlive(node),
-      store: () => this.storeOf(node),
-      nextId: () => ++this.#ids,
+    const host = new NodeMapHost<MapSnapshots>(this.#nodeOf(node, run), {
+      read: (store, done) => done(kept === undefined ? "none" : readMapSnapshot(store, kept).saved),
     });
     this.#hosts.set(node, host);
     const maps = new HostedMaps(host, {
       config: CONFIG,
       replica: () => `${node}.${run}`,
       everyMs: CLOCK_MS,
-      // Nodes that look for other holders begin more comparisons, which would change the course of
-      // known seeds.
+      // A search begins more comparisons, which would change the transcripts of known seeds.
       searches: false,
     });
     maps.open(MAP, this.#kind);
@@ -161,9 +156,32 @@ export class SharedMaps {
     host.command(mutationOf(host, this.#store, mutation));
   }
 
-  #need(): World {
-    if (this.#world === undefined) throw new Error("BUG: no world yet");
-    return this.#world;
+  /** One run of a node's process. Its commands take effect at once, and its timers end with it. */
+  #nodeOf(node: string, run: number): MapNode {
+    const world = this.#world;
+    if (world === undefined) throw new Error("BUG: no world yet");
+    const send: MapNode["send"] = (command) => world.command(node, "antiEntropy", command);
+    const after: MapNode["after"] = (ms, callback) => {
+      let isDue = true;
+      world.after(ms, () => {
+        if (isDue && this.#runs.get(node) === run && world.isAlive(node)) callback();
+      });
+      return () => void (isDue = false);
+    };
+    return {
+      now: () => world.clockOf(node),
+      wallMs: () => world.wallMsOf(node),
+      after,
+      nextTurn: (callback) => void after(0, callback),
+      machine: () => this.#machines.get(node),
+      send,
+      ask: (command, done) => {
+        send(command(++this.#ids));
+        done();
+      },
+      isAlone: () => false,
+      isJoining: () => false,
+    };
   }
 }
 
