@@ -14,7 +14,8 @@
  * `gives` and `wants` are directions as the sender sees them.
  * @module
  */
-import { bool, bytes, Reader, record, uint32, Writer } from "../codec/index.ts";
+import { bool, bytes, record, uint32 } from "../codec/index.ts";
+import { readField, writeField } from "./field-bytes.ts";
 import { fingerprintOf, sameFingerprint } from "./fingerprint.ts";
 import type { Comparison, DigestStore, Direction, StoreTurn } from "./store.ts";
 import { MAX_BYTES } from "./wire.ts";
@@ -58,14 +59,14 @@ export class ByDigest implements Comparison {
   begin(turn: StoreTurn): Uint8Array {
     const digest = this.#store.digest(turn);
     const fits = digest.length + OVERHEAD_BYTES <= turn.packetBytes;
-    return encodeWords({
+    return writeField(WORDS, {
       ...this.#words(this.#gives, this.#wants),
       ...(fits ? { digest } : fingerprintOf(digest)),
     });
   }
 
   answer(bytesHeard: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
-    const heard = WORDS.read(new Reader(bytesHeard));
+    const heard = readField(WORDS, bytesHeard);
     const gained = heard.delta !== undefined && this.#store.merge(heard.delta, turn);
     const reply = this.#words(heard.wants, heard.gives);
     if (heard.digest === undefined && heard.delta === undefined) {
@@ -73,7 +74,7 @@ export class ByDigest implements Comparison {
       const digest = this.#store.digest(turn);
       return sameFingerprint(heard, fingerprintOf(digest))
         ? undefined
-        : encodeWords({ ...reply, digest });
+        : writeField(WORDS, { ...reply, digest });
     }
     // A node that gets nothing new stops asking, so false claims of "more" have no effect.
     const asksOn = heard.more && gained;
@@ -85,7 +86,7 @@ export class ByDigest implements Comparison {
         ? this.#store.delta(heard.digest, limited(turn, maxBytes))
         : undefined;
     if (digest === undefined && part === undefined) return undefined;
-    return encodeWords({ ...reply, digest, delta: part?.bytes, more: part?.more ?? false });
+    return writeField(WORDS, { ...reply, digest, delta: part?.bytes, more: part?.more ?? false });
   }
 
   #words(gives: boolean, wants: boolean): Words {
@@ -106,10 +107,4 @@ function limited(turn: StoreTurn, maxBytes: number): StoreTurn {
     drop: (reason) => turn.drop(reason),
     spread: (delta) => turn.spread(delta),
   };
-}
-
-function encodeWords(words: Words): Uint8Array {
-  const writer = new Writer(new Uint8Array(WORDS.sizeOf(words)));
-  WORDS.write(writer, words);
-  return writer.bytes;
 }

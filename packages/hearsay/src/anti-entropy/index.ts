@@ -9,16 +9,16 @@ export { ByDigest } from "./by-digest.ts";
 export { ANTI_ENTROPY_DEFAULTS, resolveAntiEntropyConfig } from "./config.ts";
 export type { AntiEntropyConfig } from "./config.ts";
 export { fingerprintOf, sameFingerprint } from "./fingerprint.ts";
-export { converse, turnOf } from "./conversation.ts";
-export type { ConversationOptions } from "./conversation.ts";
-export { KeyedComparison, STRATEGIES } from "./keyed-comparison.ts";
-export type { KeyedComparisonOptions, Strategy } from "./keyed-comparison.ts";
+export { converse, turnOf } from "./research/conversation.ts";
+export type { ConversationOptions } from "./research/conversation.ts";
+export { KeyedComparison, STRATEGIES } from "./research/keyed-comparison.ts";
+export type { KeyedComparisonOptions, Strategy } from "./research/keyed-comparison.ts";
 export type { WordCounts } from "./range-comparison.ts";
-export { KeyedStore } from "./keyed-store.ts";
-export { KEYED_STORE_LIMITS, resolveKeyedStoreLimits } from "./keyed-store-options.ts";
-export type { KeyedStoreLimits, KeyedStoreOptions } from "./keyed-store-options.ts";
-export type { EntryChanged, KeyedMutation } from "./keyed-store.ts";
-export type { Certificate, Entry } from "./entry.ts";
+export { KeyedStore } from "./research/keyed-store.ts";
+export { KEYED_STORE_LIMITS, resolveKeyedStoreLimits } from "./research/keyed-store-options.ts";
+export type { KeyedStoreLimits, KeyedStoreOptions } from "./research/keyed-store-options.ts";
+export type { EntryChanged, KeyedMutation } from "./research/keyed-store.ts";
+export type { Certificate, Entry } from "./research/entry.ts";
 export type {
   AntiEntropyCommand,
   AntiEntropyEvent,
@@ -58,4 +58,5 @@ export type { RangeOptions, RangeReply } from "./range-comparison.ts";
 export type { RangeStore } from "./range-store.ts";
 export { FingerprintTree, NO_SLOT } from "./fingerprint-tree.ts";
 export type { Fingerprint } from "./fingerprint.ts";
+export { writeField } from "./field-bytes.ts";
 export { HASHER } from "./fingerprint.ts";

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { Sfc32 } from "../kernel/index.ts";
 import { FingerprintTree, POSITIONS } from "./fingerprint-tree.ts";
 import { HASHER } from "./fingerprint.ts";
-import { TimeIndex } from "./time-index.ts";
+import { TimeIndex } from "./research/time-index.ts";
 
 describe("the tree", () => {
   test("says of any range what adding up would say, as slots come and go", () => {

@@ -15,7 +15,7 @@
  * @module
  */
 import type { Field } from "../codec/index.ts";
-import { read, writeTagged } from "./entry.ts";
+import { readField, writeTagged } from "./field-bytes.ts";
 import { sameFingerprint } from "./fingerprint.ts";
 import { RangeAnswer } from "./range-answer.ts";
 import type { RangeStore } from "./range-store.ts";
@@ -104,7 +104,7 @@ export class RangeComparison<E> {
    * @throws DecodeError
    */
   reply(bytes: Uint8Array, turn: StoreTurn, takes = true): RangeReply {
-    const whole = read(this.#field, bytes);
+    const whole = readField(this.#field, bytes);
     const heard = takes ? whole : { ...whole, gives: false };
     const strategy = RANGE_STRATEGIES[heard.strategy] as RangeStrategy;
     const answer = this.#answer(strategy, heard.wants, heard.gives, turn.maxBytes);
@@ -123,7 +123,7 @@ export class RangeComparison<E> {
 
   /** @throws DecodeError */
   look(bytes: Uint8Array): WordCounts {
-    const { sums, have, ask, entries } = read(this.#field, bytes);
+    const { sums, have, ask, entries } = readField(this.#field, bytes);
     const count = (lists: readonly RangeVersions[]): number =>
       lists.reduce((sum, { versions }) => sum + (versions?.length ?? 0) / LISTED_VERSION_BYTES, 0);
     const [listed, asked] = [count(have), count(ask)];

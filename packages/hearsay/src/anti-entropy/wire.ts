@@ -18,8 +18,7 @@
  *
  *     stream:  E0 65   length u32 be  message   length u32 be  message …       one conversation, both sides in turn
  *
- * `words` and `delta` are bytes of the store's own: see by-digest.ts, range-words.ts, time-comparison.ts,
- * vector-comparison.ts, and map-words.ts of `replication`.
+ * `words` and `delta` are bytes of the store's own: see by-digest.ts, range-wire.ts, research/, and wire.ts of `replication`.
  * @module
  */
 import {

@@ -5,8 +5,9 @@
  * of the sender (see `Forgetting`), and is saved only with the rows. So a store that has seen it has all rows from before it.
  * @module
  */
+import { writeField } from "../anti-entropy/index.ts";
 import type { StoreTurn } from "../anti-entropy/index.ts";
-import { Reader, Writer } from "../codec/index.ts";
+import { Reader } from "../codec/index.ts";
 import type { Dot, Row } from "../crdt/index.ts";
 import { DecodeError } from "../kernel/index.ts";
 import type { Forgetting } from "./forgetting.ts";
@@ -27,9 +28,7 @@ export interface AgreedStore {
 
 /** @internal The rows of one key, as a record. */
 export function writeAgreedRows({ codec }: AgreedStore, rows: readonly Row<unknown>[]): Uint8Array {
-  const writer = new Writer(new Uint8Array(codec.rows.sizeOf(rows)));
-  codec.rows.write(writer, rows);
-  return writer.bytes;
+  return writeField(codec.rows, rows);
 }
 
 /** @internal */

@@ -9,6 +9,7 @@
  */
 import { bool, int, optional, Reader, record, text, uint32, Writer } from "../codec/index.ts";
 import type { Field } from "../codec/index.ts";
+import { writeField } from "../anti-entropy/index.ts";
 import type { StoreTurn } from "../anti-entropy/index.ts";
 import { contextField, deltaField, rowsField } from "../crdt/index.ts";
 import type { CrdtLimits, Delta, DotRuns, Row, ValueField } from "../crdt/index.ts";
@@ -134,7 +135,7 @@ export class MapCodec<V> {
   }
 
   writeWords(words: MapWords<V>): Uint8Array {
-    return written(this.#words, words);
+    return writeField(this.#words, words);
   }
 
   /** @throws DecodeError */
@@ -159,7 +160,7 @@ export class MapCodec<V> {
   }
 
   writeDelta(delta: Delta<V>): Uint8Array {
-    return written(this.#delta, delta, DELTAS);
+    return writeField(this.#delta, delta, DELTAS);
   }
 
   /** @throws DecodeError */
@@ -171,13 +172,6 @@ export class MapCodec<V> {
   }
 
   writeContext(context: DotRuns): Uint8Array {
-    return written(this.#context, context);
+    return writeField(this.#context, context);
   }
-}
-
-function written<T>(field: Field<T>, value: T, slab?: Slab): Uint8Array {
-  const size = field.sizeOf(value);
-  const writer = new Writer(slab?.room(size) ?? new Uint8Array(size));
-  field.write(writer, value);
-  return writer.bytes;
 }

@@ -5,15 +5,15 @@
  *
  * @module
  */
-import { checkInteger, DecodeError, optionError } from "../kernel/index.ts";
+import { checkInteger, DecodeError, optionError } from "../../kernel/index.ts";
 import { versionOf } from "./entry.ts";
 import type { Entry } from "./entry.ts";
 import type { KeyedStore } from "./keyed-store.ts";
-import { RangeComparison } from "./range-comparison.ts";
-import type { RangeStrategy, WordCounts } from "./range-comparison.ts";
-import type { RangeStore } from "./range-store.ts";
-import { RANGE_WORDS } from "./range-words.ts";
-import type { Comparison, Direction, StoreTurn } from "./store.ts";
+import { RangeComparison } from "../range-comparison.ts";
+import type { RangeStrategy, WordCounts } from "../range-comparison.ts";
+import type { RangeStore } from "../range-store.ts";
+import { RANGE_WORDS } from "../range-words.ts";
+import type { Comparison, Direction, StoreTurn } from "../store.ts";
 import { TIME_WORDS, TimeComparison } from "./time-comparison.ts";
 import type { TimeStrategy } from "./time-comparison.ts";
 import { VECTOR_WORDS, VectorComparison } from "./vector-comparison.ts";

@@ -13,14 +13,15 @@
  * @see Demers et al. 1987, section 1.3; Golding 1992, timestamped anti-entropy
  * @module
  */
-import { bool, int, list, record, text, uint32, utf8Size } from "../codec/index.ts";
-import type { Field } from "../codec/index.ts";
-import { MAX_ORIGIN_BYTES, read, writeTagged } from "./entry.ts";
+import { bool, int, list, record, text, uint32, utf8Size } from "../../codec/index.ts";
+import type { Field } from "../../codec/index.ts";
+import { MAX_ORIGIN_BYTES } from "./entry.ts";
+import { readField, writeTagged } from "../field-bytes.ts";
 import type { Entry } from "./entry.ts";
-import { sameFingerprint } from "./fingerprint.ts";
+import { sameFingerprint } from "../fingerprint.ts";
 import type { KeyedStore } from "./keyed-store.ts";
-import type { WordCounts } from "./range-comparison.ts";
-import type { StoreTurn } from "./store.ts";
+import type { WordCounts } from "../range-comparison.ts";
+import type { StoreTurn } from "../store.ts";
 
 interface OriginTime {
   readonly origin: string;
@@ -86,7 +87,7 @@ export class VectorComparison<V> {
 
   /** @throws DecodeError */
   answer(bytes: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
-    const heard = read(this.#field, bytes);
+    const heard = readField(this.#field, bytes);
     const store = this.#store;
     const gained = store.takeAll(heard.entries, turn);
     const refused = heard.entries.some(({ key }) => store.table.slotOf(key) === undefined);
@@ -117,7 +118,7 @@ export class VectorComparison<V> {
 
   /** @throws DecodeError */
   look(bytes: Uint8Array): WordCounts {
-    const { vector, upTo, entries } = read(this.#field, bytes);
+    const { vector, upTo, entries } = readField(this.#field, bytes);
     return { sums: 1 + vector.length + upTo.length, listed: 0, asked: 0, entries: entries.length };
   }
 

@@ -15,24 +15,17 @@
  * @see Demers et al. 1987, sections 1.1 and 2
  * @module
  */
-import { bytes, utf8Size } from "../codec/index.ts";
-import type { Field } from "../codec/index.ts";
-import { Deadlines, HearsayError, optionError } from "../kernel/index.ts";
-import type { Instant, NodeEvent, Rng, Saved } from "../kernel/index.ts";
+import { bytes, utf8Size } from "../../codec/index.ts";
+import type { Field } from "../../codec/index.ts";
+import { Deadlines, HearsayError, optionError } from "../../kernel/index.ts";
+import type { Instant, NodeEvent, Rng, Saved } from "../../kernel/index.ts";
 import { EntryTable } from "./entry-table.ts";
-import {
-  entriesField,
-  isNewer,
-  MAX_KEY_BYTES,
-  newsTimeOf,
-  read,
-  TICKS_PER_MS,
-  write,
-} from "./entry.ts";
+import { entriesField, isNewer, MAX_KEY_BYTES, newsTimeOf, TICKS_PER_MS } from "./entry.ts";
+import { readField, writeField } from "../field-bytes.ts";
 import type { Entry } from "./entry.ts";
 import { resolveKeyedStoreOptions } from "./keyed-store-options.ts";
 import type { KeyedStoreLimits, KeyedStoreOptions } from "./keyed-store-options.ts";
-import type { Store, StoreTurn } from "./store.ts";
+import type { Store, StoreTurn } from "../store.ts";
 
 /** A change of a keyed store. */
 export type KeyedMutation<V> =
@@ -146,11 +139,11 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
         ? this.set(asked.key, asked.value, turn.wallMs)
         : this.delete(asked.key, turn.wallMs, turn.rng);
     this.#tell(entry, turn);
-    return write(this.field, [entry]);
+    return writeField(this.field, [entry]);
   }
 
   merge(delta: Uint8Array, turn: StoreTurn): boolean {
-    return this.takeAll(read(this.field, delta), turn);
+    return this.takeAll(readField(this.field, delta), turn);
   }
 
   /** Merges newer entries; returns whether there were any. */
@@ -297,7 +290,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     const awakened = { ...dormant, certificate };
     this.#dormant.delete(dormant.key);
     this.#put(awakened);
-    turn.spread(write(this.field, [awakened]));
+    turn.spread(writeField(this.field, [awakened]));
   }
 
   #refusal(

@@ -2,10 +2,10 @@
  * Options of keyed stores.
  * @module
  */
-import { utf8Size } from "../codec/index.ts";
-import type { Field } from "../codec/index.ts";
-import { checkInteger, optionError } from "../kernel/index.ts";
-import type { Rng } from "../kernel/index.ts";
+import { utf8Size } from "../../codec/index.ts";
+import type { Field } from "../../codec/index.ts";
+import { checkInteger, optionError } from "../../kernel/index.ts";
+import type { Rng } from "../../kernel/index.ts";
 import { MAX_ORIGIN_BYTES, MAX_SITES } from "./entry.ts";
 
 /** Limits of a `KeyedStore`. */

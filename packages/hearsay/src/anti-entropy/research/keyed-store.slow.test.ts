@@ -1,11 +1,12 @@
 /** What a keyed store promises: last writer wins, deletions stay, bad input does nothing. */
 import { describe, expect, test } from "vitest";
-import { text } from "../codec/index.ts";
-import { Sfc32 } from "../kernel/index.ts";
-import { TICKS_PER_MS, write } from "./entry.ts";
+import { text } from "../../codec/index.ts";
+import { Sfc32 } from "../../kernel/index.ts";
+import { TICKS_PER_MS } from "./entry.ts";
+import { writeField } from "../field-bytes.ts";
 import type { Entry } from "./entry.ts";
-import { KeyedComparison, KeyedStore, STRATEGIES } from "./index.ts";
-import { Side, TwoStores } from "./test/two-stores.ts";
+import { KeyedComparison, KeyedStore, STRATEGIES } from "../index.ts";
+import { Side, TwoStores } from "../test/two-stores.ts";
 
 const DAY = 86_400_000;
 const STORE = {
@@ -217,7 +218,7 @@ describe("bad input", () => {
     const rng = new Sfc32(9);
     const two = new TwoStores();
     for (let i = 0; i < 500; i++) two.set(two.a, `k${i}`, "v".repeat(20));
-    const real: Uint8Array[] = [write(two.a.store.field, [entry])];
+    const real: Uint8Array[] = [writeField(two.a.store.field, [entry])];
     for (const strategy of STRATEGIES) {
       const comparison = new KeyedComparison(two.b.store, { strategy });
       real.push(comparison.begin(two.b.turn(two.wallMs, rng)));

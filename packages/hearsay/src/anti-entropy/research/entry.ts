@@ -9,10 +9,10 @@
  * @see Demers et al. 1987, section 2
  * @module
  */
-import { int, list, optional, Reader, record, text, Writer } from "../codec/index.ts";
-import type { Field } from "../codec/index.ts";
-import { HASHER } from "./fingerprint.ts";
-import type { Fingerprint } from "./fingerprint.ts";
+import { int, list, optional, record, text } from "../../codec/index.ts";
+import type { Field } from "../../codec/index.ts";
+import { HASHER } from "../fingerprint.ts";
+import type { Fingerprint } from "../fingerprint.ts";
 
 export interface Entry<V> {
   readonly key: string;
@@ -103,24 +103,4 @@ export function entriesField<V>(value: Field<V>): Field<readonly Entry<V>[]> {
     certificate: optional(certificate),
   });
   return list(entry, MAX_TOLD_ENTRIES);
-}
-
-/** The bytes of a value of a field. */
-export function write<T>(field: Field<T>, value: T): Uint8Array {
-  const writer = new Writer(new Uint8Array(field.sizeOf(value)));
-  field.write(writer, value);
-  return writer.bytes;
-}
-
-/** The same after a byte with its type. */
-export function writeTagged<T>(tag: number, field: Field<T>, value: T): Uint8Array {
-  const writer = new Writer(new Uint8Array(1 + field.sizeOf(value)));
-  writer.uint8(tag);
-  field.write(writer, value);
-  return writer.bytes;
-}
-
-/** @throws DecodeError */
-export function read<T>(field: Field<T>, bytes: Uint8Array): T {
-  return field.read(new Reader(bytes));
 }

@@ -10,16 +10,17 @@
  * @see Demers et al. 1987, section 1.3
  * @module
  */
-import { bool, int, record, uint32 } from "../codec/index.ts";
-import type { Field } from "../codec/index.ts";
-import { assertNever } from "../kernel/index.ts";
-import { read, TICKS_PER_MS, versionOf, writeTagged } from "./entry.ts";
+import { bool, int, record, uint32 } from "../../codec/index.ts";
+import type { Field } from "../../codec/index.ts";
+import { assertNever } from "../../kernel/index.ts";
+import { TICKS_PER_MS, versionOf } from "./entry.ts";
+import { readField, writeTagged } from "../field-bytes.ts";
 import type { Entry } from "./entry.ts";
-import { sameFingerprint } from "./fingerprint.ts";
+import { sameFingerprint } from "../fingerprint.ts";
 import type { KeyedStore } from "./keyed-store.ts";
-import type { WordCounts } from "./range-comparison.ts";
-import { versionKey } from "./range-words.ts";
-import type { StoreTurn } from "./store.ts";
+import type { WordCounts } from "../range-comparison.ts";
+import { versionKey } from "../range-words.ts";
+import type { StoreTurn } from "../store.ts";
 
 export type TimeStrategy = "recent" | "peelBack";
 
@@ -91,7 +92,7 @@ export class TimeComparison<V> {
 
   /** @throws DecodeError */
   answer(bytes: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
-    const heard = read(this.#field, bytes);
+    const heard = readField(this.#field, bytes);
     this.#store.takeAll(heard.entries, turn);
     const flags = { gives: heard.wants, wants: heard.gives };
     const agrees = sameFingerprint(heard, this.#store.table.tree.total);
@@ -120,7 +121,7 @@ export class TimeComparison<V> {
 
   /** @throws DecodeError */
   look(bytes: Uint8Array): WordCounts {
-    return { sums: 1, listed: 0, asked: 0, entries: read(this.#field, bytes).entries.length };
+    return { sums: 1, listed: 0, asked: 0, entries: readField(this.#field, bytes).entries.length };
   }
 
   /** The newest entries before an instant. */
