@@ -14,6 +14,7 @@ import type {
   Direction,
   HostedStore,
   KeyedMutation,
+  StoreMaker,
   Strategy,
 } from "./index.ts";
 import { hostedLog, VersionLog } from "./test/version-log.ts";
@@ -27,110 +28,103 @@ function makeStore(kind: string, name: string): HostedStore {
   return { store, comparison: new KeyedComparison(store, { strategy: kind as Strategy }) };
 }
 
-class Cluster {
-  readonly world: World;
-  readonly #machines = new Map<string, AntiEntropy>();
-  #id = 0;
+/** Above the ids that tests choose. */
+let ids = 10_000;
+const MACHINES = new WeakMap<World, Map<string, AntiEntropy>>();
 
-  constructor(config: Partial<AntiEntropyConfig> = {}, options: Partial<WorldOptions> = {}) {
-    this.world = new World({ seed: 7, network: { latencyMs: [1, 10] }, ...options });
-    for (const name of NAMES) {
-      this.world.add(name, {
-        tenants: ({ address, peers, epochSeconds, now }) => {
-          const membership = new Membership({
-            name,
-            address,
-            peers,
-            tags: new Map(),
-            config: { preset: "local" },
-            firstIncarnation: epochSeconds as Incarnation,
-            now,
-          });
-          const machine = new AntiEntropy({
-            peers,
-            sampler: membership.sampler,
-            epoch: epochSeconds,
-            make: ({ kind }) => makeStore(kind, name),
-            config,
-          });
-          this.#machines.set(name, machine);
-          return [membership, machine];
-        },
-      });
-    }
-    const addresses = [this.world.addressOf("a")];
-    for (const name of NAMES.slice(1)) {
-      this.world.command(name, "membership", { type: "join", id: 1, addresses } as never);
-    }
-    this.world.run(2000);
+/** Five members with anti-entropy. */
+function formed(
+  config: Partial<AntiEntropyConfig> = {},
+  options: Partial<WorldOptions> = {},
+): World {
+  const world = new World({ seed: 7, network: { latencyMs: [1, 10] }, ...options });
+  const machines = new Map<string, AntiEntropy>();
+  MACHINES.set(world, machines);
+  for (const name of NAMES) {
+    world.add(name, {
+      tenants: ({ address, peers, epoch, now }) => {
+        const membership = new Membership({
+          name,
+          address,
+          peers,
+          tags: new Map(),
+          config: { preset: "local" },
+          firstIncarnation: epoch as Incarnation,
+          now,
+        });
+        const make: StoreMaker = ({ kind }) => makeStore(kind, name);
+        const { sampler } = membership;
+        const machine = new AntiEntropy({ peers, sampler, epoch, make, config });
+        machines.set(name, machine);
+        return [membership, machine];
+      },
+    });
   }
+  const addresses = [world.addressOf("a")];
+  for (const name of NAMES.slice(1)) {
+    world.command(name, "membership", { type: "join", id: 1, addresses } as never);
+  }
+  world.run(2000);
+  return world;
+}
 
-  do(name: string, command: AntiEntropyCommand): void {
-    this.world.command(name, "antiEntropy", command);
-  }
+function command(world: World, name: string, given: AntiEntropyCommand): void {
+  world.command(name, "antiEntropy", given);
+}
 
-  open(
-    store: string,
-    kind: Direction | Strategy = "pushPull",
-    names: readonly string[] = NAMES,
-  ): this {
-    for (const name of names) this.do(name, { type: "open", id: ++this.#id, store, kind });
-    return this;
-  }
+function open(
+  world: World,
+  store: string,
+  kind: Direction | Strategy = "pushPull",
+  names = NAMES,
+): void {
+  for (const name of names) command(world, name, { type: "open", id: ++ids, store, kind });
+}
 
-  say(name: string, mutation: string, store = "log"): number {
-    const id = ++this.#id;
-    this.do(name, { type: "mutate", id, store, mutation, wallMs: this.world.now });
-    return id;
-  }
+/** Returns the id of the command. */
+function say(world: World, name: string, mutation: string, store = "log"): number {
+  command(world, name, { type: "mutate", id: ++ids, store, mutation, wallMs: world.now });
+  return ids;
+}
 
-  contents(name: string, store = "log"): string {
-    return (this.machine(name).store(store) as VersionLog).contents;
-  }
+function machineOf(world: World, name: string): AntiEntropy {
+  return MACHINES.get(world)?.get(name) as AntiEntropy;
+}
 
-  machine(name: string): AntiEntropy {
-    return this.#machines.get(name) as AntiEntropy;
-  }
+function contentsOf(world: World, name: string, store = "log"): string {
+  return (machineOf(world, name).store(store) as VersionLog).contents;
+}
 
-  /** Whether all have the same, and how many different contents there are. */
-  distinct(store = "log"): number {
-    return new Set(NAMES.map((name) => this.contents(name, store))).size;
-  }
+/** How many different contents there are. */
+function distinct(world: World, store = "log"): number {
+  return new Set(NAMES.map((name) => contentsOf(world, name, store))).size;
+}
 
-  answer(id: number): AntiEntropyEvent | undefined {
-    const events = this.world.events.map(({ event }) => event as unknown as AntiEntropyEvent);
-    return events.find((event) => "id" in event && event.id === id);
-  }
-
-  dropped(): Record<string, number> {
-    const all: Record<string, number> = {};
-    for (const name of NAMES) {
-      for (const [key, count] of Object.entries(this.world.stats(name).drops)) {
-        all[key] = (all[key] ?? 0) + (count as number);
-      }
-    }
-    return all;
-  }
+function answer(world: World, id: number): AntiEntropyEvent | undefined {
+  const events = world.events.map(({ event }) => event as unknown as AntiEntropyEvent);
+  return events.find((event) => "id" in event && event.id === id);
 }
 
 describe("news and rounds", () => {
   test("a change is everywhere at once, as long as nothing is lost", () => {
-    const cluster = new Cluster({ intervalMs: 60_000 }).open("log");
-    const id = cluster.say("a", "hello");
-    cluster.world.run(200);
-    expect(cluster.distinct()).toBe(1);
-    expect(cluster.contents("e")).toBe("a: hello");
-    expect(cluster.answer(id)).toEqual({ type: "mutated", id, store: "log", told: 3 });
+    const world = formed({ intervalMs: 60_000 });
+    open(world, "log");
+    const id = say(world, "a", "hello");
+    world.run(200);
+    expect(distinct(world)).toBe(1);
+    expect(contentsOf(world, "e")).toBe("a: hello");
+    expect(answer(world, id)).toEqual({ type: "mutated", id, store: "log", told: 3 });
   });
 
   test.each(["push", "pull", "pushPull"] as const)(
     "without news, rounds alone bring it everywhere: %s",
     (direction) => {
-      const cluster = new Cluster({ newsFanout: 0, intervalMs: 100 }).open("log", direction);
-      for (const name of NAMES) cluster.say(name, `hello-from-${name}`);
-      expect(cluster.distinct()).toBe(5);
-      cluster.world.run(3000);
-      expect(cluster.distinct()).toBe(1);
+      const world = formed({ newsFanout: 0, intervalMs: 100 });
+      open(world, "log", direction);
+      for (const name of NAMES) say(world, name, `hello-from-${name}`);
+      expect(distinct(world)).toBe(5);
+      world.run(3000);
+      expect(distinct(world)).toBe(1);
     },
   );
 
@@ -138,59 +132,63 @@ describe("news and rounds", () => {
     "what fits no packet goes over streams, in parts (%s)",
     (wire) => {
       const config = { newsFanout: 0, intervalMs: 200, maxWordsBytes: 16_384 };
-      const cluster = new Cluster(config, { wire }).open("log");
-      for (let i = 0; i < 200; i++) cluster.say("a", `${i} ${"x".repeat(500)}`);
-      for (let i = 0; i < 200; i++) cluster.say("b", `${i} ${"y".repeat(500)}`);
-      cluster.world.run(5000);
-      expect(cluster.distinct()).toBe(1);
-      expect(cluster.contents("c").length).toBeGreaterThan(200_000);
+      const world = formed(config, { wire });
+      open(world, "log");
+      for (let i = 0; i < 200; i++) say(world, "a", `${i} ${"x".repeat(500)}`);
+      for (let i = 0; i < 200; i++) say(world, "b", `${i} ${"y".repeat(500)}`);
+      world.run(5000);
+      expect(distinct(world)).toBe(1);
+      expect(contentsOf(world, "c").length).toBeGreaterThan(200_000);
     },
   );
 
   test("a digest that fits no packet is compared by its checksum first", () => {
-    const cluster = new Cluster({ intervalMs: 100, packetBytes: 200 }).open("log");
-    for (let i = 0; i < 30; i++) cluster.open(`log-${i}`);
+    const world = formed({ intervalMs: 100, packetBytes: 200 });
+    open(world, "log");
+    for (let i = 0; i < 30; i++) open(world, `log-${i}`);
     const saved = new Map([...Array(40)].map((_, i) => [`origin-number-${i}`, ["x"]] as const));
-    for (const name of NAMES) cluster.machine(name).store("log")?.restore(saved);
-    cluster.world.run(1000);
-    const before = cluster.world.stats("a").bytesSent;
-    cluster.world.run(1000);
+    for (const name of NAMES) machineOf(world, name).store("log")?.restore(saved);
+    world.run(1000);
+    const before = world.stats("a").bytesSent;
+    world.run(1000);
     // Ten rounds of 31 stores: far less than ten digests of 900 bytes each way would take.
-    expect(cluster.world.stats("a").bytesSent - before).toBeLessThan(40_000);
-    cluster.say("b", "news for all");
-    cluster.world.run(1000);
-    expect(cluster.distinct()).toBe(1);
+    expect(world.stats("a").bytesSent - before).toBeLessThan(40_000);
+    say(world, "b", "news for all");
+    world.run(1000);
+    expect(distinct(world)).toBe(1);
   });
 
   test("loss delays, and no more than that", () => {
     const network = { latencyMs: [1, 10], loss: 0.15 } as const;
-    const cluster = new Cluster({ intervalMs: 100 }, { network }).open("log").open("other");
-    for (let i = 0; i < 20; i++) cluster.say(NAMES[i % 5] as string, `text-${i}`);
-    cluster.say("c", "elsewhere", "other");
-    cluster.world.run(10_000);
-    expect([cluster.distinct(), cluster.distinct("other")]).toEqual([1, 1]);
-    expect(cluster.contents("a").match(/text-/g)).toHaveLength(20);
+    const world = formed({ intervalMs: 100 }, { network });
+    open(world, "log");
+    open(world, "other");
+    for (let i = 0; i < 20; i++) say(world, NAMES[i % 5] as string, `text-${i}`);
+    say(world, "c", "elsewhere", "other");
+    world.run(10_000);
+    expect([distinct(world), distinct(world, "other")]).toEqual([1, 1]);
+    expect(contentsOf(world, "a").match(/text-/g)).toHaveLength(20);
   });
 
   test("a node without stores sleeps, and one that has not opened a store counts what it is told", () => {
-    const cluster = new Cluster({ intervalMs: 100 });
-    expect(cluster.machine("a").deadline).toBe(Infinity);
-    cluster.open("log", "pushPull", ["a", "b"]);
-    cluster.say("a", "hello");
-    cluster.world.run(2000);
-    expect(cluster.contents("b")).toBe("a: hello");
-    expect(cluster.machine("c").deadline).toBe(Infinity);
-    expect(cluster.dropped()["unknownStore"]).toBeGreaterThan(0);
-    for (const name of ["a", "b"]) cluster.do(name, { type: "close", id: 99, store: "log" });
-    expect(cluster.machine("a").deadline).toBe(Infinity);
+    const world = formed({ intervalMs: 100 });
+    expect(machineOf(world, "a").deadline).toBe(Infinity);
+    open(world, "log", "pushPull", ["a", "b"]);
+    say(world, "a", "hello");
+    world.run(2000);
+    expect(contentsOf(world, "b")).toBe("a: hello");
+    expect(machineOf(world, "c").deadline).toBe(Infinity);
+    expect(world.stats("c").drops["unknownStore"]).toBeGreaterThan(0);
+    for (const name of ["a", "b"]) command(world, name, { type: "close", id: 99, store: "log" });
+    expect(machineOf(world, "a").deadline).toBe(Infinity);
   });
 
   test("stores that no round holds take turns", () => {
-    const cluster = new Cluster({ intervalMs: 50, storesPerRound: 2, newsFanout: 0 });
-    for (let i = 0; i < 7; i++) cluster.open(`s${i}`);
-    for (let i = 0; i < 7; i++) cluster.say("d", "hello", `s${i}`);
-    cluster.world.run(5000);
-    for (let i = 0; i < 7; i++) expect(cluster.distinct(`s${i}`)).toBe(1);
+    const world = formed({ intervalMs: 50, storesPerRound: 2, newsFanout: 0 });
+    for (let i = 0; i < 7; i++) open(world, `s${i}`);
+    for (let i = 0; i < 7; i++) say(world, "d", "hello", `s${i}`);
+    world.run(5000);
+    for (let i = 0; i < 7; i++) expect(distinct(world, `s${i}`)).toBe(1);
   });
 });
 
@@ -200,21 +198,22 @@ describe("keyed stores", () => {
     (strategy) => {
       const config = { intervalMs: 200, newsFanout: 1, newsHops: 0, maxWordsBytes: 8192 };
       const network = { latencyMs: [1, 10], loss: 0.1 } as const;
-      const cluster = new Cluster(config, { network }).open("db", strategy);
+      const world = formed(config, { network });
+      open(world, "db", strategy);
       const mutate = (name: string, mutation: KeyedMutation<string>): void => {
-        const wallMs = 1e12 + cluster.world.now;
-        cluster.do(name, { type: "mutate", id: 1, store: "db", mutation, wallMs });
+        const wallMs = 1e12 + world.now;
+        command(world, name, { type: "mutate", id: 1, store: "db", mutation, wallMs });
       };
       const keyed = (name: string) =>
-        cluster.machine(name).store("db") as unknown as KeyedStore<string>;
+        machineOf(world, name).store("db") as unknown as KeyedStore<string>;
       for (let i = 0; i < 300; i++) {
         const name = NAMES[i % 4] as string;
         mutate(name, { type: "set", key: `k${i % 250}`, value: `${i} `.padEnd(100, "x") });
         if (i % 10 === 0) mutate(name, { type: "delete", key: `k${i}` });
-        if (i === 150) cluster.world.crash("e");
-        if (i % 10 === 0) cluster.world.run(20);
+        if (i === 150) world.crash("e");
+        if (i % 10 === 0) world.run(20);
       }
-      cluster.world.run(6000);
+      world.run(6000);
       const contents = NAMES.slice(0, 4).map((name) =>
         JSON.stringify([...keyed(name).entries()].toSorted(([a], [b]) => (a < b ? -1 : 1))),
       );
@@ -226,29 +225,31 @@ describe("keyed stores", () => {
 
   test("direct mail tells everybody at once, and nobody passes it on", () => {
     const config = { intervalMs: 60_000, newsFanout: Infinity, newsHops: 0 };
-    const cluster = new Cluster(config).open("log");
-    const id = cluster.say("b", "hello");
-    cluster.world.run(100);
-    expect(cluster.answer(id)).toMatchObject({ told: 4 });
-    expect(cluster.distinct()).toBe(1);
+    const world = formed(config);
+    open(world, "log");
+    const id = say(world, "b", "hello");
+    world.run(100);
+    expect(answer(world, id)).toMatchObject({ told: 4 });
+    expect(distinct(world)).toBe(1);
   });
 });
 
 describe("what the application is told", () => {
   test("of what a store refuses, of stores that are not there, of a comparison asked for", () => {
-    const cluster = new Cluster({ intervalMs: 60_000, maxStores: 1 }).open("log");
-    const refused = cluster.say("a", "nonsense");
-    const silent = cluster.say("a", "nothing");
-    const unknown = cluster.say("a", "hello", "nowhere");
-    cluster.do("a", { type: "open", id: 1000, store: "second", kind: "pushPull" });
-    cluster.do("a", { type: "open", id: 1001, store: "", kind: "pushPull" });
-    cluster.do("a", { type: "reconcile", id: 1002, store: "log" });
-    expect(cluster.answer(refused)).toMatchObject({ type: "storeRefused", code: "ERR_OPTION" });
-    expect(cluster.answer(silent)).toMatchObject({ type: "mutated", told: 0 });
-    expect(cluster.answer(unknown)).toMatchObject({ type: "storeRefused", code: "ERR_OPTION" });
-    expect(cluster.answer(1000)).toMatchObject({ type: "storeRefused", code: "ERR_QUEUE_FULL" });
-    expect(cluster.answer(1001)).toMatchObject({ type: "storeRefused" });
-    expect(cluster.answer(1002)).toMatchObject({ type: "reconciling", peers: 1 });
+    const world = formed({ intervalMs: 60_000, maxStores: 1 });
+    open(world, "log");
+    const refused = say(world, "a", "nonsense");
+    const silent = say(world, "a", "nothing");
+    const unknown = say(world, "a", "hello", "nowhere");
+    command(world, "a", { type: "open", id: 1000, store: "second", kind: "pushPull" });
+    command(world, "a", { type: "open", id: 1001, store: "", kind: "pushPull" });
+    command(world, "a", { type: "reconcile", id: 1002, store: "log" });
+    expect(answer(world, refused)).toMatchObject({ type: "storeRefused", code: "ERR_OPTION" });
+    expect(answer(world, silent)).toMatchObject({ type: "mutated", told: 0 });
+    expect(answer(world, unknown)).toMatchObject({ type: "storeRefused", code: "ERR_OPTION" });
+    expect(answer(world, 1000)).toMatchObject({ type: "storeRefused", code: "ERR_QUEUE_FULL" });
+    expect(answer(world, 1001)).toMatchObject({ type: "storeRefused" });
+    expect(answer(world, 1002)).toMatchObject({ type: "reconciling", peers: 1 });
   });
 });
 
@@ -326,14 +327,15 @@ describe("hostile peers", () => {
 test("a machine that was written out goes on where it stood, in the middle of a conversation", () => {
   const config = { newsFanout: 0, intervalMs: 100, maxWordsBytes: 4096 };
   const run = (renews: boolean): readonly [contents: string, events: number] => {
-    const cluster = new Cluster(config).open("log");
-    for (let i = 0; i < 100; i++) cluster.say("a", `${i} ${"x".repeat(300)}`);
+    const world = formed(config);
+    open(world, "log");
+    for (let i = 0; i < 100; i++) say(world, "a", `${i} ${"x".repeat(300)}`);
     for (let i = 0; i < 50; i++) {
-      cluster.world.run(20);
-      if (renews) cluster.world.renew(structuredClone);
+      world.run(20);
+      if (renews) world.renew(structuredClone);
     }
-    const logged = cluster.world.events.filter(({ event }) => event.type === "logged");
-    return [cluster.contents("e"), logged.length];
+    const logged = world.events.filter(({ event }) => event.type === "logged");
+    return [contentsOf(world, "e"), logged.length];
   };
   expect(run(true)).toEqual(run(false));
 });
