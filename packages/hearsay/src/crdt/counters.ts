@@ -12,6 +12,7 @@ import { checkInteger, HearsayError } from "../kernel/index.ts";
 import type { AbsorbedSum, Delta, RefusalReason, Row } from "./delta-crdt.ts";
 import { runsOf } from "./dots.ts";
 import { OrderedStore } from "./ordered-store.ts";
+import { absorbedSumsOf } from "./peers-before-9fb040c.ts";
 
 /** Greatest sum of a counter: the greatest safe integer. */
 const MAX_SUM = Number.MAX_SAFE_INTEGER;
@@ -100,7 +101,7 @@ export class PNCounter extends Counter {
    * replica that has missed that would otherwise count it twice.
    */
   withImplied(rows: readonly Row<number>[]): readonly Row<number>[] {
-    const emptied = rows.flatMap(({ absorbed = [] }) => absorbed.map(emptiedRow));
+    const emptied = absorbedSumsOf(rows).map(emptiedRow);
     return [...rows, ...emptied.filter((row) => !this.covers(row))];
   }
 

@@ -65,6 +65,3 @@ export function resolveCrdtLimits(limits: Partial<CrdtLimits> = {}): CrdtLimits 
   }
   return resolved;
 }
-
-/** Sums that a row of a counter of an earlier version names as taken over. A row with more is invalid (`tooMany`). */
-export const MAX_ABSORBED_SUMS = 16;

@@ -12,6 +12,7 @@ import { DotSet } from "./dots.ts";
 import { LAST_STAMP, latestStamp, middleAge, timesOf } from "./hlc.ts";
 import type { HybridClock } from "./hlc.ts";
 import { OrderedStore } from "./ordered-store.ts";
+import { acceptedFloor } from "./peers-before-9fb040c.ts";
 import { ValueGuard } from "./values.ts";
 import type { ValueOptions } from "./values.ts";
 
@@ -81,8 +82,7 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
     const forgotten = this.forgetWhere(this.deletedKeys(), (row) => {
       return this.isForgotten(row, beforeMs, nowMs);
     });
-    // Nodes of an earlier version would refuse a floor from the future, and all that comes with it.
-    this.floor = Math.min(this.floor, this.clock.last);
+    this.floor = acceptedFloor(this.floor, this.clock.last);
     return forgotten;
   }
 

@@ -5,7 +5,7 @@ import { text } from "../codec/index.ts";
 import type { Delta, Row } from "./delta-crdt.ts";
 import { HybridClock } from "./hlc.ts";
 import { ORMap } from "./or-map.ts";
-import type { Sibling } from "./or-map.ts";
+import type { Sibling } from "./siblings.ts";
 import { CausalStability } from "./stability.ts";
 
 const NAMES = ["ann", "bob", "cee", "dot"];

@@ -18,102 +18,60 @@
  * @see docs/protocols/crdts.md
  * @module
  */
-import { int, list, optional, record, text } from "../codec/index.ts";
 import { HearsayError } from "../kernel/index.ts";
 import { NO_DELTA } from "./delta-crdt.ts";
 import type { Delta, MergeOutcome, RefusalReason, Row } from "./delta-crdt.ts";
 import { DeltaStore } from "./delta-store.ts";
 import type { RowsOutcome } from "./delta-store.ts";
 import { DotSet } from "./dots.ts";
-import type { Dot, DotRuns } from "./dots.ts";
-import { LAST_STAMP, latestStamp, middleAge, stampMs, stampOf, timesOf } from "./hlc.ts";
+import type { DotRuns } from "./dots.ts";
+import { LAST_STAMP, latestStamp, middleAge, stampOf, timesOf } from "./hlc.ts";
 import type { HybridClock } from "./hlc.ts";
 import { MAX_LEAP } from "./limits.ts";
 import type { LWWOptions } from "./lww-map.ts";
-import {
-  allReplaced,
-  isAscending,
-  KEPT_AFTER,
-  MAX_RECENT_AFTER,
-  numberOf,
-  recentlyReplaced,
-} from "./replaced-writes.ts";
+import { allReplaced, isAscending, recentlyReplaced } from "./replaced-writes.ts";
 import type { ReplacedWrite } from "./replaced-writes.ts";
+import { SiblingTable } from "./sibling-table.ts";
+import {
+  isGone,
+  isKnown,
+  isSameDot,
+  latestFirst,
+  MAX_AFTER,
+  MAX_SIBLINGS,
+  mayLeaveOut,
+  takesAway,
+} from "./siblings.ts";
+import type { Sibling, SiblingRow } from "./siblings.ts";
 import { ValueGuard } from "./values.ts";
-import type { ValueField } from "./values.ts";
-
-/** What one write has put at a key. */
-export interface Sibling<V> {
-  /** What its writer had seen there: of each replica the greatest number; ascending by replica. */
-  readonly after: readonly ReplacedWrite[];
-  /** `undefined` says that the key is deleted. */
-  readonly value: V | undefined;
-}
-
-type SiblingRow<V> = Row<Sibling<V>>;
-
-/**
- * Concurrent values of one key of an `ORMap`. More are refused (`tooManyEntries`) until a node that
- * has seen them sets the key.
- */
-const MAX_SIBLINGS = 256;
-/**
- * Replicas named in a write of an `ORMap`. A write that needs more is refused with
- * `ERR_QUEUE_FULL`, or invalid if received (`tooMany`). Most replicas are forgotten when all nodes
- * have seen their writes.
- */
-const MAX_AFTER = 4096;
-/** Bytes of a replica's name in a row of an `ORMap`. Longer ones are invalid (`tooLarge`). */
-const MAX_REPLICA_BYTES = 65_535;
-
-/** The field that siblings with such values travel in: `[[[replica, number, at], …], value or nil]`. */
-export function siblingField<V>(value: ValueField<V>): ValueField<Sibling<V>> {
-  const dot = record<ReplacedWrite>(
-    {
-      replica: text(MAX_REPLICA_BYTES),
-      number: int(1, Number.MAX_SAFE_INTEGER),
-      at: optional(int(0, Math.ceil(stampMs(LAST_STAMP) / 1000))),
-    },
-    1,
-  );
-  return (maxBytes) => {
-    return record<Sibling<V>>({ after: list(dot, MAX_AFTER), value: optional(value(maxBytes)) });
-  };
-}
 
 export class ORMap<V> extends DeltaStore<Sibling<V>> {
   readonly clock: HybridClock;
   readonly #guard: ValueGuard<V>;
-  /** Of each key, the latest first. */
-  readonly #rows = new Map<string, readonly SiblingRow<V>[]>();
-  #deleted = 0;
-  /** Keys with more than one value. */
-  readonly #contested = new Set<string>();
-  /** Keys at which something can be forgotten some day, and the earliest time among them. */
-  readonly #prunable = new Set<string>();
-  #oldestMs = Infinity;
+  readonly #table: SiblingTable<V>;
   /** Rows of each key in the delta that is being merged. */
   readonly #arriving = new Map<string, number>();
 
   constructor(options: LWWOptions<V>) {
     super(options);
     this.clock = options.clock;
+    this.#table = new SiblingTable(options.observer);
     this.#guard = new ValueGuard(options.value, this.limits.maxValueBytes);
   }
 
   /** Keys that have a value. */
   get size(): number {
-    return this.#rows.size - this.#deleted;
+    return this.#table.rows.size - this.#table.deleted;
   }
 
   /** Deleted keys that are still remembered. */
   get tombstones(): number {
-    return this.#deleted;
+    return this.#table.deleted;
   }
 
   /** Keys at which something can be forgotten some day. */
   get forgettable(): number {
-    return this.#prunable.size;
+    return this.#table.prunable.size;
   }
 
   /** Whether the key has a value. */
@@ -130,17 +88,17 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
 
   /** All keys. */
   *keys(): IterableIterator<string> {
-    for (const [key, siblings] of this.#rows) if (!isGone(siblings)) yield key;
+    for (const [key, siblings] of this.#table.rows) if (!isGone(siblings)) yield key;
   }
 
   /** Keys with more than one value. */
   contested(): IterableIterator<string> {
-    return this.#contested.values();
+    return this.#table.contested.values();
   }
 
   /** What there is of a key, deletions that are still remembered included: each write with its dot. */
   siblings(key: string): readonly SiblingRow<V>[] {
-    return this.#rows.get(key) ?? [];
+    return this.#table.siblings(key);
   }
 
   /**
@@ -225,13 +183,13 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
 
   /** Forgets deletions, and what writers had seen, from before this time; returns how many deletions. */
   forget(beforeMs: number, nowMs: number): number {
-    if (this.#prunable.size === 0 || beforeMs <= this.#oldestMs) return 0;
-    return this.#forgetWhere((row) => this.clock.ageOf(row, nowMs) < beforeMs);
+    if (this.#table.prunable.size === 0 || beforeMs <= this.#table.oldestMs) return 0;
+    return this.#table.forgetWhere((row) => this.clock.ageOf(row, nowMs) < beforeMs);
   }
 
   /** The time before which half of the remembered deletions were made, more or less. */
   middleDeletionMs(nowMs: number): number {
-    return middleAge(Array.from(this.#prunable), (key) => {
+    return middleAge(Array.from(this.#table.prunable), (key) => {
       const row = this.siblings(key).find((one) => this.isDeletion(one));
       return row && this.clock.ageOf(row, nowMs);
     });
@@ -246,7 +204,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
   expire(row: SiblingRow<V>): boolean {
     if (this.isDeletion(row)) return false;
     const gone = this.asExpired(row);
-    this.#put(
+    this.#table.put(
       row.key,
       this.siblings(row.key).map((one) => (one === row ? gone : one)),
     );
@@ -279,38 +237,19 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
 
   /** Rows with the stamp `before` or a later one stay. */
   override prune(stable: DotRuns, before: number = Infinity): number {
-    if (this.#prunable.size === 0 || before <= stampOf(this.#oldestMs)) return 0;
+    if (this.#table.prunable.size === 0 || before <= stampOf(this.#table.oldestMs)) return 0;
     const dots = DotSet.from(stable);
-    return this.#forgetWhere(({ order, replica, number }) => {
+    return this.#table.forgetWhere(({ order, replica, number }) => {
       return order < before && dots.has(replica, number);
     });
   }
 
-  #forgetWhere(isDue: (row: SiblingRow<V>) => boolean): number {
-    let pruned = 0;
-    this.#oldestMs = Infinity;
-    for (const key of Array.from(this.#prunable)) {
-      const left = this.siblings(key).flatMap((row): SiblingRow<V>[] => {
-        if (!isDue(row)) return [row];
-        const { after, value } = row.value as Sibling<V>;
-        if (value === undefined) {
-          this.observer?.forgot?.(row);
-          pruned++;
-          return [];
-        }
-        return after.length > KEPT_AFTER ? [{ ...row, value: { after: [], value } }] : [row];
-      });
-      this.#put(key, left);
-    }
-    return pruned;
-  }
-
   protected get entryCount(): number {
-    return this.#rows.size;
+    return this.#table.rows.size;
   }
 
   protected override get deletionCount(): number {
-    return this.#deleted;
+    return this.#table.deleted;
   }
 
   protected override isDeletion({ value }: SiblingRow<V>): boolean {
@@ -322,11 +261,11 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
   }
 
   protected *rows(): Iterable<SiblingRow<V>> {
-    for (const siblings of this.#rows.values()) yield* siblings;
+    for (const siblings of this.#table.rows.values()) yield* siblings;
   }
 
   protected holds(key: string): boolean {
-    return this.#rows.has(key);
+    return this.#table.rows.has(key);
   }
 
   protected override isAhead({ order }: SiblingRow<V>, wallMs: number): boolean {
@@ -358,7 +297,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
       const siblings = this.siblings(row.key);
       if (siblings.some((other) => takesAway(other, row) || isKnown(other, row))) continue;
       const left = siblings.filter((other) => !takesAway(row, other) && !isSameDot(row, other));
-      this.#put(row.key, [...left, row].sort(latestFirst));
+      this.#table.put(row.key, [...left, row].sort(latestFirst));
       changed.add(row.key);
     }
     return [...changed];
@@ -394,61 +333,4 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     }
     return after;
   }
-
-  #put(key: string, siblings: readonly SiblingRow<V>[]): void {
-    const known = this.#rows.get(key);
-    for (const row of known ?? []) if (!siblings.includes(row)) this.observer?.removed(row);
-    for (const row of siblings) if (known?.includes(row) !== true) this.observer?.added(row);
-    if (known !== undefined && isGone(known)) this.#deleted--;
-    if (siblings.length === 0) this.#rows.delete(key);
-    else {
-      this.#rows.set(key, siblings);
-      if (isGone(siblings)) this.#deleted++;
-    }
-    const values = siblings.reduce(
-      (sum, { value }) => sum + (value?.value === undefined ? 0 : 1),
-      0,
-    );
-    if (values > 1) this.#contested.add(key);
-    else this.#contested.delete(key);
-    this.#prunable.delete(key);
-    for (const row of siblings) {
-      const { order, value, arrived = Infinity } = row;
-      if (value?.value !== undefined && value.after.length <= KEPT_AFTER) continue;
-      this.#prunable.add(key);
-      this.#oldestMs = Math.min(this.#oldestMs, stampMs(order), arrived);
-    }
-  }
-}
-
-/** Whether there is no value. */
-function isGone<V>(siblings: readonly SiblingRow<V>[]): boolean {
-  return siblings.every(({ value }) => value?.value === undefined);
-}
-
-/** Whether the writer of one row had seen another of its key. */
-function takesAway(row: SiblingRow<unknown>, other: SiblingRow<unknown>): boolean {
-  if (row.order <= other.order) return false;
-  return numberOf(row.value?.after ?? [], other.replica) >= other.number;
-}
-
-/** Whether a row names so many writes that there was perhaps no room for an earlier one. */
-function mayLeaveOut(row: SiblingRow<unknown>, other: SiblingRow<unknown>): boolean {
-  return row.order > other.order && row.value?.after.length === MAX_RECENT_AFTER;
-}
-
-/** Whether one row is another, with the time at which it expires: nodes of an earlier version pass it on without. */
-function isKnown(row: SiblingRow<unknown>, other: SiblingRow<unknown>): boolean {
-  return isSameDot(row, other) && (row.expires !== undefined || other.expires === undefined);
-}
-
-function isSameDot(a: Dot, b: Dot): boolean {
-  return a.number === b.number && a.replica === b.replica;
-}
-
-/** The same order at every replica. */
-function latestFirst(a: SiblingRow<unknown>, b: SiblingRow<unknown>): number {
-  if (a.order !== b.order) return b.order - a.order;
-  if (a.replica !== b.replica) return a.replica < b.replica ? -1 : 1;
-  return a.number - b.number;
 }

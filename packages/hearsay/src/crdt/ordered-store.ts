@@ -16,6 +16,7 @@ import { DeltaStore } from "./delta-store.ts";
 import type { RowRest, RowsOutcome } from "./delta-store.ts";
 import { DotSet, runsOf } from "./dots.ts";
 import type { DotRuns } from "./dots.ts";
+import { addsExpiry } from "./peers-before-9fb040c.ts";
 
 export abstract class OrderedStore<V> extends DeltaStore<V> {
   readonly #rows = new Map<string, Row<V>>();
@@ -170,6 +171,5 @@ function isGreater(a: Row<unknown>, b: Row<unknown>): boolean {
   if (a.order !== b.order) return a.order > b.order;
   if (a.replica !== b.replica) return a.replica > b.replica;
   if (a.number !== b.number) return a.number > b.number;
-  // The same row: nodes of an earlier version pass it on without the time at which it expires.
-  return a.expires !== undefined && b.expires === undefined;
+  return addsExpiry(a, b);
 }

@@ -8,10 +8,10 @@
  * The bytes are those of a `record` with these fields. Nodes spend most of their time with maps on rows, and this takes half as long.
  * @module
  */
-import { int, list, optional, record, text } from "../codec/index.ts";
+import { int, optional, record, text } from "../codec/index.ts";
 import type { Field, Reader, Writer } from "../codec/index.ts";
 import type { AbsorbedSum } from "./delta-crdt.ts";
-import { MAX_ABSORBED_SUMS } from "./limits.ts";
+import { absorbedField } from "./peers-before-9fb040c.ts";
 
 /** A row with its writer: a replica's name, or its place in a context. */
 export interface WireRow<V, W> {
@@ -20,7 +20,7 @@ export interface WireRow<V, W> {
   readonly number: number;
   readonly order: number;
   readonly value: V | undefined;
-  /** Earlier versions neither write nor read it. */
+  /** Nodes of c5a98ea neither write nor read it. */
   readonly arrived: number | undefined;
   readonly expires: number | undefined;
   readonly absorbed: readonly AbsorbedSum[] | undefined;
@@ -48,8 +48,7 @@ export class RowField<V, W> implements Field<WireRow<V, W>> {
     time: Field<number | undefined>,
   ) {
     const key = text(maxKeyBytes);
-    const sum = record<AbsorbedSum>({ replica: key, number: NUMBER, arrived: COUNT });
-    const absorbed = optional(list(sum, MAX_ABSORBED_SUMS));
+    const absorbed = optional(absorbedField(key));
     this.#table = record<WireRow<V, W>>(
       { key, writer, number: NUMBER, order: COUNT, value, arrived: time, expires: time, absorbed },
       3,

@@ -1,0 +1,75 @@
+/**
+ * The rows of an `ORMap` by key, and which keys are deleted, in conflict, or have something to forget.
+ * @module
+ */
+import type { RowObserver } from "./delta-crdt.ts";
+import { stampMs } from "./hlc.ts";
+import { KEPT_AFTER } from "./replaced-writes.ts";
+import { isGone } from "./siblings.ts";
+import type { Sibling, SiblingRow } from "./siblings.ts";
+
+export class SiblingTable<V> {
+  /** Of each key, the latest first. */
+  readonly rows: Map<string, readonly SiblingRow<V>[]> = new Map();
+  /** Keys without a value. */
+  deleted = 0;
+  /** Keys with more than one value. */
+  readonly contested: Set<string> = new Set();
+  /** Keys at which something can be forgotten some day, and the earliest time among them. */
+  readonly prunable: Set<string> = new Set();
+  oldestMs: number = Infinity;
+  readonly #observer: RowObserver | undefined;
+
+  constructor(observer: RowObserver | undefined) {
+    this.#observer = observer;
+  }
+
+  siblings(key: string): readonly SiblingRow<V>[] {
+    return this.rows.get(key) ?? [];
+  }
+
+  /** Forgets the deletions that are due, and long lists of replaced writes. Returns how many deletions. */
+  forgetWhere(isDue: (row: SiblingRow<V>) => boolean): number {
+    let pruned = 0;
+    this.oldestMs = Infinity;
+    for (const key of Array.from(this.prunable)) {
+      const left = this.siblings(key).flatMap((row): SiblingRow<V>[] => {
+        if (!isDue(row)) return [row];
+        const { after, value } = row.value as Sibling<V>;
+        if (value === undefined) {
+          this.#observer?.forgot?.(row);
+          pruned++;
+          return [];
+        }
+        return after.length > KEPT_AFTER ? [{ ...row, value: { after: [], value } }] : [row];
+      });
+      this.put(key, left);
+    }
+    return pruned;
+  }
+
+  put(key: string, siblings: readonly SiblingRow<V>[]): void {
+    const known = this.rows.get(key);
+    for (const row of known ?? []) if (!siblings.includes(row)) this.#observer?.removed(row);
+    for (const row of siblings) if (known?.includes(row) !== true) this.#observer?.added(row);
+    if (known !== undefined && isGone(known)) this.deleted--;
+    if (siblings.length === 0) this.rows.delete(key);
+    else {
+      this.rows.set(key, siblings);
+      if (isGone(siblings)) this.deleted++;
+    }
+    const values = siblings.reduce(
+      (sum, { value }) => sum + (value?.value === undefined ? 0 : 1),
+      0,
+    );
+    if (values > 1) this.contested.add(key);
+    else this.contested.delete(key);
+    this.prunable.delete(key);
+    for (const row of siblings) {
+      const { order, value, arrived = Infinity } = row;
+      if (value?.value !== undefined && value.after.length <= KEPT_AFTER) continue;
+      this.prunable.add(key);
+      this.oldestMs = Math.min(this.oldestMs, stampMs(order), arrived);
+    }
+  }
+}
