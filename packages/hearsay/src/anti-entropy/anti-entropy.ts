@@ -20,20 +20,11 @@
  * and 1.3
  * @module
  */
-import {
-  assertNever,
-  earlier,
-  HearsayError,
-  later,
-  NEVER,
-  NO_PEER,
-  Sfc32,
-} from "../kernel/index.ts";
+import { assertNever, earlier, later, NEVER, NO_PEER, Sfc32 } from "../kernel/index.ts";
 import type {
   Channel,
   DirectoryInput,
   DirectoryView,
-  ExchangeInput,
   Instant,
   PeerId,
   Peers,
@@ -53,21 +44,16 @@ import type { AntiEntropyConfig } from "./config.ts";
 import { HostedStores } from "./hosted-stores.ts";
 import type { SavedHostedStores } from "./hosted-stores.ts";
 import { ListedHolders } from "./listed-holders.ts";
-import { guarded } from "./moment.ts";
+import { MessageDispatch } from "./message-dispatch.ts";
+import { notifyApplication } from "./moment.ts";
 import type { Moment } from "./moment.ts";
-import { answerUnposted, unlistedAmong, unpostedAnswer } from "./old-peers.ts";
+import { unlistedAmong } from "./peers-of-9fb040c.ts";
 import { Searches } from "./searches.ts";
 import type { SavedSearches } from "./searches.ts";
 import { Speaker } from "./speaker.ts";
 import type { SavedSpeaker } from "./speaker.ts";
-import type {
-  AntiEntropyCommand,
-  AntiEntropyEvent,
-  Store,
-  StoreMaker,
-  StoreSpec,
-  StoreTurn,
-} from "./store.ts";
+import type { AntiEntropyCommand, Store, StoreMaker, StoreTurn } from "./store.ts";
+import { StoreCommands } from "./store-commands.ts";
 import { Summaries } from "./summaries.ts";
 import { Talks } from "./talks.ts";
 import {
@@ -99,7 +85,6 @@ export interface AntiEntropyOptions {
 }
 
 type Effects = SessionEffects<AntiEntropyMessage>;
-type MessageInput = Extract<TenantInput<AntiEntropyMessage>, { readonly type: "message" }>;
 
 interface SavedAntiEntropy {
   readonly stores: SavedHostedStores;
@@ -132,6 +117,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   readonly #searches: Searches;
   readonly #talks: Talks;
   readonly #summaries: Summaries;
+  readonly #dispatch: MessageDispatch;
+  readonly #commands: StoreCommands;
   /** Whether the application waits for `storesListed`. */
   #isListing = false;
   #roundAt: Instant = NEVER;
@@ -180,6 +167,12 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       ...parts,
       isSearching: (store) => searches.has(store),
       compare: (rows, peer, moment) => talks.begin(rows, peer, moment),
+    });
+    const all = { ...parts, changes, searches, talks, summaries: this.#summaries };
+    this.#dispatch = new MessageDispatch(all);
+    this.#commands = new StoreCommands({
+      ...all,
+      startRounds: (moment) => this.#startRounds(moment),
     });
   }
 
@@ -259,7 +252,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     switch (input.type) {
       case "message":
         if (input.peer === NO_PEER) return effects.drop("stranger");
-        return this.#onMessage(input, moment);
+        return this.#dispatch.onMessage(input, moment);
       case "timeout":
         if (now >= this.#roundAt) this.#round(moment);
         this.#searches.timeout(moment);
@@ -271,7 +264,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       case "chunk":
       case "ended":
       case "failed":
-        return this.#onStream(input, moment);
+        return this.#dispatch.onStream(input, moment);
       case "signal":
         if (input.signal.type === "peerDown" && input.signal.reason === "failed") {
           this.#searches.onFailed(now);
@@ -301,7 +294,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         this.#changes.onListedHolder(store, peer, isOpen, moment);
         this.#searches.onHolder(store, peer, isOpen);
       } else if (isOpen && this.#holders.of(store).length === 1)
-        tell(moment, { type: "storeUnknown", store });
+        notifyApplication(moment, { type: "storeUnknown", store });
     }
   }
 
@@ -310,43 +303,28 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.#searches.settled(moment);
     if (!this.#isListing || this.#directory?.isComplete === false) return;
     this.#isListing = false;
-    tell(moment, { type: "storesListed" });
-  }
-
-  /** On a busy node, a large message takes long to arrive: its store learns that the sender lives. */
-  #onStream(input: ExchangeInput, moment: Moment): void {
-    const before = this.#speaker.talk(input.exchange);
-    this.#speaker.handle(input, moment.effects, (message) => this.#onStreamed(message, moment));
-    const talk = this.#speaker.talk(input.exchange);
-    const name = (talk ?? before)?.store;
-    if (name === undefined) return;
-    const hasCome = input.type === "chunk" && talk?.continues === true;
-    this.#stores.get(name)?.store.streamed?.(this.#speaker.hasTalk(name), hasCome, moment.now);
+    notifyApplication(moment, { type: "storesListed" });
   }
 
   #onCommand(command: AntiEntropyCommand, moment: Moment): void {
     switch (command.type) {
       case "mutate":
-        return this.#mutate(command, moment);
+        this.#wallOrigin = command.wallMs - moment.now;
+        return this.#commands.mutate(command, moment);
       case "clock":
         this.#wallOrigin = command.wallMs - moment.now;
         if (command.busyMs !== undefined) this.#searches.onBusy(later(moment.now, command.busyMs));
         return;
       case "open":
-        return this.#open(command, moment);
+        return this.#commands.open(command, moment);
       case "close":
-        return this.#close(command.id, command.store, moment);
+        this.#commands.close(command.id, command.store, moment);
+        if (this.#stores.size === 0) this.#roundAt = NEVER;
+        return;
       case "reconcile":
-        return this.#reconcile(command, moment);
+        return this.#commands.reconcile(command, moment);
       case "search":
-        this.#searches.begin(command.store, moment);
-        this.#changes.settled(moment);
-        return tell(moment, {
-          type: "reconciling",
-          id: command.id,
-          store: command.store,
-          peers: 0,
-        });
+        return this.#commands.search(command.id, command.store, moment);
       case "list":
         this.#isListing = true;
         this.#holders.wake(moment);
@@ -356,78 +334,9 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     }
   }
 
-  #open({ id, store, kind, options }: { readonly id: number } & StoreSpec, moment: Moment): void {
-    this.#attempt(id, store, moment, () => {
-      const isNew = this.#stores.get(store) === undefined;
-      this.#stores.open({ store, kind, options });
-      if (isNew) this.#holders.declare(store, true, moment);
-      this.#searches.opened(store);
-      // Anywhere within an interval, so that a cluster started at once does not compare at once.
-      if (this.#roundAt === NEVER) {
-        this.#roundAt = later(moment.now, 1 + moment.rng.below(this.#config.intervalMs));
-      }
-      tell(moment, { type: "storeOpened", id, store });
-      this.#changes.opened(store, moment);
-    });
-  }
-
-  #close(id: number, store: string, moment: Moment): void {
-    this.#stores.close(store);
-    this.#holders.declare(store, false, moment);
-    this.#changes.closed(store);
-    this.#searches.closed(store);
-    if (this.#stores.size === 0) this.#roundAt = NEVER;
-    tell(moment, { type: "storeClosed", id, store });
-  }
-
-  #mutate(
-    { id, store, mutation, wallMs }: Extract<AntiEntropyCommand, { readonly type: "mutate" }>,
-    moment: Moment,
-  ): void {
-    this.#wallOrigin = wallMs - moment.now;
-    this.#attempt(id, store, moment, () => {
-      const row = this.#stores.find(store);
-      const delta = row.store.mutate(mutation, this.#turn(store, moment));
-      const wanted = row.store.copies?.wanted;
-      const told = delta === undefined ? 0 : this.#changes.start(store, delta, wanted, moment);
-      tell(moment, { type: "mutated", id, store, told });
-    });
-  }
-
-  #reconcile(
-    {
-      id,
-      store,
-      peers = 1,
-      peer: named,
-    }: Extract<AntiEntropyCommand, { readonly type: "reconcile" }>,
-    moment: Moment,
-  ): void {
-    this.#attempt(id, store, moment, () => {
-      const row = this.#stores.find(store);
-      const isNamed = named !== undefined && this.#peers.has(named);
-      const chosen = isNamed ? [named] : this.#draw(store, peers, moment.rng);
-      for (const peer of chosen) this.#talks.begin([row], peer, moment);
-      tell(moment, { type: "reconciling", id, store, peers: chosen.length });
-    });
-  }
-
-  /** Some holders of a store; unlisted members if too few are listed. */
-  #draw(store: string, count: number, rng: Rng): PeerId[] {
-    const listed = [...this.#holders.of(store)];
-    while (listed.length > count) listed.splice(rng.below(listed.length), 1);
-    return listed.concat(this.#unlisted.sample(count - listed.length, NO_PEER, rng));
-  }
-
-  /** An error of the caller is reported to the caller; nothing has changed then. */
-  #attempt(id: number, store: string, moment: Moment, act: () => void): void {
-    try {
-      act();
-    } catch (error) {
-      if (!(error instanceof HearsayError)) throw error;
-      const { code, message } = error;
-      tell(moment, { type: "storeRefused", id, store, code, message });
-    }
+  /** Anywhere within an interval, so that nodes that start together do not compare at the same time. */
+  #startRounds({ now, rng }: Moment): void {
+    if (this.#roundAt === NEVER) this.#roundAt = later(now, 1 + rng.below(this.#config.intervalMs));
   }
 
   /** One round: summaries for listed holders; and if the lot falls on an unlisted member, some stores are compared with it. */
@@ -435,69 +344,13 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     const { intervalMs, storesPerRound } = this.#config;
     this.#roundAt = later(moment.now, intervalMs);
     this.#changes.renew();
-    this.#speaker.renew(moment.effects, (message) => this.#onStreamed(message, moment));
+    this.#speaker.renew(moment.effects, (message) => this.#dispatch.onStreamed(message, moment));
     const chosen = this.#stores.takeTurns(storesPerRound);
     for (const { spec, store } of chosen) store.tend?.(this.#turn(spec.store, moment));
     this.#summaries.round(moment);
     if (this.#unlisted.size === 0) return;
     for (const peer of this.#sampler.sample(1, NO_PEER, moment.rng)) {
       if (!this.#holders.lists(peer)) this.#talks.begin(chosen, peer, moment);
-    }
-  }
-
-  #onMessage({ message, peer, carrier, isPosted }: MessageInput, moment: Moment): void {
-    const { effects } = moment;
-    this.#changes.heard(peer);
-    switch (message.type) {
-      case "change":
-        return this.#changes.onChange(message, peer, moment);
-      case "changeWave":
-        return this.#changes.onWave(message, peer, moment);
-      case "changeEcho":
-        return this.#changes.onEcho(message, peer, moment);
-      case "summary":
-        return guarded(moment, () => this.#summaries.onSummary(message, peer, moment));
-      case "seek":
-        return this.#searches.onSeek(message, peer, isPosted === true, moment);
-      case "sought":
-        return this.#searches.onSought(message, peer, isPosted === true, moment);
-      case "talk":
-        this.#talks.say(this.#talks.answers(message, moment), peer, isPosted === true, moment);
-        if (this.#holders.lists(peer)) return;
-        for (const { store, step } of message.parts) {
-          if (step <= 1) this.#changes.onUnlistedHolder(store, peer, moment);
-        }
-        return;
-      case "news":
-        return this.#changes.onNews(message, peer, moment);
-      case "offer": {
-        const answer = this.#changes.onOffer(message, peer, moment);
-        if (isPosted) return effects.post(peer, answer);
-        return answerUnposted(answer, peer, carrier, this.#speaker, moment);
-      }
-      case "confirmed":
-      case "declined":
-        return this.#changes.onAnswer(message, peer, isPosted ? "session" : carrier, moment);
-      default:
-        assertNever(message);
-    }
-  }
-
-  /** A message from a stream is answered there. Only earlier versions send changes on streams. */
-  #onStreamed(message: AntiEntropyMessage, moment: Moment): AntiEntropyMessage | undefined {
-    switch (message.type) {
-      case "talk": {
-        const parts = this.#talks.answers(message, moment);
-        return parts.length === 0 ? undefined : { type: "talk", parts };
-      }
-      case "news":
-        this.#changes.onNews(message, NO_PEER, moment);
-        return undefined;
-      case "offer":
-        return unpostedAnswer(this.#changes.onOffer(message, NO_PEER, moment));
-      default:
-        moment.effects.drop("unasked");
-        return undefined;
     }
   }
 
@@ -515,8 +368,4 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         this.#changes.startBurst(store, delta, wanted, isOneOfMany, moment),
     };
   }
-}
-
-function tell({ effects }: Moment, event: AntiEntropyEvent): void {
-  effects.notify(event);
 }

@@ -9,7 +9,7 @@
 import type { Instant, PeerId, Peers, PeerSampler, SessionInput } from "../kernel/index.ts";
 import type { AntiEntropyConfig } from "./config.ts";
 import type { Moment } from "./moment.ts";
-import { readableBy } from "./old-peers.ts";
+import { readableBy } from "./peers-of-9fb040c.ts";
 import type { ChangePartners } from "./change-partners.ts";
 import type { Speaker } from "./speaker.ts";
 import { sizeOfMessage } from "./wire.ts";

@@ -4,6 +4,7 @@
  */
 import { DecodeError } from "../kernel/index.ts";
 import type { Instant, Rng, SessionEffects } from "../kernel/index.ts";
+import type { AntiEntropyEvent } from "./store.ts";
 import type { AntiEntropyMessage } from "./wire.ts";
 
 /** Valid while the machine handles one input. */
@@ -22,4 +23,8 @@ export function guarded<T>({ effects }: Moment, act: () => T): T | undefined {
     effects.drop(error.reason);
     return undefined;
   }
+}
+
+export function notifyApplication({ effects }: Moment, event: AntiEntropyEvent): void {
+  effects.notify(event);
 }

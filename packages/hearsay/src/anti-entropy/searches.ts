@@ -18,7 +18,7 @@ import type { Instant, PeerId, Peers, PeerSampler } from "../kernel/index.ts";
 import type { HostedStores } from "./hosted-stores.ts";
 import type { ListedHolders } from "./listed-holders.ts";
 import type { Moment } from "./moment.ts";
-import { isNotAmongUnlisted, nextUnlisted } from "./old-peers.ts";
+import { isNotAmongUnlisted, nextUnlisted } from "./peers-of-9fb040c.ts";
 import { ancestorsOf, copyOfSearchState, newSearchState } from "./search-state.ts";
 import type { SearchState } from "./search-state.ts";
 import type { StoreSearch, StoreTurn } from "./store.ts";

@@ -13,7 +13,7 @@ import type { ChangeSender } from "./change-sender.ts";
 import type { ChangeTree } from "./change-tree.ts";
 import type { ListedHolders } from "./listed-holders.ts";
 import type { Moment } from "./moment.ts";
-import { confirmingByContext } from "./old-peers.ts";
+import { confirmingByContext } from "./peers-of-9fb040c.ts";
 import { OpenOffers } from "./open-offers.ts";
 import type { OfferedStore, OfferState, SavedOpenOffers } from "./open-offers.ts";
 import type { ChangePartners } from "./change-partners.ts";
