@@ -16,7 +16,8 @@ import type { KindNames } from "./kinds/map-kind.ts";
 import type { MapMutation } from "./map-events.ts";
 import { mutationOf } from "./map-host.ts";
 import type { MapCommand, MapHost, MapSnapshots } from "./map-host.ts";
-import type { MapStore, MapStoreConfig, MapStoreOptions } from "./map-store.ts";
+import type { MapStore } from "./map-store.ts";
+import type { MapStoreConfig, MapStoreOptions } from "./map-store-options.ts";
 
 /** Time until a first look at whether a map is ready. The events of the machine make it look sooner. */
 export const ASK_MS = 200;

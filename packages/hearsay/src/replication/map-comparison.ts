@@ -1,12 +1,12 @@
 /**
- * How two replicas of a map find out what differs: row by row, or by contexts with a node of an earlier version.
+ * How two replicas of a map find out what differs: row by row, or by contexts with a node of c5a98ea.
  * @module
  */
 import { HASHER, ROW_RANGES } from "../anti-entropy/index.ts";
 import type { Comparison, StoreSearch, StoreSummary, StoreTurn } from "../anti-entropy/index.ts";
 import { channelBit, includesChannels } from "../kernel/index.ts";
 import type { ChannelSet } from "../kernel/index.ts";
-import { ContextComparison } from "./context-comparison.ts";
+import { ContextComparison } from "./peers-of-c5a98ea/context-comparison.ts";
 import type { MapEvent, MapMutation } from "./map-events.ts";
 import type { MapStore } from "./map-store.ts";
 import { areRowWords, wallOf } from "./map-words.ts";

@@ -10,7 +10,7 @@ import { kindNamed } from "./kinds/kinds.ts";
 import { MapComparison } from "./map-comparison.ts";
 import { MapMemory } from "./map-room.ts";
 import { MapStore } from "./map-store.ts";
-import type { MapStoreConfig, MapStoreOptions } from "./map-store.ts";
+import type { MapStoreConfig, MapStoreOptions } from "./map-store-options.ts";
 
 /** What the machine is made from: plain data. */
 export interface MapsConfig extends MapStoreConfig {

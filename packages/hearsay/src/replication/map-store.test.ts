@@ -4,7 +4,7 @@ import type { StoreCopies, StoreTurn } from "../anti-entropy/index.ts";
 import { encodeUtf8 } from "../codec/index.ts";
 import { Sfc32 } from "../kernel/index.ts";
 import type { Instant, NodeEvent } from "../kernel/index.ts";
-import { ContextComparison } from "./context-comparison.ts";
+import { ContextComparison } from "./peers-of-c5a98ea/context-comparison.ts";
 import { MapComparison } from "./map-comparison.ts";
 import { LAST_WRITER } from "./kinds/last-writer.ts";
 import type { MapKind } from "./kinds/map-kind.ts";

@@ -11,78 +11,49 @@
  */
 import type { Store, StoreTurn } from "../anti-entropy/index.ts";
 import { HybridClock } from "../crdt/index.ts";
-import type { CrdtLimits, Delta, DotRuns, Row } from "../crdt/index.ts";
-import { later, NEVER } from "../kernel/index.ts";
+import type { Delta, DotRuns, Row } from "../crdt/index.ts";
 import type { Instant, Saved } from "../kernel/index.ts";
 import { takeAgreed } from "./agreed-rows.ts";
 import { ClusterTime } from "./cluster-time.ts";
 import type { SavedClusterTime } from "./cluster-time.ts";
-import { FoldingCounter } from "./counter/folding-counter.ts";
-import { Folding } from "./counter/folding.ts";
-import type { FoldedStore, SavedFolding } from "./counter/folding.ts";
 import { Expiries } from "./expiries.ts";
 import { Forgetting } from "./forgetting.ts";
 import type { SavedForgetting } from "./forgetting.ts";
 import { Holders } from "./holders.ts";
 import type { SavedHolders } from "./holders.ts";
+import { IncomingRows } from "./incoming-rows.ts";
+import type { SavedIncomingRows } from "./incoming-rows.ts";
+import type { Folding } from "./kinds/folding.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
 import type { MapEvent, MapMutation } from "./map-events.ts";
 import { MapMemory, MapRoom } from "./map-room.ts";
-import type { ByteLimits } from "./map-room.ts";
+import type { MapStoreOptions } from "./map-store-options.ts";
 import { MapCodec, wallOf } from "./map-words.ts";
 import { OwnWrites } from "./own-writes.ts";
 import type { SavedOwnWrites } from "./own-writes.ts";
+import { ContextPeers } from "./peers-of-c5a98ea/context-peers.ts";
 import { RowIndex } from "./row-index.ts";
 import { Search } from "./search.ts";
 import type { SavedSearch } from "./search.ts";
 import { Transfer } from "./transfer.ts";
 import type { SavedTransfer } from "./transfer.ts";
 
-/** The same for all maps of a node. */
-export interface MapStoreConfig extends ByteLimits {
-  /** Limits that differ from the defaults. */
-  readonly limits: Partial<CrdtLimits>;
-  /** How far clocks may differ, in ms. */
-  readonly maxDriftMs: number;
-  /** How long deleted keys are remembered, in ms. */
-  readonly forgetAfterMs: number;
-}
-
-/** What one store is made from: plain data. */
-export interface MapStoreOptions extends MapStoreConfig {
-  /** Names the writes of this run of this node. Never used before, never used again. */
-  readonly replica: string;
-  /** Whether the application waits for what other nodes have, until the mutation `takeUp`. @default false */
-  readonly searches?: boolean;
-}
-
 interface SavedMapStore extends SavedOwnWrites {
   readonly saved: Delta<unknown>;
   readonly last: number;
   readonly time: SavedClusterTime;
   readonly holders: SavedHolders;
-  readonly kept: KeptMap | undefined;
+  readonly incoming: SavedIncomingRows;
   readonly transfer: SavedTransfer;
   readonly contextsUntil: Instant;
   readonly forgetting: SavedForgetting;
   readonly inStepWith: string | undefined;
   readonly offMs: number;
-  readonly isFull: boolean;
-  /** None in recordings of earlier versions. */
-  readonly search?: SavedSearch;
-  readonly folding?: SavedFolding;
-  /** None if it has refused no row for its bytes. */
-  readonly lacked?: number;
+  readonly search: SavedSearch;
+  readonly folding: Saved | undefined;
 }
 
-interface KeptMap {
-  readonly saved: Delta<unknown>;
-  readonly until: Instant;
-}
-
-/** So long after its last message, a node of an earlier version still counts. */
-const CONTEXTS_MS = 600_000;
-/** A full map is compared in the first seconds of each minute. */
+/** A full map is compared in the first seconds of each minute. Our choice: deletions still reach it, at a twelfth of the traffic. */
 const FULL_EVERY_MS = 60_000;
 const FULL_FOR_MS = 5000;
 /** A node that has sent no message about a map for so long no longer counts as a holder. */
@@ -109,12 +80,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   readonly forgetting: Forgetting;
   readonly #holders = new Holders();
   readonly #expiries = new Expiries();
-  /** A loaded snapshot, until it is taken up. */
-  #kept: KeptMap | undefined;
-  #contextsUntil: Instant = NEVER;
+  readonly #incoming: IncomingRows;
+  readonly #contextPeers = new ContextPeers();
   #offMs = 0;
-  /** Whether the application knows that the map is full. */
-  #isFull = false;
 
   /**
    * `holder` is the name of this node, and `memory` is shared by all its maps.
@@ -159,25 +127,31 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     this.codec = new MapCodec(kind.value, this.map.limits);
     this.#time = new ClusterTime(maxDriftMs);
     this.forgetting = new Forgetting(forgetAfterMs);
-    const { map, codec, forgetting } = this;
+    const { map, codec, forgetting, search } = this;
     const clusterMs = (turn: StoreTurn): number => this.#clusterMs(turn);
-    const folded: FoldedStore = {
-      name,
-      clusterMs,
-      isPartial: ({ now }) => this.search.isOn || this.transfer.isUnderWay(now) || this.#lacksRoom,
-      changed: (keys, turn) => this.#tellChanges(keys, false, turn),
-    };
-    const folding =
-      map instanceof FoldingCounter ? new Folding(map, folded, forgetAfterMs) : undefined;
     const changed = (keys: readonly string[], turn: StoreTurn): void =>
-      this.#tellChanges(keys, true, turn);
+      this.#tellChanges(keys, false, turn);
+    const folding = kind.folding?.(map, {
+      name,
+      forgetAfterMs,
+      clusterMs,
+      changed,
+      isPartial: ({ now }) => search.isOn || this.transfer.isUnderWay(now) || this.#lacksRoom,
+    });
     this.folding = folding;
-    const heardAt = (): Instant => this.heardAt;
-    const isInStep = (): boolean => this.isInStep && !this.#lacksRoom;
+    const parts = { name, map, forgetting, folding, room, clusterMs };
     this.copies = new OwnWrites(
-      { name, kind, map, codec, forgetting, folding, room, heardAt, isInStep, clusterMs, changed },
+      {
+        ...parts,
+        kind,
+        codec,
+        heardAt: () => this.heardAt,
+        isInStep: () => this.isInStep && !this.#lacksRoom,
+        changed: (keys, turn) => this.#tellChanges(keys, true, turn),
+      },
       holder,
     );
+    this.#incoming = new IncomingRows({ ...parts, search, lastKeys: this.copies.last, changed });
   }
 
   /** Whether it asks other nodes for their contexts: because writes wait for copies, or before its first comparison. */
@@ -185,9 +159,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     return this.copies.areAwaited || !this.isInStep;
   }
 
-  /** Whether there are nodes of an earlier version, which compare contexts. */
+  /** Whether there are nodes of c5a98ea, which compare contexts. */
   get comparesContexts(): boolean {
-    return this.#contextsUntil !== NEVER;
+    return this.#contextPeers.areThere;
   }
 
   /** Whether it has been compared with another node that has it, and lacked nothing then. */
@@ -197,12 +171,12 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
 
   /** Whether a snapshot was loaded that is not taken up yet. */
   get isLoading(): boolean {
-    return this.#kept !== undefined;
+    return this.#incoming.isLoading;
   }
 
   /** Rows of that snapshot. */
   get loadedRows(): number {
-    return this.#kept?.saved.rows.length ?? 0;
+    return this.#incoming.loadedRows;
   }
 
   /** Other nodes that have sent a message about the map within a day. */
@@ -243,13 +217,13 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined {
     const asked = mutation as MapMutation;
     if (asked.type === "load") {
-      this.#keep({ saved: asked.saved, until: later(turn.now, asked.patienceMs) });
-      if (this.isInStep) this.#takeUp(turn);
+      this.#incoming.load(asked.saved, asked.patienceMs, turn);
+      if (this.isInStep) this.#incoming.takeUp(turn);
       return undefined;
     }
     if (asked.type === "takeUp") {
       this.search.end();
-      this.#takeUp(turn);
+      this.#incoming.takeUp(turn);
       return undefined;
     }
     if (asked.type === "agreed" || asked.type === "checkpoint" || asked.type === "askSeen") {
@@ -291,39 +265,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
 
   /** Merges rows of another node. Returns whether there was anything new. */
   takeRows(rows: readonly Row<unknown>[], turn: StoreTurn, context: DotRuns = []): boolean {
-    const refusals = this.map.refusals;
-    this.folding?.meets(rows, turn);
-    const all = this.map.withImplied?.(rows) ?? rows;
-    const alive = this.#withoutDeleted(all, turn);
-    const fitting = this.room.admit(alive, this.map);
-    const isWhole = fitting.length === alive.length;
-    const gained = this.#merge(fitting, isWhole ? context : [], turn);
-    if (!isWhole) {
-      this.forgetting.refused();
-      for (let i = fitting.length; i < alive.length; i++) turn.drop("tooManyBytes");
-      this.#tellFull(turn);
-    }
-    const now = this.map.refusals;
-    if (now === refusals) return gained;
-    for (const reason of REASONS) {
-      for (let i = refusals[reason]; i < now[reason]; i++) turn.drop(reason);
-    }
-    if (now.tooManyEntries > refusals.tooManyEntries) this.#tellFull(turn);
-    return gained;
-  }
-
-  #tellFull(turn: StoreTurn): void {
-    // A loaded snapshot has mostly the same rows as the others send: its room is free again in a moment.
-    const shortage = this.isLoading ? undefined : this.room.shortage;
-    const isFull = this.map.isFull || shortage !== undefined;
-    if (isFull === this.#isFull) return;
-    this.#isFull = isFull;
-    tell(turn, { type: "mapFull", map: this.name, isFull, ...(shortage && { shortage }) });
-  }
-
-  /** Whether other nodes have rows for which there are no bytes left here. */
-  get #lacksRoom(): boolean {
-    return this.room.shortage !== undefined;
+    return this.#incoming.take(rows, context, turn);
   }
 
   /** Whether it is full, and compares itself with no other node now: there would be the same differences every time. */
@@ -331,24 +273,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     return (this.map.isFull || this.#lacksRoom) && now % FULL_EVERY_MS >= FULL_FOR_MS;
   }
 
-  /** What another node still has although it was deleted here is deleted there, too. Returns the other rows. */
-  #withoutDeleted(rows: readonly Row<unknown>[], turn: StoreTurn): Row<unknown>[] {
-    const { beforeMs, horizonMs } = this.forgetting;
-    const nowMs = this.#clusterMs(turn);
-    return this.#withoutExpired(rows, nowMs).filter((row) => {
-      // If the clocks differ by more than the time of remembering, a deletion can be new here and yet old.
-      if (this.map.isForgotten(row, beforeMs, nowMs)) return this.map.replaces(row);
-      if (!this.map.wasDeleted(row, horizonMs, nowMs)) return true;
-      this.map.deleteAgain(row, nowMs);
-      return false;
-    });
-  }
-
-  /** Rows whose time to live is over become deletions. */
-  #withoutExpired(rows: readonly Row<unknown>[], nowMs: number): readonly Row<unknown>[] {
-    const isExpired = ({ expires = Infinity }: Row<unknown>): boolean => expires <= nowMs;
-    if (!rows.some(isExpired)) return rows;
-    return rows.map((row) => (isExpired(row) ? this.map.asExpired(row) : row));
+  /** Whether other nodes have rows for which there are no bytes left here. */
+  get #lacksRoom(): boolean {
+    return this.room.shortage !== undefined;
   }
 
   /** A holder has sent a message that shows its wall clock. */
@@ -367,7 +294,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   /** This node lacks nothing that the holder has. `isSearching`: neither node knows yet whether a third one has more. */
   nothingMissing(holder: string, turn: StoreTurn, isSearching = false): void {
     if (this.#lacksRoom) return;
-    this.folding?.received(holder, turn);
+    this.folding?.handle({ type: "peerHas", peer: holder }, turn);
     if (this.isInStep) return;
     if (isSearching && this.search.isOn) {
       if (this.search.met(holder)) tell(turn, { type: "mapSearched", map: this.name, holder });
@@ -376,12 +303,12 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     this.inStepWith = holder;
     this.search.end();
     tell(turn, { type: "mapInStep", map: this.name, holder });
-    this.#takeUp(turn);
+    this.#incoming.takeUp(turn);
   }
 
-  /** A node of an earlier version compares contexts. */
+  /** A node of c5a98ea compares contexts. */
   needsContexts({ now }: StoreTurn): void {
-    this.#contextsUntil = later(now, CONTEXTS_MS);
+    this.#contextPeers.heard(now);
   }
 
   streamed(isOpen: boolean, hasCome: boolean, now: Instant): void {
@@ -390,14 +317,12 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
 
   tend(turn: StoreTurn): void {
     const { now } = turn;
-    if (this.#kept !== undefined && now >= this.#kept.until) this.#takeUp(turn);
-    if (now >= this.#contextsUntil) this.#contextsUntil = NEVER;
+    this.#incoming.tend(turn);
+    this.#contextPeers.expire(now);
     this.#holders.forget(now, HOLDER_MS);
-    if (!this.#lacksRoom) this.room.lacked = 0;
-    if (this.#isFull) this.#tellFull(turn);
     const expired = this.#expiries.expire(this.map, this.#clusterMs(turn));
     if (expired.length > 0) this.#tellChanges(expired, false, turn);
-    this.folding?.tend(turn);
+    this.folding?.handle({ type: "round" }, turn);
     const { hasTooManyDeletions } = this.room;
     this.forget(turn, hasTooManyDeletions ? this.map.middleDeletionMs(this.#clusterMs(turn)) : 0);
   }
@@ -433,16 +358,14 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       time: this.#time.save(),
       holders: this.#holders.save(),
       ...this.copies.save(),
-      kept: this.#kept,
+      incoming: this.#incoming.save(),
       transfer: this.transfer.save(),
-      contextsUntil: this.#contextsUntil,
+      contextsUntil: this.#contextPeers.until,
       forgetting: this.forgetting.save(),
       inStepWith: this.inStepWith,
       offMs: this.#offMs,
-      isFull: this.#isFull,
       search: this.search.save(),
-      ...(this.folding && { folding: this.folding.save() }),
-      ...(this.room.lacked !== 0 && { lacked: this.room.lacked }),
+      folding: this.folding?.save(),
     };
   }
 
@@ -453,46 +376,14 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     this.#time.restore(from.time);
     this.#holders.restore(from.holders);
     this.copies.restore(from);
-    this.#keep(from.kept);
-    this.room.lacked = from.lacked ?? 0;
+    this.#incoming.restore(from.incoming);
     this.transfer.restore(from.transfer);
-    this.#contextsUntil = from.contextsUntil;
+    this.#contextPeers.until = from.contextsUntil;
     this.forgetting.restore(from.forgetting);
     this.inStepWith = from.inStepWith;
     this.#offMs = from.offMs;
-    this.#isFull = from.isFull;
-    if (from.search !== undefined) this.search.restore(from.search);
+    this.search.restore(from.search);
     if (from.folding !== undefined) this.folding?.restore(from.folding);
-  }
-
-  #keep(kept: KeptMap | undefined): void {
-    this.#kept = kept;
-    this.room.hold(kept?.saved.rows ?? []);
-  }
-
-  /** Takes all rows, whatever their bytes: they have had their room since they were loaded. */
-  #takeUp(turn: StoreTurn): void {
-    if (this.#kept === undefined) return;
-    const { saved } = this.#kept;
-    this.#keep(undefined);
-    const { horizonMs } = this.forgetting;
-    const nowMs = this.#clusterMs(turn);
-    const rows = this.folding?.load(saved.rows, turn) ?? saved.rows;
-    const alive = rows.filter((row) => !this.map.wasDeleted(row, horizonMs, nowMs));
-    const gained = this.#merge(this.#withoutExpired(alive, nowMs), saved.context, turn);
-    if (gained) this.copies.last.unlisted(turn.now);
-    tell(turn, { type: "mapLoaded", map: this.name });
-  }
-
-  #merge(rows: readonly Row<unknown>[], context: DotRuns, turn: StoreTurn): boolean {
-    const { changed, refused, ahead } = this.map.mergeRows(rows, this.#clusterMs(turn), context);
-    if (refused.length > 0) this.forgetting.refused();
-    if (changed.length > 0) {
-      this.search.gained();
-      this.#tellChanges(changed, false, turn);
-    }
-    if (ahead > 0) tell(turn, { type: "mapFromFuture", map: this.name, rows: ahead });
-    return changed.length > 0;
   }
 
   #tellChanges(keys: readonly string[], isLocal: boolean, turn: StoreTurn): void {
@@ -502,8 +393,6 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     tell(turn, { type: "mapChanged", map: this.name, changes, isLocal });
   }
 }
-
-const REASONS = ["tooManyEntries", "tooManyReplicas", "tooManyRuns", "leap", "illFormed"] as const;
 
 function tell(turn: StoreTurn, event: MapEvent): void {
   turn.notify(event);

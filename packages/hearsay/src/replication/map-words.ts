@@ -2,9 +2,8 @@
  * The messages of a comparison of two replicas.
  *
  *     rows       02 · [holder, wall, replica, to, talk, forgotten, asks, asks context, context or nil, total] · words about ranges, or nothing
- *     contexts   [holder, wall, sum high, sum low, context or nil, delta or nil, more, asks]
  *
- * See `RowComparison` and `ContextComparison`.
+ * See `RowComparison`. Nodes of c5a98ea have other messages: see `ContextComparison`.
  * @module
  */
 import { bool, int, optional, Reader, record, text, uint32, Writer } from "../codec/index.ts";
@@ -16,24 +15,6 @@ import type { CrdtLimits, Delta, DotRuns, Row, ValueField } from "../crdt/index.
 import { Slab } from "../kernel/index.ts";
 import { MAX_NAME_BYTES } from "../membership/index.ts";
 import { SUM_NAME_BYTES } from "./counter/sum-names.ts";
-
-export interface MapWords<V = unknown> {
-  /** The sender. */
-  readonly holder: string;
-  /** Its wall clock, in ms since 1970. */
-  readonly wallMs: number;
-  /** The checksum of its context, where the context is left out. */
-  readonly high: number;
-  readonly low: number;
-  /** The writes that it has seen. */
-  readonly context: DotRuns | undefined;
-  /** What the receiver lacks, as far as the sender knows. */
-  readonly delta: Delta<V> | undefined;
-  /** Whether there is more than this delta. */
-  readonly more: boolean;
-  /** Whether it asks for the receiver's context, because writes wait for copies. */
-  readonly asks: boolean;
-}
 
 /** Messages about the rows of a map. */
 export interface RowWords extends RowHead {
@@ -77,16 +58,12 @@ export function wallOf({ wallMs }: Pick<StoreTurn, "wallMs">): number {
 }
 
 /** Far beyond this year, and within what a stamp can hold. */
-const LAST_WALL_MS = 4_000_000_000_000;
+export const LAST_WALL_MS = 4_000_000_000_000;
 
 /** Bytes of a replica's name. Nodes make names of up to eleven. */
 const MAX_REPLICA_BYTES = 64;
-/** Bytes of words beside context and delta, at most. */
-export const WORDS_OVERHEAD_BYTES: number = MAX_NAME_BYTES + 40;
 /** Bytes before the words about ranges, at most. */
 export const ROW_HEAD_BYTES: number = MAX_NAME_BYTES + 2 * MAX_REPLICA_BYTES + SUM_NAME_BYTES + 38;
-/** Bytes of a row beside key and value, at most: names of replicas are short. */
-export const ROW_OVERHEAD_BYTES = 48;
 
 /** More than a packet has. */
 const LATEST_BYTES = 2048;
@@ -96,16 +73,15 @@ const DELTAS = /* @__PURE__ */ new Slab();
 export class MapCodec<V> {
   /** Rows that travel without a context. */
   readonly rows: Field<readonly Row<V>[]>;
-  readonly #delta: Field<Delta<V>>;
-  readonly #context: Field<DotRuns>;
-  readonly #words: Field<MapWords<V>>;
+  readonly delta: Field<Delta<V>>;
+  readonly context: Field<DotRuns>;
   readonly #head: Field<RowHead>;
   /** The latest delta that was read, if it is small: an offer is merged, and then confirmed. */
   #latest: { readonly bytes: Uint8Array; readonly delta: Delta<V> } | undefined;
 
   constructor(value: ValueField<V>, limits: CrdtLimits) {
-    this.#delta = deltaField(value, limits);
-    this.#context = contextField(limits);
+    this.delta = deltaField(value, limits);
+    this.context = contextField(limits);
     this.rows = rowsField(value, limits);
     this.#head = record<RowHead>(
       {
@@ -117,30 +93,11 @@ export class MapCodec<V> {
         earlyMs: int(0, LAST_WALL_MS),
         asks: bool(),
         asksContext: bool(),
-        context: optional(this.#context),
+        context: optional(this.context),
         total: optional(text(SUM_NAME_BYTES)),
       },
       1,
     );
-    this.#words = record<MapWords<V>>({
-      holder: text(MAX_NAME_BYTES),
-      wallMs: int(0, LAST_WALL_MS),
-      high: uint32(),
-      low: uint32(),
-      context: optional(this.#context),
-      delta: optional(this.#delta),
-      more: bool(),
-      asks: bool(),
-    });
-  }
-
-  writeWords(words: MapWords<V>): Uint8Array {
-    return writeField(this.#words, words);
-  }
-
-  /** @throws DecodeError */
-  readWords(bytesRead: Uint8Array): MapWords<V> {
-    return this.#words.read(new Reader(bytesRead));
   }
 
   writeRowWords({ ranges, ...head }: RowWords): Uint8Array {
@@ -160,18 +117,18 @@ export class MapCodec<V> {
   }
 
   writeDelta(delta: Delta<V>): Uint8Array {
-    return writeField(this.#delta, delta, DELTAS);
+    return writeField(this.delta, delta, DELTAS);
   }
 
   /** @throws DecodeError */
   readDelta(bytesRead: Uint8Array): Delta<V> {
     if (this.#latest?.bytes === bytesRead) return this.#latest.delta;
-    const delta = this.#delta.read(new Reader(bytesRead));
+    const delta = this.delta.read(new Reader(bytesRead));
     this.#latest = bytesRead.length > LATEST_BYTES ? undefined : { bytes: bytesRead, delta };
     return delta;
   }
 
   writeContext(context: DotRuns): Uint8Array {
-    return writeField(this.#context, context);
+    return writeField(this.context, context);
   }
 }

@@ -13,11 +13,11 @@ import { optionError } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import { AwaitedWrites } from "./awaited-writes.ts";
 import type { SavedAwaitedWrites } from "./awaited-writes.ts";
-import type { Folding } from "./counter/folding.ts";
 import type { Forgetting } from "./forgetting.ts";
 import { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
 import { GatheredWrites } from "./gathered-writes.ts";
 import type { SavedGatheredWrites } from "./gathered-writes.ts";
+import type { Folding } from "./kinds/folding.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
 import { LastKeys } from "./last-keys.ts";
 import type { SavedLastKeys } from "./last-keys.ts";
@@ -157,7 +157,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
   }
 
   confirmed(ticket: number, holder: string, turn: StoreTurn): void {
-    this.#store.folding?.received(holder, turn, ticket);
+    this.#store.folding?.handle({ type: "peerHas", peer: holder, ticket }, turn);
     for (const kept of this.#awaited.confirmed(ticket, holder)) this.#tellKept(kept, turn);
   }
 
@@ -190,7 +190,6 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
       if (awaited !== undefined) this.#tellKept(awaited.ticket, turn);
       return undefined;
     }
-    if (asked.type === "add") this.#store.folding?.added(asked.amount);
     const { key } = row;
     // An addition may be in another sum of this node by the time it is offered again.
     const offered = asked.type === "add" ? OWN_SUMS : key;
@@ -232,6 +231,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     }
   }
 
+  /** Mutations that programs of 9fb040c can send. No node does. */
   #mutateAs9fb040c(
     asked: Extract<MapMutation, { type: "await" | "offer" }>,
     turn: StoreTurn,

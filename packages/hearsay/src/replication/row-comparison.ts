@@ -59,11 +59,11 @@ export class RowComparison {
   answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
     const store = this.#store;
     const heard = renumbered(store.codec.readRowWords(words), turn);
-    const { holder, asks, asksContext, ranges } = heard;
+    const { holder, asks, asksContext, ranges, total } = heard;
     if (heard.to !== "" && heard.to !== store.map.replica) return undefined;
     store.heard(holder, heard.wallMs, turn);
     store.forget(turn, heard.earlyMs);
-    if (heard.total !== undefined) store.folding?.heardTotal(heard.total, turn);
+    if (total !== undefined) store.folding?.handle({ type: "peerHasTotal", name: total }, turn);
     if (heard.context !== undefined) store.forgetting.told(heard.talk, heard.context);
     if (store.rests(turn)) return undefined;
     if (ranges === undefined) {

@@ -11,10 +11,12 @@
  * @see docs/decisions/0029-counters-fold-old-sums.md
  * @module
  */
-import { emptiedRow, PNCounter, sumRow } from "../../crdt/index.ts";
-import type { CrdtOptions, Delta, DotRuns, RefusalReason, Row } from "../../crdt/index.ts";
+import { PNCounter, sumRow } from "../../crdt/index.ts";
+import type { CrdtOptions, Delta, RefusalReason, Row } from "../../crdt/index.ts";
 import { OWN_SUMS } from "../map-events.ts";
+import { emptyingRow, isEmptied } from "../peers-of-c5a98ea/emptied-sums.ts";
 import { Beginnings } from "./beginnings.ts";
+import type { Added } from "./own-additions.ts";
 import {
   beganAt,
   compareTotals,
@@ -32,9 +34,6 @@ export const MAX_KEPT_SUMS = 1024;
 /** Recent processes are not folded. Their number is limited to this multiple of the kept sums, because clocks can be wrong. */
 const RECENT = 16;
 
-/** The number of a row that empties a folded sum is a multiple of this. Earlier versions accept leaps of up to twice as much. */
-const EMPTYING_STEP = 0x8000_0000;
-
 /** What a later total has changed. */
 export interface Replacement {
   /** Whether the total is not what this replica had in the sums that it replaces. */
@@ -46,6 +45,8 @@ export interface Replacement {
 export class FoldingCounter extends PNCounter {
   /** The names of this replica's last two sums, the latest first. */
   ownSums: readonly string[] = [];
+  /** What the program has added here. */
+  added: Added = [0, 0];
   readonly #kept: number;
   readonly #beginnings = new Beginnings();
   #total = NO_TOTAL;
@@ -58,6 +59,13 @@ export class FoldingCounter extends PNCounter {
 
   get total(): Total {
     return this.#total;
+  }
+
+  /** An addition of the program. @throws HearsayError `ERR_STATE` */
+  addOwn(amount: number, nowMs: number): Delta<number> {
+    const delta = this.count(amount, nowMs);
+    this.added = [this.added[0] + 1, this.added[1] + amount];
+    return delta;
   }
 
   /** Adds to this replica's open sum, or begins one. @throws HearsayError `ERR_STATE` */
@@ -98,7 +106,7 @@ export class FoldingCounter extends PNCounter {
     this.#total = compareTotals(final, total) > 0 ? final : total;
     this.#beginnings.dropBefore(before);
     const keys = Array.from(this.rows(), ({ key }) => key);
-    this.forgetWhere(keys, (row) => this.#isFolded(row.key) && row.arrived === undefined);
+    this.forgetWhere(keys, (row) => this.isFolded(row.key) && row.arrived === undefined);
     this.put(sumRow(totalName(this.#total), 1, this.#total.value));
     this.tidySeen();
     const isSame = whole?.additions === 0 || compareTotals(whole ?? NO_TOTAL, this.#total) === 0;
@@ -120,21 +128,11 @@ export class FoldingCounter extends PNCounter {
     return new FoldingCounter({ replica: this.replica, limits: this.limits }, this.#kept);
   }
 
-  /** Nodes of an earlier version do not fold. Those that have seen these writes get a row that empties each folded sum. */
-  emptyFolded(theirs: DotRuns, nowMs: number): void {
-    if (this.#total === NO_TOTAL) return;
-    for (const [name, runs] of theirs) {
-      if (this.#isFolded(name)) this.deleteAgain(sumRow(name, runs.at(-1) ?? 1, 0), nowMs);
-    }
-    // A node that is told the number of such a row without the row would never accept it.
-    this.tidySeen();
-  }
-
   /** Also forgets that it has seen the sums that are folded: their names show that. */
   override tidySeen(): void {
     super.tidySeen();
     for (const [name] of this.seen.inOrder()) {
-      if (this.#isFolded(name) && !this.holds(name)) this.seen.drop(name);
+      if (this.isFolded(name) && !this.holds(name)) this.seen.drop(name);
     }
   }
 
@@ -144,21 +142,19 @@ export class FoldingCounter extends PNCounter {
 
   /** A total need not contain the latest additions to a sum that it has replaced. */
   override covers(row: Row<number>): boolean {
-    return super.covers(row) && (isEmptied(row) || !this.#isFolded(row.key));
+    return super.covers(row) && (isEmptied(row) || !this.isFolded(row.key));
   }
 
   /** Also true of an emptied sum that has lost its time: it gets a new one. */
   override wasDeleted(row: Row<number>): boolean {
-    if (this.#isFolded(row.key)) return row.arrived === undefined || !isEmptied(row);
+    if (this.isFolded(row.key)) return row.arrived === undefined || !isEmptied(row);
     return beganAt(row.key) === undefined && super.wasDeleted(row);
   }
 
   override deleteAgain(row: Row<number>, nowMs: number): void {
-    if (!this.#isFolded(row.key)) return super.deleteAgain(row, nowMs);
-    const least = isEmptied(row) ? row.number : row.number + 1;
-    const number = Math.ceil(least / EMPTYING_STEP) * EMPTYING_STEP;
-    if (number >= Number.MAX_SAFE_INTEGER) return;
-    this.put(emptiedRow({ replica: row.key, number, arrived: nowMs }));
+    if (!this.isFolded(row.key)) return super.deleteAgain(row, nowMs);
+    const emptying = emptyingRow(row, nowMs);
+    if (emptying !== undefined) this.put(emptying);
   }
 
   override restore(saved: Delta<number>): void {
@@ -190,7 +186,7 @@ export class FoldingCounter extends PNCounter {
     return (beganAt(name) ?? 0) >= Math.max(this.#openFrom, this.#total.before);
   }
 
-  #isFolded(name: string): boolean {
+  isFolded(name: string): boolean {
     const total = totalNamed(name);
     if (total !== undefined) return compareTotals(total, this.#total) < 0;
     return (beganAt(name) ?? Infinity) < this.#total.before;
@@ -213,9 +209,4 @@ export class FoldingCounter extends PNCounter {
 function totalOfRow({ key, number, value }: Row<number>): Total | undefined {
   const total = totalNamed(key);
   return number === 1 && total?.value === value ? total : undefined;
-}
-
-/** Nodes of commit c5a98ea pass a row on without its time. */
-function isEmptied({ value, arrived, number }: Row<number>): boolean {
-  return value === 0 && (arrived !== undefined || number % EMPTYING_STEP === 0);
 }

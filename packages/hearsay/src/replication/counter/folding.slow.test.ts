@@ -308,7 +308,7 @@ test("rows and names that no node makes change nothing", () => {
   ann.store.takeRows([sumRow(total, 1, 8), sumRow(total, 2, 7), timed], scene.turn);
   ann.store.takeRows([emptiedRow({ replica: total, number: 2, arrived: 1 })], scene.turn);
   const names = ["", "=", "=5,1,7", "=0000005,1", "=0000005,-1,7", "=0000005,1,7,", "=0000005,1,!"];
-  for (const name of names) ann.store.folding?.heardTotal(name, scene.turn);
+  for (const name of names) ann.store.folding?.handle({ type: "peerHasTotal", name }, scene.turn);
   expect(names.map(totalNamed)).toEqual(names.map(() => undefined));
   expect([valueOf(ann), ann.store.folding?.totalName]).toEqual([scene.total, undefined]);
 });

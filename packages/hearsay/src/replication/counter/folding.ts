@@ -10,44 +10,36 @@
  * @module
  */
 import type { StoreTurn } from "../../anti-entropy/index.ts";
-import type { DotRuns, Row } from "../../crdt/index.ts";
+import type { Row } from "../../crdt/index.ts";
+import { assertNever } from "../../kernel/index.ts";
+import type { Saved } from "../../kernel/index.ts";
+import type { FoldedStore, Folding, FoldingInput } from "../kinds/folding.ts";
 import type { AwaitedCopies, MapEvent } from "../map-events.ts";
+import { emptyFolded } from "../peers-of-c5a98ea/emptied-sums.ts";
 import type { FoldingCounter } from "./folding-counter.ts";
 import { OwnAdditions } from "./own-additions.ts";
-import type { SavedOwnAdditions } from "./own-additions.ts";
+import type { Added, SavedOwnAdditions } from "./own-additions.ts";
 import { NO_TOTAL, totalName, totalNamed } from "./sum-names.ts";
 import type { Total } from "./sum-names.ts";
 
-/** The store of the counter, as folding sees it. */
-export interface FoldedStore {
-  readonly name: string;
-  /** Whether it has received only a part of what another node has. */
-  isPartial(turn: StoreTurn): boolean;
-  /** The time of the cluster, in whole ms since 1970. */
-  clusterMs(turn: StoreTurn): number;
-  /** Reports changed keys, if there are any, and counts the change. */
-  changed(keys: readonly string[], turn: StoreTurn): void;
-}
-
-export interface SavedFolding extends SavedOwnAdditions {
+interface SavedFolding extends SavedOwnAdditions {
   readonly ownSums: readonly string[];
+  readonly added: Added;
 }
 
 /** Above the tickets of the application, and below those of `LastKeys` and of groups (`AwaitedWrites`). */
 const OWN_TICKETS = 0x20_0000_0000;
 
-export class Folding {
+export class CounterFolding implements Folding {
   readonly #counter: FoldingCounter;
   readonly #store: FoldedStore;
-  readonly #afterMs: number;
   readonly #own: OwnAdditions;
 
-  /** Processes count as former ones `afterMs` after their first addition. */
-  constructor(counter: FoldingCounter, store: FoldedStore, afterMs: number) {
+  /** Processes count as former ones `forgetAfterMs` after their first addition. */
+  constructor(counter: FoldingCounter, store: FoldedStore) {
     this.#counter = counter;
     this.#store = store;
-    this.#afterMs = afterMs;
-    this.#own = new OwnAdditions(afterMs / 2);
+    this.#own = new OwnAdditions(() => counter.added, store.forgetAfterMs / 2);
   }
 
   /** The name of the total, for other nodes; `undefined` if nothing is folded. */
@@ -56,48 +48,61 @@ export class Folding {
     return total === NO_TOTAL ? undefined : totalName(total);
   }
 
-  /** This node has added something. */
-  added(amount: number): void {
-    this.#own.add(amount);
-  }
-
   /** This node sends its sum. Returns what receivers must confirm, also if the application waits for no copies. */
   sending(awaited: AwaitedCopies | undefined): AwaitedCopies {
-    const wanted = awaited ?? { ticket: OWN_TICKETS + (this.#own.count % OWN_TICKETS), copies: 1 };
+    const wanted = awaited ?? {
+      ticket: OWN_TICKETS + (this.#counter.added[0] % OWN_TICKETS),
+      copies: 1,
+    };
     this.#own.sent(wanted.ticket);
     return wanted;
   }
 
-  /** Another node has what was sent with a ticket; without a ticket, everything that this one has added. */
-  received(holder: string, { wallMs }: StoreTurn, ticket?: number): void {
-    this.#own.received(holder, wallMs, ticket);
+  admit(
+    given: readonly Row<unknown>[],
+    from: "peer" | "snapshot",
+    turn: StoreTurn,
+  ): readonly Row<unknown>[] {
+    const rows = given as readonly Row<number>[];
+    if (from === "snapshot") return this.#load(rows, turn);
+    this.#fold(this.#counter.totalAmong(rows), turn);
+    return rows;
   }
 
-  /** Folds the oldest sums if there are too many. */
-  tend(turn: StoreTurn): void {
-    if (this.#store.isPartial(turn)) return;
-    const total = this.#counter.dueTotal(this.#store.clusterMs(turn) - this.#afterMs);
-    if (total !== undefined) this.#fold(total, turn);
+  handle(input: FoldingInput, turn: StoreTurn): void {
+    const [counter, store] = [this.#counter, this.#store];
+    switch (input.type) {
+      case "round": {
+        if (store.isPartial(turn)) return;
+        const total = counter.dueTotal(store.clusterMs(turn) - store.forgetAfterMs);
+        return total && this.#fold(total, turn);
+      }
+      case "peerHas":
+        return this.#own.received(input.peer, turn.wallMs, input.ticket);
+      case "peerHasTotal":
+        return this.#fold(totalNamed(input.name) ?? NO_TOTAL, turn);
+      case "peerHasSeen":
+        if (counter.total !== NO_TOTAL) emptyFolded(counter, input.context, store.clusterMs(turn));
+        return;
+      default:
+        assertNever(input);
+    }
   }
 
-  /** Another node names its total. */
-  heardTotal(name: string, turn: StoreTurn): void {
-    this.#fold(totalNamed(name) ?? NO_TOTAL, turn);
+  save(): SavedFolding {
+    const { ownSums, added } = this.#counter;
+    return { ...this.#own.save(), ownSums, added };
   }
 
-  /** A node of an earlier version says which writes it has seen. */
-  heardContext(theirs: DotRuns, turn: StoreTurn): void {
-    this.#counter.emptyFolded(theirs, this.#store.clusterMs(turn));
+  restore(given: Saved): void {
+    const saved = given as SavedFolding;
+    this.#own.restore(saved);
+    this.#counter.ownSums = saved.ownSums;
+    this.#counter.added = saved.added;
   }
 
-  /** Rows of another node are about to be merged. */
-  meets(rows: readonly Row<unknown>[], turn: StoreTurn): void {
-    this.#fold(this.#counter.totalAmong(rows as readonly Row<number>[]), turn);
-  }
-
-  /** Treats a snapshot like a node that returns. Returns the rows to merge. */
-  load(saved: readonly Row<unknown>[], turn: StoreTurn): readonly Row<unknown>[] {
-    const rows = saved as readonly Row<number>[];
+  /** Treats a snapshot like a node that returns. */
+  #load(rows: readonly Row<number>[], turn: StoreTurn): readonly Row<number>[] {
     const kept = this.#counter.another();
     kept.fold(kept.totalAmong(rows));
     kept.mergeRows(
@@ -107,15 +112,6 @@ export class Folding {
     if (kept.fold(this.#counter.total)?.differs === true) this.#tellSeparated(0, turn);
     this.#fold(kept.total, turn);
     return kept.save().rows;
-  }
-
-  save(): SavedFolding {
-    return { ...this.#own.save(), ownSums: this.#counter.ownSums };
-  }
-
-  restore(saved: SavedFolding): void {
-    this.#own.restore(saved);
-    this.#counter.ownSums = saved.ownSums;
   }
 
   #fold(total: Total, turn: StoreTurn): void {

@@ -17,11 +17,10 @@ const LOST_NODES = 16;
 const UNCONFIRMED = 64;
 
 /** The additions up to some moment: how many, and their sum. */
-type Added = readonly [count: number, sum: number];
+export type Added = readonly [count: number, sum: number];
 type Received = readonly [added: number, atMs: number];
 
 export interface SavedOwnAdditions {
-  readonly added: Added;
   readonly shared: Added;
   readonly sent: readonly (readonly [ticket: number, added: Added])[];
   readonly received: readonly (readonly [holder: string, received: Received])[];
@@ -31,7 +30,7 @@ export interface SavedOwnAdditions {
 
 export class OwnAdditions {
   readonly #lostAfterMs: number;
-  #added: Added = [0, 0];
+  readonly #added: () => Added;
   /** The most that any other node is known to have. */
   #shared: Added = [0, 0];
   /** By ticket. */
@@ -43,30 +42,21 @@ export class OwnAdditions {
   #ofEarlier = 0;
 
   /** A node that has received nothing for `lostAfterMs` is lost. */
-  constructor(lostAfterMs: number) {
+  constructor(added: () => Added, lostAfterMs: number) {
+    this.#added = added;
     this.#lostAfterMs = lostAfterMs;
-  }
-
-  /** How many additions there were. */
-  get count(): number {
-    return this.#added[0];
-  }
-
-  add(amount: number): void {
-    const [count, sum] = this.#added;
-    this.#added = [count + 1, sum + amount];
   }
 
   /** All additions so far are sent to nodes that will confirm this ticket. */
   sent(ticket: number): void {
-    this.#sent.set(ticket, this.#added);
+    this.#sent.set(ticket, this.#added());
     const [oldest = ticket] = this.#sent.keys();
     if (this.#sent.size > UNCONFIRMED) this.#sent.delete(oldest);
   }
 
   /** Another node has what was sent with a ticket; without a ticket, all additions so far. */
   received(holder: string, wallMs: number, ticket?: number): void {
-    const added = ticket === undefined ? this.#added : this.#sent.get(ticket);
+    const added = ticket === undefined ? this.#added() : this.#sent.get(ticket);
     if (added === undefined || added[0] === 0) return;
     if (added[0] > this.#shared[0]) this.#shared = added;
     this.#lost.delete(holder);
@@ -78,7 +68,7 @@ export class OwnAdditions {
   /** What was added since the last contact with a node that is lost; everything, if none is. */
   sinceSeparation(wallMs: number): number {
     this.#noteLost(wallMs);
-    return this.#added[1] - ([...this.#lost.values()].at(-1) ?? this.#ofEarlier);
+    return this.#added()[1] - ([...this.#lost.values()].at(-1) ?? this.#ofEarlier);
   }
 
   #noteLost(wallMs: number): void {
@@ -97,7 +87,6 @@ export class OwnAdditions {
   save(): SavedOwnAdditions {
     const [sent, received, lost] = [[...this.#sent], [...this.#received], [...this.#lost]];
     return {
-      added: this.#added,
       shared: this.#shared,
       sent,
       received,
@@ -106,8 +95,7 @@ export class OwnAdditions {
     };
   }
 
-  restore({ added, shared, sent, received, lost, ofEarlier }: SavedOwnAdditions): void {
-    this.#added = added;
+  restore({ shared, sent, received, lost, ofEarlier }: SavedOwnAdditions): void {
     this.#shared = shared;
     for (const [ticket, what] of sent) this.#sent.set(ticket, what);
     for (const [holder, what] of received) this.#received.set(holder, what);

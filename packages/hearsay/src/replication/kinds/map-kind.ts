@@ -20,6 +20,7 @@ import type {
   ValueField,
 } from "../../crdt/index.ts";
 import type { MapRowChange, MapWrite } from "../map-events.ts";
+import type { FoldedStore, Folding } from "./folding.ts";
 
 /** What a store needs of a replicated type. */
 export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
@@ -98,6 +99,8 @@ export interface MapKind<V = unknown, C extends SharedCrdt<V> = SharedCrdt<V>> e
   readonly value: ValueField<V>;
   /** Makes an empty replica. */
   make(options: KindOptions): C;
+  /** @default its rows are never folded */
+  folding?(crdt: C, store: FoldedStore): Folding;
   /**
    * Changes the replicated type and returns the delta, which has no rows if nothing changes. `writeMs` is the time of the
    * cluster. Deletions from before `forgottenMs` are forgotten.

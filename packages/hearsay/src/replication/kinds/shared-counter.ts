@@ -7,6 +7,7 @@ import { CRDT_DEFAULTS, NO_DELTA } from "../../crdt/index.ts";
 import type { CrdtLimits, Delta, ValueField } from "../../crdt/index.ts";
 import { checkInteger, optionError } from "../../kernel/index.ts";
 import { FoldingCounter } from "../counter/folding-counter.ts";
+import { CounterFolding } from "../counter/folding.ts";
 import { SUM_NAME_BYTES } from "../counter/sum-names.ts";
 import type { MapRowChange, MapWrite } from "../map-events.ts";
 import type { KindOptions, MapKind } from "./map-kind.ts";
@@ -18,11 +19,12 @@ export const SHARED_COUNTER: MapKind<number, FoldingCounter> = {
   ...KIND_NAMES.counter,
   value: SUM,
   make: (options: KindOptions) => new FoldingCounter({ ...options, limits: limitsOf(options) }),
+  folding: (counter, store) => new CounterFolding(counter, store),
   write: (counter: FoldingCounter, asked: MapWrite, writeMs: number): Delta<number> => {
     if (asked.type !== "add") throw optionError("mutation", "add", asked.type);
     const { amount } = asked;
     checkInteger("amount", amount, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
-    return amount === 0 ? NO_DELTA : counter.count(amount, writeMs);
+    return amount === 0 ? NO_DELTA : counter.addOwn(amount, writeMs);
   },
   sizeOf: () => SUM_BYTES,
   // Watchers get the total, not the sum of each node.
