@@ -2,13 +2,13 @@
  * The holders of one map, as a group of agreement. Its coordinator owns all keys of the map.
  *
  * The group has the policy and the tags of the ring "hearsay.maps", and begins with the first update on any holder. With a policy,
- * it begins only where that ring may act, so no cut makes two of it. A map with a policy of its own does not wait for that ring: its
+ * it begins only where that ring may act, so a partition causes no split brain. A map with a policy of its own does not wait for that ring: its
  * group begins when the map is opened.
  *
- * Members of 9fb040c know no groups. While one lives, keys have their owners in that ring, with a timed gap between two owners.
+ * While a member of 9fb040c lives, keys have other owners: see `RingOwners`.
  * @module
  */
-import { cutText, HearsayError } from "../../kernel/index.ts";
+import { HearsayError } from "../../kernel/index.ts";
 import type { NoOwnerReason, Refused } from "../../ownership/index.ts";
 import type { AskedUpdate } from "../../replication/index.ts";
 import type { Group } from "../agreement/group.ts";
@@ -18,14 +18,12 @@ import { ringViewOf } from "../ownership/ring-view.ts";
 import type { RingView } from "../ownership/ring-view.ts";
 import { MapRecords } from "./map-records.ts";
 import { shownName } from "./map-troubles.ts";
+import { isMineInRing, RingOwners } from "./peers-of-9fb040c.ts";
 import { UPDATE_REQUESTS } from "./update-ports.ts";
 import type { UpdatedMap, UpdatingNode } from "./update-ports.ts";
 
 /** Stands before the name of the store in that of its group. */
 export const GROUP_PREFIX: string = `${UPDATE_REQUESTS}/`;
-
-/** Units of a long key that decide on its owner among members of 9fb040c. */
-const MAX_UNITS = 80;
 
 export class MapGroup {
   readonly group: Group;
@@ -37,9 +35,7 @@ export class MapGroup {
   /** Whether its options are those of the ring "hearsay.maps". */
   readonly #followsRing: boolean;
   readonly #watch: HaltWatch;
-  /** Whether members of 9fb040c live, once that is known, and when it has last changed. */
-  #hasElders: boolean | undefined;
-  #eldersChangedAt = -Infinity;
+  readonly #ringOwners: RingOwners;
   #asked = 0;
 
   constructor(
@@ -49,6 +45,7 @@ export class MapGroup {
     node: UpdatingNode,
   ) {
     this.#node = node;
+    this.#ringOwners = new RingOwners(node);
     this.#followsRing = followsRing;
     this.#name = JSON.stringify(shownName(map.store));
     this.rule = String(options.rule);
@@ -76,7 +73,7 @@ export class MapGroup {
 
   /** Whether keys have their owners by the rules of 9fb040c. */
   get followsElders(): boolean {
-    return this.#hasElders === true && !this.hasPolicy;
+    return this.#ringOwners.areInForce;
   }
 
   /**
@@ -88,7 +85,7 @@ export class MapGroup {
     const { group } = this;
     const refusal = this.wake();
     if (refusal !== undefined) throw this.#noOwner(refusal);
-    if (this.followsElders) return rings.followed(UPDATE_REQUESTS).owner(ownedKey(key));
+    if (this.followsElders) return this.#ringOwners.ownerOf(key);
     const { state, coordinator } = group;
     if (coordinator !== undefined && (coordinator !== self || !group.isClosed)) return coordinator;
     if (state?.ledger !== undefined || state?.awaited !== undefined) throw this.#halted(waitMs);
@@ -101,7 +98,7 @@ export class MapGroup {
 
   /** Why this node must not decide on a request now. */
   objection({ key, rule }: AskedUpdate): string | undefined {
-    const { self, clock, rings } = this.#node;
+    const { self } = this.#node;
     const refusal = this.wake();
     if (refusal !== undefined) return refusal.words;
     if (rule !== (this.followsElders ? undefined : this.rule)) {
@@ -109,12 +106,10 @@ export class MapGroup {
         ? "the holders do not agree yet on whether an older version of hearsay runs"
         : `${self} has the policy ${this.rule} for ${this.#followsRing ? `ring ${UPDATE_REQUESTS}` : `map ${this.#name}`}, and the caller ${rule}`;
     }
-    if (clock.now() < this.#eldersChangedAt + rings.gapMs) {
+    if (this.#ringOwners.isInGap) {
       return "a member with an older version of hearsay has just come or gone";
     }
-    const isOwner = this.followsElders
-      ? rings.followed(UPDATE_REQUESTS).isMine(ownedKey(key))
-      : this.#isCoordinator;
+    const isOwner = this.followsElders ? isMineInRing(this.#node, key) : this.#isCoordinator;
     return isOwner ? undefined : `${self} does not own this key of map ${this.#name} now`;
   }
 
@@ -140,12 +135,8 @@ export class MapGroup {
       this.#node.rings.others.delete(this);
       return this.records.end();
     }
-    if (group.state?.ledger === undefined) return;
-    const hasElders = group.elders.length > 0;
-    if (this.#hasElders === !hasElders && !this.hasPolicy) {
-      this.#eldersChangedAt = this.#node.clock.now();
-    }
-    this.#hasElders = hasElders;
+    if (group.state?.ledger === undefined || this.hasPolicy) return;
+    this.#ringOwners.setInForce(group.elders.length > 0);
   }
 
   /** Without the ring "hearsay.maps" to tell a cut from an election, a call waits unless the halt is older than its time limit. */
@@ -170,9 +161,4 @@ export class MapGroup {
     const message = `updates of map ${this.#name} ${since}: ${words}. ${cure}`;
     this.#node.trouble(new HearsayError("ERR_HALTED", message, { received: why }));
   }
-}
-
-/** The key of a request. Among members of 9fb040c, it decides on the owner. */
-export function ownedKey(key: string): string {
-  return cutText(` ${key}`, MAX_UNITS);
 }

@@ -8,6 +8,7 @@
  */
 import { KIND_NAMES, storeNameOf } from "../../replication/index.ts";
 import type { HostedMaps, NodeMapHost } from "../../replication/index.ts";
+import { UNLISTED_MAPS_WAIT } from "./peers-of-9fb040c.ts";
 import type { Snapshots } from "./snapshots.ts";
 
 export interface LookupPorts {
@@ -16,8 +17,6 @@ export interface LookupPorts {
 }
 
 const LOOK_MS = 50;
-/** How long the maps of older members are waited for: some comparisons at the first lookup, and later a change on its way. */
-const OLD_MEMBERS = { firstMs: 3000, laterMs: 500 } as const;
 
 export class MapLookups {
   readonly #ports: LookupPorts;
@@ -50,8 +49,8 @@ export class MapLookups {
     await this.#wait(this.#listing, () => host.command({ type: "list" }));
     const listed = stores.find((store) => host.holdersOf(store).length > 0);
     if (listed !== undefined || !host.hasOldMembers) return listed;
-    this.#firstUntil ??= host.now() + OLD_MEMBERS.firstMs;
-    const until = Math.max(this.#firstUntil, host.now() + OLD_MEMBERS.laterMs);
+    this.#firstUntil ??= host.now() + UNLISTED_MAPS_WAIT.firstMs;
+    const until = Math.max(this.#firstUntil, host.now() + UNLISTED_MAPS_WAIT.laterMs);
     while (host.now() < until && !this.#isOpen(name)) await this.#pause();
     return undefined;
   }

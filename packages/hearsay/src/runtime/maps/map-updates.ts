@@ -11,8 +11,9 @@ import type { AskedUpdate } from "../../replication/index.ts";
 import { resolveRingOptions } from "../ownership/ring-options.ts";
 import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
 import type { CancellableRequest } from "../requests/handlers.ts";
-import { GROUP_PREFIX, MapGroup, ownedKey } from "./map-group.ts";
+import { GROUP_PREFIX, MapGroup } from "./map-group.ts";
 import { OwnUpdates } from "./own-updates.ts";
+import { isMineInRing } from "./peers-of-9fb040c.ts";
 import { notOwner, UpdateOwner } from "./update-owner.ts";
 import { UPDATE_REQUESTS } from "./update-ports.ts";
 import type { UpdatedMap, UpdatingNode } from "./update-ports.ts";
@@ -94,11 +95,11 @@ export class MapUpdates {
   }
 
   #serve(asked: AskedUpdate, request: CancellableRequest): Promise<unknown> {
-    const { self, rings } = this.#node;
+    const { self } = this.#node;
     const { store, key, rule } = asked;
     if (typeof store !== "string" || typeof key !== "string") throw new Error("this is no update");
     const isOld = rule === undefined && this.#options.rule === "all";
-    if (isOld && rings.followed(UPDATE_REQUESTS).isMine(ownedKey(key))) this.#hold(store);
+    if (isOld && isMineInRing(this.#node, key)) this.#hold(store);
     const entry = this.#entries.get(store);
     if (entry === undefined) throw notOwner(`${self} does not hold the map`);
     const { from } = request;

@@ -8,19 +8,14 @@
  */
 import { HearsayError } from "../../kernel/index.ts";
 import type { NodeEvent, Rng } from "../../kernel/index.ts";
-import {
-  checkStoreName,
-  HostedMaps,
-  KIND_NAMES,
-  readStoreName,
-  storeNameOf,
-} from "../../replication/index.ts";
+import { checkStoreName, HostedMaps, KIND_NAMES, storeNameOf } from "../../replication/index.ts";
 import type { MapEvent, KindNames } from "../../replication/index.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
 import { ClockReports } from "./clock-reports.ts";
 import { ReplicatedCounter } from "./counter.ts";
+import { HeldMaps, MAX_MAPS } from "./held-maps.ts";
 import { KindReports, wordsOf } from "./kind-reports.ts";
 import { ClosingMaps } from "./closing-maps.ts";
 import { LastWrites } from "./last-writes.ts";
@@ -54,14 +49,6 @@ export interface MapsPorts extends LastWritesPorts {
   readonly buffer: EventBuffer;
 }
 
-/**
- * Open maps, sets and counters. More are refused with `ERR_QUEUE_FULL`, and those of others are not
- * opened.
- */
-const MAX_MAPS = 1024;
-/** After this time without a message of another node that has it, a map that is only held can make room for another. */
-const HELD_MS = 60_000;
-const HOLD_AGAIN_MS = 1000;
 const TWO_32 = 0x1_0000_0000;
 
 export class Maps implements Subsystem {
@@ -73,6 +60,7 @@ export class Maps implements Subsystem {
   readonly #clocks: ClockReports;
   readonly #kinds: KindReports;
   readonly #lookups: MapLookups;
+  readonly #held: HeldMaps;
   /** By name in the cluster. */
   readonly #open = new Map<string, OpenMap>();
   #updates: MapUpdates | undefined;
@@ -80,10 +68,6 @@ export class Maps implements Subsystem {
   #ended: Error | undefined;
   /** Whether the node has begun to hand on its maps. It confirms no write of others from then on. */
   #isEnding = false;
-  /** Ends the wait for snapshots that could not be listed. */
-  #stopAsking: () => void = () => {};
-  /** Ends the wait before the next try to hold all maps. */
-  #stopHolding: (() => void) | undefined;
 
   constructor(ports: MapsPorts) {
     const { host, options, rng, trouble } = ports;
@@ -99,6 +83,13 @@ export class Maps implements Subsystem {
     this.#clocks = new ClockReports(trouble);
     this.#kinds = new KindReports(trouble);
     this.#lookups = new MapLookups(ports, this.#hosted, (name) => this.#named(name) !== undefined);
+    this.#held = new HeldMaps(ports, {
+      open: this.#open,
+      kinds: this.#kinds,
+      named: (name) => this.#named(name),
+      openAs: (kind, name) => this.#openAs(kind, name),
+      evict: (open) => void this.#closing.drop(open.store, this.#remove(open), true),
+    });
   }
 
   get clockOffMs(): number {
@@ -107,7 +98,7 @@ export class Maps implements Subsystem {
 
   /** Values can be updated by requests to the owners of their keys. */
   connect(node: UpdatingNode): void {
-    this.#updates = new MapUpdates(node, (store) => this.#holdOwned(store));
+    this.#updates = new MapUpdates(node, (store) => this.#held.holdOwned(store));
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
@@ -148,7 +139,6 @@ export class Maps implements Subsystem {
     return this.#opened(kind, name, (ports) => new ReplicatedCounter(name, ports));
   }
 
-  /** All open maps, sets and counters. */
   get snapshots(): Snapshots | undefined {
     return this.#ports.snapshots;
   }
@@ -158,6 +148,7 @@ export class Maps implements Subsystem {
     return { open: this.#open.size, loading: loading.length };
   }
 
+  /** All open maps, sets and counters. */
   views(): MapView[] {
     return this.held().map((held) => held.view());
   }
@@ -173,20 +164,20 @@ export class Maps implements Subsystem {
    */
   async has(name: string): Promise<boolean> {
     const store = await this.#lookups.find(name);
-    if (store !== undefined) this.#heardOf(store);
+    if (store !== undefined) this.#held.heardOf(store);
     return store !== undefined || this.#named(name) !== undefined;
   }
 
   /** With `holdAll`, the node also opens the maps that have snapshots on this machine. */
   start(): void {
     this.#hosted.start();
-    if (this.#ports.options.holdAll) void this.#openKept();
+    this.#held.start();
   }
 
   /** Takes the events of maps; false for any other event. */
-  deliver(told: NodeEvent): boolean {
-    if (told.type === "join") this.#hosted.joined();
-    const event = told as MapEvent;
+  deliver(given: NodeEvent): boolean {
+    if (given.type === "join") this.#hosted.joined();
+    const event = given as MapEvent;
     switch (event.type) {
       case "mapChanged":
         this.#open.get(event.map)?.shared.deliver(event);
@@ -207,25 +198,13 @@ export class Maps implements Subsystem {
         this.#lastWrites.handedOn(event.map, event);
         return true;
       case "storeUnknown":
-        this.#heardOf(event.store);
+        this.#held.heardOf(event.store);
         return true;
       case "storesListed":
         this.#lookups.listed();
         return true;
-      case "mapClockOff":
-        this.#clocks.off(event.offMs);
-        return true;
-      case "mapFull":
-        if (event.isFull) this.#ports.trouble(fullError(event.map, event.shortage));
-        return true;
-      case "mapSeparated":
-        this.#ports.trouble(separatedError(event.map, event.addedAgain));
-        return true;
-      case "mapFromFuture":
-        this.#clocks.fromFuture(shownName(event.map), event.rows, this.#ports.host.now());
-        return true;
       default:
-        return false;
+        return this.#reportTrouble(event);
     }
   }
 
@@ -246,7 +225,7 @@ export class Maps implements Subsystem {
   /** Writes the last snapshots, before the node stops. No map can be opened afterwards. */
   async save(): Promise<void> {
     this.#ended ??= new HearsayError("ERR_STATE", "the node is stopping");
-    this.#stopAsking();
+    this.#held.end();
     await this.#closing.finish();
     await new Promise<void>((resolve) => this.#hosted.end(resolve));
     await this.snapshots?.close();
@@ -269,14 +248,7 @@ export class Maps implements Subsystem {
     this.#writes.close(error);
     this.#lastWrites.close();
     this.#lookups.close(error);
-    this.#stopHolding?.();
-  }
-
-  /** Beside members of 9fb040c, each member owns keys. It opens the map if no program has. */
-  #holdOwned(store: string): void {
-    if (!this.#open.has(store)) this.#hold(store);
-    const open = this.#open.get(store);
-    if (open !== undefined) open.askedAt = this.#ports.host.now();
+    this.#held.end();
   }
 
   #updated(store: string): UpdatedMap {
@@ -325,7 +297,7 @@ export class Maps implements Subsystem {
       const details = { expected: known.kind.label, received: kind.label };
       throw new HearsayError("ERR_KIND", message, details);
     }
-    if (this.#open.size >= MAX_MAPS && !this.#makeRoom()) {
+    if (!this.#held.makeRoom()) {
       throw new HearsayError(
         "ERR_QUEUE_FULL",
         `${MAX_MAPS} maps, sets and counters are open already: close those that you no longer need`,
@@ -373,28 +345,8 @@ export class Maps implements Subsystem {
     this.#open.delete(open.store);
     const closed = new HearsayError("ERR_STATE", `${JSON.stringify(open.shared.name)} was closed`);
     open.close(closed);
-    this.#holdAllSoon();
+    this.#held.retrySoon();
     return closed;
-  }
-
-  /** Closes a map that no program uses here, and that no other node has needed for a while. Returns whether there was one. */
-  #makeRoom(): boolean {
-    const held = [...this.#open.values()].filter((open) => open.isHeld);
-    const { host, options } = this.#ports;
-    // Owners of keys go on to compare a map with each other, so only updates show that it is needed.
-    const idleMs = (open: OpenMap): number =>
-      options.holdAll ? this.#silentMs(open) : host.now() - open.askedAt;
-    const [oldest] = held.sort((a, b) => idleMs(b) - idleMs(a));
-    if (oldest === undefined || idleMs(oldest) < HELD_MS) return false;
-    void this.#closing.drop(oldest.store, this.#remove(oldest), true);
-    return true;
-  }
-
-  /** Ms since another node that has a map open has last sent a message about it; endless if there was none. */
-  #silentMs(open: OpenMap): number {
-    const { host } = this.#ports;
-    const heardAt = host.store(open.store)?.heardAt ?? 0;
-    return heardAt === 0 ? Infinity : host.now() - heardAt;
   }
 
   #portsOf(open: OpenMap, name: string): SharedPorts {
@@ -424,55 +376,22 @@ export class Maps implements Subsystem {
     throw new HearsayError("ERR_STATE", words);
   }
 
-  async #openKept(): Promise<void> {
-    if (this.snapshots === undefined) return;
-    const stores = await this.snapshots.maps();
-    for (const store of stores ?? []) this.#heardOf(store);
-    if (stores !== undefined || this.#ended !== undefined) return;
-    const { host, options } = this.#ports;
-    this.#stopAsking = host.after(options.snapshotEveryMs, () => void this.#openKept());
+  /** Returns false for an event of another protocol. */
+  #reportTrouble(event: MapEvent): boolean {
+    const { host, trouble } = this.#ports;
+    if (event.type === "mapClockOff") this.#clocks.off(event.offMs);
+    else if (event.type === "mapSeparated") trouble(separatedError(event.map, event.addedAgain));
+    else if (event.type === "mapFromFuture") {
+      this.#clocks.fromFuture(shownName(event.map), event.rows, host.now());
+    } else if (event.type !== "mapFull") return false;
+    else if (event.isFull) trouble(fullError(event.map, event.shortage));
+    return true;
   }
 
-  /**
-   * Another node has a store that is not open here. With `holdAll` this node opens it, too, unless the name is open as another
-   * kind. A name of no known kind comes from a later version, or from an attacker.
-   */
-  #heardOf(store: string): void {
-    const read = readStoreName(store);
-    if (read === undefined) return;
-    const { kind, name } = read;
-    const known = this.#named(name);
-    if (known !== undefined) {
-      if (known.kind !== kind) this.#kinds.differs(name, known.kind, kind);
-      return;
-    }
-    if (this.#ports.options.holdAll) this.#hold(store);
-  }
-
-  /** The directory reports each store once. One that has found no room, or was closed here, is tried again. */
-  #holdAllSoon(): void {
-    const { host, options } = this.#ports;
-    if (!options.holdAll || this.#ended !== undefined) return;
-    this.#stopHolding ??= host.after(HOLD_AGAIN_MS, () => {
-      this.#stopHolding = undefined;
-      for (const store of host.listedStores) {
-        this.#heardOf(store);
-        if (this.#stopHolding !== undefined) return;
-      }
-    });
-  }
-
-  /** Opens a store that no program uses here. */
-  #hold(store: string): void {
-    const read = readStoreName(store);
-    if (read === undefined || this.#named(read.name) !== undefined) return;
-    if (this.#open.size >= MAX_MAPS && !this.#makeRoom()) return this.#holdAllSoon();
-    const { kind, name } = read;
-    if (kind.label === "set") this.set(name);
-    else if (kind.label === "counter") this.counter(name);
-    else this.map(name, { conflict: kind.label });
-    const open = this.#open.get(store);
-    if (open !== undefined) open.isHeld = true;
+  #openAs({ label }: KindNames, name: string): void {
+    if (label === "set") this.set(name);
+    else if (label === "counter") this.counter(name);
+    else this.map(name, { conflict: label });
   }
 }
 
