@@ -1,20 +1,20 @@
 /**
  * Anti-entropy: stores of one name at different nodes come to the same.
  *
- *     mutate ──▶ store ── delta ──▶ the other holders       at once: see `Changes`
- *     every intervalMs     words ──▶ one holder             what changes have missed
- *                          ◀── words
- *                          words ──▶ …                      until nothing differs
+ *     mutate ──▶ store ── delta ──▶ the other replicas       at once: see `Changes`
+ *     every intervalMs     message ──▶ one replica           what changes have missed
+ *                          ◀── answer
+ *                          message ──▶ …                     until nothing differs
  *
- * Promise: a change that is in the store of one node that lives is in those of all it can reach,
- * eventually, whatever is lost; its price is one comparison a node and round. One machine hosts any
+ * Guarantee: a change at a living node eventually reaches every node that it can reach, whatever is lost.
+ * The cost is one comparison for each node and round. One machine hosts any
  * number of stores, of any kind that `make` can make; they share rounds, packets and limits. A node
  * without stores sleeps.
  *
- * In a `HearsayNode`, the directory lists the holders of each store. A machine without one takes each member for a holder, and
+ * In a `HearsayNode`, the directory lists the replicas of each store. A machine without one takes each member for a replica, and
  * spreads changes by rumor.
  *
- * Words that fit a packet use datagrams. A larger comparison uses a stream, where it then stays. Each round has an upper limit; the
+ * Messages that fit a packet use datagrams. A larger comparison uses a stream, where it then stays. Each round has an upper limit; the
  * rest waits for the next round, which continues where differences remain.
  * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance, sections 1.2
  * and 1.3
@@ -43,19 +43,19 @@ import { resolveAntiEntropyConfig } from "./config.ts";
 import type { AntiEntropyConfig } from "./config.ts";
 import { HostedStores } from "./hosted-stores.ts";
 import type { SavedHostedStores } from "./hosted-stores.ts";
-import { ListedHolders } from "./listed-holders.ts";
+import { ListedReplicas } from "./listed-replicas.ts";
 import { MessageDispatch } from "./message-dispatch.ts";
-import { notifyApplication } from "./moment.ts";
-import type { Moment } from "./moment.ts";
+import { notifyApplication } from "./input-context.ts";
+import type { InputContext } from "./input-context.ts";
 import { unlistedAmong } from "./peers-of-9fb040c.ts";
 import { Searches } from "./searches.ts";
 import type { SavedSearches } from "./searches.ts";
-import { Speaker } from "./speaker.ts";
-import type { SavedSpeaker } from "./speaker.ts";
+import { ThrottledSender } from "./throttled-sender.ts";
+import type { SavedThrottledSender } from "./throttled-sender.ts";
 import type { AntiEntropyCommand, Store, StoreMaker, StoreTurn } from "./store.ts";
 import { StoreCommands } from "./store-commands.ts";
 import { Summaries } from "./summaries.ts";
-import { Talks } from "./talks.ts";
+import { Comparisons } from "./comparisons.ts";
 import {
   ANTI_ENTROPY_CHANNEL,
   ANTI_ENTROPY_MESSAGES,
@@ -78,9 +78,9 @@ export interface AntiEntropyOptions {
   readonly epoch: number;
   /** Options that differ from the defaults. */
   readonly config?: Partial<AntiEntropyConfig>;
-  /** Letters that other nodes learn of this one: what its comparisons and stores read besides. @default none */
+  /** Further channels that this node announces, for what its comparisons and stores read. @default none */
   readonly capabilities?: readonly Channel[];
-  /** Lists the holders of each store. @default each member may hold any store @internal */
+  /** Lists the replicas of each store. @default each member may hold any store @internal */
   readonly directory?: DirectoryView | undefined;
 }
 
@@ -88,7 +88,7 @@ type Effects = SessionEffects<AntiEntropyMessage>;
 
 interface SavedAntiEntropy {
   readonly stores: SavedHostedStores;
-  readonly speaker: SavedSpeaker;
+  readonly throttled: SavedThrottledSender;
   readonly changes: SavedChanges;
   readonly searches: SavedSearches;
   readonly summaries: readonly string[];
@@ -97,7 +97,10 @@ interface SavedAntiEntropy {
   readonly wallOrigin: number | undefined;
 }
 
-/** Bytes of changes that wait for one peer. It gets further changes by comparison (`peerFull`), and further offers when there is room. */
+/**
+ * Bytes of changes that wait for one peer. It gets further changes by comparison (`peerFull`), and further offers when there is room.
+ * This is back-pressure. Our choice: 64 of the largest values.
+ */
 const MAX_POSTED_BYTES = 4 << 20;
 
 export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyCommand> {
@@ -109,13 +112,13 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   /** The members of which the directory does not say what they hold. */
   readonly #unlisted: PeerSampler;
   readonly #directory: DirectoryView | undefined;
-  readonly #holders: ListedHolders;
+  readonly #replicas: ListedReplicas;
   readonly #epoch: number;
   readonly #stores: HostedStores;
-  readonly #speaker: Speaker;
+  readonly #throttled: ThrottledSender;
   readonly #changes: Changes;
   readonly #searches: Searches;
-  readonly #talks: Talks;
+  readonly #comparisons: Comparisons;
   readonly #summaries: Summaries;
   readonly #dispatch: MessageDispatch;
   readonly #commands: StoreCommands;
@@ -136,43 +139,44 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.#sampler = sampler;
     this.#epoch = epoch;
     this.#stores = new HostedStores(make, this.#config.maxStores);
-    this.#speaker = new Speaker(this.#config, peers);
+    this.#throttled = new ThrottledSender(this.#config, peers);
     this.#directory = directory;
-    this.#holders = new ListedHolders(directory, peers);
+    this.#replicas = new ListedReplicas(directory, peers);
     this.#unlisted = directory === undefined ? sampler : unlistedAmong(directory, peers);
     const parts = {
       name: options.name ?? `${epoch}`,
       config: this.#config,
       peers,
-      holders: this.#holders,
+      replicas: this.#replicas,
       sampler: this.#unlisted,
-      speaker: this.#speaker,
+      throttled: this.#throttled,
       stores: this.#stores,
-      turn: (store: string, moment: Moment, room?: number) => this.#turn(store, moment, room),
+      turn: (store: string, context: InputContext, room?: number) =>
+        this.#turn(store, context, room),
     };
-    const compare = (store: string, peer: PeerId, moment: Moment, isPosted = false): void =>
-      this.#talks.begin([this.#stores.find(store)], peer, moment, isPosted);
+    const compare = (store: string, peer: PeerId, context: InputContext, isPosted = false): void =>
+      this.#comparisons.begin([this.#stores.find(store)], peer, context, isPosted);
     const searches = new Searches({ ...parts, compare });
-    const knowsHolders = (store: string): boolean => searches.knowsHolders(store);
-    const changes = new Changes({ ...parts, members: sampler, compare, knowsHolders });
-    const talks = new Talks({
+    const knowsReplicas = (store: string): boolean => searches.knowsReplicas(store);
+    const changes = new Changes({ ...parts, members: sampler, compare, knowsReplicas });
+    const comparisons = new Comparisons({
       ...parts,
       searches,
-      unknown: (store, moment) => changes.unknown(store, moment),
+      unknown: (store, context) => changes.unknown(store, context),
     });
     this.#searches = searches;
     this.#changes = changes;
-    this.#talks = talks;
+    this.#comparisons = comparisons;
     this.#summaries = new Summaries({
       ...parts,
       isSearching: (store) => searches.has(store),
-      compare: (rows, peer, moment) => talks.begin(rows, peer, moment),
+      compare: (rows, peer, context) => comparisons.begin(rows, peer, context),
     });
-    const all = { ...parts, changes, searches, talks, summaries: this.#summaries };
+    const all = { ...parts, changes, searches, comparisons, summaries: this.#summaries };
     this.#dispatch = new MessageDispatch(all);
     this.#commands = new StoreCommands({
       ...all,
-      startRounds: (moment) => this.#startRounds(moment),
+      startRounds: (context) => this.#startRounds(context),
     });
   }
 
@@ -201,14 +205,14 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     return all.map((peer) => this.#peers.nameOf(peer));
   }
 
-  /** The names of the other members that the directory lists as holders of a store. @internal */
-  listedHolders(store: string): string[] {
-    return this.#holders.of(store).map((peer) => this.#peers.nameOf(peer));
+  /** The names of the other members that the directory lists as replicas of a store. @internal */
+  listedReplicas(store: string): string[] {
+    return this.#replicas.of(store).map((peer) => this.#peers.nameOf(peer));
   }
 
   /** Whether there is such a member. @internal */
   isListed(store: string): boolean {
-    return this.#holders.of(store).length > 0;
+    return this.#replicas.of(store).length > 0;
   }
 
   /** The store of this name, to read. */
@@ -219,7 +223,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   save(): SavedAntiEntropy {
     return {
       stores: this.#stores.save(),
-      speaker: this.#speaker.save(),
+      throttled: this.#throttled.save(),
       changes: this.#changes.save(),
       searches: this.#searches.save(),
       summaries: this.#summaries.save(),
@@ -230,9 +234,9 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   }
 
   restore(saved: Saved): void {
-    const { stores, speaker, changes, roundAt, wallOrigin, ...rest } = saved as SavedAntiEntropy;
+    const { stores, throttled, changes, roundAt, wallOrigin, ...rest } = saved as SavedAntiEntropy;
     this.#stores.restore(stores);
-    this.#speaker.restore(speaker);
+    this.#throttled.restore(throttled);
     this.#changes.restore(changes);
     this.#searches.restore(rest.searches);
     this.#summaries.restore(rest.summaries);
@@ -248,114 +252,120 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     effects: Effects,
   ): void {
     this.#wallOrigin ??= 1000 * this.#epoch - now;
-    const moment: Moment = { now, rng, effects };
+    const context: InputContext = { now, rng, effects };
     switch (input.type) {
       case "message":
         if (input.peer === NO_PEER) return effects.drop("stranger");
-        return this.#dispatch.onMessage(input, moment);
+        return this.#dispatch.onMessage(input, context);
       case "timeout":
-        if (now >= this.#roundAt) this.#round(moment);
-        this.#searches.timeout(moment);
-        return this.#changes.timeout(moment);
+        if (now >= this.#roundAt) this.#round(context);
+        this.#searches.timeout(context);
+        return this.#changes.timeout(context);
       case "command":
-        return this.#onCommand(input.command, moment);
+        return this.#onCommand(input.command, context);
       case "accepted":
       case "opened":
       case "chunk":
       case "ended":
       case "failed":
-        return this.#dispatch.onStream(input, moment);
+        return this.#dispatch.onStream(input, context);
       case "signal":
         if (input.signal.type === "peerDown" && input.signal.reason === "failed") {
           this.#searches.onFailed(now);
         }
-        return this.#changes.onSignal(input.signal, moment);
+        return this.#changes.onSignal(input.signal, context);
       default:
         return;
     }
   }
 
   handleSession(input: SessionInput, now: Instant, rng: Rng, effects: Effects): void {
-    const moment: Moment = { now, rng, effects };
-    this.#changes.onSession(input, moment);
+    const context: InputContext = { now, rng, effects };
+    this.#changes.onSession(input, context);
     if (input.type === "sessionDown" && input.reason === "refused")
-      this.#searches.onEnded(input.peer, moment);
+      this.#searches.onEnded(input.peer, context);
   }
 
   /** @internal */
   handleDirectory(input: DirectoryInput, now: Instant, rng: Rng, effects: Effects): void {
-    const moment: Moment = { now, rng, effects };
-    if (input.type === "zonesChanged") this.#holders.zonesChanged();
-    if (input.type === "settled") this.#onSettled(moment);
+    const context: InputContext = { now, rng, effects };
+    if (input.type === "zonesChanged") this.#replicas.zonesChanged();
+    if (input.type === "settled") this.#onSettled(context);
     if (input.type !== "changed" || input.kind !== "store") return;
     const { peer, names, isOpen } = input;
     for (const store of names) {
       if (this.#stores.get(store) !== undefined) {
-        this.#changes.onListedHolder(store, peer, isOpen, moment);
-        this.#searches.onHolder(store, peer, isOpen);
-      } else if (isOpen && this.#holders.of(store).length === 1)
-        notifyApplication(moment, { type: "storeUnknown", store });
+        this.#changes.onListedReplica(store, peer, isOpen, context);
+        this.#searches.onReplica(store, peer, isOpen);
+      } else if (isOpen && this.#replicas.of(store).length === 1)
+        notifyApplication(context, { type: "storeUnknown", store });
     }
   }
 
-  #onSettled(moment: Moment): void {
-    this.#changes.settled(moment);
-    this.#searches.settled(moment);
+  #onSettled(context: InputContext): void {
+    this.#changes.settled(context);
+    this.#searches.settled(context);
     if (!this.#isListing || this.#directory?.isComplete === false) return;
     this.#isListing = false;
-    notifyApplication(moment, { type: "storesListed" });
+    notifyApplication(context, { type: "storesListed" });
   }
 
-  #onCommand(command: AntiEntropyCommand, moment: Moment): void {
+  #onCommand(command: AntiEntropyCommand, context: InputContext): void {
     switch (command.type) {
       case "mutate":
-        this.#wallOrigin = command.wallMs - moment.now;
-        return this.#commands.mutate(command, moment);
+        this.#wallOrigin = command.wallMs - context.now;
+        return this.#commands.mutate(command, context);
       case "clock":
-        this.#wallOrigin = command.wallMs - moment.now;
-        if (command.busyMs !== undefined) this.#searches.onBusy(later(moment.now, command.busyMs));
+        this.#wallOrigin = command.wallMs - context.now;
+        if (command.busyMs !== undefined) this.#searches.onBusy(later(context.now, command.busyMs));
         return;
       case "open":
-        return this.#commands.open(command, moment);
+        return this.#commands.open(command, context);
       case "close":
-        this.#commands.close(command.id, command.store, moment);
+        this.#commands.close(command.id, command.store, context);
         if (this.#stores.size === 0) this.#roundAt = NEVER;
         return;
       case "reconcile":
-        return this.#commands.reconcile(command, moment);
+        return this.#commands.reconcile(command, context);
       case "search":
-        return this.#commands.search(command.id, command.store, moment);
+        return this.#commands.search(command.id, command.store, context);
       case "list":
         this.#isListing = true;
-        this.#holders.wake(moment);
-        return this.#onSettled(moment);
+        this.#replicas.wake(context);
+        return this.#onSettled(context);
       default:
         assertNever(command);
     }
   }
 
   /** Anywhere within an interval, so that nodes that start together do not compare at the same time. */
-  #startRounds({ now, rng }: Moment): void {
+  #startRounds({ now, rng }: InputContext): void {
     if (this.#roundAt === NEVER) this.#roundAt = later(now, 1 + rng.below(this.#config.intervalMs));
   }
 
-  /** One round: summaries for listed holders; and if the lot falls on an unlisted member, some stores are compared with it. */
-  #round(moment: Moment): void {
+  /** One round: summaries for listed replicas; and if a random member is unlisted, some stores are compared with it. */
+  #round(context: InputContext): void {
     const { intervalMs, storesPerRound } = this.#config;
-    this.#roundAt = later(moment.now, intervalMs);
+    this.#roundAt = later(context.now, intervalMs);
     this.#changes.renew();
-    this.#speaker.renew(moment.effects, (message) => this.#dispatch.onStreamed(message, moment));
+    this.#throttled.renew(context.effects, (message) =>
+      this.#dispatch.onStreamed(message, context),
+    );
     const chosen = this.#stores.takeTurns(storesPerRound);
-    for (const { spec, store } of chosen) store.tend?.(this.#turn(spec.store, moment));
-    this.#summaries.round(moment);
+    for (const { spec, store } of chosen) store.tend?.(this.#turn(spec.store, context));
+    this.#summaries.round(context);
     if (this.#unlisted.size === 0) return;
-    for (const peer of this.#sampler.sample(1, NO_PEER, moment.rng)) {
-      if (!this.#holders.lists(peer)) this.#talks.begin(chosen, peer, moment);
+    for (const peer of this.#sampler.sample(1, NO_PEER, context.rng)) {
+      if (!this.#replicas.lists(peer)) this.#comparisons.begin(chosen, peer, context);
     }
   }
 
-  #turn(store: string, moment: Moment, packetBytes: number = this.#config.packetBytes): StoreTurn {
-    const { now, rng, effects } = moment;
+  #turn(
+    store: string,
+    context: InputContext,
+    packetBytes: number = this.#config.packetBytes,
+  ): StoreTurn {
+    const { now, rng, effects } = context;
     return {
       now,
       wallMs: now + (this.#wallOrigin ?? 0),
@@ -365,7 +375,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       notify: (event) => effects.notify(event),
       drop: (reason) => effects.drop(reason),
       spread: (delta, wanted, isOneOfMany = false) =>
-        this.#changes.startBurst(store, delta, wanted, isOneOfMany, moment),
+        this.#changes.startBurst(store, delta, wanted, isOneOfMany, context),
     };
   }
 }

@@ -2,14 +2,14 @@
  * Comparison by digest and delta: per-origin version vectors, contexts of CRDTs, and
  * stores of your own.
  *
- *     digest ──▶                 what I have seen
- *     ◀── delta, digest          what you lack; what I have seen, if you have more
+ *     digest ──▶                 what the sender has seen
+ *     ◀── delta, digest          what the sender lacks; a digest, if the sender has more
  *     delta ──▶                  in parts: after each but the last, the receiver sends a new digest
  *
  * A digest that does not fit a packet is not sent at first, but a checksum of it: as long as two
  * agree, that is all.
  *
- *     words   [gives, wants, sum high, sum low, digest or nil, delta or nil, more]
+ *     message   [gives, wants, sum high, sum low, digest or nil, delta or nil, more]
  *
  * `gives` and `wants` are directions as the sender sees them.
  * @module
@@ -20,7 +20,7 @@ import { fingerprintOf, sameFingerprint } from "./fingerprint.ts";
 import type { Comparison, DigestStore, Direction, StoreTurn } from "./store.ts";
 import { MAX_BYTES } from "./wire.ts";
 
-interface Words {
+interface DigestMessage {
   readonly gives: boolean;
   readonly wants: boolean;
   /** Fingerprint of a digest that is left out. */
@@ -32,7 +32,7 @@ interface Words {
   readonly more: boolean;
 }
 
-const WORDS = record<Words>({
+const MESSAGE = record<DigestMessage>({
   gives: bool(),
   wants: bool(),
   high: uint32(),
@@ -42,7 +42,7 @@ const WORDS = record<Words>({
   more: bool(),
 });
 
-/** Bytes of a message without its contents. */
+/** Bytes of a message without its contents. Its flags, checksum and headers, rounded up. */
 const OVERHEAD_BYTES = 32;
 
 export class ByDigest implements Comparison {
@@ -59,14 +59,14 @@ export class ByDigest implements Comparison {
   begin(turn: StoreTurn): Uint8Array {
     const digest = this.#store.digest(turn);
     const fits = digest.length + OVERHEAD_BYTES <= turn.packetBytes;
-    return writeField(WORDS, {
+    return writeField(MESSAGE, {
       ...this.#words(this.#gives, this.#wants),
       ...(fits ? { digest } : fingerprintOf(digest)),
     });
   }
 
-  answer(bytesHeard: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
-    const heard = readField(WORDS, bytesHeard);
+  answer(bytesRead: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
+    const heard = readField(MESSAGE, bytesRead);
     const gained = heard.delta !== undefined && this.#store.merge(heard.delta, turn);
     const reply = this.#words(heard.wants, heard.gives);
     if (heard.digest === undefined && heard.delta === undefined) {
@@ -74,7 +74,7 @@ export class ByDigest implements Comparison {
       const digest = this.#store.digest(turn);
       return sameFingerprint(heard, fingerprintOf(digest))
         ? undefined
-        : writeField(WORDS, { ...reply, digest });
+        : writeField(MESSAGE, { ...reply, digest });
     }
     // A node that gets nothing new stops asking, so false claims of "more" have no effect.
     const asksOn = heard.more && gained;
@@ -86,10 +86,10 @@ export class ByDigest implements Comparison {
         ? this.#store.delta(heard.digest, limited(turn, maxBytes))
         : undefined;
     if (digest === undefined && part === undefined) return undefined;
-    return writeField(WORDS, { ...reply, digest, delta: part?.bytes, more: part?.more ?? false });
+    return writeField(MESSAGE, { ...reply, digest, delta: part?.bytes, more: part?.more ?? false });
   }
 
-  #words(gives: boolean, wants: boolean): Words {
+  #words(gives: boolean, wants: boolean): DigestMessage {
     return { gives, wants, high: 0, low: 0, digest: undefined, delta: undefined, more: false };
   }
 }

@@ -1,17 +1,17 @@
 /**
- * Sends changes to unlisted members by rumor: to some at once, which pass them on. It also knows which sessions are full or connected.
+ * Sends changes to unlisted members by rumor: to some at once, which pass them on. It also knows which sessions are full (back-pressure) or connected.
  *
- *     fits a packet ─────────────────────────▶ datagrams, to peers drawn by lot
+ *     fits a packet ─────────────────────────▶ datagrams, to peers chosen at random
  *     larger, one of many, or waits for copies ─▶ sessions, to the partners of this node
  *
  * @module
  */
 import type { Instant, PeerId, Peers, PeerSampler, SessionInput } from "../kernel/index.ts";
 import type { AntiEntropyConfig } from "./config.ts";
-import type { Moment } from "./moment.ts";
+import type { InputContext } from "./input-context.ts";
 import { readableBy } from "./peers-of-9fb040c.ts";
 import type { ChangePartners } from "./change-partners.ts";
-import type { Speaker } from "./speaker.ts";
+import type { ThrottledSender } from "./throttled-sender.ts";
 import { sizeOfMessage } from "./wire.ts";
 import type { Change, News, Offer } from "./wire.ts";
 
@@ -20,7 +20,7 @@ export interface ChangeSenderParts {
   readonly peers: Peers;
   readonly sampler: PeerSampler;
   readonly partners: ChangePartners;
-  readonly speaker: Speaker;
+  readonly throttled: ThrottledSender;
 }
 
 /** The latest answer of a peer that came on a connection. */
@@ -34,7 +34,10 @@ export interface SavedChangeSender {
   readonly contacts: readonly (readonly [peer: PeerId, contact: Contact])[];
 }
 
-/** For so long after an answer, the connection to a peer is probably open. */
+/**
+ * For so long after an answer, the connection to a peer is probably open. Our choice: a wrong guess costs one datagram, or one round
+ * trip.
+ */
 const CONNECTED_MS = 50_000;
 
 export class ChangeSender {
@@ -54,48 +57,48 @@ export class ChangeSender {
   }
 
   /** Sends a change for which this node awaits no answer. Returns the number of peers. */
-  tell(
+  gossip(
     change: News | Offer,
     count: number,
     except: PeerId,
     isOneOfMany: boolean,
-    moment: Moment,
+    context: InputContext,
   ): number {
-    const { peers, sampler, partners, speaker } = this.#parts;
+    const { peers, sampler, partners, throttled } = this.#parts;
     let told = 0;
     if (count === 0 || sampler.size === 0) return told;
     if (!isOneOfMany && this.#fitsPacket(change)) {
-      for (const peer of sampler.sample(count, except, moment.rng)) {
-        if (speaker.send(readableBy(peer, peers, change), peer, moment.effects)) told++;
+      for (const peer of sampler.sample(count, except, context.rng)) {
+        if (throttled.send(readableBy(peer, peers, change), peer, context.effects)) told++;
       }
       return told;
     }
     const chosen = partners.order.slice(0, count + 1).filter((peer) => peer !== except);
-    for (const peer of chosen.slice(0, count)) if (this.post(change, peer, moment)) told++;
+    for (const peer of chosen.slice(0, count)) if (this.post(change, peer, context)) told++;
     return told;
   }
 
   /** Posts an offer; false if there is no room for it now. */
-  offer(offer: Offer, peer: PeerId, isOneOfMany: boolean, moment: Moment): boolean {
-    if (!this.post(offer, peer, moment)) return false;
-    if (!isOneOfMany) this.hasten(offer, peer, moment);
+  offer(offer: Offer, peer: PeerId, isOneOfMany: boolean, context: InputContext): boolean {
+    if (!this.post(offer, peer, context)) return false;
+    if (!isOneOfMany) this.sendDatagramToo(offer, peer, context);
     return true;
   }
 
   /** A new connection takes two round trips, so a peer without one also gets a small offer in a datagram. */
-  hasten(offer: Offer, peer: PeerId, { now, effects }: Moment): void {
-    const { peers, speaker } = this.#parts;
+  sendDatagramToo(offer: Offer, peer: PeerId, { now, effects }: InputContext): void {
+    const { peers, throttled } = this.#parts;
     const isConnected = now - (this.#contacts.get(peer)?.at ?? -Infinity) <= CONNECTED_MS;
     if (isConnected || !this.#fitsPacket(offer)) return;
-    speaker.send(readableBy(peer, peers, offer), peer, effects);
+    throttled.send(readableBy(peer, peers, offer), peer, effects);
   }
 
   /** Returns false if there is no room for it now. */
-  post(change: News | Offer | Change, peer: PeerId, { effects }: Moment): boolean {
-    const { peers, speaker } = this.#parts;
+  post(change: News | Offer | Change, peer: PeerId, { effects }: InputContext): boolean {
+    const { peers, throttled } = this.#parts;
     if (this.#full.has(peer)) effects.drop("peerFull");
     else if (change.type !== "change")
-      return speaker.post(readableBy(peer, peers, change), peer, effects);
+      return throttled.post(readableBy(peer, peers, change), peer, effects);
     // The session has limits of its own, and a change that is left out would be late by a round.
     else effects.post(peer, change);
     return !this.#full.has(peer);

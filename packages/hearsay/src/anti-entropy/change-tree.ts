@@ -1,10 +1,10 @@
 /**
- * Sends changes to the listed holders of their store: one copy for each, in sessions, along the multicast tree.
+ * Sends changes to the listed replicas of their store: one copy for each, in sessions, along the multicast tree.
  *
- *     writer ──▶ holder ──▶ the holders of its part of the ring
- *        └─────▶ gateway ──▶ the holders of another zone
+ *     writer ──▶ replica ──▶ the replicas of its part of the ring
+ *        └─────▶ gateway ──▶ the replicas of another zone
  *
- * Nothing waits for an answer. A holder that has failed before passes nothing on, and comparisons repair what a fault has cost.
+ * Nothing waits for an answer. A replica that has failed before passes nothing on, and comparisons repair what a fault has cost.
  * @module
  */
 import { later, NEVER } from "../kernel/index.ts";
@@ -14,14 +14,14 @@ import type { Branch } from "../multicast/index.ts";
 import type { ChangeSender } from "./change-sender.ts";
 import { HeldChanges } from "./held-changes.ts";
 import type { SavedHeldChanges } from "./held-changes.ts";
-import type { ListedHolders } from "./listed-holders.ts";
-import type { Moment } from "./moment.ts";
+import type { ListedReplicas } from "./listed-replicas.ts";
+import type { InputContext } from "./input-context.ts";
 import type { WantedCopies } from "./store.ts";
 import { NO_TICKET } from "./wire.ts";
 import type { Change } from "./wire.ts";
 
-/** A change that was sent before this node knew all holders. */
-type EarlyChange = readonly [delta: Uint8Array, holders: number];
+/** A change that was sent before this node knew all replicas. */
+type EarlyChange = readonly [delta: Uint8Array, replicas: number];
 
 interface EarlyChanges {
   readonly changes: EarlyChange[];
@@ -30,25 +30,28 @@ interface EarlyChanges {
 
 export interface SavedChangeTree {
   readonly held: SavedHeldChanges;
-  readonly doubted: readonly (readonly [peer: PeerId, until: Instant])[];
+  readonly unreliable: readonly (readonly [peer: PeerId, until: Instant])[];
   readonly early: readonly (readonly [store: string, changes: readonly EarlyChange[]])[];
 }
 
-/** Bytes of changes of one store that are sent again when its holders are known. Further ones reach them by comparison. */
+/**
+ * Bytes of changes of one store that are sent again when its replicas are known. Further ones reach them by comparison. Our choice: a
+ * quarter of `MAX_POSTED_BYTES`.
+ */
 const MAX_EARLY_BYTES: number = 1 << 20;
-/** A holder whose process has ended is listed until it is declared dead. It is dialed at most once in this time. */
+/** A replica whose process has ended is listed until it is declared dead. It is dialed at most once in this time. Our choice: one round. */
 const REDIAL_MS = 1000;
 
 export class ChangeTree {
-  readonly #holders: ListedHolders;
+  readonly #replicas: ListedReplicas;
   readonly #sender: ChangeSender;
-  /** Holders that have failed and have sent nothing since, each with the time until which it gets no change. */
-  readonly #doubted = new Map<PeerId, Instant>();
+  /** Replicas that have failed and have sent nothing since, each with the time until which it gets no change. */
+  readonly #unreliable = new Map<PeerId, Instant>();
   readonly #early = new Map<string, EarlyChanges>();
   readonly #held = new HeldChanges();
 
-  constructor(holders: ListedHolders, sender: ChangeSender) {
-    this.#holders = holders;
+  constructor(replicas: ListedReplicas, sender: ChangeSender) {
+    this.#replicas = replicas;
     this.#sender = sender;
   }
 
@@ -69,45 +72,47 @@ export class ChangeTree {
     store: string,
     delta: Uint8Array,
     wanted: WantedCopies | undefined,
-    moment: Moment,
+    context: InputContext,
   ): Map<PeerId, boolean> {
     const told = new Map<PeerId, boolean>();
     let missing = wanted?.isLast === true ? Infinity : (wanted?.copies ?? 0);
     const isAwaited = missing > 0 && missing !== Infinity;
-    const mayHold = isAwaited && this.#held.mayHold(delta, moment.now);
-    if (!mayHold) this.release(moment);
-    for (const { peer, reach } of this.#branches(store, EVERY_ZONE, moment)) {
+    const mayHold = isAwaited && this.#held.mayHold(delta, context.now);
+    if (!mayHold) this.release(context);
+    for (const { peer, reach } of this.#branches(store, EVERY_ZONE, context)) {
       const ticket = missing > 0 && wanted !== undefined ? wanted.ticket : NO_TICKET;
       const change: Change = { type: "change", store, delta, reach, ticket };
-      if (mayHold && missing <= 0) this.#held.add(peer, change, moment.now);
-      else if (!this.#sender.post(change, peer, moment)) continue;
+      if (mayHold && missing <= 0) this.#held.add(peer, change, context.now);
+      else if (!this.#sender.post(change, peer, context)) continue;
       told.set(peer, missing > 0);
-      if (!this.#doubted.has(peer)) missing--;
+      if (!this.#unreliable.has(peer)) missing--;
     }
     return told;
   }
 
   /** Sends the changes that were held. */
-  release(moment: Moment): void {
+  release(context: InputContext): void {
     if (this.#held.deadline === NEVER) return;
     for (const [peer, change] of this.#held.take()) {
-      if (this.#holders.lists(peer)) this.#sender.post(change, peer, moment);
+      if (this.#replicas.lists(peer)) this.#sender.post(change, peer, context);
     }
   }
 
-  /** Passes a change on to the holders within its reach. */
-  relay({ store, delta, reach: own }: Change, moment: Moment): void {
+  /** Passes a change on to the replicas within its reach. */
+  relay({ store, delta, reach: own }: Change, context: InputContext): void {
     if (own === 0) return;
-    for (const { peer, reach } of this.#branches(store, own, moment)) {
-      this.#sender.post({ type: "change", store, delta, reach, ticket: NO_TICKET }, peer, moment);
+    for (const { peer, reach } of this.#branches(store, own, context)) {
+      this.#sender.post({ type: "change", store, delta, reach, ticket: NO_TICKET }, peer, context);
     }
   }
 
-  /** All holders, in the order in which they are asked for a copy. */
+  /** All replicas, in the order in which they are asked for a copy. */
   candidates(store: string): PeerId[] {
     const byRank: PeerId[][] = [[], [], [], []];
-    for (const peer of this.#holders.treeOf(store).successors(Infinity)) {
-      byRank[2 * Number(this.#doubted.has(peer)) + Number(this.#holders.isNear(peer))]?.push(peer);
+    for (const peer of this.#replicas.treeOf(store).successors(Infinity)) {
+      byRank[2 * Number(this.#unreliable.has(peer)) + Number(this.#replicas.isNear(peer))]?.push(
+        peer,
+      );
     }
     return byRank.flat();
   }
@@ -118,14 +123,14 @@ export class ChangeTree {
     this.#early.set(store, early);
     if (early.bytes + delta.length > MAX_EARLY_BYTES) return;
     early.bytes += delta.length;
-    early.changes.push([delta, this.#holders.of(store).length]);
+    early.changes.push([delta, this.#replicas.of(store).length]);
   }
 
-  /** The holders of a store are known now. Sends the kept changes that some of them have missed. */
-  resend(store: string, moment: Moment): void {
-    const { length } = this.#holders.of(store);
-    for (const [delta, holders] of this.#early.get(store)?.changes ?? []) {
-      if (holders < length) this.start(store, delta, undefined, moment);
+  /** The replicas of a store are known now. Sends the kept changes that some of them have missed. */
+  resend(store: string, context: InputContext): void {
+    const { length } = this.#replicas.of(store);
+    for (const [delta, replicas] of this.#early.get(store)?.changes ?? []) {
+      if (replicas < length) this.start(store, delta, undefined, context);
     }
     this.#early.delete(store);
   }
@@ -134,47 +139,48 @@ export class ChangeTree {
     this.#early.delete(store);
   }
 
-  /** A holder is slow, or has refused a change. It still gets changes, but no other holder depends on it. */
-  doubt(peer: PeerId, now: Instant): void {
-    if (!this.#doubted.has(peer)) this.#doubted.set(peer, now);
+  /** A replica is slow, or has refused a change. It still gets changes, but no other replica depends on it. */
+  markUnreliable(peer: PeerId, now: Instant): void {
+    if (!this.#unreliable.has(peer)) this.#unreliable.set(peer, now);
   }
 
   /** A peer has sent a message, or is gone. */
   forget(peer: PeerId): void {
-    this.#doubted.delete(peer);
+    this.#unreliable.delete(peer);
   }
 
   handleSession(input: SessionInput, now: Instant): void {
     if (input.type !== "sessionDown" || input.reason !== "refused") return;
-    this.#doubted.set(input.peer, later(now, REDIAL_MS));
+    this.#unreliable.set(input.peer, later(now, REDIAL_MS));
   }
 
   save(): SavedChangeTree {
     const early = Array.from(this.#early, ([store, { changes }]) => [store, [...changes]] as const);
-    return { held: this.#held.save(), doubted: [...this.#doubted], early };
+    return { held: this.#held.save(), unreliable: [...this.#unreliable], early };
   }
 
-  restore({ held, doubted, early }: SavedChangeTree): void {
+  restore({ held, unreliable, early }: SavedChangeTree): void {
     this.#held.restore(held);
-    for (const [peer, until] of doubted) this.#doubted.set(peer, until);
+    for (const [peer, until] of unreliable) this.#unreliable.set(peer, until);
     for (const [store, changes] of early) {
       const bytes = changes.reduce((sum, [delta]) => sum + delta.length, 0);
       this.#early.set(store, { changes: [...changes], bytes });
     }
   }
 
-  /** The branches of the tree, where the next holder takes over the part of one that is doubted or full. */
-  #branches(store: string, reach: number, { now }: Moment): readonly Branch[] {
-    const tree = this.#holders.treeOf(store);
+  /** The branches of the tree, where the next replica takes over the part of one that is doubted or full. */
+  #branches(store: string, reach: number, { now }: InputContext): readonly Branch[] {
+    const tree = this.#replicas.treeOf(store);
     const usual = tree.branches(reach);
     const isWeak = ({ peer }: Branch): boolean =>
-      this.#doubted.has(peer) || this.#sender.isFull(peer);
+      this.#unreliable.has(peer) || this.#sender.isFull(peer);
     if (!usual.some(isWeak)) return usual;
     const branches: Branch[] = [];
     for (const first of usual) {
       let branch: Branch | undefined = first;
       for (; branch !== undefined && isWeak(branch); branch = tree.substitute(branch)) {
-        if ((this.#doubted.get(branch.peer) ?? now) <= now) branches.push({ ...branch, reach: 0 });
+        if ((this.#unreliable.get(branch.peer) ?? now) <= now)
+          branches.push({ ...branch, reach: 0 });
       }
       if (branch !== undefined) branches.push(branch);
     }

@@ -1,11 +1,11 @@
 /**
- * Changes that wait for all holders: a wave down the multicast tree, and an echo that counts who has it.
+ * Changes that wait for all replicas: a wave down the multicast tree, and an echo that counts who has it.
  *
- *     waits until the holders are known ──▶ wave ── echo ─┬─ all holders are counted ─────────▶ everywhere
+ *     waits until the replicas are known ──▶ wave ── echo ─┬─ all replicas are counted ─────────▶ everywhere
  *                                                          └─ some are new or missing ─▶ wave ─▶ everywhere
  *
- * If the second echo still counts too few, a relay does not know all holders of its part, and this node sends to each itself. A
- * holder that this node does not know by then is not settled yet, and gets the change from the holder that it compares with.
+ * If the second echo still counts too few, a relay does not know all replicas of its part, and this node sends to each itself. A
+ * replica that this node does not know by then is not settled yet, and gets the change from the replica that it compares with.
  * @module
  */
 import { earlier, NO_PEER } from "../kernel/index.ts";
@@ -13,8 +13,8 @@ import type { Instant, PeerId, Peers, SessionInput } from "../kernel/index.ts";
 import { EACH_MEMBER, EVERY_ZONE, PROBE_TICKET, Waves } from "../multicast/index.ts";
 import type { SavedWaves } from "../multicast/index.ts";
 import type { ChangeSender } from "./change-sender.ts";
-import type { ListedHolders } from "./listed-holders.ts";
-import type { Moment } from "./moment.ts";
+import type { ListedReplicas } from "./listed-replicas.ts";
+import type { InputContext } from "./input-context.ts";
 import { UnlistedWaits } from "./peers-of-9fb040c.ts";
 import type { SavedUnlistedWaits } from "./peers-of-9fb040c.ts";
 import type { StoreOffering, StoreTurn } from "./store.ts";
@@ -23,17 +23,17 @@ import type { ChangeEcho, ChangeWave } from "./wire.ts";
 
 export interface ChangeWavesParts {
   readonly peers: Peers;
-  readonly holders: ListedHolders;
+  readonly replicas: ListedReplicas;
   readonly sender: ChangeSender;
   /** The members that may hold any store. */
   unlisted(): readonly PeerId[];
-  /** Whether this node and the other holders of a store know each other. */
-  knowsHolders(store: string): boolean;
+  /** Whether this node and the other replicas of a store know each other. */
+  knowsReplicas(store: string): boolean;
   offeringOf(store: string): StoreOffering | undefined;
-  turn(store: string, moment: Moment): StoreTurn;
+  turn(store: string, context: InputContext): StoreTurn;
 }
 
-/** What has become of a change at the holders of a part of the tree. */
+/** What has become of a change at the replicas of a part of the tree. */
 export type Reached = Pick<ChangeEcho, "holders" | "refusals">;
 
 interface Payload {
@@ -43,10 +43,10 @@ interface Payload {
 
 interface OwnWave extends Payload {
   readonly ticket: number;
-  /** The holders at the start of the first wave; `undefined` from the second one on. */
+  /** The replicas at the start of the first wave; `undefined` from the second one on. */
   first: readonly PeerId[] | undefined;
   isDirect: boolean;
-  /** Of the listed and the unlisted holders: how many of the two have not answered. */
+  /** Of the listed and the unlisted replicas: how many of the two have not answered. */
   awaited: number;
   isRefused: boolean;
 }
@@ -59,13 +59,16 @@ export interface SavedChangeWaves {
   readonly count: number;
 }
 
-/** Bytes of this node's changes that are on their way to all holders. Further ones wait for their turn. */
+/**
+ * Bytes of this node's changes that are on their way to all replicas. Further ones wait for their turn. Half of `MAX_POSTED_BYTES`, so
+ * that they do not fill a session.
+ */
 const MAX_WAVE_BYTES: number = 2 << 20;
 const PASSED_OVER: readonly Reached[] = [{ holders: 1, refusals: 0 }];
 
 export class ChangeWaves {
   readonly #parts: ChangeWavesParts;
-  readonly #waves: Waves<Payload, Reached, Moment>;
+  readonly #waves: Waves<Payload, Reached, InputContext>;
   readonly #unlisted: UnlistedWaits;
   /** By store: the tickets of changes whose wave has not begun. */
   readonly #queues = new Map<string, Set<number>>();
@@ -74,19 +77,19 @@ export class ChangeWaves {
   #count = 0;
 
   constructor(parts: ChangeWavesParts) {
-    const { peers, holders, sender } = parts;
+    const { peers, replicas, sender } = parts;
     this.#parts = parts;
-    this.#unlisted = new UnlistedWaits(peers, sender, (id, moment) => this.#answered(id, moment));
+    this.#unlisted = new UnlistedWaits(peers, sender, (id, context) => this.#answered(id, context));
     this.#waves = new Waves(peers, {
-      treeOf: ({ store }) => holders.treeOf(store),
+      treeOf: ({ store }) => replicas.treeOf(store),
       send: (peer, id, reach, { store, delta }, { effects }) => {
         if (id === 0 && sender.isFull(peer)) return effects.drop("peerFull");
         effects.post(peer, { type: "changeWave", store, delta, reach, id });
       },
-      echo: (peer, id, findings, moment) => {
+      echo: (peer, id, findings, context) => {
         const reached = sumOf(findings);
-        if (peer === NO_PEER) this.#onOwnEcho(id, reached, moment);
-        else moment.effects.post(peer, { type: "changeEcho", id, ...reached });
+        if (peer === NO_PEER) this.#onOwnEcho(id, reached, context);
+        else context.effects.post(peer, { type: "changeEcho", id, ...reached });
       },
       probe: (peer, { effects }) => effects.flush(peer, PROBE_TICKET),
       passedOver: () => PASSED_OVER,
@@ -97,16 +100,16 @@ export class ChangeWaves {
     return earlier(this.#waves.deadline, this.#unlisted.deadline);
   }
 
-  /** A change of this node waits for all holders. Its delta is asked for again if its wave cannot begin now. */
-  start(store: string, delta: Uint8Array, ticket: number, moment: Moment): void {
+  /** A change of this node waits for all replicas. Its delta is asked for again if its wave cannot begin now. */
+  start(store: string, delta: Uint8Array, ticket: number, context: InputContext): void {
     if (!this.#queues.has(store) && this.#mayBegin(store)) {
-      return this.#begin({ store, delta }, ticket, moment);
+      return this.#begin({ store, delta }, ticket, context);
     }
     this.#queues.set(store, (this.#queues.get(store) ?? new Set<number>()).add(ticket));
   }
 
-  /** Begins the waves that have waited for the holders to be known, or for room. */
-  resume(moment: Moment): void {
+  /** Begins the waves that have waited for the replicas to be known, or for room. */
+  resume(context: InputContext): void {
     for (const [store, tickets] of this.#queues) {
       const offering = this.#parts.offeringOf(store);
       for (const ticket of tickets) {
@@ -114,7 +117,7 @@ export class ChangeWaves {
         else if (!this.#mayBegin(store)) break;
         else {
           tickets.delete(ticket);
-          this.#begin({ store, delta: offering.delta(ticket) }, ticket, moment);
+          this.#begin({ store, delta: offering.delta(ticket) }, ticket, context);
         }
       }
       if (tickets.size === 0) this.#queues.delete(store);
@@ -126,28 +129,28 @@ export class ChangeWaves {
     { store, delta, reach, id }: ChangeWave,
     peer: PeerId,
     take: () => Reached,
-    moment: Moment,
+    context: InputContext,
   ): void {
-    const wave = this.#waves.begin({ peer, id, reach }, { store, delta: bytesOf(delta) }, moment);
-    this.#waves.finish(wave, [take()], moment);
+    const wave = this.#waves.begin({ peer, id, reach }, { store, delta: bytesOf(delta) }, context);
+    this.#waves.finish(wave, [take()], context);
   }
 
-  onEcho({ id, holders, refusals }: ChangeEcho, peer: PeerId, moment: Moment): void {
-    this.#waves.onEcho(peer, id, [{ holders, refusals }], moment);
+  onEcho({ id, holders, refusals }: ChangeEcho, peer: PeerId, context: InputContext): void {
+    this.#waves.onEcho(peer, id, [{ holders, refusals }], context);
   }
 
   /** An unlisted member has answered an offer; or, without a ticket, has shown that it holds the store. */
-  onUnlisted(store: string, peer: PeerId, ticket: number | undefined, moment: Moment): void {
-    this.#unlisted.heard(store, peer, ticket, moment);
+  onUnlisted(store: string, peer: PeerId, ticket: number | undefined, context: InputContext): void {
+    this.#unlisted.heard(store, peer, ticket, context);
   }
 
-  onSession(input: SessionInput, moment: Moment): void {
-    this.#waves.onSession(input, moment);
+  onSession(input: SessionInput, context: InputContext): void {
+    this.#waves.onSession(input, context);
   }
 
-  onGone(peer: PeerId, moment: Moment): void {
-    this.#waves.onGone(peer, moment);
-    this.#unlisted.gone(peer, moment);
+  onGone(peer: PeerId, context: InputContext): void {
+    this.#waves.onGone(peer, context);
+    this.#unlisted.gone(peer, context);
   }
 
   closed(store: string): void {
@@ -155,9 +158,9 @@ export class ChangeWaves {
     this.#unlisted.closed(store);
   }
 
-  timeout(moment: Moment): void {
-    this.#waves.timeout(moment);
-    this.#unlisted.timeout(moment);
+  timeout(context: InputContext): void {
+    this.#waves.timeout(context);
+    this.#unlisted.timeout(context);
   }
 
   save(): SavedChangeWaves {
@@ -182,52 +185,52 @@ export class ChangeWaves {
   }
 
   #mayBegin(store: string): boolean {
-    return this.#bytes < MAX_WAVE_BYTES && this.#parts.knowsHolders(store);
+    return this.#bytes < MAX_WAVE_BYTES && this.#parts.knowsReplicas(store);
   }
 
-  #begin({ store, delta }: Payload, ticket: number, moment: Moment): void {
-    const { holders, unlisted } = this.#parts;
+  #begin({ store, delta }: Payload, ticket: number, context: InputContext): void {
+    const { replicas, unlisted } = this.#parts;
     const id = ++this.#count;
-    const isAwaited = this.#unlisted.start(id, { store, delta, ticket }, unlisted(), moment);
+    const isAwaited = this.#unlisted.start(id, { store, delta, ticket }, unlisted(), context);
     const awaited = isAwaited ? 2 : 1;
     this.#own.set(id, {
       store,
       delta,
       ticket,
-      first: holders.of(store),
+      first: replicas.of(store),
       isDirect: false,
       awaited,
       isRefused: false,
     });
     this.#bytes += delta.length;
-    this.#send(id, { store, delta }, moment);
+    this.#send(id, { store, delta }, context);
   }
 
-  #send(id: number, payload: Payload, moment: Moment, reach: number = EVERY_ZONE): void {
-    const wave = this.#waves.begin({ peer: NO_PEER, id, reach }, payload, moment);
-    this.#waves.finish(wave, [], moment);
+  #send(id: number, payload: Payload, context: InputContext, reach: number = EVERY_ZONE): void {
+    const wave = this.#waves.begin({ peer: NO_PEER, id, reach }, payload, context);
+    this.#waves.finish(wave, [], context);
   }
 
-  #onOwnEcho(id: number, { holders, refusals }: Reached, moment: Moment): void {
+  #onOwnEcho(id: number, { holders, refusals }: Reached, context: InputContext): void {
     const wave = this.#own.get(id) as OwnWave;
     const { store, delta, first } = wave;
-    const present = this.#parts.holders.of(store);
+    const present = this.#parts.replicas.of(store);
     wave.isRefused = refusals > 0;
     const isAll = holders >= present.length && (first === undefined || isAmong(present, first));
-    if (isAll || wave.isDirect) return this.#answered(id, moment);
+    if (isAll || wave.isDirect) return this.#answered(id, context);
     wave.isDirect = first === undefined;
     wave.first = undefined;
-    this.#send(id, { store, delta }, moment, wave.isDirect ? EACH_MEMBER : EVERY_ZONE);
+    this.#send(id, { store, delta }, context, wave.isDirect ? EACH_MEMBER : EVERY_ZONE);
   }
 
-  #answered(id: number, moment: Moment): void {
+  #answered(id: number, context: InputContext): void {
     const wave = this.#own.get(id) as OwnWave;
     if (--wave.awaited > 0) return;
     const { store, delta, ticket, isRefused } = wave;
     const { offeringOf, turn } = this.#parts;
     this.#own.delete(id);
     this.#bytes -= delta.length;
-    if (!isRefused) offeringOf(store)?.everywhere?.(ticket, turn(store, moment));
+    if (!isRefused) offeringOf(store)?.everywhere?.(ticket, turn(store, context));
   }
 }
 

@@ -11,8 +11,8 @@ export interface AntiEntropyConfig {
    */
   readonly intervalMs: number;
   /**
-   * Peers that get a change at once, of those that do not say what they hold: members of older versions, or all in a machine
-   * without a directory. `Infinity` for all. With 0, no holder gets it, and changes are left to comparisons.
+   * Peers that get a change at once, of those that do not say what they hold: members of 9fb040c and c5a98ea, or all in a machine
+   * without a directory. `Infinity` for all. With 0, no replica gets it, and changes are left to comparisons.
    * @default 3
    */
   readonly newsFanout: number;
@@ -58,6 +58,9 @@ export interface AntiEntropyConfig {
 
 /** The defaults of `AntiEntropyConfig`. */
 export const ANTI_ENTROPY_DEFAULTS: AntiEntropyConfig = {
+  // Our choices. A node compares with one peer a round (Demers et al. 1987), so a second bounds the idle traffic. The fanout is that of
+  // memberlist, and eight hops reach thousands. A message holds four of the largest values, and a packet fits IPv6's least MTU of 1,280.
+  // The other limits bound what one peer can make this node do.
   intervalMs: 1000,
   newsFanout: 3,
   newsHops: 8,

@@ -8,7 +8,7 @@
  *     leaf       chain of slots whose positions begin with its bits
  *
  * A position is 32 bits, the hash of a key. The tree deepens as it fills, to `maxDepth`, so that a leaf has four slots at most on
- * average. A node says the same at any depth of the tree around it: two trees of different size compare well. The sum of
+ * average. The sum of a node does not depend on the depth, so trees of different size can be compared. The sum of
  * any range of positions costs two paths, and so ranges of equal counts are found here, too.
  * @module
  */
@@ -23,7 +23,8 @@ export interface Sum {
 /** The first number that is no position. */
 export const POSITIONS = 0x1_0000_0000;
 
-const LEAST_DEPTH = 4;
+/** Our choice, with `FIRST_CAPACITY`: an empty tree has room for 64 items, and a leaf is quick to scan. */
+const MIN_DEPTH = 4;
 const SLOTS_PER_LEAF = 4;
 /** In the place of a slot, where there is none. */
 export const NO_SLOT = -1;
@@ -31,13 +32,13 @@ const FIRST_CAPACITY = 64;
 
 export class FingerprintTree {
   readonly #maxDepth: number;
-  #depth = LEAST_DEPTH;
+  #depth = MIN_DEPTH;
   // Nodes as in a heap: the root is 1, the children of i are 2i and 2i + 1.
-  #counts = new Uint32Array(2 << LEAST_DEPTH);
-  #highs = new Uint32Array(2 << LEAST_DEPTH);
-  #lows = new Uint32Array(2 << LEAST_DEPTH);
+  #counts = new Uint32Array(2 << MIN_DEPTH);
+  #highs = new Uint32Array(2 << MIN_DEPTH);
+  #lows = new Uint32Array(2 << MIN_DEPTH);
   /** First slot of each leaf. */
-  #heads = new Int32Array(1 << LEAST_DEPTH).fill(NO_SLOT);
+  #heads = new Int32Array(1 << MIN_DEPTH).fill(NO_SLOT);
   // By slot.
   #positions = new Uint32Array(FIRST_CAPACITY);
   #slotHighs = new Uint32Array(FIRST_CAPACITY);
@@ -45,7 +46,7 @@ export class FingerprintTree {
   #next = new Int32Array(FIRST_CAPACITY);
 
   constructor(maxDepth: number) {
-    this.#maxDepth = Math.max(LEAST_DEPTH, maxDepth);
+    this.#maxDepth = Math.max(MIN_DEPTH, maxDepth);
   }
 
   /** Levels of the tree. */

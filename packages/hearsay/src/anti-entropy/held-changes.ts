@@ -1,10 +1,10 @@
 /**
- * Changes for holders that are not asked to confirm them, while a program awaits one write after the other.
+ * Changes for replicas that are not asked to confirm them, while a program awaits one write after the other.
  *
- *     to the holder that confirms   │ │ │ │ │ │ │ │ │ │ │ │
+ *     to the replica that confirms   │ │ │ │ │ │ │ │ │ │ │ │
  *     to the others                 │       ║       ║       ║
  *
- * The program then waits for one system call and not for one for each holder, and the others wake once for many changes.
+ * The program then waits for one system call and not for one for each replica, and the others wake once for many changes.
  * @module
  */
 import { later, NEVER } from "../kernel/index.ts";
@@ -19,9 +19,9 @@ export interface SavedHeldChanges {
   readonly latestAt: number;
 }
 
-/** Writes that follow each other faster than this are held, and so long at most. */
+/** Writes that follow each other faster than this are held, and so long at most. Our choice: it delays the other replicas by little. */
 const HOLD_MS = 4;
-/** Larger changes are worth a system call of their own. */
+/** Larger changes are worth a system call of their own. Our choice: about a packet. */
 const HELD_BYTES = 2048;
 
 export class HeldChanges {

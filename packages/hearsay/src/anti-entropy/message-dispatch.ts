@@ -6,26 +6,26 @@ import { assertNever, NO_PEER } from "../kernel/index.ts";
 import type { ExchangeInput, TenantInput } from "../kernel/index.ts";
 import type { Changes } from "./changes.ts";
 import type { HostedStores } from "./hosted-stores.ts";
-import type { ListedHolders } from "./listed-holders.ts";
-import { guarded } from "./moment.ts";
-import type { Moment } from "./moment.ts";
+import type { ListedReplicas } from "./listed-replicas.ts";
+import { guarded } from "./input-context.ts";
+import type { InputContext } from "./input-context.ts";
 import { answerUnposted, unpostedAnswer } from "./peers-of-9fb040c.ts";
 import type { Searches } from "./searches.ts";
-import type { Speaker } from "./speaker.ts";
+import type { ThrottledSender } from "./throttled-sender.ts";
 import type { Summaries } from "./summaries.ts";
-import type { Talks } from "./talks.ts";
+import type { Comparisons } from "./comparisons.ts";
 import type { AntiEntropyMessage } from "./wire.ts";
 
 type MessageInput = Extract<TenantInput<AntiEntropyMessage>, { readonly type: "message" }>;
 
 interface DispatchParts {
   readonly stores: HostedStores;
-  readonly holders: ListedHolders;
-  readonly speaker: Speaker;
+  readonly replicas: ListedReplicas;
+  readonly throttled: ThrottledSender;
   readonly changes: Changes;
   readonly searches: Searches;
   readonly summaries: Summaries;
-  readonly talks: Talks;
+  readonly comparisons: Comparisons;
 }
 
 export class MessageDispatch {
@@ -35,73 +35,78 @@ export class MessageDispatch {
     this.#parts = parts;
   }
 
-  onMessage({ message, peer, carrier, isPosted }: MessageInput, moment: Moment): void {
-    const { changes, summaries, searches, talks, holders, speaker } = this.#parts;
-    const { effects } = moment;
+  onMessage({ message, peer, carrier, isPosted }: MessageInput, context: InputContext): void {
+    const { changes, summaries, searches, comparisons, replicas, throttled } = this.#parts;
+    const { effects } = context;
     changes.heard(peer);
     switch (message.type) {
       case "change":
-        return changes.onChange(message, peer, moment);
+        return changes.onChange(message, peer, context);
       case "changeWave":
-        return changes.onWave(message, peer, moment);
+        return changes.onWave(message, peer, context);
       case "changeEcho":
-        return changes.onEcho(message, peer, moment);
+        return changes.onEcho(message, peer, context);
       case "summary":
-        return guarded(moment, () => summaries.onSummary(message, peer, moment));
+        return guarded(context, () => summaries.onSummary(message, peer, context));
       case "seek":
-        return searches.onSeek(message, peer, isPosted === true, moment);
+        return searches.onSeek(message, peer, isPosted === true, context);
       case "sought":
-        return searches.onSought(message, peer, isPosted === true, moment);
+        return searches.onSought(message, peer, isPosted === true, context);
       case "talk":
-        talks.say(talks.answers(message, moment), peer, isPosted === true, moment);
-        if (holders.lists(peer)) return;
+        comparisons.sendParts(
+          comparisons.answers(message, context),
+          peer,
+          isPosted === true,
+          context,
+        );
+        if (replicas.lists(peer)) return;
         for (const { store, step } of message.parts) {
-          if (step <= 1) changes.onUnlistedHolder(store, peer, moment);
+          if (step <= 1) changes.onUnlistedReplica(store, peer, context);
         }
         return;
       case "news":
-        return changes.onNews(message, peer, moment);
+        return changes.onNews(message, peer, context);
       case "offer": {
-        const answer = changes.onOffer(message, peer, moment);
+        const answer = changes.onOffer(message, peer, context);
         if (isPosted) return effects.post(peer, answer);
-        return answerUnposted(answer, peer, carrier, speaker, moment);
+        return answerUnposted(answer, peer, carrier, throttled, context);
       }
       case "confirmed":
       case "declined":
-        return changes.onAnswer(message, peer, isPosted ? "session" : carrier, moment);
+        return changes.onAnswer(message, peer, isPosted ? "session" : carrier, context);
       default:
         assertNever(message);
     }
   }
 
   /** A message from a stream is answered there. Only nodes of 9fb040c and c5a98ea send changes on streams. */
-  onStreamed(message: AntiEntropyMessage, moment: Moment): AntiEntropyMessage | undefined {
-    const { changes, talks } = this.#parts;
+  onStreamed(message: AntiEntropyMessage, context: InputContext): AntiEntropyMessage | undefined {
+    const { changes, comparisons } = this.#parts;
     switch (message.type) {
       case "talk": {
-        const parts = talks.answers(message, moment);
+        const parts = comparisons.answers(message, context);
         return parts.length === 0 ? undefined : { type: "talk", parts };
       }
       case "news":
-        changes.onNews(message, NO_PEER, moment);
+        changes.onNews(message, NO_PEER, context);
         return undefined;
       case "offer":
-        return unpostedAnswer(changes.onOffer(message, NO_PEER, moment));
+        return unpostedAnswer(changes.onOffer(message, NO_PEER, context));
       default:
-        moment.effects.drop("unasked");
+        context.effects.drop("unasked");
         return undefined;
     }
   }
 
   /** On a busy node, a large message takes long to arrive: its store learns that the sender lives. */
-  onStream(input: ExchangeInput, moment: Moment): void {
-    const { speaker, stores } = this.#parts;
-    const before = speaker.talk(input.exchange);
-    speaker.handle(input, moment.effects, (message) => this.onStreamed(message, moment));
-    const talk = speaker.talk(input.exchange);
-    const name = (talk ?? before)?.store;
+  onStream(input: ExchangeInput, context: InputContext): void {
+    const { throttled, stores } = this.#parts;
+    const before = throttled.comparisonOn(input.exchange);
+    throttled.handle(input, context.effects, (message) => this.onStreamed(message, context));
+    const after = throttled.comparisonOn(input.exchange);
+    const name = (after ?? before)?.store;
     if (name === undefined) return;
-    const hasCome = input.type === "chunk" && talk?.continues === true;
-    stores.get(name)?.store.streamed?.(speaker.hasTalk(name), hasCome, moment.now);
+    const hasCome = input.type === "chunk" && after?.continues === true;
+    stores.get(name)?.store.streamed?.(throttled.hasStream(name), hasCome, context.now);
   }
 }

@@ -1,17 +1,17 @@
 /**
  * The offers of one store that wait for copies, and which peers get them next.
  *
- *     offer ──▶ holders ─── confirmed by enough ──▶ done
+ *     offer ──▶ replicas ─── confirmed by enough ──▶ done
  *                  ├─ declined, or session down ─┐
  *                  └─ slow ──────────────────────┴─▶ as many other members again ──▶ … ──▶ all members
  *
- * Only the oldest offer goes on to other members. A holder that it finds gets the other offers too. No peer gets an offer twice, unless
+ * Only the oldest offer goes on to other members. A replica that it finds gets the other offers too. No peer gets an offer twice, unless
  * its session has ended, or it has opened the store since.
  * @module
  */
 import { later, NEVER } from "../kernel/index.ts";
 import type { Instant, PeerId } from "../kernel/index.ts";
-import type { Moment } from "./moment.ts";
+import type { InputContext } from "./input-context.ts";
 import type { WantedCopies } from "./store.ts";
 
 /** What has become of an offer at one peer. */
@@ -41,19 +41,24 @@ export interface OfferedStore {
   /** All members that could hold the store, the likely ones first. */
   candidates(): Iterable<PeerId>;
   /** Sends what the store has of an offer now. Returns the peers for which there was room. */
-  send(ticket: number, peers: readonly PeerId[], isOneOfMany: boolean, moment: Moment): PeerId[];
+  send(
+    ticket: number,
+    peers: readonly PeerId[],
+    isOneOfMany: boolean,
+    context: InputContext,
+  ): PeerId[];
   /** These peers have not answered in the usual time. */
-  silent(peers: readonly PeerId[], moment: Moment): void;
+  silent(peers: readonly PeerId[], context: InputContext): void;
   /** An offer is confirmed by these peers. `tookMs` is `undefined` if it had to go on to other members. */
-  placed(holders: readonly PeerId[], tookMs: number | undefined): void;
+  placed(replicas: readonly PeerId[], tookMs: number | undefined): void;
   /** @see StoreOffering.unplaced */
-  unplaced(ticket: number, ending: number, isAnswered: boolean, moment: Moment): void;
+  unplaced(ticket: number, ending: number, isAnswered: boolean, context: InputContext): void;
 }
 
 /** How fast offers go on to other members. */
 export interface OfferPace {
   /** Ms after which peers count as slow. */
-  patienceMs(): number;
+  timeoutMs(): number;
   /** Further peers for each peer that has got the offer. */
   readonly growth: number;
 }
@@ -78,71 +83,75 @@ export class OpenOffers {
   }
 
   /** An offer has gone to its first peers. */
-  add({ ticket, copies }: WantedCopies, asked: Map<PeerId, OfferState>, moment: Moment): void {
-    const { now } = moment;
+  add(
+    { ticket, copies }: WantedCopies,
+    asked: Map<PeerId, OfferState>,
+    context: InputContext,
+  ): void {
+    const { now } = context;
     this.#offers.set(ticket, { ticket, copies, at: now, asked, hasGoneOn: false });
-    if (this.deadline === NEVER) this.deadline = later(now, this.#pace.patienceMs());
-    if (this.#offers.size === 1) this.#goOnIfShort(moment);
+    if (this.deadline === NEVER) this.deadline = later(now, this.#pace.timeoutMs());
+    if (this.#offers.size === 1) this.#goOnIfShort(context);
   }
 
   /** A peer has answered. The store knows of a confirmation already. */
-  answered(ticket: number, peer: PeerId, state: OfferState, moment: Moment): void {
+  answered(ticket: number, peer: PeerId, state: OfferState, context: InputContext): void {
     const offer = this.#offers.get(ticket);
     if (offer === undefined || offer.asked.get(peer) === "confirmed") return;
     offer.asked.set(peer, state);
     if (!this.#store.awaits(ticket)) {
       this.#offers.delete(ticket);
-      const tookMs = offer.hasGoneOn ? undefined : moment.now - offer.at;
+      const tookMs = offer.hasGoneOn ? undefined : context.now - offer.at;
       if (state === "confirmed") this.#store.placed(peersIn(offer, "confirmed"), tookMs);
     }
-    if (state === "confirmed" && offer.hasGoneOn) this.appeared(peer, [], moment);
-    this.#goOnIfShort(moment);
+    if (state === "confirmed" && offer.hasGoneOn) this.appeared(peer, [], context);
+    this.#goOnIfShort(context);
   }
 
   /** A peer may confirm now. It gets the offers that lack copies, if it has not got them, or if they are in one of the states `again`. */
-  appeared(peer: PeerId, again: readonly OfferState[], moment: Moment): void {
+  appeared(peer: PeerId, again: readonly OfferState[], context: InputContext): void {
     if (this.#offers.size === 0) return;
-    const slowBefore = moment.now - this.#pace.patienceMs();
+    const slowBefore = context.now - this.#pace.timeoutMs();
     for (const offer of this.#offers.values()) {
       const state = offer.asked.get(peer);
       if (state !== undefined && state !== "postponed" && !again.includes(state)) continue;
       if (!isShort(offer) && offer.at > slowBefore) continue;
       if (!this.#store.awaits(offer.ticket)) continue;
-      this.#ask(offer, [peer], this.#offers.size > 1, moment);
+      this.#ask(offer, [peer], this.#offers.size > 1, context);
       if (offer.asked.get(peer) === "postponed") return;
     }
   }
 
   /** No answer of this peer will come. */
-  lost(peer: PeerId, state: "declined" | "postponed", moment: Moment): void {
+  lost(peer: PeerId, state: "declined" | "postponed", context: InputContext): void {
     for (const { asked } of this.#offers.values()) {
       const was = asked.get(peer);
       if (was === "waiting" || was === "postponed") asked.set(peer, state);
     }
-    this.#goOnIfShort(moment);
+    this.#goOnIfShort(context);
   }
 
-  /** All holders are known now. */
-  settled(moment: Moment): void {
-    this.#goOnIfShort(moment);
+  /** All replicas are known now. */
+  settled(context: InputContext): void {
+    this.#goOnIfShort(context);
   }
 
   /** The deadline has come. */
-  expired(moment: Moment): void {
+  expired(context: InputContext): void {
     for (const { ticket, asked } of this.#offers.values()) {
       if (!this.#store.awaits(ticket)) this.#offers.delete(ticket);
       for (const [peer, state] of asked) if (state === "postponed") asked.delete(peer);
     }
     const [oldest] = this.#offers.values();
-    const patienceMs = this.#pace.patienceMs();
-    this.deadline = oldest === undefined ? NEVER : later(oldest.at, patienceMs);
-    if (oldest === undefined || this.deadline > moment.now) return;
-    this.deadline = later(moment.now, patienceMs);
-    this.#store.silent(peersIn(oldest, "waiting"), moment);
+    const timeoutMs = this.#pace.timeoutMs();
+    this.deadline = oldest === undefined ? NEVER : later(oldest.at, timeoutMs);
+    if (oldest === undefined || this.deadline > context.now) return;
+    this.deadline = later(context.now, timeoutMs);
+    this.#store.silent(peersIn(oldest, "waiting"), context);
     // The oldest one may want more copies than there are members. It must not hold up the others.
     for (const offer of this.#offers.values()) {
       if (!this.#store.awaits(offer.ticket)) continue;
-      if (moment.now - offer.at < patienceMs || this.#goOn(offer, moment)) break;
+      if (context.now - offer.at < timeoutMs || this.#goOn(offer, context)) break;
     }
   }
 
@@ -156,16 +165,16 @@ export class OpenOffers {
     for (const one of offers) this.#offers.set(one.ticket, { ...one, asked: new Map(one.asked) });
   }
 
-  #goOnIfShort(moment: Moment): void {
+  #goOnIfShort(context: InputContext): void {
     for (const offer of this.#offers.values()) {
-      if (this.#store.awaits(offer.ticket) && isShort(offer)) this.#goOn(offer, moment);
+      if (this.#store.awaits(offer.ticket) && isShort(offer)) this.#goOn(offer, context);
       if (this.#store.awaits(offer.ticket)) return;
       this.#offers.delete(offer.ticket);
     }
   }
 
   /** Sends an offer to further members. Returns whether there were any. */
-  #goOn(offer: OpenOffer, moment: Moment): boolean {
+  #goOn(offer: OpenOffer, context: InputContext): boolean {
     const { ticket, copies, asked } = offer;
     const count = Math.max(copies, this.#pace.growth * Math.max(1, asked.size));
     const next = new Set<PeerId>();
@@ -175,18 +184,23 @@ export class OpenOffers {
     }
     if (next.size > 0) {
       offer.hasGoneOn = true;
-      this.#ask(offer, [...next], false, moment);
+      this.#ask(offer, [...next], false, context);
       return true;
     }
     const states = new Set(asked.values());
     const isAnswered = !states.has("waiting") && !states.has("postponed");
-    this.#store.unplaced(ticket, peersIn(offer, "ending").length, isAnswered, moment);
+    this.#store.unplaced(ticket, peersIn(offer, "ending").length, isAnswered, context);
     return false;
   }
 
-  #ask(offer: OpenOffer, peers: readonly PeerId[], isOneOfMany: boolean, moment: Moment): void {
+  #ask(
+    offer: OpenOffer,
+    peers: readonly PeerId[],
+    isOneOfMany: boolean,
+    context: InputContext,
+  ): void {
     for (const peer of peers) offer.asked.set(peer, "postponed");
-    const sent = this.#store.send(offer.ticket, peers, isOneOfMany, moment);
+    const sent = this.#store.send(offer.ticket, peers, isOneOfMany, context);
     for (const peer of sent) offer.asked.set(peer, "waiting");
   }
 }

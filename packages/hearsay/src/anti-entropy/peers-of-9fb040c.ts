@@ -1,6 +1,6 @@
 /**
  * What stores need for members of 9fb040c and c5a98ea. They have no directory, so each of them may hold any store: they are _unlisted_.
- * They get changes by rumor (`ChangeSender`), and comparisons by lot. In a machine without a directory, all members are unlisted.
+ * They get changes by rumor (`ChangeSender`), and comparisons with random peers. In a machine without a directory, all members are unlisted.
  *
  *     9fb040c    confirms offers, but never declines one: it is silent. It sends large changes on a link or on a stream.
  *     c5a98ea    reads news, but no offers. Its context in a comparison shows which writes it has.
@@ -19,15 +19,18 @@ import type {
   Rng,
 } from "../kernel/index.ts";
 import { SILENT_WITHIN_MS } from "../multicast/index.ts";
-import type { Moment } from "./moment.ts";
+import type { InputContext } from "./input-context.ts";
 import type { SearchState } from "./search-state.ts";
-import type { Speaker } from "./speaker.ts";
+import type { ThrottledSender } from "./throttled-sender.ts";
 import { ANTI_ENTROPY_CHANNEL, ROW_RANGES } from "./wire.ts";
 import type { Confirmed, Declined, News, Offer } from "./wire.ts";
 
-/** Peers of c5a98ea that are asked for their context at a time. */
+/** Peers of c5a98ea that are asked for their context at a time. The default of `newsFanout`. */
 const COMPARED = 3;
-/** Unlisted members that do not hold a store are silent. A search ends after so many tries, 3.2 s, and asks at most so many in one. */
+/**
+ * Unlisted members that do not hold a store are silent. A search ends after so many tries, 3.2 s, and asks at most so many in one. Our
+ * choice: these tries reach about 200 members.
+ */
 const SEARCH = { tries: 6, most: 64 } as const;
 
 /** The members without a directory that have stores. */
@@ -91,17 +94,17 @@ export function answerUnposted(
   answer: Confirmed | Declined,
   peer: PeerId,
   carrier: Carrier,
-  speaker: Speaker,
-  { effects }: Moment,
+  throttled: ThrottledSender,
+  { effects }: InputContext,
 ): void {
   const confirmed = unpostedAnswer(answer);
   if (confirmed === undefined) return;
   if (carrier === "link") effects.sendLinked(peer, confirmed);
-  else speaker.send(confirmed, peer, effects);
+  else throttled.send(confirmed, peer, effects);
 }
 
 interface OfferSender {
-  offer(offer: Offer, peer: PeerId, isOneOfMany: boolean, moment: Moment): boolean;
+  offer(offer: Offer, peer: PeerId, isOneOfMany: boolean, context: InputContext): boolean;
 }
 
 interface UnlistedWait {
@@ -116,16 +119,20 @@ export interface SavedUnlistedWaits {
   readonly silent: readonly (readonly [store: string, peers: readonly PeerId[]])[];
 }
 
-/** Changes that wait for all holders, at unlisted members. One that was silent is not waited for until it shows that it holds the store. */
+/** Changes that wait for all replicas, at unlisted members. One that was silent is not waited for until it shows that it holds the store. */
 export class UnlistedWaits {
   readonly #peers: Peers;
   readonly #sender: OfferSender;
-  readonly #done: (id: number, moment: Moment) => void;
+  readonly #done: (id: number, context: InputContext) => void;
   /** The oldest first. */
   readonly #waits = new Map<number, UnlistedWait>();
   readonly #silent = new Map<string, Set<PeerId>>();
 
-  constructor(peers: Peers, sender: OfferSender, done: (id: number, moment: Moment) => void) {
+  constructor(
+    peers: Peers,
+    sender: OfferSender,
+    done: (id: number, context: InputContext) => void,
+  ) {
     this.#peers = peers;
     this.#sender = sender;
     this.#done = done;
@@ -142,43 +149,43 @@ export class UnlistedWaits {
     id: number,
     change: Pick<Offer, "store" | "delta" | "ticket">,
     members: readonly PeerId[],
-    moment: Moment,
+    context: InputContext,
   ): boolean {
     const { store, ticket } = change;
     const peers = new Set<PeerId>();
     for (const peer of members) {
-      this.#sender.offer({ type: "offer", hops: 0, ...change }, peer, true, moment);
+      this.#sender.offer({ type: "offer", hops: 0, ...change }, peer, true, context);
       const isSilent = this.#silent.get(store)?.has(peer) === true;
       if (!isSilent && this.#peers.understands(peer, ROW_RANGES)) peers.add(peer);
     }
     if (peers.size === 0) return false;
-    this.#waits.set(id, { store, ticket, until: later(moment.now, SILENT_WITHIN_MS), peers });
+    this.#waits.set(id, { store, ticket, until: later(context.now, SILENT_WITHIN_MS), peers });
     return true;
   }
 
   /** A member has answered an offer; or, without a ticket, has shown that it holds the store. */
-  heard(store: string, peer: PeerId, ticket: number | undefined, moment: Moment): void {
+  heard(store: string, peer: PeerId, ticket: number | undefined, context: InputContext): void {
     this.#silent.get(store)?.delete(peer);
     for (const [id, wait] of this.#waits) {
-      if (wait.store === store && wait.ticket === ticket) this.#release(id, wait, peer, moment);
+      if (wait.store === store && wait.ticket === ticket) this.#release(id, wait, peer, context);
     }
   }
 
-  gone(peer: PeerId, moment: Moment): void {
+  gone(peer: PeerId, context: InputContext): void {
     for (const peers of this.#silent.values()) peers.delete(peer);
-    for (const [id, wait] of this.#waits) this.#release(id, wait, peer, moment);
+    for (const [id, wait] of this.#waits) this.#release(id, wait, peer, context);
   }
 
   closed(store: string): void {
     this.#silent.delete(store);
   }
 
-  timeout(moment: Moment): void {
+  timeout(context: InputContext): void {
     for (const [id, { store, until, peers }] of this.#waits) {
-      if (until > moment.now) return;
+      if (until > context.now) return;
       this.#silent.set(store, new Set([...(this.#silent.get(store) ?? []), ...peers]));
       this.#waits.delete(id);
-      this.#done(id, moment);
+      this.#done(id, context);
     }
   }
 
@@ -194,9 +201,9 @@ export class UnlistedWaits {
     for (const [store, peers] of silent) this.#silent.set(store, new Set(peers));
   }
 
-  #release(id: number, { peers }: UnlistedWait, peer: PeerId, moment: Moment): void {
+  #release(id: number, { peers }: UnlistedWait, peer: PeerId, context: InputContext): void {
     if (!peers.delete(peer) || peers.size > 0) return;
     this.#waits.delete(id);
-    this.#done(id, moment);
+    this.#done(id, context);
   }
 }

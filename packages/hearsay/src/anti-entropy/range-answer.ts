@@ -14,14 +14,17 @@ import {
   LISTED_VERSION_BYTES,
   VersionList,
   versionKey,
-} from "./range-words.ts";
-import type { Range, RangeSum, RangeVersions, RangeWords } from "./range-words.ts";
+} from "./range-wire.ts";
+import type { Range, RangeSum, RangeVersions, RangeMessage } from "./range-wire.ts";
 import type { RangeStore } from "./range-store.ts";
 
-/** Bytes of a message without its contents. */
+/** Bytes of a message without its contents. Its flags and headers, rounded up. */
 const OVERHEAD_BYTES = 64;
-/** How often one answer looks at all items, on average: ranges of an honest peer hardly overlap. */
-const LOOKS = 4;
+/**
+ * How often one answer may scan all items: ranges of an honest peer hardly overlap. Our choice: it bounds the work for a
+ * hostile one.
+ */
+const SCANS = 4;
 
 export class RangeAnswer<E> {
   readonly #store: RangeStore<E>;
@@ -40,7 +43,7 @@ export class RangeAnswer<E> {
   readonly #room: number;
   #left: number;
   /** Items that were looked at to find missing ones. */
-  #looked = 0;
+  #scanned = 0;
 
   constructor(
     store: RangeStore<E>,
@@ -67,19 +70,19 @@ export class RangeAnswer<E> {
     return this.#store.tree.sum(from, last + 1);
   }
 
-  /** Says the sum of a range, or puts it off. */
+  /** Adds the sum of a range, or postpones the range. */
   sum(range: Range): void {
     if (this.#take(SUM_BYTES)) this.#sums.push(this.#summed(range));
     else this.putOff(range);
   }
 
-  /** Says the sums of all parts of a range, or its own. */
+  /** Adds the sums of all parts of a range; without room, the sum of the whole. */
   sums(parts: readonly Range[], whole: Range): void {
     if (this.#left < parts.length * SUM_BYTES) return this.sum(whole);
     for (const part of parts) this.sum(part);
   }
 
-  /** Says which versions are in a range. */
+  /** Lists the versions in a range. */
   list(range: Range): void {
     const { tree } = this.#store;
     const { from, last } = range;
@@ -104,8 +107,8 @@ export class RangeAnswer<E> {
   /** Those of some versions that are not in a range here; `undefined` if too much was looked through for this answer. */
   missing(range: Range, versions: ReadonlyMap<number, Fingerprint>): Fingerprint[] | undefined {
     const { tree } = this.#store;
-    this.#looked += this.sumOf(range).count;
-    if (this.#looked > LOOKS * tree.size) return undefined;
+    this.#scanned += this.sumOf(range).count;
+    if (this.#scanned > SCANS * tree.size) return undefined;
     const missing = new Map(versions);
     tree.each(range.from, range.last + 1, (slot) => {
       missing.delete(versionKey(tree.highOf(slot), tree.lowOf(slot)));
@@ -142,7 +145,7 @@ export class RangeAnswer<E> {
     this.#putOff = { from: Math.min(known.from, from), last: Math.max(known.last, last) };
   }
 
-  /** As much of the contents of ranges as there is room for, leaf by leaf; of the others, that their turn will come. */
+  /** As much of the contents of ranges as there is room for, leaf by leaf; the others follow later. */
   ship(ranges: readonly Range[]): void {
     for (const [i, range] of ranges.entries()) {
       const end = this.#shipRange(range);
@@ -153,13 +156,13 @@ export class RangeAnswer<E> {
     }
   }
 
-  /** The turn of these will come. */
+  /** These ranges follow in later messages. */
   later(ranges: readonly Range[]): void {
     this.#rest.push(...ranges.map(({ from, last }) => ({ from, last })));
   }
 
-  /** Nothing, if there is nothing to say. */
-  words(): RangeWords<E> | undefined {
+  /** `undefined` if it is empty. */
+  words(): RangeMessage<E> | undefined {
     if (this.#putOff !== undefined) this.#sums.push(this.#summed(this.#putOff));
     const [sums, have, ask] = [this.#sums, this.#have, this.#ask];
     const [whole, rest, entries] = [this.#whole, this.#rest, this.#entries];
@@ -187,7 +190,7 @@ export class RangeAnswer<E> {
     return at;
   }
 
-  /** All of a leaf, or else nothing; but a message without anything in it would say the same again, for ever. */
+  /** Adds a whole leaf or nothing. Only an empty message takes a part of a leaf, or the comparison would never advance. */
   #shipLeaf(from: number, end: number): number {
     const { tree, field } = this.#store;
     const slots = tree.slots(from, end);

@@ -21,13 +21,13 @@ import { RangeAnswer } from "./range-answer.ts";
 import type { RangeStore } from "./range-store.ts";
 import {
   ALL_POSITIONS,
-  RANGE_WORDS,
+  RANGE_TAG,
   LISTED_VERSION_BYTES,
-  rangeWordsField,
+  rangeMessageField,
   readVersions,
   versionKey,
-} from "./range-words.ts";
-import type { Range, RangeVersions, RangeWords } from "./range-words.ts";
+} from "./range-wire.ts";
+import type { Range, RangeVersions, RangeMessage } from "./range-wire.ts";
 import type { StoreTurn } from "./store.ts";
 
 export const RANGE_STRATEGIES = ["full", "checksum", "merkle", "ranges"] as const;
@@ -43,7 +43,7 @@ export interface RangeOptions {
   readonly listed: number;
 }
 
-/** What words hold, counted. */
+/** What a message holds, counted. */
 export interface WordCounts {
   /** Sums, and stamps of version vectors. */
   readonly sums: number;
@@ -54,30 +54,32 @@ export interface WordCounts {
   readonly entries: number;
 }
 
-/** Entries of a range that another node may list. For larger ranges, sums are sent. */
+/**
+ * Entries of a range that another node may list. For larger ranges, sums are sent. Four times the greatest value of the option `listed`.
+ */
 const MAX_LISTED = 16_384;
 
-/** What follows from words. */
+/** The answer to a message. */
 export interface RangeReply {
   readonly words: Uint8Array | undefined;
-  /** Whether this side lacks nothing any more that the other one had when the conversation began. */
+  /** Whether this side lacks nothing any more that the other one had when the comparison began. */
   readonly isComplete: boolean;
-  /** Items that the words have brought. */
+  /** Items that the message has brought. */
   readonly brought: number;
 }
 
 export class RangeComparison<E> {
   readonly #store: RangeStore<E>;
   readonly #options: RangeOptions;
-  readonly #field: Field<RangeWords<E>>;
+  readonly #field: Field<RangeMessage<E>>;
 
   constructor(store: RangeStore<E>, options: RangeOptions) {
     this.#store = store;
     this.#options = options;
-    this.#field = rangeWordsField(store.field);
+    this.#field = rangeMessageField(store.field);
   }
 
-  /** The first words; `gives` and `wants` are ours. */
+  /** The first message; `gives` and `wants` are those of this side. */
   begin(strategy: RangeStrategy, gives: boolean, wants: boolean, turn: StoreTurn): Uint8Array {
     const answer = this.#answer(strategy, gives, wants, turn.maxBytes);
     if (strategy !== "full") answer.sum(ALL_POSITIONS);
@@ -91,7 +93,7 @@ export class RangeComparison<E> {
       if (gives) answer.ship(around);
       else answer.later(around);
     }
-    return writeTagged(RANGE_WORDS, this.#field, answer.words() as RangeWords<E>);
+    return writeTagged(RANGE_TAG, this.#field, answer.words() as RangeMessage<E>);
   }
 
   /** @throws DecodeError */
@@ -117,7 +119,7 @@ export class RangeComparison<E> {
       for (const range of different) this.#split(range, strategy, answer);
     } else this.#shipOrWait([...different, ...heard.rest], heard, answer);
     const reply = answer.words();
-    const words = reply === undefined ? undefined : writeTagged(RANGE_WORDS, this.#field, reply);
+    const words = reply === undefined ? undefined : writeTagged(RANGE_TAG, this.#field, reply);
     return { words, isComplete: heard.gives && !answer.isOpen, brought: heard.entries.length };
   }
 
@@ -141,7 +143,7 @@ export class RangeComparison<E> {
   }
 
   /** Of ranges that were sent completely: entries that are newer here, or missing there. */
-  #returnWhatTheyLack({ whole, entries }: RangeWords<E>, answer: RangeAnswer<E>): void {
+  #returnWhatTheyLack({ whole, entries }: RangeMessage<E>, answer: RangeAnswer<E>): void {
     if (whole.length === 0) return;
     const theirs = new Set<number>();
     for (const entry of entries) {
@@ -163,7 +165,7 @@ export class RangeComparison<E> {
   }
 
   /** The other side has listed its versions: this one asks for those that it lacks, and gives those that are not in the list. */
-  #compareVersions(listed: RangeVersions, heard: RangeWords<E>, answer: RangeAnswer<E>): void {
+  #compareVersions(listed: RangeVersions, heard: RangeMessage<E>, answer: RangeAnswer<E>): void {
     const theirs = readVersions(listed);
     if (heard.gives && theirs.size > 0) {
       const missing = answer.missing(listed, theirs);
@@ -223,7 +225,7 @@ export class RangeComparison<E> {
    * Contents go in one direction first: the side that begins sends, and the other says when to
    * continue.
    */
-  #shipOrWait(ranges: readonly Range[], heard: RangeWords<E>, answer: RangeAnswer<E>): void {
+  #shipOrWait(ranges: readonly Range[], heard: RangeMessage<E>, answer: RangeAnswer<E>): void {
     if (ranges.length === 0) return;
     if (heard.wants && heard.whole.length === 0) answer.ship(ranges);
     else answer.later(ranges);

@@ -11,7 +11,7 @@ import type { Sought } from "./wire.ts";
 export interface SearchState {
   /** `givenUp`: the application has ended the search, because its node ends. The store is no source for others. */
   phase: "opening" | "searching" | "givenUp";
-  /** When the next try is due; `NEVER` until the holders are known. */
+  /** When the next try is due; `NEVER` until the replicas are known. */
   dueAt: Instant;
   /** When it began, or when contents last came. */
   since: Instant;
@@ -21,13 +21,13 @@ export interface SearchState {
   hasLost: boolean;
   /** Whether a comparison has begun in this try. */
   hasCompared: boolean;
-  /** The latest answer of each holder. */
+  /** The latest answer of each replica. */
   readonly answers: Map<PeerId, Pick<Sought, "state" | "rows">>;
-  /** Questions to each holder since its latest answer. */
+  /** Questions to each replica since its latest answer. */
   readonly unanswered: Map<PeerId, number>;
-  /** Holders that are told when the phase changes. */
+  /** Replicas that get an answer when the phase changes. */
   readonly askers: Set<PeerId>;
-  /** At a root: the holders whose answer is missing. `undefined` while this node waits for one of its ancestors. */
+  /** At a root: the replicas whose answer is missing. `undefined` while this node waits for one of its ancestors. */
   awaited: Set<PeerId> | undefined;
   /** Those of them that have not been asked in this try, the next one last. */
   queue: PeerId[];
@@ -36,7 +36,7 @@ export interface SearchState {
   passes: number;
 }
 
-/** Children of a node in the tree of a search. */
+/** Children of a node in the tree of a search. Our choice: 1,000 replicas make five levels, and none sends the map to more than four. */
 const CHILDREN = 4;
 
 export function newSearchState(): SearchState {
@@ -70,18 +70,18 @@ export function copyOfSearchState(state: SearchState): SearchState {
 }
 
 /**
- * The parent of this node, its grandparent and so on, in a heap of the holders. Each ancestor ranks before its descendants at every
- * node, so two nodes that know different holders never wait for each other. Each store has another order.
+ * The parent of this node, its grandparent and so on, in a heap of the replicas. Each ancestor ranks before its descendants at every
+ * node, so two nodes that know different replicas never wait for each other. Each store has another order.
  */
 export function ancestorsOf(
   store: string,
   self: string,
-  holders: readonly PeerId[],
+  replicas: readonly PeerId[],
   nameOf: (peer: PeerId) => string,
 ): PeerId[] {
   const rankOf = (name: string): number => HASHER.begin(4).text(store).text(name).high;
   const own = rankOf(self);
-  const before = holders
+  const before = replicas
     .map((peer) => ({ peer, rank: rankOf(nameOf(peer)) }))
     .filter(({ rank }) => rank < own)
     .sort((a, b) => a.rank - b.rank || a.peer - b.peer);

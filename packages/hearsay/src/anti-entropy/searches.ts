@@ -1,23 +1,23 @@
 /**
- * A store that was just opened looks for a holder that has the contents, and compares itself with that one.
+ * A store that was just opened looks for a replica that has the contents, and compares itself with that one.
  *
- *     seek ──▶ its parent ─┬─ complete ──▶ compare ──▶ complete ──▶ tells its own askers
- *                          ├─ searching ─▶ waits until it is told
+ *     seek ──▶ its parent ─┬─ complete ──▶ compare ──▶ complete ──▶ answers its own askers
+ *                          ├─ searching ─▶ waits for a new answer
  *                          └─ silent ────▶ the next ancestor
- *     the root asks all holders. If all search too, the one with the most rows counts as complete.
+ *     the root asks all replicas. If all search too, the one with the most rows counts as complete.
  *
- * So the nodes of a zone that open a store at once ask one node each, and the contents go down a tree. A silent holder may have the
+ * So the nodes of a zone that open a store at once ask one node each, and the contents go down a tree. A silent replica may have the
  * contents: the root waits until it answers, closes the store, or is declared dead.
  *
- * On an overloaded node, answers wait unread. So it does not count the time in which it waits for a holder. It may also declare a living
- * holder dead, so it gives that one the whole time limit to refute.
+ * On an overloaded node, answers wait unread. So it does not count the time in which it waits for a replica. It may also declare a living
+ * replica dead, so it gives that one the whole time limit to refute.
  * @module
  */
 import { Deadlines, later, NEVER, NO_PEER } from "../kernel/index.ts";
 import type { Instant, PeerId, Peers, PeerSampler } from "../kernel/index.ts";
 import type { HostedStores } from "./hosted-stores.ts";
-import type { ListedHolders } from "./listed-holders.ts";
-import type { Moment } from "./moment.ts";
+import type { ListedReplicas } from "./listed-replicas.ts";
+import type { InputContext } from "./input-context.ts";
 import { isNotAmongUnlisted, nextUnlisted } from "./peers-of-9fb040c.ts";
 import { ancestorsOf, copyOfSearchState, newSearchState } from "./search-state.ts";
 import type { SearchState } from "./search-state.ts";
@@ -28,12 +28,12 @@ export interface SearchesParts {
   /** The name of this node. */
   readonly name: string;
   readonly peers: Peers;
-  readonly holders: ListedHolders;
+  readonly replicas: ListedReplicas;
   /** The members that may hold any store. */
   readonly sampler: PeerSampler;
   readonly stores: HostedStores;
-  turn(store: string, moment: Moment): StoreTurn;
-  compare(store: string, peer: PeerId, moment: Moment, isPosted: boolean): void;
+  turn(store: string, context: InputContext): StoreTurn;
+  compare(store: string, peer: PeerId, context: InputContext, isPosted: boolean): void;
 }
 
 export interface SavedSearches {
@@ -42,11 +42,20 @@ export interface SavedSearches {
   readonly busyUntil: Instant;
 }
 
-/** Time between two tries. It grows, so that a node that is too busy to read the answers does not get more of them. */
+/**
+ * Time between two tries. It grows, so that a node that is too busy to read the answers does not get more of them. Our choice: from a
+ * round trip between continents to one round.
+ */
 const TRY_MS = { first: 200, longest: 1000 } as const;
-/** In every so many tries, a node asks its parent again, and uses sessions: they find a way round, and show that a process has ended. */
+/**
+ * In every so many tries, a node asks its parent again, and uses sessions: they find a way round, and show that a process has ended. Our
+ * choice: sessions cost connections.
+ */
 const THOROUGH_EVERY = 3;
-/** Questions of a root in its first try, in later ones, and in sessions. Each answer makes room for one more. */
+/**
+ * Questions of a root in its first try, in later ones, and in sessions. Each answer makes room for one more. Our choice: the answers fit
+ * a socket's buffer.
+ */
 const ASKED = { first: 8, later: 64, posted: 8 } as const;
 /**
  * Ms without progress after which a map is ready with what it has, although a living member may have more. A full map answers once a
@@ -72,14 +81,14 @@ export class Searches {
     return this.#states.has(store);
   }
 
-  /** Whether this node and the other holders know each other. The application begins a search when the node knows its members. */
-  knowsHolders(store: string): boolean {
-    return this.#states.get(store)?.phase !== "opening" && this.#parts.holders.isSettled(store);
+  /** Whether this node and the other replicas know each other. The application begins a search when the node knows its members. */
+  knowsReplicas(store: string): boolean {
+    return this.#states.get(store)?.phase !== "opening" && this.#parts.replicas.isSettled(store);
   }
 
   /** Whether a comparison could end a search before all writers send their changes here. */
   isTooEarly(store: string): boolean {
-    return this.#parts.holders.hasDirectory && this.#states.get(store)?.dueAt === NEVER;
+    return this.#parts.replicas.hasDirectory && this.#states.get(store)?.dueAt === NEVER;
   }
 
   opened(store: string): void {
@@ -94,43 +103,48 @@ export class Searches {
   }
 
   /** The store has loaded its snapshot. */
-  begin(store: string, moment: Moment): void {
+  begin(store: string, context: InputContext): void {
     const state = this.#states.get(store);
     if (state?.phase !== "opening") return;
     state.phase = "searching";
-    this.#tellAskers(store, state, moment);
-    this.#start(store, state, moment);
+    this.#answerAskers(store, state, context);
+    this.#start(store, state, context);
   }
 
   /** Declarations may be settled now. */
-  settled(moment: Moment): void {
-    for (const [store, state] of this.#states) this.#start(store, state, moment);
+  settled(context: InputContext): void {
+    for (const [store, state] of this.#states) this.#start(store, state, context);
   }
 
   /** Ends the search if a comparison, or the application, has ended it for the store. */
-  review(store: string, moment: Moment): void {
+  review(store: string, context: InputContext): void {
     const state = this.#states.get(store);
     const search = this.#searchOf(store);
     if (state === undefined || search === undefined || state.phase === "givenUp") return;
-    if (search.isOn()) return this.#conclude(store, state, search, moment);
+    if (search.isOn()) return this.#conclude(store, state, search, context);
     this.#due.delete(store);
     if (search.isFound()) this.#states.delete(store);
     else state.phase = "givenUp";
-    this.#tellAskers(store, state, moment);
+    this.#answerAskers(store, state, context);
   }
 
-  onSeek({ store, isChosen }: Seek, peer: PeerId, isPosted: boolean, moment: Moment): void {
+  onSeek({ store, isChosen }: Seek, peer: PeerId, isPosted: boolean, context: InputContext): void {
     const state = this.#states.get(store);
     if (isChosen && state?.phase === "searching" && state.dueAt !== NEVER) {
       state.askers.add(peer);
-      return this.#end(store, state, moment);
+      return this.#end(store, state, context);
     }
     state?.askers.add(peer);
-    if (isPosted) moment.effects.post(peer, this.#answer(store));
-    else moment.effects.send(peer, this.#answer(store));
+    if (isPosted) context.effects.post(peer, this.#answer(store));
+    else context.effects.send(peer, this.#answer(store));
   }
 
-  onSought({ store, ...answer }: Sought, peer: PeerId, isPosted: boolean, moment: Moment): void {
+  onSought(
+    { store, ...answer }: Sought,
+    peer: PeerId,
+    isPosted: boolean,
+    context: InputContext,
+  ): void {
     const state = this.#states.get(store);
     if (state?.phase !== "searching" || state.dueAt === NEVER) return;
     const search = this.#searchOf(store) as StoreSearch;
@@ -141,17 +155,17 @@ export class Searches {
       state.awaited?.add(peer);
       if (state.hasCompared && !isPosted) return;
       state.hasCompared = true;
-      return this.#parts.compare(store, peer, moment, isPosted);
+      return this.#parts.compare(store, peer, context, isPosted);
     }
     const next = state.queue.pop();
-    if (next !== undefined) this.#ask(store, state, next, false, moment);
+    if (next !== undefined) this.#ask(store, state, next, false, context);
     if (answer.state !== "opening" && state.awaited?.delete(peer) === true) {
-      this.#conclude(store, state, search, moment);
+      this.#conclude(store, state, search, context);
     }
   }
 
   /** A member has opened or closed a store, or has come or gone with it. */
-  onHolder(store: string, peer: PeerId, isOpen: boolean): void {
+  onReplica(store: string, peer: PeerId, isOpen: boolean): void {
     const state = this.#states.get(store);
     if (state === undefined) return;
     // It may have handed the contents to one that has answered already.
@@ -179,15 +193,15 @@ export class Searches {
   }
 
   /** The process of a member has ended. */
-  onEnded(peer: PeerId, moment: Moment): void {
+  onEnded(peer: PeerId, context: InputContext): void {
     for (const store of this.#states.keys()) {
-      this.onSought({ type: "sought", store, state: "closed", rows: 0 }, peer, false, moment);
+      this.onSought({ type: "sought", store, state: "closed", rows: 0 }, peer, false, context);
     }
   }
 
-  timeout(moment: Moment): void {
-    for (let store; (store = this.#due.takeDue(moment.now)) !== undefined;) {
-      this.#try(store, this.#states.get(store) as SearchState, moment);
+  timeout(context: InputContext): void {
+    for (let store; (store = this.#due.takeDue(context.now)) !== undefined;) {
+      this.#try(store, this.#states.get(store) as SearchState, context);
     }
   }
 
@@ -209,101 +223,112 @@ export class Searches {
     return this.#parts.stores.get(store)?.comparison.search;
   }
 
-  #start(store: string, state: SearchState, moment: Moment): void {
-    if (state.phase !== "searching" || state.dueAt !== NEVER || !this.knowsHolders(store)) return;
-    state.since = moment.now;
-    this.#try(store, state, moment);
+  #start(store: string, state: SearchState, context: InputContext): void {
+    if (state.phase !== "searching" || state.dueAt !== NEVER || !this.knowsReplicas(store)) return;
+    state.since = context.now;
+    this.#try(store, state, context);
   }
 
-  #try(store: string, state: SearchState, moment: Moment): void {
-    const { now } = moment;
+  #try(store: string, state: SearchState, context: InputContext): void {
+    const { now } = context;
     const search = this.#searchOf(store) as StoreSearch;
     state.dueAt = later(now, Math.min(TRY_MS.first * Math.max(1, state.tries), TRY_MS.longest));
     this.#due.set(store, state.dueAt);
     state.hasCompared = false;
     if (now < this.#busyUntil && state.awaited?.size !== 0) state.since = now;
-    if (!search.isOn()) return this.review(store, moment);
+    if (!search.isOn()) return this.review(store, context);
     if (search.isFull() || now - state.since > MAX_SEARCH_MS)
-      return this.#end(store, state, moment);
+      return this.#end(store, state, context);
     if (search.isReceiving(now)) {
       [state.since, state.tries, state.awaited] = [now, 0, undefined];
       return;
     }
     const isThorough = ++state.tries % THOROUGH_EVERY === 0;
     [state.awaited, state.queue] = [undefined, []];
-    if (this.#asksAncestor(store, state, isThorough, moment)) return;
-    this.#askAll(store, state, isThorough, moment);
-    this.#conclude(store, state, search, moment);
+    if (this.#asksAncestor(store, state, isThorough, context)) return;
+    this.#askAll(store, state, isThorough, context);
+    this.#conclude(store, state, search, context);
   }
 
   /** Returns false if this node has no ancestor that answers. It then acts as a root. */
-  #asksAncestor(store: string, state: SearchState, isThorough: boolean, moment: Moment): boolean {
-    const { name, peers, holders } = this.#parts;
-    const near = holders.of(store).filter((peer) => holders.isNear(peer));
+  #asksAncestor(
+    store: string,
+    state: SearchState,
+    isThorough: boolean,
+    context: InputContext,
+  ): boolean {
+    const { name, peers, replicas } = this.#parts;
+    const near = replicas.of(store).filter((peer) => replicas.isNear(peer));
     for (const peer of ancestorsOf(store, name, near, (one) => peers.nameOf(one))) {
       const answer = state.answers.get(peer)?.state;
       const isSilent = state.unanswered.has(peer);
       const isSlow = answer === "opening" && state.tries > THOROUGH_EVERY;
       if (answer === "closed" || isSlow) continue;
       if (isThorough || (!isSilent && (answer === undefined || answer === "complete"))) {
-        this.#ask(store, state, peer, isThorough && answer === "complete", moment);
+        this.#ask(store, state, peer, isThorough && answer === "complete", context);
       }
       if (isSilent) continue;
-      // It has the time limit for both.
-      if (answer === "searching") state.since = moment.now;
+      // The ancestor's time limit also ends this search.
+      if (answer === "searching") state.since = context.now;
       return true;
     }
     return false;
   }
 
-  #askAll(store: string, state: SearchState, isThorough: boolean, moment: Moment): void {
-    const { holders, sampler, compare } = this.#parts;
-    const awaited = holders.possible(store).filter((peer) => {
+  #askAll(store: string, state: SearchState, isThorough: boolean, context: InputContext): void {
+    const { replicas, sampler, compare } = this.#parts;
+    const awaited = replicas.possible(store).filter((peer) => {
       const answer = state.answers.get(peer)?.state;
       return state.unanswered.has(peer) || (answer !== "searching" && answer !== "closed");
     });
     const rankOf = (peer: PeerId): number =>
-      2 * (state.unanswered.get(peer) ?? 0) + Number(!holders.isNear(peer));
+      2 * (state.unanswered.get(peer) ?? 0) + Number(!replicas.isNear(peer));
     state.awaited = new Set(awaited);
     state.queue = awaited.sort((a, b) => rankOf(b) - rankOf(a));
     const count = state.tries === 1 ? ASKED.first : ASKED.later;
     for (const [i, peer] of state.queue.splice(-count).toReversed().entries()) {
-      this.#ask(store, state, peer, isThorough && i < ASKED.posted, moment);
+      this.#ask(store, state, peer, isThorough && i < ASKED.posted, context);
     }
-    for (const peer of nextUnlisted(state, sampler, moment.rng))
-      compare(store, peer, moment, false);
+    for (const peer of nextUnlisted(state, sampler, context.rng))
+      compare(store, peer, context, false);
   }
 
-  #ask(store: string, state: SearchState, peer: PeerId, isPosted: boolean, moment: Moment): void {
+  #ask(
+    store: string,
+    state: SearchState,
+    peer: PeerId,
+    isPosted: boolean,
+    context: InputContext,
+  ): void {
     const seek: Seek = { type: "seek", store, isChosen: false };
     state.unanswered.set(peer, (state.unanswered.get(peer) ?? 0) + 1);
-    if (isPosted) moment.effects.post(peer, seek);
-    else moment.effects.send(peer, seek);
+    if (isPosted) context.effects.post(peer, seek);
+    else context.effects.send(peer, seek);
   }
 
-  /** If all holders search, none has more than its snapshot and its first writes. The one with the most goes first. */
-  #conclude(store: string, state: SearchState, search: StoreSearch, moment: Moment): void {
-    const { holders, sampler } = this.#parts;
-    if (state.awaited?.size !== 0 || search.isReceiving(moment.now)) return;
-    if (!this.knowsHolders(store) || (state.hasLost && moment.now < this.#busyUntil)) return;
-    const { length } = sampler.sample(sampler.size, NO_PEER, moment.rng);
+  /** If all replicas search, none has more than its snapshot and its first writes. The one with the most goes first. */
+  #conclude(store: string, state: SearchState, search: StoreSearch, context: InputContext): void {
+    const { replicas, sampler } = this.#parts;
+    if (state.awaited?.size !== 0 || search.isReceiving(context.now)) return;
+    if (!this.knowsReplicas(store) || (state.hasLost && context.now < this.#busyUntil)) return;
+    const { length } = sampler.sample(sampler.size, NO_PEER, context.rng);
     if (!isNotAmongUnlisted(state, search.others(), length)) return;
     const rowsOf = (peer: PeerId): number => state.answers.get(peer)?.rows ?? 0;
-    const [richest] = holders.possible(store).toSorted((a, b) => rowsOf(b) - rowsOf(a));
+    const [richest] = replicas.possible(store).toSorted((a, b) => rowsOf(b) - rowsOf(a));
     if (richest === undefined || rowsOf(richest) <= search.rows()) {
-      return this.#end(store, state, moment);
+      return this.#end(store, state, context);
     }
     state.awaited.add(richest);
-    moment.effects.send(richest, { type: "seek", store, isChosen: true });
+    context.effects.send(richest, { type: "seek", store, isChosen: true });
   }
 
-  #end(store: string, state: SearchState, moment: Moment): void {
+  #end(store: string, state: SearchState, context: InputContext): void {
     this.closed(store);
-    this.#searchOf(store)?.end(this.#parts.turn(store, moment));
-    this.#tellAskers(store, state, moment);
+    this.#searchOf(store)?.end(this.#parts.turn(store, context));
+    this.#answerAskers(store, state, context);
   }
 
-  #tellAskers(store: string, { askers }: SearchState, { effects }: Moment): void {
+  #answerAskers(store: string, { askers }: SearchState, { effects }: InputContext): void {
     const answer = this.#answer(store);
     for (const peer of askers) if (this.#parts.peers.has(peer)) effects.send(peer, answer);
   }

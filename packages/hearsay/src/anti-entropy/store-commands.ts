@@ -6,24 +6,24 @@ import { HearsayError, NO_PEER } from "../kernel/index.ts";
 import type { PeerId, Peers, PeerSampler, Rng } from "../kernel/index.ts";
 import type { Changes } from "./changes.ts";
 import type { HostedStores } from "./hosted-stores.ts";
-import type { ListedHolders } from "./listed-holders.ts";
-import { notifyApplication } from "./moment.ts";
-import type { Moment } from "./moment.ts";
+import type { ListedReplicas } from "./listed-replicas.ts";
+import { notifyApplication } from "./input-context.ts";
+import type { InputContext } from "./input-context.ts";
 import type { Searches } from "./searches.ts";
 import type { AntiEntropyCommand, StoreSpec, StoreTurn } from "./store.ts";
-import type { Talks } from "./talks.ts";
+import type { Comparisons } from "./comparisons.ts";
 
 interface StoreCommandsParts {
   readonly peers: Peers;
   /** The unlisted members. */
   readonly sampler: PeerSampler;
   readonly stores: HostedStores;
-  readonly holders: ListedHolders;
+  readonly replicas: ListedReplicas;
   readonly changes: Changes;
   readonly searches: Searches;
-  readonly talks: Talks;
-  turn(store: string, moment: Moment): StoreTurn;
-  startRounds(moment: Moment): void;
+  readonly comparisons: Comparisons;
+  turn(store: string, context: InputContext): StoreTurn;
+  startRounds(context: InputContext): void;
 }
 
 export class StoreCommands {
@@ -33,39 +33,42 @@ export class StoreCommands {
     this.#parts = parts;
   }
 
-  open({ id, store, kind, options }: { readonly id: number } & StoreSpec, moment: Moment): void {
-    const { stores, holders, searches, changes, startRounds } = this.#parts;
-    this.#attempt(id, store, moment, () => {
+  open(
+    { id, store, kind, options }: { readonly id: number } & StoreSpec,
+    context: InputContext,
+  ): void {
+    const { stores, replicas, searches, changes, startRounds } = this.#parts;
+    this.#attempt(id, store, context, () => {
       const isNew = stores.get(store) === undefined;
       stores.open({ store, kind, options });
-      if (isNew) holders.declare(store, true, moment);
+      if (isNew) replicas.declare(store, true, context);
       searches.opened(store);
-      startRounds(moment);
-      notifyApplication(moment, { type: "storeOpened", id, store });
-      changes.opened(store, moment);
+      startRounds(context);
+      notifyApplication(context, { type: "storeOpened", id, store });
+      changes.opened(store, context);
     });
   }
 
-  close(id: number, store: string, moment: Moment): void {
-    const { stores, holders, changes, searches } = this.#parts;
+  close(id: number, store: string, context: InputContext): void {
+    const { stores, replicas, changes, searches } = this.#parts;
     stores.close(store);
-    holders.declare(store, false, moment);
+    replicas.declare(store, false, context);
     changes.closed(store);
     searches.closed(store);
-    notifyApplication(moment, { type: "storeClosed", id, store });
+    notifyApplication(context, { type: "storeClosed", id, store });
   }
 
   mutate(
     { id, store, mutation }: Extract<AntiEntropyCommand, { readonly type: "mutate" }>,
-    moment: Moment,
+    context: InputContext,
   ): void {
     const { stores, changes, turn } = this.#parts;
-    this.#attempt(id, store, moment, () => {
+    this.#attempt(id, store, context, () => {
       const row = stores.find(store);
-      const delta = row.store.mutate(mutation, turn(store, moment));
+      const delta = row.store.mutate(mutation, turn(store, context));
       const wanted = row.store.copies?.wanted;
-      const told = delta === undefined ? 0 : changes.start(store, delta, wanted, moment);
-      notifyApplication(moment, { type: "mutated", id, store, told });
+      const told = delta === undefined ? 0 : changes.start(store, delta, wanted, context);
+      notifyApplication(context, { type: "mutated", id, store, told });
     });
   }
 
@@ -76,40 +79,40 @@ export class StoreCommands {
       peers = 1,
       peer: named,
     }: Extract<AntiEntropyCommand, { readonly type: "reconcile" }>,
-    moment: Moment,
+    context: InputContext,
   ): void {
-    const { stores, talks } = this.#parts;
-    this.#attempt(id, store, moment, () => {
+    const { stores, comparisons } = this.#parts;
+    this.#attempt(id, store, context, () => {
       const row = stores.find(store);
       const isNamed = named !== undefined && this.#parts.peers.has(named);
-      const chosen = isNamed ? [named] : this.#draw(store, peers, moment.rng);
-      for (const peer of chosen) talks.begin([row], peer, moment);
-      notifyApplication(moment, { type: "reconciling", id, store, peers: chosen.length });
+      const chosen = isNamed ? [named] : this.#draw(store, peers, context.rng);
+      for (const peer of chosen) comparisons.begin([row], peer, context);
+      notifyApplication(context, { type: "reconciling", id, store, peers: chosen.length });
     });
   }
 
-  search(id: number, store: string, moment: Moment): void {
-    this.#parts.searches.begin(store, moment);
-    this.#parts.changes.settled(moment);
-    notifyApplication(moment, { type: "reconciling", id, store, peers: 0 });
+  search(id: number, store: string, context: InputContext): void {
+    this.#parts.searches.begin(store, context);
+    this.#parts.changes.settled(context);
+    notifyApplication(context, { type: "reconciling", id, store, peers: 0 });
   }
 
-  /** Some holders of a store; unlisted members if too few are listed. */
+  /** Some replicas of a store; unlisted members if too few are listed. */
   #draw(store: string, count: number, rng: Rng): PeerId[] {
-    const { holders, sampler } = this.#parts;
-    const listed = [...holders.of(store)];
+    const { replicas, sampler } = this.#parts;
+    const listed = [...replicas.of(store)];
     while (listed.length > count) listed.splice(rng.below(listed.length), 1);
     return listed.concat(sampler.sample(count - listed.length, NO_PEER, rng));
   }
 
   /** An error of the caller is reported to the caller; nothing has changed then. */
-  #attempt(id: number, store: string, moment: Moment, act: () => void): void {
+  #attempt(id: number, store: string, context: InputContext, act: () => void): void {
     try {
       act();
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       const { code, message } = error;
-      notifyApplication(moment, { type: "storeRefused", id, store, code, message });
+      notifyApplication(context, { type: "storeRefused", id, store, code, message });
     }
   }
 }

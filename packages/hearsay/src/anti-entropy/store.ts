@@ -5,7 +5,7 @@
  *                               │ store │
  *     comparison ◀── reads ──── └───────┘ ◀── merge ── delta ── what was missing, every interval ── one peer
  *
- *     begin ──▶ words ──▶ answer ──▶ words ──▶ answer ──▶ … ──▶ nothing more to say
+ *     begin ──▶ message ──▶ answer ──▶ message ──▶ … ──▶ no answer
  *
  * A store is data that merges. A comparison finds the differences of two stores by messages in
  * turn. Each answer depends only on the message and the store, so nodes keep no state about a
@@ -28,7 +28,7 @@ export interface StoreTurn {
    */
   readonly wallMs: number;
   readonly rng: Rng;
-  /** Bytes of the words or the delta that are asked for, at most. */
+  /** Bytes of the message or the delta that are asked for, at most. */
   readonly maxBytes: number;
   /** Bytes of a message that fits a packet; larger ones need a connection. */
   readonly packetBytes: number;
@@ -53,7 +53,7 @@ export interface Store {
    */
   mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined;
   /**
-   * Takes up a delta of another's: any number of times, in any order. Returns whether anything has changed; what it has
+   * Merges a delta of another node: any number of times, in any order. Returns whether anything has changed; what it has
    * changed it notifies itself. Parts that it refuses it counts with `turn.drop`.
    * @throws DecodeError when the bytes are no delta
    */
@@ -81,7 +81,7 @@ export interface WantedCopies {
   readonly ticket: number;
   /** How many other nodes must confirm it. */
   readonly copies: number;
-  /** Whether it waits for all holders, too. It needs `StoreOffering.everywhere`. @default false */
+  /** Whether it waits for all replicas, too. It needs `StoreOffering.everywhere`. @default false */
   readonly isForAll?: boolean;
   /** Whether the store is about to end. Its change then goes on to other members sooner. @default false */
   readonly isLast?: boolean;
@@ -119,7 +119,7 @@ export interface StoreOffering {
    * none is silent. As long as the store waits, members that join or open the store get the offer.
    */
   unplaced(ticket: number, ending: number, isAnswered: boolean, turn: StoreTurn): void;
-  /** Every holder that answers has the change with this ticket. */
+  /** Every replica that answers has the change with this ticket. */
   everywhere?(ticket: number, turn: StoreTurn): void;
 }
 
@@ -137,7 +137,7 @@ export interface StoreSummary {
 export interface StoreSearch {
   /** Whether it still looks for them. */
   isOn(): boolean;
-  /** Whether it has got all that another holder had. */
+  /** Whether it has got all that another replica had. */
   isFound(): boolean;
   /** Whether contents are on their way here. */
   isReceiving(now: Instant): boolean;
@@ -153,16 +153,16 @@ export interface StoreSearch {
 
 /** How two stores find out what differs. It keeps nothing; its store keeps all. */
 export interface Comparison {
-  /** The first words. */
+  /** The first message. */
   begin(turn: StoreTurn): Uint8Array;
   /**
-   * The first words to a peer with these capabilities, in place of `begin`; `undefined` if there is nothing to say now.
+   * The first message to a peer with these capabilities, in place of `begin`; `undefined` to send none now.
    * @default what `begin` returns, to every peer
    */
   beginWith?(peer: ChannelSet, turn: StoreTurn): Uint8Array | undefined;
   /**
-   * Takes up what the words bring and says what follows from them; `undefined` ends it.
-   * @throws DecodeError when the bytes are no words
+   * Takes up what the message brings, and returns the answer; `undefined` ends it.
+   * @throws DecodeError when the bytes are no message
    */
   answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined;
   /** @default the store is compared by itself in each round */
@@ -177,8 +177,8 @@ export interface Comparison {
  */
 export interface DigestStore extends Store {
   /**
-   * What we have seen. The same bytes where the same was seen, if that can be had: of a digest that does not fit a packet
-   * `ByDigest` compares a checksum first.
+   * What this store has seen. Equal stores should give equal bytes: `ByDigest` first compares the checksum of a digest that does
+   * not fit a packet.
    */
   digest(turn: StoreTurn): Uint8Array;
   /**
@@ -203,13 +203,13 @@ export interface DeltaPart {
 
 /** The direction of differences, seen from the node that begins. */
 export type Direction =
-  /** What we have newer goes to them. */
+  /** It sends what is newer here. */
   | "push"
-  /** What they have newer comes to us. */
+  /** It receives what is newer there. */
   | "pull"
   | "pushPull";
 
-/** A store in the machine's hands. */
+/** A store with its comparison. */
 export interface HostedStore {
   readonly store: Store;
   readonly comparison: Comparison;
@@ -221,7 +221,7 @@ export interface StoreSpec {
   readonly store: string;
   /** The kind of store, which the creator of the machine defines. */
   readonly kind: string;
-  /** What this kind wants to know besides. */
+  /** Options of this kind. */
   readonly options?: Saved;
 }
 
@@ -245,14 +245,14 @@ export type AntiEntropyCommand =
       readonly mutation: Saved;
       readonly wallMs: number;
     }
-  /** Begins comparisons at once, with peers drawn by lot, beside those of every interval. `reconciling`. */
+  /** Begins comparisons at once, with peers chosen at random, beside those of every interval. `reconciling`. */
   | {
       readonly type: "reconcile";
       readonly id: number;
       readonly store: string;
       /** @default 1 */
       readonly peers?: number;
-      /** The one to compare with. @default they are drawn by lot */
+      /** The one to compare with. @default they are chosen at random */
       readonly peer?: PeerId;
     }
   /** Begins the search of a store, which goes on until the store has its contents. `reconciling`. */
@@ -287,7 +287,7 @@ export type AntiEntropyEvent =
   | { readonly type: "storesListed" }
   /** A peer mentions or opens a store that is not open here. */
   | { readonly type: "storeUnknown"; readonly store: string }
-  /** The caller's doing: code and message of the error that the store has thrown. Nothing has changed. */
+  /** An error of the caller: code and message of the error that the store has thrown. Nothing has changed. */
   | {
       readonly type: "storeRefused";
       readonly id: number;

@@ -1,5 +1,5 @@
 /**
- * The regular comparison with listed holders: one fingerprint stands for all stores that two nodes share.
+ * The regular comparison with listed replicas: one fingerprint stands for all stores that two nodes share.
  *
  *     one sum ──▶                                the same: over
  *     ◀── a sum for each bucket of names
@@ -14,9 +14,9 @@ import type { PeerId, Peers, Rng } from "../kernel/index.ts";
 import type { AntiEntropyConfig } from "./config.ts";
 import { HASHER } from "./fingerprint.ts";
 import type { HostedStores, StoreRow } from "./hosted-stores.ts";
-import type { ListedHolders } from "./listed-holders.ts";
-import type { Moment } from "./moment.ts";
-import type { Speaker } from "./speaker.ts";
+import type { ListedReplicas } from "./listed-replicas.ts";
+import type { InputContext } from "./input-context.ts";
+import type { ThrottledSender } from "./throttled-sender.ts";
 import type { StoreTurn } from "./store.ts";
 import { ENVELOPE_BYTES } from "./wire.ts";
 import type { Summary } from "./wire.ts";
@@ -24,25 +24,28 @@ import type { Summary } from "./wire.ts";
 export interface SummariesParts {
   readonly config: AntiEntropyConfig;
   readonly peers: Peers;
-  readonly holders: ListedHolders;
+  readonly replicas: ListedReplicas;
   readonly stores: HostedStores;
-  readonly speaker: Speaker;
+  readonly throttled: ThrottledSender;
   /** Whether a store still looks for its contents. It then chooses its partners itself. */
   isSearching(store: string): boolean;
-  turn(store: string, moment: Moment): StoreTurn;
-  compare(rows: readonly StoreRow[], peer: PeerId, moment: Moment): void;
+  turn(store: string, context: InputContext): StoreTurn;
+  compare(rows: readonly StoreRow[], peer: PeerId, context: InputContext): void;
 }
 
-/** Summaries that a node sends in one round. If its stores have more groups of holders, these take turns. */
+/**
+ * Summaries that a node sends in one round. If its stores have more groups of replicas, these take turns. Our choice: it bounds the
+ * traffic of an idle node.
+ */
 const MAX_SUMMARIES = 4;
-/** Buckets of names in a summary. */
+/** Buckets of names in a summary. Our choice: 1,024 stores need 96. */
 const MAX_BUCKETS = 256;
 /** Bytes of a sum: two lanes. */
 const SUM_BYTES = 10;
-/** Bytes of a summary beside its sums and its envelope. */
+/** Bytes of a summary beside its sums and its envelope. The wall clock and headers, rounded up. */
 const HEAD_BYTES = 16;
-/** The first words about a store take as many bytes as so many sums. */
-const SUMS_PER_TALK = 9;
+/** The first message about a store take as many bytes as so many sums. That is about 90 bytes. */
+const SUMS_PER_COMPARISON = 9;
 
 export class Summaries {
   readonly #parts: SummariesParts;
@@ -53,29 +56,29 @@ export class Summaries {
     this.#parts = parts;
   }
 
-  round(moment: Moment): void {
-    const { holders, stores, isSearching } = this.#parts;
+  round(context: InputContext): void {
+    const { replicas, stores, isSearching } = this.#parts;
     let sent = 0;
     for (const store of stores.names) {
-      if (this.#covered.has(store) || holders.of(store).length === 0 || isSearching(store))
+      if (this.#covered.has(store) || replicas.of(store).length === 0 || isSearching(store))
         continue;
       if (sent++ === MAX_SUMMARIES) return;
-      const peer = this.#partnerOf(store, moment.rng);
+      const peer = this.#partnerOf(store, context.rng);
       const shared = this.#sharedWith(peer);
       for (const { spec } of shared) this.#covered.add(spec.store);
-      this.#send(this.#sumsOf(shared, 1), peer, moment);
+      this.#send(this.#sumsOf(shared, 1), peer, context);
       const due = shared.filter(({ comparison }) => comparison.summary?.isDue() !== false);
-      this.#parts.compare(this.#some(due, moment.rng), peer, moment);
+      this.#parts.compare(this.#some(due, context.rng), peer, context);
     }
     this.#covered.clear();
   }
 
   /** @throws DecodeError */
-  onSummary({ wallMs, sums }: Summary, peer: PeerId, moment: Moment): void {
-    const { config, peers, speaker, turn, compare } = this.#parts;
+  onSummary({ wallMs, sums }: Summary, peer: PeerId, context: InputContext): void {
+    const { config, peers, throttled, turn, compare } = this.#parts;
     const buckets = sums.length / 2;
     if (buckets < 1 || !Number.isInteger(buckets)) throw new DecodeError("malformed", "half a sum");
-    if (!speaker.mayAnswer(moment.effects)) return;
+    if (!throttled.mayAnswer(context.effects)) return;
     const shared = this.#sharedWith(peer);
     const own = this.#sumsOf(shared, buckets);
     const [equal, different]: [StoreRow[], StoreRow[]] = [[], []];
@@ -83,16 +86,16 @@ export class Summaries {
       const at = 2 * bucketOf(row, buckets);
       (own[at] === sums[at] && own[at + 1] === sums[at + 1] ? equal : different).push(row);
     }
-    for (const { spec, comparison } of this.#some(equal, moment.rng)) {
-      comparison.summary?.agreed(peers.nameOf(peer), wallMs, turn(spec.store, moment));
+    for (const { spec, comparison } of this.#some(equal, context.rng)) {
+      comparison.summary?.agreed(peers.nameOf(peer), wallMs, turn(spec.store, context));
     }
     if (buckets > 1 || different.length <= 2) {
-      return compare(this.#some(different, moment.rng), peer, moment);
+      return compare(this.#some(different, context.rng), peer, context);
     }
     // With this many, the sums take as many bytes as the comparisons of one bucket.
-    const best = Math.ceil(Math.sqrt(SUMS_PER_TALK * shared.length));
+    const best = Math.ceil(Math.sqrt(SUMS_PER_COMPARISON * shared.length));
     const most = Math.floor((config.packetBytes - ENVELOPE_BYTES - HEAD_BYTES) / SUM_BYTES);
-    this.#send(this.#sumsOf(shared, Math.min(best, most, MAX_BUCKETS)), peer, moment);
+    this.#send(this.#sumsOf(shared, Math.min(best, most, MAX_BUCKETS)), peer, context);
   }
 
   save(): readonly string[] {
@@ -103,19 +106,21 @@ export class Summaries {
     for (const store of covered) this.#covered.add(store);
   }
 
-  /** About one holder of each zone asks another zone in a round. */
+  /** About one replica of each zone asks another zone in a round. */
   #partnerOf(store: string, rng: Rng): PeerId {
-    const { holders } = this.#parts;
-    const all = holders.of(store);
-    const near = all.filter((peer) => holders.isNear(peer));
+    const { replicas } = this.#parts;
+    const all = replicas.of(store);
+    const near = all.filter((peer) => replicas.isNear(peer));
     const isCrossing = near.length < all.length && rng.below(near.length + 1) === 0;
-    const group = isCrossing ? all.filter((peer) => !holders.isNear(peer)) : near;
+    const group = isCrossing ? all.filter((peer) => !replicas.isNear(peer)) : near;
     return group[rng.below(group.length)] as PeerId;
   }
 
   #sharedWith(peer: PeerId): StoreRow[] {
-    const { holders, stores, isSearching } = this.#parts;
-    const names = stores.names.filter((one) => holders.of(one).includes(peer) && !isSearching(one));
+    const { replicas, stores, isSearching } = this.#parts;
+    const names = stores.names.filter(
+      (one) => replicas.of(one).includes(peer) && !isSearching(one),
+    );
     return names.map((name) => stores.find(name));
   }
 
@@ -131,16 +136,16 @@ export class Summaries {
     return sums;
   }
 
-  #send(sums: readonly number[], peer: PeerId, moment: Moment): void {
-    const { speaker, turn } = this.#parts;
+  #send(sums: readonly number[], peer: PeerId, context: InputContext): void {
+    const { throttled, turn } = this.#parts;
     const wallMs = Math.min(
-      Math.max(0, Math.floor(turn("", moment).wallMs)),
+      Math.max(0, Math.floor(turn("", context).wallMs)),
       Number.MAX_SAFE_INTEGER,
     );
-    speaker.send({ type: "summary", wallMs, sums }, peer, moment.effects);
+    throttled.send({ type: "summary", wallMs, sums }, peer, context.effects);
   }
 
-  /** As many as a round may have, from a place drawn by lot. */
+  /** As many as a round may have, from a place chosen at random. */
   #some(rows: readonly StoreRow[], rng: Rng): readonly StoreRow[] {
     const { storesPerRound } = this.#parts.config;
     if (rows.length <= storesPerRound) return rows;

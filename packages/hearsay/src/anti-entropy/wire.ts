@@ -1,22 +1,22 @@
 /**
  * Anti-entropy on the wire: in datagrams what fits one. Changes go in sessions, larger comparisons over a stream.
  *
- *     08 65 01 [[[store, step, words], …]]      talk      conversations, one of each store
- *     08 65 02 [store, hops, delta]             news      a change, told at once; to be passed on so often
+ *     08 65 01 [[[store, step, words], …]]      talk      comparisons, one of each store
+ *     08 65 02 [store, hops, delta]             news      a change, sent at once; to be passed on so often
  *     08 65 03 [store, hops, delta, ticket]     offer     the same, and the receiver confirms that it has it
  *     08 65 04 [store, ticket, holder]          confirmed
  *     08 65 05 [store, ticket, is ending]       declined  only in answer to an offer that came in a session
  *
  * Between nodes with a directory:
  *
- *     08 65 06 [store, delta, reach, ticket]    change      for the holders within `reach`; with a ticket, answered like an offer
- *     08 65 07 [store, delta, reach, id]        changeWave  the same; answered when all these holders have it
+ *     08 65 06 [store, delta, reach, ticket]    change      for the replicas within `reach`; with a ticket, answered like an offer
+ *     08 65 07 [store, delta, reach, id]        changeWave  the same; answered when all these replicas have it
  *     08 65 08 [id, holders, refusals]          changeEcho
  *     08 65 09 [store, is chosen]               seek        does the receiver have the contents?
  *     08 65 0a [store, state, rows]             sought
  *     08 65 0b [wall, [high, low, …]]           summary     fingerprints of all stores that the two share
  *
- *     stream:  E0 65   length u32 be  message   length u32 be  message …       one conversation, both sides in turn
+ *     stream:  E0 65   length u32 be  message   length u32 be  message …       one comparison, both sides in turn
  *
  * `words` and `delta` are bytes of the store's own: see by-digest.ts, range-wire.ts, research/, and wire.ts of `replication`.
  * @module
@@ -44,38 +44,38 @@ export const ANTI_ENTROPY_CHANNEL: Channel = registeredChannel("antiEntropy");
 export const ROW_RANGES: Channel = registeredChannel("rowRanges");
 
 /**
- * Bytes of a store's name. Longer ones are refused with `ERR_OPTION`, or invalid in a message
- * (`tooLarge`).
+ * Bytes of a store's name. Longer ones are refused with `ERR_OPTION`, or invalid in a message (`tooLarge`). Our choice: each change
+ * repeats it.
  */
 export const MAX_STORE_NAME = 64;
-/** Bytes of the name of a node that confirms a write. Longer ones are invalid (`tooLarge`). */
-const MAX_HOLDER_BYTES = 1024;
+/** Bytes of the name of a node that confirms a write. Longer ones are invalid (`tooLarge`). Our choice: far above the longest name. */
+const MAX_CONFIRMER_BYTES = 1024;
 /**
- * Comparisons in one packet. Others go in another packet. A packet with more is invalid
- * (`tooMany`).
+ * Comparisons in one packet. Others go in another packet. A packet with more is invalid (`tooMany`). Our choice: more than fit a usual
+ * packet.
  */
 export const MAX_TALKS = 256;
 /**
- * Bytes of one store in a message. More are invalid (`tooLarge`). The option `maxWordsBytes` sets how
- * much a node reads.
+ * Bytes of one store in a message. More are invalid (`tooLarge`). The option `maxWordsBytes` sets how much a node reads. This is the
+ * greatest value of that option.
  */
 export const MAX_BYTES: number = 16 << 20;
-/** Lanes of the sums in a summary. One with more is invalid (`tooMany`). */
+/** Lanes of the sums in a summary. One with more is invalid (`tooMany`). Four times what `MAX_BUCKETS` needs. */
 const MAX_SUMMARY_LANES = 2048;
 /** The ticket of a change that is not to be answered. */
 export const NO_TICKET = 0;
-/** Bytes of a message around its stores' own. */
+/** Bytes of a message around its stores' own. Prefix and headers, rounded up. */
 export const ENVELOPE_BYTES = 16;
 
-/** What two nodes say about one store in a message. */
+/** One store's part of a message of comparisons. */
 export interface TalkPart {
   readonly store: string;
-  /** How many words have been said before these. */
+  /** Messages before this one in the comparison. */
   readonly step: number;
   readonly words: Uint8Array | undefined;
 }
 
-/** What two nodes say about their stores while they compare them. */
+/** A message of the comparisons between two nodes. */
 export interface Talk extends Message {
   readonly type: "talk";
   readonly parts: readonly TalkPart[];
@@ -98,7 +98,7 @@ export interface Offer extends Message {
   readonly ticket: number;
 }
 
-/** The answer to an offer: the holder has the write. */
+/** The answer to an offer: the replica has the write. */
 export interface Confirmed extends Message {
   readonly type: "confirmed";
   readonly store: string;
@@ -116,7 +116,7 @@ export interface Declined extends Message {
   readonly isEnding: boolean;
 }
 
-/** A write on its way along the tree of the holders. */
+/** A write on its way along the tree of the replicas. */
 export interface Change extends Message {
   readonly type: "change";
   readonly store: string;
@@ -127,7 +127,7 @@ export interface Change extends Message {
   readonly ticket: number;
 }
 
-/** A write that waits for all holders. */
+/** A write that waits for all replicas. */
 export interface ChangeWave extends Message {
   readonly type: "changeWave";
   readonly store: string;
@@ -137,7 +137,7 @@ export interface ChangeWave extends Message {
   readonly id: number;
 }
 
-/** The holders within the reach of a wave have answered. */
+/** The replicas within the reach of a wave have answered. */
 export interface ChangeEcho extends Message {
   readonly type: "changeEcho";
   readonly id: number;
@@ -151,7 +151,7 @@ export interface ChangeEcho extends Message {
 export interface Seek extends Message {
   readonly type: "seek";
   readonly store: string;
-  /** All holders search, and the receiver has the most rows: it is to end its search. */
+  /** All replicas search, and the receiver has the most rows: it is to end its search. */
   readonly isChosen: boolean;
 }
 
@@ -214,7 +214,7 @@ export const CONFIRMED: WireMessage<Confirmed> = channelMessage<Confirmed>(
   ANTI_ENTROPY_CHANNEL,
   4,
   "confirmed",
-  { store: NAME, ticket: TICKET, holder: text(MAX_HOLDER_BYTES) },
+  { store: NAME, ticket: TICKET, holder: text(MAX_CONFIRMER_BYTES) },
 );
 
 const DECLINED: WireMessage<Declined> = channelMessage<Declined>(
@@ -260,7 +260,7 @@ const TYPES = [
 /** The messages of anti-entropy. */
 export const ANTI_ENTROPY_MESSAGES: readonly MessageType<AntiEntropyMessage>[] = TYPES;
 
-/** Bytes of one store's words in a message. */
+/** Bytes of one store's part in a message. */
 export function talkPartSize(part: TalkPart): number {
   return PART.sizeOf(part);
 }

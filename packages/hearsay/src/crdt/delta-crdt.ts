@@ -1,7 +1,7 @@
 /**
  * The contract of all replicated types here: a state that only grows, sent in pieces.
  *
- *     ann.add("x") ──▶ delta ──┬──▶ bob.merge(delta)          at once, by any road, any number of times
+ *     ann.add("x") ──▶ delta ──┬──▶ bob.merge(delta)          at once, by any route, any number of times
  *                              └──▶ lost
  *     bob.context() ──────────────▶ ann.delta(context) ──▶ bob.merge(…)     what is missing, later
  *
@@ -67,7 +67,7 @@ export type RefusalReason =
   | "tooManyReplicas"
   /** What has been seen has more gaps than can be remembered. */
   | "tooManyRuns"
-  /** A stamp further ahead of our clock than clocks may differ. Rows that are merged one by one are not refused for it. */
+  /** A stamp further ahead of the local clock than clocks may differ. Rows that are merged one by one are not refused for it. */
   | "clockAhead"
   /** A number so far beyond the known ones that no replica can have counted to it. */
   | "leap"

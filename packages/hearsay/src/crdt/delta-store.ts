@@ -4,7 +4,7 @@
  *     mutation ──▶ delta ─┐
  *     network  ──▶ delta ─┴─▶ refuse what must not be ──▶ join (the type's own) ──▶ seen ∪= context
  *
- * A mutation is a delta that is merged at home first: there is one way into the state.
+ * A mutation is a delta that is merged locally first: there is one way into the state.
  * @module
  */
 import { utf8Size } from "../codec/index.ts";
@@ -51,14 +51,14 @@ export interface RowsOutcome<V> {
 export type RowRest = Pick<Row<unknown>, "arrived" | "expires">;
 
 /**
- * What others have acknowledged is taken in beyond `maxEntries`, up to so many times as much: the limit refuses what a replica
- * writes itself, and two that reach it at the same time still come to the same.
+ * What others have acknowledged is taken in beyond `maxEntries`, up to so many times as much: the limit refuses what a replica writes
+ * itself, and two that reach it at the same time still come to the same. Our choice.
  */
 export const MERGE_ROOM = 2;
 
 const NOT_MERGED: MergeOutcome = { changed: [], refused: 1 };
 const NO_DOTS = new DotSet();
-/** Bytes of the headers of a replica in a context, at most. */
+/** Bytes of the headers of a replica in a context, at most. Three headers of msgpack. */
 const HEADER_BYTES = 9;
 
 /** Bytes of a whole number on the wire. */
@@ -151,7 +151,7 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     return { context: this.seen.toRuns(), rows: [...this.rows()], floor: this.floor };
   }
 
-  /** Takes all as it is: it was ours. */
+  /** It checks no row: the state comes from `save`. */
   restore(saved: Delta<V>): void {
     if (this.seen.replicas > 0) {
       throw new HearsayError("ERR_STATE", "restore: expected a value that was not changed yet");
@@ -278,7 +278,7 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
   protected abstract holds(key: string): boolean;
   /**
    * Takes up the rows that are new, and what `told` says of the others. Returns the keys that have changed.
-   * `listed` are all rows of the delta, those that we have seen too.
+   * `listed` are all rows of the delta, also those that were seen already.
    */
   protected abstract join(
     fresh: readonly Row<V>[],
@@ -383,7 +383,7 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     }
     if (replicas > maxReplicas) return "tooManyReplicas";
     if (this.seen.runCount + claimed.runCount <= maxRuns) return undefined;
-    // Claims that lie side by side, or within what we have seen, take no room.
+    // Claims that lie side by side, or within what was seen, take no room.
     const united = DotSet.from(this.seen.toRuns());
     united.addAll(claimed);
     return united.runCount > maxRuns ? "tooManyRuns" : undefined;

@@ -4,17 +4,17 @@
  *
  *     stamp    ┌────────── ms since 1970: 42 bits ──────────┬─ count: 11 bits ─┐      one safe integer
  *
- *     tick     max(last + 1, wall)                     ours: greater than all that we have seen
- *     observe  last = max(last, theirs)                theirs: unless it is too far ahead of our wall clock
+ *     tick     max(last + 1, wall)                     own: greater than all that were seen
+ *     observe  last = max(last, theirs)                received: unless it is too far ahead of the wall clock
  *
- * The count is what there is of a millisecond: the 2049th stamp in one has the next. A wall clock that goes back makes no stamp
+ * The count overflows into the next millisecond after 2,048 stamps. A wall clock that goes back makes no stamp
  * smaller: the clock counts on until the wall has come up. A stamp more than `maxDriftMs` ahead of the wall, and of all that
  * was seen, is refused, and does not draw the clock: one replica with a clock of next year must not take the others there.
  * @module
  */
 import { checkInteger } from "../kernel/index.ts";
 
-/** Stamps of one millisecond. */
+/** Stamps of one millisecond. A safe integer has 11 bits beside the 42 of the time. */
 const STAMPS_PER_MS = 2048;
 /** The year 2109, where the bits end. */
 const LAST_MS = 4_398_046_511_103;
@@ -30,7 +30,7 @@ export interface RowTimes {
   readonly expires?: number | undefined;
 }
 
-/** What a row says of its time. */
+/** The stamp and the times of a row. */
 export interface AgedRow extends RowTimes {
   /** A stamp. */
   readonly order: number;
@@ -39,7 +39,7 @@ export interface AgedRow extends RowTimes {
 /** Options of `HybridClock`. */
 export interface HybridClockOptions {
   /**
-   * How far ahead of our wall clock a stamp of others may be. Greater than clocks in the cluster differ, smaller than
+   * How far ahead of the wall clock a stamp of others may be. Greater than clocks in the cluster differ, smaller than
    * you would wait for a wrong one. @default 60000
    */
   readonly maxDriftMs?: number;
@@ -68,7 +68,7 @@ export function timesOf(arrived?: number, expires?: number): RowTimes | undefine
   return expires === undefined ? { arrived } : { arrived, expires };
 }
 
-/** Keys that are looked at to find a middle age. */
+/** Keys that are looked at to find a middle age. Our choice: the median is then right within a few percent. */
 const SAMPLES = 1000;
 
 /** The age that half of some keys exceed, from a sample of them; 0 if there are none. */

@@ -32,7 +32,7 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
     this.#guard = new ValueGuard(options.value, this.limits.maxValueBytes);
   }
 
-  /** `wallMs` is our wall clock. Rows that are further ahead of it than clocks may differ are merged, and counted as `ahead`. */
+  /** `wallMs` is the local wall clock. Rows that are further ahead of it than clocks may differ are merged, and counted as `ahead`. */
   override merge(delta: Delta<V>, wallMs: number): MergeOutcome {
     return super.merge(delta, wallMs);
   }

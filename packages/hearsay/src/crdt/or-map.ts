@@ -146,7 +146,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return this.rowToWrite(key, order, { after, value }, true, timesOf(arrived, expires));
   }
 
-  /** `wallMs` is our wall clock: a row further ahead than clocks may differ is refused until the time has come. */
+  /** `wallMs` is the local wall clock: a row further ahead than clocks may differ is refused until the time has come. */
   override merge(delta: Delta<Sibling<V>>, wallMs: number): MergeOutcome {
     this.#arriving.clear();
     return super.merge(delta, wallMs);

@@ -155,11 +155,11 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     if (row.value === undefined) this.#deleted.add(key);
     else if (this.#deleted.size > 0) this.#deleted.delete(key);
     if (known === undefined) this.observer?.added(row);
-    else this.#tellReplaced(known, row);
+    else this.#notifyReplaced(known, row);
     return true;
   }
 
-  #tellReplaced(known: Row<V>, row: Row<V>): void {
+  #notifyReplaced(known: Row<V>, row: Row<V>): void {
     const { observer } = this;
     if (observer?.replaced !== undefined) return observer.replaced(known, row);
     observer?.removed(known);

@@ -22,17 +22,16 @@ export interface Sibling<V> {
 export type SiblingRow<V> = Row<Sibling<V>>;
 
 /**
- * Concurrent values of one key of an `ORMap`. More are refused (`tooManyEntries`) until a node that
- * has seen them sets the key.
+ * Concurrent values of one key of an `ORMap`. More are refused (`tooManyEntries`) until a node that has seen them sets the key. Our
+ * choice: each write is compared with all of them.
  */
 export const MAX_SIBLINGS = 256;
 /**
- * Replicas named in a write of an `ORMap`. A write that needs more is refused with
- * `ERR_QUEUE_FULL`, or invalid if received (`tooMany`). Most replicas are forgotten when all nodes
- * have seen their writes.
+ * Replicas named in a write of an `ORMap`. A write that needs more is refused with `ERR_QUEUE_FULL`, or invalid if received (`tooMany`).
+ * Most replicas are forgotten when all nodes have seen their writes. Four times `MAX_RECENT_AFTER`.
  */
 export const MAX_AFTER = 4096;
-/** Bytes of a replica's name in a row of an `ORMap`. Longer ones are invalid (`tooLarge`). */
+/** Bytes of a replica's name in a row of an `ORMap`. Longer ones are invalid (`tooLarge`). The greatest value of `maxKeyBytes`. */
 const MAX_REPLICA_BYTES = 65_535;
 
 /** The field that siblings with such values travel in: `[[[replica, number, at], …], value or nil]`. */

@@ -67,9 +67,9 @@ const MAGIC = encodeUtf8("hsmap\n");
 const RECORD_HEAD_BYTES = 9;
 /** A record ends after so many rows, or bytes of values. Our choice: making one takes about 1 ms. */
 const RECORD = { rows: 256, bytes: 256 << 10 } as const;
-/** Bytes of one record of a snapshot. A longer one counts as damaged. */
+/** Bytes of one record of a snapshot. A longer one counts as damaged. Our choice: 16 times 256 of the largest values. */
 const MAX_RECORD_BYTES = 268_435_456;
-/** Bytes of the name in a snapshot. A longer one counts as damaged. */
+/** Bytes of the name in a snapshot. A longer one counts as damaged. Our choice: far above the name of a map. */
 const MAX_HEAD_TEXT = 4096;
 
 type RecordKind = "head" | "rows" | "end";
@@ -132,8 +132,8 @@ interface Found {
 }
 
 /**
- * Bytes of a damaged snapshot that are searched for the next intact record. After them, the rest of
- * the file counts as damaged.
+ * Bytes of a damaged snapshot that are searched for the next intact record. After them, the rest of the file counts as damaged. Our
+ * choice: it bounds the time for a file of garbage.
  */
 const MAX_SEARCHED_BYTES = 1 << 26;
 

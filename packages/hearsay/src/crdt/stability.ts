@@ -3,9 +3,9 @@
  * no concurrent ones can come any more.
  *
  *     ann has seen   ann 1-7   bob 1-4
- *     bob has seen   ann 1-5   bob 1-6        stable, once we too have seen ann 1-7 and bob 1-6:   ann 1-5   bob 1-4
+ *     bob has seen   ann 1-5   bob 1-6        stable, once this one has seen ann 1-7 and bob 1-6:   ann 1-5   bob 1-4
  *
- * A report counts when we have seen all that it has: what its replica wrote before it saw the
+ * A report counts when this replica has seen all that it has: what its replica wrote before it saw the
  * stable mutations is then here, and what it writes later comes after them.
  * @module
  */
@@ -22,7 +22,7 @@ export interface SavedStability {
 export class CausalStability {
   /** The last report of each replica that counts; `undefined` for those that have none. */
   readonly #counted = new Map<string, DotSet | undefined>();
-  /** Newer ones, of which we lack something. */
+  /** Newer ones, which have writes that are missing here. */
   readonly #waiting = new Map<string, DotSet>();
 
   /**

@@ -1,5 +1,5 @@
 /**
- * Values of the caller's: how they are written says how large they are.
+ * The caller's values, whose size is that of their encoding.
  * @module
  */
 import type { Field } from "../codec/index.ts";

@@ -21,7 +21,7 @@ import { RowField } from "./row-field.ts";
 import type { WireRow } from "./row-field.ts";
 import type { ValueField } from "./values.ts";
 
-/** Rows of one message of a comparison. A message with more is invalid (`tooMany`). */
+/** Rows of one message of a comparison. A message with more is invalid (`tooMany`). The default of `maxEntries`. */
 const MAX_ROWS = 1 << 20;
 
 interface WireRuns {

@@ -14,7 +14,7 @@ import type { Forgetting } from "./forgetting.ts";
 import type { SharedCrdt } from "./kinds/map-kind.ts";
 import type { AgreedMutation } from "./map-events.ts";
 import type { MapRoom } from "./map-room.ts";
-import type { MapCodec } from "./map-words.ts";
+import type { MapCodec } from "./wire.ts";
 
 /** A map's store, as agreed rows see it. */
 export interface AgreedStore {

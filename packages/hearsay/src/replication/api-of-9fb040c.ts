@@ -6,7 +6,7 @@ import type { Instant } from "../kernel/index.ts";
 
 /** Older writes have been part of several comparisons. */
 const RECENT_MS = 3000;
-/** Keys in one generation. */
+/** Keys in one generation. Both values are those of 9fb040c. */
 const GENERATION = 8192;
 
 /** @deprecated A `MapStore` keeps its latest keys itself, and sends them at the mutation `handOn`. */

@@ -12,10 +12,10 @@ import { HearsayError } from "../kernel/index.ts";
 import type { AwaitedCopies as Awaited } from "./map-events.ts";
 
 interface Waiting extends Awaited {
-  /** Neither of the two, if the holder only has to confirm that it holds the map. */
+  /** Neither of the two, if the replica only has to confirm that it holds the map. */
   readonly key: string | undefined;
   readonly dot: Dot | undefined;
-  readonly holders: string[];
+  readonly confirmers: string[];
 }
 
 export interface SavedAwaitedWrites {
@@ -23,11 +23,14 @@ export interface SavedAwaitedWrites {
   readonly groups: readonly (readonly [number: number, tickets: readonly number[]])[];
 }
 
-/** Writes that wait for copies at the same time. More are refused with `ERR_QUEUE_FULL`. */
+/** Writes that wait for copies at the same time. More are refused with `ERR_QUEUE_FULL`. As many as the open commands of a node. */
 const MAX_AWAITED = 65_536;
 /** Greater than any ticket. */
 const FIRST_GROUP = 0x80_0000_0000;
-/** Groups beyond twice the writes that wait, after which those are dropped that nobody will confirm. */
+/**
+ * Stale groups are dropped when there are so many more groups than twice the waiting writes. Our choice: it makes the search for
+ * them rare.
+ */
 const SPARE_GROUPS = 1024;
 
 export class AwaitedWrites {
@@ -50,7 +53,7 @@ export class AwaitedWrites {
 
   add({ ticket, copies, isForAll = false }: Awaited, key?: string, row?: Dot): void {
     const dot = row && { replica: row.replica, number: row.number };
-    this.#waiting.set(ticket, { ticket, copies, isForAll, key, dot, holders: [] });
+    this.#waiting.set(ticket, { ticket, copies, isForAll, key, dot, confirmers: [] });
   }
 
   /** Whether this write waits, or one of this group. */
@@ -88,28 +91,28 @@ export class AwaitedWrites {
     return { ticket: number, copies, isForAll: waiting.some((one) => one.isForAll) };
   }
 
-  /** A holder has confirmed a write, or a group of them. Returns the tickets that have enough copies now. */
-  confirmed(number: number, holder: string): number[] {
+  /** A replica has confirmed a write, or a group of them. Returns the tickets that have enough copies now. */
+  confirmed(number: number, node: string): number[] {
     const done: number[] = [];
     for (const ticket of this.ticketsOf(number)) {
       const waiting = this.#waiting.get(ticket);
-      if (waiting !== undefined && this.#confirm(waiting, holder)) done.push(ticket);
+      if (waiting !== undefined && this.#confirm(waiting, node)) done.push(ticket);
     }
     if (this.#groups.size > 0 && !this.has(number)) this.#groups.delete(number);
     return done;
   }
 
-  /** So many further holders have a write, or a group. Returns the tickets that have enough copies with them. */
+  /** So many further replicas have a write, or a group. Returns the tickets that have enough copies with them. */
   settle(number: number, further: number): number[] {
     const done = this.ticketsOf(number).filter((ticket) => {
       const waiting = this.#waiting.get(ticket);
-      return waiting?.isForAll === false && waiting.holders.length + further >= waiting.copies;
+      return waiting?.isForAll === false && waiting.confirmers.length + further >= waiting.copies;
     });
     for (const ticket of done) this.delete(ticket);
     return done;
   }
 
-  /** All holders have a write, or a group. Returns the tickets that have waited for that. */
+  /** All replicas have a write, or a group. Returns the tickets that have waited for that. */
   everywhere(number: number): number[] {
     const done = this.ticketsOf(number).filter((ticket) => this.#waiting.get(ticket)?.isForAll);
     for (const ticket of done) this.delete(ticket);
@@ -117,22 +120,22 @@ export class AwaitedWrites {
     return done;
   }
 
-  /** A holder has seen these writes. Returns the tickets that have enough copies now. */
-  report(holder: string, context: DotRuns): number[] {
+  /** A replica has seen these writes. Returns the tickets that have enough copies now. */
+  report(node: string, context: DotRuns): number[] {
     if (this.#waiting.size === 0) return [];
     const seen = DotSet.from(context);
     const done: number[] = [];
     for (const waiting of this.#waiting.values()) {
       const { ticket, dot } = waiting;
       const isSeen = dot === undefined || seen.has(dot.replica, dot.number);
-      if (isSeen && this.#confirm(waiting, holder)) done.push(ticket);
+      if (isSeen && this.#confirm(waiting, node)) done.push(ticket);
     }
     return done;
   }
 
-  #confirm({ ticket, copies, isForAll, holders }: Waiting, holder: string): boolean {
-    if (!holders.includes(holder)) holders.push(holder);
-    if (isForAll === true || holders.length < copies) return false;
+  #confirm({ ticket, copies, isForAll, confirmers }: Waiting, node: string): boolean {
+    if (!confirmers.includes(node)) confirmers.push(node);
+    if (isForAll === true || confirmers.length < copies) return false;
     this.delete(ticket);
     return true;
   }
@@ -145,14 +148,14 @@ export class AwaitedWrites {
 
   save(): SavedAwaitedWrites {
     const waiting = Array.from(this.#waiting.values(), (one) => {
-      return { ...one, holders: [...one.holders] };
+      return { ...one, confirmers: [...one.confirmers] };
     });
     return { waiting, groups: [...this.#groups] };
   }
 
   restore({ waiting, groups }: SavedAwaitedWrites): void {
-    for (const { holders, ...one } of waiting) {
-      this.#waiting.set(one.ticket, { ...one, holders: [...holders] });
+    for (const { confirmers, ...one } of waiting) {
+      this.#waiting.set(one.ticket, { ...one, confirmers: [...confirmers] });
     }
     for (const [number, tickets] of groups) this.#groups.set(number, tickets);
   }

@@ -2,9 +2,9 @@
  * The time of the cluster: this node's wall clock, unless the clocks of others show that it is
  * wrong.
  *
- *     ours     ───────────────────────────────┬──▶ an hour ahead
+ *     own      ───────────────────────────────┬──▶ an hour ahead
  *     theirs   ──────┬─────┬──┬───────────────┘
- *                    └─ the median: our writes get this time
+ *                    └─ the median: own writes get this time
  *
  * Of two writes at the same time the later one stays, so a machine with a wrong date would always
  * win. The node therefore corrects the stamp once, where it makes the write, and all nodes see the
@@ -15,20 +15,25 @@
 import type { Instant } from "../kernel/index.ts";
 
 /**
- * Remembered clocks of other nodes, for a median. Beyond it, the clock used least recently is
- * removed.
+ * Remembered clocks of other nodes, for a median. Beyond it, the clock used least recently is removed. Our choice: enough for a median,
+ * and cheap to sort.
  */
 const MAX_CLOCKS = 64;
-/** So many nodes must agree before this node takes their time for its own, if that is later. */
-const WITNESSES = 2;
+/**
+ * So many nodes must agree before this node takes their time for its own, if that is later. Two, so that one wrong clock moves no other.
+ */
+const AGREEING_CLOCKS = 2;
 
-/** Other nodes can move the time of this one by no more than this, unless its own clock has shown that time. */
+/**
+ * Other nodes can move the time of this one by no more than this, unless its own clock has shown that time. Our choice: a day covers a
+ * wrong time zone.
+ */
 const FURTHEST_MS = 86_400_000;
 /** The beginning of 2020. A clock that shows less was never set: machines without a battery start in 1970. */
 const NEVER_SET_MS = 1_577_836_800_000;
 
 export interface SavedClusterTime {
-  readonly origins: readonly (readonly [holder: string, origin: number])[];
+  readonly origins: readonly (readonly [node: string, origin: number])[];
   readonly agreed: number | undefined;
   readonly follows: boolean;
 }
@@ -42,12 +47,12 @@ export interface ClockReading {
 
 export class ClusterTime {
   readonly #maxDriftMs: number;
-  /** The wall clock of each other node when our monotonic clock was 0; the latest reading is the last. */
+  /** The wall clock of each other node when the own monotonic clock was 0; the latest reading is the last. */
   readonly #origins = new Map<string, number>();
   /** The same, ascending; empty until it is asked for. */
   #sorted: readonly number[] = [];
 
-  /** This node's wall clock, when our monotonic clock was 0, as it was when it last agreed with others. */
+  /** This node's wall clock, when the own monotonic clock was 0, as it was when it last agreed with others. */
   #agreed: number | undefined;
   #follows = false;
 
@@ -61,10 +66,10 @@ export class ClusterTime {
   }
 
   /** A message shows the wall clock of its sender. */
-  heard(holder: string, wallMs: number, now: Instant): void {
+  heard(node: string, wallMs: number, now: Instant): void {
     this.#sorted = [];
-    this.#origins.delete(holder);
-    this.#origins.set(holder, wallMs - now);
+    this.#origins.delete(node);
+    this.#origins.set(node, wallMs - now);
     const [oldest] = this.#origins.keys();
     if (this.#origins.size > MAX_CLOCKS && oldest !== undefined) this.#origins.delete(oldest);
   }
@@ -83,12 +88,12 @@ export class ClusterTime {
       return { clusterMs: later, offMs: wallMs - later };
     }
     if (earlier - wallMs <= this.#maxDriftMs) return { clusterMs: wallMs, offMs: 0 };
-    /** What our clock would show, had it not been set since it agreed with others. */
+    /** What the own clock would show, had it not been set since it agreed with others. */
     const unset = (this.#agreed ?? -Infinity) + now;
     const wasSetBack = unset - wallMs > this.#maxDriftMs;
-    const witnesses = this.#follows || wasSetBack ? 1 : WITNESSES;
+    const needed = this.#follows || wasSetBack ? 1 : AGREEING_CLOCKS;
     const furthest = wallMs < NEVER_SET_MS ? Infinity : Math.max(wallMs + FURTHEST_MS, unset);
-    const clusterMs = count >= witnesses ? Math.min(earlier, furthest) : wallMs;
+    const clusterMs = count >= needed ? Math.min(earlier, furthest) : wallMs;
     return { clusterMs, offMs: wallMs - earlier };
   }
 
@@ -102,7 +107,7 @@ export class ClusterTime {
   }
 
   restore({ origins, agreed, follows }: SavedClusterTime): void {
-    for (const [holder, origin] of origins) this.#origins.set(holder, origin);
+    for (const [node, origin] of origins) this.#origins.set(node, origin);
     this.#agreed = agreed;
     this.#follows = follows;
   }

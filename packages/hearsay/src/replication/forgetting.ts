@@ -1,5 +1,5 @@
 /**
- * Which deletions a map still remembers, and how deleted keys stay deleted when it has forgotten them.
+ * Garbage collection of tombstones: which deletions a map still remembers, and how keys stay deleted afterwards.
  *
  *     ───────────────────────┬──────────────────────────────▶ time of the cluster
  *       forgotten            │ remembered: forgetAfterMs
@@ -8,25 +8,27 @@
  *
  * A deletion that is forgotten leaves one trace: this node has seen the row, and no longer has it. So each node also learns what
  * the others have seen: from the first one that it is compared with, later once in each step, and sooner if it has missed rows.
- * It counts when this node has all rows which that one had when it said so.
+ * Such a report counts only when this node has all rows that its sender had.
  * @see docs/decisions/0018-forgetting-deletions.md
  * @module
  */
 import { stampMs } from "../crdt/index.ts";
 import type { DotRuns, Row } from "../crdt/index.ts";
 
-/** Deletions of up to an hour are forgotten together, at the same time on all nodes. */
+/**
+ * Deletions of up to an hour are forgotten together, at the same time on all nodes. Our choice: each step costs one exchange of contexts.
+ */
 const LONGEST_STEP_MS = 3_600_000;
-/** A deletion is remembered at least this long: until all running nodes have seen it. */
-const LEAST_MS = 10_000;
-/** Steps in the time for which a deletion is remembered. */
+/** A deletion is remembered at least this long: until all running nodes have seen it. Our choice: ten rounds. */
+const MIN_REMEMBERED_MS = 10_000;
+/** Steps in the time for which a deletion is remembered. Our choice: it is remembered at most a sixteenth longer. */
 const STEPS = 16;
-/** A node that has missed rows asks what others have seen at most so often in a step: about once a minute. */
+/** A node that has missed rows asks what others have seen at most so often in a step: about once a minute. See decision 0018. */
 const TICKS = 64;
 
-interface ToldContext {
-  /** The conversation in which another node has said it. */
-  readonly talk: number;
+interface PeerContext {
+  /** The comparison that has brought the context. */
+  readonly comparisonId: number;
   readonly context: DotRuns;
 }
 
@@ -39,7 +41,7 @@ export interface SavedForgetting {
   readonly tick: number;
   readonly learntTick: number;
   readonly hasMissed: boolean;
-  readonly told: ToldContext | undefined;
+  readonly peerHasSeen: PeerContext | undefined;
 }
 
 export class Forgetting {
@@ -56,7 +58,7 @@ export class Forgetting {
   #tick = 0;
   #learntTick = -1;
   #hasMissed = false;
-  #told: ToldContext | undefined;
+  #peerHasSeen: PeerContext | undefined;
 
   constructor(forgetAfterMs: number) {
     this.#afterMs = forgetAfterMs;
@@ -109,28 +111,28 @@ export class Forgetting {
 
   /** There are too many deletions, here or at another node: all nodes forget those from before this time. */
   forgetEarly(beforeMs: number, clusterMs: number): void {
-    this.#earlyMs = Math.max(this.#earlyMs, Math.min(beforeMs, clusterMs - LEAST_MS));
+    this.#earlyMs = Math.max(this.#earlyMs, Math.min(beforeMs, clusterMs - MIN_REMEMBERED_MS));
   }
 
-  /** Another node says what it has seen. */
-  told(talk: number, context: DotRuns): void {
-    this.#told = { talk, context };
+  /** Another node reports what it has seen. */
+  peerHasSeen(comparisonId: number, context: DotRuns): void {
+    this.#peerHasSeen = { comparisonId, context };
   }
 
   /** Not all rows of others find room here: what they have seen does not count. */
   refused(): void {
-    this.#told = undefined;
+    this.#peerHasSeen = undefined;
   }
 
-  /** A conversation is over, and all rows of the other node are here: what it had seen before counts from now on. */
-  seenBefore(talk: number): DotRuns {
-    const told = this.#told;
-    if (told?.talk !== talk) return [];
-    this.#told = undefined;
+  /** A comparison is over, and all rows of the other node are here: what it had seen before counts from now on. */
+  seenBefore(comparisonId: number): DotRuns {
+    const peerHasSeen = this.#peerHasSeen;
+    if (peerHasSeen?.comparisonId !== comparisonId) return [];
+    this.#peerHasSeen = undefined;
     this.#learntAt = this.#step;
     this.#learntTick = this.#tick;
     this.#hasMissed = false;
-    return told.context;
+    return peerHasSeen.context;
   }
 
   save(): SavedForgetting {
@@ -143,12 +145,12 @@ export class Forgetting {
       tick: this.#tick,
       learntTick: this.#learntTick,
       hasMissed: this.#hasMissed,
-      told: this.#told,
+      peerHasSeen: this.#peerHasSeen,
     };
   }
 
   restore(saved: SavedForgetting): void {
-    const { beforeMs, earlyMs, forgottenMs, step, learntAt, told } = saved;
+    const { beforeMs, earlyMs, forgottenMs, step, learntAt, peerHasSeen } = saved;
     this.#tick = saved.tick;
     this.#learntTick = saved.learntTick;
     this.#hasMissed = saved.hasMissed;
@@ -157,6 +159,6 @@ export class Forgetting {
     this.#forgottenMs = forgottenMs;
     this.#step = step;
     this.#learntAt = learntAt;
-    this.#told = told;
+    this.#peerHasSeen = peerHasSeen;
   }
 }

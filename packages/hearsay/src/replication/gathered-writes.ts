@@ -11,9 +11,9 @@ import type { Field } from "../codec/index.ts";
 import type { Row } from "../crdt/index.ts";
 import type { SharedCrdt } from "./kinds/map-kind.ts";
 
-/** Bytes of a change beside its rows, at most: half of them are for the name of the map. */
+/** Bytes of a change beside its rows, at most: half of them are for the name of the map. From the wire format. */
 const HEAD_BYTES = 144;
-/** What a change says of the numbers of a further writer, at most. */
+/** Bytes that each further writer adds to the context of a change, at most. From the wire format. */
 const WRITER_BYTES = 12;
 
 /** What fits into one packet. */

@@ -3,7 +3,7 @@
  *
  *     open ──▶ read the snapshot ──▶ load ──▶ the node has joined ──▶ search ──▶ take up ──▶ ready
  *
- * The machine searches for another holder: see `anti-entropy/searches.ts`.
+ * The machine searches for another replica: see `anti-entropy/searches.ts`.
  *
  * The store takes up its snapshot after a first comparison: it then knows what others have deleted, and deleted keys
  * stay deleted.
@@ -19,11 +19,12 @@ import type { MapCommand, MapHost, MapSnapshots } from "./map-host.ts";
 import type { MapStore } from "./map-store.ts";
 import type { MapStoreConfig, MapStoreOptions } from "./map-store-options.ts";
 
-/** Time until a first look at whether a map is ready. The events of the machine make it look sooner. */
+/** Time until the first check whether a map is ready. Events of the machine cause earlier checks. Our choice. */
 export const ASK_MS = 200;
+/** The pause between checks grows to one round. Our choice: events end it sooner. */
 const LONGEST_PAUSE_MS = 1000;
-/** How long a snapshot waits for a first comparison. */
-const PATIENCE_MS = 3000;
+/** How long a snapshot waits for a first comparison. Our choice: three rounds. */
+const SNAPSHOT_WAIT_MS = 3000;
 
 /** @internal */
 export interface HostedMapOptions {
@@ -34,7 +35,7 @@ export interface HostedMapOptions {
    */
   readonly replica: () => string;
   /**
-   * Whether the node looks for another holder at once. Otherwise the map is ready at once, and its snapshot waits for the
+   * Whether the node looks for another replica at once. Otherwise the map is ready at once, and its snapshot waits for the
    * comparisons of every interval. @default true
    */
   readonly searches?: boolean;
@@ -49,7 +50,7 @@ export class HostedMap {
   readonly #onReady: (error?: Error) => void;
   #state: "new" | "opening" | "open" | "failed" = "new";
   #isEnding = false;
-  /** Ends the pause between two looks. */
+  /** Ends the pause between two checks. */
   #hurry: (() => void) | undefined;
   /** Changes of the store that its snapshot has. */
   #savedChanges = 0;
@@ -115,13 +116,13 @@ export class HostedMap {
     );
   }
 
-  /** Stops looking for other holders: the node is about to stop. */
+  /** Stops looking for other replicas: the node is about to stop. */
   end(): void {
     this.#isEnding = true;
     this.hurry();
   }
 
-  /** Looks at once whether the map is ready. */
+  /** Checks at once whether the map is ready. */
   hurry(): void {
     this.#hurry?.();
   }
@@ -205,7 +206,7 @@ export class HostedMap {
     snapshots.read(store, (saved) => {
       this.#isUnread = saved === "unreadable";
       if (typeof saved === "string") return next();
-      const patienceMs = isAlone ? 0 : PATIENCE_MS;
+      const patienceMs = isAlone ? 0 : SNAPSHOT_WAIT_MS;
       this.#mutate({ type: "load", saved, patienceMs }, next);
     });
   }
@@ -238,13 +239,13 @@ export class HostedMap {
   /** Goes on when the condition holds, or the map ends. */
   #when(holds: () => boolean, next: () => void, pauseMs: number = ASK_MS): void {
     if (this.#isEnding || holds()) return next();
-    const look = (): void => {
+    const check = (): void => {
       cancel();
       this.#hurry = undefined;
       this.#when(holds, next, Math.min(pauseMs + ASK_MS, LONGEST_PAUSE_MS));
     };
-    const cancel = this.#host.after(pauseMs, look);
-    this.#hurry = look;
+    const cancel = this.#host.after(pauseMs, check);
+    this.#hurry = check;
   }
 
   #settle(error?: Error): void {

@@ -22,11 +22,14 @@ export interface HostedMapsOptions extends HostedMapOptions {
   readonly everyMs: number;
 }
 
-/** The machine gets the time as often, at least. */
+/** The machine gets the time as often, at least. Our choice: it notices a step of the wall clock soon, and an idle node wakes rarely. */
 const CLOCK_MS = 5000;
-/** From a first change to the snapshot: changes that come together are written together. */
+/** From a first change to the snapshot: changes that come together are written together. Our choice. */
 const SOON_MS = 100;
-/** A node with seeds that has found no member counts as alone after this time, unless it is overloaded. */
+/**
+ * A node with seeds that has found no member counts as alone after this time, unless it is overloaded. Our choice: a second more than the
+ * wait for the first join.
+ */
 const ALONE_AFTER_MS = 3000;
 
 export class HostedMaps {
@@ -82,7 +85,7 @@ export class HostedMaps {
     this.#lag.watch();
   }
 
-  /** Whether the node has joined its cluster, or is alone. Before that, it would find no holder. */
+  /** Whether the node has joined its cluster, or is alone. Before that, it would find no replica. */
   get knowsMembers(): boolean {
     const host = this.#host;
     this.#hasWaited ||= host.now() >= this.#aloneAt && !this.#lag.isBusy;
@@ -104,7 +107,7 @@ export class HostedMaps {
     else map.close(isKept, done);
   }
 
-  /** Whether a map is open, and has ended its search for other holders. */
+  /** Whether a map is open, and has ended its search for other replicas. */
   isReady(store: string): boolean {
     return this.#maps.get(store)?.isReady === true;
   }

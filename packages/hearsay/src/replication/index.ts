@@ -46,10 +46,5 @@ export { RecentWrites } from "./api-of-9fb040c.ts";
 export type { SnapshotStore } from "./snapshot-store.ts";
 export { UpdateTurns } from "./update-turns.ts";
 export type { UpdateCall } from "./update-turns.ts";
-export { decideUpdate, updatedBytes } from "./update-verdicts.ts";
-export type {
-  AskedUpdate,
-  ExchangeVerdict,
-  UpdateOutcome,
-  ValueExchange,
-} from "./update-verdicts.ts";
+export { decideUpdate, updatedBytes } from "./compare-and-swap.ts";
+export type { AskedUpdate, SwapResult, UpdateOutcome, CompareAndSwap } from "./compare-and-swap.ts";

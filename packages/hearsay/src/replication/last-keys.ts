@@ -1,5 +1,5 @@
 /**
- * The keys that perhaps only this node has, and how far they are handed on when its store ends.
+ * The hand-over of a store that ends: the keys that perhaps only this node has, and which of them have a copy.
  *
  *     written without copies ──────────────┬── begin ──▶ unsent ── a ticket for each key ── confirmed ──▶ none waits
  *     copies, asked for or confirmed here ─┘
@@ -40,7 +40,7 @@ export class LastKeys {
   #tickets = 0;
   #unlistedAt = -Infinity;
 
-  /** `heardAt` is when another holder has last sent a message. */
+  /** `heardAt` is when another replica has last sent a message. */
   constructor(heardAt: () => Instant) {
     this.#heardAt = heardAt;
     this.written = new RecentKeys(heardAt, (now) => this.unlisted(now));

@@ -9,7 +9,7 @@ import type { ChannelSet } from "../kernel/index.ts";
 import { ContextComparison } from "./peers-of-c5a98ea/context-comparison.ts";
 import type { MapEvent, MapMutation } from "./map-events.ts";
 import type { MapStore } from "./map-store.ts";
-import { areRowWords, wallOf } from "./map-words.ts";
+import { isRowMessage, wallOf } from "./wire.ts";
 import { RowComparison } from "./row-comparison.ts";
 
 export class MapComparison implements Comparison {
@@ -41,7 +41,7 @@ export class MapComparison implements Comparison {
   }
 
   answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
-    if (areRowWords(words)) return this.#rows.answer(words, turn);
+    if (isRowMessage(words)) return this.#rows.answer(words, turn);
     this.#store.needsContexts(turn);
     return this.#contexts.answer(words, turn);
   }

@@ -74,7 +74,7 @@ export type MapMutation =
 export interface AwaitedCopies {
   readonly ticket: number;
   readonly copies: number;
-  /** Whether it waits for all holders instead. `copies` is 0 then. @default false */
+  /** Whether it waits for all replicas instead. `copies` is 0 then. @default false */
   readonly isForAll?: boolean;
 }
 
@@ -108,7 +108,7 @@ export type MapEvent =
   | ({ readonly type: "mapHandedOn"; readonly map: string } & HandedOn)
   /** The store has taken up its snapshot. */
   | { readonly type: "mapLoaded"; readonly map: string }
-  /** For the first time, this node lacks nothing that another holder has. */
+  /** For the first time, this node lacks nothing that another replica has. */
   | { readonly type: "mapInStep"; readonly map: string; readonly holder: string }
   /** Another node has nothing more than this one, but searches for the map, too. */
   | { readonly type: "mapSearched"; readonly map: string; readonly holder: string }
@@ -138,5 +138,5 @@ export type MapEvent =
   /** The store has taken rows that are further in the future than clocks may differ. */
   | { readonly type: "mapFromFuture"; readonly map: string; readonly rows: number };
 
-/** So many writes at once go out in sessions: a burst of datagrams would overflow the buffer of the receiver. */
+/** So many writes at once go out in sessions: a burst of datagrams would overflow the buffer of the receiver. Our choice. */
 export const MANY_WRITES = 16;

@@ -26,7 +26,7 @@ export interface MapMachineContext {
   readonly sampler: PeerSampler;
   /** Seconds since 1970 at boot. */
   readonly epoch: number;
-  /** Lists the holders of each map. @default each member may hold any map @internal */
+  /** Lists the replicas of each map. @default each member may hold any map @internal */
   readonly directory?: DirectoryView;
 }
 

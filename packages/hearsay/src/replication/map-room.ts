@@ -1,5 +1,5 @@
 /**
- * The memory that a map may take, alone and together with the other maps of its node.
+ * The memory budget of a map, alone and together with the other maps of its node.
  *
  *     0 ───────────────────── limit ───────────────────── twice the limit
  *       writes of this node     │   writes of other nodes,  │  only deletions,
@@ -51,9 +51,9 @@ interface Sifted {
   readonly lacked: number;
 }
 
-/** Deletions are forgotten early when they take this part of a limit. */
+/** Deletions are forgotten early when they take this part of a limit. Our choice: tombstones leave most room to values. */
 const DELETIONS_KEPT = 1 / 4;
-/** Deletions of keys that are not here have this part of a limit, however full the map is. */
+/** Deletions of keys that are not here have this part of a limit, however full the map is. Twice as much, like all rows of other nodes. */
 const DELETIONS_TAKEN = 1 / 2;
 
 export class MapRoom {

@@ -3,7 +3,7 @@
  *
  *     set ──▶ stamp ──▶ map ──▶ delta ──▶ news
  *                        │ ▲
- *     watchers ◀─ changed┘ └─ merge ◀── news, words of others
+ *     watchers ◀─ changed┘ └─ merge ◀── news, comparisons
  *
  * The kind decides what happens to two concurrent writes of one key. A deletion is remembered for `forgetAfterMs`: see
  * `Forgetting`.
@@ -19,8 +19,8 @@ import type { SavedClusterTime } from "./cluster-time.ts";
 import { Expiries } from "./expiries.ts";
 import { Forgetting } from "./forgetting.ts";
 import type { SavedForgetting } from "./forgetting.ts";
-import { Holders } from "./holders.ts";
-import type { SavedHolders } from "./holders.ts";
+import { KnownReplicas } from "./known-replicas.ts";
+import type { SavedKnownReplicas } from "./known-replicas.ts";
 import { IncomingRows } from "./incoming-rows.ts";
 import type { SavedIncomingRows } from "./incoming-rows.ts";
 import type { Folding } from "./kinds/folding.ts";
@@ -28,7 +28,7 @@ import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
 import type { MapEvent, MapMutation } from "./map-events.ts";
 import { MapMemory, MapRoom } from "./map-room.ts";
 import type { MapStoreOptions } from "./map-store-options.ts";
-import { MapCodec, wallOf } from "./map-words.ts";
+import { MapCodec, wallOf } from "./wire.ts";
 import { OwnWrites } from "./own-writes.ts";
 import type { SavedOwnWrites } from "./own-writes.ts";
 import { ContextPeers } from "./peers-of-c5a98ea/context-peers.ts";
@@ -42,7 +42,7 @@ interface SavedMapStore extends SavedOwnWrites {
   readonly saved: Delta<unknown>;
   readonly last: number;
   readonly time: SavedClusterTime;
-  readonly holders: SavedHolders;
+  readonly holders: SavedKnownReplicas;
   readonly incoming: SavedIncomingRows;
   readonly transfer: SavedTransfer;
   readonly contextsUntil: Instant;
@@ -56,8 +56,8 @@ interface SavedMapStore extends SavedOwnWrites {
 /** A full map is compared in the first seconds of each minute. Our choice: deletions still reach it, at a twelfth of the traffic. */
 const FULL_EVERY_MS = 60_000;
 const FULL_FOR_MS = 5000;
-/** A node that has sent no message about a map for so long no longer counts as a holder. */
-const HOLDER_MS = 86_400_000;
+/** A node that has sent no message about a map for so long no longer counts as a replica. The default of `forgetAfterMs`. */
+const KNOWN_REPLICA_MS = 86_400_000;
 
 export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   readonly name: string;
@@ -78,7 +78,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   readonly #clock: HybridClock;
   readonly #time: ClusterTime;
   readonly forgetting: Forgetting;
-  readonly #holders = new Holders();
+  readonly #replicas = new KnownReplicas();
   readonly #expiries = new Expiries();
   readonly #incoming: IncomingRows;
   readonly #contextPeers = new ContextPeers();
@@ -130,7 +130,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     const { map, codec, forgetting, search } = this;
     const clusterMs = (turn: StoreTurn): number => this.#clusterMs(turn);
     const changed = (keys: readonly string[], turn: StoreTurn): void =>
-      this.#tellChanges(keys, false, turn);
+      this.#notifyChanges(keys, false, turn);
     const folding = kind.folding?.(map, {
       name,
       forgetAfterMs,
@@ -147,7 +147,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
         codec,
         heardAt: () => this.heardAt,
         isInStep: () => this.isInStep && !this.#lacksRoom,
-        changed: (keys, turn) => this.#tellChanges(keys, true, turn),
+        changed: (keys, turn) => this.#notifyChanges(keys, true, turn),
       },
       holder,
     );
@@ -181,17 +181,17 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
 
   /** Other nodes that have sent a message about the map within a day. */
   get holders(): readonly string[] {
-    return this.#holders.names;
+    return this.#replicas.names;
   }
 
   /** @internal */
-  get hasHolders(): boolean {
-    return this.#holders.size > 0;
+  get hasReplicas(): boolean {
+    return this.#replicas.size > 0;
   }
 
   /** When another node that holds the map has last sent a message; 0 if there was none. */
   get heardAt(): Instant {
-    return this.#holders.heardAt;
+    return this.#replicas.heardAt;
   }
 
   /** The values of a key as the application has encoded them; the one that `get` returns is the first. */
@@ -278,11 +278,11 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     return this.room.shortage !== undefined;
   }
 
-  /** A holder has sent a message that shows its wall clock. */
+  /** A replica has sent a message that shows its wall clock. */
   heard(holder: string, wallMs: number, { now, wallMs: ours, ...turn }: StoreTurn): void {
-    if (!this.isInStep && !this.hasHolders) this.#time.follow();
+    if (!this.isInStep && !this.hasReplicas) this.#time.follow();
     this.#time.heard(holder, wallMs, now);
-    this.#holders.heard(holder, now);
+    this.#replicas.heard(holder, now);
     const { offMs } = this.#time.read(ours, now);
     if ((offMs === 0) !== (this.#offMs === 0)) {
       turn.notify<MapEvent>({ type: "mapClockOff", map: this.name, offMs });
@@ -291,18 +291,18 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     if (offMs === 0) this.#time.agrees(ours, now);
   }
 
-  /** This node lacks nothing that the holder has. `isSearching`: neither node knows yet whether a third one has more. */
+  /** This node lacks nothing that the replica has. `isSearching`: neither node knows yet whether a third one has more. */
   nothingMissing(holder: string, turn: StoreTurn, isSearching = false): void {
     if (this.#lacksRoom) return;
     this.folding?.handle({ type: "peerHas", peer: holder }, turn);
     if (this.isInStep) return;
     if (isSearching && this.search.isOn) {
-      if (this.search.met(holder)) tell(turn, { type: "mapSearched", map: this.name, holder });
+      if (this.search.met(holder)) notify(turn, { type: "mapSearched", map: this.name, holder });
       return;
     }
     this.inStepWith = holder;
     this.search.end();
-    tell(turn, { type: "mapInStep", map: this.name, holder });
+    notify(turn, { type: "mapInStep", map: this.name, holder });
     this.#incoming.takeUp(turn);
   }
 
@@ -319,9 +319,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     const { now } = turn;
     this.#incoming.tend(turn);
     this.#contextPeers.expire(now);
-    this.#holders.forget(now, HOLDER_MS);
+    this.#replicas.forget(now, KNOWN_REPLICA_MS);
     const expired = this.#expiries.expire(this.map, this.#clusterMs(turn));
-    if (expired.length > 0) this.#tellChanges(expired, false, turn);
+    if (expired.length > 0) this.#notifyChanges(expired, false, turn);
     this.folding?.handle({ type: "round" }, turn);
     const { hasTooManyDeletions } = this.room;
     this.forget(turn, hasTooManyDeletions ? this.map.middleDeletionMs(this.#clusterMs(turn)) : 0);
@@ -356,7 +356,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       saved: { ...this.map.save(), context: this.map.seenWithin(Infinity) },
       last: this.#clock.save(),
       time: this.#time.save(),
-      holders: this.#holders.save(),
+      holders: this.#replicas.save(),
       ...this.copies.save(),
       incoming: this.#incoming.save(),
       transfer: this.transfer.save(),
@@ -374,7 +374,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     this.map.restore(from.saved);
     this.#clock.restore(from.last);
     this.#time.restore(from.time);
-    this.#holders.restore(from.holders);
+    this.#replicas.restore(from.holders);
     this.copies.restore(from);
     this.#incoming.restore(from.incoming);
     this.transfer.restore(from.transfer);
@@ -386,14 +386,14 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     if (from.folding !== undefined) this.folding?.restore(from.folding);
   }
 
-  #tellChanges(keys: readonly string[], isLocal: boolean, turn: StoreTurn): void {
+  #notifyChanges(keys: readonly string[], isLocal: boolean, turn: StoreTurn): void {
     this.changes++;
     if (keys.length === 0) return;
     const changes = this.kind.changes(this.map, keys);
-    tell(turn, { type: "mapChanged", map: this.name, changes, isLocal });
+    notify(turn, { type: "mapChanged", map: this.name, changes, isLocal });
   }
 }
 
-function tell(turn: StoreTurn, event: MapEvent): void {
+function notify(turn: StoreTurn, event: MapEvent): void {
   turn.notify(event);
 }

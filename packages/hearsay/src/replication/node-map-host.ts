@@ -65,12 +65,12 @@ export class NodeMapHost<S extends MapSnapshots = MapSnapshots> implements MapHo
   }
 
   /** The other living members that have a store open. */
-  holdersOf(store: string): string[] {
+  replicasOf(store: string): string[] {
     const machine = this.#node.machine();
     if (machine === undefined) return [];
     const unlisted = new Set(machine.unlistedMembers);
     const heard = unlisted.size === 0 ? [] : (this.store(store)?.holders ?? []);
-    return [...machine.listedHolders(store), ...heard.filter((name) => unlisted.has(name))];
+    return [...machine.listedReplicas(store), ...heard.filter((name) => unlisted.has(name))];
   }
 
   command(command: MapCommand, done: (error?: Error) => void = () => {}): void {

@@ -29,7 +29,7 @@ import type {
   MapWrite,
 } from "./map-events.ts";
 import type { MapRoom } from "./map-room.ts";
-import type { MapCodec } from "./map-words.ts";
+import type { MapCodec } from "./wire.ts";
 
 /** The map, as its writes see it. */
 export interface WrittenMap<C extends SharedCrdt> {
@@ -40,9 +40,9 @@ export interface WrittenMap<C extends SharedCrdt> {
   readonly forgetting: Forgetting;
   readonly folding: Folding | undefined;
   readonly room: MapRoom;
-  /** When another holder has last sent a message. */
+  /** When another replica has last sent a message. */
   heardAt(): Instant;
-  /** Whether it has all that another holder had at some time. */
+  /** Whether it has all that another replica had at some time. */
   isInStep(): boolean;
   /** The time of the cluster, in whole ms since 1970. */
   clusterMs(turn: StoreTurn): number;
@@ -84,21 +84,21 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
         return;
       }
       // When a whole cluster ends, its last writes must not wait for a node that stays.
-      for (const kept of this.#awaited.settle(number, ending)) this.#tellKept(kept, turn);
+      for (const kept of this.#awaited.settle(number, ending)) this.#notifyKept(kept, turn);
     },
     everywhere: (number, turn) => {
-      for (const kept of this.#awaited.everywhere(number)) this.#tellKept(kept, turn);
+      for (const kept of this.#awaited.everywhere(number)) this.#notifyKept(kept, turn);
     },
   };
   readonly #store: WrittenMap<C>;
-  readonly #holder: string;
+  readonly #self: string;
   readonly #awaited = new AwaitedWrites();
   readonly #gathered = new GatheredWrites();
 
-  /** `holder` is the name of this node. */
-  constructor(store: WrittenMap<C>, holder: string) {
+  /** `self` is the name of this node. */
+  constructor(store: WrittenMap<C>, self: string) {
     this.#store = store;
-    this.#holder = holder;
+    this.#self = self;
     this.last = new LastKeys(() => store.heardAt());
   }
 
@@ -153,17 +153,17 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     // An offer without rows asks whether this node holds the whole map.
     if (rows.length === 0 && !this.#store.isInStep()) return undefined;
     if (!this.isEnding) for (const { key } of rows) this.last.copied.add(key, now);
-    return this.#holder;
+    return this.#self;
   }
 
-  confirmed(ticket: number, holder: string, turn: StoreTurn): void {
-    this.#store.folding?.handle({ type: "peerHas", peer: holder, ticket }, turn);
-    for (const kept of this.#awaited.confirmed(ticket, holder)) this.#tellKept(kept, turn);
+  confirmed(ticket: number, node: string, turn: StoreTurn): void {
+    this.#store.folding?.handle({ type: "peerHas", peer: node, ticket }, turn);
+    for (const kept of this.#awaited.confirmed(ticket, node)) this.#notifyKept(kept, turn);
   }
 
-  /** A holder has seen these writes. */
-  report(holder: string, context: DotRuns, turn: StoreTurn): void {
-    for (const kept of this.#awaited.report(holder, context)) this.#tellKept(kept, turn);
+  /** A replica has seen these writes. */
+  report(node: string, context: DotRuns, turn: StoreTurn): void {
+    for (const kept of this.#awaited.report(node, context)) this.#notifyKept(kept, turn);
   }
 
   save(): SavedOwnWrites {
@@ -187,7 +187,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     const delta = kind.write(map, asked, this.#store.clusterMs(turn), forgetting.beforeMs);
     const [row] = delta.rows;
     if (row === undefined) {
-      if (awaited !== undefined) this.#tellKept(awaited.ticket, turn);
+      if (awaited !== undefined) this.#notifyKept(awaited.ticket, turn);
       return undefined;
     }
     const { key } = row;
@@ -244,7 +244,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     }
     const { key, awaited } = asked;
     const [row] = this.#store.map.rowsAt(key);
-    if (row === undefined) return this.#tellKept(awaited.ticket, turn);
+    if (row === undefined) return this.#notifyKept(awaited.ticket, turn);
     this.#awaited.checkRoom();
     this.#awaited.add(awaited, key, row);
   }
@@ -273,7 +273,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     turn.spread(this.#deltaOf([]), { ticket: probe, copies: 1, isLast: true });
   }
 
-  /** `isHeldByEnding`: all other holders end too, so a write that they have is as safe as it can be. */
+  /** `isHeldByEnding`: all other replicas end too, so a write that they have is as safe as it can be. */
   #endHandOn(turn: StoreTurn, isHeldByEnding = false): void {
     const { isComplete, unconfirmed } = this.last.outcome;
     for (const ticket of this.last.end(turn.now)) this.#awaited.delete(ticket);
@@ -290,7 +290,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     return this.#store.codec.writeDelta({ context: DotSet.of(rows).toRuns(), rows, floor: 0 });
   }
 
-  #tellKept(ticket: number, turn: StoreTurn): void {
+  #notifyKept(ticket: number, turn: StoreTurn): void {
     if (!this.last.confirmed(ticket)) {
       turn.notify<MapEvent>({ type: "mapKept", map: this.#store.name, ticket });
     } else if (!this.last.isWaiting) this.#endHandOn(turn);

@@ -3,18 +3,25 @@
  *
  *     recent ── 3 s ──▶ aged ── 30 s ──▶ forgotten
  *
- * Aged keys have almost certainly spread, but perhaps only to nodes that end too. Keys age only while other holders send messages: time in which the node is cut off spreads nothing.
+ * Aged keys have almost certainly spread, but perhaps only to nodes that end too. Only time in which another replica was reachable
+ * counts.
  * @module
  */
 import type { Instant } from "../kernel/index.ts";
 
-/** Older writes have been part of several comparisons. */
+/** Older writes have been part of several comparisons. Our choice: three rounds. */
 export const RECENT_WRITE_MS = 3000;
-/** Keys of a map for which a node that ends asks for a copy: the latest so many, and up to as many before them. */
+/**
+ * Keys of a map for which a node that ends asks for a copy: the latest so many, and up to as many before them. Our choice: all of them,
+ * written and copied, stay within `MAX_AWAITED`.
+ */
 const MAX_RECENT_WRITES = 8192;
-/** By then, members that had ended unnoticed no longer take the place of others in comparisons. */
+/**
+ * By then, members that had ended unnoticed no longer take the place of others in comparisons. Our choice: longer than failure detection
+ * takes with the preset `lan`.
+ */
 const AGED_MS = 30_000;
-/** Keys written more than 3 s ago that a node hands on, too, when it ends. */
+/** Keys written more than 3 s ago that a node hands on, too, when it ends. Our choice: one slice of a hand-over. */
 const MAX_AGED_WRITES = 128;
 
 export interface SavedRecentKeys {
@@ -36,7 +43,7 @@ export class RecentKeys {
   #since = -Infinity;
   #lastAt = -Infinity;
 
-  /** `heardAt` is when another holder has last sent a message. `overflowed` is called when recent keys are dropped for want of room. */
+  /** `heardAt` is when another replica has last sent a message. `overflowed` is called when recent keys are dropped because there are too many. */
   constructor(heardAt: () => Instant, overflowed: (now: Instant) => void) {
     this.#heardAt = heardAt;
     this.#overflowed = overflowed;

@@ -16,55 +16,64 @@ import { RangeComparison } from "../anti-entropy/index.ts";
 import type { RangeStore, StoreTurn } from "../anti-entropy/index.ts";
 import type { DotRuns, Row } from "../crdt/index.ts";
 import type { MapStore } from "./map-store.ts";
-import { ROW_HEAD_BYTES, wallOf } from "./map-words.ts";
-import type { RowWords } from "./map-words.ts";
+import { ROW_HEAD_BYTES, wallOf } from "./wire.ts";
+import type { RowMessage } from "./wire.ts";
 import { rowVersion } from "./row-index.ts";
 
+/** Our choice, as in `KeyedComparison`: 16 sums, or 32 versions, take 256 bytes and fit a packet. */
 const RANGES = { fanOutBits: 4, branching: 16, listed: 32 } as const;
 
-/** Bytes of a row beside its key and its value: what its writer had seen of the key among them. */
+/**
+ * Bytes of a row beside its key and its value: what its writer had seen of the key among them. Our choice: room for about 140 replaced
+ * writes.
+ */
 const ROW_MARGIN_BYTES = 4096;
 const TWO_32 = 0x1_0000_0000;
 
-/** The conversation that a message belongs to. */
-interface Talk extends Pick<RowWords, "to" | "talk"> {
+/** The comparison that a message belongs to. */
+interface ComparisonHead extends Pick<RowMessage, "to" | "comparisonId"> {
   /** Whether the sender takes rows. */
   readonly takes: boolean;
   /**
-   * Whether these are its first words, about all rows. Only the answer to them covers all that the other node has when it says what
-   * it has seen. Later words are about parts, and rows elsewhere may have come to that node in the meantime.
+   * Whether this is the first message, about all rows. Only the answer to it covers all that the other node has when it reports what
+   * it has seen. Later messages are about parts, and rows elsewhere may have come to that node in the meantime.
    */
   readonly isFirst?: boolean;
 }
 
 export class RowComparison {
-  readonly #holder: string;
+  readonly #self: string;
   readonly #store: MapStore;
   readonly #ranges: RangeComparison<Row<unknown>>;
 
-  /** `holder` is the name of this node. */
-  constructor(holder: string, store: MapStore) {
-    this.#holder = holder;
+  /** `self` is the name of this node. */
+  constructor(self: string, store: MapStore) {
+    this.#self = self;
     this.#store = store;
     this.#ranges = new RangeComparison(rangesOf(store), RANGES);
   }
 
   begin(turn: StoreTurn): Uint8Array {
     const takes = !this.#store.map.isFull;
-    const talk = { to: "", talk: turn.rng.below(TWO_32), takes, isFirst: true };
-    return this.#say(turn, talk, this.#ranges.begin("ranges", true, takes, roomFor(turn)));
+    const comparisonId = { to: "", comparisonId: turn.rng.below(TWO_32), takes, isFirst: true };
+    return this.#message(
+      turn,
+      comparisonId,
+      this.#ranges.begin("ranges", true, takes, roomFor(turn)),
+    );
   }
 
   /** @throws DecodeError */
   answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
     const store = this.#store;
-    const heard = renumbered(store.codec.readRowWords(words), turn);
-    const { holder, asks, asksContext, ranges, total } = heard;
+    const heard = renumbered(store.codec.readRowMessage(words), turn);
+    const { sender, asks, asksContext, ranges, total } = heard;
     if (heard.to !== "" && heard.to !== store.map.replica) return undefined;
-    store.heard(holder, heard.wallMs, turn);
+    store.heard(sender, heard.wallMs, turn);
     store.forget(turn, heard.earlyMs);
     if (total !== undefined) store.folding?.handle({ type: "peerHasTotal", name: total }, turn);
-    if (heard.context !== undefined) store.forgetting.told(heard.talk, heard.context);
+    if (heard.context !== undefined)
+      store.forgetting.peerHasSeen(heard.comparisonId, heard.context);
     if (store.rests(turn)) return undefined;
     if (ranges === undefined) {
       this.#hasEverythingOf(heard, turn);
@@ -76,13 +85,13 @@ export class RowComparison {
     if (!takes) store.forgetting.refused();
     const reply = this.#ranges.reply(ranges.subarray(1), roomFor(turn, contextBytes), takes);
     if (reply.isComplete) this.#hasEverythingOf(heard, turn);
-    else if (store.transfer.isElsewhere(holder, heard.talk, turn.now)) return undefined;
+    else if (store.transfer.isElsewhere(sender, heard.comparisonId, turn.now)) return undefined;
     else if (words.length > turn.packetBytes && reply.brought > 0) {
-      store.transfer.goesOn(holder, heard.talk, turn.now);
+      store.transfer.goesOn(sender, heard.comparisonId, turn.now);
     }
     const isOver = reply.words === undefined && !asks && !asksContext;
-    const talk = { to: heard.replica, talk: heard.talk, takes };
-    return isOver ? undefined : this.#say(turn, talk, reply.words, context);
+    const comparisonId = { to: heard.replica, comparisonId: heard.comparisonId, takes };
+    return isOver ? undefined : this.#message(turn, comparisonId, reply.words, context);
   }
 
   /** Up to half of a message, and always room for the largest row beside it. */
@@ -92,19 +101,19 @@ export class RowComparison {
     return Math.max(0, Math.min(maxBytes >> 1, maxBytes - ROW_HEAD_BYTES - largestRow));
   }
 
-  #hasEverythingOf({ holder, talk, asks }: RowWords, turn: StoreTurn): void {
-    this.#store.transfer.ends(holder);
-    this.#store.map.noteSeen(this.#store.forgetting.seenBefore(talk));
-    this.#store.nothingMissing(holder, turn, asks);
+  #hasEverythingOf({ sender, comparisonId, asks }: RowMessage, turn: StoreTurn): void {
+    this.#store.transfer.ends(sender);
+    this.#store.map.noteSeen(this.#store.forgetting.seenBefore(comparisonId));
+    this.#store.nothingMissing(sender, turn, asks);
   }
 
   /**
    * Without `ranges`, it says that the other node lacks nothing, and with `asks` that this node lacks something itself. Only a
    * node that takes rows may ask whether it lacks nothing.
    */
-  #say(
+  #message(
     turn: StoreTurn,
-    { to, talk, takes, isFirst = false }: Talk,
+    { to, comparisonId, takes, isFirst = false }: ComparisonHead,
     ranges: Uint8Array | undefined,
     context?: DotRuns,
   ): Uint8Array {
@@ -113,30 +122,30 @@ export class RowComparison {
     const lacks = transfer.isUnderWay(turn.now) || (!search.isWanted && !isInStep);
     const asks = search.isOn || (mayAsk && lacks);
     const asksContext = mayAsk && isFirst && forgetting.wantsContext;
-    const [holder, wallMs] = [this.#holder, wallOf(turn)];
+    const [sender, wallMs] = [this.#self, wallOf(turn)];
     const earlyMs = Math.floor(forgetting.earlyMs);
     const head = {
-      holder,
+      sender,
       wallMs,
       replica: map.replica,
       to,
-      talk,
+      comparisonId,
       earlyMs,
       asks,
       asksContext,
       context,
       total: folding?.totalName,
     };
-    return codec.writeRowWords({ ...head, ranges });
+    return codec.writeRowMessage({ ...head, ranges });
   }
 }
 
 /**
- * Words with a context begin a conversation of their own. A first packet that arrives twice is answered twice, with two contexts,
- * and the end of one conversation proves nothing about the context of the other.
+ * A message with a context begins a comparison of its own. A first packet that arrives twice is answered twice, with two contexts,
+ * and the end of one comparison proves nothing about the context of the other.
  */
-function renumbered(heard: RowWords, turn: StoreTurn): RowWords {
-  return heard.context === undefined ? heard : { ...heard, talk: turn.rng.below(TWO_32) };
+function renumbered(heard: RowMessage, turn: StoreTurn): RowMessage {
+  return heard.context === undefined ? heard : { ...heard, comparisonId: turn.rng.below(TWO_32) };
 }
 
 function roomFor(turn: StoreTurn, contextBytes = 0): StoreTurn {

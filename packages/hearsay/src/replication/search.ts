@@ -1,5 +1,5 @@
 /**
- * Whether a node still looks for the contents of a map, and who else has shown in a comparison that it does.
+ * Whether a node still looks for the contents of a map, and which other nodes do.
  *
  *     dan ── ranges, asks ──▶ cee    searches too: what cee lacks may be at ann
  *     dan ── ranges, asks ──▶ ann    has the map: dan has everything of ann, and is ready
@@ -36,13 +36,13 @@ export class Search {
   }
 
   /** Another node searches too. Returns whether that is news. */
-  met(holder: string): boolean {
+  met(node: string): boolean {
     const known = this.#others.size;
-    this.#others.add(holder);
+    this.#others.add(node);
     return this.#others.size > known;
   }
 
-  /** Somebody has more than this node had: those that searched may have it by now, too. */
+  /** This node has got new rows. The other searching nodes may have got some too, so their answers no longer count. */
   gained(): void {
     this.#others.clear();
   }

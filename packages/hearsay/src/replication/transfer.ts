@@ -2,36 +2,39 @@
  * Where a large part of a map comes from at present.
  *
  *     bob  ══ part ══ part ══ part ══▶  this node  ◀─ ✗ ─  cee: would send the same parts
- *                                                  ◀─ ✗ ─  bob, in a second conversation
+ *                                                  ◀─ ✗ ─  bob, in a second comparison
  *
- * A node takes parts in one conversation at a time. When that one is silent, any other can take its place.
+ * A node takes parts in one comparison at a time. When that one is silent, any other can take its place.
  * @module
  */
 import { later } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 
-/** After this time without words, the other node counts as silent. */
+/**
+ * After this time without a message, the other node counts as silent. Our choice: a stream that waits for the next round is silent for 1
+ * s.
+ */
 const SILENCE_MS = 1500;
 
 export interface SavedTransfer {
   readonly from: string;
-  readonly talk: number;
+  readonly comparisonId: number;
   readonly until: Instant;
   readonly isOpen: boolean;
 }
 
 export class Transfer {
   #from = "";
-  /** The number of the conversation. */
-  #talk = 0;
+  /** The number of the comparison. */
+  #comparisonId = 0;
   #until: Instant = 0 as Instant;
   /** Whether a stream carries a comparison. */
   #isOpen = false;
 
   /** A part has come, and there is more. */
-  goesOn(from: string, talk: number, now: Instant): void {
+  goesOn(from: string, comparisonId: number, now: Instant): void {
     this.#from = from;
-    this.#talk = talk;
+    this.#comparisonId = comparisonId;
     this.#until = later(now, SILENCE_MS);
   }
 
@@ -56,20 +59,25 @@ export class Transfer {
   }
 
   /**
-   * Whether parts come in another conversation than this one. Of two with the same node, the one with the lower number goes on:
+   * Whether parts come in another comparison than this one. Of two with the same node, the one with the lower number goes on:
    * so both nodes choose the same.
    */
-  isElsewhere(from: string, talk: number, now: Instant): boolean {
-    return this.isUnderWay(now) && (from !== this.#from || talk > this.#talk);
+  isElsewhere(from: string, comparisonId: number, now: Instant): boolean {
+    return this.isUnderWay(now) && (from !== this.#from || comparisonId > this.#comparisonId);
   }
 
   save(): SavedTransfer {
-    return { from: this.#from, talk: this.#talk, until: this.#until, isOpen: this.#isOpen };
+    return {
+      from: this.#from,
+      comparisonId: this.#comparisonId,
+      until: this.#until,
+      isOpen: this.#isOpen,
+    };
   }
 
-  restore({ from, talk, until, isOpen }: SavedTransfer): void {
+  restore({ from, comparisonId, until, isOpen }: SavedTransfer): void {
     this.#from = from;
-    this.#talk = talk;
+    this.#comparisonId = comparisonId;
     this.#until = until;
     this.#isOpen = isOpen;
   }

@@ -3,13 +3,13 @@
  *
  *     a caller gets the values ──▶ it has the turn, others wait ──it writes, passes, or its time is over──▶ the next one
  *
- * Without turns, n callers would run their functions n²/2 times, and the nearest would always win. A turn promises nothing: the
- * owner still compares the values, so a late caller does no harm.
+ * Without turns, n callers would run their functions n²/2 times, and the nearest would always win. A turn is no lock: the
+ * write is still a compare-and-swap, so a late caller does no harm.
  * @module
  */
 import { Deadlines, later } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
-import type { AskedUpdate } from "./update-verdicts.ts";
+import type { AskedUpdate } from "./compare-and-swap.ts";
 
 /** @internal */
 export interface UpdateCall {
@@ -20,20 +20,23 @@ export interface UpdateCall {
 
 /** The calls of a key that wait. */
 interface Line<Call> {
-  holder: string | undefined;
+  current: string | undefined;
   readonly waiting: Set<Call>;
   /** The write of the caller that had the turn. */
   first: Call | undefined;
 }
 
-/** How long others wait for the caller that has the turn, and for one that was too slow before. */
+/**
+ * How long others wait for the caller that has the turn, and for one that was too slow before. Our choice: both are well within the 10 s
+ * of an update.
+ */
 const TURN_MS = 1000;
 const SLOW_TURN_MS = 4000;
 
 /** @internal */
 export class UpdateTurns<Call extends UpdateCall> {
   readonly #lines = new Map<string, Line<Call>>();
-  /** Keys with waiting calls, and without a holder. */
+  /** Keys with waiting calls, in which no caller has the turn. */
   readonly #free = new Set<string>();
   readonly #ends = new Deadlines<string>();
 
@@ -52,19 +55,19 @@ export class UpdateTurns<Call extends UpdateCall> {
     const { from, asked } = call;
     let line = this.#lines.get(asked.key);
     if (line === undefined) {
-      line = { holder: undefined, waiting: new Set(), first: undefined };
+      line = { current: undefined, waiting: new Set(), first: undefined };
       this.#lines.set(asked.key, line);
     }
-    const endsTurn = line.holder === from && "before" in asked && asked.turn !== "none";
+    const endsTurn = line.current === from && "before" in asked && asked.turn !== "none";
     if (endsTurn && asked.turn === undefined) line.first = call;
     else line.waiting.add(call);
-    if (endsTurn || line.holder === undefined) this.#release(asked.key, line);
+    if (endsTurn || line.current === undefined) this.#release(asked.key, line);
   }
 
   /** A caller gives up. */
   pass(from: string, key: string): void {
     const line = this.#lines.get(key);
-    if (line?.holder === from) this.#release(key, line);
+    if (line?.current === from) this.#release(key, line);
   }
 
   /** The next call to decide on. */
@@ -87,8 +90,8 @@ export class UpdateTurns<Call extends UpdateCall> {
   /** The call that was taken last gets the values, and with them the turn. */
   give({ from, asked }: Call, now: Instant): void {
     const { key } = asked;
-    const line = this.#lines.get(key) ?? { holder: from, waiting: new Set(), first: undefined };
-    line.holder = from;
+    const line = this.#lines.get(key) ?? { current: from, waiting: new Set(), first: undefined };
+    line.current = from;
     this.#lines.set(key, line);
     this.#free.delete(key);
     const isSlow = "before" in asked && asked.isSlow === true;
@@ -101,8 +104,8 @@ export class UpdateTurns<Call extends UpdateCall> {
   }
 
   #release(key: string, line: Line<Call>): void {
-    if (line.holder !== undefined) this.#ends.delete(key);
-    line.holder = undefined;
+    if (line.current !== undefined) this.#ends.delete(key);
+    line.current = undefined;
     if (line.first !== undefined || line.waiting.size > 0) this.#free.add(key);
     else this.#lines.delete(key);
   }

@@ -15,9 +15,9 @@ export interface ConversationOptions {
   readonly wallMs: number;
   /** Bytes of one message. @default 262144 */
   readonly maxBytes?: number;
-  /** Bytes of first words that need no stream. @default 1200 */
+  /** Bytes of first message that need no stream. @default 1200 */
   readonly packetBytes?: number;
-  /** Words after which it is broken off. @default 100000 */
+  /** Messages after which it is broken off. @default 100000 */
   readonly maxSteps?: number;
   /** Called with every message. */
   readonly onWords?: (words: Uint8Array) => void;
@@ -26,20 +26,20 @@ export interface ConversationOptions {
 }
 
 /**
- * Lets `from` begin and both talk to the end; returns how many words were said.
+ * Lets `from` begin and both talk to the end; returns the number of messages.
  * @throws DecodeError when one does not understand the other
  */
 export function converse(from: Comparison, to: Comparison, options: ConversationOptions): number {
   const { maxSteps = 100_000, onWords } = options;
   const turn = turnOf(options);
-  let [speaker, listener] = [from, to];
-  let words: Uint8Array | undefined = speaker.begin(turn);
+  let [sender, receiver] = [from, to];
+  let words: Uint8Array | undefined = sender.begin(turn);
   let steps = 0;
   while (words !== undefined) {
     onWords?.(words);
     if (++steps >= maxSteps) break;
-    words = listener.answer(words, turn);
-    [speaker, listener] = [listener, speaker];
+    words = receiver.answer(words, turn);
+    [sender, receiver] = [receiver, sender];
   }
   return steps;
 }

@@ -38,22 +38,21 @@ export interface Certificate {
 /** Ticks of a stamp in a millisecond. Safe integers until the year 2109. */
 export const TICKS_PER_MS = 2048;
 /**
- * Bytes of a key in a `KeyedStore`. Longer ones are refused with `ERR_OPTION`, or invalid in a
- * message (`tooLarge`).
+ * Bytes of a key in a `KeyedStore`. Longer ones are refused with `ERR_OPTION`, or invalid in a message (`tooLarge`). The same as in maps.
  */
 export const MAX_KEY_BYTES = 1024;
 /**
- * Bytes of the name of an origin or a retention site. Longer ones are refused with `ERR_OPTION`, or
- * invalid in a message (`tooLarge`).
+ * Bytes of the name of an origin or a retention site. Longer ones are refused with `ERR_OPTION`, or invalid in a message (`tooLarge`).
+ * Our choice: any name of a node fits.
  */
 export const MAX_ORIGIN_BYTES = 255;
 /**
- * Retention sites of a death certificate. More are refused with `ERR_OPTION`, or invalid in a
- * message (`tooMany`).
+ * Retention sites of a death certificate. More are refused with `ERR_OPTION`, or invalid in a message (`tooMany`). Our choice: four times
+ * the default.
  */
 export const MAX_SITES = 16;
-/** Entries of one message. A message with more is invalid (`tooMany`). */
-const MAX_TOLD_ENTRIES = 1 << 20;
+/** Entries of one message. A message with more is invalid (`tooMany`). `MAX_BYTES` at 16 bytes each. */
+const MAX_SENT_ENTRIES = 1 << 20;
 
 /** When an entry was last made news: its stamp, or the activation of a certificate. */
 export function newsTimeOf({ stamp, certificate }: Entry<unknown>): number {
@@ -102,5 +101,5 @@ export function entriesField<V>(value: Field<V>): Field<readonly Entry<V>[]> {
     value: optional(value),
     certificate: optional(certificate),
   });
-  return list(entry, MAX_TOLD_ENTRIES);
+  return list(entry, MAX_SENT_ENTRIES);
 }

@@ -1,7 +1,7 @@
 /**
  * How two keyed stores are compared: one strategy to begin with, and an answer to any.
  *
- *     words   kind · …      01 ranges of positions    02 stretches of time    03 version vectors
+ *     message   kind · …      01 ranges of positions    02 stretches of time    03 version vectors
  *
  * @module
  */
@@ -12,11 +12,11 @@ import type { KeyedStore } from "./keyed-store.ts";
 import { RangeComparison } from "../range-comparison.ts";
 import type { RangeStrategy, WordCounts } from "../range-comparison.ts";
 import type { RangeStore } from "../range-store.ts";
-import { RANGE_WORDS } from "../range-words.ts";
+import { RANGE_TAG } from "../range-wire.ts";
 import type { Comparison, Direction, StoreTurn } from "../store.ts";
-import { TIME_WORDS, TimeComparison } from "./time-comparison.ts";
+import { TIME_TAG, TimeComparison } from "./time-comparison.ts";
 import type { TimeStrategy } from "./time-comparison.ts";
-import { VECTOR_WORDS, VectorComparison } from "./vector-comparison.ts";
+import { VECTOR_TAG, VectorComparison } from "./vector-comparison.ts";
 
 /** How differences are found: see docs/protocols/anti-entropy.md for which one you want. */
 export type Strategy = RangeStrategy | TimeStrategy | "vectors";
@@ -58,6 +58,7 @@ export class KeyedComparison<V> implements Comparison {
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(store: KeyedStore<V>, options: KeyedComparisonOptions = {}) {
+    // Our choices: 16 sums, or 32 versions, take 256 bytes. A rumor needs far less than a minute.
     const { strategy = "ranges", direction = "pushPull", fanOut = 16 } = options;
     const { branching = 16, listed = 32, recentMs = 60_000 } = options;
     if (!STRATEGIES.includes(strategy)) {
@@ -105,7 +106,7 @@ export class KeyedComparison<V> implements Comparison {
   }
 
   /**
-   * What words hold, counted: for experiments and tools.
+   * What a message holds, counted: for experiments and tools.
    * @throws DecodeError
    */
   look(words: Uint8Array): WordCounts {
@@ -114,11 +115,11 @@ export class KeyedComparison<V> implements Comparison {
 
   #family([tag]: Uint8Array): RangeComparison<Entry<V>> | TimeComparison<V> | VectorComparison<V> {
     switch (tag) {
-      case RANGE_WORDS:
+      case RANGE_TAG:
         return this.#ranges;
-      case TIME_WORDS:
+      case TIME_TAG:
         return this.#times;
-      case VECTOR_WORDS:
+      case VECTOR_TAG:
         return this.#vectors;
       default:
         throw new DecodeError("unknownType", `words of kind ${tag}`);

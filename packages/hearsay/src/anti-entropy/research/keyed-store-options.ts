@@ -32,6 +32,7 @@ export interface KeyedStoreLimits {
 
 /** The defaults of `KeyedStoreLimits`. */
 export const KEYED_STORE_LIMITS: KeyedStoreLimits = {
+  // Our choices: room for experiments with millions of keys, at four keys to a leaf.
   maxEntries: 4_194_304,
   maxValueBytes: 65_536,
   maxOrigins: 65_536,
@@ -52,12 +53,13 @@ export interface KeyedStoreOptions<V> {
   readonly dormantMs?: number;
   /** Retention sites of each deletion, 0..16. All are lost with the probability that so many nodes are. @default 4 */
   readonly retentionSites?: number;
-  /** Names of some other nodes, drawn by lot, to be retention sites. @default none: nothing is kept asleep */
+  /** Names of some other nodes, chosen at random, to be retention sites. @default none: nothing is kept asleep */
   readonly drawSites?: (count: number, rng: Rng) => readonly string[];
   /** Ms by which clocks may differ: writes from further ahead are refused. @default 60,000 */
   readonly maxAheadMs?: number;
 }
 
+/** A century: stamps stay safe integers. */
 const LONGEST_MS = 100 * 365 * 86_400_000;
 
 type ResolvedKeyedStoreOptions<V> = Required<Omit<KeyedStoreOptions<V>, "value" | "limits">> & {
@@ -69,6 +71,7 @@ type ResolvedKeyedStoreOptions<V> = Required<Omit<KeyedStoreOptions<V>, "value" 
 export function resolveKeyedStoreOptions<V>(
   options: KeyedStoreOptions<V>,
 ): ResolvedKeyedStoreOptions<V> {
+  // Two lifetimes and retention sites are from Demers et al. 1987, section 2.1. The values are our choices.
   const { origin, value, activeMs = 86_400_000, dormantMs = 30 * 86_400_000 } = options;
   const { retentionSites = 4, drawSites = () => [], maxAheadMs = 60_000 } = options;
   if (typeof origin !== "string" || origin === "" || utf8Size(origin) > MAX_ORIGIN_BYTES) {

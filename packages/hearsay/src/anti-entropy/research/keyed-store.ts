@@ -46,7 +46,7 @@ interface SavedKeyedStore<V> {
   readonly last: number;
 }
 
-/** Certificates that are looked at in one round. */
+/** Certificates that are looked at in one round. Our choice: it keeps a round short. */
 const EXPIRED_PER_ROUND = 4096;
 
 export class KeyedStore<V = Uint8Array | undefined> implements Store {
@@ -93,7 +93,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     return this.table.size - this.table.certificateCount;
   }
 
-  /** Deletions that are remembered: by all, and by us as a retention site. */
+  /** Deletions that are remembered: by all, and by this node as a retention site. */
   get certificates(): { readonly active: number; readonly dormant: number } {
     return { active: this.table.certificateCount, dormant: this.#dormant.size };
   }
@@ -138,7 +138,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
       asked.type === "set"
         ? this.set(asked.key, asked.value, turn.wallMs)
         : this.delete(asked.key, turn.wallMs, turn.rng);
-    this.#tell(entry, turn);
+    this.#notify(entry, turn);
     return writeField(this.field, [entry]);
   }
 
@@ -177,7 +177,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
       this.#put(entry);
       this.#expire(key, turn.wallMs);
     } else this.#put(entry);
-    this.#tell(entry, turn);
+    this.#notify(entry, turn);
     return true;
   }
 
@@ -240,7 +240,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     return entry;
   }
 
-  /** Later than all that we have seen, and than the wall clock. */
+  /** Later than all that it has seen, and than the wall clock. */
   #tick(wallMs: number): number {
     this.#last = Math.max(this.#last + 1, Math.floor(wallMs) * TICKS_PER_MS);
     this.#vector.set(this.origin, this.#last);
@@ -311,7 +311,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     return undefined;
   }
 
-  #tell({ key, value }: Entry<V>, turn: StoreTurn): void {
+  #notify({ key, value }: Entry<V>, turn: StoreTurn): void {
     turn.notify<EntryChanged<V>>({ type: "entryChanged", key, value });
   }
 }

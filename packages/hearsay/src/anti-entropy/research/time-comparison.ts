@@ -1,8 +1,8 @@
 /**
  * Comparison by time, newest first, as long as the checksums of all differ.
  *
- *     recent     entries younger than recentMs, sum ──▶        ◀── ours of that age, sum        and if they differ still: full
- *     peelBack   the newest 16, sum ──▶   ◀── ours of that age, sum     the next 32, sum ──▶ …  until the sums agree
+ *     recent     entries younger than recentMs, sum ──▶        ◀── theirs of that age, sum      and if they differ still: full
+ *     peelBack   the newest 16, sum ──▶   ◀── theirs of that age, sum   the next 32, sum ──▶ …  until the sums agree
  *
  * If little has changed since two nodes agreed, both find it at once. `recentMs` must exceed the
  * time in which news reaches all nodes, or everything is compared too often; peeling back needs no
@@ -19,7 +19,7 @@ import type { Entry } from "./entry.ts";
 import { sameFingerprint } from "../fingerprint.ts";
 import type { KeyedStore } from "./keyed-store.ts";
 import type { WordCounts } from "../range-comparison.ts";
-import { versionKey } from "../range-words.ts";
+import { versionKey } from "../range-wire.ts";
 import type { StoreTurn } from "../store.ts";
 
 export type TimeStrategy = "recent" | "peelBack";
@@ -27,7 +27,7 @@ export type TimeStrategy = "recent" | "peelBack";
 /** What a message of this comparison is. */
 const KINDS = ["recent", "recentReply", "batch", "next"] as const;
 
-interface TimeWords<V> {
+interface TimeMessage<V> {
   readonly kind: number;
   readonly gives: boolean;
   readonly wants: boolean;
@@ -42,21 +42,23 @@ interface TimeWords<V> {
   readonly entries: readonly Entry<V>[];
 }
 
-type Flags = Pick<TimeWords<unknown>, "gives" | "wants">;
+type Flags = Pick<TimeMessage<unknown>, "gives" | "wants">;
 
-export const TIME_WORDS = 2;
+export const TIME_TAG = 2;
 const END_OF_TIME = Number.MAX_SAFE_INTEGER;
+/** Entries of the first batch; each further one doubles, up to what a message can have. Our choice. */
 const FIRST_BATCH = 16;
 const LARGEST_BATCH = 1 << 20;
+/** The fields of a message beside its entries, rounded up. */
 const OVERHEAD_BYTES = 64;
 
 export class TimeComparison<V> {
   readonly #store: KeyedStore<V>;
   readonly #recentMs: number;
   readonly #beginFull: (flags: Flags, turn: StoreTurn) => Uint8Array;
-  readonly #field: Field<TimeWords<V>>;
+  readonly #field: Field<TimeMessage<V>>;
 
-  /** `beginFull` makes the words that compare everything. */
+  /** `beginFull` makes the message that compares everything. */
   constructor(
     store: KeyedStore<V>,
     recentMs: number,
@@ -66,7 +68,7 @@ export class TimeComparison<V> {
     this.#recentMs = recentMs;
     this.#beginFull = beginFull;
     const time = int(0, END_OF_TIME);
-    this.#field = record<TimeWords<V>>({
+    this.#field = record<TimeMessage<V>>({
       kind: int(0, KINDS.length - 1),
       gives: bool(),
       wants: bool(),
@@ -162,7 +164,7 @@ export class TimeComparison<V> {
   }
 
   /** The own entries of the received period that were not in it. */
-  #lacked({ below, floor, entries }: TimeWords<V>, maxBytes: number): Entry<V>[] {
+  #lacked({ below, floor, entries }: TimeMessage<V>, maxBytes: number): Entry<V>[] {
     const { table, field } = this.#store;
     const theirs = new Set<number>();
     for (const entry of entries) {
@@ -203,6 +205,6 @@ export class TimeComparison<V> {
       low,
       entries,
     };
-    return writeTagged(TIME_WORDS, this.#field, words);
+    return writeTagged(TIME_TAG, this.#field, words);
   }
 }

@@ -3,7 +3,7 @@
  * news is here.
  *
  *     sum, vector ──▶                 if the sums agree, both have all that either vector says
- *     ◀── entries, up to, vector      what is younger than your vector, oldest first; ours, if yours says more
+ *     ◀── entries, up to, vector      what is newer than that vector, oldest first; a vector, if that one is ahead
  *     entries, up to ──▶              in parts: after each but the last, the receiver sends its vector again
  *
  * A vector that would fill a quarter of a message is not sent; ranges are compared instead.
@@ -28,7 +28,7 @@ interface OriginTime {
   readonly time: number;
 }
 
-interface VectorWords<V> {
+interface VectorMessage<V> {
   readonly gives: boolean;
   readonly wants: boolean;
   /** Sum of all that is here. */
@@ -43,29 +43,30 @@ interface VectorWords<V> {
   readonly entries: readonly Entry<V>[];
 }
 
-type Flags = Pick<VectorWords<unknown>, "gives" | "wants">;
-type Part<V> = Pick<VectorWords<V>, "upTo" | "more" | "entries">;
+type Flags = Pick<VectorMessage<unknown>, "gives" | "wants">;
+type Part<V> = Pick<VectorMessage<V>, "upTo" | "more" | "entries">;
 
-export const VECTOR_WORDS = 3;
-/** Origins in a version vector. A message with more is invalid (`tooMany`). */
+export const VECTOR_TAG = 3;
+/** Origins in a version vector. A message with more is invalid (`tooMany`). The default of `maxOrigins`. */
 const MAX_VECTOR = 65_536;
+/** The fields of a message beside its lists, rounded up. */
 const OVERHEAD_BYTES = 64;
-/** Of a row of a vector, beside its name. */
+/** Of a row of a vector, beside its name. A number of nine bytes, and headers. */
 const ROW_BYTES = 13;
 const NOTHING: Part<never> = { upTo: [], more: false, entries: [] };
 
 export class VectorComparison<V> {
   readonly #store: KeyedStore<V>;
   readonly #beginRanges: (flags: Flags, turn: StoreTurn) => Uint8Array;
-  readonly #field: Field<VectorWords<V>>;
+  readonly #field: Field<VectorMessage<V>>;
 
-  /** `beginRanges` makes the words that compare without vectors. */
+  /** `beginRanges` makes the message that compares without vectors. */
   constructor(store: KeyedStore<V>, beginRanges: (flags: Flags, turn: StoreTurn) => Uint8Array) {
     this.#store = store;
     this.#beginRanges = beginRanges;
     const time = int(0, Number.MAX_SAFE_INTEGER);
     const row = record<OriginTime>({ origin: text(MAX_ORIGIN_BYTES), time });
-    this.#field = record<VectorWords<V>>({
+    this.#field = record<VectorMessage<V>>({
       gives: bool(),
       wants: bool(),
       high: uint32(),
@@ -162,6 +163,6 @@ export class VectorComparison<V> {
   #write(flags: Flags, tells: boolean, part: Part<V>): Uint8Array {
     const { high, low } = this.#store.table.tree.total;
     const vector = tells ? [...this.#store.vector].map(([origin, time]) => ({ origin, time })) : [];
-    return writeTagged(VECTOR_WORDS, this.#field, { ...flags, high, low, tells, vector, ...part });
+    return writeTagged(VECTOR_TAG, this.#field, { ...flags, high, low, tells, vector, ...part });
   }
 }

@@ -15,7 +15,7 @@ import { PNCounter, sumRow } from "../../crdt/index.ts";
 import type { CrdtOptions, Delta, RefusalReason, Row } from "../../crdt/index.ts";
 import { OWN_SUMS } from "../map-events.ts";
 import { emptyingRow, isEmptied } from "../peers-of-c5a98ea/emptied-sums.ts";
-import { Beginnings } from "./beginnings.ts";
+import { StartTimes } from "./start-times.ts";
 import type { Added } from "./own-additions.ts";
 import {
   beganAt,
@@ -28,10 +28,13 @@ import {
 } from "./sum-names.ts";
 import type { Total } from "./sum-names.ts";
 
-/** Former processes whose sums a counter keeps. With a quarter more, it folds the oldest into one total. */
+/** Former processes whose sums a counter keeps. With a quarter more, it folds the oldest into one total. See decision 0029. */
 export const MAX_KEPT_SUMS = 1024;
 
-/** Recent processes are not folded. Their number is limited to this multiple of the kept sums, because clocks can be wrong. */
+/**
+ * Recent processes are not folded. Their number is limited to this multiple of the kept sums, because clocks can be wrong. See decision
+ * 0029.
+ */
 const RECENT = 16;
 
 /** What a later total has changed. */
@@ -48,7 +51,7 @@ export class FoldingCounter extends PNCounter {
   /** What the program has added here. */
   added: Added = [0, 0];
   readonly #kept: number;
-  readonly #beginnings = new Beginnings();
+  readonly #startTimes = new StartTimes();
   #total = NO_TOTAL;
 
   /** `kept` is a multiple of 8, and the same on all nodes. */
@@ -73,7 +76,7 @@ export class FoldingCounter extends PNCounter {
     const [own] = this.ownSums;
     if (own !== undefined && this.#isOpen(own)) return this.addTo(own, amount);
     // With a clock that is behind, the new sum must not be final at once.
-    const earliest = Math.max(this.#total.before, this.#beginnings.ofLatest(this.#kept / 8) + 1);
+    const earliest = Math.max(this.#total.before, this.#startTimes.ofLatest(this.#kept / 8) + 1);
     const began = Math.max(Math.floor(nowMs / 1000), earliest);
     const name = sumName(began, this.replica, own === undefined);
     const delta = this.addTo(name, amount);
@@ -85,10 +88,10 @@ export class FoldingCounter extends PNCounter {
   dueTotal(beforeMs: number): Total | undefined {
     const time = Math.max(
       Math.floor(beforeMs / 1000),
-      this.#beginnings.ofLatest(RECENT * this.#kept),
+      this.#startTimes.ofLatest(RECENT * this.#kept),
     );
-    if (this.#beginnings.countBefore(time) < this.#kept + this.#kept / 4) return undefined;
-    const before = this.#beginnings.ofLatest(this.#kept, time);
+    if (this.#startTimes.countBefore(time) < this.#kept + this.#kept / 4) return undefined;
+    const before = this.#startTimes.ofLatest(this.#kept, time);
     return before > this.#total.before ? this.#totalOf(before, before) : undefined;
   }
 
@@ -104,7 +107,7 @@ export class FoldingCounter extends PNCounter {
     const whole = this.#totalOf(before, before);
     const final = this.#totalOf(before, Math.min(before, this.#openFrom)) ?? total;
     this.#total = compareTotals(final, total) > 0 ? final : total;
-    this.#beginnings.dropBefore(before);
+    this.#startTimes.dropBefore(before);
     const keys = Array.from(this.rows(), ({ key }) => key);
     this.forgetWhere(keys, (row) => this.isFolded(row.key) && row.arrived === undefined);
     this.put(sumRow(totalName(this.#total), 1, this.#total.value));
@@ -166,7 +169,7 @@ export class FoldingCounter extends PNCounter {
     super.replaced(known, row);
     if (known !== undefined || row === undefined || !isFirstSum(row.key)) return;
     const began = beganAt(row.key);
-    if (began !== undefined && began >= this.#total.before) this.#beginnings.add(began);
+    if (began !== undefined && began >= this.#total.before) this.#startTimes.add(began);
   }
 
   /** A total is never changed, and only a row that empties it has a time. */
@@ -179,7 +182,7 @@ export class FoldingCounter extends PNCounter {
 
   /** Sums that began before this time are final. */
   get #openFrom(): number {
-    return this.#beginnings.ofLatest(this.#kept / 4);
+    return this.#startTimes.ofLatest(this.#kept / 4);
   }
 
   #isOpen(name: string): boolean {

@@ -109,7 +109,7 @@ export class CounterFolding implements Folding {
       rows.filter((row) => !kept.wasDeleted(row)),
       0,
     );
-    if (kept.fold(this.#counter.total)?.differs === true) this.#tellSeparated(0, turn);
+    if (kept.fold(this.#counter.total)?.differs === true) this.#notifySeparated(0, turn);
     this.#fold(kept.total, turn);
     return kept.save().rows;
   }
@@ -122,11 +122,11 @@ export class CounterFolding implements Folding {
     const missing = replacement.hasEndedOwn ? this.#own.sinceSeparation(turn.wallMs) : 0;
     const again = Number.isSafeInteger(missing) ? missing : 0;
     if (again !== 0) counter.count(again, this.#store.clusterMs(turn));
-    if (replacement.differs && !this.#store.isPartial(turn)) this.#tellSeparated(again, turn);
+    if (replacement.differs && !this.#store.isPartial(turn)) this.#notifySeparated(again, turn);
     this.#store.changed(counter.value() === before ? [] : [""], turn);
   }
 
-  #tellSeparated(addedAgain: number, turn: StoreTurn): void {
+  #notifySeparated(addedAgain: number, turn: StoreTurn): void {
     turn.notify<MapEvent>({ type: "mapSeparated", map: this.#store.name, addedAgain });
   }
 }

@@ -8,12 +8,15 @@
  * @module
  */
 
-/** Nodes of which a counter remembers what they have received. Beyond it, the one silent for longest counts as lost. */
+/**
+ * Nodes of which a counter remembers what they have received. Beyond it, the one silent for longest counts as lost. Our choice: four
+ * times a cluster of 1,000.
+ */
 const MAX_RECEIVERS = 4096;
-/** Several lost nodes are remembered, because the last one may come back. */
+/** Several lost nodes are remembered, because the last one may come back. The number is our choice. */
 const LOST_NODES = 16;
 
-/** Changes that may still be confirmed. */
+/** Changes that may still be confirmed. Our choice: a later confirmation covers the earlier ones. */
 const UNCONFIRMED = 64;
 
 /** The additions up to some moment: how many, and their sum. */
@@ -23,8 +26,8 @@ type Received = readonly [added: number, atMs: number];
 export interface SavedOwnAdditions {
   readonly shared: Added;
   readonly sent: readonly (readonly [ticket: number, added: Added])[];
-  readonly received: readonly (readonly [holder: string, received: Received])[];
-  readonly lost: readonly (readonly [holder: string, added: number])[];
+  readonly received: readonly (readonly [node: string, received: Received])[];
+  readonly lost: readonly (readonly [node: string, added: number])[];
   readonly ofEarlier: number;
 }
 
@@ -55,13 +58,13 @@ export class OwnAdditions {
   }
 
   /** Another node has what was sent with a ticket; without a ticket, all additions so far. */
-  received(holder: string, wallMs: number, ticket?: number): void {
+  received(node: string, wallMs: number, ticket?: number): void {
     const added = ticket === undefined ? this.#added() : this.#sent.get(ticket);
     if (added === undefined || added[0] === 0) return;
     if (added[0] > this.#shared[0]) this.#shared = added;
-    this.#lost.delete(holder);
-    this.#received.delete(holder);
-    this.#received.set(holder, [this.#shared[1], wallMs]);
+    this.#lost.delete(node);
+    this.#received.delete(node);
+    this.#received.set(node, [this.#shared[1], wallMs]);
     this.#noteLost(wallMs);
   }
 
@@ -72,14 +75,14 @@ export class OwnAdditions {
   }
 
   #noteLost(wallMs: number): void {
-    for (const [holder, [added, atMs]] of this.#received) {
+    for (const [node, [added, atMs]] of this.#received) {
       if (wallMs - atMs < this.#lostAfterMs && this.#received.size <= MAX_RECEIVERS) break;
-      this.#received.delete(holder);
-      this.#lost.set(holder, added);
+      this.#received.delete(node);
+      this.#lost.set(node, added);
     }
-    for (const [holder, added] of this.#lost) {
+    for (const [node, added] of this.#lost) {
       if (this.#lost.size <= LOST_NODES) break;
-      this.#lost.delete(holder);
+      this.#lost.delete(node);
       this.#ofEarlier = added;
     }
   }
@@ -98,8 +101,8 @@ export class OwnAdditions {
   restore({ shared, sent, received, lost, ofEarlier }: SavedOwnAdditions): void {
     this.#shared = shared;
     for (const [ticket, what] of sent) this.#sent.set(ticket, what);
-    for (const [holder, what] of received) this.#received.set(holder, what);
-    for (const [holder, what] of lost) this.#lost.set(holder, what);
+    for (const [node, what] of received) this.#received.set(node, what);
+    for (const [node, what] of lost) this.#lost.set(node, what);
     this.#ofEarlier = ofEarlier;
   }
 }

@@ -4,9 +4,9 @@
  *     @0t7xk2mq3f9a     the first sum of a process: the second in which it began, and the replica
  *     +0t80a1cq3f9a     a later sum of that process
  *     =0t7w000,2n9,-5   the total of all sums that began before that second: how many additions, and their value
- *     q3f9a             a sum of an earlier version: it stays
+ *     q3f9a             a sum of c5a98ea: it stays
  *
- * Numbers have base 36. Nodes of earlier versions pass names on unchanged, and count each row like any other.
+ * Numbers have base 36. Nodes of c5a98ea pass names on unchanged, and count each row like any other.
  * @module
  */
 
@@ -22,9 +22,10 @@ export interface Total {
 /** The total of a counter that has folded nothing. */
 export const NO_TOTAL: Total = { before: 0, additions: 0, value: 0 };
 
-/** Bytes of the name of a sum or a total that a node makes, at most. */
+/** Bytes of the name of a sum or a total that a node makes, at most. The longest total needs 33. */
 export const SUM_NAME_BYTES = 64;
 
+/** In base 36, enough for the seconds of 2,400 years. */
 const TIME_DIGITS = 7;
 const SUM_NAME = /^[@+][\da-z]{7}/u;
 

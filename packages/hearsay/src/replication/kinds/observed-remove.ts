@@ -13,7 +13,7 @@ import type { KindOptions, MapKind } from "./map-kind.ts";
 
 export type ObservedRemoveMap = ORMap<Uint8Array>;
 
-/** Approximate size of one earlier write that a value refers to. */
+/** Approximate size of one earlier write that a value refers to. A short name, two numbers and their headers. */
 const SEEN_BYTES = 28;
 
 /** Maps that keep all values of concurrent writes. */

@@ -14,6 +14,7 @@ import type { KindOptions, MapKind } from "./map-kind.ts";
 import { KIND_NAMES } from "./names.ts";
 
 const SUM: ValueField<number> = () => int(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+/** The longest integer of msgpack. */
 const SUM_BYTES = 9;
 export const SHARED_COUNTER: MapKind<number, FoldingCounter> = {
   ...KIND_NAMES.counter,

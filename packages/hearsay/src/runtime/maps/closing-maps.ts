@@ -1,7 +1,7 @@
 /**
  * Closes maps without a loss.
  *
- *     close ──▶ hand on the latest keys ─┬─ a holder that stays has confirmed them ──▶ delete the snapshot ─┬─▶ close the store
+ *     close ──▶ hand on the latest keys ─┬─ a replica that stays has confirmed them ──▶ delete the snapshot ─┬─▶ close the store
  *                                        └─ none has ───────────────────────────────▶ write the snapshot ──┘
  *
  * A program that opens the map again meanwhile gets the same store.
@@ -19,8 +19,8 @@ export interface ClosingPorts {
   readonly trouble: (error: HearsayError) => void;
 }
 
-/** How long `close` waits for a copy of the latest keys, ms. */
-const PATIENCE_MS = 1000;
+/** How long `close` waits for a copy of the latest keys, ms. As long as `leave` waits. */
+const CLOSE_TIMEOUT_MS = 1000;
 
 export class ClosingMaps {
   readonly #ports: ClosingPorts;
@@ -80,7 +80,7 @@ export class ClosingMaps {
     this.#handing.set(store, closed);
     const { isComplete, unconfirmed } = await this.#lastWrites.handOn(
       store,
-      PATIENCE_MS,
+      CLOSE_TIMEOUT_MS,
       needsHolder,
     );
     if (unconfirmed > 0) trouble(unconfirmedError(store, unconfirmed));

@@ -12,7 +12,7 @@ import type { KindNames } from "../../replication/index.ts";
 
 export class KindReports {
   readonly #trouble: (error: HearsayError) => void;
-  readonly #told = new Set<string>();
+  readonly #reported = new Set<string>();
 
   constructor(trouble: (error: HearsayError) => void) {
     this.#trouble = trouble;
@@ -21,10 +21,10 @@ export class KindReports {
   /** Another node has the name as another kind. There are at most as many reports as open names times kinds. */
   differs(name: string, ours: KindNames, theirs: KindNames): void {
     const what = storeNameOf(theirs, name);
-    if (this.#told.has(what)) return;
-    this.#told.add(what);
+    if (this.#reported.has(what)) return;
+    this.#reported.add(what);
     const quoted = JSON.stringify(name);
-    const message = `another node shares ${quoted} as ${wordsOf(theirs)}, this one as ${wordsOf(ours)}: open it as the same kind on all nodes`;
+    const message = `another node shares ${quoted} as ${describeKind(theirs)}, this one as ${describeKind(ours)}: open it as the same kind on all nodes`;
     this.#trouble(
       new HearsayError("ERR_KIND", message, { expected: ours.label, received: theirs.label }),
     );
@@ -32,6 +32,6 @@ export class KindReports {
 }
 
 /** `a counter`, `a map, observed-remove` */
-export function wordsOf({ label }: KindNames): string {
+export function describeKind({ label }: KindNames): string {
   return label === "set" || label === "counter" ? `a ${label}` : `a map, ${label}`;
 }

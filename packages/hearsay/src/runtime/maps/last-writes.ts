@@ -16,7 +16,10 @@ export interface LastWritesPorts {
 
 type Waiter = (outcome: HandedOn, isLate?: boolean) => void;
 
-/** The longest wait for keys that have probably spread, or that no other node is known to want. Members that hang do not decline. */
+/**
+ * The longest wait for keys that have probably spread, or that no other node is known to want. Members that hang do not decline. As long
+ * as `stop` waits for the last writes.
+ */
 const SHORT_WAIT_MS = 250;
 /** Shares of a turn: for a look at a map, and for one slice of its keys. Our choice: a turn then takes a few ms. */
 const SHARES = { check: 1 / 64, slice: 1 / 4 } as const;
@@ -43,7 +46,7 @@ export class LastWrites {
   /** Whether another node holds a store, or has done so lately. */
   isShared(store: string): boolean {
     const { host } = this.#ports;
-    return host.store(store)?.hasHolders === true || host.isListed(store);
+    return host.store(store)?.hasReplicas === true || host.isListed(store);
   }
 
   /** A store that is about to end confirms no write of others. */

@@ -1,7 +1,7 @@
 /**
- * The holders of one map, as a group of agreement. Its coordinator owns all keys of the map.
+ * The replicas of one map, as a group of agreement. Its coordinator owns all keys of the map.
  *
- * The group has the policy and the tags of the ring "hearsay.maps", and begins with the first update on any holder. With a policy,
+ * The group has the policy and the tags of the ring "hearsay.maps", and begins with the first update on any replica. With a policy,
  * it begins only where that ring may act, so a partition causes no split brain. A map with a policy of its own does not wait for that ring: its
  * group begins when the map is opened.
  *
@@ -72,7 +72,7 @@ export class MapGroup {
   }
 
   /** Whether keys have their owners by the rules of 9fb040c. */
-  get followsElders(): boolean {
+  get followsRingOwners(): boolean {
     return this.#ringOwners.areInForce;
   }
 
@@ -85,11 +85,11 @@ export class MapGroup {
     const { group } = this;
     const refusal = this.wake();
     if (refusal !== undefined) throw this.#noOwner(refusal);
-    if (this.followsElders) return this.#ringOwners.ownerOf(key);
+    if (this.followsRingOwners) return this.#ringOwners.ownerOf(key);
     const { state, coordinator } = group;
     if (coordinator !== undefined && (coordinator !== self || !group.isClosed)) return coordinator;
     if (state?.ledger !== undefined || state?.awaited !== undefined) throw this.#halted(waitMs);
-    // A node that may not found the group asks others, until a holder does.
+    // A node that may not found the group asks others, until a replica does.
     const others = group.isEligible ? [] : rings.followed(UPDATE_REQUESTS).members;
     const other = others[this.#asked++ % others.length];
     if (other !== undefined) return other;
@@ -101,7 +101,7 @@ export class MapGroup {
     const { self } = this.#node;
     const refusal = this.wake();
     if (refusal !== undefined) return refusal.words;
-    if (rule !== (this.followsElders ? undefined : this.rule)) {
+    if (rule !== (this.followsRingOwners ? undefined : this.rule)) {
       return rule === undefined || rule === this.rule
         ? "the holders do not agree yet on whether an older version of hearsay runs"
         : `${self} has the policy ${this.rule} for ${this.#followsRing ? `ring ${UPDATE_REQUESTS}` : `map ${this.#name}`}, and the caller ${rule}`;
@@ -109,11 +109,11 @@ export class MapGroup {
     if (this.#ringOwners.isInGap) {
       return "a member with an older version of hearsay has just come or gone";
     }
-    const isOwner = this.followsElders ? isMineInRing(this.#node, key) : this.#isCoordinator;
+    const isOwner = this.followsRingOwners ? isMineInRing(this.#node, key) : this.#isCoordinator;
     return isOwner ? undefined : `${self} does not own this key of map ${this.#name} now`;
   }
 
-  /** Begins to agree with the other holders. Returns why the policy forbids updates here. */
+  /** Begins to agree with the other replicas. Returns why the policy forbids updates here. */
   wake(): Refused<NoOwnerReason> | undefined {
     const { rings } = this.#node;
     const isGuarded = this.#followsRing && this.hasPolicy && !this.group.isClosed;
@@ -139,7 +139,7 @@ export class MapGroup {
     this.#ringOwners.setInForce(group.elders.length > 0);
   }
 
-  /** Without the ring "hearsay.maps" to tell a cut from an election, a call waits unless the halt is older than its time limit. */
+  /** A map with its own policy cannot distinguish a partition from an election. So a call waits, unless the halt is older than its timeout. */
   #halted(waitMs: number): HearsayError {
     const { why, words, cure, missing } = this.group.halt;
     if (missing.length === 0) return this.#noOwner({ why: "notAgreed", words });

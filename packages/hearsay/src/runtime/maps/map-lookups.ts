@@ -3,7 +3,7 @@
  *
  *     open here? ──▶ in the snapshots? ──▶ the node has joined ──▶ in the directory?
  *
- * Members of 9fb040c and c5a98ea have no directory. They name their maps in changes and comparisons, which a lookup gives some time.
+ * Members of 9fb040c and c5a98ea have no directory. A lookup waits a little for the changes and comparisons that name their maps.
  * @module
  */
 import { KIND_NAMES, storeNameOf } from "../../replication/index.ts";
@@ -16,7 +16,8 @@ export interface LookupPorts {
   readonly snapshots: Snapshots | undefined;
 }
 
-const LOOK_MS = 50;
+/** Our choice: a lookup ends at most so much too late. */
+const POLL_MS = 50;
 
 export class MapLookups {
   readonly #ports: LookupPorts;
@@ -47,7 +48,7 @@ export class MapLookups {
     if (saved !== undefined) return saved;
     while (!this.#hosted.knowsMembers) await this.#pause();
     await this.#wait(this.#listing, () => host.command({ type: "list" }));
-    const listed = stores.find((store) => host.holdersOf(store).length > 0);
+    const listed = stores.find((store) => host.replicasOf(store).length > 0);
     if (listed !== undefined || !host.hasOldMembers) return listed;
     this.#firstUntil ??= host.now() + UNLISTED_MAPS_WAIT.firstMs;
     const until = Math.max(this.#firstUntil, host.now() + UNLISTED_MAPS_WAIT.laterMs);
@@ -69,7 +70,7 @@ export class MapLookups {
     let cancel = (): void => {};
     const paused = this.#wait(
       this.#pausing,
-      (go) => (cancel = this.#ports.host.after(LOOK_MS, go)),
+      (go) => (cancel = this.#ports.host.after(POLL_MS, go)),
     );
     await paused.finally(() => cancel());
   }

@@ -53,9 +53,10 @@ export interface ResolvedMaps {
 }
 
 const YEAR_MS = 31_536_000_000;
-const LEAST_BYTES = 1024;
-/** The heap of a platform that does not report its own. */
-const USUAL_HEAP_BYTES = 0x8000_0000;
+/** Room for one small row, as `row-weights.ts` counts it. */
+const MIN_BYTES = 1024;
+/** The heap of a platform that does not report its own. Our choice: 2 GiB is common for Node. */
+const DEFAULT_HEAP_BYTES = 0x8000_0000;
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveMaps(maps: MapsOptions | false): ResolvedMaps | undefined {
@@ -63,6 +64,7 @@ export function resolveMaps(maps: MapsOptions | false): ResolvedMaps | undefined
   if (typeof maps !== "object" || maps === null) {
     throw optionError("maps", "an object, or false for none", maps);
   }
+  // Our choices. A crash of all nodes loses 5 s of writes. Clocks with NTP differ by far less than a minute. Most outages end within a day.
   const { snapshots, snapshotEveryMs = 5000, holdAll = false, limits = {} } = maps;
   const { maxDriftMs = 60_000, forgetAfterMs = 86_400_000, antiEntropy = {} } = maps;
   if (snapshots !== undefined) checkSnapshots(snapshots);
@@ -89,7 +91,7 @@ export function withinHeap(
 ): ResolvedMaps {
   if (maps.config.maxBytes !== undefined) return maps;
   const heap = heapBytes?.() ?? Infinity;
-  const maxBytes = Math.floor((Number.isFinite(heap) ? heap : USUAL_HEAP_BYTES) / 4);
+  const maxBytes = Math.floor((Number.isFinite(heap) ? heap : DEFAULT_HEAP_BYTES) / 4);
   return { ...maps, config: { ...maps.config, maxBytes } };
 }
 
@@ -98,7 +100,7 @@ function checkBytes(maps: MapsOptions): Pick<MapsOptions, "maxBytes" | "maxMapBy
   for (const name of ["maxBytes", "maxMapBytes"] as const) {
     const bytes = maps[name];
     if (bytes === undefined) continue;
-    checkInteger(`maps.${name}`, bytes, LEAST_BYTES, Number.MAX_SAFE_INTEGER);
+    checkInteger(`maps.${name}`, bytes, MIN_BYTES, Number.MAX_SAFE_INTEGER);
     given[name] = bytes;
   }
   return given;

@@ -13,10 +13,13 @@ import type { MapMutation, MapStore } from "../../replication/index.ts";
 import type { Group } from "../agreement/group.ts";
 import type { UpdatedMap } from "./update-ports.ts";
 
-/** Pauses between two looks at a comparison or a snapshot. They double. */
+/** Pauses between two checks of a comparison or a snapshot. They double. Our choice: from a local round trip to more than one round. */
 const FIRST_PAUSE_MS = 50;
 const LONGEST_PAUSE_MS = 1600;
-/** A snapshot is written early if that takes at least one record out of the voters' files for so many of its keys. */
+/**
+ * A snapshot is written early if that takes at least one record out of the voters' files for so many of its keys. Our choice: a large map
+ * is not rewritten for a few updates.
+ */
 const KEYS_PER_RECORD = 8;
 
 export class MapRecords {
@@ -50,7 +53,7 @@ export class MapRecords {
     if (store === undefined) return;
     if (this.#waiting.size > 0) {
       const records = [...this.#waiting.values()];
-      if (!this.#mutate({ type: "agreed", records })) return void this.#lookAgain();
+      if (!this.#mutate({ type: "agreed", records })) return void this.#retryLater();
       this.#waiting.clear();
     }
     const { base, next } = this.#checkpoints;
@@ -77,7 +80,7 @@ export class MapRecords {
 
   #catchUp(): void {
     this.#report(undefined);
-    if (!this.#lookAgain()) return;
+    if (!this.#retryLater()) return;
     const { host, store } = this.#map;
     const peer = this.#group.coordinatorPeer;
     this.#mutate({ type: "askSeen" });
@@ -89,12 +92,12 @@ export class MapRecords {
     const { state } = this.#group;
     const isOnDisk = state?.disk.isUsed === true;
     if (this.#noted.checkpoint !== checkpoint) {
-      if (!this.#mutate({ type: "checkpoint", checkpoint })) return void this.#lookAgain();
+      if (!this.#mutate({ type: "checkpoint", checkpoint })) return void this.#retryLater();
       this.#noted = { checkpoint, changes: store.changes };
       const records = state?.ledger?.records.size ?? 0;
       this.#map.save(isOnDisk && records * KEYS_PER_RECORD >= store.size);
     }
-    if (isOnDisk && this.#map.savedChanges() < this.#noted.changes) return void this.#lookAgain();
+    if (isOnDisk && this.#map.savedChanges() < this.#noted.changes) return void this.#retryLater();
     this.#pauseMs = 0;
     this.#report(checkpoint);
   }
@@ -105,7 +108,7 @@ export class MapRecords {
   }
 
   /** Returns false if that is planned already. */
-  #lookAgain(): boolean {
+  #retryLater(): boolean {
     if (this.#cancel !== undefined || this.#isOver) return false;
     this.#pauseMs = Math.min(Math.max(2 * this.#pauseMs, FIRST_PAUSE_MS), LONGEST_PAUSE_MS);
     this.#cancel = this.#map.host.after(this.#pauseMs, () => {

@@ -1,9 +1,9 @@
 /**
- * Changes of a value that depend on the value, for all maps of a node.
+ * Read-modify-write (`update`, `add`, `latest`) for all maps of a node.
  *
- *     OwnUpdates ── request ──▶ UpdateOwner ── records ──▶ MapGroup ──▶ MapRecords of each holder ──▶ its store
+ *     OwnUpdates ── request ──▶ UpdateOwner ── records ──▶ MapGroup ──▶ MapRecords of each replica ──▶ its store
  *
- * A map gets its group with its first update here, when another holder asks for the group, or when the program sets a policy.
+ * A map gets its group with its first update here, when another replica asks for the group, or when the program sets a policy.
  * @module
  */
 import { optionError } from "../../kernel/index.ts";
@@ -28,7 +28,7 @@ interface Entry {
 }
 
 interface Joined {
-  readonly holders: MapGroup;
+  readonly replicas: MapGroup;
   readonly owner: UpdateOwner;
 }
 
@@ -77,7 +77,7 @@ export class MapUpdates {
   /** A map has become ready. */
   ready(store: string): void {
     const joined = this.#entries.get(store)?.joined;
-    joined?.holders.records.review();
+    joined?.replicas.records.review();
     joined?.owner.proceed();
   }
 
@@ -85,13 +85,13 @@ export class MapUpdates {
   closed(store: string): void {
     const joined = this.#entries.get(store)?.joined;
     this.#entries.delete(store);
-    joined?.holders.group.close();
+    joined?.replicas.group.close();
   }
 
   /** For a map that is open. */
   of(store: string): OwnUpdates {
     const entry = this.#entries.get(store) as Entry;
-    return (entry.own ??= new OwnUpdates(store, this.#node, () => this.#join(entry).holders));
+    return (entry.own ??= new OwnUpdates(store, this.#node, () => this.#join(entry).replicas));
   }
 
   #serve(asked: AskedUpdate, request: CancellableRequest): Promise<unknown> {
@@ -111,7 +111,7 @@ export class MapUpdates {
 
   #readOptions(): void {
     const { tags, policy } = this.#node.rings.find(UPDATE_REQUESTS)?.options ?? {};
-    // One holder owns all keys, so weights mean nothing.
+    // One replica owns all keys, so weights mean nothing.
     const options = resolveRingOptions(
       tags === undefined ? {} : { tags: Object.fromEntries(tags), policy: policy ?? "all" },
     );
@@ -125,7 +125,7 @@ export class MapUpdates {
   }
 
   #rejoin(entry: Entry): void {
-    entry.joined?.holders.group.close();
+    entry.joined?.replicas.group.close();
     delete entry.joined;
     this.#joinIfUsed(entry);
   }
@@ -138,7 +138,7 @@ export class MapUpdates {
 
   #join(entry: Entry): Joined {
     if (entry.joined !== undefined) return entry.joined;
-    const holders = new MapGroup(entry.map, this.#optionsOf(entry), !entry.policy, this.#node);
-    return (entry.joined = { holders, owner: new UpdateOwner(entry.map, holders, this.#node) });
+    const replicas = new MapGroup(entry.map, this.#optionsOf(entry), !entry.policy, this.#node);
+    return (entry.joined = { replicas, owner: new UpdateOwner(entry.map, replicas, this.#node) });
   }
 }

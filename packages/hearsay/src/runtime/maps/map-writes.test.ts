@@ -10,7 +10,7 @@ test("a program that awaits one write after the other waits for the event loop n
   let endTurn = (): void => {};
   const host: WritingHost = {
     isAlone: false,
-    holdersOf: () => [],
+    replicasOf: () => [],
     now: () => 0 as Instant,
     wallMs: () => 0,
     after: () => () => {},

@@ -23,11 +23,14 @@ type OmitAwaited<W> = W extends unknown ? Omit<W, "awaited"> : never;
 
 export type WritingHost = MapHost &
   Required<Pick<MapHost, "nextTurn">> &
-  Pick<NodeMapHost, "holdersOf">;
+  Pick<NodeMapHost, "replicasOf">;
 
-/** Writes in one turn of the event loop, after which a program waits for the next turn. */
+/**
+ * Writes in one turn of the event loop, after which a program waits for the next turn. Our choice: they take about a millisecond, and
+ * share packets.
+ */
 const WRITES_IN_TURN = 100;
-/** After a pause of this length, a write is a lone one. */
+/** After a pause of this length, a write is a lone one. Our choice. */
 const LONE_MS = 50;
 
 /** A write that waits for copies. */
@@ -55,10 +58,10 @@ export class MapWrites {
   /** Stores whose writes were gathered in this turn. */
   readonly #gathered = new Set<string>();
   /** When the next time limit may end. */
-  #looksAt: Instant = NEVER;
-  #cancelLook: () => void = () => {};
+  #checksAt: Instant = NEVER;
+  #cancelCheck: () => void = () => {};
 
-  /** `firstTicket` is drawn by lot: an earlier run of this node may still get confirmations. */
+  /** `firstTicket` is chosen at random: an earlier run of this node may still get confirmations. */
   constructor(host: WritingHost, firstTicket: number) {
     this.#host = host;
     this.#tickets = firstTicket;
@@ -76,7 +79,7 @@ export class MapWrites {
       copies === 0
         ? this.#command(writeOf(this.#host, store, asked, undefined, pace))
         : this.#keep(store, options, (awaited) => writeOf(this.#host, store, asked, awaited, pace));
-    // Its caller waits for the network, so the event loop goes on anyway.
+    // The caller waits for the network, so the event loop goes on anyway.
     if (isOnlyOne && this.#awaited.size > 0) return isDone;
     if (this.#inTurn++ === 0) this.#host.nextTurn(this.#onTurn);
     if (this.#inTurn < WRITES_IN_TURN) return isDone;
@@ -127,7 +130,7 @@ export class MapWrites {
   }
 
   close(error: Error): void {
-    this.#cancelLook();
+    this.#cancelCheck();
     for (const ticket of this.#awaited.keys()) this.#fail(ticket, error);
   }
 
@@ -139,7 +142,7 @@ export class MapWrites {
   ): Promise<void> {
     const ticket = ++this.#tickets;
     const late = (): Error => {
-      const holders = this.#host.holdersOf(store).length;
+      const holders = this.#host.replicasOf(store).length;
       const lacking = copies === "all" ? "not all holders" : `fewer than ${copies} other nodes`;
       const message = `copies: ${lacking} confirmed the write within ${timeoutMs} ms; ${holders} are known to have this name open. The write stays set on this node`;
       return new HearsayError("ERR_TIMEOUT", message, { option: "copies", received: copies });
@@ -147,7 +150,7 @@ export class MapWrites {
     const kept = new Promise<void>((resolve, reject) => {
       const endsAt = later(this.#host.now(), timeoutMs);
       this.#awaited.set(ticket, { store, resolve, reject, endsAt, late });
-      this.#lookAt(endsAt);
+      this.#checkAt(endsAt);
     });
     const wanted = copies === "all" ? { ticket, copies: 0, isForAll: true } : { ticket, copies };
     this.#host.command(command(wanted), (error) => {
@@ -162,15 +165,15 @@ export class MapWrites {
     awaited?.reject(error);
   }
 
-  #lookAt(at: Instant): void {
-    if (at >= this.#looksAt) return;
-    this.#cancelLook();
-    this.#looksAt = at;
-    this.#cancelLook = this.#host.after(at - this.#host.now(), () => this.#look());
+  #checkAt(at: Instant): void {
+    if (at >= this.#checksAt) return;
+    this.#cancelCheck();
+    this.#checksAt = at;
+    this.#cancelCheck = this.#host.after(at - this.#host.now(), () => this.#checkTimeouts());
   }
 
   /** Gives up the writes whose time is over. */
-  #look(): void {
+  #checkTimeouts(): void {
     const now = this.#host.now();
     let next: Instant = NEVER;
     for (const [ticket, { store, endsAt, late }] of this.#awaited) {
@@ -180,12 +183,12 @@ export class MapWrites {
         this.#fail(ticket, late());
       }
     }
-    this.#looksAt = NEVER;
-    this.#lookAt(next);
+    this.#checksAt = NEVER;
+    this.#checkAt(next);
   }
 
   /**
-   * Returns a promise only if the outcome is not known at once, which hosts say.
+   * Returns a promise only if the host does not call back at once.
    * @throws HearsayError if the machine refuses the command
    */
   #command(command: MapCommand): Promise<void> | undefined {

@@ -126,7 +126,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
   }
 
   /**
-   * Changes a value by what it is: `fn` gets the value that the map's owner has, and the owner takes the result only if nothing has
+   * Changes a value by compare-and-swap: `fn` gets the value that the map's owner has, and the owner takes the result only if nothing has
    * changed meanwhile. Otherwise `fn` runs again, with the new value. Return `undefined` to delete the key.
    * @returns the new value; other nodes, and `get` on this one, have it a moment later
    * @throws HearsayError as `set` does, and what `fn` throws; `ERR_TIMEOUT`; `ERR_HANDLER` if the owner refuses the value. A `RequestError`

@@ -16,7 +16,7 @@ import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
 import { ClockReports } from "./clock-reports.ts";
 import { ReplicatedCounter } from "./counter.ts";
 import { HeldMaps, MAX_MAPS } from "./held-maps.ts";
-import { KindReports, wordsOf } from "./kind-reports.ts";
+import { KindReports, describeKind } from "./kind-reports.ts";
 import { ClosingMaps } from "./closing-maps.ts";
 import { LastWrites } from "./last-writes.ts";
 import type { LastWritesPorts } from "./last-writes.ts";
@@ -293,7 +293,7 @@ export class Maps implements Subsystem {
   ): S {
     const known = this.#named(name);
     if (known !== undefined) {
-      const message = `${JSON.stringify(name)} is open already, as ${wordsOf(known.kind)}, and cannot be ${wordsOf(kind)}`;
+      const message = `${JSON.stringify(name)} is open already, as ${describeKind(known.kind)}, and cannot be ${describeKind(kind)}`;
       const details = { expected: known.kind.label, received: kind.label };
       throw new HearsayError("ERR_KIND", message, details);
     }
@@ -319,7 +319,7 @@ export class Maps implements Subsystem {
     this.#lastWrites.setEnding(store, this.#isEnding);
     for (const other of Object.values(KIND_NAMES)) {
       const isHeld =
-        other !== kind && this.#ports.host.holdersOf(storeNameOf(other, name)).length > 0;
+        other !== kind && this.#ports.host.replicasOf(storeNameOf(other, name)).length > 0;
       if (isHeld) this.#kinds.differs(name, kind, other);
     }
     return open.shared;
@@ -360,7 +360,7 @@ export class Maps implements Subsystem {
       read: (key, options) => this.#needUpdates().of(open.store).read(key, options),
       add: (key, amount, options) => this.#needUpdates().of(open.store).add(key, amount, options),
       store: () => this.#ports.host.store(open.store),
-      holders: () => this.#ports.host.holdersOf(open.store),
+      holders: () => this.#ports.host.replicasOf(open.store),
       ready: () => open.ready,
       close: (options) => this.#close(open, options),
       undecodable: (key, error) => undecodable(name, key, error),

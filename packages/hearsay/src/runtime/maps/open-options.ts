@@ -27,7 +27,7 @@ export interface MapOptions<V> {
    */
   readonly merge?: MergeValues<V>;
   /**
-   * Which side of a cut answers `update`, `add` and `latest`; the same on every node. The holders vote from the moment when they open
+   * Which side of a cut answers `update`, `add` and `latest`; the same on every node. The replicas vote from the moment when they open
    * the map. @default that of the ring "hearsay.maps"
    */
   readonly policy?: RingPolicy;

@@ -1,5 +1,5 @@
 /**
- * The updates that this node makes to one map. Each goes to the owner, which takes it only if nothing has changed meanwhile.
+ * The updates that this node makes to one map. Each is a compare-and-swap at the owner.
  *
  *     caller   4 ◀──── "it is 4, and your turn" ── owner
  *              4 ──fn──▶ 5 ── "4 becomes 5" ─────▶ owner: done, or "no: it is 6", and the function runs again
@@ -9,7 +9,7 @@
 import { encodeBase64 } from "../../codec/index.ts";
 import { HearsayError, later, untilAborted } from "../../kernel/index.ts";
 import { updatedBytes } from "../../replication/index.ts";
-import type { AskedUpdate, ExchangeVerdict, ValueExchange } from "../../replication/index.ts";
+import type { AskedUpdate, SwapResult, CompareAndSwap } from "../../replication/index.ts";
 import type { RequestOptions } from "../requests/request-options.ts";
 import type { MapGroup } from "./map-group.ts";
 import { ownedKey } from "./peers-of-9fb040c.ts";
@@ -27,17 +27,17 @@ const OTHER_RULES = new Error("the rules of ownership have changed");
 export class OwnUpdates {
   readonly #store: string;
   readonly #node: UpdatingNode;
-  readonly #holders: () => MapGroup;
+  readonly #replicas: () => MapGroup;
   /**
    * The last update of each key that is under way here: the next one waits for it, in place of a race against it. It resolves with
    * the owner's values, unless it has failed.
    */
   readonly #last = new Map<string, Promise<readonly string[] | undefined>>();
 
-  constructor(store: string, node: UpdatingNode, holders: () => MapGroup) {
+  constructor(store: string, node: UpdatingNode, replicas: () => MapGroup) {
     this.#store = store;
     this.#node = node;
-    this.#holders = holders;
+    this.#replicas = replicas;
   }
 
   /** Has the owner add to the number of a key. Resolves with the new one. */
@@ -51,8 +51,8 @@ export class OwnUpdates {
   async read(key: string, options: ReadOptions): Promise<Uint8Array[]> {
     const { timeoutMs = UPDATE_TIMEOUT_MS, signal } = options;
     const read = { store: this.#store, key, before: [], turn: "none" } as const;
-    const verdict = await this.#ask(read, { timeoutMs, signal, retry: true });
-    return (verdict as ExchangeVerdict).values.map(updatedBytes);
+    const result = await this.#ask(read, { timeoutMs, signal, retry: true });
+    return (result as SwapResult).values.map(updatedBytes);
   }
 
   /** Settles when the owner has taken what `change` makes of its value. */
@@ -79,9 +79,9 @@ export class OwnUpdates {
     const { clock } = this.#node;
     const endsAt = later(clock.now(), timeoutMs);
     const read = { store: this.#store, key, before: [] };
-    const ask = (exchange: ValueExchange, retry: boolean): Promise<ExchangeVerdict> => {
+    const ask = (exchange: CompareAndSwap, retry: boolean): Promise<SwapResult> => {
       const options = { timeoutMs: this.#leftMs(endsAt), signal, retry };
-      return this.#ask(exchange, options) as Promise<ExchangeVerdict>;
+      return this.#ask(exchange, options) as Promise<SwapResult>;
     };
     const tooLate = (why: string): HearsayError => {
       const message = `${JSON.stringify(key)} was not updated within ${timeoutMs} ms: ${why}`;
@@ -102,11 +102,11 @@ export class OwnUpdates {
         const changed = change(before.map(updatedBytes));
         const value = await inTime(changed, "the function has not returned");
         const exchange = { ...read, before, after: value && encodeBase64(value), ttlMs };
-        const verdict: ExchangeVerdict = await ask({ ...exchange, isSlow: hasTurn }, false);
-        if (verdict.isDone) return verdict.values;
+        const result: SwapResult = await ask({ ...exchange, isSlow: hasTurn }, false);
+        if (result.isDone) return result.values;
         hasTurn = true;
         if (clock.now() >= endsAt) throw tooLate("others have changed it again and again");
-        before = verdict.values;
+        before = result.values;
       }
     } catch (error) {
       // If this is lost, the turn ends by its time.
@@ -121,15 +121,15 @@ export class OwnUpdates {
   ): Promise<unknown> {
     const { clock, requests } = this.#node;
     const endsAt = later(clock.now(), options.timeoutMs);
-    const ruleOf = ({ followsElders, rule }: MapGroup): string | undefined => {
-      return followsElders ? undefined : rule;
+    const ruleOf = ({ followsRingOwners, rule }: MapGroup): string | undefined => {
+      return followsRingOwners ? undefined : rule;
     };
     for (let limits = options; ; limits = { ...options, timeoutMs: this.#leftMs(endsAt) }) {
-      const rule = ruleOf(this.#holders());
+      const rule = ruleOf(this.#replicas());
       const ownerOf = (): string => {
-        const holders = this.#holders();
-        if (ruleOf(holders) !== rule) throw OTHER_RULES;
-        return holders.ownerOf(asked.key, options.timeoutMs);
+        const replicas = this.#replicas();
+        if (ruleOf(replicas) !== rule) throw OTHER_RULES;
+        return replicas.ownerOf(asked.key, options.timeoutMs);
       };
       try {
         const value = { ...asked, rule };

@@ -1,7 +1,7 @@
 /**
  * What shared maps, sets and counters have in common: reads are local, writes go through the machine, changes are watched.
  *
- *     write ──▶ this node, at once ──▶ all other holders, at once; after a fault, eventually
+ *     write ──▶ this node, at once ──▶ all other replicas, at once; after a fault, eventually
  *                  │
  *     read  ◀──────┴──▶ watchers
  *
@@ -78,7 +78,7 @@ export interface SharedPorts {
   readonly buffer: EventBuffer;
 }
 
-/** Deletions of `clear` that are under way at a time. */
+/** Deletions of `clear` that are under way at a time. Our choice: far below `MAX_AWAITED`. */
 const CLEARED_AT_ONCE = 1000;
 
 type Changed = Extract<MapEvent, { readonly type: "mapChanged" }>;
@@ -105,8 +105,8 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   /**
-   * Resolves when the snapshot is loaded, and this node has all that another holder has, or no holder has anything. From then on it
-   * gets every write at once. It waits for a silent holder until that is declared dead. You can read and write before that.
+   * Resolves when the snapshot is loaded, and this node has all that another replica has, or no replica has anything. From then on it
+   * gets every write at once. It waits for a silent replica until that is declared dead. You can read and write before that.
    */
   ready(options: AbortOptions = {}): Promise<void> {
     return untilAborted(this.ports.ready(), options);

@@ -160,7 +160,7 @@ export class Snapshots implements MapSnapshots {
     return older === undefined ? saved : joinSaved(older, saved);
   }
 
-  /** The snapshot before the last one, as far as it is whole. It is a help, so an error with it is none. @throws NoRoomError */
+  /** The snapshot before the last one, as far as it is whole. This step is optional, so its errors are ignored. @throws NoRoomError */
   async #previous(store: MapStore): Promise<Delta<unknown> | undefined> {
     try {
       const bytes = await this.#ports.store.readPrevious?.(store.name);
@@ -201,7 +201,7 @@ export class Snapshots implements MapSnapshots {
         ? "it stays as it is, and the node tries again; until then the map has no new snapshot"
         : "the node tries again";
     const what = map === ALL ? "the snapshots of maps" : `the snapshot of map ${map}`;
-    this.#report(`${what} cannot be ${WORDS[act]}: ${then}`, error);
+    this.#report(`${what} cannot be ${PARTICIPLES[act]}: ${then}`, error);
   }
 
   async #setAside(map: string, what: string, error?: unknown): Promise<void> {
@@ -224,4 +224,4 @@ export class Snapshots implements MapSnapshots {
 
 /** Stands for the list of all snapshots. */
 const ALL = "*";
-const WORDS = { read: "read", write: "written" } as const;
+const PARTICIPLES = { read: "read", write: "written" } as const;

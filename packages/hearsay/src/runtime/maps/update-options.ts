@@ -19,6 +19,7 @@ export interface UpdateOptions {
 /** Options of `latest`. */
 export type ReadOptions = Omit<UpdateOptions, "ttlMs">;
 
+/** The same as for the copies of a write. */
 export const UPDATE_TIMEOUT_MS = 10_000;
 
 const NAMES: Readonly<Record<keyof UpdateOptions, true>> = {

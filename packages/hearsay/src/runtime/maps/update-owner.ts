@@ -2,7 +2,7 @@
  * This node as the owner of a map's keys: decides on the calls in their turns, and passes the new rows to the map's group.
  *
  *     all        decide ──▶ write to the map ──▶ answer        the rows follow as records, for the next owner
- *     a policy   decide ──▶ rows as records ──▶ committed ──▶ all holders merge them ──▶ answer
+ *     a policy   decide ──▶ rows as records ──▶ committed ──▶ all replicas merge them ──▶ answer
  *
  * With a policy, no row enters a map before it is committed, and each has a later stamp than the one that it replaces. So neither
  * a deposed owner nor a wrong clock can undo an answer. Calls that come during a commit share the next one.
@@ -32,17 +32,17 @@ interface Draft {
   readonly values: readonly Uint8Array[];
 }
 
-/** Under `all`, the time between two publications of rows: each goes to all holders. */
+/** Under `all`, the time between two publications of rows: each goes to all replicas. Our choice: ten commits a second at most. */
 const RECORD_MS = 100;
-/** One publication takes no further rows beyond this size. */
+/** One publication takes no further rows beyond this size. A quarter of what the ledger holds. */
 const BATCH_BYTES: number = 4 << 20;
 
 export class UpdateOwner {
   readonly #map: UpdatedMap;
-  readonly #holders: MapGroup;
+  readonly #replicas: MapGroup;
   readonly #node: UpdatingNode;
   readonly #turns = new UpdateTurns<OwnedCall>();
-  /** The tenure in which a commit has shown that this node is the owner, and has all that was agreed. */
+  /** The term of leadership in which a commit has shown that this node is the owner, and has all that was agreed. */
   #proven: { readonly lead: unknown; readonly cameAt: number } | undefined;
   /** Whether calls wait for a commit, or for the next turn of the event loop. */
   #isBusy = false;
@@ -54,13 +54,13 @@ export class UpdateOwner {
   #wakesAt: Instant = NEVER;
   #cancel: () => void = () => {};
 
-  constructor(map: UpdatedMap, holders: MapGroup, node: UpdatingNode) {
+  constructor(map: UpdatedMap, replicas: MapGroup, node: UpdatingNode) {
     this.#map = map;
-    this.#holders = holders;
+    this.#replicas = replicas;
     this.#node = node;
-    holders.group.beforeRetiring(() => this.#recordWrites());
-    holders.group.watch(() => {
-      if (holders.group.state?.lead !== undefined || holders.followsElders) return;
+    replicas.group.beforeRetiring(() => this.#recordWrites());
+    replicas.group.watch(() => {
+      if (replicas.group.state?.lead !== undefined || replicas.followsRingOwners) return;
       this.#turns.releaseAll();
       void Promise.resolve().then(() => this.proceed());
     });
@@ -73,7 +73,7 @@ export class UpdateOwner {
       call.resolve(null);
     } else if (!this.#refuses(call)) this.#turns.add(call);
     if (this.#isBusy) return;
-    if (!this.#holders.hasPolicy) return this.proceed();
+    if (!this.#replicas.hasPolicy) return this.proceed();
     // Calls that come together share a commit, and a program that adds in a loop lets its node answer.
     this.#isBusy = true;
     this.#map.host.nextTurn(() => this.#resume());
@@ -81,14 +81,14 @@ export class UpdateOwner {
 
   /** Does all that is due. */
   proceed(): void {
-    const { group, hasPolicy, followsElders } = this.#holders;
+    const { group, hasPolicy, followsRingOwners } = this.#replicas;
     const store = this.#map.ready();
     const now = this.#node.clock.now();
-    const isOwner = followsElders || group.state?.lead !== undefined;
+    const isOwner = followsRingOwners || group.state?.lead !== undefined;
     if (!isOwner || group.isClosed) this.#refuseAll("this node no longer owns the map's keys");
     else if (this.#isBusy || store === undefined) return;
-    else if (!followsElders && !this.#isProven) return this.#prove();
-    else if (!followsElders && !this.#holders.records.isComplete) {
+    else if (!followsRingOwners && !this.#isProven) return this.#prove();
+    else if (!followsRingOwners && !this.#replicas.records.isComplete) {
       this.#refuseAll("the owner has not got all earlier updates from the other holders yet");
     } else if (hasPolicy) this.#commit(store, now);
     else this.#write(store, now);
@@ -98,7 +98,7 @@ export class UpdateOwner {
 
   /** Without a policy, a node that stood still may have been replaced. */
   get #tenure(): { readonly lead: unknown; readonly cameAt: number } {
-    const { group, hasPolicy } = this.#holders;
+    const { group, hasPolicy } = this.#replicas;
     return { lead: group.state?.lead, cameAt: hasPolicy ? 0 : this.#node.rings.attendance.cameAt };
   }
 
@@ -112,7 +112,7 @@ export class UpdateOwner {
   #prove(): void {
     const tenure = this.#tenure;
     this.#isBusy = true;
-    void this.#holders.group.record([]).then((isCommitted) => {
+    void this.#replicas.group.record([]).then((isCommitted) => {
       if (isCommitted) this.#proven = tenure;
       this.#resume();
     });
@@ -129,7 +129,7 @@ export class UpdateOwner {
       try {
         const { answer, isWrite, value } = this.#decide(call, store.values(key), now);
         const written = isWrite ? this.#map.write(key, value, ttlMs) : undefined;
-        if (isWrite && !this.#holders.followsElders) this.#unrecorded.add(key);
+        if (isWrite && !this.#replicas.followsRingOwners) this.#unrecorded.add(key);
         call.resolve(written === undefined ? answer : written.then(() => answer));
       } catch (error) {
         call.reject(error);
@@ -139,7 +139,7 @@ export class UpdateOwner {
 
   #recordWrites(): void {
     if (this.#unrecorded.size === 0) return;
-    const { group } = this.#holders;
+    const { group } = this.#replicas;
     const { lead, ledger } = group.state ?? {};
     const store = this.#map.ready();
     const keys = [...this.#unrecorded];
@@ -159,7 +159,7 @@ export class UpdateOwner {
   }
 
   #commit(store: MapStore, now: Instant): void {
-    const { group } = this.#holders;
+    const { group } = this.#replicas;
     const ledger = group.state?.ledger;
     if (ledger !== undefined && isLedgerFull(ledger)) {
       return this.#refuseAll("too many updates wait until all holders have stored them");
@@ -171,7 +171,7 @@ export class UpdateOwner {
       bytes += call.asked.key.length + (drafts.get(call.asked.key)?.values[0]?.length ?? 0);
     }
     if (settlers.length === 0) return;
-    // Only the last row of a key gets a number: each gap would cost all holders memory.
+    // Only the last row of a key gets a number: each gap would cost all replicas memory.
     const replica = (this.#replica ??= this.#map.newReplica());
     const records = Array.from(drafts, ([key, { row }]) => {
       return recordOf(store, key, [{ ...row, replica, number: ++this.#rows }]);
@@ -183,7 +183,7 @@ export class UpdateOwner {
     });
   }
 
-  /** Returns what settles the call. Reads and errors wait for the commit too: they may rest on other drafts, or on a lost office. */
+  /** Returns what settles the call. Reads and errors wait for the commit too: they may rest on other drafts, or on a lost leadership. */
   #draft(
     call: OwnedCall,
     store: MapStore,
@@ -219,7 +219,7 @@ export class UpdateOwner {
   }
 
   #refuses(call: OwnedCall): boolean {
-    const words = this.#holders.objection(call.asked);
+    const words = this.#replicas.objection(call.asked);
     if (words !== undefined) call.reject(notOwner(words));
     return words !== undefined;
   }
@@ -232,7 +232,7 @@ export class UpdateOwner {
 
   /** A timer that is too early does no harm, but none may outlive the node. */
   #wakeAt(at: Instant): void {
-    const isOver = this.#holders.group.isClosed;
+    const isOver = this.#replicas.group.isClosed;
     if (at >= this.#wakesAt && !isOver) return;
     this.#cancel();
     if (isOver) return;

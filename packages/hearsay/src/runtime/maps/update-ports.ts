@@ -25,7 +25,7 @@ export interface UpdatedMap {
   /** Its name in the cluster. */
   readonly store: string;
   readonly host: NodeMapHost;
-  /** Its store, once it has its snapshot and has looked for other holders. */
+  /** Its store, once it has its snapshot and has looked for other replicas. */
   ready(): MapStore | undefined;
   /** Takes effect at once; resolves when the value is on its way. */
   write(key: string, value: Uint8Array | undefined, ttlMs?: number): Promise<void> | undefined;

@@ -9,8 +9,8 @@ import type { AbortOptions } from "../../kernel/index.ts";
 export interface WriteOptions extends AbortOptions {
   /**
    * Other nodes that must have the write before the promise resolves. With 1, the write survives
-   * the crash of any one node; a node in another zone is preferred. With `"all"`, every holder can read the write afterwards; a
-   * holder that is silent for 0.75 s is passed over, and a node that is alone does not wait. @default 0: resolves when the write is
+   * the crash of any one node; a node in another zone is preferred. With `"all"`, every replica can read the write afterwards; a
+   * replica that is silent for 0.75 s is passed over, and a node that is alone does not wait. @default 0: resolves when the write is
    * set on this node and on its way
    */
   readonly copies?: number | "all";
@@ -37,7 +37,7 @@ export interface SetOptions extends WriteOptions {
 }
 
 const SET_OPTIONS: Readonly<Record<keyof SetOptions, true>> = { ...WRITE_OPTIONS, ttlMs: true };
-/** Time to live of an entry, in ms: a year. A longer one is refused. */
+/** Time to live of an entry, in ms: a year. A longer one is refused. Our choice. */
 const MAX_TTL_MS = 31_536_000_000;
 
 /** Options of a write, checked. */
@@ -47,18 +47,19 @@ export interface CheckedWriteOptions extends AbortOptions {
   readonly ttlMs: number | undefined;
 }
 
-const USUAL: CheckedWriteOptions = { copies: 0, timeoutMs: 10_000, ttlMs: undefined };
+/** Our choice: 10 s outlast the detection of a dead peer in a small cluster. */
+const DEFAULTS: CheckedWriteOptions = { copies: 0, timeoutMs: 10_000, ttlMs: undefined };
 
 /** @throws HearsayError `ERR_OPTION` */
 export function checkWriteOptions(asked: WriteOptions | undefined): CheckedWriteOptions {
-  if (asked === undefined) return USUAL;
+  if (asked === undefined) return DEFAULTS;
   checkNames(asked, WRITE_OPTIONS, "options");
   return checked(asked);
 }
 
 /** The same for a value that can have a time to live. @throws HearsayError `ERR_OPTION` */
 export function checkSetOptions(asked: SetOptions | undefined): CheckedWriteOptions {
-  if (asked === undefined) return USUAL;
+  if (asked === undefined) return DEFAULTS;
   checkNames(asked, SET_OPTIONS, "options");
   return checked(asked);
 }
@@ -71,8 +72,8 @@ function checked({ copies, timeoutMs, ttlMs, signal }: SetOptions): CheckedWrite
   if (timeoutMs !== undefined) checkInteger("timeoutMs", timeoutMs, 1, 3_600_000);
   if (ttlMs !== undefined) checkTtl(ttlMs);
   return {
-    copies: copies ?? USUAL.copies,
-    timeoutMs: timeoutMs ?? USUAL.timeoutMs,
+    copies: copies ?? DEFAULTS.copies,
+    timeoutMs: timeoutMs ?? DEFAULTS.timeoutMs,
     ttlMs,
     signal,
   };

@@ -1,5 +1,5 @@
 /**
- * What a node asks of the owner of a key, and what the owner makes of it. Values travel in base64, as nodes of 9fb040c send them.
+ * Compare-and-swap and atomic addition: the requests to the owner of a key, and the owner's decision. Values travel in base64, as nodes of 9fb040c send them.
  * @module
  */
 import { decodeBase64, decodeUtf8, encodeBase64, encodeUtf8 } from "../codec/index.ts";
@@ -13,7 +13,7 @@ interface OfKey {
 }
 
 /** @internal Replaces the values of a key, if they are still those of `before`. */
-export interface ValueExchange extends OfKey {
+export interface CompareAndSwap extends OfKey {
   readonly before: readonly string[];
   /** `undefined` deletes the key. */
   readonly after?: string | undefined;
@@ -29,17 +29,17 @@ export interface ValueAddition extends OfKey {
 }
 
 /** @internal */
-export type AskedUpdate = ValueExchange | ValueAddition;
+export type AskedUpdate = CompareAndSwap | ValueAddition;
 
-/** @internal The answer to an exchange. If it is not done, the caller has the turn. */
-export interface ExchangeVerdict {
+/** @internal The answer to a compare-and-swap. If it is not done, the caller has the turn. */
+export interface SwapResult {
   readonly isDone: boolean;
   readonly values: readonly string[];
 }
 
 /** @internal */
 export interface UpdateOutcome {
-  readonly answer: ExchangeVerdict | number;
+  readonly answer: SwapResult | number;
   /** Whether the key must be written. A value that stays the same is written too: that renews or clears its time to live. */
   readonly isWrite: boolean;
   readonly value: Uint8Array | undefined;

@@ -1,16 +1,16 @@
 /**
- * The holders of each store, as the directory lists them. Without a directory, none is listed.
+ * The replicas of each store, as the directory lists them. Without a directory, none is listed.
  * @module
  */
 import { HAS_DIRECTORY } from "../kernel/index.ts";
 import type { DirectoryEffects, DirectoryView, PeerId, Peers } from "../kernel/index.ts";
 import { MulticastTree } from "../multicast/index.ts";
-import type { Moment } from "./moment.ts";
+import type { InputContext } from "./input-context.ts";
 
 const NONE: readonly PeerId[] = [];
 const NO_PLACES = { zone: "", zoneOf: (): string => "", distanceTo: (): number => 0 };
 
-export class ListedHolders {
+export class ListedReplicas {
   readonly #peers: Peers;
   readonly #directory: DirectoryView | undefined;
   /** By the directory's list, which is replaced when it changes. */
@@ -36,17 +36,17 @@ export class ListedHolders {
     return this.#directory?.membersWith("store", store) ?? NONE;
   }
 
-  /** The holders, and the members of which the directory cannot say whether they are. */
+  /** The replicas, and the members of which the directory cannot say whether they are. */
   possible(store: string): readonly PeerId[] {
     return this.of(store).concat(this.#directory?.unheard ?? NONE);
   }
 
   treeOf(store: string): MulticastTree {
-    const holders = this.of(store);
-    let tree = this.#trees.get(holders);
+    const replicas = this.of(store);
+    let tree = this.#trees.get(replicas);
     if (tree === undefined) {
-      tree = new MulticastTree(holders, this.#directory ?? NO_PLACES);
-      this.#trees.set(holders, tree);
+      tree = new MulticastTree(replicas, this.#directory ?? NO_PLACES);
+      this.#trees.set(replicas, tree);
     }
     return tree;
   }
@@ -58,23 +58,23 @@ export class ListedHolders {
     return this.#peers.understands(peer, HAS_DIRECTORY);
   }
 
-  /** Whether a holder is in the zone of this node. */
+  /** Whether a replica is in the zone of this node. */
   isNear(peer: PeerId): boolean {
     return this.#directory?.zoneOf(peer) === this.#directory?.zone;
   }
 
-  /** Whether this node and the other holders of a store know each other. */
+  /** Whether this node and the other replicas of a store know each other. */
   isSettled(store: string): boolean {
     return this.#directory?.isSettled("store", store) ?? true;
   }
 
-  declare(name: string, isOpen: boolean, { effects }: Moment): void {
+  declare(name: string, isOpen: boolean, { effects }: InputContext): void {
     if (this.#directory === undefined) return;
     (effects as DirectoryEffects).signalDirectory({ type: "declare", kind: "store", name, isOpen });
   }
 
   /** Asks the directory for the names of all members. */
-  wake({ effects }: Moment): void {
+  wake({ effects }: InputContext): void {
     if (this.#directory !== undefined)
       (effects as DirectoryEffects).signalDirectory({ type: "wake" });
   }

@@ -1,55 +1,55 @@
 /**
- * How messages get out: what fits a packet in a datagram, the rest over a connection, no more in a round than is allowed.
+ * Sends messages within the round's budget: in a datagram if they fit one, else over a connection.
  *
- *     words of several stores ──▶ │ a b c │ d e │ ──▶ packets          f, which is larger ──▶ a stream of its own
+ *     messages of several stores ──▶ │ a b c │ d e │ ──▶ packets          f, which is larger ──▶ a stream of its own
  *     changes ──▶ packets or sessions: see `ChangeSender`
  *
  * @module
  */
 import type { ExchangeId, ExchangeInput, PeerId, Peers, SessionEffects } from "../kernel/index.ts";
-import { Allowance } from "./allowance.ts";
-import type { SavedAllowance } from "./allowance.ts";
+import { RoundBudget } from "./round-budget.ts";
+import type { SavedRoundBudget } from "./round-budget.ts";
 import type { AntiEntropyConfig } from "./config.ts";
-import { TalkStreams } from "./talk-streams.ts";
-import type { Answer, SavedTalkStreams, StoreTalk } from "./talk-streams.ts";
+import { ComparisonStreams } from "./comparison-streams.ts";
+import type { Answer, SavedComparisonStreams, StreamedComparison } from "./comparison-streams.ts";
 import { ENVELOPE_BYTES, MAX_TALKS, sizeOfMessage, talkPartSize } from "./wire.ts";
 import type { AntiEntropyMessage, TalkPart } from "./wire.ts";
 
 type Effects = SessionEffects<AntiEntropyMessage>;
 
-export interface SavedSpeaker {
-  readonly allowance: SavedAllowance;
-  readonly streams: SavedTalkStreams;
+export interface SavedThrottledSender {
+  readonly budget: SavedRoundBudget;
+  readonly streams: SavedComparisonStreams;
 }
 
-export class Speaker {
+export class ThrottledSender {
   readonly #config: AntiEntropyConfig;
   readonly #peers: Peers;
-  readonly #allowance: Allowance;
-  readonly #streams: TalkStreams;
+  readonly #budget: RoundBudget;
+  readonly #streams: ComparisonStreams;
 
   constructor(config: AntiEntropyConfig, peers: Peers) {
     this.#config = config;
     this.#peers = peers;
-    this.#allowance = new Allowance(config);
-    this.#streams = new TalkStreams(config);
+    this.#budget = new RoundBudget(config);
+    this.#streams = new ComparisonStreams(config);
   }
 
-  /** A new round: what may be said is counted from nothing. Streams that have waited for it go on. */
+  /** A new round has a new budget. Streams that have waited for it go on. */
   renew(effects: Effects, answer: Answer): void {
-    this.#allowance.renew();
+    this.#budget.renew();
     this.#streams.resume(effects, this.#allowed(answer, effects), this.#hasRoom);
   }
 
   /** Whether one more answer may be worked out in this round. */
   mayAnswer(effects: Effects): boolean {
-    if (this.#allowance.takeAnswer()) return true;
+    if (this.#budget.takeAnswer()) return true;
     effects.drop("tooManyAnswers");
     return false;
   }
 
-  /** Words of several stores in as few packets as may be, and what fits none over streams. */
-  say(parts: readonly TalkPart[], peer: PeerId, effects: Effects): void {
+  /** Messages of several stores in as few packets as may be, and what fits none over streams. */
+  sendParts(parts: readonly TalkPart[], peer: PeerId, effects: Effects): void {
     const room = this.#config.packetBytes - ENVELOPE_BYTES;
     let packet: TalkPart[] = [];
     let left = room;
@@ -98,30 +98,30 @@ export class Speaker {
   }
 
   /** Whether a comparison of the store with the peer, which this node sends over a stream, is under way. */
-  isTalking(store: string, peer: PeerId): boolean {
-    return this.#streams.isTalking(store, this.#peers.addressOf(peer));
+  isComparing(store: string, peer: PeerId): boolean {
+    return this.#streams.isComparing(store, this.#peers.addressOf(peer));
   }
 
-  /** The conversation on this stream, once it is known what it is about. */
-  talk(exchange: ExchangeId): StoreTalk | undefined {
-    return this.#streams.talk(exchange);
+  /** The comparison on this stream, once it is known what it is about. */
+  comparisonOn(exchange: ExchangeId): StreamedComparison | undefined {
+    return this.#streams.comparisonOn(exchange);
   }
 
   /** Whether there is a stream about the store on which this node can still answer. */
-  hasTalk(store: string): boolean {
-    return this.#streams.hasTalk(store);
+  hasStream(store: string): boolean {
+    return this.#streams.hasStream(store);
   }
 
-  save(): SavedSpeaker {
-    return { allowance: this.#allowance.save(), streams: this.#streams.save() };
+  save(): SavedThrottledSender {
+    return { budget: this.#budget.save(), streams: this.#streams.save() };
   }
 
-  restore({ allowance, streams }: SavedSpeaker): void {
-    this.#allowance.restore(allowance);
+  restore({ budget, streams }: SavedThrottledSender): void {
+    this.#budget.restore(budget);
     this.#streams.restore(streams);
   }
 
-  readonly #hasRoom = (): boolean => this.#allowance.hasRoom(this.#config.maxWordsBytes);
+  readonly #hasRoom = (): boolean => this.#budget.hasRoom(this.#config.maxWordsBytes);
 
   #allowed(answer: Answer, effects: Effects): Answer {
     return (message) => {
@@ -135,7 +135,7 @@ export class Speaker {
   #allowedSize(message: AntiEntropyMessage, effects: Effects): number | undefined {
     const size = sizeOfMessage(message);
     const isTooLarge = size > this.#config.maxWordsBytes;
-    if (!isTooLarge && this.#allowance.takeBytes(size)) return size;
+    if (!isTooLarge && this.#budget.takeBytes(size)) return size;
     effects.drop(isTooLarge ? "tooLarge" : "overBudget");
     return undefined;
   }

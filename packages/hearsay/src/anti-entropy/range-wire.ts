@@ -31,7 +31,7 @@ export interface RangeVersions extends Range {
   readonly versions: Uint8Array | undefined;
 }
 
-export interface RangeWords<E> {
+export interface RangeMessage<E> {
   /** Place in the list of strategies by ranges. */
   readonly strategy: number;
   readonly gives: boolean;
@@ -44,15 +44,16 @@ export interface RangeWords<E> {
   readonly entries: readonly E[];
 }
 
-/** First byte of such words. */
-export const RANGE_WORDS = 1;
+/** First byte of such a message. */
+export const RANGE_TAG = 1;
 export const ALL_POSITIONS: Range = { from: 0, last: POSITIONS - 1 };
 
+/** Four numbers of 32 bits. */
 export const SUM_BYTES = 16;
 export const LISTED_VERSION_BYTES = 8;
 /** Of a range, and of a list's header and bounds. */
 export const RANGE_BYTES = 16;
-/** Ranges of one kind in a message. A message with more is invalid (`tooMany`). */
+/** Ranges of one kind in a message. A message with more is invalid (`tooMany`). The most that a 16-bit array header of msgpack counts. */
 const MAX_RANGES = 65_535;
 
 const BOUNDS = { from: uint32(), last: uint32() };
@@ -61,7 +62,7 @@ const VERSIONS = list(record<RangeVersions>({ ...BOUNDS, versions: bytes(MAX_BYT
 
 const RAW = bytes(MAX_BYTES);
 
-/** Sums side by side: most of what comparisons by range say. */
+/** Sums side by side: the largest part of most messages. */
 const SUMS: Field<readonly RangeSum[]> = {
   zero: [],
   mandatory: false,
@@ -88,8 +89,8 @@ const SUMS: Field<readonly RangeSum[]> = {
   sizeOf: (sums) => RAW.sizeOf(new Uint8Array(sums.length * SUM_BYTES)),
   isEmpty: (sums) => sums.length === 0,
 };
-export function rangeWordsField<E>(entries: Field<readonly E[]>): Field<RangeWords<E>> {
-  return record<RangeWords<E>>({
+export function rangeMessageField<E>(entries: Field<readonly E[]>): Field<RangeMessage<E>> {
+  return record<RangeMessage<E>>({
     strategy: int(0, 3),
     gives: bool(),
     wants: bool(),

@@ -3,19 +3,19 @@
  * @module
  */
 
-export type AllowanceLimits = {
+export type RoundLimits = {
   readonly maxAnswers: number;
   readonly maxRoundBytes: number;
 };
 
-export type SavedAllowance = readonly [answers: number, bytes: number];
+export type SavedRoundBudget = readonly [answers: number, bytes: number];
 
-export class Allowance {
-  readonly #limits: AllowanceLimits;
+export class RoundBudget {
+  readonly #limits: RoundLimits;
   #answers = 0;
   #bytes = 0;
 
-  constructor(limits: AllowanceLimits) {
+  constructor(limits: RoundLimits) {
     this.#limits = limits;
   }
 
@@ -45,11 +45,11 @@ export class Allowance {
     return true;
   }
 
-  save(): SavedAllowance {
+  save(): SavedRoundBudget {
     return [this.#answers, this.#bytes];
   }
 
-  restore([answers, bytes]: SavedAllowance): void {
+  restore([answers, bytes]: SavedRoundBudget): void {
     this.#answers = answers;
     this.#bytes = bytes;
   }

@@ -1,7 +1,7 @@
 /**
  * The messages of a comparison of two replicas.
  *
- *     rows       02 · [holder, wall, replica, to, talk, forgotten, asks, asks context, context or nil, total] · words about ranges, or nothing
+ *     rows       02 · [sender, wall, replica, to, id, forgotten, asks, asks context, context or nil, total] · message about ranges, or nothing
  *
  * See `RowComparison`. Nodes of c5a98ea have other messages: see `ContextComparison`.
  * @module
@@ -17,22 +17,22 @@ import { MAX_NAME_BYTES } from "../membership/index.ts";
 import { SUM_NAME_BYTES } from "./counter/sum-names.ts";
 
 /** Messages about the rows of a map. */
-export interface RowWords extends RowHead {
-  /** Words of a `RangeComparison`; none if nothing differs. */
+export interface RowMessage extends RowHead {
+  /** A message of a `RangeComparison`; none if nothing differs. */
   readonly ranges: Uint8Array | undefined;
 }
 
 interface RowHead {
   /** The sender. */
-  readonly holder: string;
+  readonly sender: string;
   /** Its wall clock, in ms since 1970. */
   readonly wallMs: number;
   /** The name of the sender's replica. */
   readonly replica: string;
-  /** The replica that is answered; "" in the first words. An answer to an earlier run of a node says nothing about this one. */
+  /** The replica that is answered; "" in the first message. An answer to an earlier run of a node says nothing about this one. */
   readonly to: string;
-  /** Names the conversation: drawn by lot by the node that begins it. */
-  readonly talk: number;
+  /** Chosen at random by the node that begins the comparison. */
+  readonly comparisonId: number;
   /** Deletions from before this time are forgotten early, because there were too many; 0 if there never were. */
   readonly earlyMs: number;
   /** Whether it waits for an answer also if nothing differs. */
@@ -45,11 +45,11 @@ interface RowHead {
   readonly total?: string | undefined;
 }
 
-/** First byte of words about rows. Words about contexts begin with the header of an array, which is greater. */
-const ROW_WORDS = 2;
+/** First byte of message about rows. Messages about contexts begin with the header of an array, which is greater. */
+const ROW_TAG = 2;
 
-export function areRowWords([tag]: Uint8Array): boolean {
-  return tag === ROW_WORDS;
+export function isRowMessage([tag]: Uint8Array): boolean {
+  return tag === ROW_TAG;
 }
 
 /** The wall clock as messages show it. */
@@ -60,12 +60,12 @@ export function wallOf({ wallMs }: Pick<StoreTurn, "wallMs">): number {
 /** Far beyond this year, and within what a stamp can hold. */
 export const LAST_WALL_MS = 4_000_000_000_000;
 
-/** Bytes of a replica's name. Nodes make names of up to eleven. */
+/** Bytes of a replica's name. Nodes make names of up to eleven. The rest is spare. */
 const MAX_REPLICA_BYTES = 64;
-/** Bytes before the words about ranges, at most. */
+/** Bytes before the message about ranges, at most. */
 export const ROW_HEAD_BYTES: number = MAX_NAME_BYTES + 2 * MAX_REPLICA_BYTES + SUM_NAME_BYTES + 38;
 
-/** More than a packet has. */
+/** More than a packet has. Our choice. */
 const LATEST_BYTES = 2048;
 const DELTAS = /* @__PURE__ */ new Slab();
 
@@ -85,11 +85,11 @@ export class MapCodec<V> {
     this.rows = rowsField(value, limits);
     this.#head = record<RowHead>(
       {
-        holder: text(MAX_NAME_BYTES),
+        sender: text(MAX_NAME_BYTES),
         wallMs: int(0, LAST_WALL_MS),
         replica: text(MAX_REPLICA_BYTES),
         to: text(MAX_REPLICA_BYTES),
-        talk: uint32(),
+        comparisonId: uint32(),
         earlyMs: int(0, LAST_WALL_MS),
         asks: bool(),
         asksContext: bool(),
@@ -100,17 +100,17 @@ export class MapCodec<V> {
     );
   }
 
-  writeRowWords({ ranges, ...head }: RowWords): Uint8Array {
+  writeRowMessage({ ranges, ...head }: RowMessage): Uint8Array {
     const [headBytes, rest] = [this.#head.sizeOf(head), ranges ?? new Uint8Array(0)];
     const writer = new Writer(new Uint8Array(1 + headBytes + rest.length));
-    writer.uint8(ROW_WORDS);
+    writer.uint8(ROW_TAG);
     this.#head.write(writer, head);
     writer.raw(rest);
     return writer.bytes;
   }
 
   /** @throws DecodeError */
-  readRowWords(bytesRead: Uint8Array): RowWords {
+  readRowMessage(bytesRead: Uint8Array): RowMessage {
     const reader = new Reader(bytesRead, 1);
     const head = this.#head.read(reader);
     return { ...head, ranges: reader.left === 0 ? undefined : reader.view(reader.left) };

@@ -1,12 +1,12 @@
 /**
- * Conversations that do not fit packets: one stream each, words in turn until one side has nothing
- * more to say.
+ * Comparisons that do not fit packets: one stream each, messages in turn until one side has no
+ * answer.
  *
- *     dialed     ── dial, words ──▶   ◀── words ──   ── words ──▶   ◀── end     end ──▶
- *     accepted                                                      has no answer
+ *     dialed     ── dial, message ──▶   ◀── answer ──   ── message ──▶   ◀── end     end ──▶
+ *     accepted                                                           has no answer
  *
  * A side without an answer ends the stream, and then so does the other. A node opens no second stream about a store to a
- * node with which it still talks about it: both would carry the same, and hold each other up.
+ * node while the first is in use: both would carry the same, and hold each other up.
  * @module
  */
 import { NO_BYTES, StreamReader } from "../codec/index.ts";
@@ -16,15 +16,15 @@ import type { Address, ExchangeId, ExchangeInput, TenantEffects } from "../kerne
 import { readFrame, storeOfFrame, streamFrame } from "./wire.ts";
 import type { AntiEntropyMessage, Talk } from "./wire.ts";
 
-/** Takes a message up and says what follows from it, if anything. */
+/** Handles a message, and returns its answer, if any. */
 export type Answer = (message: AntiEntropyMessage) => AntiEntropyMessage | undefined;
 
-export interface TalkStreamLimits {
+export interface ComparisonStreamLimits {
   readonly maxStreams: number;
   readonly maxWordsBytes: number;
 }
 
-export interface SavedTalkStreams {
+export interface SavedComparisonStreams {
   readonly dialed: number;
   readonly rows: readonly {
     readonly id: ExchangeId;
@@ -37,7 +37,7 @@ export interface SavedTalkStreams {
 }
 
 /** A stream that a store is compared over. */
-export interface StoreTalk {
+export interface StreamedComparison {
   readonly store: string;
   /** Whether this node has answered in it, and can answer again. */
   readonly continues: boolean;
@@ -46,7 +46,7 @@ export interface StoreTalk {
 interface Row {
   readonly reader: StreamReader;
   finished: boolean;
-  /** What the conversation is about, once that is known. */
+  /** What the comparison is about, once that is known. */
   store: string | undefined;
   /** Where it was dialed. */
   to: Address | undefined;
@@ -59,22 +59,22 @@ type Effects = TenantEffects<AntiEntropyMessage>;
 /** Bytes of a frame around its message. */
 const FRAME_BYTES = 4;
 
-export class TalkStreams {
-  readonly #limits: TalkStreamLimits;
+export class ComparisonStreams {
+  readonly #limits: ComparisonStreamLimits;
   readonly #rows = new Map<ExchangeId, Row>();
   readonly #readFrame: (reader: Reader) => AntiEntropyMessage;
   #dialed = 0;
   readonly #open = { dialed: 0, accepted: 0 };
 
-  constructor(limits: TalkStreamLimits) {
+  constructor(limits: ComparisonStreamLimits) {
     this.#limits = limits;
     this.#readFrame = (reader) => readFrame(reader, limits.maxWordsBytes);
   }
 
-  /** Opens a stream and says the first words; false if there are too many already. */
+  /** Opens a stream and sends the first message; false if there are too many already. */
   dial(to: Address, message: Talk, effects: Effects): boolean {
     const store = message.parts[0]?.store;
-    if (store !== undefined && this.isTalking(store, to)) {
+    if (store !== undefined && this.isComparing(store, to)) {
       effects.drop("talkUnderWay");
       return false;
     }
@@ -90,22 +90,22 @@ export class TalkStreams {
   }
 
   /** Whether a stream about the store, which this node has opened to that address, is still in use. */
-  isTalking(store: string, to: Address): boolean {
+  isComparing(store: string, to: Address): boolean {
     for (const row of this.#rows.values()) {
       if (row.store === store && row.to === to && !row.finished) return true;
     }
     return false;
   }
 
-  /** The conversation on this stream, once it is known what it is about. */
-  talk(id: ExchangeId): StoreTalk | undefined {
+  /** The comparison on this stream, once it is known what it is about. */
+  comparisonOn(id: ExchangeId): StreamedComparison | undefined {
     const row = this.#rows.get(id);
     if (row?.store === undefined) return undefined;
     return { store: row.store, continues: row.messages > 0 && !row.finished };
   }
 
   /** Whether there is a stream about the store on which this node can still answer. */
-  hasTalk(store: string): boolean {
+  hasStream(store: string): boolean {
     for (const row of this.#rows.values()) if (row.store === store && !row.finished) return true;
     return false;
   }
@@ -119,7 +119,7 @@ export class TalkStreams {
       case "chunk":
         return this.#read(exchange, input.bytes, effects, answer, hasRoom);
       case "ended":
-        // What has come before the end, such as news of an earlier version, needs no room for an answer.
+        // What has come before the end, such as news of 9fb040c, needs no room for an answer.
         this.#read(exchange, NO_BYTES, effects, answer, () => true);
         this.#finish(exchange, effects);
         return this.#forget(exchange);
@@ -137,7 +137,7 @@ export class TalkStreams {
     }
   }
 
-  save(): SavedTalkStreams {
+  save(): SavedComparisonStreams {
     const rows = [...this.#rows].map(([id, row]) => {
       const { reader, finished, store, to, messages } = row;
       return { id, bytes: reader.save(), finished, store, to, messages };
@@ -145,7 +145,7 @@ export class TalkStreams {
     return { dialed: this.#dialed, rows };
   }
 
-  restore({ dialed, rows }: SavedTalkStreams): void {
+  restore({ dialed, rows }: SavedComparisonStreams): void {
     this.#dialed = dialed;
     for (const { id, bytes, ...saved } of rows) {
       const row = this.#remember(id);
@@ -216,6 +216,7 @@ export class TalkStreams {
 }
 
 /**
- * Bytes of a stream received at once, beside two messages. With more, the stream ends (`tooLarge`).
+ * Bytes of a stream received at once, beside two messages. With more, the stream ends (`tooLarge`). Our choice: 16 times what Node reads
+ * at once.
  */
 const MAX_CHUNK_BYTES = 1 << 20;

@@ -8,14 +8,14 @@ import type { AntiEntropyEvent } from "./store.ts";
 import type { AntiEntropyMessage } from "./wire.ts";
 
 /** Valid while the machine handles one input. */
-export interface Moment {
+export interface InputContext {
   readonly now: Instant;
   readonly rng: Rng;
   readonly effects: SessionEffects<AntiEntropyMessage>;
 }
 
 /** Runs a store or a comparison on bytes of the network. Bytes that it cannot read are counted. */
-export function guarded<T>({ effects }: Moment, act: () => T): T | undefined {
+export function guarded<T>({ effects }: InputContext, act: () => T): T | undefined {
   try {
     return act();
   } catch (error) {
@@ -25,6 +25,6 @@ export function guarded<T>({ effects }: Moment, act: () => T): T | undefined {
   }
 }
 
-export function notifyApplication({ effects }: Moment, event: AntiEntropyEvent): void {
+export function notifyApplication({ effects }: InputContext, event: AntiEntropyEvent): void {
   effects.notify(event);
 }

@@ -3,7 +3,7 @@
  * @module
  */
 
-export class Beginnings {
+export class StartTimes {
   /** Ascending. */
   readonly #times: number[] = [];
 
