@@ -1,7 +1,7 @@
 /**
  * The commands of the laboratory. `hearsay`, of the package `@hearsay/agent`, finds them here.
  *
- *     hearsay sim …  ──▶ runCommand ──▶ commands/sim.ts declares it ──▶ sim/ and measure/ are loaded, and do it
+ *     hearsay sim …  ──▶ runCommand ──▶ commands/sim.ts declares it ──▶ sim/ and measure/ are loaded and run it
  *
  * @module
  */
@@ -45,7 +45,7 @@ export interface CommandTree {
 /**
  * Runs one command to its end.
  * @param args the command, `sim`, `papers`, `experiment` or `replay`, and its own arguments
- * @returns the exit status; never rejects for what a user did
+ * @returns the exit status; a user's mistake never rejects
  */
 export function runCommand(args: readonly string[], streams: Streams): Promise<number> {
   return runProgram(args, streams, (program, end) => declare(program, streams, end));

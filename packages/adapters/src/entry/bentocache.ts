@@ -67,7 +67,7 @@ export class HearsayTransport {
     return this;
   }
 
-  /** Calls back when an instance is reached again that was lost. */
+  /** Calls back when a lost instance is reachable again. */
   onReconnect(callback: () => void): void {
     this.#returned.push(callback);
   }
@@ -103,7 +103,7 @@ export class HearsayTransport {
   }
 
   /**
-   * Gives notice of a change in the second layer at the moment when it arrives. The writer's notice can come before it: at `clear`,
+   * Invalidates the first layer when a change arrives in the second. The writer's own invalidation can arrive earlier: at `clear`,
    * and after a fault. A read in between would put the old value into the first layer for good.
    */
   #follow({ type, key: stored, isLocal }: StoreChange): void {

@@ -48,8 +48,8 @@ export class HearsayProvider {
   subscriptions: Map<string, QifiedHandler[]> = new Map();
   readonly #channels: Channels;
   readonly #writes = new LatestWrites();
-  /** By key: the last change, until its handlers have ended. */
-  readonly #turns = new Map<string, Promise<unknown>>();
+  /** By key: the handlers of the latest change, while they run. */
+  readonly #running = new Map<string, Promise<unknown>>();
   /** The topics for deletions of those caches whose secondary store is ours. */
   readonly #followed = new Set<string>();
   readonly #now: () => number;
@@ -132,7 +132,7 @@ export class HearsayProvider {
     this.#deliver(topic, message);
   }
 
-  /** Changes of one key take turns: Keyv deletes at once and sets later, so a deletion would overtake the value before it. */
+  /** Changes of one key run one after another: Keyv deletes at once and sets later, so a deletion would overtake the value before it. */
   #deliver(topic: string, message: QifiedMessage): void {
     const call = (): Promise<unknown> => {
       const handlers = this.subscriptions.get(topic) ?? [];
@@ -140,13 +140,13 @@ export class HearsayProvider {
     };
     const [[key] = []] = dropping(topic, message);
     if (key === undefined) return void call();
-    const turn = this.#turns.get(key)?.then(call) ?? call();
-    this.#turns.set(key, turn);
-    void turn.then(() => this.#turns.get(key) === turn && this.#turns.delete(key));
+    const running = this.#running.get(key)?.then(call) ?? call();
+    this.#running.set(key, running);
+    void running.then(() => this.#running.get(key) === running && this.#running.delete(key));
   }
 }
 
-/** A value that others have missed may be an old one by the time when they hear of it. So they only drop what they have. */
+/** A missed value may be stale when it is sent again. So the receivers only delete their copy. */
 function* dropping(
   topic: string,
   message: unknown,

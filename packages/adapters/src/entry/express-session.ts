@@ -27,7 +27,7 @@ export interface ExpressSessionStore
   extends Omit<session.Store, Optional>, Required<Pick<session.Store, Optional>> {
   /** Resolves when this instance has a copy of all sessions, and gets answers. */
   ready(): Promise<void>;
-  /** Hands the sessions on to the other instances, and closes the node if it is the store's own. */
+  /** Hands the sessions over to the other instances, and closes the node if it is the store's own. */
   close(): Promise<void>;
 }
 

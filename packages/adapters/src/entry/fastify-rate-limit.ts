@@ -31,13 +31,13 @@ export interface LimitOptions {
   readonly timeWindow?: unknown;
   /** The limit, or a function that gives it for each request. */
   readonly max?: unknown;
-  /** Whether each hit beyond the limit begins the window again. Goes before `exponentialBackoff`. */
+  /** Whether each hit beyond the limit begins the window again. Takes precedence over `exponentialBackoff`. */
   readonly continueExceeding?: boolean;
   /** Whether each hit beyond the limit doubles the window, from the second one on. */
   readonly exponentialBackoff?: boolean;
 }
 
-/** The same of a route, which has a count of its own. */
+/** The options of a route with its own limit. */
 export interface RouteOptions extends LimitOptions {
   /** Empty for a limiter that belongs to no route. */
   readonly routeInfo: { readonly method?: string | readonly string[]; readonly url?: string };

@@ -29,7 +29,7 @@ export interface FastifySessionStore {
   destroy(id: string, callback: (error?: unknown) => void): void;
   /** Resolves when this instance has a copy of all sessions, and gets answers. */
   ready(): Promise<void>;
-  /** Hands the sessions on to the other instances, and closes the node if it is the store's own. */
+  /** Hands the sessions over to the other instances, and closes the node if it is the store's own. */
   close(): Promise<void>;
 }
 

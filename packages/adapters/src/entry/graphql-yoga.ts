@@ -19,7 +19,7 @@ import { requireVersion } from "../node/versions.ts";
 export type { EventTargetOptions, HearsayEventTarget } from "../graphql/event-target.ts";
 export type { NodeOrOptions } from "../node/program-node.ts";
 
-// In earlier versions, a subscription that ends with an error ends the process.
+// Before 5.2.0, a subscription that ends with an error ends the process.
 requireVersion("graphql-yoga", installedVersion("graphql-yoga"), "5.2.0");
 
 /**

@@ -19,7 +19,7 @@ export { HearsayTransporter } from "../moleculer/transporter.ts";
 
 /** Options of `createTransporter`. */
 export interface TransporterOptions {
-  /** Brokers with the same key hear each other. @default "moleculer" */
+  /** Brokers with the same key are connected. @default "moleculer" */
   readonly key?: string;
 }
 

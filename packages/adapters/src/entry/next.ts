@@ -26,7 +26,7 @@ export type { NodeOrOptions } from "../node/program-node.ts";
 /** Options of `createCacheHandler`. */
 export interface CacheHandlerOptions {
   /**
-   * Instances with the same key hear each other. Give each application its own if several share a cluster.
+   * Instances with the same key are connected. Give each application its own if several share a cluster.
    * @default "next"
    */
   readonly key?: string;
@@ -42,7 +42,7 @@ const DEFAULT_MEMORY_BYTES: number = 50 << 20;
 requireVersion("next", installedVersion("next"), "16.0.0");
 
 /**
- * A value for the option `cacheHandlers` of Next.js: its own cache in memory, which hears what other instances revalidate.
+ * A value for the option `cacheHandlers` of Next.js: its own cache in memory, which follows the revalidations of other instances.
  * Resolves when it knows what they have revalidated before. It starts no node in `next build` and `next dev`.
  * @param node by default `sharedNode()`; or a node that your program has started, or options of one that the handler makes and starts; `close()` ends that
  * @throws HearsayError `ERR_OPTION`, and the error of a node that does not start
@@ -52,13 +52,13 @@ export async function createCacheHandler(
   options: CacheHandlerOptions = {},
 ): Promise<CacheHandler & { close(): Promise<void> }> {
   const { key, maxMemoryBytes } = checkHandlerOptions(options);
-  // Not imported above: older versions lack these files, and Node would say so before the version is checked.
+  // Not imported above: unsupported versions of Next.js lack these files, and the import would fail before the version is checked.
   const [{ createDefaultCacheHandler }, { tagsManifest }] = await Promise.all([
     import("next/dist/server/lib/cache-handlers/default.js"),
     import("next/dist/server/lib/incremental-cache/tags-manifest.external.js"),
   ]);
   const own = createDefaultCacheHandler(maxMemoryBytes);
-  // A build ends, and who develops has one instance.
+  // A build is short-lived, and a development server is the only instance.
   const { NEXT_PHASE, NODE_ENV } = process.env;
   if (NEXT_PHASE === "phase-production-build" || NODE_ENV === "development")
     return { ...own, close: async () => {} };

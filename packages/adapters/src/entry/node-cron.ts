@@ -23,7 +23,7 @@ export type { NodeOrOptions } from "../node/program-node.ts";
 export { Coordinator } from "../node-cron/coordinator.ts";
 export type { CoordinatorOptions } from "../node-cron/coordinator.ts";
 
-// Older versions ignore the options `distributed` and `runCoordinator`, so every instance would run every task.
+// Versions before 4.4.0 ignore the options `distributed` and `runCoordinator`, so every instance would run every task.
 requireVersion("node-cron", installedVersion("node-cron"), "4.4.0");
 
 /**

@@ -26,7 +26,7 @@ export type { Namespace } from "../socket.io/adapter.ts";
 /** Options of `createAdapter`. */
 export interface AdapterOptions {
   /**
-   * Servers with the same key hear each other. Give each application its own if several share a cluster.
+   * Servers with the same key are connected. Give each application its own if several share a cluster.
    * @default "socket.io"
    */
   readonly key?: string;
@@ -36,7 +36,7 @@ export interface AdapterOptions {
 export interface AdapterFactory {
   (namespace: Namespace): HearsayAdapter;
   /**
-   * Hands on the last events, and ends the connection to the other servers. It also closes a node that the adapter has made.
+   * Sends the last events, and ends the connection to the other servers. It also closes a node that the adapter has made.
    * `io.close()` does the same.
    */
   close(): Promise<void>;

@@ -1,5 +1,5 @@
 /**
- * `hearsay/broadcast`: what one node publishes, all receive: Plumtree, rumors, mail, flood, repair, order.
+ * `hearsay/broadcast`: protocols that deliver a message to all nodes: Plumtree, rumors, mail, flood, repair, order.
  * @module
  */
 

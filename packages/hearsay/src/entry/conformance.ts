@@ -1,5 +1,5 @@
 /**
- * `hearsay/conformance`: suites for transports, samplers, lattices, arbiters and protocols of your own.
+ * `hearsay/conformance`: test suites for transports, samplers, lattices, arbiters and protocols of your own.
  * @module
  */
 

@@ -1,5 +1,5 @@
 /**
- * `hearsay/detection`: second opinions on failures: phi accrual, heartbeats, gems.
+ * `hearsay/detection`: failure detectors beside SWIM: phi accrual, heartbeats, GEMS.
  * @module
  */
 

@@ -1,5 +1,5 @@
 /**
- * `hearsay/node`: sockets, clock, entropy and names of Node.js.
+ * `hearsay/node`: sockets, clock, entropy and DNS of Node.js.
  * @module
  */
 

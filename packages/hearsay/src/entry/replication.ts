@@ -1,13 +1,10 @@
 /**
- * `hearsay/replication`: the stores behind shared maps, sets and counters, for hosts and tools of your own.
+ * `hearsay/replication`: the stores behind shared maps, sets and counters. All of it is internal.
  * @module
  */
 
 /** @tier stable */
 export type { KindLabel, SnapshotStore } from "../replication/index.ts";
-
-/** @tier building-block */
-export type { MapsConfig } from "../replication/index.ts";
 
 /** @tier internal */
 export {
@@ -48,6 +45,7 @@ export type {
   MapMachineContext,
   MapMutation,
   MapRowChange,
+  MapsConfig,
   MapSnapshots,
   MapStoreConfig,
   MapStoreOptions,
