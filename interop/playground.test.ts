@@ -137,6 +137,20 @@ describe.skipIf(lacksChromium)("the playground", () => {
     await page.close();
   });
 
+  it("has a title and a way home, and names the axes of its charts", async () => {
+    const page = await open("#crash/3");
+    const header = page.getByRole("banner");
+    expect(await header.innerText()).toContain("hearsay playground");
+    expect(await header.getByRole("link", { name: "Home" }).getAttribute("href")).toBe("../");
+    const chart = page.locator(".chart");
+    expect(await chart.innerText()).toMatch(/packets per \d+ ms[^]*\b0\b[^]*time in seconds/u);
+    await page.getByRole("button", { name: "Try it yourself" }).click();
+    await page.getByRole("button", { name: "Rumor", exact: true }).click();
+    await chart.getByText("time in rounds").waitFor();
+    expect(await chart.locator(".unit").allInnerTexts()).toEqual(["nodes", "messages per round"]);
+    await page.close();
+  });
+
   it("says what is wrong with a story", async () => {
     const page = await open(`#${new URLSearchParams({ story: "cluster a b\nexplode a" })}`);
     await page.getByRole("alert").getByText("explode").waitFor();

@@ -16,7 +16,7 @@ const VICTIM = "n4";
 const DOWN_AT = 2000;
 
 /** Reports by other nodes that a node has this state, from a time on. */
-function said(
+function reportsOf(
   run: StoryRun,
   state: StoryView["state"],
   about = VICTIM,
@@ -46,8 +46,8 @@ kill ${VICTIM}
 run 10s`,
   frames: (run) => {
     const asks = run.packets.find(({ kind, at }) => kind === "indirectPing" && at > DOWN_AT);
-    const suspected = said(run, "suspect");
-    const dead = said(run, "dead");
+    const suspected = reportsOf(run, "suspect");
+    const dead = reportsOf(run, "dead");
     const first = suspected[0];
     const helpers = run.packets
       .filter(
@@ -100,12 +100,12 @@ run 3500ms
 resume ${VICTIM}
 run 6s`,
   frames: (run) => {
-    const suspected = said(run, "suspect");
+    const suspected = reportsOf(run, "suspect");
     const refuted = run.views.find(
       ({ node, about, state, at }) =>
         node === VICTIM && about === VICTIM && state === "alive" && at > DOWN_AT,
     );
-    const alive = said(run, "alive");
+    const alive = reportsOf(run, "alive");
     return [
       {
         at: DOWN_AT + 10,

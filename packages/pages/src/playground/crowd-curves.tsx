@@ -4,8 +4,8 @@
  */
 import type { CrowdMoment, NodeState } from "@hearsay/lab/crowds";
 import { useMemo } from "preact/hooks";
-import { Plot } from "../parts/plot.tsx";
 import type { PlotLine } from "../parts/plot.tsx";
+import { Chart } from "./chart.tsx";
 import { countOf, meanOf, rangeOf } from "./crowd-counts.ts";
 import type { CrowdRun } from "./run-crowd.ts";
 import { bytesText } from "./traffic-plot.tsx";
@@ -34,8 +34,9 @@ export function CrowdCurves({ run, at, onTime }: StoryPlotProps<CrowdRun>) {
   return (
     <>
       {states.length > 0 && (
-        <Plot
+        <Chart
           {...shared}
+          unit={moments[0]?.values === undefined ? "nodes" : "estimate of the average"}
           key={`states ${states.length}`}
           label={`over the rounds: ${states.map(({ name }) => name).join(", ")}`}
           lines={states}
@@ -43,8 +44,10 @@ export function CrowdCurves({ run, at, onTime }: StoryPlotProps<CrowdRun>) {
           height={84}
         />
       )}
-      <Plot
+      <Chart
         {...shared}
+        unit="messages per round"
+        axis={{ name: "time in rounds", unit: 1 }}
         key={`traffic ${traffic.length}`}
         label={`messages and bytes in each round; at most ${mostMessages} messages`}
         lines={traffic}

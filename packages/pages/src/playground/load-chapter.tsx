@@ -6,6 +6,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { Load } from "./run-story.ts";
 import { openWorker } from "./story-worker.ts";
 
+/** Our choice: round sizes up to the limit of the page. */
 const SIZES = [5, 10, 20, 50, 100, 200, 500];
 
 export function LoadChapter({ onNextChapter }: { onNextChapter(): void }) {
@@ -36,9 +37,9 @@ export function LoadChapter({ onNextChapter }: { onNextChapter(): void }) {
         <thead>
           <tr>
             <th scope="col">nodes</th>
-            <th scope="col">packets that each sends in a second</th>
-            <th scope="col">bytes</th>
-            <th scope="col">packets if it pinged all</th>
+            <th scope="col">packets per second, of each node</th>
+            <th scope="col">bytes per second</th>
+            <th scope="col">packets per second if it pinged all</th>
           </tr>
         </thead>
         <tbody>

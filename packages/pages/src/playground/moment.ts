@@ -6,7 +6,7 @@
 import type { MemberState } from "../parts/cluster-sentence.ts";
 import type { StoryPacket, StoryRun, StoryView } from "./run-story.ts";
 
-/** A packet is drawn for this time, which is much longer than it really travels. */
+/** Our choice, so that the eye can follow: a packet is drawn for this time, much longer than it really travels. */
 export const FLIGHT_MS = 300;
 
 export interface Moment {
@@ -17,10 +17,11 @@ export interface Moment {
   readonly sent: number;
   readonly bytes: number;
   /** The latest reports of nodes, newest first. */
-  readonly said: readonly StoryView[];
+  readonly reports: readonly StoryView[];
 }
 
-const SAID = 6;
+/** Our choice: so many reports fit below the plot. */
+const MAX_REPORTS = 6;
 
 export function momentOf(run: StoryRun, at: number): Moment {
   const { packets, views, marks } = run;
@@ -32,7 +33,7 @@ export function momentOf(run: StoryRun, at: number): Moment {
     packets: packets.slice(countUntil(packets, at - FLIGHT_MS), sent),
     sent,
     bytes: bytesOf(run)[sent] ?? 0,
-    said: saidBefore(views, countUntil(views, at)),
+    reports: reportsBefore(views, countUntil(views, at)),
   };
 }
 
@@ -71,13 +72,13 @@ function countUntil(entries: readonly { readonly at: number }[], at: number): nu
   return from;
 }
 
-function saidBefore(views: readonly StoryView[], end: number): StoryView[] {
-  const said: StoryView[] = [];
-  for (let i = end - 1; i >= 0 && said.length < SAID; i--) {
+function reportsBefore(views: readonly StoryView[], end: number): StoryView[] {
+  const reports: StoryView[] = [];
+  for (let i = end - 1; i >= 0 && reports.length < MAX_REPORTS; i--) {
     const view = views[i];
-    if (view !== undefined && view.text !== "") said.push(view);
+    if (view !== undefined && view.text !== "") reports.push(view);
   }
-  return said;
+  return reports;
 }
 
 /** Computes something once for each run: a picture is drawn 60 times a second. */

@@ -20,16 +20,15 @@ import { useTravel } from "./use-travel.ts";
 import type { Travel } from "./use-travel.ts";
 import { MAX_ROWS, Views } from "./views.tsx";
 
-/** Duration of the step to the next frame, whatever time passes in the story. */
+/** Our choice, slow enough to follow a packet: the duration of the step to the next frame, whatever time passes in the story. */
 const STEP_MS = 1800;
-/** Speed while a story plays: half of real time for a cluster, 2.5 rounds per second for a crowd. */
+/** Our choice, likewise: the speed while a story plays: half of real time for a cluster, 2.5 rounds per second for a crowd. */
 const SPEED = { cluster: 0.5, crowd: 0.0025 };
 
 const start = placeOf(location.hash) ?? { chapter: "crash", frame: 0, choice: 0 };
 const startsInTour = "chapter" in start;
 
-/** Whether the user wants no movement without need. */
-function isCalm(): boolean {
+function prefersReducedMotion(): boolean {
   return matchMedia("(prefers-reduced-motion: reduce)").matches;
 }
 
@@ -65,8 +64,8 @@ export function Playground() {
       (ended) => {
         if (!isCurrent) return;
         setDone({ story, run: ended });
-        const told = chapter?.frames(ended) ?? [];
-        const frameAt = told[Math.min(frame, told.length - 1)]?.at;
+        const endedFrames = chapter?.frames(ended) ?? [];
+        const frameAt = endedFrames[Math.min(frame, endedFrames.length - 1)]?.at;
         setAt((before) => Math.min(frameAt ?? before, ended.endsAt));
         if (plays.current) play(ended);
         plays.current = false;
@@ -83,7 +82,7 @@ export function Playground() {
   useEffect(() => {
     const place = isFree ? { story, at } : { chapter: chapterId, frame, choice };
     if (travel === undefined) history.replaceState(null, "", hashOf(place));
-    document.title = `${frames[shown]?.title ?? "Playground"} · hearsay`;
+    document.title = [frames[shown]?.title, "Playground", "hearsay"].filter(Boolean).join(" · ");
   });
 
   const contents = useRef<HTMLElement>(null);
@@ -96,7 +95,7 @@ export function Playground() {
 
   const open = (id: string): void => {
     setTravel(undefined);
-    plays.current = id === FREE && !isCalm();
+    plays.current = id === FREE && !prefersReducedMotion();
     setChapter(id);
     setChoice(0);
     setFrame(0);
@@ -106,7 +105,7 @@ export function Playground() {
     const target = frames[to]?.at;
     if (target === undefined) return;
     setFrame(to);
-    if (target <= at || isCalm()) {
+    if (target <= at || prefersReducedMotion()) {
       setTravel(undefined);
       setAt(target);
     } else setTravel({ to: target, speed: (target - at) / STEP_MS });

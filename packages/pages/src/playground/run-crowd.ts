@@ -6,7 +6,7 @@ import { CrowdStory } from "@hearsay/lab/crowds";
 import type { CrowdMoment } from "@hearsay/lab/crowds";
 import { runScenarioWith } from "hearsay/sim";
 import { tooMuch } from "./scenario-lines.ts";
-import type { RunSpan } from "./story-edit.ts";
+import type { RunSpan } from "./scenario-lines.ts";
 
 /** A command of the scenario, and the round in which it ran. */
 export interface CrowdMark {
@@ -27,6 +27,7 @@ export interface CrowdRun {
   readonly file: string;
 }
 
+/** Our choice: the page keeps each node's state of each round in memory. Use the command line for larger runs. */
 const MAX_NODES = 1000;
 const MAX_ROUNDS = 500;
 

@@ -13,7 +13,7 @@ import { parseCommand, runScenarioWith, ScenarioRunner, sentence } from "hearsay
 import type { ScenarioLine, WorldEvent, WorldSend } from "hearsay/sim";
 import { Explanations } from "./explanations.ts";
 import { commandLines, tooMuch } from "./scenario-lines.ts";
-import type { RunSpan } from "./story-edit.ts";
+import type { RunSpan } from "./scenario-lines.ts";
 
 export interface StoryPacket {
   readonly at: number;
@@ -66,7 +66,7 @@ export interface StoryRun {
   readonly file: string;
 }
 
-/** Limits of the page. Use the command line for larger runs. */
+/** Our choice: the page keeps each packet in memory. Use the command line for larger runs. */
 export const MAX_NODES = 500;
 export const MAX_RUN_MS = 300_000;
 const MAX_PACKETS = 400_000;

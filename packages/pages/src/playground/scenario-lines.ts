@@ -5,6 +5,14 @@
 import { HearsayError } from "hearsay/kernel";
 import type { ScenarioLine } from "hearsay/sim";
 
+/** The time of a `run` command, in ms or rounds. */
+export interface RunSpan {
+  /** Counted from 1. */
+  readonly line: number;
+  readonly from: number;
+  readonly to: number;
+}
+
 /** With comments and empty lines. */
 export function storyLines(text: string): ScenarioLine[] {
   const lines: ScenarioLine[] = [];

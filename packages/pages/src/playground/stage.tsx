@@ -9,14 +9,15 @@ import { FLIGHT_MS } from "./moment.ts";
 import { ringPlaces } from "./ring-places.ts";
 import type { StoryPacket } from "./run-story.ts";
 
+// Our choices, by eye. Sizes are px of the picture.
 const [WIDTH, HEIGHT] = [600, 470];
 const RADIUS = 205;
 /** Circles smaller than this have no names in them. */
-const LEAST_NAMED = 16;
-/** Of more packets than this, the latest are drawn. */
+const MIN_NAMED = 16;
+/** At most so many packets are drawn, the latest ones. */
 const MAX_PACKETS = 1000;
 
-/** Of more packets than this, each is drawn smaller. */
+/** With more packets than this, each is drawn smaller. */
 const MAX_LARGE = 100;
 
 /** Messages that only occur in indirect probes. News travels in all packets. */
@@ -64,7 +65,7 @@ export function Stage({ names, moment, at, chosen, views }: StageProps) {
               transform={`translate(${x} ${y})`}
             >
               <circle r={size} />
-              {size > LEAST_NAMED && (
+              {size > MIN_NAMED && (
                 <text dy="5">{name.length > 6 ? `${name.slice(0, 5)}…` : name}</text>
               )}
             </g>

@@ -9,18 +9,10 @@
 import type { Run } from "./run.ts";
 import { storyLines } from "./scenario-lines.ts";
 
-/** The time of a `run` command, in ms or rounds. */
-export interface RunSpan {
-  /** Counted from 1. */
-  readonly line: number;
-  readonly from: number;
-  readonly to: number;
-}
-
-/** A command takes effect at such times, so that the text has short numbers. */
+/** Our choice: commands take effect at multiples of this time, so that the text has short numbers. */
 const STEP_MS = 100;
-/** The story goes on for at least so long, so that users see what a command does. */
-const LEAST = { cluster: 10_000, crowd: 10 };
+/** Our choice: after a command the story goes on for this many ms or rounds, so that users see its effect. */
+const MIN_REMAINING = { cluster: 10_000, crowd: 10 };
 
 /** The time at which a command is added that is chosen at `at`. */
 export function editTime({ type, endsAt }: Run, at: number): number {
@@ -33,7 +25,7 @@ export function withCommand(story: string, run: Run, time: number, command: stri
   const passes = (length: number): string =>
     run.type === "crowd" ? `run ${length} rounds` : `run ${timeText(length)}`;
   const lines: string[] = [];
-  let missing = Math.max(0, LEAST[run.type] - (run.endsAt - time));
+  let missing = Math.max(0, MIN_REMAINING[run.type] - (run.endsAt - time));
   let isAdded = false;
   for (const { number, text } of storyLines(story)) {
     const span = run.spans.find(({ line }) => line === number);

@@ -64,7 +64,7 @@ export function TimeBar({ run, at, isPlaying, onTime, onPlay }: TimeBarProps) {
           onInput={(event) => onTime(event.currentTarget.valueAsNumber)}
         />
       </div>
-      {!isCrowd && <Said run={run} at={at} />}
+      {!isCrowd && <Reports run={run} at={at} />}
     </section>
   );
 }
@@ -90,10 +90,10 @@ function Traffic({ run, at }: { run: Run; at: number }) {
   );
 }
 
-function Said({ run, at }: { run: StoryRun; at: number }) {
+function Reports({ run, at }: { run: StoryRun; at: number }) {
   return (
-    <ol class="said">
-      {momentOf(run, at).said.map(({ at: time, node, text }, i) => (
+    <ol class="reports">
+      {momentOf(run, at).reports.map(({ at: time, node, text }, i) => (
         <li key={i}>
           <time>{(time / 1000).toFixed(2)} s</time> <b>{node}</b> {text}
         </li>

@@ -3,9 +3,10 @@
  * @module
  */
 import { useMemo } from "preact/hooks";
-import { Plot } from "../parts/plot.tsx";
+import { Chart } from "./chart.tsx";
 import type { StoryRun } from "./run-story.ts";
 
+/** Our choice: bars of about 4 px in a wide window. */
 const PARTS = 120;
 
 export interface StoryPlotProps<R> {
@@ -16,9 +17,12 @@ export interface StoryPlotProps<R> {
 
 export function TrafficPlot({ run, at, onTime }: StoryPlotProps<StoryRun>) {
   const { x, counts, bytes, most } = useMemo(() => trafficOf(run), [run]);
+  const barTime = `${(run.endsAt / PARTS).toFixed(0)} ms`;
   return (
-    <Plot
-      label={`packets and bytes over time; at most ${most} packets in ${(run.endsAt / PARTS).toFixed(0)} ms`}
+    <Chart
+      unit={`packets per ${barTime}`}
+      axis={{ name: "time in seconds", unit: 1000 }}
+      label={`packets and bytes over time; at most ${most} packets in ${barTime}`}
       x={x}
       lines={[
         {

@@ -7,9 +7,9 @@ import { momentOf, viewsOf } from "./moment.ts";
 import { Reasons } from "./reasons.tsx";
 import type { StoryRun } from "./run-story.ts";
 
-/** With more nodes than this, the views of one member are shown, not of all. */
+/** Our choice, by the width of the page: with more nodes than this, the views of one member are shown, not of all. */
 export const MAX_ROWS = 16;
-/** With this number of rows or fewer, cells are larger. */
+/** Likewise: with this number of rows or fewer, cells are larger. */
 const FEW_ROWS = 6;
 
 const STATES = ["alive", "suspect", "dead"] as const;
@@ -33,7 +33,7 @@ export function Views(props: ViewsProps) {
   const views = new Map(names.map((about) => [about, viewsOf(run, about, at)]));
   return (
     <section>
-      <h2>What each node thinks of the others</h2>
+      <h2>What each node (row) thinks of the others (columns)</h2>
       <table class={names.length > FEW_ROWS ? "views" : "views few"}>
         <thead>
           <tr>

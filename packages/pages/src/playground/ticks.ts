@@ -1,0 +1,14 @@
+/**
+ * The numbers on a time axis.
+ * @module
+ */
+
+/** Our choice: so many steps stay apart on a phone. */
+const MAX_STEPS = 8;
+
+/** Whole, round numbers from 0 to `last`. */
+export function ticksUpTo(last: number): number[] {
+  const power = 10 ** Math.max(0, Math.floor(Math.log10(last / MAX_STEPS)));
+  const step = power * ([1, 2, 5].find((factor) => last / (factor * power) <= MAX_STEPS) ?? 10);
+  return Array.from({ length: Math.floor(last / step) + 1 }, (_, i) => i * step);
+}
