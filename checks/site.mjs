@@ -3,17 +3,21 @@
  * `node checks/site.mjs --built` to look at what was built last.
  *
  * Chromium opens pages from a server on loopback; whatever a page wants from another host is a failure. Without Chromium only the
- * build is checked.
+ * build is checked. The site's tools also bring TypeScript's language service, so `completions.mjs` runs here.
  * @module
  */
 import { spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { createServer } from "node:http";
-import { extname, join, normalize } from "node:path";
+import { basename, extname, join, normalize, sep } from "node:path";
 import { chromium } from "playwright-core";
 import { lacksProgram } from "../scripts/gate.mjs";
+import { entryPointsOf, homesOf } from "./api-report.mjs";
+import { checkCompletions } from "./completions.mjs";
 import { Assertions, runsAs } from "./report.mjs";
 import { root } from "./sources.mjs";
+
+const DIST = join(root, "site", "dist");
 
 const TYPES = {
   ".html": "text/html",
@@ -42,15 +46,73 @@ async function serve(folder) {
   return { server, origin: `http://127.0.0.1:${address.port}` };
 }
 
+/** The paths of all pages of the documentation, as in links. */
+function pagesOfSite() {
+  const files = readdirSync(DIST, { recursive: true, encoding: "utf8" });
+  return files
+    .filter((file) => file.endsWith(".html"))
+    .map((file) => `/${file.replaceAll(sep, "/")}`);
+}
+
+/** @param {Assertions} assertions */
+function checkFiles(assertions) {
+  // VitePress checks the links in texts, but not those in menus and on cards.
+  const front = readFileSync(join(DIST, "index.html"), "utf8");
+  const links = Array.from(front.matchAll(/href="(?<path>\/[^"#]*)/gu), ([, path = ""]) => path);
+  const dead = links.filter((path) => !existsSync(join(DIST, path)));
+  assertions.that(
+    links.length > 0 && dead.length === 0,
+    "the links of the front page lead to pages",
+    dead.join("\n"),
+  );
+
+  const api = pagesOfSite().filter((path) => path.startsWith("/api/"));
+  const homes = [...homesOf(entryPointsOf(root)).values()];
+  const wrong = homes.filter(({ specifier, name, tier }) => {
+    const folder = `/api/${specifier.replace("@hearsay/", "")}/`;
+    const hasPage = api.some((path) => {
+      const isOwn = path.startsWith(folder) && path.slice(folder.length).split("/").length === 2;
+      return isOwn && basename(path, ".html").replace(/-\d$/u, "") === name;
+    });
+    return hasPage !== (tier === "stable" || tier === "building-block");
+  });
+  assertions.that(
+    wrong.length === 0,
+    "each public name has a page, and no internal one has",
+    wrong.map(({ name }) => name).join(" "),
+  );
+}
+
+/**
+ * Loading a thousand pages would take minutes, so one page shows the body of each in turn.
+ * @param {import("playwright-core").Page} page
+ * @param {Assertions} assertions
+ */
+async function checkTables(page, assertions) {
+  const tooWide = [];
+  for (const path of pagesOfSite()) {
+    const html = readFileSync(join(DIST, path), "utf8");
+    if (!html.includes("<table")) continue;
+    const excess = await page.evaluate(`
+      document.body.innerHTML = ${JSON.stringify(html.slice(html.indexOf("<body>")))};
+      Math.max(...Array.from(document.querySelectorAll("table"), (table) => table.scrollWidth - table.clientWidth))`);
+    if (Number(excess) > 0) tooWide.push(`${path}: by ${excess} px`);
+  }
+  assertions.that(tooWide.length === 0, "each table fits a window of 1,280 px", tooWide.join("\n"));
+}
+
 /**
  * @param {string} executablePath
  * @param {Assertions} assertions
  */
 async function read(executablePath, assertions) {
-  const { server, origin } = await serve(join(root, "site", "dist"));
+  const { server, origin } = await serve(DIST);
   const browser = await chromium.launch({ executablePath });
   try {
-    const context = await browser.newContext({ colorScheme: "light" });
+    const context = await browser.newContext({
+      colorScheme: "light",
+      viewport: { width: 1280, height: 800 },
+    });
     const page = await context.newPage();
     // A busy machine takes long to load a page.
     page.setDefaultTimeout(120_000);
@@ -67,7 +129,11 @@ async function read(executablePath, assertions) {
       if (answer.status() >= 400) troubles.push(`${answer.status()} for ${answer.url()}`);
     });
 
-    await page.goto(`${origin}/`);
+    await page.goto(`${origin}/playground/`);
+    await page.getByRole("link", { name: "Home" }).click();
+    await page.getByRole("heading", { name: "Your instances, one cluster" }).waitFor();
+    assertions.that(true, "the playground leads to the front page");
+
     await page.getByRole("link", { name: "Get started" }).first().click();
     await page.getByRole("heading", { name: "Get started", level: 1 }).waitFor();
     assertions.that(true, "the first page leads to the first guide");
@@ -89,6 +155,7 @@ async function read(executablePath, assertions) {
       `${light}, ${dark}`,
     );
 
+    await checkTables(page, assertions);
     assertions.that(
       troubles.length === 0,
       "nothing fails or comes from elsewhere",
@@ -109,6 +176,8 @@ if (runsAs(import.meta.url)) {
     });
     assertions.that(status === 0, "the site builds");
   }
+  checkFiles(assertions);
+  checkCompletions(assertions);
   if (!lacksProgram("chromium")) {
     const { stdout } = spawnSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" });
     await read(stdout.trim(), assertions);

@@ -1,8 +1,8 @@
 /**
  * Builds the documentation as a site: `npm run site`, then `npm run site:preview`.
  *
- *     docs/, README.md, …  ──▶ pages.mjs ──┐
- *     the library's sources ──▶ TypeDoc  ──┴▶ build/pages ──▶ VitePress ──▶ dist/, plain files for any web server
+ *     docs/, README.md, …  ──▶ pages.mjs, front-page.mjs ──┐
+ *     the entry points ──▶ TypeDoc ──▶ api-pages.mjs ──────┴▶ build/pages ──▶ VitePress ──▶ dist/, plain files for any web server
  *
  * The site's tools are installed here on the first run, apart from the repository's: they need an older TypeScript, and a clone
  * that runs tests does not need them.
@@ -35,9 +35,12 @@ if (!existsSync(join(site, "node_modules", ".package-lock.json"))) {
   run("npm", ["ci", "--no-audit", "--no-fund", "--loglevel=error"]);
 }
 rmSync(join(site, "build"), { recursive: true, force: true });
-run(tool("typedoc"), ["--logLevel", "Warn"]);
-writePages(join(site, "build"));
 run("npm", ["--prefix", "..", "run", "build", "--silent"]);
+run(tool("typedoc"), ["--logLevel", "Warn"]);
+writePages(join(site, "build/pages"));
+// It reads the build when it is imported.
+const { writeApiPages } = await import("./api-pages.mjs");
+writeApiPages(join(site, "build/api"), join(site, "build/pages/api"));
 // VitePress copies this folder as it is.
 cpSync(
   join(site, "../packages/pages/dist/playground"),

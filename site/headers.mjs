@@ -1,5 +1,5 @@
 /**
- * A plugin for TypeDoc: the header of a file documents its main export, and modules have the names under which programs import them.
+ * A plugin for TypeDoc: the header of a file documents its main export.
  * @module
  */
 import { readFileSync } from "node:fs";
@@ -17,9 +17,6 @@ const NAMED =
 export function load(app) {
   app.converter.on(Converter.EVENT_RESOLVE_BEGIN, (context) => {
     const { project } = context;
-    for (const module of project.getReflectionsByKind(ReflectionKind.Module)) {
-      module.name = module.name === "index" ? "hearsay" : `hearsay/${module.name}`;
-    }
     for (const reflection of project.getReflectionsByKind(NAMED)) {
       if (!reflection.isDeclaration()) continue;
       const documented = reflection.signatures?.[0] ?? reflection;
@@ -34,13 +31,6 @@ export function load(app) {
       }
       const values = valuesOf(declaration);
       if (values !== "") documented.comment.summary.push({ kind: "text", text: `\n\n${values}` });
-    }
-    // What a program gets from its node is made by the node.
-    const classes = project.getReflectionsByKind(ReflectionKind.Class);
-    for (const { name, parent, children = [] } of classes) {
-      if (parent?.name !== "hearsay" || name === "HearsayError") continue;
-      const made = children.find((child) => child.kindOf(ReflectionKind.Constructor));
-      if (made !== undefined) project.removeReflection(made);
     }
     for (const { name, signatures = [] } of project.getReflectionsByKind(ReflectionKind.Method)) {
       const text = SYMBOLS.get(name);

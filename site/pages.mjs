@@ -2,12 +2,11 @@
  * Makes the site's pages of the repository's Markdown files, which stay readable where they are.
  *
  * Folders stay the same, so relative links do, too. A link to a source file leads to a page that shows it; `README.md` is the page
- * of its folder.
+ * of its folder. The one at the root becomes the overview, because the site has a front page of its own.
  * @module
  */
 import {
   copyFileSync,
-  cpSync,
   existsSync,
   mkdirSync,
   readFileSync,
@@ -17,6 +16,7 @@ import {
 } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
+import { frontPage } from "./front-page.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
@@ -26,9 +26,8 @@ const DECISIONS = "docs/decisions/README.md";
 /** It links to some 200 source files, whose pages would take most of the time of a build. */
 const FIXED_LIMITS = "docs/fixed-limits.md";
 
-/** @param {string} build Where TypeDoc has written `api`, and where `pages` go. */
-export function writePages(build) {
-  const pages = join(build, "pages");
+/** @param {string} pages */
+export function writePages(pages) {
   /** @type {(path: string, text: string) => void} */
   const write = (path, text) => {
     const file = join(pages, pageOf(path));
@@ -70,14 +69,14 @@ export function writePages(build) {
     write(path, linked);
   }
   for (const path of sources) write(`source/${path}.md`, sourcePage(path));
-  cpSync(join(build, "api"), join(pages, "api"), { recursive: true });
+  write("index.md", frontPage());
   mkdirSync(join(pages, "public"), { recursive: true });
   copyFileSync(join(root, "docs", "openapi.json"), join(pages, "public", "openapi.json"));
 }
 
 /** @param {string} path */
 function pageOf(path) {
-  return path.replace(/(?<folder>^|\/)README\.md$/u, "$<folder>index.md");
+  return path === "README.md" ? "overview.md" : path.replace(/\/README\.md$/u, "/index.md");
 }
 
 /**

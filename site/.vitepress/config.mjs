@@ -1,11 +1,13 @@
 /**
- * The site: its menus are the lists of `docs/README.md`. Nothing is loaded from other hosts; the search runs in the browser.
+ * The site: its menus are the lists of `docs/README.md`, and the modules and classes of the API. Nothing is loaded from other hosts; the search runs in the browser.
  * @module
  */
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitepress";
 import { slugOf } from "../../checks/slugs.mjs";
+import { MODULES } from "../modules.mjs";
+import { fittingTables, TABLE_STYLE } from "./tables.mjs";
 
 const pages = fileURLToPath(new URL("../build/pages/", import.meta.url));
 
@@ -16,34 +18,45 @@ function groups() {
   return lists
     .split(/^## /mu)
     .slice(1)
-    .map((section) => {
+    .map((section, index) => {
       const [title = ""] = section.split("\n", 1);
       const links = section.matchAll(/\[(?<text>[^\]]+)\]\((?<link>[^)]+)\)/gu);
       const items = Array.from(links, ({ groups: { text, link } = {} }) => {
         return { text, link: new URL(link ?? "", "file:///docs/").pathname };
       });
-      return { text: title, items, collapsed: title === "How it works" };
+      return { text: title, items, collapsed: index > 0 };
     });
 }
 
-function modules() {
-  const folder = `${pages}api/hearsay/`;
-  const names = existsSync(folder) ? readdirSync(folder).toSorted() : [];
-  const items = names.map((file) => {
-    const name = `hearsay/${file.replace(/\.md$/u, "")}`;
-    return { text: name, link: `/api/${name}.md` };
+/** The modules by tier, each with its classes. */
+function apiGroups() {
+  return [true, false].map((isStable) => {
+    const modules = MODULES.filter((module) => module.isStable === isStable);
+    const items = modules.map(({ specifier, folder, names }) => {
+      const classes = `${pages}api/${folder}/classes`;
+      const files = existsSync(classes) ? readdirSync(classes) : [];
+      const inner = names
+        .filter(({ name }) => files.includes(`${name}.md`))
+        .toSorted((a, b) => rankOf(a) - rankOf(b))
+        .map(({ name }) => ({ text: name, link: `/api/${folder}/classes/${name}.md` }));
+      const [text, link] = [specifier.replace("@hearsay/", ""), `/api/${folder}/index.md`];
+      if (inner.length === 0) return { text, link };
+      return { text, link, items: inner, collapsed: specifier !== "hearsay" };
+    });
+    return { text: isStable ? "Stable" : "Building blocks", items, collapsed: !isStable };
   });
-  return {
-    text: "API",
-    items: [{ text: "hearsay", link: "/api/hearsay.md" }, ...items],
-    collapsed: true,
-  };
 }
 
-/** Tables of the references need more room than prose. */
-const WIDE_TABLES = `
-  .vp-doc td { vertical-align: top; }
-  @media (min-width: 1280px) { .VPDoc.has-aside .content-container { max-width: 840px !important; } }
+/** @param {{ name: string, tier: string }} name */
+function rankOf({ name, tier }) {
+  if (name === "HearsayNode") return 0;
+  return tier === "stable" ? 1 : 2;
+}
+
+const STYLE = `${TABLE_STYLE}
+  .VPHero .main { max-width: 760px !important; }
+  .VPHero .text, .VPHero .tagline { max-width: none !important; }
+  .VPHome .vp-doc img { border: 1px solid var(--vp-c-divider); border-radius: 8px; }
 `;
 
 export default defineConfig({
@@ -54,9 +67,11 @@ export default defineConfig({
   cacheDir: "build/cache",
   head: [
     ["link", { rel: "icon", href: "data:," }],
-    ["style", {}, WIDE_TABLES],
+    ["style", {}, STYLE],
   ],
-  markdown: { anchor: { slugify: slugOf } },
+  // Otherwise each page has a copy of the menus.
+  metaChunk: true,
+  markdown: { anchor: { slugify: slugOf }, config: fittingTables },
   themeConfig: {
     search: {
       provider: "local",
@@ -76,11 +91,11 @@ export default defineConfig({
     outline: [2, 3],
     nav: [
       { text: "Guides", link: "/docs/guides/get-started" },
-      { text: "API", link: "/api/hearsay" },
+      { text: "API", link: "/api/", activeMatch: "^/api/" },
       { text: "Agent", link: "/docs/agent" },
       { text: "Results", link: "/docs/results/" },
       { text: "Playground", link: "/playground/index.html", target: "_self" },
     ],
-    sidebar: [...groups(), modules()],
+    sidebar: { "/api/": apiGroups(), "/": groups() },
   },
 });

@@ -1,0 +1,52 @@
+/**
+ * Makes tables fit a window of 1,280 px: long code may break, and a page with many columns gives up its outline.
+ * @module
+ */
+
+/** Our choice, from looking at the pages: more columns do not fit beside the outline. */
+const MAX_COLUMNS_WITH_OUTLINE = 4;
+
+/** Where code may break. The lengths are our choices too: short names stay whole. */
+const BREAKS = [
+  // Between the parts of a long name.
+  [/\w{22,}/gu, /(?<=[a-z]{2})(?=[A-Z])/gu],
+  [/\w{16,}/gu, /(?<=_)/gu],
+  // In bytes as hexadecimal digits.
+  [/[\da-f]{32,}/gu, /(?<=^(?:.{16})+)/gu],
+  // After punctuation.
+  [/\S{9,}/gu, /(?<=\w{4}[.(/,|={])(?=\S{4})/gu],
+];
+
+export const TABLE_STYLE = `
+  .vp-doc th, .vp-doc td { padding: 8px 10px; vertical-align: top; }
+  .VPDoc:not(.has-aside) .content-container { max-width: 1000px; }
+`;
+
+/** @param {import("vitepress").MarkdownRenderer} markdown */
+export function fittingTables(markdown) {
+  markdown.core.ruler.push("fitting_tables", ({ tokens, env }) => {
+    let columns = 0;
+    for (const [i, { type, children }] of tokens.entries()) {
+      if (type === "thead_open") columns = 0;
+      if (type === "th_open" && ++columns > MAX_COLUMNS_WITH_OUTLINE && env.frontmatter) {
+        env.frontmatter.aside = false;
+      }
+      if (tokens[i - 1]?.type !== "td_open") continue;
+      for (const child of children ?? []) child.meta = { ...child.meta, isInTable: true };
+    }
+  });
+  const { rules } = markdown.renderer;
+  const render = rules.code_inline;
+  rules.code_inline = (tokens, i, ...rest) => {
+    const html = render?.(tokens, i, ...rest) ?? "";
+    return tokens[i]?.meta?.isInTable ? html.replace(/(?<=>)[^<]+/u, withBreaks) : html;
+  };
+}
+
+/** @param {string} code As HTML. */
+function withBreaks(code) {
+  return BREAKS.reduce(
+    (text, [word, place]) => text.replaceAll(word, (found) => found.replaceAll(place, "<wbr>")),
+    code,
+  );
+}

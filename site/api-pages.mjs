@@ -1,0 +1,72 @@
+/**
+ * Puts TypeDoc's pages into the site: a first page that lists the modules by tier, and on each name's page its tier and its import.
+ * @module
+ */
+import { cpSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { root } from "../checks/sources.mjs";
+import { MODULES } from "./modules.mjs";
+
+const TIERS = {
+  stable: "[Stable](/docs/stability.md#stable)",
+  "building-block": "[Building block](/docs/stability.md#building-blocks)",
+};
+
+/**
+ * @param {string} from Where TypeDoc has written.
+ * @param {string} to
+ * @throws Error if a name has no page
+ */
+export function writeApiPages(from, to) {
+  cpSync(from, to, { recursive: true });
+  writeFileSync(join(to, "index.md"), firstPage());
+  for (const { specifier, folder, names } of MODULES) {
+    const files = readdirSync(join(to, folder), { recursive: true, encoding: "utf8" }).filter(
+      (file) => /^(?:classes|functions|interfaces|type-aliases|variables)$/u.test(dirname(file)),
+    );
+    for (const { name, tier, isType } of names) {
+      // Of two names that differ only in case, TypeDoc gives one a number.
+      const own = files.filter((file) => basename(file, ".md").replace(/-\d$/u, "") === name);
+      if (own.length === 0) throw new Error(`${name} of ${specifier} has no page`);
+      const line = `import ${isType ? "type " : ""}{ ${name} } from "${specifier}"`;
+      const note = `${TIERS[/** @type {keyof TIERS} */ (tier)]} · \`${line}\``;
+      for (const file of own.map((one) => join(to, folder, one))) {
+        writeFileSync(file, readFileSync(file, "utf8").replace(/^# .*$/mu, `$&\n\n${note}`));
+      }
+    }
+  }
+}
+
+function firstPage() {
+  const table = (/** @type {boolean} */ isStable) => {
+    const rows = MODULES.filter((module) => module.isStable === isStable).map(
+      ({ specifier, folder, source }) =>
+        `| [\`${specifier}\`](./${folder}/index.md) | ${summaryOf(source)} |`,
+    );
+    return ["| import | has |", "| --- | --- |", ...rows].join("\n");
+  };
+  return `# API
+
+Most programs need only [\`createNode\`](./hearsay/functions/createNode.md) and the [\`HearsayNode\`](./hearsay/classes/HearsayNode.md) that it returns. [What is stable](/docs/stability.md) explains the tiers.
+
+## Stable
+
+${table(true)}
+
+## Building blocks
+
+For authors of protocols and transports.
+
+${table(false)}
+`;
+}
+
+/**
+ * The first sentence of an entry point's header, without the name of the module.
+ * @param {string} source
+ */
+function summaryOf(source) {
+  const text = readFileSync(join(root, source), "utf8").replaceAll(/\n \* ?/gu, " ");
+  const sentence = /^\/\*\* (?:`[^`]+`: )?(?<sentence>.*?)\. /u.exec(text)?.groups?.["sentence"];
+  return sentence ?? "";
+}

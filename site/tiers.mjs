@@ -1,0 +1,69 @@
+/**
+ * A plugin for TypeDoc: modules have the names under which programs import them, and list their exports by tier. Internals are left out.
+ * @module
+ */
+import { Comment, CommentTag, Converter, ReflectionKind } from "typedoc";
+import { MODULES } from "./modules.mjs";
+
+const KINDS = new Map([
+  [ReflectionKind.Function, "functions"],
+  [ReflectionKind.Class, "classes"],
+  [ReflectionKind.Variable, "constants"],
+]);
+
+/** @param {import("typedoc").Application} app */
+export function load(app) {
+  // A low priority: TypeDoc's own handlers and headers.mjs have then settled the comments.
+  app.converter.on(Converter.EVENT_RESOLVE_BEGIN, sortIntoTiers, -1000);
+  // An empty comment of a function would hide that of its signature in the module's list.
+  app.converter.on(Converter.EVENT_END, ({ project }) => {
+    for (const one of project.getReflectionsByKind(ReflectionKind.Function)) {
+      if (one.comment?.summary.length === 0) delete one.comment;
+    }
+  });
+}
+
+/** @param {import("typedoc").Context} context */
+function sortIntoTiers(context) {
+  const { project } = context;
+  for (const module of project.getReflectionsByKind(ReflectionKind.Module)) {
+    const file = context
+      .getSymbolFromReflection(module)
+      ?.declarations?.[0]?.getSourceFile().fileName;
+    const found = MODULES.find(({ source }) => file?.endsWith(source));
+    if (found === undefined || !module.isDeclaration())
+      throw new Error(`${file} is no entry point`);
+    module.name = found.specifier;
+    for (const child of module.children?.slice() ?? []) {
+      const tier = found.names.find(({ name }) => name === child.name)?.tier;
+      if (tier === undefined) {
+        project.removeReflection(child);
+        continue;
+      }
+      const kind = KINDS.get(child.kind) ?? "types";
+      putInto(`${tier === "stable" ? "Stable" : "Building blocks:"} ${kind}`, child);
+      const members = child.children ?? [];
+      for (const member of members.filter(isAdvanced)) putInto("Advanced methods", member);
+      // What a program gets from its node is made by the node.
+      const made = members.find((member) => member.kindOf(ReflectionKind.Constructor));
+      if (made && found.specifier === "hearsay" && child.name !== "HearsayError") {
+        project.removeReflection(made);
+      }
+    }
+  }
+}
+
+/** @param {import("typedoc").DeclarationReflection} member */
+function isAdvanced({ comment, signatures = [] }) {
+  return [comment, signatures[0]?.comment].some((one) => one?.hasModifier("@advanced"));
+}
+
+/**
+ * @param {string} group
+ * @param {import("typedoc").DeclarationReflection} reflection
+ */
+function putInto(group, reflection) {
+  const documented = reflection.signatures?.[0] ?? reflection;
+  documented.comment ??= new Comment();
+  documented.comment.blockTags.push(new CommentTag("@group", [{ kind: "text", text: group }]));
+}
