@@ -2,7 +2,7 @@
  * The sending half of the driver: what a machine asks for, sealed and handed to the transport.
  * @module
  */
-import { STREAM_OPENER, StreamEnvelope } from "../../codec/index.ts";
+import { StreamEnvelope, TYPE_BYTE } from "../../codec/index.ts";
 import type { Envelope, StreamRole, WrappedStream } from "../../codec/index.ts";
 import type { NodeEffects, NodeInput, Packet } from "../../composition/index.ts";
 import type { Address, NodeEvent, PeerId, StreamId } from "../../kernel/index.ts";
@@ -132,12 +132,12 @@ export class HostEffects implements NodeEffects {
     return this.#streams.get(stream)?.wrapped;
   }
 
-  /** Whether a stream has memberlist's protocol. The others get their opener as soon as they are dialed. */
-  isMemberlists(stream: StreamId, received?: Uint8Array): boolean {
+  /** Whether a stream may be a state exchange. All other streams show that by their first byte. */
+  mayCarryState(stream: StreamId, received?: Uint8Array): boolean {
     const row = this.#streams.get(stream);
     if (row === undefined) return false;
     const opener = (row.opener ??= received?.[0]);
-    return opener !== STREAM_OPENER.exchange && opener !== STREAM_OPENER.link;
+    return opener === undefined || opener === TYPE_BYTE.pushPull || opener === TYPE_BYTE.compress;
   }
 
   ended(stream: StreamId): void {

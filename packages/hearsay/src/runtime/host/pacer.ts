@@ -1,5 +1,5 @@
 /**
- * Spreads long work, such as that on memberlist's streams, over turns of the event loop, so that probes are answered meanwhile.
+ * Spreads long work, such as that on state exchanges, over turns of the event loop, so that probes are answered meanwhile.
  *
  *     stream A   piece · piece · piece · ended       the streams take turns, each in its own order;
  *     stream B   writable                            after `SLICE_MS` of work, sockets and timers run
@@ -17,7 +17,7 @@ const PLAIN_PIECE_BYTES = 8192;
 const COMPRESSED_PIECE_BYTES = 256;
 
 // Our choice: the lists of 16,000 members with full tags.
-/** Bytes of memberlist's streams that wait for their turn. More are read at once, which slows their senders down. */
+/** Bytes of member lists that wait for their turn. More are read at once, which slows their senders down. */
 const MAX_WAITING_BYTES = 8 << 20;
 
 type PacerClock = Pick<Clock, "now" | "afterIo">;

@@ -70,7 +70,7 @@ export class StreamInputs {
       chunk: (bytes, isAll) => {
         const plain = this.#unwrap(stream, other, (wrapped) => wrapped.open(bytes));
         if (plain !== undefined && plain.length > 0) {
-          if (this.#effects.isMemberlists(stream, plain)) readPaced(plain);
+          if (this.#effects.mayCarryState(stream, plain)) readPaced(plain);
           else this.#read(stream, plain);
         }
         if (isAll === true || !this.#sink.isCatchingUp()) this.endReading();
@@ -90,9 +90,9 @@ export class StreamInputs {
     };
   }
 
-  /** Links and the exchanges of other protocols never wait. */
+  /** Only state exchanges wait. Links and messages never do. */
   pace(stream: StreamId, step: () => void): void {
-    if (this.#effects.isMemberlists(stream)) this.#pacer.run(stream, step);
+    if (this.#effects.mayCarryState(stream)) this.#pacer.run(stream, step);
     else step();
   }
 
