@@ -183,9 +183,14 @@ export class NodeMembers<Metadata> {
       },
     });
     await nextTurn(clock);
-    const halts = await life.subsystems
-      .need("halts")
-      .gather(MAX_TRIED, (names, ask) => paced(names, clock, ask));
+    const isLarge = membership.memberCount > MAX_TRIED;
+    const halts = await life.subsystems.need("halts").gather(MAX_TRIED, (names, ask) =>
+      paced(names, clock, async (name) => {
+        // A request to a Serf agent fails at once, so all of them would share one turn.
+        if (isLarge) await nextTurn(clock);
+        await ask(name);
+      }),
+    );
     const { maps } = life.subsystems;
     return {
       ...report,
