@@ -19,6 +19,7 @@ const planted: readonly Planted[] = [
   ["~/kernel/type-a.ts", `import type { B } from "./type-b.ts"; export type A = B[];`, "no-cycle"],
   ["~/kernel/type-b.ts", `import type { A } from "./type-a.ts"; export type B = A[];`, "no-cycle"],
   ["lab/src/self.ts", `import "./self.ts";`, "no-cycle"],
+  ["lab/src/self.ts", `import "./self.ts";`, "no-self-import"],
 
   ["~/kernel/builtin.ts", `import "node:net";`, "no-restricted-imports"],
   ["~/entry/later.ts", `void import("node:net");`, "no-restricted-imports"],
