@@ -206,7 +206,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   }
 
   /** The names of the other members that the directory lists as replicas of a store. @internal */
-  listedReplicas(store: string): string[] {
+  listedHolders(store: string): string[] {
     return this.#replicas.of(store).map((peer) => this.#peers.nameOf(peer));
   }
 

@@ -70,7 +70,7 @@ export class NodeMapHost<S extends MapSnapshots = MapSnapshots> implements MapHo
     if (machine === undefined) return [];
     const unlisted = new Set(machine.unlistedMembers);
     const heard = unlisted.size === 0 ? [] : (this.store(store)?.holders ?? []);
-    return [...machine.listedReplicas(store), ...heard.filter((name) => unlisted.has(name))];
+    return [...machine.listedHolders(store), ...heard.filter((name) => unlisted.has(name))];
   }
 
   command(command: MapCommand, done: (error?: Error) => void = () => {}): void {

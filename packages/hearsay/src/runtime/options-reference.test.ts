@@ -205,7 +205,7 @@ const GROUPS: readonly Group[] = [
   {
     title: "KeyedStore",
     intro: "The option `limits` of a store of `hearsay/anti-entropy`.",
-    from: [["anti-entropy/keyed-store-options.ts", "KeyedStoreLimits"]],
+    from: [["anti-entropy/research/keyed-store-options.ts", "KeyedStoreLimits"]],
     defaults: resolveKeyedStoreLimits(),
   },
   {
