@@ -25,15 +25,22 @@ export function followMembers(
   listener: (kind: MemberKind, member: MemberView) => void,
 ): () => void {
   const gone = new Map<string, MemberView>();
+  /** Runs only while members are gone, so that it does not wake an idle agent. */
+  let timer: NodeJS.Timeout | undefined;
   const offs = (["join", "leave", "fail", "update"] as const).map((type) => {
     return node.on(type, ({ member }) => {
       if (type === "leave" || type === "fail") gone.set(member.name, member);
       else gone.delete(member.name);
+      if (gone.size > 0) timer ??= setInterval(reap, REAP_EVERY_MS).unref();
       listener(KINDS[type], member);
     });
   });
   const reap = (): void => {
-    if (gone.size === 0) return;
+    if (gone.size === 0) {
+      clearInterval(timer);
+      timer = undefined;
+      return;
+    }
     const listed = new Set(node.members({ gone: true }).map(({ name }) => name));
     for (const [name, member] of gone) {
       if (listed.has(name)) continue;
@@ -41,7 +48,6 @@ export function followMembers(
       listener("member-reap", member);
     }
   };
-  const timer = setInterval(reap, REAP_EVERY_MS).unref();
   return () => {
     clearInterval(timer);
     for (const off of offs) off();
