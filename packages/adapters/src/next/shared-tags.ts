@@ -14,6 +14,7 @@ import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
 import type { CacheHandler, TagDurations } from "./cache-handler.ts";
+import { handleOldRevalidations } from "./instances-of-9fb040c.ts";
 
 /** Tags that were revalidated together. Without `durations` they have expired; with them they are stale. */
 export interface Revalidation {
@@ -54,9 +55,8 @@ export class SharedTags {
     const name = `${key} tags`;
     this.#own = own;
     this.#map = program.node.map<RevalidatedTag>(name);
-    // Instances of 9fb040c do not wait for the map, but for the answer to this request.
-    const unhandle = program.node.handle<Revalidation>(name, ({ tags, durations }) => {
-      if (this.#isReady) for (const tag of tags) this.#count(tag, durations);
+    const unhandle = handleOldRevalidations(program, name, (tag, durations) => {
+      if (this.#isReady) this.#count(tag, durations);
     });
     this.#map.watch(({ value, isLocal }) => {
       if (this.#isReady && !isLocal && value !== undefined) this.#count(value.tag, value.durations);

@@ -14,6 +14,7 @@ import type { Readiness } from "../ownership/readiness.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 import { checkShortText } from "../requests/request-options.ts";
 import type { ChannelListener } from "./listener-calls.ts";
+import { flushByRequest } from "./peers-of-9fb040c.ts";
 import { ReliableChannel } from "./reliable-channel.ts";
 
 export interface NodeChannelsPorts {
@@ -113,9 +114,7 @@ export class NodeChannels implements Subsystem {
       this.#flushes.set(id, resolve);
       this.#command({ type: "flush", id, member });
     });
-    if (isAcknowledged) return;
-    // A node of 9fb040c acknowledges nothing, but its refusal of a request proves that it has read what came before.
-    await this.#ports.requests?.requestTo(member, "hearsay.flush", undefined, {}).catch(() => {});
+    if (!isAcknowledged) await flushByRequest(this.#ports.requests, member);
   }
 
   /** Members that have not acknowledged all that was sent in their sessions. */

@@ -8,10 +8,11 @@
 import type { Halt, ViewMember } from "../../agreement/index.ts";
 import { NEVER } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
-import { hasTags, ownersAmong } from "../../ownership/index.ts";
+import { ownersAmong } from "../../ownership/index.ts";
 import type { OwnerRules, OwnerView, Succeeded } from "../../ownership/index.ts";
 import type { Group } from "../agreement/group.ts";
 import type { Outlook, OutlookPorts } from "./outlook.ts";
+import { haltForOldPeer } from "./peers-of-9fb040c.ts";
 
 /** What a holding was made of. */
 interface Sources {
@@ -40,16 +41,9 @@ export class LeasedOutlook implements Outlook {
 
   /** A member of 9fb040c takes its share of the keys without a lease. */
   get olderMember(): Halt | undefined {
-    const elders = new Set(this.#group.elders);
-    if (elders.size === 0) return undefined;
-    const elder = this.#ports.present().find((member) => {
-      const isLiving = member.state === "alive" || member.state === "suspect";
-      return isLiving && elders.has(member.name) && hasTags(member, this.#rules);
-    });
-    if (elder === undefined) return undefined;
-    const words = `${elder.name} runs an older version of hearsay, which may own keys without a lease`;
-    const cure = "Upgrade it, or give the ring tags that it does not have";
-    return { why: "olderMember", words, cure, missing: [] };
+    const { elders } = this.#group;
+    if (elders.length === 0) return undefined;
+    return haltForOldPeer(elders, this.#ports.present(), this.#rules);
   }
 
   holding(): Succeeded {

@@ -16,6 +16,7 @@ import type { OwnHalt } from "./halts.ts";
 import { Introductions } from "./introductions.ts";
 import { OpenRing } from "./open-ring.ts";
 import type { OpenRingPorts } from "./open-ring.ts";
+import { handoverGapMs } from "./peers-of-9fb040c.ts";
 import type { Ring } from "./ring.ts";
 import { checkRingName, checkSameRing, resolveRingOptions } from "./ring-options.ts";
 import type { ResolvedRingOptions, RingOptions } from "./ring-options.ts";
@@ -54,7 +55,7 @@ export class Rings implements Subsystem {
   readonly attendance: Attendance;
   /** A halt is reported after this time. */
   readonly haltMs: number;
-  /** The timed gap between two owners. Members send each piece of news for a third of this time. */
+  /** The pause between two owners of a key that members of 9fb040c expect. */
   readonly gapMs: number;
   readonly #ports: RingsPorts;
   readonly #openWatchers = new Map<string, () => void>();
@@ -73,7 +74,7 @@ export class Rings implements Subsystem {
     this.#ports = ports;
     this.attendance = new Attendance(ports);
     this.haltMs = ports.haltMs;
-    this.gapMs = 3 * ports.membership.retransmitMult * ports.membership.gossipIntervalMs;
+    this.gapMs = handoverGapMs(ports.membership);
     this.#introductions = new Introductions({
       now: () => ports.now(),
       others: () => (ports.isRunning() ? this.#others() : []),

@@ -8,7 +8,10 @@
  * A job does not start here while such a member has it open, and they do not start it while it runs here.
  * @module
  */
+import { HearsayError } from "../../kernel/index.ts";
 import type { AbortSignalLike } from "../../kernel/index.ts";
+import type { Group } from "../agreement/group.ts";
+import type { RingHalt } from "../ownership/ring-view.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 import { RequestError } from "../requests/request-error.ts";
 
@@ -34,7 +37,92 @@ export interface OldRival {
 
 const WITHOUT_HANDLER = ["ERR_NO_HANDLER", "ERR_PEER_INCAPABLE"];
 const TYPES: ReadonlySet<unknown> = new Set(["claim", "watch", "runs"]);
+/** Our choice: far above a round trip, and short, because the job waits meanwhile. */
 const ANSWER_MS = 2000;
+// Our choice: the job starts at most a second late.
+export const OLD_PEER_POLL_MS = 1000;
+
+interface OldPeersPorts {
+  readonly self: string;
+  readonly group: Group;
+  oldRival(signal: AbortSignalLike): Promise<OldRival | undefined>;
+  trouble(error: Error): void;
+}
+
+/** Keeps one job from running both here and at a member of 9fb040c. @internal */
+export class OldPeersOfJob {
+  /** While it is set, this node answers that it runs the job, so no such member starts it. */
+  token: number | undefined;
+  readonly #job: string;
+  readonly #ports: OldPeersPorts;
+  readonly #onBlocked: (isIdle: boolean) => void;
+  /** Open `watch` requests. */
+  readonly #watchers = new Set<() => void>();
+  #rival: OldRival | undefined;
+
+  constructor(job: string, ports: OldPeersPorts, onBlocked: (isIdle: boolean) => void) {
+    this.#job = job;
+    this.#ports = ports;
+    this.#onBlocked = onBlocked;
+  }
+
+  get runner(): string | undefined {
+    return this.#rival?.isRunner === true ? this.#rival.name : undefined;
+  }
+
+  get halt(): Omit<RingHalt, "forMs"> | undefined {
+    if (this.#rival === undefined) return undefined;
+    const words = `${this.#rival.name} has it open or does not answer, and runs an older version of hearsay`;
+    return { why: "olderMember", words, cure: "Upgrade it", missing: [] };
+  }
+
+  /** `abort` ends the run at this node. */
+  async answer(
+    { type }: OldQuestion,
+    signal: AbortSignalLike,
+    abort: () => void,
+  ): Promise<OldAnswer> {
+    if (this.token !== undefined && type === "runs") {
+      abort();
+      return { holder: undefined, token: 0 };
+    }
+    if (this.token !== undefined && type === "watch") {
+      await new Promise<void>((resolve) => {
+        this.#watchers.add(resolve);
+        signal.addEventListener("abort", () => this.#watchers.delete(resolve));
+      });
+    }
+    const { token } = this;
+    return { holder: token === undefined ? undefined : this.#ports.self, token: token ?? 0 };
+  }
+
+  /** Asks the members of 9fb040c whether one of them has the job open. */
+  async hasRival(token: number | undefined, signal: AbortSignalLike): Promise<boolean> {
+    const ports = this.#ports;
+    this.token = token;
+    const rival = ports.group.elders.length === 0 ? undefined : await ports.oldRival(signal);
+    if (rival !== undefined && this.#rival === undefined && !signal.aborted) {
+      const message = `job ${this.#job} does not start here while ${rival.name} has it open, which runs an older version of hearsay. Upgrade it`;
+      ports.trouble(new HearsayError("ERR_HALTED", message, { received: "olderMember" }));
+    }
+    this.#rival = rival;
+    if (rival === undefined) return false;
+    this.token = undefined;
+    this.#onBlocked(!rival.isRunner);
+    this.notifyWatchers();
+    return true;
+  }
+
+  reset(): void {
+    this.token = undefined;
+    this.#rival = undefined;
+  }
+
+  notifyWatchers(): void {
+    for (const notify of this.#watchers) notify();
+    this.#watchers.clear();
+  }
+}
 
 export function readOldQuestion(value: unknown): OldQuestion | undefined {
   const { type, job } = (value ?? {}) as Partial<OldQuestion>;
@@ -82,6 +170,20 @@ export async function oldSchedulerOf(
     );
   };
   return elders[(await Promise.all(elders.map(takesPart))).indexOf(true)];
+}
+
+const warned = new WeakSet<Group>();
+
+/** Reports once for each group that it leaves its ticks to this member. */
+export function reportOldScheduler(
+  group: Group,
+  member: string,
+  ports: Pick<OldPeersPorts, "trouble">,
+): void {
+  if (warned.has(group)) return;
+  warned.add(group);
+  const message = `this node runs no task of ${group.name} while ${member} does, which has an older version of hearsay. Upgrade it`;
+  ports.trouble(new HearsayError("ERR_HALTED", message, { received: "olderMember" }));
 }
 
 function hasCode(error: unknown, codes: readonly string[]): boolean {

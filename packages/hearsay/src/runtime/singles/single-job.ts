@@ -16,6 +16,7 @@ import { HaltWatch } from "../ownership/halt-watch.ts";
 import type { OwnHalt } from "../ownership/halts.ts";
 import type { RingHalt } from "../ownership/ring-view.ts";
 import { JobCall, reasonOf } from "./job-call.ts";
+import { OLD_PEER_POLL_MS, OldPeersOfJob } from "./old-jobs.ts";
 import type { OldAnswer, OldQuestion, OldRival } from "./old-jobs.ts";
 import type { ResolvedSingleOptions, SingleFunction } from "./single-options.ts";
 
@@ -47,8 +48,7 @@ export interface SingleJobPorts {
 interface Turn {
   readonly holding: ClaimHandle;
   readonly controller: AbortController;
-  /** From the grant on, unless an older member has the job. */
-  token: number | undefined;
+
   isRunning: boolean;
 }
 
@@ -57,8 +57,6 @@ const FIRST_RETRY_MS = 1000;
 const LAST_RETRY_MS = 60_000;
 /** A job without a runner is reported after this time. */
 const IDLE_MS = 30_000;
-/** An older member that has the job open is asked again after this time. */
-const ASK_AGAIN_MS = 1000;
 
 const NO_TAGS = {
   why: "noTags",
@@ -81,10 +79,8 @@ export class SingleJob {
   readonly #ports: SingleJobPorts;
   readonly #idle: HaltWatch;
   readonly #life: Promise<void>;
-  /** Callbacks for the end of the present turn. */
-  readonly #watchers = new Set<() => void>();
+  readonly #oldPeers: OldPeersOfJob;
   #turn: Turn | undefined;
-  #rival: OldRival | undefined;
   #isOver = false;
   /** Ends the wait for the tags of the job. */
   #wake: () => void = () => {};
@@ -102,6 +98,9 @@ export class SingleJob {
     this.#options = options;
     this.#ports = ports;
     this.#idle = new HaltWatch(ports.clock, IDLE_MS, () => this.#reportIdle());
+    this.#oldPeers = new OldPeersOfJob(name, ports, (isIdle) =>
+      this.#idle.set(isIdle && !this.#isOver),
+    );
     this.#life = this.#live();
   }
 
@@ -114,8 +113,7 @@ export class SingleJob {
   get runner(): string | undefined {
     const { self, group } = this.#ports;
     const holder = group.holderOf(`job:${this.name}`);
-    const elder = this.#rival?.isRunner === true ? this.#rival.name : undefined;
-    return this.isHere ? self : holder === self ? elder : holder;
+    return this.isHere ? self : holder === self ? this.#oldPeers.runner : holder;
   }
 
   /**
@@ -176,20 +174,9 @@ export class SingleJob {
   async meet(_member: string): Promise<void> {}
 
   /** @internal Answers a member of 9fb040c. */
-  async answer({ type }: OldQuestion, signal: AbortSignalLike): Promise<OldAnswer> {
-    const turn = this.#turn;
-    if (turn?.token !== undefined && type === "runs") {
-      turn.controller.abort(reasonOf(`job ${this.name}`, "moved"));
-      return { holder: undefined, token: 0 };
-    }
-    if (turn?.token !== undefined && type === "watch") {
-      await new Promise<void>((resolve) => {
-        this.#watchers.add(resolve);
-        signal.addEventListener("abort", () => this.#watchers.delete(resolve));
-      });
-    }
-    const token = this.#turn?.token;
-    return { holder: token === undefined ? undefined : this.#ports.self, token: token ?? 0 };
+  answer(question: OldQuestion, signal: AbortSignalLike): Promise<OldAnswer> {
+    const abort = (): void => this.#turn?.controller.abort(reasonOf(`job ${this.name}`, "moved"));
+    return this.#oldPeers.answer(question, signal, abort);
   }
 
   async #live(): Promise<void> {
@@ -242,9 +229,9 @@ export class SingleJob {
     }
     const turn = this.#turn;
     this.#turn = undefined;
-    this.#rival = undefined;
+    this.#oldPeers.reset();
     turn?.holding.release();
-    this.#tellWatchers();
+    this.#oldPeers.notifyWatchers();
   }
 
   /** Resolves with the token; without one if the signal aborts before. */
@@ -263,7 +250,8 @@ export class SingleJob {
         },
         ended: (why) => controller.abort(reasonOf(`job ${this.name}`, why)),
       });
-      this.#turn = { holding, controller, token: undefined, isRunning: false };
+      this.#turn = { holding, controller, isRunning: false };
+      this.#oldPeers.token = undefined;
     });
   }
 
@@ -273,38 +261,18 @@ export class SingleJob {
     while (!signal.aborted) {
       const token = await this.#claim(controller);
       if (token === undefined) break;
-      if (!(await this.#hasRival(token, signal))) return token;
+      if (!(await this.#oldPeers.hasRival(token, signal))) return token;
       // Older members draw greater tokens meanwhile, so a new claim follows.
-      do await this.#sleep(ASK_AGAIN_MS, signal);
-      while (!signal.aborted && (await this.#hasRival(undefined, signal)));
+      do await this.#sleep(OLD_PEER_POLL_MS, signal);
+      while (!signal.aborted && (await this.#oldPeers.hasRival(undefined, signal)));
     }
     return undefined;
-  }
-
-  /** While this node asks with a token, it tells older members that it has the job, so none starts it meanwhile. */
-  async #hasRival(token: number | undefined, signal: AbortSignalLike): Promise<boolean> {
-    const turn = this.#turn as Turn;
-    turn.token = token;
-    const rival =
-      this.#ports.group.elders.length === 0 ? undefined : await this.#ports.oldRival(signal);
-    if (rival !== undefined && this.#rival === undefined && !signal.aborted)
-      this.#reportElder(rival.name);
-    this.#rival = rival;
-    if (rival === undefined) return false;
-    turn.token = undefined;
-    this.#idle.set(!rival.isRunner && !this.#isOver);
-    this.#tellWatchers();
-    return true;
   }
 
   get #whyIdle(): Omit<RingHalt, "forMs"> {
     const { group } = this.#ports;
     if (group.isHalted) return group.halt;
-    if (this.#rival !== undefined) {
-      const words = `${this.#rival.name} has it open or does not answer, and runs an older version of hearsay`;
-      return { why: "olderMember", words, cure: "Upgrade it", missing: [] };
-    }
-    return group.isEligible ? NOT_GRANTED : NO_TAGS;
+    return this.#oldPeers.halt ?? (group.isEligible ? NOT_GRANTED : NO_TAGS);
   }
 
   #reportIdle(): void {
@@ -312,16 +280,6 @@ export class SingleJob {
     this.#ports.halted();
     const message = `job ${this.name} has had no runner for ${Math.round(this.#idle.forMs / 1000)} s, as far as this node sees: ${words}. ${cure}`;
     this.#ports.trouble(new HearsayError("ERR_HALTED", message, { received: "noRunner" }));
-  }
-
-  #reportElder(elder: string): void {
-    const message = `job ${this.name} does not start here while ${elder} has it open, which runs an older version of hearsay. Upgrade it`;
-    this.#ports.trouble(new HearsayError("ERR_HALTED", message, { received: "olderMember" }));
-  }
-
-  #tellWatchers(): void {
-    for (const tell of this.#watchers) tell();
-    this.#watchers.clear();
   }
 
   #after(ms: number, callback: () => void): () => void {

@@ -3,13 +3,13 @@
  * @module
  */
 import { MAX_CLAIM_KEY_BYTES } from "../../agreement/index.ts";
-import { checkInteger, checkNames, checkSignal, HearsayError, later } from "../../kernel/index.ts";
+import { checkInteger, checkNames, checkSignal, later } from "../../kernel/index.ts";
 import type { Group, ClaimHandle } from "../agreement/group.ts";
 import type { Clock } from "../host/clock.ts";
 import type { OnceOptions } from "../ownership/ring.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 import { checkShortText } from "../requests/request-options.ts";
-import { oldSchedulerOf } from "./old-jobs.ts";
+import { oldSchedulerOf, reportOldScheduler } from "./old-jobs.ts";
 
 interface TickPorts {
   readonly clock: Clock;
@@ -18,9 +18,6 @@ interface TickPorts {
 }
 
 const DEFAULT_TTL_MS = 300_000;
-
-/** Groups that have said why they leave their ticks to an older member. */
-const warned = new WeakSet<Group>();
 
 /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
 export async function runsOnce(
@@ -45,11 +42,7 @@ export async function runsOnce(
   const asked = early ?? ask();
   if (asked === undefined) return true;
   const elder = await asked;
-  if (elder !== undefined && !warned.has(group)) {
-    warned.add(group);
-    const message = `this node runs no task of ${group.name} while ${elder} does, which has an older version of hearsay. Upgrade it`;
-    ports.trouble(new HearsayError("ERR_HALTED", message, { received: "olderMember" }));
-  }
+  if (elder !== undefined) reportOldScheduler(group, elder, ports);
   return elder === undefined;
 }
 
