@@ -23,7 +23,7 @@ export interface AdvertisedAddress {
 }
 
 /** Networks inside of a machine, for its containers and virtual machines: each machine may have the same address there. */
-const INNER =
+const VIRTUAL_INTERFACES =
   /^(?:docker|br-|virbr|veth|lxc|lxd|podman|cni|flannel|cali|cilium|weave|kube|nodelocaldns|vmnet|vboxnet|vEthernet \((?:WSL|Default Switch|nat))/u;
 
 interface Candidate {
@@ -59,7 +59,7 @@ export function chooseAddress(
         const scope = scopeOf(addressBytes(candidate));
         if (scope === "link") return undefined;
         const isRouted = name === routed;
-        if (!isRouted && INNER.test(name)) return { address: candidate, rank: 5 };
+        if (!isRouted && VIRTUAL_INTERFACES.test(name)) return { address: candidate, rank: 5 };
         return { address: candidate, rank: (scope === "private" ? 1 : 3) + (isRouted ? 0 : 1) };
       });
     })

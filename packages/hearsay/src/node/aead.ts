@@ -7,9 +7,13 @@ import { NONCE_BYTES, TAG_BYTES } from "../codec/index.ts";
 import type { Aead, AeadKey, NonceSource } from "../codec/index.ts";
 import { crypto } from "./builtins.ts";
 
-/** Nonces drawn from the system at a time: one call costs as much as sealing a small packet. */
+/**
+ * Nonces drawn from the system at a time: one call costs as much as sealing a small packet. Our
+ * choice: 6 KiB.
+ */
 const POOLED_NONCES = 512;
 
+/** Our choice: 64 bits of the hash distinguish the keys of a keyring. */
 const FINGERPRINT_DIGITS = 16;
 
 export const nodeAead: Aead = { importKey: (bytes) => new AesGcmKey(bytes) };
@@ -48,7 +52,7 @@ class AesGcmKey implements AeadKey {
     try {
       decipher.final();
     } catch {
-      // The one thing that `final` can find wrong is the tag.
+      // `final` throws only for a wrong tag.
       return undefined;
     }
     return plain;

@@ -1,5 +1,5 @@
 /**
- * Node's clock: monotonic time, one-shot wakes, and a turn that lets waiting packets go first.
+ * Node's clock: monotonic time, one-shot timers, and a way to read waiting packets first.
  * @module
  */
 import type { Instant } from "../kernel/index.ts";
@@ -17,15 +17,17 @@ export const IO_TURNS = 16;
 /** Datagrams that libuv reads in one turn. A turn with fewer has emptied the socket. */
 const TURN_DATAGRAMS = 32;
 
-/** Turns that have emptied it, after which nothing waits: the first may have had no look at the sockets. */
+/**
+ * After so many such turns, no datagram waits. One is too few: it may not have polled the sockets.
+ */
 const QUIET_TURNS = 2;
 
 /**
- * A wake keeps the process alive, as a node should that waits to probe.
+ * Its timers keep the process alive.
  *
- * `afterIo` stands on libuv's order of a turn: timers, then poll (sockets), then check (immediates). A
- * timer that is late because the loop was blocked runs before the packets that came meanwhile; an
- * immediate set from it runs after one poll, which, an immediate being set, does not wait.
+ * `afterIo` relies on libuv's order of a turn: timers, then poll (sockets), then check
+ * (immediates). A timer that is late because the loop was blocked runs before the packets that came
+ * meanwhile; an immediate that it sets runs after one poll, and that poll does not block.
  */
 export class NodeClock implements Clock {
   now(): Instant {
@@ -44,10 +46,10 @@ export class NodeClock implements Clock {
     let timer: NodeJS.Timeout | undefined;
     const arm = (): void => {
       const delay = Math.ceil(at - performance.now());
-      timer = setTimeout(ring, Math.min(Math.max(delay, 0), MAX_DELAY_MS));
+      timer = setTimeout(fire, Math.min(Math.max(delay, 0), MAX_DELAY_MS));
     };
-    const ring = (): void => {
-      // Node rounds the loop's time to milliseconds and may ring up to one early.
+    const fire = (): void => {
+      // Node rounds the loop's time to milliseconds and may fire up to 1 ms early.
       if (performance.now() < at) arm();
       else callback();
     };

@@ -22,10 +22,16 @@ type State = "choosing" | "held";
 const PREFIX = ".lock-";
 /** Bytes of a socket's path. The smallest limit of a system is 104. */
 const MAX_PATH_BYTES = 100;
-/** A process that does not answer is paused, and not gone. */
+/**
+ * A process that does not answer in this time is paused, and keeps its lock. Our choice: a start
+ * waits this long.
+ */
 const ANSWER_MS = 1000;
-/** Time between two questions to a competitor that has not decided yet. */
-const AGAIN_MS = 20;
+/**
+ * Time between two questions to a competitor that has not decided yet. Our choice: deciding takes
+ * only a few local calls.
+ */
+const RETRY_MS = 20;
 
 export class DirectoryLock {
   readonly #directory: string;
@@ -106,7 +112,7 @@ export class DirectoryLock {
       const state = await this.#ask(other);
       if (state === "gone") return false;
       if (state === "held" || (state === "choosing" && other < this.#name)) return true;
-      await timers().setTimeout(AGAIN_MS);
+      await timers().setTimeout(RETRY_MS);
     }
   }
 

@@ -1,5 +1,5 @@
 /**
- * How much of the heap can hold data that stays.
+ * The size of the heap for long-lived data.
  * @module
  */
 import { v8, workers } from "./builtins.ts";

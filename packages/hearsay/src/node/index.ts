@@ -1,5 +1,5 @@
 /**
- * The room that knows Node: sockets, clock, entropy, names.
+ * The layer that uses Node's APIs: sockets, clock, entropy and DNS.
  * @module
  */
 export { nodeAead, PooledNonces } from "./aead.ts";

@@ -17,8 +17,11 @@ export type Construct = <Metadata>(
 
 /** A program may load the library twice, and a development server loads it anew after each change. */
 const SHARED = Symbol.for("hearsay.node");
-const holder = globalThis as { [SHARED]?: HearsayNode | undefined };
-/** How long a program may take to start the node that it shares, before it is warned. */
+const globals = globalThis as { [SHARED]?: HearsayNode | undefined };
+/**
+ * How long a program may take to start the node that it shares, before it is warned. Our choice:
+ * longer than a usual start.
+ */
 const START_MS = 5000;
 const expected = new WeakSet<HearsayNode>();
 
@@ -40,20 +43,20 @@ export function makeProcessNode<Metadata>(
     return mayMove && port !== 0 ? ifTaken(at(port), () => at(0)) : at(port);
   };
   const node = construct(withNetworkDefaults(options), { ...ports, choice, transport });
-  if (holder[SHARED] === undefined) share(node as HearsayNode);
+  if (globals[SHARED] === undefined) share(node as HearsayNode);
   return node;
 }
 
 /** If the new node cannot start, the rejection is left unhandled on purpose: it ends the process. @internal */
 export function sharedProcessNode(construct: Construct): HearsayNode {
-  const known = holder[SHARED];
+  const known = globals[SHARED];
   if (known !== undefined) {
     expectStart(known);
     return known;
   }
   const node = makeProcessNode({ discovery: "auto", closeOnSignals: true }, construct);
   void node.start().catch((error: unknown) => {
-    // Unless the program has closed it meanwhile.
+    // `ERR_STATE` means that the program has closed the node meanwhile.
     if (!(error instanceof HearsayError) || error.code !== "ERR_STATE") throw error;
   });
   return node;
@@ -64,7 +67,7 @@ function expectStart(node: HearsayNode): void {
   if (expected.has(node)) return;
   expected.add(node);
   const warn = (): void => {
-    if (holder[SHARED] !== node || node.members().length > 0) return;
+    if (globals[SHARED] !== node || node.members().length > 0) return;
     const message = `the shared node ${node.name} does not run, so adapters do nothing: call start() on the node that createNode() has returned`;
     process.emitWarning(message, { type: "HearsayWarning", code: "ERR_STATE" });
   };
@@ -72,8 +75,8 @@ function expectStart(node: HearsayNode): void {
 }
 
 function share(node: HearsayNode): void {
-  holder[SHARED] = node;
+  globals[SHARED] = node;
   node.onClose("the shared node", () => {
-    if (holder[SHARED] === node) holder[SHARED] = undefined;
+    if (globals[SHARED] === node) globals[SHARED] = undefined;
   });
 }

@@ -13,11 +13,20 @@ const SIGNALS = { SIGINT: 2, SIGTERM: 15 } as const;
 type Signal = keyof typeof SIGNALS;
 const NAMES = Object.keys(SIGNALS) as Signal[];
 
-/** One Ctrl-C arrives twice under `npm start`: from the terminal, and from npm. A signal within this time is the same one. */
+/**
+ * One Ctrl-C arrives twice under `npm start`: from the terminal, and from npm. A signal within this
+ * time is the same one. Our choice: less than a person needs to press it again on purpose.
+ */
 const ECHO_MS = 250;
-/** How long a process may take to end by itself after its last node, so that logs are written and `exit` is emitted. */
+/**
+ * How long a process may take to end by itself after its last node, so that logs are written and
+ * `exit` is emitted. Our choice: too short to be noticed.
+ */
 const LINGER_MS = 100;
-/** That time passes in steps. Closing takes a few turns of the event loop, and a process that stands still has had none. */
+/**
+ * That time is split into timers, so that a paused process still gets the turns of the event loop
+ * that closing needs. Our choice: closing takes fewer.
+ */
 const LINGER_STEPS = 10;
 
 /** A program may load the library twice, by `import` and by `require`. Each copy would take the other's listener for the program's. */
@@ -35,7 +44,8 @@ class Signals {
 
   add(close: () => void): () => void {
     // First in line: a listener added with `once` is gone when it has run.
-    if (this.#nodes.size === 0) for (const name of NAMES) process.prependListener(name, this.#hear);
+    if (this.#nodes.size === 0)
+      for (const name of NAMES) process.prependListener(name, this.#onSignal);
     this.#nodes.add(close);
     if (this.#first !== undefined) process.nextTick(close);
     return () => {
@@ -43,7 +53,7 @@ class Signals {
     };
   }
 
-  readonly #hear = (name: NodeJS.Signals): void => {
+  readonly #onSignal = (name: NodeJS.Signals): void => {
     const signal = name as Signal;
     const at = performance.now();
     const isOurs = process.listenerCount(signal) - observers() <= 1;
@@ -73,7 +83,7 @@ class Signals {
   }
 
   #unlisten(): void {
-    for (const name of NAMES) process.off(name, this.#hear);
+    for (const name of NAMES) process.off(name, this.#onSignal);
   }
 }
 

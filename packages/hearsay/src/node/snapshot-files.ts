@@ -21,17 +21,23 @@ import { PipeLock } from "./pipe-lock.ts";
 
 const ENDING = ".map";
 const PREVIOUS = /\.map\.previous$/u;
-const OWNER_ALONE = 0o600;
-/** Where there is no lock, a younger draft may be another process's. */
+const OWNER_ONLY = 0o600;
+/**
+ * Without a lock, a newer temporary file may be another process's. Our choice: no write takes an
+ * hour.
+ */
 const ABANDONED_MS = 3_600_000;
-/** Pieces are gathered until there are so many bytes: fewer, larger writes. */
+/**
+ * Pieces are gathered until there are so many bytes: fewer, larger writes. Our choice: 256 KiB cost
+ * little memory.
+ */
 const WRITE_BYTES = 1 << 18;
 
 export class SnapshotFiles implements SnapshotStore {
   readonly directory: string;
   readonly #lock: DirectoryLock | PipeLock;
   readonly #foldsCase: boolean;
-  #drafts = 0;
+  #writes = 0;
   /** While the directory is this process's. */
   #isReady = false;
   #preparing: Promise<void> | undefined;
@@ -77,9 +83,9 @@ export class SnapshotFiles implements SnapshotStore {
       await this.#prepare();
     }
     const path = this.#path(map);
-    const draft = `${path}.${process.pid}-${++this.#drafts}.new`;
+    const temporary = `${path}.${process.pid}-${++this.#writes}.new`;
     try {
-      const file = await disk().open(draft, "wx", OWNER_ALONE);
+      const file = await disk().open(temporary, "wx", OWNER_ONLY);
       try {
         await writeAll(file, pieces);
         await file.sync();
@@ -87,10 +93,10 @@ export class SnapshotFiles implements SnapshotStore {
         await file.close();
       }
       if (await exists(path)) await disk().rename(path, previousOf(path));
-      await disk().rename(draft, path);
+      await disk().rename(temporary, path);
     } catch (error) {
       await disk()
-        .rm(draft, { force: true })
+        .rm(temporary, { force: true })
         .catch(() => {});
       throw error;
     }
@@ -145,13 +151,15 @@ export class SnapshotFiles implements SnapshotStore {
     const oldest = outcome === "held" ? Infinity : Date.now() - ABANDONED_MS;
     for (const file of await disk().readdir(this.directory)) {
       const path = join(this.directory, file);
-      if (DRAFT.test(file) && (await disk().stat(path)).mtimeMs < oldest)
+      if (TEMPORARY_FILE.test(file) && (await disk().stat(path)).mtimeMs < oldest)
         await disk().rm(path, { force: true });
       else if (this.#foldsCase) await this.#migrate(file);
     }
   }
 
-  /** Earlier versions, and other systems, write capitals as they are. */
+  /**
+   * Renames files with unescaped capitals, as case-sensitive systems and commit 9fb040c write them.
+   */
   async #migrate(file: string): Promise<void> {
     const [map] = /\.map(?:\.previous)?$/u.test(file) ? nameOf(file.replace(PREVIOUS, ENDING)) : [];
     if (map === undefined) return;
@@ -168,7 +176,10 @@ export class SnapshotFiles implements SnapshotStore {
     return join(this.directory, `${fileNameOf(map, this.#foldsCase)}${ENDING}`);
   }
 
-  /** Otherwise a power cut could take back the renaming. Not every file system can do that, and none needs it to be whole. */
+  /**
+   * Makes a rename survive a power cut. Errors are ignored: not all file systems support this, and
+   * the snapshot is intact either way.
+   */
   async #syncDirectory(): Promise<void> {
     const directory = await disk()
       .open(this.directory, "r")
@@ -178,7 +189,7 @@ export class SnapshotFiles implements SnapshotStore {
   }
 }
 
-const DRAFT = /\.map\.\d+-\d+\.new$/u;
+const TEMPORARY_FILE = /\.map\.\d+-\d+\.new$/u;
 
 function previousOf(path: string): string {
   return `${path}.previous`;

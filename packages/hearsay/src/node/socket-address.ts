@@ -18,14 +18,17 @@ export function familyOf(address: Address): Family {
 
 /** Canonical address of what the system calls `host` and `port`; `undefined` if it is no IP. */
 export function toAddress(host: string, port: number): Address | undefined {
-  // The system writes IPv4 the one way there is; for IPv6 its choice is not always RFC 5952's.
+  // IPv4 has only one spelling. The system's spelling of IPv6 does not always follow RFC 5952.
   if (!host.includes(":")) return `${host}:${port}` as Address;
   const canonical = canonicalHosts.get(host) ?? learnHost(host);
   return canonical === undefined ? undefined : (`${canonical}:${port}` as Address);
 }
 
-/** Peers whose IPv6 text is remembered; parsing it for each datagram costs half as much as its receipt. */
-const HOSTS_REMEMBERED = 4_096;
+/**
+ * Peers whose IPv6 text is remembered; parsing it for each datagram costs half as much as its
+ * receipt. Our choice: more than a usual cluster has.
+ */
+const CACHED_HOSTS = 4_096;
 /** From the system's text to ours, brackets included. */
 const canonicalHosts = new Map<string, string>();
 
@@ -35,7 +38,7 @@ function learnHost(host: string): string | undefined {
   const address = ip === undefined ? undefined : formatAddress(ip, 0);
   if (address === undefined) return undefined;
   const canonical = address.slice(0, address.lastIndexOf(":"));
-  if (canonicalHosts.size >= HOSTS_REMEMBERED) canonicalHosts.clear();
+  if (canonicalHosts.size >= CACHED_HOSTS) canonicalHosts.clear();
   canonicalHosts.set(host, canonical);
   return canonical;
 }

@@ -1,5 +1,5 @@
 /**
- * What the system says about sockets, in words that say what to do.
+ * The system's socket errors, as messages with a remedy.
  * @module
  */
 import { addressPort, HearsayError } from "../kernel/index.ts";
@@ -65,8 +65,8 @@ function explainBind(
         "raise the limit (ulimit -n) or close something",
       ];
     default: {
-      const said = error instanceof Error ? error.message : String(error);
-      return ["ERR_SOCKET", `the system refused (${said})`, "look this up under its code"];
+      const detail = error instanceof Error ? error.message : String(error);
+      return ["ERR_SOCKET", `the system refused (${detail})`, "look this up under its code"];
     }
   }
 }

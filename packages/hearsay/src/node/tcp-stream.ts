@@ -22,12 +22,15 @@ export interface TcpStreamLimits {
 
 export interface TcpStreamOwner {
   readonly limits: TcpStreamLimits;
-  /** This process lacks something that the system would need: files, memory. */
+  /** The process has run out of file descriptors or memory. */
   starved(error: Error): void;
 }
 
 const NOTHING = new Uint8Array(0);
-/** Writes up to this size are copied together: that costs less than a call of the socket for each. */
+/**
+ * Writes up to this size are copied together: that costs less than a call of the socket for each.
+ * Our choice: one page of memory.
+ */
 const SMALL_BYTES = 4096;
 /** What libuv asks a socket for in one read. A shorter chunk has emptied the socket. */
 const READ_BYTES = 65_536;
@@ -38,7 +41,7 @@ export class TcpStream implements TransportStream {
   readonly #closed: Promise<void>;
   #listener: StreamListener = DEAF_LISTENER;
   #connected: boolean;
-  #untakenWrites = 0;
+  #pendingWrites = 0;
   /** Data written in one turn of the event loop is sent with one call of the system. */
   #corked = false;
   /** The first large write of a turn goes at once: the peer works on it while this process makes the rest. */
@@ -47,7 +50,7 @@ export class TcpStream implements TransportStream {
   #small: Uint8Array[] = [];
   #smallBytes = 0;
   #finishing = false;
-  #heardEnd = false;
+  #hasPeerEnded = false;
   /** The listener gets no more calls. */
   #silent = false;
   /** Known before the socket says that it is closed. */
@@ -68,7 +71,7 @@ export class TcpStream implements TransportStream {
       this.#listener.chunk(new Uint8Array(buffer, byteOffset, length), length < READ_BYTES);
     });
     socket.on("end", () => this.#probeEnd());
-    // Stays for good: an 'error' event without a listener would end the process.
+    // This listener is never removed: an 'error' event without a listener would end the process.
     socket.on("error", (error) => this.#fail(this.#failureOf(error)));
     socket.on("close", () => this.#fail(this.#failure ?? "reset"));
   }
@@ -103,8 +106,8 @@ export class TcpStream implements TransportStream {
       return;
     }
     this.#writeSmall();
-    this.#untakenWrites++;
-    socket.write(bytes, this.#taken);
+    this.#pendingWrites++;
+    socket.write(bytes, this.#onWritten);
     if (this.#hasSentEarly) return;
     this.#hasSentEarly = true;
     socket.uncork();
@@ -118,8 +121,8 @@ export class TcpStream implements TransportStream {
     const all = this.#small.length === 1 ? first : Buffer.concat(this.#small, this.#smallBytes);
     this.#small = [];
     this.#smallBytes = 0;
-    this.#untakenWrites++;
-    this.#socket.write(all, this.#taken);
+    this.#pendingWrites++;
+    this.#socket.write(all, this.#onWritten);
   }
 
   finish(): void {
@@ -127,8 +130,8 @@ export class TcpStream implements TransportStream {
     this.#writeSmall();
     this.#finishing = true;
     // Ending the socket only now would make a later `reset` impossible while writes wait.
-    if (this.#untakenWrites === 0) this.#socket.end();
-    if (this.#heardEnd) this.#linger();
+    if (this.#pendingWrites === 0) this.#socket.end();
+    if (this.#hasPeerEnded) this.#linger();
   }
 
   abort(): void {
@@ -137,7 +140,7 @@ export class TcpStream implements TransportStream {
     this.#reset();
   }
 
-  /** The transport closes: a side that has ended stays ended, the rest breaks. */
+  /** The transport closes: a finished stream closes normally, and any other is reset. */
   leave(): Promise<void> {
     this.#silent = true;
     if (this.#socket.writableFinished) this.#socket.destroy();
@@ -153,9 +156,9 @@ export class TcpStream implements TransportStream {
   };
 
   /** The system has taken one write. */
-  readonly #taken = (error?: Error | null): void => {
-    this.#untakenWrites--;
-    if (this.#untakenWrites > 0 || error) return;
+  readonly #onWritten = (error?: Error | null): void => {
+    this.#pendingWrites--;
+    if (this.#pendingWrites > 0 || error) return;
     if (this.#finishing) this.#socket.end();
     else if (!this.#silent) this.#listener.writable();
   };
@@ -167,15 +170,15 @@ export class TcpStream implements TransportStream {
   #probeEnd(): void {
     if (this.#silent) return;
     const canProbe = !this.#finishing && this.#socket.writableLength + this.#smallBytes === 0;
-    if (!canProbe) return this.#hearEnd();
+    if (!canProbe) return this.#onPeerEnd();
     this.#socket.write(NOTHING, (error) => {
-      if (!error) this.#hearEnd();
+      if (!error) this.#onPeerEnd();
     });
   }
 
-  #hearEnd(): void {
+  #onPeerEnd(): void {
     if (this.#silent) return;
-    this.#heardEnd = true;
+    this.#hasPeerEnded = true;
     this.#listener.ended();
     if (this.#finishing) this.#linger();
   }

@@ -46,10 +46,14 @@ export interface TcpOptions {
   readonly lingerMs?: number;
 }
 
+/**
+ * Our choices: bounds on the descriptors, memory and time that peers can take, far above normal
+ * use.
+ */
 const DEFAULT_ACCEPTED_STREAMS = 4_096;
 const DEFAULT_UNSENT_BYTES = 32 << 20;
 const DEFAULT_LINGER_MS = 10_000;
-/** Dials that the system may hold for us between two turns of the loop. */
+/** Connections that the system queues until they are accepted. Node's default. */
 const BACKLOG = 511;
 
 export class TcpStreams implements StreamTransport {
@@ -186,7 +190,7 @@ export class TcpStreams implements StreamTransport {
 
 function listening(server: Server, at: Address, isDual: boolean): Promise<void> {
   return new Promise((resolve, reject) => {
-    // Stays for good: after the first settling it does nothing, and no error is left unheard.
+    // This listener is never removed, so that no later error is unhandled.
     server.on("error", reject);
     server.on("close", () => reject(new Error("closed while binding")));
     server.listen(
@@ -195,7 +199,7 @@ function listening(server: Server, at: Address, isDual: boolean): Promise<void> 
         port: addressPort(at),
         backlog: BACKLOG,
         ipv6Only: familyOf(at) === 6 && !isDual,
-        // In a cluster's workers a node would else share its port with its siblings.
+        // Workers of `node:cluster` would otherwise share the port.
         exclusive: true,
       },
       resolve,

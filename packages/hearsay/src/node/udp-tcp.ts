@@ -13,9 +13,10 @@ import type { TcpOptions } from "./tcp.ts";
 import { UdpDatagrams } from "./udp.ts";
 import type { UdpOptions } from "./udp.ts";
 
-/** Both halves' options; `bind` is one for both. */
+/** The options of UDP and TCP, which share `bind`. */
 export interface UdpTcpOptions extends UdpOptions, TcpOptions {}
 
+// Our choice: the first attempt nearly always succeeds.
 /** With port 0, how many TCP ports to try until one is free for UDP, too. */
 export const PORT_ATTEMPTS = 16;
 

@@ -5,9 +5,9 @@
  *                  ▲                     │ callback
  *                  └─────── free ◀───────┘
  *
- * `node:dgram` keeps the buffer until its callback, so each datagram is copied into a slot. Slots are
- * limited: what finds none is lost and counted. Nothing is ever sent from a callback, because a chain of
- * those starves the loop.
+ * `node:dgram` keeps the buffer until its callback, so each datagram is copied into a slot. Slots
+ * are limited: a datagram without one is dropped and counted. Nothing is ever sent from a callback,
+ * because a chain of those starves the loop.
  *
  * Gotchas: the system loses datagrams too. On Linux `net.core.rmem_max` caps the receive buffer at 208 KiB
  * unless raised (see `receiveBufferBytes`), and no error says so.
@@ -42,10 +42,16 @@ export interface UdpOptions {
   readonly receiveBufferBytes?: number;
 }
 
+/** Our choice: the slots take 2 MiB at most. */
 const DEFAULT_SENDS_IN_FLIGHT = 1_024;
+/** Our choice: twice memberlist's `udpRecvBufSize`. */
 const DEFAULT_RECEIVE_BUFFER = 4 << 20;
-const LEAST_RECEIVE_BUFFER = 64 << 10;
-/** Memory that a slot keeps; larger datagrams get their own for the time of the send. */
+/** Room for the largest datagram. */
+const MIN_RECEIVE_BUFFER = 64 << 10;
+/**
+ * Memory that a slot keeps; larger datagrams get their own for the time of the send. The next power
+ * of two above the default packet of 1,400 bytes.
+ */
 const SLOT_BYTES = 2_048;
 
 export class UdpDatagrams implements DatagramTransport {
@@ -72,7 +78,7 @@ export class UdpDatagrams implements DatagramTransport {
     this.#maxSends = options.maxSendsInFlight ?? DEFAULT_SENDS_IN_FLIGHT;
     this.#wantedBuffer = options.receiveBufferBytes ?? DEFAULT_RECEIVE_BUFFER;
     checkInteger("maxSendsInFlight", this.#maxSends, 1, 1 << 20);
-    checkInteger("receiveBufferBytes", this.#wantedBuffer, LEAST_RECEIVE_BUFFER, 1 << 30);
+    checkInteger("receiveBufferBytes", this.#wantedBuffer, MIN_RECEIVE_BUFFER, 1 << 30);
   }
 
   /** Packets that were not sent, and errors: system codes, `sendsInFlight`, `wrongFamily`, … */
@@ -171,7 +177,7 @@ export class UdpDatagrams implements DatagramTransport {
 
   /** Linux grants less without an error; BSD and macOS refuse a size above their limit. */
   #growReceiveBuffer(socket: Socket): void {
-    for (let size = this.#wantedBuffer; size >= LEAST_RECEIVE_BUFFER; size >>= 1) {
+    for (let size = this.#wantedBuffer; size >= MIN_RECEIVE_BUFFER; size >>= 1) {
       try {
         socket.setRecvBufferSize(size);
         break;
@@ -194,7 +200,7 @@ const SEND_ERRORS: Readonly<Record<string, string>> = {
   ENOBUFS: "the system has no room for it",
 };
 
-/** One datagram on its way; it is used again and again, with the one callback that it was born with. */
+/** A reusable buffer and callback for sending one datagram. */
 class SendSlot {
   readonly #free: (slot: SendSlot, error: unknown) => void;
   readonly #memory = Buffer.allocUnsafeSlow(SLOT_BYTES);
@@ -222,9 +228,9 @@ class SendSlot {
 
 function listening(socket: Socket, at: Address): Promise<void> {
   return new Promise((resolve, reject) => {
-    // Stays for good: after the first settling it does nothing, and no error is left unheard.
+    // This listener is never removed, so that no later error is unhandled.
     socket.on("error", reject);
-    // Exclusive: in a cluster's workers a node would else share its socket with its siblings.
+    // Without `exclusive`, workers of `node:cluster` would share the socket.
     socket.bind({ address: addressHost(at), port: addressPort(at), exclusive: true }, resolve);
   });
 }

@@ -30,9 +30,9 @@ export function kubernetesArbiter(options: KubernetesArbiterOptions = {}): Arbit
 }
 
 function arbiterIn(options: KubernetesArbiterOptions): Arbiter {
-  const place = resolveKubernetesOptions(options);
-  const { cluster, namespace } = place;
-  const api = new KubernetesApi(place);
+  const target = resolveKubernetesOptions(options);
+  const { cluster, namespace } = target;
+  const api = new KubernetesApi(target);
   const leases = `/apis/${API_VERSION}/namespaces/${namespace}/leases`;
   return {
     async read(name, abort = {}) {

@@ -36,8 +36,8 @@ export function recordOf(answer: ApiAnswer, namespace: string, lease: string): A
   const expected = `the Lease ${namespace}/${lease}`;
   const isSuccess = answer.status === 200 || answer.status === 201;
   if (!isSuccess || typeof uid !== "string" || typeof resourceVersion !== "string") {
-    const words = cutText(typeof message === "string" ? message : answer.text, 500);
-    const received = `status ${answer.status} (${words})`;
+    const detail = cutText(typeof message === "string" ? message : answer.text, 500);
+    const received = `status ${answer.status} (${detail})`;
     throw new ServiceFailure({ expected, received, cure: cureOf(answer, namespace) });
   }
   if (typeof value !== "string") {

@@ -4,7 +4,7 @@
  */
 import { crypto } from "../builtins.ts";
 
-/** With prefix and hash, a name has at most 63 characters. */
+/** With prefix and hash, a name has at most 63 characters. That is the limit of a DNS label. */
 const READABLE_LENGTH = 22;
 
 /** 128 bits of a hash keep names apart. The words before them are for people who list the Leases. */

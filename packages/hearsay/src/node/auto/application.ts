@@ -6,7 +6,7 @@ import { basename, dirname, join, resolve, sep } from "node:path";
 import { fs } from "../builtins.ts";
 import type { Variables } from "./platforms.ts";
 
-/** What the process knows of itself. */
+/** How this process was started. */
 export interface Launch {
   readonly env: Variables;
   readonly script: string | undefined;
@@ -28,7 +28,10 @@ export function applicationFolder({ env, script, cwd }: Launch): string {
   return start;
 }
 
-/** `node .` names a folder. Links stay as they are: the releases behind a link `current` are one application. */
+/**
+ * `node .` names a folder. Symbolic links are not resolved, so all releases behind a link `current`
+ * are one application.
+ */
 function folderOf(main: string): string {
   return fs().existsSync(join(main, "package.json")) ? main : dirname(main);
 }

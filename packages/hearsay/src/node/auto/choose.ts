@@ -1,5 +1,6 @@
 /**
- * Fills in what a program leaves to a node with `discovery`: provider, name, port and address.
+ * Chooses the options that a program with `discovery` has left out: provider, name, port and
+ * address.
  *
  *     the program's options ──▶ HEARSAY_* ──▶ the platform's variables ──▶ this machine alone
  *
@@ -42,14 +43,21 @@ export function choose<Metadata>(
   const isLocal = source === "local";
   const discovery = isLocal ? localOf(given, launch) : providerIn(source, option);
   const { name = nameOf(platform) } = given;
-  const place = isLocal ? { bind: given.bind ?? "127.0.0.1:0" } : placeOf(given, platform);
-  const way = given.bind === undefined ? "HEARSAY_DISCOVERY=local" : "bind 127.0.0.1";
-  checkSecrecy({ ...given, ...place }, discovery, reason, way);
+  const addresses = isLocal ? { bind: given.bind ?? "127.0.0.1:0" } : addressesOf(given, platform);
+  const localHint = given.bind === undefined ? "HEARSAY_DISCOVERY=local" : "bind 127.0.0.1";
+  requireSecret({ ...given, ...addresses }, discovery, reason, localHint);
   const { region } = platform;
   const tags = region && !isLocal ? { tags: { region, ...given.tags } } : {};
   const seeds = option === "seeds" ? { seeds: [] } : {};
   return {
-    options: { ...given, ...place, ...tags, ...seeds, name, discovery } as NodeOptions<Metadata>,
+    options: {
+      ...given,
+      ...addresses,
+      ...tags,
+      ...seeds,
+      name,
+      discovery,
+    } as NodeOptions<Metadata>,
     choice: {
       reason,
       doubt: doubt ? new HearsayError("ERR_DISCOVERY", `${reason}, and ${doubt}`) : undefined,
@@ -60,7 +68,7 @@ export function choose<Metadata>(
 
 interface Source {
   readonly source: DiscoveryOption;
-  /** Names it in errors. */
+  /** The option that errors name. */
   readonly option: string;
   readonly reason: string;
   readonly doubt?: string | undefined;
@@ -102,7 +110,7 @@ function localOf({ cluster, secret }: Given, launch: Launch): Discovery {
 }
 
 /** Listens on both families, and announces one. */
-function placeOf(
+function addressesOf(
   { bind, advertise, transport }: Given,
   { ip, prefersIpv6 }: Platform,
 ): Pick<NodeOptions, "bind" | "advertise"> {
@@ -114,14 +122,19 @@ function placeOf(
   return { bind: `${isDual ? "[::]" : "0.0.0.0"}:${DEFAULT_PORT}`, ...(own && { advertise: own }) };
 }
 
-/** @param way keeps the node on this machine */
-function checkSecrecy(options: Given, discovery: Discovery, reason: string, way: string): void {
+/** @param localHint the setting that keeps the node on this machine */
+function requireSecret(
+  options: Given,
+  discovery: Discovery,
+  reason: string,
+  localHint: string,
+): void {
   const { bind, secret, encryption, transport } = options;
   if ((secret ?? encryption ?? transport) !== undefined) return;
   if (typeof bind !== "string" || isLoopback(bind)) return;
   const expected = "a secret, for a node that listens on the network";
   const why = `It would find others by ${discovery.name}, because ${reason}`;
-  const cure = `${MAKE_SECRET}, and give it to all instances as HEARSAY_SECRET. On a network that you trust, say \`secret: false\`; for this machine alone, ${way}`;
+  const cure = `${MAKE_SECRET}, and give it to all instances as HEARSAY_SECRET. On a network that you trust, say \`secret: false\`; for this machine alone, ${localHint}`;
   const message = `secret: expected ${expected}, got none. ${why}. ${cure}`;
   throw new HearsayError("ERR_KEY", message, { option: "secret", expected });
 }

@@ -8,10 +8,13 @@ import { DEFAULT_PORT } from "../../runtime/index.ts";
 import type { NodeOptions } from "../../runtime/index.ts";
 import { chooseAddress } from "../advertised-address.ts";
 import { toAddress } from "../socket-address.ts";
-import { datagramRoom, isLoopback, outerAddress } from "./network.ts";
+import { maxDatagramBytes, isLoopback, outerAddress } from "./network.ts";
 
-/** Every IPv4 host takes 576 bytes with headers. A smaller MTU is left to fragments. */
-const LEAST_ROOM = 548;
+/**
+ * Every IPv4 host accepts 576 bytes (RFC 791), of which headers take 28. Below that, packets are
+ * fragmented.
+ */
+const MIN_PAYLOAD_BYTES = 548;
 
 /** Leaves wrong options as they are, for their own checks. */
 export function withNetworkDefaults<Metadata>(
@@ -36,12 +39,14 @@ function needsIpv6({ seeds, advertise }: Pick<NodeOptions, "seeds" | "advertise"
 
 function fittingPacketBytes(bind: string, advertise: string | undefined): number | undefined {
   if (ipOf(bind) === undefined || isLoopback(bind)) return undefined;
-  const rooms = [advertise, bind].map((text) => {
+  const limits = [advertise, bind].map((text) => {
     const address = ipOf(text) && toAddress(splitHostPort(text as string)?.host as string, 0);
-    return address && datagramRoom(chooseAddress(address).address);
+    return address && maxDatagramBytes(chooseAddress(address).address);
   });
-  const room = rooms.find((one) => one !== undefined) ?? Infinity;
-  return room < resolveCompositionConfig().packetBytes ? Math.max(room, LEAST_ROOM) : undefined;
+  const limit = limits.find((one) => one !== undefined) ?? Infinity;
+  return limit < resolveCompositionConfig().packetBytes
+    ? Math.max(limit, MIN_PAYLOAD_BYTES)
+    : undefined;
 }
 
 function ipOf(text: unknown): Uint8Array | undefined {

@@ -1,5 +1,5 @@
 /**
- * What follows from the interfaces of this machine: the address to bind, and the size of packets.
+ * Reads the network interfaces, for the address to bind and the size of packets.
  * @module
  */
 import { addressHost, parseIp, splitHostPort } from "../../kernel/index.ts";
@@ -26,7 +26,7 @@ export function isLoopback(text: string): boolean {
 }
 
 /** Bytes that a datagram from this address can have without being cut into fragments; `undefined` if the system does not say. */
-export function datagramRoom(address: Address): number | undefined {
+export function maxDatagramBytes(address: Address): number | undefined {
   const host = addressHost(address);
   const [name] =
     Object.entries(os().networkInterfaces()).find(([, infos = []]) => {

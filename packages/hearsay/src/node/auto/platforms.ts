@@ -17,7 +17,7 @@ export interface Platform {
   readonly ip?: string | undefined;
   readonly prefersIpv6?: boolean;
   readonly region?: string | undefined;
-  /** Why the instances may not find each other, and the cure. */
+  /** Why the instances may not find each other, and what to do. */
   readonly doubt?: string;
 }
 
@@ -28,7 +28,10 @@ const UNLISTED =
 
 type Traits = Omit<Platform, "reason" | "discovery"> & { readonly discovery?: string };
 
-/** By the variable that shows it. The first that fits counts: Knative has the variable of Cloud Run, and Heroku's spaces have `DYNO`. */
+/**
+ * Each platform, with the variable that identifies it. The first match wins: Knative has the
+ * variable of Cloud Run, and Heroku's spaces have `DYNO`.
+ */
 const PLATFORMS: readonly (readonly [
   variable: string,
   name: string,

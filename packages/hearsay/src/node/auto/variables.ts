@@ -33,7 +33,7 @@ export function withVariables<Options extends Partial<NodeOptions<never>>>(
   return { ...options, ...read, ...(secret !== undefined && { secret }) };
 }
 
-/** An empty variable is a secret that has got lost on its way, and is refused. */
+/** An empty variable is refused: a deployment has probably failed to set the secret. */
 function secretOf(env: Variables): string | undefined {
   const path = env["HEARSAY_SECRET_FILE"];
   const given = env["HEARSAY_SECRET"];

@@ -19,7 +19,7 @@ export interface DnsDiscoveryOptions {
 
 type Resolver = InstanceType<ReturnType<typeof dns>["Resolver"]>;
 
-/** A name server answers so for a service that has no instances yet. */
+/** A name server gives these codes for a service that has no instances yet. */
 const NO_RECORDS: ReadonlySet<string> = new Set(["ENOTFOUND", "ENODATA"]);
 
 /**
@@ -64,6 +64,7 @@ async function byServers(resolver: Resolver, name: string): Promise<string[]> {
 }
 
 function resolverOf(servers: readonly string[] | undefined): Resolver {
+  // Our choice: two short tries, because discovery asks again anyway.
   const resolver = new (dns().Resolver)({ timeout: 1000, tries: 2 });
   try {
     if (servers !== undefined) resolver.setServers(servers);
@@ -84,6 +85,6 @@ async function orNone<T>(records: Promise<T[]>): Promise<T[]> {
   }
 }
 
-function withPort(ips: readonly string[], port: number | undefined): string[] {
+export function withPort(ips: readonly string[], port: number | undefined): string[] {
   return ips.map((ip) => (ip.includes(":") ? `[${ip}]` : ip) + (port ? `:${port}` : ""));
 }

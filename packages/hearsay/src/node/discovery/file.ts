@@ -9,7 +9,10 @@ import { disk } from "../builtins.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
 import { systemCode } from "../socket-error.ts";
 
-/** Bytes of the file of `fileDiscovery`. A larger one counts as a failure. */
+/**
+ * Bytes of the file of `fileDiscovery`. A larger one counts as a failure. Our choice: room for the
+ * longest list of addresses that a provider may return.
+ */
 const MAX_LIST_FILE_BYTES: number = 1 << 20;
 
 /**
@@ -32,7 +35,7 @@ async function textOf(path: string): Promise<string> {
   const cure = "write it with one host[:port] in each line, and let this user read it";
   let received: string;
   try {
-    // Opening a pipe would take a thread for good.
+    // Opening a pipe would block a thread forever.
     const stats = await disk().stat(path);
     const isSound = stats.isFile() && stats.size <= MAX_LIST_FILE_BYTES;
     if (isSound) return await disk().readFile(path, "utf8");

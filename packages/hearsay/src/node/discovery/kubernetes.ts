@@ -9,6 +9,7 @@ import { KubernetesApi } from "../services/kubernetes-api.ts";
 import { resolveKubernetesOptions } from "../services/kubernetes-options.ts";
 import type { KubernetesArbiterOptions } from "../services/kubernetes-options.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
+import { withPort } from "./dns.ts";
 
 /** Options of `kubernetesDiscovery`. In a pod, all have a default. */
 export interface KubernetesDiscoveryOptions extends Pick<
@@ -39,13 +40,19 @@ const KNOWN: Record<keyof KubernetesDiscoveryOptions, true> = {
   serviceAccountDirectory: true,
 };
 
-/** Pods in one answer. Each has up to some ten kilobytes. */
+/**
+ * Pods in one answer. Each has up to some ten kilobytes. Our choice: a page stays well below
+ * `MAX_API_ANSWER_BYTES`.
+ */
 const PAGE_PODS = 50;
-/** The first is recommended by Kubernetes, the second is older. Those after them tell the parts of an application apart. */
+/**
+ * The first is recommended by Kubernetes, the second is older. `PART_LABELS` distinguish the parts
+ * of an application.
+ */
 const NAME_LABELS = ["app.kubernetes.io/name", "app"];
 const PART_LABELS = ["app.kubernetes.io/instance", "app.kubernetes.io/component"];
 /** Labels that differ between the pods of one workload, or between its revisions. */
-const PASSING_LABELS =
+const UNSTABLE_LABELS =
   /hash$|generation$|pod-name$|pod-index$|version$|^topology\.|controller-uid$/u;
 
 /**
@@ -54,7 +61,7 @@ const PASSING_LABELS =
  */
 export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): Discovery {
   checkNames(options, KNOWN);
-  const { selector: given, port, ...place } = options;
+  const { selector: given, port, ...target } = options;
   if (given !== undefined && (typeof given !== "string" || given.trim() === "")) {
     throw optionError("selector", "a label selector, such as app=shop", given);
   }
@@ -64,10 +71,10 @@ export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): D
   return {
     name: `the Kubernetes API (${given ?? "pods with this pod's labels"})`,
     async find({ signal }) {
-      pods ??= new Pods(place);
+      pods ??= new Pods(target);
       selector ??= selectorOf(await pods.get(`/${encodeURIComponent(podName())}`, { signal }));
       const ips = await pods.ips(selector, { signal });
-      return ips.map((ip) => (ip.includes(":") ? `[${ip}]` : ip) + (port ? `:${port}` : ""));
+      return withPort(ips, port);
     },
   };
 }
@@ -77,9 +84,9 @@ class Pods {
   readonly #namespace: string;
 
   constructor(options: KubernetesArbiterOptions) {
-    const place = resolveKubernetesOptions(options);
-    this.#api = new KubernetesApi(place);
-    this.#namespace = place.namespace;
+    const target = resolveKubernetesOptions(options);
+    this.#api = new KubernetesApi(target);
+    this.#namespace = target.namespace;
   }
 
   /** A pod that has ended keeps its address in the list, and another pod may have it by now. */
@@ -105,7 +112,7 @@ class Pods {
     throw this.#failure(status, String(answer?.message ?? text));
   }
 
-  #failure(status: number, words: string): ServiceFailure {
+  #failure(status: number, detail: string): ServiceFailure {
     const cures: Record<number, string> = {
       400: "check the selector",
       401: "check that the service account exists, and that its token has not expired",
@@ -114,7 +121,7 @@ class Pods {
     };
     return new ServiceFailure({
       expected: `pods of the namespace ${this.#namespace}`,
-      received: `status ${status} (${cutText(words, 300)})`,
+      received: `status ${status} (${cutText(detail, 300)})`,
       cure: cures[status] ?? "check the health of the API server",
     });
   }
@@ -129,7 +136,7 @@ function selectorOf({ metadata }: ApiObject): string {
   const labels = Object.entries(metadata?.labels ?? {});
   const isNamed = labels.some(([key]) => NAME_LABELS.includes(key));
   const chosen = labels.filter(([key]) => {
-    return isNamed ? [...NAME_LABELS, ...PART_LABELS].includes(key) : !PASSING_LABELS.test(key);
+    return isNamed ? [...NAME_LABELS, ...PART_LABELS].includes(key) : !UNSTABLE_LABELS.test(key);
   });
   if (chosen.length > 0) return chosen.map(([key, value]) => `${key}=${value}`).join(",");
   throw new ServiceFailure({

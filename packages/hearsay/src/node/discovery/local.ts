@@ -12,7 +12,10 @@ import { crypto, fs, os } from "../builtins.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
 import { systemCode } from "../socket-error.ts";
 
-/** Entries of any program that are so old are left from crashes. */
+/**
+ * Other programs' entries that expired so long ago are deleted. Our choice: a day, so that no
+ * paused process loses its entry.
+ */
 const STALE_MS = 86_400_000;
 
 /**
@@ -31,7 +34,7 @@ export function localDiscovery(identities: readonly string[], name: string): Dis
     isRegistry: true,
     find: (query) =>
       inFolder((folder) => {
-        for (const file of ownFiles(query)) enter(join(folder, file), query.ttlMs);
+        for (const file of ownFiles(query)) register(join(folder, file), query.ttlMs);
         const files = fs().readdirSync(folder);
         return files.flatMap((file) => entryOf(folder, file, groups) ?? []);
       }),
@@ -43,7 +46,7 @@ export function localDiscovery(identities: readonly string[], name: string): Dis
 }
 
 /** Opening a file that is there does not change its time, so it never seems expired meanwhile. */
-function enter(path: string, ttlMs: number): void {
+function register(path: string, ttlMs: number): void {
   const expires = new Date(Date.now() + ttlMs);
   fs().closeSync(fs().openSync(path, "a"));
   fs().utimesSync(path, expires, expires);

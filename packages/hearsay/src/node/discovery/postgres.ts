@@ -44,7 +44,7 @@ export function postgresDiscovery(
     async find(query) {
       const key = keyOf(query);
       // Two statements: the list must be read after the entry is committed.
-      await postgres.rows(sql.enter, [...key, `${query.ttlMs}`], query);
+      await postgres.rows(sql.register, [...key, `${query.ttlMs}`], query);
       const rows = await postgres.rows(sql.list, key.slice(0, 1), query);
       return rows.map(({ address }) => unescapeText(String(address)));
     },
@@ -52,16 +52,16 @@ export function postgresDiscovery(
   };
 }
 
-function statementsOf(table: string): Record<"create" | "enter" | "list" | "withdraw", string> {
+function statementsOf(table: string): Record<"create" | "register" | "list" | "withdraw", string> {
   return {
     create:
       `CREATE TABLE IF NOT EXISTS ${table} (cluster text, address text, ` +
       "name text NOT NULL, expires timestamptz NOT NULL, PRIMARY KEY (cluster, address))",
-    enter:
+    register:
       `INSERT INTO ${table} (cluster, address, name, expires) ` +
       "VALUES ($1, $2, $3, now() + $4::text::int * interval '1 millisecond') " +
       "ON CONFLICT (cluster, address) DO UPDATE SET name = excluded.name, expires = excluded.expires",
-    // Nodes that sweep at once pass over each other's rows, so they cannot deadlock.
+    // Nodes that sweep at once skip each other's rows, so they cannot deadlock.
     list:
       `WITH swept AS (DELETE FROM ${table} WHERE (cluster, address) IN (SELECT cluster, address ` +
       `FROM ${table} WHERE cluster = $1 AND expires < now() FOR UPDATE SKIP LOCKED)) ` +

@@ -8,7 +8,7 @@ import { abortable, describeThrown } from "../../kernel/index.ts";
 import type { AbortOptions } from "../../kernel/index.ts";
 import { https } from "../builtins.ts";
 import { ServiceFailure } from "./service-failure.ts";
-import type { KubernetesPlace } from "./kubernetes-options.ts";
+import type { KubernetesTarget } from "./kubernetes-options.ts";
 import { readAccountFile } from "./service-account.ts";
 
 export interface ApiRequest {
@@ -22,19 +22,25 @@ export interface ApiAnswer {
   readonly text: string;
 }
 
-/** Bytes in an answer of the API server of Kubernetes. A longer answer is an error. */
+/**
+ * Bytes in an answer of the API server of Kubernetes. A longer answer is an error. Our choice:
+ * above the 1.5 MiB that etcd stores for one object by default.
+ */
 const MAX_API_ANSWER_BYTES = 2 * 1024 * 1024;
 
-/** Load balancers forget idle connections without a word, so hearsay closes them first. */
+/**
+ * Load balancers drop idle connections silently, so hearsay closes them first. Our choice: half of
+ * their usual minute.
+ */
 const IDLE_MS = 30_000;
 
 export class KubernetesApi {
-  readonly #place: KubernetesPlace;
+  readonly #target: KubernetesTarget;
   /** Its idle connections do not keep the process alive. */
   readonly #agent: Agent = new (https().Agent)({ keepAlive: true, timeout: IDLE_MS });
 
-  constructor(place: KubernetesPlace) {
-    this.#place = place;
+  constructor(target: KubernetesTarget) {
+    this.#target = target;
   }
 
   /** @throws ServiceFailure if no answer comes; the reason of the signal */
@@ -46,7 +52,7 @@ export class KubernetesApi {
     { method, path, body }: ApiRequest,
     { signal }: AbortOptions,
   ): Promise<ApiAnswer> {
-    const { server, serviceAccountDirectory, timeoutMs } = this.#place;
+    const { server, serviceAccountDirectory, timeoutMs } = this.#target;
     // Kubernetes replaces both files while the pod runs.
     const token = readAccountFile(serviceAccountDirectory, "token");
     const ca = readAccountFile(serviceAccountDirectory, "ca.crt");

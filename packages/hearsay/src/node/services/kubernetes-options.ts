@@ -21,7 +21,7 @@ export interface KubernetesArbiterOptions {
   readonly timeoutMs?: number | undefined;
 }
 
-export interface KubernetesPlace {
+export interface KubernetesTarget {
   readonly cluster: string;
   readonly namespace: string;
   /** An origin. */
@@ -39,11 +39,12 @@ const KNOWN: Record<keyof KubernetesArbiterOptions, true> = {
 };
 
 /** @throws HearsayError `ERR_OPTION`; ServiceFailure if a default is needed outside of a pod */
-export function resolveKubernetesOptions(options: KubernetesArbiterOptions): KubernetesPlace {
+export function resolveKubernetesOptions(options: KubernetesArbiterOptions): KubernetesTarget {
   checkServiceOptions(options, KNOWN);
   const {
     cluster = "",
     serviceAccountDirectory = "/var/run/secrets/kubernetes.io/serviceaccount",
+    // Our choice: a last resort, since callers abort slow calls themselves.
     timeoutMs = 10_000,
   } = options;
   checkInteger("timeoutMs", timeoutMs, 1, 3_600_000);

@@ -1,5 +1,5 @@
 /**
- * PostgreSQL's errors, in words that say what to do.
+ * PostgreSQL's errors, as messages with a remedy.
  * @module
  */
 import { describeThrown } from "../../kernel/index.ts";
@@ -20,7 +20,7 @@ const USE_THE_PRIMARY = "connect to the primary server, with transactions that m
 export function statementError(cause: unknown, table: string): ServiceFailure {
   return new ServiceFailure({
     expected: `an answer from the table ${table}`,
-    received: inWords(cause),
+    received: describeCause(cause),
     cure: cureOf(describeThrown(cause).code, table),
     cause,
   });
@@ -29,7 +29,7 @@ export function statementError(cause: unknown, table: string): ServiceFailure {
 export function creationError(cause: unknown, table: string, create: string): ServiceFailure {
   return new ServiceFailure({
     expected: `the table ${table}, or the right to create it`,
-    received: inWords(cause),
+    received: describeCause(cause),
     cure: `check the schema, and let an administrator run: ${create}; ${grantOn(table)}`,
     cause,
   });
@@ -70,7 +70,7 @@ function grantOn(table: string): string {
   return `GRANT SELECT, INSERT, UPDATE, DELETE ON ${table} TO <your role>`;
 }
 
-function inWords(cause: unknown): string {
+function describeCause(cause: unknown): string {
   const { message, code } = describeThrown(cause);
   return code === undefined ? `"${message}"` : `"${message}" (${code})`;
 }

@@ -15,7 +15,7 @@ export interface PostgresArbiterOptions {
   readonly schema?: string | undefined;
 }
 
-export interface PostgresPlace {
+export interface PostgresTarget {
   readonly cluster: string;
   /** Quoted, and with its schema if one was given. */
   readonly table: string;
@@ -25,7 +25,7 @@ export interface PostgresPlace {
 const IDENTIFIER_BYTES = 63;
 
 /** @throws HearsayError `ERR_OPTION` */
-export function resolvePostgresOptions(options: PostgresArbiterOptions): PostgresPlace {
+export function resolvePostgresOptions(options: PostgresArbiterOptions): PostgresTarget {
   checkServiceOptions(options, { cluster: true, table: true, schema: true });
   const { cluster = "", table = "hearsay_arbiter", schema } = options;
   const prefix = schema === undefined ? "" : `${quoteIdentifier("schema", schema)}.`;

@@ -3,7 +3,7 @@
  * @module
  */
 
-interface FailureWords {
+interface FailureDetails {
   readonly expected: string;
   readonly received: string;
   readonly cure: string;
@@ -14,7 +14,7 @@ export class ServiceFailure extends Error {
   readonly expected: string;
   readonly received: string;
 
-  constructor({ expected, received, cure, cause }: FailureWords) {
+  constructor({ expected, received, cure, cause }: FailureDetails) {
     super(`expected ${expected}, got ${received}; ${cure}`, { cause });
     this.expected = expected;
     this.received = received;
