@@ -1,5 +1,5 @@
 /**
- * Makes the calls of an arbiter that the machine asks for. Each gets an outcome in time, whatever the arbiter does.
+ * Makes the calls of an arbiter that the machine asks for. Each call has a timeout.
  * @module
  */
 import { describeThrown, HearsayError, later } from "../../kernel/index.ts";
@@ -12,7 +12,7 @@ interface ArbiterClientPorts {
   trouble(error: Error): void;
 }
 
-interface ArbiterQuestion {
+interface ArbiterCall {
   readonly version: string | undefined;
   /** Without it, the call is a read. */
   readonly value: string | undefined;
@@ -23,7 +23,10 @@ interface ArbiterOutcome {
   readonly hasFailed: boolean;
 }
 
-/** A failing arbiter is reported again after this time. */
+/**
+ * A failing arbiter is reported again after this time. Our choice: often enough to be noticed, and
+ * rare enough for a log.
+ */
 const REPEAT_MS = 60_000;
 
 export class ArbiterClient {
@@ -39,7 +42,7 @@ export class ArbiterClient {
     this.#ports = ports;
   }
 
-  call(question: ArbiterQuestion, done: (outcome: ArbiterOutcome) => void): void {
+  call(request: ArbiterCall, done: (outcome: ArbiterOutcome) => void): void {
     const { clock, leaseMs } = this.#ports;
     const controller = new AbortController();
     const calledAt = clock.now();
@@ -53,8 +56,8 @@ export class ArbiterClient {
       cancel();
       const tookMs = Math.round(clock.now() - calledAt);
       if (failure !== undefined) {
-        const said = describeThrown(failure.error).message;
-        this.#report(`has failed: ${said}. While it does, no lease is renewed`, failure.error);
+        const detail = describeThrown(failure.error).message;
+        this.#report(`has failed: ${detail}. While it does, no lease is renewed`, failure.error);
       } else if (tookMs > leaseMs / 5) {
         this.#report(
           `took ${tookMs} ms for a call. Beyond ${leaseMs / 5} ms, leases end and jobs move`,
@@ -63,7 +66,7 @@ export class ArbiterClient {
       }
       done({ record, hasFailed: failure !== undefined });
     };
-    // A later answer would bring leases that are nearly over.
+    // Our choice: half a lease. A later answer would grant leases that have nearly expired.
     const limitMs = Math.round(leaseMs / 2);
     const cancel = clock.wake(later(clock.now(), limitMs), () => {
       const error = new HearsayError("ERR_TIMEOUT", `no answer within ${limitMs} ms`);
@@ -75,7 +78,7 @@ export class ArbiterClient {
       isOpen = false;
       cancel();
     };
-    this.#ask(question, controller.signal).then(settle, (error: unknown) =>
+    this.#invoke(request, controller.signal).then(settle, (error: unknown) =>
       settle(undefined, { error }),
     );
   }
@@ -84,8 +87,8 @@ export class ArbiterClient {
     this.#end();
   }
 
-  async #ask(
-    { version, value }: ArbiterQuestion,
+  async #invoke(
+    { version, value }: ArbiterCall,
     signal: AbortController["signal"],
   ): Promise<ArbiterRecord | undefined> {
     if (value === undefined) return checked(await this.#arbiter.read(this.#ring, { signal }));

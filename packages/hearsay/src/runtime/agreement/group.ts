@@ -24,7 +24,7 @@ export interface GroupPorts {
   readonly readiness: Pick<Readiness, "by">;
   /** `undefined` if its votes are kept in memory only. */
   readonly file: VoterFile | undefined;
-  /** Numbers claims and records: never the same twice in one node. */
+  /** An id for a claim or a record, unique in this node. */
   nextId(): number;
   /** Whether the node has given up its keys. */
   isLeaving(): boolean;
@@ -38,7 +38,7 @@ export interface ClaimOptions {
   /** A granted claim that passes its grant to this one, and is released. */
   readonly replaces?: ClaimHandle | undefined;
   granted(token: number): void;
-  /** If it was granted, the work must end, and then release it. */
+  /** If the claim was granted, the caller must end its work and then release the claim. */
   ended(why: ClaimEnd): void;
 }
 
@@ -50,6 +50,10 @@ export interface ClaimHandle {
 
 type RingCommandBody<C> = C extends unknown ? Omit<C, "ring"> : never;
 
+/**
+ * See `headStartMs`. Our choice: more than a claim takes in a LAN, and too short to delay a job
+ * noticeably.
+ */
 const HEAD_START_MS = 200;
 
 const NOT_READY: Halt = {
@@ -69,7 +73,7 @@ export class Group {
   readonly #recordWatchers = new Set<(committed: CommittedRecords) => void>();
   #beforeRetiring: () => void = () => {};
   #phase: "new" | "loading" | "open" | "closed" = "new";
-  /** Without a policy, members agree only once there is something to give out. */
+  /** Without a policy, agreement starts only with the first claim. */
   #isDormant: boolean;
 
   constructor(name: string, options: ResolvedRingOptions, isDormant: boolean, ports: GroupPorts) {
@@ -128,7 +132,7 @@ export class Group {
     return (state && this.#ports.host.running?.agreement.haltOf(state)) ?? NOT_READY;
   }
 
-  /** The one that it follows; after `close`, the last one that was announced. */
+  /** The coordinator that this node follows; after `close`, the last one that was announced. */
   get coordinator(): string | undefined {
     if (!this.isClosed) return this.state?.coordinator;
     return this.#ports.host.running?.agreement.roster.hintOf(this.name)?.coordinator;
@@ -154,7 +158,10 @@ export class Group {
       : ledger?.members.find((member) => member.run === run)?.name;
   }
 
-  /** How long this node lets the first voter in the line of a name claim it before. So jobs and ticks spread over the members. */
+  /**
+   * How long this node delays its claim, so that the voter which rendezvous hashing prefers comes
+   * first. This spreads jobs and ticks over the members.
+   */
   headStartMs(name: string): number {
     const { ledger, run } = this.state ?? {};
     const voters = ledger?.members.filter(({ isVoter }) => isVoter) ?? [];
@@ -174,7 +181,7 @@ export class Group {
     this.#beforeRetiring = callback;
   }
 
-  /** The store of the records has this checkpoint; without one, it lacks something. */
+  /** Reports the checkpoint of the records' store; `undefined` if the store is incomplete. */
   keep(checkpoint: string | undefined): void {
     const { state } = this;
     if (state !== undefined && state.wanted.kept !== checkpoint) {
@@ -218,7 +225,7 @@ export class Group {
     });
   }
 
-  /** From now on the members agree, also without a policy. */
+  /** Starts agreement, also without a policy. */
   wake(): void {
     if (!this.#isDormant) return;
     this.#isDormant = false;
@@ -230,8 +237,9 @@ export class Group {
     const { host, readiness, file } = this.#ports;
     if (host.running === undefined || this.isClosed) return;
     if (!this.isEligible) this.#beforeRetiring();
-    if (this.#phase === "open") return this.#command({ type: "wish", ...this.#wish });
-    // A node that merely hears no seed may be the one that is cut off. An arbiter knows better.
+    if (this.#phase === "open") return this.#command({ type: "wish", ...this.#candidacy });
+    // A node that reaches no seed may be partitioned, and founding a ring would cause a split
+    // brain. An arbiter prevents that.
     const isAlone =
       readiness.by === "alone" && !["all", "arbiter"].includes(String(this.options.rule));
     if (this.#phase !== "new" || readiness.by === undefined || isAlone) return;
@@ -251,7 +259,10 @@ export class Group {
     this.#watchers.clear();
   }
 
-  /** It gets no further events. Until then, a closed group still learns whether its last records are committed. */
+  /**
+   * The group gets no further events. Until this call, a closed group still learns whether its last
+   * records are committed.
+   */
   end(): void {
     for (const resolve of this.#records.values()) resolve(false);
     this.#records.clear();
@@ -277,7 +288,7 @@ export class Group {
     }
   }
 
-  get #wish(): { readonly isEligible: boolean; readonly weight: number } {
+  get #candidacy(): { readonly isEligible: boolean; readonly weight: number } {
     const weight = weightOf(this.#ports.host.need().membership.local, this.options);
     return { isEligible: this.isEligible, weight };
   }
@@ -292,7 +303,7 @@ export class Group {
     this.#command({
       type: "open",
       rule: this.options.rule,
-      ...this.#wish,
+      ...this.#candidacy,
       isDormant: this.#isDormant,
       ...memory,
     });

@@ -24,7 +24,7 @@ export interface GroupsPorts {
   readonly leaseMs: number;
 }
 
-/** It stays until the machine has left the ring. */
+/** Kept until the machine has left the ring. */
 interface Entry {
   readonly group: Group;
   readonly file: VoterFile | undefined;
@@ -55,7 +55,7 @@ export class Groups implements Subsystem {
   readonly #onLeft: (() => void)[] = [];
   #onAsked: (ring: string, rule: string) => void = () => {};
   #count = 0;
-  /** Its last messages may still be on their way. */
+  /** Whether it has left a ring, whose last messages may still be in flight. */
   #hasLeftAny = false;
   #isLeaving = false;
   #isOver = false;
@@ -65,7 +65,8 @@ export class Groups implements Subsystem {
   }
 
   /**
-   * Begins this node's part in the ring of this name. One that it is still leaving goes on.
+   * Begins this node's part in the ring of this name. If the node is still leaving that ring, it
+   * stays in it.
    * @param isDormant whether it waits for `wake`, or for another member
    */
   open(
@@ -152,15 +153,15 @@ export class Groups implements Subsystem {
   deliver(event: NodeEvent): boolean {
     if (event.type === "update" && (event as MemberEvent).isSelf === true) this.refresh();
     if (!EVENTS.has(event.type)) return false;
-    const told = event as AgreementEvent;
-    if (told.type === "memberDismissed") {
-      this.#dismissals.get(told.id)?.(told.isKnown);
-      this.#dismissals.delete(told.id);
+    const known = event as AgreementEvent;
+    if (known.type === "memberDismissed") {
+      this.#dismissals.get(known.id)?.(known.isKnown);
+      this.#dismissals.delete(known.id);
       return true;
     }
-    if (told.type === "ringAsked") this.#onAsked(told.ring, told.rule);
-    const entry = this.#entries.get(told.ring);
-    if (entry !== undefined) this.#hear(entry, told);
+    if (known.type === "ringAsked") this.#onAsked(known.ring, known.rule);
+    const entry = this.#entries.get(known.ring);
+    if (entry !== undefined) this.#handle(entry, known);
     return true;
   }
 
@@ -182,7 +183,7 @@ export class Groups implements Subsystem {
     return groups.filter(({ name }) => agreement?.ring(name)?.isDormant === false);
   }
 
-  #hear(entry: Entry, event: Exclude<AgreementEvent, { type: "memberDismissed" }>): void {
+  #handle(entry: Entry, event: Exclude<AgreementEvent, { type: "memberDismissed" }>): void {
     const { ring } = event;
     switch (event.type) {
       case "ringSave": {
@@ -242,11 +243,11 @@ function memoryLost({
   names,
 }: Extract<AgreementEvent, { type: "ringMemoryLost" }>): HearsayError {
   const some = names.length > 5 ? `${names.slice(0, 5).join(", ")} and others` : names.join(", ");
-  const words = {
+  const detail = {
     restarted: `goes on without the memory of ${some}, which had ended`,
     dismissed: `goes on without ${some}, which forceLeave has removed`,
     foundedApart: `was founded twice, and the one of ${some} goes on; until now, both have acted`,
   }[cause];
-  const message = `ring ${ring} ${words}. The latest updates may be lost, and a tick may run again. See docs/run-it-once.md`;
+  const message = `ring ${ring} ${detail}. The latest updates may be lost, and a tick may run again. See docs/run-it-once.md`;
   return new HearsayError("ERR_MEMORY_LOST", message, { received: cause });
 }

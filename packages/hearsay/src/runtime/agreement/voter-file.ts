@@ -1,8 +1,9 @@
 /**
  * The file in which a voter keeps its votes and its ledger, beside the snapshots of maps: `state`, then its CRC-32.
  *
- * An outdated file is worse than none, because its voter would count as one that remembers. So if a write fails, the file is deleted.
- * If that fails too, the node stays silent in this ring until the disk works again.
+ * An outdated file is worse than none, because others would trust a voter that has forgotten its
+ * votes. So if a write fails, the file is deleted. If that fails too, the node stays silent in this
+ * ring until the disk works again.
  * @module
  */
 import { crc32, encodeUtf8 } from "../../codec/index.ts";
@@ -11,6 +12,7 @@ import type { SnapshotStore } from "../../replication/index.ts";
 import type { Clock } from "../host/clock.ts";
 
 const CHECKSUM_BYTES = 4;
+/** Our choice: soon, because the node does not vote meanwhile. */
 const RETRY_MS = 1000;
 
 export class VoterFile {

@@ -1,11 +1,12 @@
 /**
- * Reports a standstill that lasts, and again each minute, with the reason of that moment.
+ * Reports a halt that lasts, and then each minute, with its current reason.
  * @module
  */
 import { later } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
 
+/** Our choice: often enough to be noticed, and rare enough for a log. */
 const REPEAT_MS = 60_000;
 
 export class HaltWatch {
@@ -26,12 +27,12 @@ export class HaltWatch {
     this.#report = report;
   }
 
-  /** 0 if there is no standstill. */
+  /** 0 if there is no halt. */
   get forMs(): number {
     return this.#since === undefined ? 0 : Math.round(this.#clock.now() - this.#since);
   }
 
-  /** Whether the present standstill has lasted long enough. */
+  /** Whether the present halt has lasted long enough. */
   get isReported(): boolean {
     return this.#isReported;
   }

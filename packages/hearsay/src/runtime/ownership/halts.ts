@@ -1,8 +1,9 @@
 /**
  * The halts that a node has reported as troubles, and those of other members.
  *
- * An agent opens no ring, so it must ask. A node answers only once it has had a halt; until then it has no handler, which says the
- * same. Halted nodes send nothing by themselves: a cut can halt a thousand at once.
+ * An agent opens no ring, so it must ask. A node registers its handler at its first halt, so a
+ * missing handler means no halt. Halted nodes send nothing by themselves: a partition can halt a
+ * thousand at once.
  * @module
  */
 import type { ReportedHalt } from "../../diagnosis/index.ts";
@@ -24,12 +25,20 @@ export interface HaltsPorts {
 type Pace = (names: readonly string[], ask: (name: string) => Promise<void>) => Promise<unknown>;
 
 const HALT_REQUESTS = "hearsay.halts";
+/** Our choice: far above a round trip, and short for a person who waits. */
 const ANSWER_MS = 2000;
-/** Members that `node.halts` asks in turn. It also asks so many of those that had a halt the last time. */
+/**
+ * Members that `node.halts` asks in turn. It also asks so many of those that had a halt the last
+ * time. Our choice: the cost must not grow with the cluster.
+ */
 const MAX_ASKED_FOR_HALTS = 16;
-/** Halts of one member, and missing members of one halt, that `node.halts` lists. More are left out. */
-const MAX_TOLD_HALTS = 64;
-const LONGEST_TEXT = 8192;
+/**
+ * Halts of one member, and missing members of one halt, that `node.halts` lists. More are left out.
+ * Our choice: more than a person reads.
+ */
+const MAX_LISTED_HALTS = 64;
+/** Characters of a text in an answer. Our choice: far above any message that a node writes. */
+const TEXT_LIMIT = 8192;
 
 export class Halts implements Subsystem {
   readonly #ports: HaltsPorts;
@@ -46,12 +55,12 @@ export class Halts implements Subsystem {
     if (this.#isAnswering) return;
     this.#isAnswering = true;
     const { self, requests, own } = this.#ports;
-    requests?.handle(HALT_REQUESTS, () => toldBy(self, own()));
+    requests?.handle(HALT_REQUESTS, () => reportedBy(self, own()));
   }
 
   /**
    * @param count how many members it asks in turn, beside those that had a halt
-   * @param each paces the questions @default all at once
+   * @param each paces the requests @default all at once
    */
   async gather(
     count: number = MAX_ASKED_FOR_HALTS,
@@ -64,15 +73,15 @@ export class Halts implements Subsystem {
       0,
       names.findIndex((name) => name > this.#lastAsked),
     );
-    const inTurn = [...names.slice(next), ...names.slice(0, next)].slice(0, count);
+    const roundRobin = [...names.slice(next), ...names.slice(0, next)].slice(0, count);
     const again = names.filter((name) => this.#halted.has(name)).slice(0, MAX_ASKED_FOR_HALTS);
-    this.#lastAsked = inTurn.at(-1) ?? "";
-    const asked = [...new Set([...again, ...inTurn])].toSorted();
+    this.#lastAsked = roundRobin.at(-1) ?? "";
+    const asked = [...new Set([...again, ...roundRobin])].toSorted();
     const answers = new Map<string, ReportedHalt[]>();
     await each(asked, async (name) => void answers.set(name, await this.#ask(name)));
     const others = asked.flatMap((name) => answers.get(name) ?? []);
     this.#halted = new Set(others.map(({ member }) => member));
-    return [...toldBy(self, own()), ...others];
+    return [...reportedBy(self, own()), ...others];
   }
 
   start(): void {}
@@ -87,31 +96,32 @@ export class Halts implements Subsystem {
     const answer = await this.#ports.requests
       ?.requestTo(member, HALT_REQUESTS, null, { timeoutMs: ANSWER_MS })
       .catch(() => undefined);
-    return toldBy(member, Array.isArray(answer) ? answer.filter(isHalt) : []);
+    return reportedBy(member, Array.isArray(answer) ? answer.filter(isHalt) : []);
   }
 }
 
-function toldBy(member: string, halts: readonly OwnHalt[]): ReportedHalt[] {
-  return halts.slice(0, MAX_TOLD_HALTS).map(({ kind, name, why, words, cure, missing, forMs }) => {
-    return {
-      member,
-      kind,
-      name,
-      why,
-      words,
-      cure,
-      missing: missing.slice(0, MAX_TOLD_HALTS),
-      forMs,
-    };
-  });
+function reportedBy(member: string, halts: readonly OwnHalt[]): ReportedHalt[] {
+  return halts
+    .slice(0, MAX_LISTED_HALTS)
+    .map(({ kind, name, why, words, cure, missing, forMs }) => {
+      return {
+        member,
+        kind,
+        name,
+        why,
+        words,
+        cure,
+        missing: missing.slice(0, MAX_LISTED_HALTS),
+        forMs,
+      };
+    });
 }
 
 function isHalt(value: unknown): value is OwnHalt {
   const { kind, name, why, words, cure, missing, forMs } = (value ?? {}) as Partial<OwnHalt>;
   if (kind !== "ring" && kind !== "job") return false;
-  if (!Array.isArray(missing) || missing.length > MAX_TOLD_HALTS) return false;
+  if (!Array.isArray(missing) || missing.length > MAX_LISTED_HALTS) return false;
   const texts: unknown[] = [name, why, words, cure, ...missing];
-  const isText = (text: unknown): boolean =>
-    typeof text === "string" && text.length <= LONGEST_TEXT;
+  const isText = (text: unknown): boolean => typeof text === "string" && text.length <= TEXT_LIMIT;
   return Number.isSafeInteger(forMs) && texts.every(isText);
 }

@@ -1,8 +1,10 @@
 /**
- * What a ring with a policy sees: the agreed view, while the lease of this node lasts. The clock is read at each call.
+ * The view of a ring with a policy: the agreed members, while the lease of this node lasts. The
+ * clock is read at each call.
  *
- * The node acts for a key only if it owns it in the committed view and in the one that it has accepted since, and only with the
- * weight that all others are known to leave it. Two nodes that pass this test have compared each other by the same numbers.
+ * The node acts for a key only if it owns it in the committed view and in the one that it has
+ * accepted since, While weights change, it uses its own lower weight and the others' higher ones.
+ * So no two nodes own the same key.
  * @module
  */
 import type { Halt, ViewMember } from "../../agreement/index.ts";
@@ -11,10 +13,10 @@ import type { Instant } from "../../kernel/index.ts";
 import { ownersAmong } from "../../ownership/index.ts";
 import type { OwnerRules, OwnerView, Succeeded } from "../../ownership/index.ts";
 import type { Group } from "../agreement/group.ts";
-import type { Outlook, OutlookPorts } from "./outlook.ts";
+import type { ViewSource, OutlookPorts } from "./outlook.ts";
 import { haltForOldPeer } from "./peers-of-9fb040c.ts";
 
-/** What a holding was made of. */
+/** The inputs from which the cached owners were computed. */
 interface Sources {
   readonly accepted: readonly ViewMember[];
   readonly committed: readonly ViewMember[];
@@ -24,7 +26,7 @@ interface Sources {
 
 const NO_MEMBERS: readonly ViewMember[] = [];
 
-export class LeasedOutlook implements Outlook {
+export class LeasedOutlook implements ViewSource {
   /** The machine reports the end of a lease. */
   readonly deadline: Instant = NEVER;
   readonly #group: Group;
@@ -40,10 +42,10 @@ export class LeasedOutlook implements Outlook {
   }
 
   /** A member of 9fb040c takes its share of the keys without a lease. */
-  get olderMember(): Halt | undefined {
+  get oldPeerHalt(): Halt | undefined {
     const { elders } = this.#group;
     if (elders.length === 0) return undefined;
-    return haltForOldPeer(elders, this.#ports.present(), this.#rules);
+    return haltForOldPeer(elders, this.#ports.visibleMembers(), this.#rules);
   }
 
   holding(): Succeeded {
@@ -55,7 +57,7 @@ export class LeasedOutlook implements Outlook {
     const isSame = isSameView && before.mayAct === mayAct && before.isMember === isMember;
     if (isSame && !this.#isStale) return before.holding;
     this.#isStale = false;
-    const refusal = mayAct ? this.olderMember : this.#group.halt;
+    const refusal = mayAct ? this.oldPeerHalt : this.#group.halt;
     if (isSame && refusal?.words === before.holding.view.refusal?.words) return before.holding;
     const sources = { accepted, committed, isMember, mayAct };
     this.#made = { ...sources, holding: this.#make(sources, refusal) };
@@ -79,18 +81,22 @@ export class LeasedOutlook implements Outlook {
     }
     return {
       view,
-      earlier: [...new Set([accepted, committed])].map((one) => sureOf(one, self, run)),
+      earlier: [...new Set([accepted, committed])].map((one) => safeViewOf(one, self, run)),
     };
   }
 }
 
-/** The view in which a run owns only keys that no other can take for its own. */
-function sureOf(members: readonly ViewMember[], self: string, run: number | undefined): OwnerView {
-  const hasTwin = members.some((member) => member.name === self && member.run !== run);
+/** The view in which this run owns only keys that no other run can own. */
+function safeViewOf(
+  members: readonly ViewMember[],
+  self: string,
+  run: number | undefined,
+): OwnerView {
+  const hasOtherRun = members.some((member) => member.name === self && member.run !== run);
   return ownersAmong(
     members.map(({ name, weight, settledWeight }) => {
       if (name !== self) return { name, weight: Math.max(weight, settledWeight) };
-      return { name, weight: hasTwin ? 0 : Math.min(weight, settledWeight) };
+      return { name, weight: hasOtherRun ? 0 : Math.min(weight, settledWeight) };
     }),
   );
 }

@@ -14,8 +14,8 @@ import { runsOnce } from "../singles/ticks.ts";
 import { HaltWatch } from "./halt-watch.ts";
 import type { OwnHalt } from "./halts.ts";
 import { LeasedOutlook } from "./leased-outlook.ts";
-import { GossipOutlook } from "./outlook.ts";
-import type { Outlook, OutlookPorts } from "./outlook.ts";
+import { GossipViewSource } from "./outlook.ts";
+import type { ViewSource, OutlookPorts } from "./outlook.ts";
 import { Ring } from "./ring.ts";
 import type { ResolvedRingOptions } from "./ring-options.ts";
 import { ringViewOf } from "./ring-view.ts";
@@ -39,17 +39,20 @@ export interface OpenRingPorts extends OutlookPorts {
 export interface RingUse {
   /** Under `all`, how long a new owner waits for the earlier one to learn of it. */
   readonly settleMs: number;
-  /** Called when the program closes it. The ring that requests follow when none is open has none, and no group. */
+  /**
+   * Called when the program closes it. `undefined` for the default ring of requests, which has no
+   * group.
+   */
   readonly closed: (() => void) | undefined;
 }
 
 export class OpenRing {
   readonly ring: Ring;
-  /** Whether only a job or a lock has it open, which do not ask for keys. */
-  isLent = false;
-  borrowers = 0;
+  /** Whether only jobs or locks have opened it. They do not ask for the owners of keys. */
+  isImplicit = false;
+  users = 0;
   readonly #ports: OpenRingPorts;
-  readonly #outlook: Outlook;
+  readonly #source: ViewSource;
   readonly #group: Group | undefined;
   readonly #watch: HaltWatch;
   #isWarned = false;
@@ -59,16 +62,16 @@ export class OpenRing {
     const { self, clock, isRunning, onError, buffer } = ports;
     const group = use.closed && ports.groups.open(name, options);
     const isLeased = group !== undefined && options.rule !== "all";
-    const outlook = isLeased
+    const source = isLeased
       ? new LeasedOutlook(group, options, ports)
-      : new GossipOutlook(options, use.settleMs, ports);
+      : new GossipViewSource(options, use.settleMs, ports);
     this.#ports = ports;
     this.#group = group;
-    this.#outlook = outlook;
+    this.#source = source;
     this.#watch = new HaltWatch(clock, ports.haltMs, (forMs) => this.#report(forMs));
     this.ring = new Ring(name, options, {
       self,
-      outlook,
+      source,
       group,
       isRunning,
       isAway: () => !isLeased && ports.isAway(),
@@ -84,7 +87,7 @@ export class OpenRing {
       buffer,
     });
     group?.watch(() => {
-      outlook.expire();
+      source.expire();
       this.refresh();
     });
   }
@@ -100,7 +103,7 @@ export class OpenRing {
   }
 
   expire(): void {
-    this.#outlook.expire();
+    this.#source.expire();
   }
 
   /** Informs the watchers of what has changed. */
@@ -120,8 +123,8 @@ export class OpenRing {
 
   get #halt(): Halt | undefined {
     if (this.#group?.isHalted === true) return this.#group.halt;
-    const outlook = this.#outlook;
-    return outlook instanceof LeasedOutlook && !this.isLent ? outlook.olderMember : undefined;
+    const source = this.#source;
+    return source instanceof LeasedOutlook && !this.isImplicit ? source.oldPeerHalt : undefined;
   }
 
   #report(forMs: number): void {
@@ -133,10 +136,10 @@ export class OpenRing {
     this.#ports.trouble(new HearsayError("ERR_HALTED", message, { received: halt.why }));
   }
 
-  /** Two sides with a quorum each both act. */
+  /** Warns if a partition could leave a quorum on both sides: a split brain. */
   #checkQuorum(quorum: number): void {
     const { name, options } = this.ring;
-    const { length } = this.#ports.present().filter((member) => {
+    const { length } = this.#ports.visibleMembers().filter((member) => {
       return (member.state === "alive" || member.state === "suspect") && hasTags(member, options);
     });
     if (length < 2 * quorum) return;

@@ -1,5 +1,6 @@
 /**
- * What a ring sees. Under the policy `all`, that is the members which the node sees now.
+ * Where a ring gets its view of the owners. Under the policy `all`, it comes from the current list
+ * of members.
  * @module
  */
 import type { Instant } from "../../kernel/index.ts";
@@ -8,7 +9,7 @@ import { makeView, NO_VIEW, sameView, Succession } from "../../ownership/index.t
 import type { OwnerRules, OwnerView, Succeeded } from "../../ownership/index.ts";
 import type { Readiness } from "./readiness.ts";
 
-export interface Outlook {
+export interface ViewSource {
   /**
    * The owners now. The same object as long as no key moves.
    * @throws HearsayError `ERR_STATE` while the node does not run
@@ -16,22 +17,22 @@ export interface Outlook {
   holding(): Succeeded;
   /** When keys move next without any news. */
   readonly deadline: Instant;
-  /** What was seen may have changed. */
+  /** Invalidates the cached view. */
   expire(): void;
 }
 
-/** What all rings of a node look at. */
+/** What all rings need of their node. */
 export interface OutlookPorts {
   readonly self: string;
   readonly readiness: Pick<Readiness, "by">;
   /** The members that the node sees, without itself once it leaves. */
-  present(): readonly MemberView[];
-  /** When the node came to the cluster, or came back to it. */
+  visibleMembers(): readonly MemberView[];
+  /** When the node joined or rejoined the cluster. */
   cameAt(): Instant;
   now(): Instant;
 }
 
-export class GossipOutlook implements Outlook {
+export class GossipViewSource implements ViewSource {
   readonly #rules: OwnerRules;
   readonly #ports: OutlookPorts;
   readonly #succession: Succession;
@@ -50,10 +51,11 @@ export class GossipOutlook implements Outlook {
   }
 
   holding(): Succeeded {
-    const { readiness, present, now, cameAt } = this.#ports;
+    const { readiness, visibleMembers, now, cameAt } = this.#ports;
     if (this.#isStale) {
-      const view = readiness.by === undefined ? NO_VIEW : makeView(present(), this.#rules);
-      // Most news of members moves no key: the old view goes on, and its watchers hear nothing.
+      const view = readiness.by === undefined ? NO_VIEW : makeView(visibleMembers(), this.#rules);
+      // Most news of members moves no key: the view stays the same object, and watchers are not
+      // called.
       if (!sameView(view, this.#view)) this.#view = view;
       this.#isStale = false;
     }

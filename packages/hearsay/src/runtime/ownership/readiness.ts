@@ -13,7 +13,7 @@ import type { MemberEvent } from "../../membership/index.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { Clock } from "../host/clock.ts";
 import type { ReadyBy, ReadyEvent } from "../events/node-events.ts";
-import { Gate } from "./gate.ts";
+import { Latch } from "./latch.ts";
 
 export interface ReadinessPorts {
   readonly clock: Clock;
@@ -21,21 +21,22 @@ export interface ReadinessPorts {
   /** Discovery decides when the node is ready. */
   readonly hasDiscovery: boolean;
   readonly aloneAfterMs: number;
-  readonly tell: (event: ReadyEvent) => void;
+  readonly emit: (event: ReadyEvent) => void;
   /** The node is ready, or is no longer alone. */
   readonly changed: () => void;
 }
 
+// Our choice: enough for a seed that answers, and a short delay if none does.
 /** How long a message for all members waits for the node's first attempt to join. */
 export const FIRST_JOIN_MS = 2000;
 
 export class Readiness implements Subsystem {
   readonly #ports: ReadinessPorts;
-  readonly #gate = new Gate();
+  readonly #latch = new Latch();
   #by: ReadyBy | undefined;
   #cancel: () => void = () => {};
-  /** There while the first attempt to join is under way. */
-  #firstJoin: Gate | undefined;
+  /** Set while the first attempt to join is under way. */
+  #firstJoin: Latch | undefined;
   #cancelFirstJoin: (() => void) | undefined;
 
   constructor(ports: ReadinessPorts) {
@@ -48,14 +49,14 @@ export class Readiness implements Subsystem {
   }
 
   async ready(options: AbortOptions): Promise<ReadyBy> {
-    await untilAborted(this.#gate.opened(), options);
+    await untilAborted(this.#latch.opened(), options);
     return this.#by as ReadyBy;
   }
 
   start(): void {
     const { clock, hasSeeds, hasDiscovery, aloneAfterMs } = this.#ports;
     if (!hasSeeds && !hasDiscovery) return this.become("first");
-    if (this.#by === undefined) this.#firstJoin = new Gate();
+    if (this.#by === undefined) this.#firstJoin = new Latch();
     if (hasDiscovery || aloneAfterMs === Infinity) return;
     const at = later(clock.now(), aloneAfterMs);
     this.#cancel = clock.wake(at, () => this.become("alone"));
@@ -88,7 +89,7 @@ export class Readiness implements Subsystem {
   close(error: Error): void {
     this.#cancel();
     this.tried();
-    this.#gate.close(error);
+    this.#latch.close(error);
   }
 
   /** Only `alone` can be followed by another. */
@@ -100,8 +101,8 @@ export class Readiness implements Subsystem {
     this.tried();
     this.#ports.changed();
     if (before !== undefined) return;
-    this.#gate.open();
-    this.#ports.tell({ type: "ready", by });
+    this.#latch.open();
+    this.#ports.emit({ type: "ready", by });
   }
 }
 

@@ -9,8 +9,9 @@ import type { Arbiter } from "../../kernel/index.ts";
 import type { OwnerRules } from "../../ownership/index.ts";
 
 /**
- * Which sides of a cut network act: all, the one with the majority of the agreed members, the one with the oldest member, none, each
- * with at least `quorum` members, or the one that an arbiter names.
+ * What happens in a split brain. Which sides of a partition act: all, the one with the majority of
+ * the agreed members, the one with the oldest member, none, each with at least `quorum` members, or
+ * the one that an arbiter names.
  */
 export type RingPolicy =
   | "all"
@@ -50,10 +51,13 @@ export interface ResolvedRingOptions extends OwnerRules {
 }
 
 const POLICIES: ReadonlySet<unknown> = new Set<RingPolicy>(["all", "majority", "oldest", "none"]);
-/** The quorum of a policy. A larger one is refused. */
+/** The quorum of a policy. A larger one is refused. Our choice: above any cluster. */
 const MAX_QUORUM = 65_536;
 
-/** Bytes of a ring's name. Longer ones are refused with `ERR_OPTION`. */
+/**
+ * Bytes of a ring's name. Longer ones are refused with `ERR_OPTION`. Our choice: the same as for a
+ * topic.
+ */
 const MAX_RING_BYTES = 128;
 
 const NAMES: Readonly<Record<keyof RingOptions, true>> = {
@@ -109,7 +113,8 @@ export function checkRingName(name: unknown): void {
 }
 
 /**
- * A ring that is open already keeps its options. Who opens it again may leave them out or give the same.
+ * A ring that is open already keeps its options. A caller that opens it again may leave them out or
+ * give the same.
  * @throws HearsayError `ERR_OPTION`
  */
 export function checkSameRing(name: string, open: ResolvedRingOptions, asked: RingOptions): void {

@@ -1,7 +1,7 @@
 /**
  * A ring: which living member owns which key. Made by `node.ring`.
  *
- *     the members that the node sees, or with a policy the agreed view ──▶ Outlook ──▶ owner, owners, isMine
+ *     the members that the node sees, or with a policy the agreed view ──▶ ViewSource ──▶ owner, owners, isMine
  *                                                                             └── differs from the last one ──▶ watchers
  *
  * @see docs/ownership.md
@@ -20,8 +20,8 @@ import type { Succeeded, NoOwnerReason, Refused } from "../../ownership/index.ts
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
 import type { Group } from "../agreement/group.ts";
-import { Gate } from "./gate.ts";
-import type { Outlook } from "./outlook.ts";
+import { Latch } from "./latch.ts";
+import type { ViewSource } from "./outlook.ts";
 import type { ResolvedRingOptions } from "./ring-options.ts";
 
 /** The owner of a key before and after a change. */
@@ -55,7 +55,7 @@ export interface OnceOptions extends AbortOptions {
 /** What a ring needs of its node. */
 export interface RingPorts {
   readonly self: string;
-  readonly outlook: Outlook;
+  readonly source: ViewSource;
   /** `undefined` for the ring that requests follow when none is open. */
   readonly group: Group | undefined;
   isRunning(): boolean;
@@ -73,7 +73,7 @@ const PAUSED: Refused<NoOwnerReason> = {
   words: "this node was paused, and has not read yet what has happened since",
 };
 
-/** Owners that one call returns. */
+/** Owners that one call returns. Our choice: above any cluster. */
 const MAX_OWNERS = 65_536;
 
 export class Ring {
@@ -83,9 +83,9 @@ export class Ring {
   readonly options: ResolvedRingOptions;
   readonly #ports: RingPorts;
   readonly #emitter: Emitter<RingChange>;
-  readonly #gate = new Gate();
-  /** What watchers know. */
-  #told: Succeeded | undefined;
+  readonly #latch = new Latch();
+  /** The owners of which watchers were notified last. */
+  #notified: Succeeded | undefined;
   #isClosed = false;
   #cancel: () => void = () => {};
 
@@ -102,7 +102,7 @@ export class Ring {
    * @throws HearsayError `ERR_STATE` if the node stops before; the signal's reason if it is aborted
    */
   ready(options: AbortOptions = {}): Promise<void> {
-    return untilAborted(this.#gate.opened(), options);
+    return untilAborted(this.#latch.opened(), options);
   }
 
   /**
@@ -123,7 +123,7 @@ export class Ring {
   owners(key: string, count: number): string[] {
     checkInteger("count", count, 1, MAX_OWNERS);
     this.owner(key);
-    return this.#hold().view.owners.owners(key, count);
+    return this.#current().view.owners.owners(key, count);
   }
 
   /** Whether this node owns a key, and may act for it. False while it names no owner, and while it does not run. */
@@ -147,7 +147,7 @@ export class Ring {
   /** Names of the members that can own keys, in order. */
   get members(): string[] {
     if (this.#isClosed || !this.#ports.isRunning()) return [];
-    return this.#hold().view.owners.candidates.map(({ name }) => name);
+    return this.#current().view.owners.candidates.map(({ name }) => name);
   }
 
   /** Calls `handler` whenever keys move, until you call the returned function. */
@@ -182,7 +182,7 @@ export class Ring {
 
   /** @internal @deprecated Use `owners`. */
   rankOf(key: string, most: number): number {
-    const rank = this.#hold().view.owners.owners(key, most).indexOf(this.#ports.self);
+    const rank = this.#current().view.owners.owners(key, most).indexOf(this.#ports.self);
     return rank === -1 ? most : rank;
   }
 
@@ -198,19 +198,19 @@ export class Ring {
 
   /** @internal Why this node names no owner for any key. */
   get refusal(): Refused<NoOwnerReason> | undefined {
-    return this.#hold().view.refusal;
+    return this.#current().view.refusal;
   }
 
   /** @internal Members may have changed: informs the watchers. */
   refresh(): void {
     this.#cancel();
-    const before = this.#told;
-    const now = this.#hold();
-    const settlesAt = this.#ports.outlook.deadline;
+    const before = this.#notified;
+    const now = this.#current();
+    const settlesAt = this.#ports.source.deadline;
     if (settlesAt !== NEVER) this.#cancel = this.#ports.at(settlesAt, () => this.refresh());
     if (now === before) return;
-    this.#told = now;
-    if (now.view.refusal === undefined) this.#gate.open();
+    this.#notified = now;
+    if (now.view.refusal === undefined) this.#latch.open();
     const change = before && this.#changeOf(before, now);
     if (change !== undefined) this.#emitter.emit(change);
   }
@@ -218,18 +218,18 @@ export class Ring {
   /** @internal */
   end(error: Error): void {
     this.#cancel();
-    this.#gate.close(error);
+    this.#latch.close(error);
     this.#emitter.close();
   }
 
   #ownerOf(key: string): string | Refused<NoOwnerReason> {
     checkKey(key);
-    const holding = this.#hold();
+    const holding = this.#current();
     return this.#ports.isAway() ? PAUSED : ownerIn(holding, this.#ports.self, key);
   }
 
-  #hold(): Succeeded {
-    if (!this.#isClosed) return this.#ports.outlook.holding();
+  #current(): Succeeded {
+    if (!this.#isClosed) return this.#ports.source.holding();
     throw new HearsayError("ERR_STATE", `ring ${this.name} is closed: open it again`);
   }
 

@@ -10,10 +10,10 @@ import { HearsayError } from "../../kernel/index.ts";
 import type { NodeEvent } from "../../kernel/index.ts";
 import type { MemberView, MembershipConfig } from "../../membership/index.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
-import { Attendance } from "./attendance.ts";
-import type { PresentNode } from "./attendance.ts";
+import { JoinTime } from "./join-time.ts";
+import type { NodeTimers } from "./join-time.ts";
 import type { OwnHalt } from "./halts.ts";
-import { Introductions } from "./introductions.ts";
+import { JoinExchanges } from "./join-exchanges.ts";
 import { OpenRing } from "./open-ring.ts";
 import type { OpenRingPorts } from "./open-ring.ts";
 import { handoverGapMs } from "./peers-of-9fb040c.ts";
@@ -22,22 +22,25 @@ import { checkRingName, checkSameRing, resolveRingOptions } from "./ring-options
 import type { ResolvedRingOptions, RingOptions } from "./ring-options.ts";
 import type { RingView } from "./ring-view.ts";
 
-export interface RingsPorts extends Omit<OpenRingPorts, "present" | "cameAt" | "isAway"> {
+export interface RingsPorts extends Omit<OpenRingPorts, "visibleMembers" | "cameAt" | "isAway"> {
   /**
    * All members that the node knows.
    * @throws HearsayError `ERR_STATE` while it does not run
    */
   members(): readonly MemberView[];
   /** Exchanges the lists of members with these. */
-  meet(members: readonly MemberView[]): void;
-  /** While it runs: its earliest timer, and when its process stood still. */
-  node(): PresentNode | undefined;
+  exchangeState(members: readonly MemberView[]): void;
+  /** While it runs: its earliest timer, and the pauses of its process. */
+  node(): NodeTimers | undefined;
   readonly membership: MembershipConfig;
   /** Whether a new owner of this ring waits until the earlier one knows of it, as members of 9fb040c expect for updates of maps. */
   needsGap(name: string): boolean;
 }
 
-/** Open rings. More are refused with `ERR_QUEUE_FULL`. */
+/**
+ * Open rings. More are refused with `ERR_QUEUE_FULL`. Our choice: a program needs a few, so this
+ * catches a leak.
+ */
 const MAX_RINGS = 1024;
 
 const MEMBER_CHANGES: ReadonlySet<string> = new Set<string>([
@@ -52,37 +55,37 @@ const MEMBER_CHANGES: ReadonlySet<string> = new Set<string>([
 export class Rings implements Subsystem {
   /** Groups that are listed with the rings: those of maps. */
   readonly others: Set<{ readonly view: RingView | undefined }> = new Set();
-  readonly attendance: Attendance;
+  readonly attendance: JoinTime;
   /** A halt is reported after this time. */
   readonly haltMs: number;
   /** The pause between two owners of a key that members of 9fb040c expect. */
   readonly gapMs: number;
   readonly #ports: RingsPorts;
   readonly #openWatchers = new Map<string, () => void>();
-  readonly #introductions: Introductions;
+  readonly #joinExchanges: JoinExchanges;
   readonly #ringPorts: OpenRingPorts;
   readonly #open = new Map<string, OpenRing>();
   /** Rings of all members, for requests of names for which no ring is open: without a gap between two owners, and with one. */
-  readonly #implied: [swift?: OpenRing, gapped?: OpenRing] = [];
+  readonly #defaultRings: [plain?: OpenRing, gapped?: OpenRing] = [];
   #members: readonly MemberView[] | undefined;
-  #isTelling = false;
+  #isRefreshDue = false;
   #isLeaving = false;
   /** Why no further ring can name owners: the node was stopped. */
   #ended: Error | undefined;
 
   constructor(ports: RingsPorts) {
     this.#ports = ports;
-    this.attendance = new Attendance(ports);
+    this.attendance = new JoinTime(ports);
     this.haltMs = ports.haltMs;
     this.gapMs = handoverGapMs(ports.membership);
-    this.#introductions = new Introductions({
+    this.#joinExchanges = new JoinExchanges({
       now: () => ports.now(),
       others: () => (ports.isRunning() ? this.#others() : []),
-      meet: (members) => ports.meet(members),
+      exchangeState: (members) => ports.exchangeState(members),
     });
     this.#ringPorts = {
       ...ports,
-      present: () => this.#present(),
+      visibleMembers: () => this.#visibleMembers(),
       cameAt: () => this.attendance.cameAt,
       isAway: () => this.attendance.isAway,
     };
@@ -91,7 +94,7 @@ export class Rings implements Subsystem {
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
   open(name: string, options: RingOptions): Ring {
     const open = this.#opened(name, options);
-    open.isLent = false;
+    open.isImplicit = false;
     return open.ring;
   }
 
@@ -102,15 +105,15 @@ export class Rings implements Subsystem {
   lend(name: string, options: RingOptions): Ring {
     const isNew = !this.#open.has(name);
     const open = this.#opened(name, options);
-    if (isNew) open.isLent = true;
-    open.borrowers++;
+    if (isNew) open.isImplicit = true;
+    open.users++;
     return open.ring;
   }
 
-  /** Closes a ring, unless the program has opened it too, or it is still lent. */
+  /** Closes a ring, unless the program has opened it too, or another job or lock still uses it. */
   takeBack(ring: Ring): void {
     const open = this.#open.get(ring.name);
-    if (open?.ring === ring && --open.borrowers === 0 && open.isLent) ring.close();
+    if (open?.ring === ring && --open.users === 0 && open.isImplicit) ring.close();
   }
 
   /** The ring of this name, if it is open. */
@@ -127,15 +130,15 @@ export class Rings implements Subsystem {
   followed(name: string): Ring {
     const open = this.#open.get(name);
     if (open !== undefined) return open.ring;
-    const place = this.#ports.needsGap(name) ? 1 : 0;
+    const index = this.#ports.needsGap(name) ? 1 : 0;
     const use = { settleMs: this.#settleMs(name), closed: undefined };
-    this.#implied[place] ??= new OpenRing(
+    this.#defaultRings[index] ??= new OpenRing(
       "of all members",
       resolveRingOptions({}),
       use,
       this.#ringPorts,
     );
-    return this.#implied[place].ring;
+    return this.#defaultRings[index].ring;
   }
 
   views(): RingView[] {
@@ -156,8 +159,8 @@ export class Rings implements Subsystem {
 
   deliver(event: NodeEvent): boolean {
     if (!MEMBER_CHANGES.has(event.type)) return false;
-    this.attendance.hear(event);
-    if (event.type === "join") this.#introductions.heard();
+    this.attendance.handleEvent(event);
+    if (event.type === "join") this.#joinExchanges.memberAdded();
     this.#changed();
     return false;
   }
@@ -165,13 +168,13 @@ export class Rings implements Subsystem {
   /** The node is ready, or has found others after all. */
   ready(): void {
     if (this.#ports.readiness.by === "joined") {
-      this.attendance.came();
-      this.#introductions.joined();
+      this.attendance.markJoined();
+      this.#joinExchanges.joined();
     }
     this.#changed();
   }
 
-  /** From now on others own the keys of this node, which it learns before they do. */
+  /** The node gives up its keys at once, before others learn that it leaves. */
   leave(): void {
     this.#isLeaving = true;
     this.#ports.groups.giveUpKeys();
@@ -180,7 +183,7 @@ export class Rings implements Subsystem {
 
   close(error: Error): void {
     this.#ended = error;
-    this.#forget();
+    this.#invalidate();
     for (const open of this.#open.values()) open.end(error);
   }
 
@@ -215,22 +218,22 @@ export class Rings implements Subsystem {
   }
 
   #changed(): void {
-    this.#forget();
-    if (this.#isTelling || this.#open.size === 0) return;
-    this.#isTelling = true;
+    this.#invalidate();
+    if (this.#isRefreshDue || this.#open.size === 0) return;
+    this.#isRefreshDue = true;
     void Promise.resolve().then(() => {
-      this.#isTelling = false;
+      this.#isRefreshDue = false;
       for (const open of this.#open.values()) open.refresh();
     });
   }
 
-  #forget(): void {
+  #invalidate(): void {
     this.#members = undefined;
-    for (const implied of this.#implied) implied?.expire();
+    for (const ring of this.#defaultRings) ring?.expire();
     for (const open of this.#open.values()) open.expire();
   }
 
-  #present(): readonly MemberView[] {
+  #visibleMembers(): readonly MemberView[] {
     this.#members ??= this.#isLeaving ? this.#withoutSelf() : this.#ports.members();
     return this.#members;
   }

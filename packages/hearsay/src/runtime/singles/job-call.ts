@@ -76,7 +76,7 @@ export function reasonOf(name: string, why: ClaimEnd): HearsayError {
       `${name}: this node does not have the tags of its ring, or has closed the ring`,
     );
   }
-  const words =
+  const detail =
     why === "leaseEnded" ? "the lease of this node has ended" : "it moves to another member";
-  return new HearsayError("ERR_LEASE_LOST", `${name}: ${words}`, { received: why });
+  return new HearsayError("ERR_LEASE_LOST", `${name}: ${detail}`, { received: why });
 }

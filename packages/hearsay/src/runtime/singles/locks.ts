@@ -64,7 +64,7 @@ export class Locks implements Subsystem {
     const call: LockCall = { controller: new AbortController(), work: undefined };
     const { signal } = call.controller;
     this.#calls.add(call);
-    const { holding, granted } = this.#claim(group, name, call, options);
+    const { handle, granted } = this.#claim(group, name, call, options);
     try {
       const token = await granted;
       if (signal.aborted) throw signal.reason;
@@ -76,7 +76,7 @@ export class Locks implements Subsystem {
       return result;
     } finally {
       this.#calls.delete(call);
-      holding?.release();
+      handle?.release();
     }
   }
 
@@ -90,7 +90,7 @@ export class Locks implements Subsystem {
   endAll(): Work[] {
     this.#isOver = true;
     const calls = [...this.#calls];
-    for (const { controller } of calls) controller.abort(ending());
+    for (const { controller } of calls) controller.abort(closingError());
     return calls.flatMap(({ work }) => work ?? []);
   }
 
@@ -108,7 +108,7 @@ export class Locks implements Subsystem {
     const { ring = "hearsay.locks", tags, policy, timeoutMs = 1, signal } = options;
     checkInteger("timeoutMs", timeoutMs, 1, 86_400_000);
     checkSignal(signal);
-    if (this.#isOver) throw ending();
+    if (this.#isOver) throw closingError();
     if (signal?.aborted === true) throw signal.reason;
     const { rings } = this.#ports;
     const known = rings.find(ring)?.options;
@@ -117,7 +117,7 @@ export class Locks implements Subsystem {
       const expected = 'one that lets only one side act, such as "majority" or { arbiter }';
       throw optionError("policy", expected, chosen);
     }
-    // What the call leaves out is as the ring has it.
+    // Options that the call leaves out come from the open ring.
     const { tags: knownTags = [], weightTag } = known ?? {};
     const asked = { policy: chosen, tags: tags ?? Object.fromEntries(knownTags) };
     return rings.lend(ring, weightTag === undefined ? asked : { ...asked, weightTag }).group;
@@ -128,9 +128,9 @@ export class Locks implements Subsystem {
     name: string,
     { controller }: LockCall,
     { timeoutMs, signal }: LockOptions,
-  ): { readonly holding: ClaimHandle | undefined; readonly granted: Promise<number> } {
+  ): { readonly handle: ClaimHandle | undefined; readonly granted: Promise<number> } {
     const { clock } = this.#ports;
-    let holding: ClaimHandle | undefined;
+    let handle: ClaimHandle | undefined;
     let cancel: (() => void) | undefined;
     const giveUp = (): void => controller.abort(signal?.reason);
     const stopWaiting = (): void => {
@@ -138,7 +138,7 @@ export class Locks implements Subsystem {
       signal?.removeEventListener("abort", giveUp);
     };
     const granted = new Promise<number>((resolve, reject) => {
-      holding = group.claim({
+      handle = group.claim({
         key: `lock:${name}`,
         granted: (token) => {
           stopWaiting();
@@ -153,10 +153,10 @@ export class Locks implements Subsystem {
       signal?.addEventListener("abort", giveUp);
       if (timeoutMs === undefined) return;
       cancel = clock.wake(later(clock.now(), timeoutMs), () =>
-        controller.abort(tooLate(group, name, timeoutMs)),
+        controller.abort(timeoutError(group, name, timeoutMs)),
       );
     });
-    return { holding, granted };
+    return { handle, granted };
   }
 
   /** Settles as the function does. A node that ends waits for it only for a while. */
@@ -186,7 +186,8 @@ export class Locks implements Subsystem {
         }
       };
       void call.run(settle, run).then(() => {
-        // It was given up, or has long ignored its signal: the lock passes on.
+        // If the function was abandoned or has ignored its signal for too long, the lock is
+        // released anyway.
         reject(run.signal.reason);
         end();
       });
@@ -194,11 +195,11 @@ export class Locks implements Subsystem {
   }
 }
 
-function ending(): HearsayError {
+function closingError(): HearsayError {
   return new HearsayError("ERR_STATE", "the node is ending, and holds no locks any more");
 }
 
-function tooLate(group: Group, name: string, timeoutMs: number): HearsayError {
+function timeoutError(group: Group, name: string, timeoutMs: number): HearsayError {
   const holder = group.holderOf(`lock:${name}`);
   const why = group.mayAct
     ? `${holder ?? "another member"} has it`

@@ -18,7 +18,7 @@ import { RequestError } from "../requests/request-error.ts";
 /** The name of these requests. */
 export const SINGLE_REQUESTS = "hearsay.single";
 
-export interface OldQuestion {
+export interface OldRequest {
   readonly type: "claim" | "watch" | "runs";
   readonly job: string;
 }
@@ -29,7 +29,7 @@ export interface OldAnswer {
   readonly token: number;
 }
 
-/** An older member that keeps a job from starting here. */
+/** A member of 9fb040c that keeps a job from starting here. */
 export interface OldRival {
   readonly name: string;
   readonly isRunner: boolean;
@@ -78,7 +78,7 @@ export class OldPeersOfJob {
 
   /** `abort` ends the run at this node. */
   async answer(
-    { type }: OldQuestion,
+    { type }: OldRequest,
     signal: AbortSignalLike,
     abort: () => void,
   ): Promise<OldAnswer> {
@@ -124,52 +124,53 @@ export class OldPeersOfJob {
   }
 }
 
-export function readOldQuestion(value: unknown): OldQuestion | undefined {
-  const { type, job } = (value ?? {}) as Partial<OldQuestion>;
-  return TYPES.has(type) && typeof job === "string" ? (value as OldQuestion) : undefined;
+export function readOldRequest(value: unknown): OldRequest | undefined {
+  const { type, job } = (value ?? {}) as Partial<OldRequest>;
+  return TYPES.has(type) && typeof job === "string" ? (value as OldRequest) : undefined;
 }
 
 /**
- * The member among these that runs a job, or else one that has it open or does not answer. One that has it repeats the token of the
- * question.
+ * The member among these that runs a job, or else one that has it open or does not answer. One that
+ * has it repeats the token of the request.
  */
 export async function oldRivalOf(
   job: string,
-  elders: readonly string[],
+  peers: readonly string[],
   requests: NodeRequests,
   signal: AbortSignalLike,
 ): Promise<OldRival | undefined> {
-  const question = { type: "claim", job, token: 1 };
+  const request = { type: "claim", job, token: 1 };
   const ask = async (name: string): Promise<OldRival | undefined> => {
     try {
       const options = { timeoutMs: ANSWER_MS, signal };
-      const answer = await requests.requestTo(name, SINGLE_REQUESTS, question, options);
+      const answer = await requests.requestTo(name, SINGLE_REQUESTS, request, options);
       const { holder, token } = (answer ?? {}) as Partial<OldAnswer>;
       return token === 0 ? undefined : { name, isRunner: holder === name };
     } catch (error) {
-      // Also one that gossip has not named here yet may run it. The coordinator removes those that have died.
+      // A member that this node does not know yet may run it, too. The coordinator removes those
+      // that have died.
       return hasCode(error, WITHOUT_HANDLER) ? undefined : { name, isRunner: false };
     }
   };
-  const rivals = (await Promise.all(elders.map(ask))).filter((rival) => rival !== undefined);
+  const rivals = (await Promise.all(peers.map(ask))).filter((rival) => rival !== undefined);
   return rivals.find(({ isRunner }) => isRunner) ?? rivals[0];
 }
 
 /** One of these members that has node-cron's coordinator, which answered requests with the name of its ring, or does not answer. */
 export async function oldSchedulerOf(
   ring: string,
-  elders: readonly string[],
+  peers: readonly string[],
   requests: NodeRequests | undefined,
 ): Promise<string | undefined> {
   if (requests === undefined || !ring.startsWith("node-cron/")) return undefined;
-  const takesPart = (elder: string): Promise<boolean> => {
-    return requests.requestTo(elder, ring, null, { timeoutMs: ANSWER_MS }).then(
+  const takesPart = (peer: string): Promise<boolean> => {
+    return requests.requestTo(peer, ring, null, { timeoutMs: ANSWER_MS }).then(
       () => true,
       // A tick cannot wait until the death of a process is declared.
       (error) => !hasCode(error, [...WITHOUT_HANDLER, "ERR_UNKNOWN_MEMBER", "ERR_SEND"]),
     );
   };
-  return elders[(await Promise.all(elders.map(takesPart))).indexOf(true)];
+  return peers[(await Promise.all(peers.map(takesPart))).indexOf(true)];
 }
 
 const warned = new WeakSet<Group>();

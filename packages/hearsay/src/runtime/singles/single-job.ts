@@ -17,7 +17,7 @@ import type { OwnHalt } from "../ownership/halts.ts";
 import type { RingHalt } from "../ownership/ring-view.ts";
 import { JobCall, reasonOf } from "./job-call.ts";
 import { OLD_PEER_POLL_MS, OldPeersOfJob } from "./old-jobs.ts";
-import type { OldAnswer, OldQuestion, OldRival } from "./old-jobs.ts";
+import type { OldAnswer, OldRequest, OldRival } from "./old-jobs.ts";
 import type { ResolvedSingleOptions, SingleFunction } from "./single-options.ts";
 
 /** A job that a node takes part in. */
@@ -44,18 +44,21 @@ export interface SingleJobPorts {
   ended(): void;
 }
 
-/** One claim, from its asking to its release. */
-interface Turn {
-  readonly holding: ClaimHandle;
+/** One claim, from its request to its release. */
+interface Attempt {
+  readonly handle: ClaimHandle;
   readonly controller: AbortController;
 
   isRunning: boolean;
 }
 
-/** A function that throws runs again after this time, which doubles each time. */
+/**
+ * A function that throws runs again after this time, which doubles each time. Our choices: quick
+ * after a passing error, and rare after a lasting one.
+ */
 const FIRST_RETRY_MS = 1000;
-const LAST_RETRY_MS = 60_000;
-/** A job without a runner is reported after this time. */
+const RETRY_CAP_MS = 60_000;
+/** A job without a runner is reported after this time. Our choice: longer than a failover takes. */
 const IDLE_MS = 30_000;
 
 const NO_TAGS = {
@@ -78,9 +81,9 @@ export class SingleJob {
   readonly #options: ResolvedSingleOptions;
   readonly #ports: SingleJobPorts;
   readonly #idle: HaltWatch;
-  readonly #life: Promise<void>;
+  readonly #ended: Promise<void>;
   readonly #oldPeers: OldPeersOfJob;
-  #turn: Turn | undefined;
+  #attempt: Attempt | undefined;
   #isOver = false;
   /** Ends the wait for the tags of the job. */
   #wake: () => void = () => {};
@@ -101,12 +104,12 @@ export class SingleJob {
     this.#oldPeers = new OldPeersOfJob(name, ports, (isIdle) =>
       this.#idle.set(isIdle && !this.#isOver),
     );
-    this.#life = this.#live();
+    this.#ended = this.#run();
   }
 
   /** Whether the job runs on this node, or is done here. */
   get isHere(): boolean {
-    return this.#turn?.isRunning === true;
+    return this.#attempt?.isRunning === true;
   }
 
   /** The member that runs the job, as far as this node knows. */
@@ -155,13 +158,13 @@ export class SingleJob {
   /** @internal Ends the job, for a node that ends. */
   endAsWork(): Work {
     this.#isOver = true;
-    this.#turn?.controller.abort(
+    this.#attempt?.controller.abort(
       new HearsayError("ERR_STATE", `job ${this.name} was stopped on this node`),
     );
     this.#wake();
     return (this.#work ??= new Work({
       name: `job ${JSON.stringify(this.name)}`,
-      ended: this.#life,
+      ended: this.#ended,
       call: () => this.#call?.promise,
       giveUp: () => this.#call?.giveUp(),
     }));
@@ -174,12 +177,13 @@ export class SingleJob {
   async meet(_member: string): Promise<void> {}
 
   /** @internal Answers a member of 9fb040c. */
-  answer(question: OldQuestion, signal: AbortSignalLike): Promise<OldAnswer> {
-    const abort = (): void => this.#turn?.controller.abort(reasonOf(`job ${this.name}`, "moved"));
-    return this.#oldPeers.answer(question, signal, abort);
+  answer(request: OldRequest, signal: AbortSignalLike): Promise<OldAnswer> {
+    const abort = (): void =>
+      this.#attempt?.controller.abort(reasonOf(`job ${this.name}`, "moved"));
+    return this.#oldPeers.answer(request, signal, abort);
   }
 
-  async #live(): Promise<void> {
+  async #run(): Promise<void> {
     const { group } = this.#ports;
     const unwatch = group.watch(() => {
       this.#idle.set(!this.#isOver && this.runner === undefined);
@@ -188,7 +192,7 @@ export class SingleJob {
     // The application gets the job before its function can run.
     await Promise.resolve();
     group.wake();
-    if (!this.#isOver && this.runner === undefined) await this.#letFirstClaim();
+    if (!this.#isOver && this.runner === undefined) await this.#awaitHeadStart();
     while (!this.#isOver && !group.isClosed) {
       if (group.isEligible) await this.#serve();
       else await new Promise<void>((resolve) => (this.#wake = resolve));
@@ -198,7 +202,7 @@ export class SingleJob {
     this.#ports.ended();
   }
 
-  async #letFirstClaim(): Promise<void> {
+  async #awaitHeadStart(): Promise<void> {
     const waitMs = this.#ports.group.headStartMs(this.name);
     if (waitMs === 0) return;
     const waited = new AbortController();
@@ -215,11 +219,11 @@ export class SingleJob {
     for (
       let retryMs = FIRST_RETRY_MS;
       !signal.aborted;
-      retryMs = Math.min(2 * retryMs, LAST_RETRY_MS)
+      retryMs = Math.min(2 * retryMs, RETRY_CAP_MS)
     ) {
-      const token = await this.#win(controller);
+      const token = await this.#acquire(controller);
       if (token === undefined || signal.aborted) break;
-      (this.#turn as Turn).isRunning = true;
+      (this.#attempt as Attempt).isRunning = true;
       this.#idle.set(false);
       const { stopWithinMs } = this.#options;
       const after = (ms: number, callback: () => void): (() => void) => this.#after(ms, callback);
@@ -227,42 +231,45 @@ export class SingleJob {
       const hasThrown = await this.#call.run(this.#function, { signal, token });
       await this.#sleep(hasThrown ? retryMs : Infinity, signal);
     }
-    const turn = this.#turn;
-    this.#turn = undefined;
+    const attempt = this.#attempt;
+    this.#attempt = undefined;
     this.#oldPeers.reset();
-    turn?.holding.release();
+    attempt?.handle.release();
     this.#oldPeers.notifyWatchers();
   }
 
   /** Resolves with the token; without one if the signal aborts before. */
   #claim(controller: AbortController): Promise<number | undefined> {
-    const before = this.#turn;
+    const before = this.#attempt;
     return new Promise((resolve) => {
       const onAbort = (): void => resolve(undefined);
       controller.signal.addEventListener("abort", onAbort);
-      const holding = this.#ports.group.claim({
+      const handle = this.#ports.group.claim({
         key: `job:${this.name}`,
         rebalances: this.#options.rebalance,
-        replaces: before?.holding,
+        replaces: before?.handle,
         granted: (token) => {
           controller.signal.removeEventListener("abort", onAbort);
           resolve(token);
         },
         ended: (why) => controller.abort(reasonOf(`job ${this.name}`, why)),
       });
-      this.#turn = { holding, controller, isRunning: false };
+      this.#attempt = { handle, controller, isRunning: false };
       this.#oldPeers.token = undefined;
     });
   }
 
-  /** Resolves with a token once no older member is in the way. Ends early when the signal aborts. */
-  async #win(controller: AbortController): Promise<number | undefined> {
+  /**
+   * Resolves with a token once no member of 9fb040c has the job open. Ends early when the signal
+   * aborts.
+   */
+  async #acquire(controller: AbortController): Promise<number | undefined> {
     const { signal } = controller;
     while (!signal.aborted) {
       const token = await this.#claim(controller);
       if (token === undefined) break;
       if (!(await this.#oldPeers.hasRival(token, signal))) return token;
-      // Older members draw greater tokens meanwhile, so a new claim follows.
+      // Members of 9fb040c draw greater tokens meanwhile, so a new claim follows.
       do await this.#sleep(OLD_PEER_POLL_MS, signal);
       while (!signal.aborted && (await this.#oldPeers.hasRival(undefined, signal)));
     }

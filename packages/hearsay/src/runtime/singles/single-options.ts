@@ -52,9 +52,10 @@ const NAMES: Readonly<Record<keyof SingleOptions, true>> = {
   stopWithinMs: true,
   rebalance: true,
 };
+// Our choice: time to finish a usual query, at the cost of a slower failover.
 /** How long a job or the holder of a lock may go on after its signal was aborted. */
 export const STOP_WITHIN_MS = 10_000;
-const LONGEST_STOP_MS = 3_600_000;
+const HOUR_MS = 3_600_000;
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveSingleOptions(options: SingleOptions): ResolvedSingleOptions {
@@ -64,7 +65,7 @@ export function resolveSingleOptions(options: SingleOptions): ResolvedSingleOpti
   checkNames(options, NAMES, "single");
   const { tags, policy, stopWithinMs = STOP_WITHIN_MS, rebalance = false } = options;
   if (typeof rebalance !== "boolean") throw optionError("rebalance", "true or false", rebalance);
-  checkInteger("stopWithinMs", stopWithinMs, 0, LONGEST_STOP_MS);
+  checkInteger("stopWithinMs", stopWithinMs, 0, HOUR_MS);
   const ring = { ...(tags !== undefined && { tags }), ...(policy !== undefined && { policy }) };
   return { ring, stopWithinMs, rebalance };
 }

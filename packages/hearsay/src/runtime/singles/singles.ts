@@ -1,5 +1,5 @@
 /**
- * The jobs that run on one member of the cluster, each: those that this node takes part in.
+ * The singleton jobs that this node takes part in. Each runs on one member of the cluster.
  * @module
  */
 import { HearsayError, optionError } from "../../kernel/index.ts";
@@ -10,7 +10,7 @@ import type { OwnHalt } from "../ownership/halts.ts";
 import { checkRingName } from "../ownership/ring-options.ts";
 import type { Rings } from "../ownership/rings.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
-import { oldRivalOf, readOldQuestion, SINGLE_REQUESTS } from "./old-jobs.ts";
+import { oldRivalOf, readOldRequest, SINGLE_REQUESTS } from "./old-jobs.ts";
 import type { OldAnswer } from "./old-jobs.ts";
 import { SingleJob } from "./single-job.ts";
 import type { JobView } from "./single-job.ts";
@@ -39,7 +39,10 @@ export interface SinglesPorts {
   halted(): void;
 }
 
-/** Jobs of a node that run on one member. More are refused with `ERR_QUEUE_FULL`. */
+/**
+ * Jobs of a node that run on one member. More are refused with `ERR_QUEUE_FULL`. Our choice: a node
+ * sends all its claims to each new coordinator.
+ */
 const MAX_SINGLES = 1024;
 
 export class Singles implements Subsystem {
@@ -115,16 +118,16 @@ export class Singles implements Subsystem {
     for (const job of this.endAll()) job.giveUp();
   }
 
-  /** Answers what older members ask about jobs. */
+  /** Answers the requests of members of 9fb040c about jobs. */
   #listen(): NodeRequests {
     const requests = this.#ports.requests();
     if (this.#isListening) return requests;
     this.#isListening = true;
     requests.handle(SINGLE_REQUESTS, (value, { signal }): Promise<OldAnswer> | OldAnswer => {
-      const question = readOldQuestion(value);
-      const job = question && this.#jobs.get(question.job);
-      if (question === undefined || job === undefined) return { holder: undefined, token: 0 };
-      return job.answer(question, signal);
+      const request = readOldRequest(value);
+      const job = request && this.#jobs.get(request.job);
+      if (request === undefined || job === undefined) return { holder: undefined, token: 0 };
+      return job.answer(request, signal);
     });
     return requests;
   }

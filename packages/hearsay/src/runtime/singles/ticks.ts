@@ -17,6 +17,7 @@ interface TickPorts {
   trouble(error: Error): void;
 }
 
+/** Our choice: far longer than the clocks of members differ. */
 const DEFAULT_TTL_MS = 300_000;
 
 /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
@@ -36,14 +37,14 @@ export async function runsOnce(
     const { name, elders } = group;
     return elders.length === 0 ? undefined : oldSchedulerOf(name, elders, ports.requests());
   };
-  // An older member may run the tick, and end before the grant comes.
+  // A member of 9fb040c may run the tick, and end before the grant comes.
   const early = ask();
   if (!(await claimTick(group, key, { ttlMs, signal }, ports))) return false;
   const asked = early ?? ask();
   if (asked === undefined) return true;
-  const elder = await asked;
-  if (elder !== undefined) reportOldScheduler(group, elder, ports);
-  return elder === undefined;
+  const oldPeer = await asked;
+  if (oldPeer !== undefined) reportOldScheduler(group, oldPeer, ports);
+  return oldPeer === undefined;
 }
 
 function claimTick(
@@ -55,13 +56,13 @@ function claimTick(
   const key = `tick:${name}`;
   const endsAt = later(clock.now(), ttlMs);
   return new Promise((resolve, reject) => {
-    let holding: ClaimHandle | undefined;
+    let handle: ClaimHandle | undefined;
     let cancel = (): void => {};
     const end = (): void => {
       cancel();
       unwatch();
       signal?.removeEventListener("abort", abort);
-      holding?.release();
+      handle?.release();
     };
     const settle = (isGranted: boolean): void => {
       end();
@@ -74,7 +75,7 @@ function claimTick(
     const claim = (): void => {
       cancel = clock.wake(endsAt, () => settle(false));
       try {
-        holding = group.claim({
+        handle = group.claim({
           key,
           ttlMs,
           granted: () => settle(true),
@@ -88,7 +89,7 @@ function claimTick(
     const unwatch = group.watch(() => {
       const { isCommitted, ledger } = group.state ?? {};
       const isTaken = isCommitted === true && ledger?.grants.get(key)?.isTaken === true;
-      if (group.isClosed || (isTaken && holding === undefined)) settle(false);
+      if (group.isClosed || (isTaken && handle === undefined)) settle(false);
     });
     signal?.addEventListener("abort", abort);
     // Most members see meanwhile that the tick is taken, and need not ask.

@@ -1,5 +1,6 @@
 /**
- * Makes what says who may act: the node's readiness, its part in agreement, and its rings.
+ * Makes the parts that decide which node may act: the node's readiness, its part in agreement, and
+ * its rings.
  * @module
  */
 import { timingOf } from "../../agreement/index.ts";
@@ -33,7 +34,7 @@ export function makeOwnership(
     hasSeeds: seeds.length > 0,
     hasDiscovery: discovery !== undefined,
     aloneAfterMs,
-    tell: (event) => host.tell(event),
+    emit: (event) => host.tell(event),
     changed: () => {
       rings.ready();
       groups.refresh();
@@ -46,6 +47,7 @@ export function makeOwnership(
     groups,
     requests,
     halted,
+    // Our choice: longer than the election of a new coordinator.
     haltMs: 2 * leaseMs,
     isRunning: () => host.running !== undefined,
     members: () => host.need().membership.members(),
@@ -53,11 +55,11 @@ export function makeOwnership(
       const { machine, driver } = host.running ?? {};
       return machine && driver && { deadline: machine.deadline, troubles: driver.troubles };
     },
-    meet: (members) => {
+    exchangeState: (members) => {
       const addresses = members.map(({ address }) => address);
-      const met = host.request("membership", (id) => ({ type: "join", id, addresses }));
-      // One that cannot be reached hears of this node by gossip, or is suspected soon.
-      met.catch(() => {});
+      const exchanged = host.request("membership", (id) => ({ type: "join", id, addresses }));
+      // A member that cannot be reached learns of this node by gossip, or is suspected soon.
+      exchanged.catch(() => {});
     },
     readiness,
     membership,

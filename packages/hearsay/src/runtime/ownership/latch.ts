@@ -2,12 +2,12 @@
  * A promise that is settled from outside, once, and made only when it is needed.
  * @module
  */
-export class Gate {
+export class Latch {
   #outcome: Promise<void> | undefined;
   readonly #waiting: { readonly resolve: () => void; readonly reject: (error: Error) => void }[] =
     [];
 
-  /** Resolves when the gate is open, at once if it is. */
+  /** Resolves when the latch is open, at once if it is. */
   opened(): Promise<void> {
     return (
       this.#outcome ?? new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }))
