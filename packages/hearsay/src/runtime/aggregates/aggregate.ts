@@ -1,5 +1,5 @@
 /**
- * An aggregate, as an application holds it: what one number of each node comes to over all of them.
+ * An aggregate: statistics over one number from each node.
  *
  *     value() ──▶ epoch ──▶ epoch ──▶ …      each with the values of its beginning
  *                   └──▶ result  └──▶ result      mean · sum · count · min · max · variance · quantiles
@@ -17,8 +17,8 @@ import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.t
 
 /** What an aggregate needs of its node. */
 export interface AggregatePorts {
-  /** What the machine knows; `undefined` while the node does not run. */
-  result(underWay: boolean): AggregateResult | undefined;
+  /** The machine's result; `undefined` while the node does not run. */
+  result(inProgress: boolean): AggregateResult | undefined;
   withdraw(): void;
   /** Asks for the results of the next epochs. */
   want(): void;
@@ -153,7 +153,7 @@ export class Aggregate {
     this.renew();
   }
 
-  /** @internal A wish lapses after some epochs. */
+  /** @internal Repeats the request for results, which expires after some epochs. */
   renew(): void {
     if (this.#readers > 0 || this.#waiting.length > 0) this.#ports.want();
   }

@@ -21,8 +21,8 @@ import type { Subsystem } from "../subsystems/subsystem.ts";
 export type AggregatesOptions = Partial<AveragingConfig>;
 
 /**
- * What differs from averaging's own defaults: quantiles as well, and a result every four seconds, by when nodes' means differ
- * by a hundred-thousandth of what their values did.
+ * A node's overrides of the protocol's defaults. Our choice: a result every four seconds, with
+ * quantiles. By then the spread of the means is about 1/100,000 of that of the values.
  */
 export const AGGREGATES_DEFAULTS: AggregatesOptions = { quantiles: true, cycles: 20 };
 
@@ -41,13 +41,13 @@ export interface AggregateOptions {
   readonly onDemand?: boolean;
 }
 
-/** What a node brings; nothing for a node that only wants to know, at this time or ever. */
+/** Returns this node's value, or `undefined` if it only reads the results. */
 export type AggregateValue = () => number | undefined;
 
 export interface AggregatesPorts {
-  /** Nothing comes of it while the node does not run. */
+  /** Ignored while the node does not run. */
   command(command: AveragingCommand): void;
-  result(aggregate: string, underWay: boolean): AggregateResult | undefined;
+  result(aggregate: string, inProgress: boolean): AggregateResult | undefined;
   onError(error: unknown): void;
   readonly buffer: EventBuffer;
 }
@@ -80,7 +80,7 @@ export class Aggregates implements Subsystem {
       throw new HearsayError("ERR_QUEUE_FULL", `${MAX_AGGREGATES} aggregates are defined already`);
     }
     const aggregate = new Aggregate(name, {
-      result: (underWay) => this.#ports.result(name, underWay),
+      result: (inProgress) => this.#ports.result(name, inProgress),
       withdraw: () => this.#withdraw(name),
       want: () => this.#ports.command({ type: "want", aggregate: name }),
       onError: (error) => this.#ports.onError(error),
@@ -157,7 +157,7 @@ export class Aggregates implements Subsystem {
     }
   }
 
-  /** Whether it is of an aggregate that is defined here. */
+  /** Returns whether the event belongs to an aggregate that is defined here. */
   #onAggregated(event: Aggregated): boolean {
     const defined = this.#defined.get(event.result.aggregate);
     defined?.aggregate.deliver(event);

@@ -32,7 +32,7 @@ export class ListenerCalls<T> {
   readonly #ports: ListenerPorts;
   /** By member, while a promise is open: the calls that wait for it. */
   readonly #waiting = new Map<string, Call[]>();
-  /** What has been handled and the machine does not know yet, by conversation. */
+  /** Handled values that are not reported to the machine yet, by conversation. */
   readonly #taken = new Map<number, { direction: number; count: number; bytes: number }>();
   #isClosed = false;
 
@@ -44,11 +44,11 @@ export class ListenerCalls<T> {
   add(call: Call): void {
     const waiting = this.#waiting.get(call.member);
     if (waiting !== undefined) return void waiting.push(call);
-    const open = this.#make(call);
-    if (open !== undefined) void this.#workOff(call.member, open);
+    const open = this.#invoke(call);
+    if (open !== undefined) void this.#drain(call.member, open);
   }
 
-  /** Tells the machine what has been handled. */
+  /** Reports the handled values to the machine, which acknowledges them. */
   readonly report = (): void => {
     const taken = [...this.#taken];
     this.#taken.clear();
@@ -61,21 +61,21 @@ export class ListenerCalls<T> {
     this.#isClosed = true;
   }
 
-  async #workOff(member: string, first: Promise<void>): Promise<void> {
+  async #drain(member: string, first: Promise<void>): Promise<void> {
     const waiting: Call[] = [];
     this.#waiting.set(member, waiting);
     await first;
     while (waiting.length > 0) {
       for (const call of waiting.splice(0)) {
-        const open = this.#make(call);
+        const open = this.#invoke(call);
         if (open !== undefined) await open;
       }
     }
     this.#waiting.delete(member);
   }
 
-  /** Returns a promise, which never rejects, if the call goes on. */
-  #make(call: Call): Promise<void> | undefined {
+  /** Returns a promise, which never rejects, if the listener is asynchronous. */
+  #invoke(call: Call): Promise<void> | undefined {
     if (this.#isClosed) return undefined;
     const threw = (error: unknown): void => {
       this.#ports.threw(`the listener of channel ${call.name}`, error);

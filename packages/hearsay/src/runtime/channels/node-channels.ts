@@ -24,9 +24,15 @@ export interface NodeChannelsPorts {
   readonly requests: NodeRequests | undefined;
 }
 
-/** Channels of a node. More are refused with `ERR_QUEUE_FULL`. */
+/**
+ * Channels of a node. More are refused with `ERR_QUEUE_FULL`. Our choice: a program needs a few, so
+ * this catches a leak.
+ */
 const MAX_OPEN_CHANNELS = 1024;
-/** A broken link is reported once in this time, and so many of them. */
+/**
+ * A broken link is reported once in this time, and only so many links. Our choice: a relay works
+ * meanwhile, so it is not urgent.
+ */
 const REPORT_MS = 600_000;
 const REPORTED_LINKS = 64;
 
@@ -131,22 +137,22 @@ export class NodeChannels implements Subsystem {
   }
 
   deliver(event: NodeEvent): boolean {
-    const told = event as ChannelsEvent | LinkBrokenEvent;
-    if (told.type === "channelValue") this.#stats.received++;
-    if (told.type === "channelDown") this.#stats.lost += told.lost;
-    switch (told.type) {
+    const known = event as ChannelsEvent | LinkBrokenEvent;
+    if (known.type === "channelValue") this.#stats.received++;
+    if (known.type === "channelDown") this.#stats.lost += known.lost;
+    switch (known.type) {
       case "channelValue":
       case "channelUp":
       case "channelDown":
       case "channelProgress":
-        this.#open.get(told.name)?.deliver(told);
+        this.#open.get(known.name)?.deliver(known);
         return true;
       case "memberFlushed":
-        this.#flushes.get(told.id)?.(told.isAcknowledged);
-        this.#flushes.delete(told.id);
+        this.#flushes.get(known.id)?.(known.isAcknowledged);
+        this.#flushes.delete(known.id);
         return true;
       case "linkBroken":
-        this.#onBroken(told);
+        this.#onBroken(known);
         return true;
       default:
         return false;

@@ -16,7 +16,7 @@ import type { ChannelListener, ListenerPorts } from "./listener-calls.ts";
 
 /** What a channel needs of its node. @internal */
 export interface ChannelPorts extends ListenerPorts {
-  /** Both while the node runs. */
+  /** This and `machine` return `undefined` unless the node runs. */
   self(): string | undefined;
   machine(): Channels | undefined;
   /** Whether the node knows its cluster. */
@@ -27,11 +27,20 @@ export interface ChannelPorts extends ListenerPorts {
   closed(): void;
 }
 
-/** How long `close` waits for members to confirm the last values. */
+/**
+ * How long `close` waits for members to confirm the last values. Five eighths of the default
+ * `closeTimeoutMs`, the share that adapters get.
+ */
 const CLOSE_MS = 5000;
-/** Bytes that can be sent without a wait before the node knows its cluster. */
-const EARLY_BYTES: number = 1 << 20;
-/** Members whose losses the next `flush` reports. The oldest are forgotten. */
+/**
+ * Bytes that are buffered without back-pressure until the node is ready. Our choice: small sends at
+ * the start need not wait.
+ */
+const BUFFERED_BYTES: number = 1 << 20;
+/**
+ * Members whose losses the next `flush` reports. The oldest are forgotten. Our choice: a bound on
+ * memory, far above normal use.
+ */
 const MAX_LOSSES = 1024;
 
 const ENDS: Readonly<Record<ChannelEnd, readonly [ErrorCode, string]>> = {
@@ -56,13 +65,16 @@ export class ReliableChannel<T = unknown> {
   readonly name: string;
   readonly #ports: ChannelPorts;
   readonly #calls: ListenerCalls<T>;
-  readonly #hearsLosses: boolean;
+  readonly #handlesLosses: boolean;
   readonly #waits = new Set<Wait>();
-  /** By member: what senders that wait for its room share. `undefined` stands for all. */
-  readonly #rooms = new Map<string | undefined, Promise<void>>();
+  /**
+   * By member, the promise on which its senders wait for room. The key `undefined` means all
+   * members.
+   */
+  readonly #backPressure = new Map<string | undefined, Promise<void>>();
   readonly #losses = new Map<string, HearsayError>();
   /** Values from before the node knew its cluster. */
-  #early: { values: [to: string | undefined, ChannelValue][]; bytes: number } | undefined;
+  #buffered: { values: [to: string | undefined, ChannelValue][]; bytes: number } | undefined;
   #closing: Promise<void> | undefined;
   #error: Error | undefined;
 
@@ -71,7 +83,7 @@ export class ReliableChannel<T = unknown> {
     this.name = name;
     this.#ports = ports;
     this.#calls = new ListenerCalls(listener, ports);
-    this.#hearsLosses = listener.down !== undefined;
+    this.#handlesLosses = listener.down !== undefined;
   }
 
   /** Names of the other members that have this channel open. */
@@ -146,7 +158,7 @@ export class ReliableChannel<T = unknown> {
   /** @internal Resolves when each conversation has handled what it has now, or has ended. */
   async handled(member?: string): Promise<void> {
     if (this.#error !== undefined) throw this.#error;
-    if (this.#early !== undefined) await this.#until(() => this.#early === undefined);
+    if (this.#buffered !== undefined) await this.#until(() => this.#buffered === undefined);
     const open = this.#conversations(member).filter(({ handled, sent }) => handled < sent);
     const marks = new Map(open.map(({ number, sent }) => [number, sent]));
     if (marks.size > 0) this.#ports.command({ type: "ask", conversations: [...marks.keys()] });
@@ -159,7 +171,8 @@ export class ReliableChannel<T = unknown> {
 
   /** @internal Something may have happened that a call waits for. */
   wake(): void {
-    if (this.#early !== undefined && this.#isNodeReady()) this.#sendEarly(this.#early.values);
+    if (this.#buffered !== undefined && this.#isNodeReady())
+      this.#sendBuffered(this.#buffered.values);
     for (const wait of this.#waits) if (wait.isOver() && this.#waits.delete(wait)) wait.resolve();
   }
 
@@ -167,8 +180,8 @@ export class ReliableChannel<T = unknown> {
   end(error: Error): void {
     this.#error ??= error;
     this.#calls.close();
-    const unsent = this.#early?.values.length ?? 0;
-    this.#early = undefined;
+    const unsent = this.#buffered?.values.length ?? 0;
+    this.#buffered = undefined;
     if (unsent > 0) {
       const message = `channel ${this.name}: ${unsent} values were never sent: it ended before the node knew its cluster`;
       this.#ports.trouble(new HearsayError("ERR_SEND", message));
@@ -180,21 +193,22 @@ export class ReliableChannel<T = unknown> {
   async #post(to: string | undefined, value: T): Promise<void> {
     if (this.#closing !== undefined || this.#error !== undefined) throw this.#closed();
     const encoded = encodeArgument(value, MAX_CHANNEL_VALUE_BYTES);
-    if (this.#early === undefined && (this.#isNodeReady() || this.#isUp(to)))
-      this.#give(to, encoded);
-    else this.#keep(to, encoded);
+    if (this.#buffered === undefined && (this.#isNodeReady() || this.#isUp(to)))
+      this.#sendNow(to, encoded);
+    else this.#buffer(to, encoded);
     const hasRoom = (): boolean => {
-      if (this.#early !== undefined) return this.#early.bytes < EARLY_BYTES;
+      if (this.#buffered !== undefined) return this.#buffered.bytes < BUFFERED_BYTES;
       return this.#conversations(to).every((one) => this.#ports.machine()?.hasRoom(one));
     };
     if (hasRoom()) return;
-    // An end of the channel is no fault of this value, and whether it has arrived is for `flush` to say.
-    const forget = (): void => void this.#rooms.delete(to);
-    if (!this.#rooms.has(to)) this.#rooms.set(to, this.#until(hasRoom).then(forget, forget));
-    await this.#rooms.get(to);
+    // If the channel ends, this call still resolves: `flush` reports whether the value has arrived.
+    const forget = (): void => void this.#backPressure.delete(to);
+    if (!this.#backPressure.has(to))
+      this.#backPressure.set(to, this.#until(hasRoom).then(forget, forget));
+    await this.#backPressure.get(to);
   }
 
-  #give(to: string | undefined, { payload, isJson }: ChannelValue): void {
+  #sendNow(to: string | undefined, { payload, isJson }: ChannelValue): void {
     const { name } = this;
     if (to !== undefined && to === this.#ports.self()) {
       throw optionError("member", "the name of another member", to);
@@ -204,23 +218,23 @@ export class ReliableChannel<T = unknown> {
     this.#ports.command({ type: "send", name, to, payload, isJson });
   }
 
-  #keep(to: string | undefined, value: ChannelValue): void {
-    const early = (this.#early ??= { values: [], bytes: 0 });
-    if (early.bytes >= MAX_CHANNEL_VALUE_BYTES) {
+  #buffer(to: string | undefined, value: ChannelValue): void {
+    const buffered = (this.#buffered ??= { values: [], bytes: 0 });
+    if (buffered.bytes >= MAX_CHANNEL_VALUE_BYTES) {
       const message = `channel ${this.name}: too much waits for the cluster already: await node.ready()`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
-    early.bytes += 128 + (value.payload?.length ?? 0);
-    early.values.push([to, value]);
+    buffered.bytes += 128 + (value.payload?.length ?? 0);
+    buffered.values.push([to, value]);
   }
 
   /** Their calls may have resolved long ago, so a refusal counts as a loss. */
-  #sendEarly(values: [to: string | undefined, ChannelValue][]): void {
+  #sendBuffered(values: [to: string | undefined, ChannelValue][]): void {
     const refused = new Map<string, HearsayError>();
-    this.#early = undefined;
+    this.#buffered = undefined;
     for (const [to, value] of values) {
       try {
-        this.#give(to, value);
+        this.#sendNow(to, value);
       } catch (error) {
         refused.set(to ?? "", error as HearsayError);
       }
@@ -246,7 +260,7 @@ export class ReliableChannel<T = unknown> {
 
   #onDown(event: ChannelDownEvent): void {
     const { member, wasUp, reason } = event;
-    const lost = event.lost + (wasUp ? this.#dropEarly(member) : 0);
+    const lost = event.lost + (wasUp ? this.#dropBuffered(member) : 0);
     if (wasUp) this.#calls.add({ ...event, lost });
     if (lost === 0) return;
     const [code, why] = ENDS[reason];
@@ -255,16 +269,16 @@ export class ReliableChannel<T = unknown> {
     this.#losses.set(member, error);
     const [oldest = member] = this.#losses.keys();
     if (this.#losses.size > MAX_LOSSES) this.#losses.delete(oldest);
-    if (!wasUp || !this.#hearsLosses || this.#error !== undefined) this.#ports.trouble(error);
+    if (!wasUp || !this.#handlesLosses || this.#error !== undefined) this.#ports.trouble(error);
   }
 
   /** Values that wait here for a member must not reach its next process. Returns how many there were. */
-  #dropEarly(member: string): number {
-    const early = this.#early;
-    if (early === undefined) return 0;
-    const before = early.values.length;
-    early.values = early.values.filter(([to]) => to !== member);
-    return before - early.values.length;
+  #dropBuffered(member: string): number {
+    const buffered = this.#buffered;
+    if (buffered === undefined) return 0;
+    const before = buffered.values.length;
+    buffered.values = buffered.values.filter(([to]) => to !== member);
+    return before - buffered.values.length;
   }
 
   #isUp(member: string | undefined): boolean {

@@ -69,7 +69,7 @@ export function checkedStream<Value, Part>(
   };
 }
 
-/** Anything but an object counts as a name, and is judged as one. */
+/** Anything but an object counts as a name, and is checked as one. */
 function isDefinition<D extends { readonly kind: string }>(
   given: string | D,
   kind: string,

@@ -24,7 +24,7 @@ export interface Schema<T> {
 /** Returns the value as its schema gives it. */
 export type Check<T> = (value: unknown) => T;
 
-/** Issues that an error names. */
+/** Issues that an error names. Our choice: a message of one line. */
 const NAMED_ISSUES = 3;
 
 /**
@@ -46,9 +46,11 @@ export function checkOf<T>(schema: Schema<T> | undefined, root: string, of: stri
     const result = resultOf(standard, value);
     if (result.issues === undefined) return result.value;
     const issues = Array.from(result.issues).slice(0, NAMED_ISSUES);
-    const words = issues.map((issue) => `${pathOf(root, issue)}: ${cutText(issue.message, 200)}`);
+    const descriptions = issues.map(
+      (issue) => `${pathOf(root, issue)}: ${cutText(issue.message, 200)}`,
+    );
     const option = pathOf(root, issues[0] ?? { message: "" });
-    throw new HearsayError("ERR_INVALID", `${of}: ${words.join("; ")}`, { option });
+    throw new HearsayError("ERR_INVALID", `${of}: ${descriptions.join("; ")}`, { option });
   };
 }
 

@@ -1,5 +1,6 @@
 /**
- * Runs the machine `Bootstrap` for a node: its questions go to the provider, its joins to membership.
+ * Runs the machine `Bootstrap` for a node: its lookups go to the discovery provider, and its joins
+ * to membership.
  * @module
  */
 import { Bootstrap } from "../../discovery/index.ts";
@@ -25,22 +26,25 @@ export interface FinderOptions extends Pick<Ports, "clock" | "rng" | "resolver">
   ask(addresses: readonly Address[]): void;
   tried(): void;
   ready(by: ReadyBy): void;
-  /** A trouble that may go on; `key` identifies it. */
+  /** Reports a trouble that may repeat; `key` identifies it. */
   trouble(key: string, error: HearsayError): void;
 }
 
-/** How long a node that ends waits for its provider. An entry that stays expires by itself. */
+/**
+ * How long a node that ends waits for its provider. An entry that stays expires by itself. Our
+ * choice: a shutdown must not wait long for it.
+ */
 const WITHDRAW_MS = 500;
-/** Addresses that a trouble names. */
+/** Addresses that a trouble names. Our choice: a message of one line. */
 const NAMED_FAILURES = 5;
 
 export class Finder implements SeedSource {
   readonly #options: FinderOptions;
   readonly #machine: Bootstrap;
-  /** Of the open question. */
-  #question: AbortController | undefined;
-  /** Settles when the provider has answered the latest question. */
-  #answered: Promise<void> = Promise.resolve();
+  /** Aborts the running lookup. */
+  #lookup: AbortController | undefined;
+  /** Settles when the provider has answered the latest lookup. */
+  #lookupDone: Promise<void> = Promise.resolve();
   #listed: readonly Address[] = [];
   readonly #failures = new Map<string, JoinResult["failed"][number]>();
   #cancel: () => void = () => {};
@@ -72,7 +76,7 @@ export class Finder implements SeedSource {
   stop(): void {
     this.#isStopped = true;
     this.#cancel();
-    this.#question?.abort();
+    this.#lookup?.abort();
   }
 
   async withdraw(): Promise<void> {
@@ -84,8 +88,8 @@ export class Finder implements SeedSource {
     const late = new Promise<void>((resolve) => {
       this.#cancel = clock.wake(later(clock.now(), WITHDRAW_MS), resolve);
     });
-    // An open question may still enter this node.
-    const done = this.#answered
+    // A running lookup may still register this node.
+    const done = this.#lookupDone
       .then(() => provider.withdraw?.({ ...self, ttlMs: 0, signal: call.signal }))
       .catch((cause: unknown) => trouble("withdraw", providerFailed(provider, cause)));
     await Promise.race([done, late]);
@@ -101,16 +105,16 @@ export class Finder implements SeedSource {
     // A listener of `ready` or `trouble` may have ended the node.
     if (this.#isStopped || deadline === NEVER) return;
     this.#cancel();
-    // After a pause of the process, an answer that has come goes first.
+    // After a pause of the process, read a waiting answer before the timeout.
     const onTimeout = (): void => clock.afterIo(() => this.#handle({ type: "timeout" }));
     this.#cancel = clock.wake(deadline, onTimeout);
   }
 
   readonly #effects: BootstrapEffects = {
-    ask: (ttlMs) => void (this.#answered = this.#ask(ttlMs)),
+    ask: (ttlMs) => void (this.#lookupDone = this.#lookUp(ttlMs)),
     giveUp: () => {
       const error = providerHangs(this.#options.provider);
-      this.#question?.abort(error);
+      this.#lookup?.abort(error);
       this.#options.trouble("hangs", error);
     },
     join: (address) => void this.#join(address),
@@ -124,9 +128,9 @@ export class Finder implements SeedSource {
     unknown: () => this.#options.trouble("nothing", providerListsNothing(this.#options.provider)),
   };
 
-  async #ask(ttlMs: number): Promise<void> {
+  async #lookUp(ttlMs: number): Promise<void> {
     const { provider, self, resolver, defaultPort, trouble } = this.#options;
-    const { signal } = (this.#question = new AbortController());
+    const { signal } = (this.#lookup = new AbortController());
     try {
       const listing = await askProvider(
         provider,
@@ -144,15 +148,15 @@ export class Finder implements SeedSource {
     }
   }
 
-  #onListing({ addresses, nonsense, unresolved }: Listing): void {
+  #onListing({ addresses, malformed, unresolved }: Listing): void {
     const { members, trouble } = this.#options;
     this.#listed = addresses;
     for (const address of this.#failures.keys()) {
       if (!addresses.includes(address as Address)) this.#failures.delete(address);
     }
-    if (nonsense !== undefined) trouble("nonsense", nonsense);
+    if (malformed !== undefined) trouble("nonsense", malformed);
     if (unresolved !== undefined && members().length === 0) trouble("unresolved", unresolved);
-    this.#handle({ type: "listed", addresses, isWhole: (nonsense ?? unresolved) === undefined });
+    this.#handle({ type: "listed", addresses, isWhole: (malformed ?? unresolved) === undefined });
   }
 
   async #join(address: Address): Promise<void> {

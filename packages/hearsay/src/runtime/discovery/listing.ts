@@ -1,5 +1,6 @@
 /**
- * One question to a provider, and its answer as addresses. Whatever the provider does ends in a list or in an error with a cure.
+ * One lookup at a discovery provider. It results in a list of addresses, or in an error with a
+ * remedy.
  * @module
  */
 import { ANSWER_MS } from "../../discovery/index.ts";
@@ -11,12 +12,15 @@ import { isHostPort } from "../options/discovery-options.ts";
 export interface Listing {
   readonly addresses: readonly Address[];
   /** About entries that are no `host[:port]`. */
-  readonly nonsense: HearsayError | undefined;
+  readonly malformed: HearsayError | undefined;
   /** About names without an address, which may be instances that have not started. */
   readonly unresolved: HearsayError | undefined;
 }
 
-/** Entries in one answer of a provider. A longer answer counts as a failure. */
+/**
+ * Entries in one answer of a provider. A longer answer counts as a failure. Our choice: a bound on
+ * memory, far above normal use.
+ */
 const MAX_LISTED = 16_384;
 const EXPECTED = "an array of texts such as 10.0.0.7:7946";
 
@@ -28,7 +32,7 @@ export async function askProvider(
   defaultPort: number,
 ): Promise<Listing> {
   const entries = await entriesOf(provider, query);
-  const [wrong] = entries.filter((entry) => !isHostPort(entry)).map(inWords);
+  const [wrong] = entries.filter((entry) => !isHostPort(entry)).map(describeValue);
   const addresses = new Set<Address>();
   let unresolved: HearsayError | undefined;
   for (const entry of new Set(entries.filter(isHostPort))) {
@@ -39,8 +43,9 @@ export async function askProvider(
       unresolved ??= providerFailed(provider, cause);
     }
   }
-  const nonsense = wrong === undefined ? undefined : nonsenseOf(provider, `the entry ${wrong}`);
-  return { addresses: [...addresses], nonsense, unresolved };
+  const malformed =
+    wrong === undefined ? undefined : malformedError(provider, `the entry ${wrong}`);
+  return { addresses: [...addresses], malformed, unresolved };
 }
 
 async function entriesOf(provider: Discovery, query: DiscoveryQuery): Promise<unknown[]> {
@@ -50,9 +55,9 @@ async function entriesOf(provider: Discovery, query: DiscoveryQuery): Promise<un
   } catch (cause) {
     throw providerFailed(provider, cause);
   }
-  if (!Array.isArray(answer)) throw nonsenseOf(provider, inWords(answer));
+  if (!Array.isArray(answer)) throw malformedError(provider, describeValue(answer));
   if (answer.length <= MAX_LISTED) return Array.from(answer as unknown[]);
-  throw nonsenseOf(provider, `more than ${MAX_LISTED} entries`);
+  throw malformedError(provider, `more than ${MAX_LISTED} entries`);
 }
 
 export function providerFailed({ name }: Discovery, cause: unknown): HearsayError {
@@ -71,12 +76,12 @@ export function providerListsNothing({ name }: Discovery): HearsayError {
   return new HearsayError("ERR_DISCOVERY", message, { expected: "the address of this instance" });
 }
 
-function nonsenseOf({ name }: Discovery, received: string): HearsayError {
+function malformedError({ name }: Discovery, received: string): HearsayError {
   const message = `discovery by ${name}: expected ${EXPECTED}, got ${received}. Correct the provider; the node keeps its members, and asks again`;
   return new HearsayError("ERR_DISCOVERY", message, { expected: EXPECTED, received });
 }
 
-function inWords(value: unknown): string {
+function describeValue(value: unknown): string {
   if (typeof value === "string") return JSON.stringify(cutText(value, 100));
   return value === null || value === undefined ? `${value}` : `of the type ${typeof value}`;
 }

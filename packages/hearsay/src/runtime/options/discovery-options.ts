@@ -10,6 +10,7 @@ export type DiscoveryOption = string | readonly string[] | Discovery["find"] | D
 
 /** Whether this names one node: a host, with or without a port. @internal */
 export function isHostPort(entry: unknown): entry is string {
+  // A DNS name has at most 253 characters; the rest is room for a port.
   const split = typeof entry === "string" && entry.length <= 300 ? splitHostPort(entry) : undefined;
   return split !== undefined && split.port !== 0 && !/[,;/]/u.test(split.host);
 }

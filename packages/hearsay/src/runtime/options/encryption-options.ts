@@ -97,7 +97,7 @@ export function resolveWireOptions(options: WireOptions): ResolvedWireOptions {
     encryption: encryptionOf(options),
     label: label === undefined ? NO_LABEL : { label: labelBytes(label), skipInboundCheck },
     compression: checkBoolean("compression", options.compression, false),
-    allows: allow === undefined ? undefined : allowance(allow),
+    allows: allow === undefined ? undefined : addressFilter(allow),
   };
 }
 
@@ -116,6 +116,7 @@ function resolveEncryption(
   if (typeof options !== "object" || options === null) {
     throw keysError("encryption", "an object with keys", options);
   }
+  // memberlist's default, `ProtocolVersion2Compatible`.
   const { keys, protocolVersion = 2 } = options;
   const expected = `an array of 1 to ${MAX_KEYS} keys, the one to encrypt with first`;
   if (!Array.isArray(keys) || keys.length === 0 || keys.length > MAX_KEYS) {
@@ -146,7 +147,7 @@ function checkBoolean(option: string, value: boolean | undefined, fallback: bool
   return value;
 }
 
-function allowance(allow: readonly string[]): (address: Address) => boolean {
+function addressFilter(allow: readonly string[]): (address: Address) => boolean {
   if (!Array.isArray(allow) || allow.length === 0) {
     throw optionError("allow", "an array of ranges such as 10.0.0.0/8, one at least", allow);
   }

@@ -1,8 +1,9 @@
 /**
  * Typed metadata: a value of the application's own type about each node, for all to see.
  *
- * It travels as the text of one tag, beside the tags and within the same 512 bytes, so that Serf's agents show
- * it and pass it on. What does not decode is no metadata: a member of a later version must not make ours throw.
+ * It travels as the text of one tag, beside the tags and within the same 512 bytes, so that Serf's
+ * agents show it and pass it on. Text that does not decode counts as no metadata, so that a member
+ * with a newer format causes no exception here.
  * @module
  */
 import { optionError } from "../../kernel/index.ts";
@@ -27,7 +28,7 @@ export function jsonCodec<Metadata>(): MetadataCodec<Metadata> {
 }
 
 /**
- * The text of `value`, which is of the caller's making.
+ * Encodes the caller's `value`.
  * @throws HearsayError `ERR_OPTION` when the codec does not give text
  */
 export function encodeMetadata<Metadata>(codec: MetadataCodec<Metadata>, value: Metadata): string {

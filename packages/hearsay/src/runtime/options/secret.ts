@@ -4,9 +4,15 @@
  */
 import { HearsayError } from "../../kernel/index.ts";
 
-/** The shortest secret, in characters. An attacker who records one packet can guess it offline. */
+/**
+ * The shortest secret, in characters. An attacker who records one packet can guess it offline. Our
+ * choice: 144 bits in random base64.
+ */
 const MIN_SECRET_LENGTH = 24;
-/** Secrets in the option `secret`, separated by commas. */
+/**
+ * Secrets in the option `secret`, separated by commas. Our choice: a rotation needs two, and each
+ * further one slows decryption.
+ */
 const MAX_SECRETS = 4;
 
 /** @internal */

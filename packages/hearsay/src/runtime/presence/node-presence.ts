@@ -28,9 +28,15 @@ interface Message {
 
 type Watcher = (changes: readonly PresenceChange[]) => void;
 
-/** Memory of the entries of presence that one node tracks. More are refused with `ERR_QUEUE_FULL`. */
+/**
+ * Memory of the entries of presence that one node tracks. More are refused with `ERR_QUEUE_FULL`.
+ * Our choice: room for about 80,000 small entries.
+ */
 const MAX_TRACKED_BYTES: number = 32 << 20;
-/** A message takes no further rows beyond this memory of their entries. */
+/**
+ * A message takes no further rows beyond this memory of their entries. Our choice: parsing one
+ * message must not block the event loop.
+ */
 const MESSAGE_BYTES: number = 256 << 10;
 
 /** @internal */
@@ -47,7 +53,7 @@ export class NodePresence implements Subsystem {
   /** Calls of `ready` that wait for the entries of a member. */
   readonly #waits: (() => void)[] = [];
   /** Changes that wait for their watchers. A watcher may cause further ones, which must not overtake these. */
-  readonly #untold: { room: string; watcher: Watcher; changes: readonly PresenceChange[] }[] = [];
+  readonly #pending: { room: string; watcher: Watcher; changes: readonly PresenceChange[] }[] = [];
   #channel: ReliableChannel<Message> | undefined;
   #refs = 0;
   #isDue = false;
@@ -66,9 +72,9 @@ export class NodePresence implements Subsystem {
   /** @throws HearsayError `ERR_STATE` after the node has stopped */
   open(): ReliableChannel<Message> {
     return (this.#channel ??= this.#channels.open<Message>("hearsay.presence", {
-      up: (member) => this.#meet(member),
+      up: (member) => this.#onUp(member),
       message: (message, member) => this.#receive(message, member),
-      down: (member) => this.#lose(member),
+      down: (member) => this.#onDown(member),
     }));
   }
 
@@ -88,14 +94,14 @@ export class NodePresence implements Subsystem {
     if (this.#error !== undefined) throw this.#error;
     this.#put({ member: this.#self, ref, room, key, meta });
     this.#unsent.add(ref);
-    this.#proceedSoon();
+    this.#flushSoon();
     return ref;
   }
 
   untrack(ref: number): void {
     this.table.remove(this.#self, ref);
     this.#unsent.add(ref);
-    this.#proceedSoon();
+    this.#flushSoon();
   }
 
   /** The watcher gets what happens after this call, and nothing that the table has already. */
@@ -121,7 +127,7 @@ export class NodePresence implements Subsystem {
     this.#wake();
   }
 
-  #meet(member: string): void {
+  #onUp(member: string): void {
     this.#members.set(member, false);
     for (const message of this.#messages(this.table.refsOf(this.#self), true)) {
       this.open().send(member, message).catch(this.#report);
@@ -130,7 +136,7 @@ export class NodePresence implements Subsystem {
 
   /** @throws Error for a message that no node sends; the channel reports it */
   #receive({ rows, isWhole }: Message, member: string): void {
-    this.#proceedSoon();
+    this.#flushSoon();
     try {
       for (const [ref, room, key, meta] of rows) {
         if (room === undefined) this.table.remove(member, ref);
@@ -143,10 +149,10 @@ export class NodePresence implements Subsystem {
     }
   }
 
-  #lose(member: string): void {
+  #onDown(member: string): void {
     this.#members.delete(member);
     for (const ref of this.table.refsOf(member)) this.table.remove(member, ref);
-    this.#proceedSoon();
+    this.#flushSoon();
     this.#wake();
   }
 
@@ -157,14 +163,14 @@ export class NodePresence implements Subsystem {
   }
 
   /** Changes of one turn share a message and a call of each watcher. */
-  #proceedSoon(): void {
+  #flushSoon(): void {
     if (this.#isDue) return;
     this.#isDue = true;
     void Promise.resolve().then(() => {
       this.#isDue = false;
       this.#publish();
       this.#collect();
-      this.#tell();
+      this.#notify();
     });
   }
 
@@ -197,13 +203,13 @@ export class NodePresence implements Subsystem {
   #collect(): void {
     for (const [room, changes] of this.table.takeChanges()) {
       for (const watcher of this.#watchers.get(room) ?? []) {
-        this.#untold.push({ room, watcher, changes });
+        this.#pending.push({ room, watcher, changes });
       }
     }
   }
 
-  #tell(): void {
-    for (const { room, watcher, changes } of this.#untold.splice(0)) {
+  #notify(): void {
+    for (const { room, watcher, changes } of this.#pending.splice(0)) {
       try {
         if (this.#watchers.get(room)?.has(watcher) === true) watcher(changes);
       } catch (error) {
@@ -216,7 +222,7 @@ export class NodePresence implements Subsystem {
     for (const resolve of this.#waits.splice(0)) resolve();
   }
 
-  /** A node that closes its channel takes all its entries along. */
+  /** `ERR_STATE` is no loss: when the channel closes, others drop all entries of this node. */
   readonly #report = (error: HearsayError): void => {
     if (error.code !== "ERR_STATE") this.#host.trouble(error);
   };

@@ -6,7 +6,7 @@
 /** One appearance of a key in a room, such as one tab of a user. */
 export interface PresenceEntry {
   readonly member: string;
-  /** The member never gives a number twice. */
+  /** Unique among all entries that the member has tracked. */
   readonly ref: number;
   readonly room: string;
   readonly key: string;
@@ -21,17 +21,17 @@ export interface PresenceChange {
   readonly after: readonly PresenceEntry[];
 }
 
-interface Share {
+interface MemberEntries {
   readonly entries: Map<number, PresenceEntry>;
   bytes: number;
 }
 
-/** Memory of an entry beside its texts. */
+/** Memory of an entry beside its texts. An estimate. */
 const ENTRY_BYTES = 300;
 
 export class PresenceTable {
   readonly #isWatched: (room: string) => boolean;
-  readonly #members = new Map<string, Share>();
+  readonly #members = new Map<string, MemberEntries>();
   /** By room and key. */
   readonly #rooms = new Map<string, Map<string, Set<PresenceEntry>>>();
   /** In watched rooms: the keys that were touched since `takeChanges`, as they were then. */
@@ -72,21 +72,21 @@ export class PresenceTable {
   put(entry: PresenceEntry): void {
     this.remove(entry.member, entry.ref);
     this.#touch(entry);
-    const share = valueOf(this.#members, entry.member, () => ({ entries: new Map(), bytes: 0 }));
-    share.entries.set(entry.ref, entry);
-    share.bytes += memoryOf(entry);
+    const owned = valueOf(this.#members, entry.member, () => ({ entries: new Map(), bytes: 0 }));
+    owned.entries.set(entry.ref, entry);
+    owned.bytes += memoryOf(entry);
     const keys = valueOf(this.#rooms, entry.room, () => new Map<string, Set<PresenceEntry>>());
     valueOf(keys, entry.key, () => new Set<PresenceEntry>()).add(entry);
   }
 
   remove(member: string, ref: number): void {
-    const share = this.#members.get(member);
-    const entry = share?.entries.get(ref);
-    if (share === undefined || entry === undefined) return;
+    const owned = this.#members.get(member);
+    const entry = owned?.entries.get(ref);
+    if (owned === undefined || entry === undefined) return;
     this.#touch(entry);
-    share.entries.delete(ref);
-    share.bytes -= memoryOf(entry);
-    if (share.entries.size === 0) this.#members.delete(member);
+    owned.entries.delete(ref);
+    owned.bytes -= memoryOf(entry);
+    if (owned.entries.size === 0) this.#members.delete(member);
     const keys = this.#rooms.get(entry.room) as Map<string, Set<PresenceEntry>>;
     const entries = keys.get(entry.key) as Set<PresenceEntry>;
     entries.delete(entry);

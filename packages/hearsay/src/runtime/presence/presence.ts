@@ -24,7 +24,7 @@ export interface Present<Meta = unknown> {
 export interface PresenceDiff<Meta = unknown> {
   /** Keys that were absent. */
   readonly joins: readonly Present<Meta>[];
-  /** Keys that nobody tracks any more, with their last metas. */
+  /** Keys that no member tracks any more, with their last metas. */
   readonly leaves: readonly Present<Meta>[];
   /** Keys that stay, with their new metas. */
   readonly updates: readonly Present<Meta>[];
@@ -38,9 +38,14 @@ export interface Tracked<Meta = unknown> {
   untrack(): void;
 }
 
-/** Bytes of the name of a room, and of a key of presence. */
+/**
+ * Bytes of the name of a room, and of a key of presence. Our choice: the same as for a map's key.
+ */
 const MAX_PRESENCE_KEY_BYTES = 1024;
-/** Characters of the meta of an entry of presence, as JSON. */
+/**
+ * Characters of the meta of an entry of presence, as JSON. Our choice: every member stores every
+ * entry.
+ */
 const MAX_META_LENGTH = 16_384;
 
 export class Presence<Meta = unknown> {

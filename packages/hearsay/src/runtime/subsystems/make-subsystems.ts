@@ -11,7 +11,7 @@ import type { Groups } from "../agreement/groups.ts";
 import { Aggregates } from "../aggregates/aggregates.ts";
 import type { BroadcastTenants } from "../topics/broadcast-tenants.ts";
 import type { Delivery } from "../topics/delivery-options.ts";
-import type { TopicCarrier } from "../topics/outlet.ts";
+import type { TopicCarrier } from "../topics/publish-queue.ts";
 import type { RunningNode } from "../lifecycle/running-node.ts";
 import type { Ports } from "../host/clock.ts";
 import { NodeChannels } from "../channels/node-channels.ts";
@@ -57,7 +57,7 @@ export interface MadeSubsystems {
 }
 
 /** Reports a message or a value that its encoding did not read. */
-type Undecodable = (what: Readonly<Record<string, unknown>>, words: string) => void;
+type Undecodable = (what: Readonly<Record<string, unknown>>, message: string) => void;
 
 export function makeSubsystems(
   options: SubsystemOptions,
@@ -126,8 +126,8 @@ export function makeSubsystems(
 
 /** @throws HearsayError `ERR_STATE` */
 function noRequests(): never {
-  const words = "jobs on one member need requests: remove the option `requests: false`";
-  throw new HearsayError("ERR_STATE", words);
+  const message = "jobs on one member need requests: remove the option `requests: false`";
+  throw new HearsayError("ERR_STATE", message);
 }
 
 function makeTopics(
@@ -206,8 +206,8 @@ function makeAggregates(
 ): Aggregates {
   return new Aggregates({
     command: (command) => host.running?.driver.command("averaging", command),
-    result: (aggregate, underWay) => {
-      return host.running?.averaging?.result(aggregate, clock.now(), underWay);
+    result: (aggregate, inProgress) => {
+      return host.running?.averaging?.result(aggregate, clock.now(), inProgress);
     },
     onError: (error) => host.threw("the function of an aggregate", error),
     buffer: eventBuffer,
@@ -248,8 +248,8 @@ function makeState(
       undecodable({ member, key, err }, "a value of a member's state does not decode");
     },
     defended: (generation) => {
-      const words = "others held more for our state than we have written: it begins anew";
-      logger.warn({ generation }, words);
+      const message = "others held more for our state than we have written: it begins anew";
+      logger.warn({ generation }, message);
     },
     onError: (error) => host.threw("a watcher of the state", error),
     buffer: eventBuffer,

@@ -1,5 +1,5 @@
 /**
- * The node behind its subsystems: what they ask of it, while it runs and before.
+ * What subsystems need of their node, also before it runs.
  * @module
  */
 import type { Command } from "../../kernel/index.ts";

@@ -1,5 +1,5 @@
 /**
- * A side of a node that applications hold on its own: topics, aggregates, maps. What all have in common with each other.
+ * A feature of a node, such as topics, aggregates or maps, which starts and stops with the node.
  * @module
  */
 import type { NodeEvent } from "../../kernel/index.ts";

@@ -1,5 +1,5 @@
 /**
- * The subsystems of a node: what an application holds of it beside its members.
+ * The subsystems of a node: its features apart from membership.
  *
  *     node.topic ────▶ Topics ────┐            ┌──▶ commands ──▶ driver ──▶ machine
  *     node.aggregate ▶ Aggregates ┼──▶ host ───┤
@@ -25,9 +25,15 @@ import type { Maps } from "../maps/index.ts";
 import type { Readiness } from "../ownership/readiness.ts";
 import type { Topics } from "../topics/topics.ts";
 
-/** A value that breaks a schema in the same way is reported once in this time. */
+/**
+ * A value that breaks a schema in the same way is reported once in this time. Our choice: often
+ * enough to be noticed, and rare enough for a log.
+ */
 const REPEAT_MS = 60_000;
-/** Ways of breaking a schema that are reported in a minute; values that break it in further ways are only counted. */
+/**
+ * Ways of breaking a schema that are reported in a minute; values that break it in further ways are
+ * only counted. Our choice: a bound on the log.
+ */
 const MAX_KINDS = 16;
 
 export class Subsystems {
@@ -37,11 +43,11 @@ export class Subsystems {
 
   constructor(options: SubsystemOptions, ports: Ports, host: SubsystemHost) {
     const invalid = new Throttle(REPEAT_MS, MAX_KINDS);
-    this.#made = makeSubsystems(options, ports, host, (what, words) => {
+    this.#made = makeSubsystems(options, ports, host, (what, message) => {
       const { err } = what;
       this.#undecodable++;
       if (!(err instanceof HearsayError) || err.code !== "ERR_INVALID") {
-        options.logger.warn(what, words);
+        options.logger.warn(what, message);
       } else if (invalid.passes(err.message, ports.clock.now())) host.trouble(err);
     });
     const subsystems: readonly (Subsystem | undefined)[] = Object.values(this.#made);

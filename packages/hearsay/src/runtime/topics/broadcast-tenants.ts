@@ -35,7 +35,10 @@ export interface NeighbourView {
   readonly address: string;
   /** Whether payloads travel to it, or announcements. */
   readonly push: "eager" | "lazy";
-  /** Bytes that were sent to it and are still in this process: much of a neighbour that is paused, or slow. */
+  /**
+   * Bytes that were sent to it and are still in this process: many if the neighbour is paused or
+   * slow.
+   */
   readonly backlogBytes: number;
 }
 
@@ -43,11 +46,14 @@ export interface NeighbourView {
 export interface OverlayView {
   readonly overlay: string;
   readonly neighbours: readonly NeighbourView[];
-  /** Spares that are known and have no link; none where the whole membership is the spare. */
+  /** HyParView's passive view: known members without a link. Empty for `randomLinks`. */
   readonly passive: readonly { readonly name: string; readonly address: string }[];
 }
 
-/** What a packet spends on a publication beside its payload, at most: names, a topic, numbers. */
+/**
+ * What a packet spends on a publication beside its payload, at most: names, a topic, numbers. A
+ * node's name and a topic take up to 128 each.
+ */
 const PACKET_MARGIN_BYTES = 320;
 
 export interface CarrierBytes {
@@ -66,7 +72,7 @@ export interface DeliveryCarrier {
   readonly isReady: (rng: Rng) => boolean;
 }
 
-/** The tenants that carry topics, in one hand. */
+/** The tenants that carry topics. */
 export class BroadcastTenants {
   readonly plumtree: Plumtree;
   readonly #overlay: RandomLinks | HyParView;
@@ -76,7 +82,7 @@ export class BroadcastTenants {
   readonly #neighbours: PeerSampler;
   readonly #repaired: { readonly isGreeted: boolean };
   /** Live members that carry topics. */
-  readonly #company: Speakers;
+  readonly #capableMembers: Speakers;
 
   constructor(configs: DeliveryConfigs, context: TenantContext, bytes: CarrierBytes) {
     const { overlay } = configs;
@@ -90,7 +96,7 @@ export class BroadcastTenants {
     this.#peers = peers;
     this.#overlay = links;
     this.#neighbours = neighbours;
-    this.#company = new Speakers(registeredChannel(overlay), peers, sampler);
+    this.#capableMembers = new Speakers(registeredChannel(overlay), peers, sampler);
     this.#bytes = bytes;
     this.plumtree = new Plumtree({
       name,
@@ -130,14 +136,14 @@ export class BroadcastTenants {
     return this.#overlay instanceof RandomLinks ? this.#overlay.name : undefined;
   }
 
-  /** The tenant that delivers so. */
+  /** The tenant for a kind of delivery. */
   carrier(delivery: Delivery): DeliveryCarrier {
     const isLinked = delivery === "tree" || delivery === "flood";
     const packet = this.#bytes.datagram - PACKET_MARGIN_BYTES;
     return {
       name: this.#carriers[delivery].name,
       maxPayloadBytes: isLinked ? this.#bytes.linked : packet,
-      isReady: (rng) => !isLinked || this.hasLink || !this.#hasCompany(rng),
+      isReady: (rng) => !isLinked || this.hasLink || !this.#hasCapableMember(rng),
     };
   }
 
@@ -147,8 +153,8 @@ export class BroadcastTenants {
   }
 
   /** Whether any other live member could be linked to. */
-  #hasCompany(rng: Rng): boolean {
-    return this.#company.sample(1, NO_PEER, rng).length > 0;
+  #hasCapableMember(rng: Rng): boolean {
+    return this.#capableMembers.sample(1, NO_PEER, rng).length > 0;
   }
 
   /** @param backlogOf returns how many bytes wait on the link to a peer */

@@ -63,8 +63,8 @@ export interface TopicsOptions {
 }
 
 /**
- * What differs from Plumtree's own defaults: announcements of some messages travel together, and the tree reacts within
- * a blink on links that take milliseconds.
+ * A node's overrides of Plumtree's defaults. Our choices, for links with a delay of milliseconds:
+ * announcements are batched, and a graft follows quickly.
  */
 export const PLUMTREE_ON_SOCKETS: Partial<PlumtreeConfig> = {
   trees: "each",
@@ -75,7 +75,10 @@ export const PLUMTREE_ON_SOCKETS: Partial<PlumtreeConfig> = {
   maxKept: 4096,
 };
 
-/** Clusters in which nodes meet by membership can form two overlays whose views are full. */
+/**
+ * Without swaps, a cluster can stay split into two overlays with full views. Our choice: once a
+ * minute costs little.
+ */
 export const SWAPPING: Partial<HyParViewConfig> = { swapMs: 60_000 };
 
 /** The checked options of each protocol. */
@@ -83,7 +86,10 @@ export type DeliveryConfigs = Required<Omit<TopicsOptions, "order">> & {
   readonly pubSub: PubSubConfig;
 };
 
-/** Messages in the log of streams: four seconds at 4,000 a second. Beside nodes of 9fb040c it has the 4,096 of their logs. */
+/**
+ * Messages in the log of streams. Our choice: four seconds at 4,000 a second. Beside nodes of
+ * 9fb040c it has the 4,096 of their logs.
+ */
 const LOGGED_MESSAGES = 16_384;
 
 /** @throws HearsayError `ERR_OPTION` */

@@ -1,5 +1,5 @@
 /**
- * Finds what JSON would lose without a word.
+ * Finds what JSON would lose silently.
  *
  *     { when: new Date(), seats: new Map() }      when: a text      seats: {}      ─▶ "value.seats is a Map"
  *
@@ -49,7 +49,7 @@ function firstLost<K>(
   return undefined;
 }
 
-/** A Date, a Buffer, or an object of the application that says itself how it is written. */
+/** A Date, a Buffer, or an object of the application with its own `toJSON`. */
 function hasOwnForm(value: object): boolean {
   return "toJSON" in value && typeof value.toJSON === "function";
 }

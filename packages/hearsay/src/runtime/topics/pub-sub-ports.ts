@@ -8,7 +8,7 @@ import type { RunningNode } from "../lifecycle/running-node.ts";
 export interface PubSubPorts {
   /** Seconds since 1970 at the node's boot. */
   readonly epoch: number;
-  /** Whether messages must take the way of 9fb040c. */
+  /** Whether a member of 9fb040c is there, so that messages must be broadcast to all. */
   hasOldMembers(): boolean;
   /** Whether this node knows the subscribers of all topics. */
   isComplete(): boolean;

@@ -1,8 +1,8 @@
 /**
- * The way out for the publications of a node: which protocol takes them, and when others have them.
+ * Routes the publications of a node to a protocol, and tracks when others have received them.
  *
  *     `tree`                      a run of the topic's stream, to its subscribers
- *     `tree` beside old members   the tree on the overlay, to all nodes
+ *     `tree` beside 9fb040c         the tree on the overlay, to all nodes
  *     `flood`, `rumor`, `mail`    their protocol, to all nodes; the stream names them, so that a loss is noticed
  *
  * @module
@@ -11,13 +11,13 @@ import { MAX_PAYLOAD_BYTES } from "../../broadcast/index.ts";
 import type { Delivered, PublishCommand } from "../../broadcast/index.ts";
 import { checkPayload } from "../methods/payload.ts";
 import type { Delivery } from "./delivery-options.ts";
-import { Outlet, ownedCopyOf } from "./outlet.ts";
-import type { OutletPorts, TopicCarrier } from "./outlet.ts";
+import { PublishQueue, ownedCopyOf } from "./publish-queue.ts";
+import type { PublishQueuePorts, TopicCarrier } from "./publish-queue.ts";
 import { RunBuilder } from "./run-builder.ts";
 import type { PubSubPorts } from "./pub-sub-ports.ts";
 import type { ResolvedTopicOptions } from "./topic-options.ts";
 
-export interface PublicationsPorts extends Omit<OutletPorts, "carrier"> {
+export interface PublicationsPorts extends Omit<PublishQueuePorts, "carrier"> {
   readonly self: string;
   /** @throws HearsayError `ERR_STATE` */
   carrier(delivery: Delivery): TopicCarrier;
@@ -25,7 +25,7 @@ export interface PublicationsPorts extends Omit<OutletPorts, "carrier"> {
   streams(): PubSubPorts | undefined;
   /** Calls back when the code that runs now has ended. */
   soon(callback: () => void): void;
-  /** Calls back at once, or when the machine has caught up after this process stood still. */
+  /** Calls back at once, or when the machine has caught up after a pause of this process. */
   whenCaughtUp(callback: () => void): void;
   /** The members to which this node has links of the overlay. */
   neighbours(): readonly string[];
@@ -36,7 +36,7 @@ export interface PublicationsPorts extends Omit<OutletPorts, "carrier"> {
 export class Publications {
   readonly #ports: PublicationsPorts;
   readonly #deliver: (message: Delivered) => void;
-  readonly #outlets = new Map<Delivery, Outlet>();
+  readonly #queues = new Map<Delivery, PublishQueue>();
   readonly #runs: RunBuilder;
   /** Publications in streams. */
   #number = 0;
@@ -70,7 +70,7 @@ export class Publications {
   ): Promise<void> | undefined {
     const limit = Math.min(MAX_PAYLOAD_BYTES, this.#ports.carrier(delivery).maxPayloadBytes);
     checkPayload(payload, limit, "publish it in parts, or publish where it can be fetched");
-    return this.#outlet(delivery).publish({ type: "publish", topic, payload, askAfterMs });
+    return this.#queue(delivery).publish({ type: "publish", topic, payload, askAfterMs });
   }
 
   /** An own message has left by flood, rumor or mail. */
@@ -80,7 +80,7 @@ export class Publications {
 
   /** There may be a link now, or room. */
   release(): void {
-    for (const outlet of this.#outlets.values()) outlet.release();
+    for (const queue of this.#queues.values()) queue.release();
   }
 
   onSettled(): void {
@@ -90,13 +90,13 @@ export class Publications {
 
   /** Resolves when others have the publications of a topic, or of all, or are gone. It has no limit of time. */
   async handOn(topic: string | undefined): Promise<void> {
-    if (this.#outlets.size === 0) return;
-    await Promise.all([...this.#outlets.values()].map((outlet) => outlet.emptied(topic)));
+    if (this.#queues.size === 0) return;
+    await Promise.all([...this.#queues.values()].map((queue) => queue.emptied(topic)));
     await Promise.all([this.#handOnStreams(topic), this.#handOnBroadcasts()]);
   }
 
   close(error: Error): void {
-    for (const outlet of this.#outlets.values()) outlet.close(error);
+    for (const queue of this.#queues.values()) queue.close(error);
     for (const resolve of this.#onComplete.splice(0)) resolve();
   }
 
@@ -130,19 +130,19 @@ export class Publications {
     await Promise.all(flushes);
   }
 
-  #outlet(delivery: Delivery): Outlet {
-    const known = this.#outlets.get(delivery);
+  #queue(delivery: Delivery): PublishQueue {
+    const known = this.#queues.get(delivery);
     if (known !== undefined) return known;
     const ports = this.#ports;
     const carrier = this.#carrierOf(delivery);
-    const outlet = new Outlet({
+    const queue = new PublishQueue({
       carrier: () => carrier,
       firstJoin: () => ports.firstJoin(),
       after: (ms, callback) => ports.after(ms, callback),
     });
-    this.#outlets.set(delivery, outlet);
+    this.#queues.set(delivery, queue);
     ports.streams()?.command({ type: "wake" });
-    return outlet;
+    return queue;
   }
 
   #carrierOf(delivery: Delivery): TopicCarrier {

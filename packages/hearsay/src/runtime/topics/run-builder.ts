@@ -1,14 +1,18 @@
 /**
  * Packs the publications of one burst into a run, which the machine then handles as one.
  *
- * A run leaves when the code that runs now has ended. That takes no time: sockets send then, too.
+ * A run is sent at the end of the current tick. That adds no delay, because sockets write only
+ * then.
  * @module
  */
 import { BURST_SLAB_BYTES, Slab } from "../../kernel/index.ts";
 import { MAX_RUN_MESSAGES, packedSize, packPayload } from "../../pubsub/index.ts";
 import type { PublishRun } from "../../pubsub/index.ts";
 
-/** A longer burst leaves in parts, so that subscribers can begin while this node makes the rest. */
+/**
+ * A longer burst leaves in parts, so that subscribers can begin while this node makes the rest. Our
+ * choice: half of what a socket reads at once.
+ */
 const RUN_BYTES: number = 32 << 10;
 
 const RUNS = /* @__PURE__ */ new Slab(BURST_SLAB_BYTES);

@@ -13,8 +13,8 @@ export interface TopicEncoding<T> {
   /** Returns the value; throws if the bytes are not valid. */
   decode(bytes: Uint8Array): T;
   /**
-   * With `true`, `decode` gets a view into a larger buffer of the node, which nobody may change. That saves a copy of each
-   * message. @default false: the bytes are the program's own
+   * With `true`, `decode` gets a view into a larger buffer of the node, which it must not change.
+   * That saves a copy of each message. @default false: the bytes are the program's own
    */
   readonly takesViews?: boolean;
 }

@@ -104,7 +104,7 @@ export class Topic<T = unknown> {
   #since: number = NEVER;
   /** Whether the program has published or subscribed: from then on the topic wants messages only for subscribers. */
   #isUsed = false;
-  /** What `decide` said last. */
+  /** The last result of `decide`. */
   #wantsMessages = true;
   /** Why nothing can be published any more. */
   #ended: string | undefined;
@@ -112,7 +112,7 @@ export class Topic<T = unknown> {
   #delivered = 0;
   #subscribers = 0;
   /** Handlers without `onMissed`. */
-  #unwarned = 0;
+  #withoutOnMissed = 0;
   #lost = 0;
 
   constructor(name: string, options: ResolvedTopicOptions<T>, ports: TopicPorts) {
@@ -135,8 +135,8 @@ export class Topic<T = unknown> {
   }
 
   /**
-   * Resolves when this node has found others, and all members know that it has the topic open. From then on its
-   * subscribers get everything that is published, or are told what they have missed.
+   * Resolves when this node has found others, and all members know that it has the topic open. From
+   * then on its subscribers get everything that is published, or a report of what they have missed.
    * @throws HearsayError `ERR_STATE` when the node stops first
    */
   ready(options: AbortOptions = {}): Promise<void> {
@@ -163,16 +163,16 @@ export class Topic<T = unknown> {
    */
   subscribe(handler: (message: TopicMessage<T>) => void, options?: SubscribeOptions): Unsubscribe {
     const onMissed = onMissedOf(options);
-    const unwarned = onMissed === undefined ? 1 : 0;
+    const withoutOnMissed = onMissed === undefined ? 1 : 0;
     const off = this.#emitter.on("message", handler);
     const offMissed = onMissed && this.#emitter.on("missed", (missed) => onMissed(missed));
     let subscribed = true;
-    this.#unwarned += unwarned;
+    this.#withoutOnMissed += withoutOnMissed;
     this.#count(1);
     return () => {
       if (!subscribed) return;
       subscribed = false;
-      this.#unwarned -= unwarned;
+      this.#withoutOnMissed -= withoutOnMissed;
       this.#count(-1);
       off();
       offMissed?.();
@@ -232,7 +232,7 @@ export class Topic<T = unknown> {
     const { name: topic } = this;
     this.#lost += count;
     this.#emitter.emit({ type: "missed", count, topic, origin });
-    if (this.#unwarned === 0) return;
+    if (this.#withoutOnMissed === 0) return;
     const message =
       `${count} messages of ${origin} on topic ${JSON.stringify(topic)} are lost for this node: ` +
       "it was further behind than topics.repair keeps, or their delivery repairs nothing. " +
@@ -279,7 +279,7 @@ export class Topic<T = unknown> {
     this.#subscribers += change;
     this.#isUsed = true;
     if (this.#ended !== undefined || this.#wantsMessages === this.#subscribers > 0) return;
-    // What was published while nobody here wanted it is not for a later subscriber.
+    // What was published while this node had no subscriber is not for a later subscriber.
     if (!this.#wantsMessages) this.#since = this.#ports.now();
     this.#ports.reconsider(this.name);
   }

@@ -32,13 +32,19 @@ export interface TopicsPorts extends PublicationsPorts {
   readonly buffer: EventBuffer;
 }
 
-/** Open topics of a node. More are refused with `ERR_QUEUE_FULL`. */
+/**
+ * Open topics of a node. More are refused with `ERR_QUEUE_FULL`. Our choice: room for a topic for
+ * each user of a large server.
+ */
 const MAX_TOPICS = 131_072;
-/** Topics of others that `node.topics()` lists. Further ones are left out. */
+/**
+ * Topics of others that `node.topics()` lists. Further ones are left out. Our choice: other nodes
+ * must not fill the memory of this one.
+ */
 const MAX_LISTED_TOPICS = 1024;
 
 /** Waits in `ready`. */
-interface Expectant {
+interface ReadyWaiter {
   readonly topic: string;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
@@ -50,11 +56,11 @@ type OpenTopic = Omit<Topic, "publish" | "subscribe" | "messages" | typeof Symbo
 export class Topics implements Subsystem {
   readonly #ports: TopicsPorts;
   readonly #open = new Map<string, OpenTopic>();
-  /** Messages that have come by on topics that are not open here. */
-  readonly #heard = new Map<string, number>();
+  /** Counts of received messages on topics that are not open here. */
+  readonly #unopenedCounts = new Map<string, number>();
   readonly #publications: Publications;
   readonly #portsOfTopics: TopicPorts;
-  readonly #expectant = new Set<Expectant>();
+  readonly #readyWaiters = new Set<ReadyWaiter>();
   /** Topics that may have begun or ceased to want messages in the code that runs now. */
   readonly #undeclared = new Set<string>();
   /** Why nothing more can be opened: the node was stopped. */
@@ -95,7 +101,7 @@ export class Topics implements Subsystem {
     }
     const topic = new Topic<T>(name, resolved, this.#portsOfTopics);
     this.#open.set(name, topic);
-    this.#heard.delete(name);
+    this.#unopenedCounts.delete(name);
     if (this.#ended !== undefined) {
       topic.end(this.#ended.message);
       return topic;
@@ -107,7 +113,7 @@ export class Topics implements Subsystem {
 
   /** Open topics, and known ones of others. */
   views(): TopicView[] {
-    const others = new Map(this.#heard);
+    const others = new Map(this.#unopenedCounts);
     for (const name of this.#ports.streams()?.names() ?? []) {
       if (others.size >= MAX_LISTED_TOPICS) break;
       if (!this.#open.has(name) && !others.has(name)) others.set(name, 0);
@@ -157,20 +163,20 @@ export class Topics implements Subsystem {
     return this.#publications.handOn(undefined);
   }
 
-  /** What `handOn` still waits for, in words. */
+  /** Describes what `handOn` still waits for. */
   unconfirmed(): string[] {
     const waiting = this.views().filter((view) => view.waiting > 0);
-    const words = [
+    const descriptions = [
       ...waiting.map(({ name }) => `publications on ${JSON.stringify(name)}`),
       ...this.#publications.awaited.map((member) => `messages to ${member}`),
     ];
-    return words.length > 0 ? words : ["the latest publications"];
+    return descriptions.length > 0 ? descriptions : ["the latest publications"];
   }
 
   close(error: Error): void {
     this.#ended = error;
     this.#publications.close(error);
-    for (const { reject } of this.#expectant) reject(error);
+    for (const { reject } of this.#readyWaiters) reject(error);
     for (const topic of this.#open.values()) topic.end(error.message);
   }
 
@@ -179,9 +185,9 @@ export class Topics implements Subsystem {
     const { topic: name, origin, epoch, number, hops } = event;
     const topic = this.#open.get(name);
     if (topic === undefined) {
-      const count = this.#heard.get(name);
-      if (count === undefined && this.#heard.size >= MAX_LISTED_TOPICS) return;
-      return void this.#heard.set(name, (count ?? 0) + 1);
+      const count = this.#unopenedCounts.get(name);
+      if (count === undefined && this.#unopenedCounts.size >= MAX_LISTED_TOPICS) return;
+      return void this.#unopenedCounts.set(name, (count ?? 0) + 1);
     }
     if (hops === 0 && topic.options.delivery !== "tree") this.#publications.name(event);
     topic.deliver(event);
@@ -243,14 +249,14 @@ export class Topics implements Subsystem {
   #ready(topic: string): Promise<void> {
     if (this.#ended !== undefined) return Promise.reject(this.#ended);
     if (this.#ports.hasLink() && this.#isReady(topic)) return Promise.resolve();
-    return new Promise((resolve, reject) => this.#expectant.add({ topic, resolve, reject }));
+    return new Promise((resolve, reject) => this.#readyWaiters.add({ topic, resolve, reject }));
   }
 
   #resolveReady(): void {
     if (!this.#ports.hasLink()) return;
-    for (const one of this.#expectant) {
+    for (const one of this.#readyWaiters) {
       if (!this.#isReady(one.topic)) continue;
-      this.#expectant.delete(one);
+      this.#readyWaiters.delete(one);
       one.resolve();
     }
   }

@@ -1,5 +1,6 @@
 /**
- * Publications on their way from an application to the links, in the order in which they were published.
+ * The queue of publications between the application and the links. It keeps their order, and
+ * applies back-pressure.
  *
  *     publish ──▶ is the node joining? ──▶ is there a link? ──▶ have the links room? ──▶ machine
  *                 waits for its first      waits for one,       waits for room
@@ -23,7 +24,7 @@ export interface TopicCarrier {
   publish(command: PublishCommand): void;
 }
 
-export interface OutletPorts {
+export interface PublishQueuePorts {
   /** @throws HearsayError `ERR_STATE` while the node does not run */
   carrier(): TopicCarrier;
   /** Resolves when the node's first attempt to join has ended; `undefined` if it is not under way. */
@@ -38,41 +39,53 @@ interface Waiting {
   readonly reject: (error: unknown) => void;
 }
 
-/** How long the first publications wait for a link. Then they go without: neighbours get them as links come up. */
+/**
+ * How long the first publications wait for a link. Then they go without: neighbours get them as
+ * links come up. Our choice: enough to open a link, and a short delay if none opens.
+ */
 const LINK_WAIT_MS = 2000;
-/** How often congested links are looked at, ms. */
-const LOOK_MS = 200;
-/** Publications that wait for links. More are refused with `ERR_QUEUE_FULL`. */
+/**
+ * How often congested links are checked. Our choice: only a fallback, because most links report
+ * when they drain.
+ */
+const POLL_MS = 200;
+/**
+ * Publications that wait for links. More are refused with `ERR_QUEUE_FULL`. Our choice: only a
+ * program that does not await `publish` gets there.
+ */
 const MAX_WAITING_PUBLICATIONS = 65_536;
-/** Bytes of the publications that wait for links. More are refused with `ERR_QUEUE_FULL`. */
+/**
+ * Bytes of the publications that wait for links. More are refused with `ERR_QUEUE_FULL`. Our
+ * choice: a bound on memory.
+ */
 const MAX_WAITING_BYTES: number = 64 << 20;
 
 /** Copies of publications: nodes keep the latest for each other. */
 const PAYLOADS = /* @__PURE__ */ new Slab();
 
-/** The same with bytes that the application cannot change. */
+/** A copy of the command whose payload the application cannot change. */
 export function ownedCopyOf(command: PublishCommand): PublishCommand {
   return { ...command, payload: PAYLOADS.copyOf(command.payload) };
 }
 
-export class Outlet {
-  readonly #ports: OutletPorts;
+export class PublishQueue {
+  readonly #ports: PublishQueuePorts;
   #waiting: Waiting[] = [];
   /** How many wait, by topic. */
   readonly #counts = new Map<string, number>();
   #bytes = 0;
   /** The wait for a link has taken too long. */
-  #isImpatient = false;
+  #hasTimedOut = false;
   #cancel: (() => void) | undefined;
-  /** Cancels the next look at congested links: some are left behind without an event. */
-  #lookAgain: (() => void) | undefined;
+  /** Cancels the next check of congested links, some of which clear without an event. */
+  #cancelPoll: (() => void) | undefined;
   /** Callbacks for the moment when nothing waits, of one topic or of all. */
   #onEmpty: { readonly topic: string | undefined; readonly resolve: () => void }[] = [];
   #awaitsJoin = false;
   /** A subscriber that gets a publication may publish, or cause a link to open. */
   #isReleasing = false;
 
-  constructor(ports: OutletPorts) {
+  constructor(ports: PublishQueuePorts) {
     this.#ports = ports;
   }
 
@@ -124,16 +137,16 @@ export class Outlet {
     }
     this.#waiting = left.concat(this.#waiting.slice(seen));
     this.#isReleasing = false;
-    this.#tellEmpty();
+    this.#notifyEmpty();
   }
 
   close(error: Error): void {
     this.#cancel?.();
-    this.#lookAgain?.();
+    this.#cancelPoll?.();
     for (const { reject } of this.#waiting.splice(0)) reject(error);
     this.#bytes = 0;
     this.#counts.clear();
-    this.#tellEmpty();
+    this.#notifyEmpty();
   }
 
   #send(carrier: TopicCarrier, { command, resolve }: Waiting): void {
@@ -150,7 +163,7 @@ export class Outlet {
     return this.#counts.size === 0 || (topic !== undefined && !this.#counts.has(topic));
   }
 
-  #tellEmpty(): void {
+  #notifyEmpty(): void {
     const due = this.#onEmpty.filter(({ topic }) => this.#isEmpty(topic));
     this.#onEmpty = this.#onEmpty.filter(({ topic }) => !this.#isEmpty(topic));
     for (const { resolve } of due) resolve();
@@ -167,22 +180,22 @@ export class Outlet {
   #isOpen(carrier: TopicCarrier, topic: string): boolean {
     if (this.#isJoining()) return false;
     if (carrier.isCongested(topic)) {
-      this.#lookAgain ??= this.#ports.after(LOOK_MS, () => {
-        this.#lookAgain = undefined;
+      this.#cancelPoll ??= this.#ports.after(POLL_MS, () => {
+        this.#cancelPoll = undefined;
         this.release();
       });
       return false;
     }
     if (carrier.isReady()) {
-      this.#isImpatient = false;
+      this.#hasTimedOut = false;
       this.#cancel?.();
       this.#cancel = undefined;
       return true;
     }
     this.#cancel ??= this.#ports.after(LINK_WAIT_MS, () => {
-      this.#isImpatient = true;
+      this.#hasTimedOut = true;
       this.release();
     });
-    return this.#isImpatient;
+    return this.#hasTimedOut;
   }
 }
