@@ -1,7 +1,7 @@
 /**
  * Channels with JSON messages between instances, as libraries for caches want them.
  *
- * An instance that was cut off, or stood still, drops its copies of what others have changed meanwhile.
+ * An instance that was cut off, or paused, drops its copies of what others have changed meanwhile.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -15,20 +15,23 @@ import { RecentChanges } from "./recent-changes.ts";
 
 /** Options of a message bus for caches. */
 export interface ChannelsOptions {
-  /** Instances with the same name hear each other. Give each application its own if several share a cluster. @default "cache" */
+  /**
+   * Instances with the same name share their messages. Give each application its own if several
+   * share a cluster. @default "cache"
+   */
   readonly name?: string;
 }
 
-/** What an instance says on a channel. */
+/** A message with its channel. */
 export type Envelope = readonly [channel: string, message: unknown];
 
-/** What a library for caches brings. */
+/** The callbacks of a cache library. */
 export interface ChannelsUser {
   /** Another instance has published a message. The messages of each instance come in their order. */
   receive(channel: string, message: unknown): void;
   /** Messages that make others drop their copies of what a message has changed, by key. */
   dropping(channel: string, message: unknown): Iterable<readonly [key: string, notice: Envelope]>;
-  /** An instance is back that was lost. */
+  /** A lost instance is back. */
   returned?(): void;
   /** The adapter or its node closes. */
   closed(): void;
@@ -48,7 +51,10 @@ export function channelsName(options: ChannelsOptions): string {
   return name;
 }
 
-/** Resolves when the call has ended. An exception is an unhandled rejection of the process, as with Redis, and costs no other call. */
+/**
+ * Resolves when the call has ended. An exception is an unhandled rejection of the process, as with
+ * Redis, and other subscribers are still called.
+ */
 export async function callSubscriber<T>(
   subscriber: (message: T) => unknown,
   message: T,
@@ -87,8 +93,8 @@ export class Channels {
     this.#changes = new RecentChanges<Envelope>(() => program.platform.now());
     this.#unsent = unsentReporter(program, adapter);
     this.#channel = program.node.channel<Envelope>(adapter, {
-      up: (instance) => this.#meet(instance),
-      down: (instance) => this.#changes.lose(instance),
+      up: (instance) => this.#onUp(instance),
+      down: (instance) => this.#changes.onDown(instance),
       message: ([channel, message]) => user.receive(channel, message),
     });
     const stopReporting = reportOldInstances(program, adapter);
@@ -99,7 +105,7 @@ export class Channels {
       return this.#channel.close();
     });
     // Both waits reject only at the end of the channel.
-    this.#followFirstMeetings(program).catch(() => {});
+    this.#trackInitialMembers(program).catch(() => {});
   }
 
   /** To all other instances. A write never waits for them. */
@@ -113,8 +119,11 @@ export class Channels {
     });
   }
 
-  /** The members at the start get the first values. Notices on top would make them drop what this instance has just filled. */
-  async #followFirstMeetings({ node }: ProgramNode): Promise<void> {
+  /**
+   * The initial members get all messages through the channel. Extra invalidations would make them
+   * drop what this instance has just filled.
+   */
+  async #trackInitialMembers({ node }: ProgramNode): Promise<void> {
     await node.ready();
     const living = node.members().filter(({ state }) => state === "alive");
     const names = new Set(living.map(({ name }) => name));
@@ -123,12 +132,13 @@ export class Channels {
     this.#getsAll = () => false;
   }
 
-  #meet(instance: string): void {
-    // A closing channel takes no more. It still delivers what was published before the meeting.
+  #onUp(instance: string): void {
+    // A closing channel takes no more. It still delivers what was published before the instance was
+    // up.
     if (this.#isClosing) return;
     const wasLost = this.#changes.isLost(instance);
     if (!wasLost && this.#getsAll(instance)) return;
-    for (const notice of this.#changes.meet(instance)) {
+    for (const notice of this.#changes.onUp(instance)) {
       this.#channel.send(instance, notice).catch(this.#unsent);
     }
     if (wasLost) this.#user.returned?.();

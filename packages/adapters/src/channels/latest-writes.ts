@@ -8,7 +8,10 @@
  * @module
  */
 
-/** Keys whose latest write a provider of cacheable remembers. Of more, the oldest is forgotten. */
+/**
+ * Keys whose latest write a provider of cacheable remembers. Of more, the oldest is forgotten. Our
+ * choice: a bound on memory; only recent writes can be overtaken.
+ */
 const MAX_WRITTEN_KEYS = 100_000;
 
 export class LatestWrites {

@@ -3,7 +3,8 @@
  *
  *     set "a" ─ set "b" ─ web-2 is lost ─ set "a" ─ web-2 is back ──▶ it drops its copies of "a" and "b"
  *
- * An instance that stands still is lost some seconds after it has taken its last message. So changes from before that count, too.
+ * A paused instance is lost some seconds after it has taken its last message. So changes from
+ * before that count, too.
  * @module
  */
 
@@ -12,13 +13,18 @@ interface Change<T> {
   readonly notice: T;
 }
 
-/** An instance is declared dead in a shorter time than this, ms. */
+/**
+ * Changes from so long before a loss are repeated. Our choice: longer than failure detection takes.
+ */
 const BEFORE_LOSS_MS = 60_000;
-/** Two instances that see each other for the first time have met in a shorter time than this, ms. */
-const BEFORE_MEETING_MS = 10_000;
-/** Changes that are remembered, one for each key. Of more, the oldest is forgotten. */
+/** The same for an instance that is new. Our choice: longer than a join takes. */
+const BEFORE_FIRST_UP_MS = 10_000;
+/**
+ * Changes that are remembered, one for each key. Of more, the oldest is forgotten. Our choice: a
+ * bound on memory.
+ */
 const MAX_CHANGES = 100_000;
-/** Instances whose loss is remembered. */
+/** Instances whose loss is remembered. Our choice: more instances than an application has. */
 const MAX_LOST = 1000;
 
 export class RecentChanges<T> {
@@ -40,7 +46,7 @@ export class RecentChanges<T> {
     if (this.#changes.size > MAX_CHANGES) deleteFirst(this.#changes);
   }
 
-  lose(instance: string): void {
+  onDown(instance: string): void {
     this.#lost.set(instance, this.#now());
     if (this.#lost.size > MAX_LOST) deleteFirst(this.#lost);
   }
@@ -50,10 +56,10 @@ export class RecentChanges<T> {
   }
 
   /** An instance is there. Returns the notices that it may have missed. */
-  meet(instance: string): T[] {
+  onUp(instance: string): T[] {
     const lostAt = this.#lost.get(instance);
     this.#lost.delete(instance);
-    const since = lostAt === undefined ? this.#now() - BEFORE_MEETING_MS : lostAt - BEFORE_LOSS_MS;
+    const since = lostAt === undefined ? this.#now() - BEFORE_FIRST_UP_MS : lostAt - BEFORE_LOSS_MS;
     const missed = [...this.#changes.values()].filter(({ at }) => at >= since);
     return missed.map(({ notice }) => notice);
   }

@@ -31,7 +31,7 @@ export class Runners {
       this.#isClosed = true;
     });
     this.ready = this.#announce(runner);
-    // A node that does not start says so by itself.
+    // A node that does not start reports that itself.
     this.ready.catch(() => {});
   }
 
@@ -48,8 +48,9 @@ export class Runners {
   }
 
   /**
-   * The runners that `RunnerStorage.getRunners` lists, with dead ones marked as unhealthy. Otherwise only one runner of a cluster asks for
-   * the health of all, and nobody notices for half a minute that it is dead itself.
+   * The runners that `RunnerStorage.getRunners` lists, with dead ones marked as unhealthy.
+   * Otherwise only one runner of a cluster asks for the health of all, and its own death goes
+   * unnoticed for half a minute.
    */
   withHealth<R extends { readonly address: RunnerPlace }>(
     listed: readonly (readonly [runner: R, isHealthy: boolean])[],

@@ -1,12 +1,12 @@
 /**
  * The events of some triggers for one reader, which is one GraphQL subscription.
  *
- * It never goes on behind a gap: after the events before a loss, it throws.
+ * It never skips events: after a loss, it yields the earlier events and then throws.
  * @module
  */
 import type { TriggerListener, Triggers } from "./triggers.ts";
 
-/** What an event in a queue takes beside its text, about. */
+/** Memory of a queued event beside its text. An estimate. */
 const QUEUED_OVERHEAD_BYTES = 64;
 const DONE = { done: true, value: undefined } as const;
 

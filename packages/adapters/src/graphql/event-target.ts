@@ -1,8 +1,8 @@
 /**
  * The event target for `createPubSub` of GraphQL Yoga.
  *
- * Yoga's listener pushes `event.detail` into the iterator of a subscription, which throws if that is a rejected promise. An event
- * target has no other way to tell a subscriber of a loss.
+ * Yoga's listener pushes `event.detail` into the iterator of a subscription, which throws if that
+ * is a rejected promise. An event target has no other way to report a loss to a subscriber.
  * @module
  */
 import { programNode } from "../node/program-node.ts";
@@ -87,7 +87,7 @@ export class HearsayEventTarget {
   }
 
   #listenerFor(type: string, callback: YogaListener): TriggerListener {
-    /** Until the iterator has room for it. */
+    /** The error for the subscriber, kept until its iterator has room. */
     let failure: Promise<never> | undefined;
     const fail = (error: Error): void => {
       failure ??= Promise.reject(error);

@@ -48,6 +48,7 @@ export class HearsayPubSub {
     if (deserializer !== undefined && reviver !== undefined) {
       throw refusedArgument("reviver", "none beside a deserializer", "both");
     }
+    // The same as the default of a node's `eventBuffer`.
     this.#maxQueuedBytes = options.maxQueuedBytes ?? 16 << 20;
     this.#triggers = new Triggers(programNode(node), key, {
       stringify: serializer ?? ((payload) => JSON.stringify(payload) ?? "null"),

@@ -1,22 +1,35 @@
 /**
- * The way of events to their topics. It holds them until the node knows its cluster, and closes topics that have no subscriber here.
+ * Publishes events on their topics. It buffers them until the node knows its cluster, and closes
+ * topics that have no subscriber here.
  * @module
  */
 import { HearsayError, textEncoding } from "hearsay";
 import type { HearsayNode, Topic } from "hearsay";
-import { meetWithin } from "../node/meeting.ts";
+import { readyWithin } from "../node/ready-wait.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 
-/** How long events and subscriptions wait for the other instances. Those that come later get the events from the log of the topic. */
-export const TRIGGER_MEETING_MS = 5000;
-/** A topic without a subscriber stays open for so long, because closing it costs a round trip. */
+/**
+ * How long events and subscriptions wait for the other instances. Those that come later get the
+ * events from the log of the topic. Our choice: longer than a usual join.
+ */
+export const READY_TIMEOUT_MS = 5000;
+/**
+ * A topic without a subscriber stays open for so long, because closing it costs a round trip. Our
+ * choice: a burst of events opens it only once.
+ */
 const IDLE_MS = 1000;
-/** Topics of an adapter for GraphQL that are open without a subscriber. At this number, it closes them at once. */
+/**
+ * Topics of an adapter for GraphQL that are open without a subscriber. At this number, it closes
+ * them at once. Our choice: a small part of a node's limit.
+ */
 const MAX_IDLE_TOPICS = 1024;
-/** Bytes of GraphQL events that wait until the node knows its cluster. More are refused with `ERR_QUEUE_FULL`. */
-const MAX_EARLY_EVENT_BYTES: number = 64 << 20;
-/** What an event that waits takes beside its text, about. */
-const EARLY_OVERHEAD_BYTES = 512;
+/**
+ * Bytes of GraphQL events that wait until the node knows its cluster. More are refused with
+ * `ERR_QUEUE_FULL`. The same limit as for publications that wait in a node.
+ */
+const MAX_BUFFERED_EVENT_BYTES: number = 64 << 20;
+/** Memory of a buffered event beside its text. An estimate. */
+const BUFFERED_OVERHEAD_BYTES = 512;
 
 /** Adapters on one node share the topic, so it is open while one of them subscribes. */
 export function openTriggerTopic(node: HearsayNode, name: string): Topic<string> {
@@ -32,9 +45,9 @@ export class EventPublisher {
   readonly #recent = new Set<Topic<string>>();
   readonly #closings = new Set<Promise<unknown>>();
   /** `undefined` when events wait no more. */
-  #early: (() => void)[] | undefined = [];
-  #earlyBytes = 0;
-  #meeting: Promise<void> | undefined;
+  #buffered: (() => void)[] | undefined = [];
+  #bufferedBytes = 0;
+  #readyWait: Promise<void> | undefined;
   #cancelSweep: (() => void) | undefined;
 
   constructor(program: ProgramNode) {
@@ -46,23 +59,23 @@ export class EventPublisher {
   /** Resolves when there is room for the next event. */
   async publish(name: string, text: string): Promise<void> {
     const { node, platform } = this.#program;
-    const early = this.#early;
-    if (early === undefined) return this.#send(name, text);
-    if (this.#earlyBytes > MAX_EARLY_EVENT_BYTES) {
+    const buffered = this.#buffered;
+    if (buffered === undefined) return this.#send(name, text);
+    if (this.#bufferedBytes > MAX_BUFFERED_EVENT_BYTES) {
       const message = "too many events wait for the cluster already: await node.ready()";
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
-    this.#earlyBytes += EARLY_OVERHEAD_BYTES + text.length;
+    this.#bufferedBytes += BUFFERED_OVERHEAD_BYTES + text.length;
     const ready = async (): Promise<void> => void (await node.ready());
-    this.#meeting ??= meetWithin({ ready }, TRIGGER_MEETING_MS, platform).then(() =>
+    this.#readyWait ??= readyWithin({ ready }, READY_TIMEOUT_MS, platform).then(() =>
       this.#release(),
     );
-    return new Promise((resolve) => early.push(() => resolve(this.#send(name, text))));
+    return new Promise((resolve) => buffered.push(() => resolve(this.#send(name, text))));
   }
 
   /** Resolves when the subscribers have the events of all topics that it closes. */
   async close(): Promise<void> {
-    await this.#meeting;
+    await this.#readyWait;
     this.#sweep();
     await Promise.all(this.#closings);
   }
@@ -75,10 +88,10 @@ export class EventPublisher {
   }
 
   #release(): void {
-    const early = this.#early ?? [];
+    const buffered = this.#buffered ?? [];
     // A subscriber at this node may publish meanwhile, which makes the list longer.
-    for (const send of early) send();
-    this.#early = undefined;
+    for (const send of buffered) send();
+    this.#buffered = undefined;
   }
 
   async #send(name: string, text: string): Promise<void> {

@@ -6,12 +6,12 @@
 import { createHash } from "node:crypto";
 import { HearsayError } from "hearsay";
 import type { Topic } from "hearsay";
-import { meetWithin } from "../node/meeting.ts";
+import { readyWithin } from "../node/ready-wait.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { reportTrouble } from "../node/troubles.ts";
 import { refusedArgument } from "./options.ts";
-import { EventPublisher, openTriggerTopic, TRIGGER_MEETING_MS } from "./publisher.ts";
+import { EventPublisher, openTriggerTopic, READY_TIMEOUT_MS } from "./publisher.ts";
 
 export interface EventFormat {
   stringify(value: unknown): unknown;
@@ -33,9 +33,12 @@ interface Subscribed {
   readonly unsubscribe: () => void;
 }
 
-/** The longest name of a topic. */
+/** The longest name of a topic. The library's `MAX_TOPIC_BYTES`. */
 const TOPIC_BYTES = 128;
-/** Losses are reported at most once in this time. */
+/**
+ * Losses are reported at most once in this time. Our choice: often enough to be noticed, and rare
+ * enough for a log.
+ */
 const REPEAT_MS = 60_000;
 
 export class Triggers {
@@ -91,7 +94,7 @@ export class Triggers {
       const isAlone = node.members().every((one) => one.name === node.name || one.channels === 0);
       if (!isAlone) await this.#subscribed.get(trigger)?.topic.ready();
     };
-    return meetWithin({ ready }, TRIGGER_MEETING_MS, platform);
+    return readyWithin({ ready }, READY_TIMEOUT_MS, platform);
   }
 
   /** Reports that a subscriber has not read its events, and returns the error for it. */

@@ -1,9 +1,9 @@
 /**
  * Decides whether one document is stored here, and runs the hooks that do it.
  *
- *     a change ──▶ Hocuspocus's debounce ──▶ a turn ──▶ ask the holders ──▶ stored already? ──▶ hooks ──▶ tell the holders
+ *     a change ──▶ Hocuspocus's debounce ──▶ the lock ──▶ ask the replicas ──▶ stored already? ──▶ hooks ──▶ notify the replicas
  *
- * A store begins where the change was made, so its hooks get the context of that change. Other holders store the change only if
+ * A store begins where the change was made, so its hooks get the context of that change. Other replicas store the change only if
  * that instance goes, or if they unload the document first.
  * @module
  */
@@ -11,14 +11,14 @@ import { createHash } from "node:crypto";
 import * as Y from "yjs";
 import type { DocumentPayload, HocuspocusDocument, RunHooks } from "./framework.ts";
 import { storePayloadOf } from "./framework.ts";
-import type { DocumentHolders } from "./holders.ts";
+import type { DocumentReplicas } from "./replicas.ts";
 import type { StorageFacts } from "./messages.ts";
-import type { IsExclusive, StoreTurns } from "./store-turns.ts";
+import type { IsExclusive, StoreLocks } from "./store-locks.ts";
 
 /** What all documents of an extension share. */
 export interface DocumentPorts {
-  readonly holders: DocumentHolders;
-  readonly turns: StoreTurns;
+  readonly replicas: DocumentReplicas;
+  readonly locks: StoreLocks;
   readonly remoteOrigin: unknown;
   /** The hooks of Hocuspocus, without the extension's part in them. */
   readonly runHooks: RunHooks;
@@ -30,26 +30,26 @@ export interface DocumentPorts {
 export const STORED_COPIES: WeakSet<object> = new WeakSet();
 
 export class DocumentStorage {
-  /** Whether the document has changed since the first holder loaded it. */
+  /** Whether the document has changed since the first replica loaded it. */
   isEdited = false;
   readonly #load: DocumentPayload;
   readonly #ports: DocumentPorts;
   readonly #share: (update: Uint8Array) => void;
   /** The fingerprint of the latest state in the storage, if that is known. */
   #stored: string | undefined;
-  /** Counts what has made `#stored` old. */
-  #news = 0;
-  /** `holders.changes` when the storage was read last. */
+  /** Counts the stores of other instances, which outdate `#stored`. */
+  #remoteStores = 0;
+  /** `replicas.changes` when the storage was read last. */
   #readAt: number;
   #queue: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
-  /** @param share applies edits from the storage, and sends the new ones to the holders */
+  /** @param share applies edits from the storage, and sends the new ones to the replicas */
   constructor(load: DocumentPayload, ports: DocumentPorts, share: (update: Uint8Array) => void) {
     this.#share = share;
     this.#load = load;
     this.#ports = ports;
-    this.#readAt = ports.holders.changes;
+    this.#readAt = ports.replicas.changes;
   }
 
   get facts(): StorageFacts {
@@ -59,30 +59,32 @@ export class DocumentStorage {
   /** Another instance has stored this state. `undefined` if it may have stored any. */
   noteStored(fingerprint: string | undefined): void {
     this.#stored = fingerprint;
-    this.#news++;
+    this.#remoteStores++;
   }
 
-  /** The document is unloaded. Returns whether its edits are stored for sure: a store without a turn may have replaced a newer one. */
+  /** The document is unloaded. Returns whether its edits are stored for sure: a store without the lock may have replaced a newer one. */
   close(): boolean {
     this.#isClosed = true;
     if (!this.isEdited) return true;
-    return !this.#ports.turns.isOver && this.#stored === fingerprintOf(this.#load.document);
+    return !this.#ports.locks.isOver && this.#stored === fingerprintOf(this.#load.document);
   }
 
   /** Runs the hooks `onStoreDocument`, unless the storage has the present state. Resolves with whether they have run. */
   store(payload: DocumentPayload): Promise<boolean> {
     const { document } = this.#load;
     const done = this.#queue.then(() => {
-      const isSure = this.#readAt === this.#ports.holders.changes;
+      const isSure = this.#readAt === this.#ports.replicas.changes;
       if (isSure && this.#stored === fingerprintOf(document)) return false;
-      return this.#ports.turns.take(document.name, (turn) => this.#storeInTurn(payload, turn));
+      return this.#ports.locks.take(document.name, (isExclusive) =>
+        this.#storeLocked(payload, isExclusive),
+      );
     });
     this.#queue = done.catch(() => {});
     return done;
   }
 
   /** Stores edits for which Hocuspocus starts no store here. It never rejects. */
-  async rescue(): Promise<void> {
+  async storeOrphaned(): Promise<void> {
     const { document } = this.#load;
     const { remoteOrigin, runHooks, failed } = this.#ports;
     await this.#queue;
@@ -103,30 +105,30 @@ export class DocumentStorage {
     for (let awaited; awaited !== this.#queue;) await (awaited = this.#queue);
   }
 
-  async #storeInTurn(payload: DocumentPayload, isExclusive: IsExclusive): Promise<boolean> {
+  async #storeLocked(payload: DocumentPayload, isExclusive: IsExclusive): Promise<boolean> {
     const { document } = this.#load;
     const { name } = document;
-    const { holders, turns, runHooks } = this.#ports;
-    // The holders would take an instance that asks for one of them.
+    const { replicas, locks, runHooks } = this.#ports;
+    // A request would make the others count this instance as a replica again.
     if (this.#isClosed) return false;
     // The store before this one may have had edits that are still on their way here.
-    await holders.ask(turns.isOver ? [] : holders.of(name), name, Y.encodeStateVector(document));
-    if (this.#readAt !== holders.changes || !isExclusive()) await this.#mergeStorage();
+    await replicas.ask(locks.isOver ? [] : replicas.of(name), name, Y.encodeStateVector(document));
+    if (this.#readAt !== replicas.changes || !isExclusive()) await this.#mergeStorage();
     const fingerprint = fingerprintOf(document);
     if (this.#stored === fingerprint) return false;
-    const news = this.#news;
+    const remoteStores = this.#remoteStores;
     await runHooks("onStoreDocument", payload);
     // If two stores have overlapped, either can have been the later one.
-    this.#stored = news === this.#news ? fingerprint : undefined;
-    holders.send(holders.of(name), { type: "stored", name, fingerprint });
+    this.#stored = remoteStores === this.#remoteStores ? fingerprint : undefined;
+    replicas.send(replicas.of(name), { type: "stored", name, fingerprint });
     return true;
   }
 
-  /** An instance that this one could not hear may have stored edits, and closed the document. A store must not erase them. */
+  /** An instance that this one could not reach may have stored edits, and closed the document. A store must not erase them. */
   async #mergeStorage(): Promise<void> {
     const { document } = this.#load;
-    const { holders, failed } = this.#ports;
-    const { changes } = holders;
+    const { replicas, failed } = this.#ports;
+    const { changes } = replicas;
     try {
       const { update, writers, fingerprint } = await this.#read();
       const known = new Set(writersOf(document));

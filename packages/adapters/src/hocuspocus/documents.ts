@@ -14,17 +14,17 @@ import { STORED_COPIES } from "./document-storage.ts";
 import type { DocumentPorts } from "./document-storage.ts";
 import { remoteOriginOf } from "./framework.ts";
 import type { DocumentPayload, HocuspocusInstance, RunHooks } from "./framework.ts";
-import { DocumentHolders, MAX_OPEN_DOCUMENTS } from "./holders.ts";
+import { DocumentReplicas, MAX_OPEN_DOCUMENTS } from "./replicas.ts";
 import type { DocumentHead } from "./messages.ts";
 import { SharedDocument } from "./shared-document.ts";
-import { StoreTurns } from "./store-turns.ts";
+import { StoreLocks } from "./store-locks.ts";
 
 export class SharedDocuments {
   /** Stores what is not stored yet, and closes the node if it is the extension's own. */
   readonly close: () => Promise<void>;
   readonly #program: ProgramNode;
-  readonly #holders: DocumentHolders;
-  readonly #turns: StoreTurns;
+  readonly #replicas: DocumentReplicas;
+  readonly #locks: StoreLocks;
   readonly #unsent: (error: unknown) => void;
   readonly #documents = new Map<string, SharedDocument>();
   #instance: HocuspocusInstance | undefined;
@@ -35,10 +35,10 @@ export class SharedDocuments {
     const name = `hocuspocus/${key}`;
     this.#program = program;
     this.#unsent = unsentReporter(program, name);
-    this.#turns = new StoreTurns(program.node, name, options);
-    this.#holders = new DocumentHolders(program, name, {
-      met: (member) => {
-        for (const shared of this.#documents.values()) shared.meet(member);
+    this.#locks = new StoreLocks(program.node, name, options);
+    this.#replicas = new DocumentReplicas(program, name, {
+      up: (member) => {
+        for (const shared of this.#documents.values()) shared.resync(member);
       },
       lost: (document, member) => this.#documents.get(document)?.lose(member),
       message: (head, body, member) => this.#receive(head, body, member),
@@ -57,8 +57,8 @@ export class SharedDocuments {
     const runHooks = instance.hooks.bind(instance);
     this.#instance = instance;
     this.#ports = {
-      holders: this.#holders,
-      turns: this.#turns,
+      replicas: this.#replicas,
+      locks: this.#locks,
       remoteOrigin: remoteOriginOf(version),
       runHooks,
       failed: (what, document, cause) => {
@@ -70,14 +70,14 @@ export class SharedDocuments {
   }
 
   /**
-   * Gets the edits of the holders. That must come before the storage is read: a holder could store and close in between.
+   * Gets the edits of the replicas. That must come before the storage is read: a replica could store and close in between.
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_MESSAGE_TOO_LARGE`
    */
   async load(payload: DocumentPayload): Promise<void> {
     const { instance, document, documentName: name } = payload;
     if (STORED_COPIES.has(document)) return;
     if (!((document as unknown) instanceof Doc)) throw twoCopiesOfYjs();
-    await this.#holders.ready();
+    await this.#replicas.ready();
     if (this.#ports === undefined || instance !== this.#instance) {
       const message =
         "the extension is not set up: pass it in the option extensions of one Hocuspocus";
@@ -104,10 +104,10 @@ export class SharedDocuments {
     await shared.open();
   }
 
-  /** The instance that has made an edit may be killed before it stores, so no holder drops an edit that is not stored. */
+  /** The instance that has made an edit may be killed before it stores, so no replica drops an edit that is not stored. */
   async unload(name: string): Promise<void> {
     const storage = this.#documents.get(name)?.storage;
-    await storage?.rescue();
+    await storage?.storeOrphaned();
     await storage?.idle();
   }
 
@@ -116,7 +116,7 @@ export class SharedDocuments {
   }
 
   /**
-   * A hook of the extension could not do this. It never learns that a later hook has thrown, so it could not end its turn. And it
+   * A hook of the extension could not do this. It never learns that a later hook has thrown, so it could not release its lock. And it
    * can skip later hooks only by throwing, which versions 2 and 3 log as an error, and after which version 2 never unloads.
    */
   #guarded(runHooks: RunHooks): RunHooks {
@@ -137,15 +137,15 @@ export class SharedDocuments {
     const shared = this.#documents.get(head.name);
     if (shared !== undefined) return shared.receive(head, body, member);
     if (head.type !== "ask" || head.id === undefined) return;
-    this.#holders.send([member], { type: "answer", name: head.name, id: head.id });
+    this.#replicas.send([member], { type: "answer", name: head.name, id: head.id });
   }
 
   async #end(): Promise<void> {
-    this.#turns.giveUp();
+    this.#locks.giveUp();
     await Promise.all(Array.from(this.#documents.keys(), (name) => this.unload(name)));
     this.#isClosed = true;
-    this.#turns.close();
-    await this.#holders.close();
+    this.#locks.close();
+    await this.#replicas.close();
   }
 }
 

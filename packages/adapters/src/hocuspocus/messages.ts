@@ -6,7 +6,7 @@
  * @module
  */
 
-/** What the holder of a document knows of its storage. */
+/** What the replica of a document knows of its storage. */
 export interface StorageFacts {
   /** Whether it has changes that must be stored. Those from loading need not be. */
   readonly isEdited: boolean;

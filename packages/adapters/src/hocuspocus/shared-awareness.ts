@@ -1,5 +1,5 @@
 /**
- * The awareness of one document across instances. Each instance speaks only for its own clients.
+ * The awareness of one document across instances. Each instance sends only the states of its own clients.
  * @module
  */
 import {
@@ -15,7 +15,7 @@ export class SharedAwareness {
   readonly #awareness: Awareness;
   readonly #origin: unknown;
   /** The instance of each client that is connected elsewhere. */
-  readonly #homes = new Map<number, string>();
+  readonly #instanceOfClient = new Map<number, string>();
   /** The instance whose update is being applied. */
   #sender = "";
 
@@ -26,12 +26,12 @@ export class SharedAwareness {
     awareness.on("update", ({ added, updated, removed }: Changes, origin: unknown) => {
       const present = [...added, ...updated];
       // A removal of another instance's client is a timeout here, or the end of a connection that the client has replaced.
-      const gone = removed.filter((client) => !this.#homes.delete(client));
+      const gone = removed.filter((client) => !this.#instanceOfClient.delete(client));
       if (origin === remoteOrigin) {
-        for (const client of present) this.#homes.set(client, this.#sender);
+        for (const client of present) this.#instanceOfClient.set(client, this.#sender);
         return;
       }
-      for (const client of present) this.#homes.delete(client);
+      for (const client of present) this.#instanceOfClient.delete(client);
       const own = [...present, ...gone];
       if (own.length > 0) send(encodeAwarenessUpdate(awareness, own));
     });
@@ -39,7 +39,9 @@ export class SharedAwareness {
 
   /** The states of this instance's clients; `undefined` if there are none. */
   own(): Uint8Array | undefined {
-    const clients = [...this.#awareness.getStates().keys()].filter((id) => !this.#homes.has(id));
+    const clients = [...this.#awareness.getStates().keys()].filter(
+      (id) => !this.#instanceOfClient.has(id),
+    );
     return clients.length > 0 ? encodeAwarenessUpdate(this.#awareness, clients) : undefined;
   }
 
@@ -49,7 +51,9 @@ export class SharedAwareness {
   }
 
   removeClientsOf(member: string): void {
-    const clients = [...this.#homes].filter(([, home]) => home === member).map(([id]) => id);
+    const clients = [...this.#instanceOfClient]
+      .filter(([, home]) => home === member)
+      .map(([id]) => id);
     removeAwarenessStates(this.#awareness, clients, this.#origin);
   }
 }

@@ -1,12 +1,12 @@
 /**
- * One document that is open at this instance: it sends its changes to the other holders, and applies theirs.
+ * One document that is open at this instance: it sends its changes to the other replicas, and applies theirs.
  * @module
  */
 import * as Y from "yjs";
 import { DocumentStorage } from "./document-storage.ts";
 import type { DocumentPorts } from "./document-storage.ts";
 import type { DocumentPayload, HocuspocusDocument } from "./framework.ts";
-import type { DocumentHolders } from "./holders.ts";
+import type { DocumentReplicas } from "./replicas.ts";
 import type { DocumentHead } from "./messages.ts";
 import { SharedAwareness } from "./shared-awareness.ts";
 
@@ -17,12 +17,12 @@ export class SharedDocument {
   readonly storage: DocumentStorage;
   readonly #name: string;
   readonly #ports: DocumentPorts;
-  readonly #holders: DocumentHolders;
+  readonly #replicas: DocumentReplicas;
   readonly #awareness: SharedAwareness;
-  /** Whether the update that is being applied comes from the storage, so that other holders lack it. */
+  /** Whether the update that is being applied comes from the storage, so that other replicas lack it. */
   #isFromStorage = false;
-  /** Whether a holder has gone while the document was loading. */
-  #isRescueDue = false;
+  /** Whether a replica has gone while the document was loading. */
+  #hasOrphanedEdits = false;
   #isClosed = false;
 
   constructor(load: DocumentPayload, ports: DocumentPorts) {
@@ -31,44 +31,44 @@ export class SharedDocument {
     this.storage = new DocumentStorage(load, ports, (update) => this.#applyStored(update));
     this.#name = name;
     this.#ports = ports;
-    this.#holders = ports.holders;
+    this.#replicas = ports.replicas;
     this.#awareness = new SharedAwareness(document.awareness, ports.remoteOrigin, (update) =>
-      this.#tell({ type: "awareness", name }, update),
+      this.#sendToReplicas({ type: "awareness", name }, update),
     );
     document.on("update", (update, origin) => this.#onUpdate(update, origin));
   }
 
-  /** Tells all instances that the document is open here. Resolves when it has the edits of the holders. */
+  /** Notifies all instances that the document is open here. Resolves when it has the edits of the replicas. */
   open(): Promise<void> {
-    return this.#ask(this.#holders.all());
+    return this.#ask(this.#replicas.all());
   }
 
   loaded(): void {
-    if (this.#isRescueDue) this.#rescue();
+    if (this.#hasOrphanedEdits) this.#storeOrphaned();
   }
 
   close(): void {
     this.#isClosed = true;
     const isStored = this.storage.close();
-    this.#holders.send(this.#holders.all(), { type: "close", name: this.#name, isStored });
+    this.#replicas.send(this.#replicas.all(), { type: "close", name: this.#name, isStored });
   }
 
   /** Both sides ask, so each gets what the other has done meanwhile. */
-  meet(member: string): void {
+  resync(member: string): void {
     const stateVector = Y.encodeStateVector(this.document);
-    this.#holders.send([member], { type: "ask", name: this.#name }, stateVector);
+    this.#replicas.send([member], { type: "ask", name: this.#name }, stateVector);
   }
 
-  /** A holder is gone without closing the document. */
+  /** A replica is gone without closing the document. */
   lose(member: string): void {
     this.#awareness.removeClientsOf(member);
-    // Its last edits may have reached only some of the holders.
-    this.#ask(this.#holders.of(this.#name)).catch(() => {});
-    this.#rescue();
+    // Its last edits may have reached only some of the replicas.
+    this.#ask(this.#replicas.of(this.#name)).catch(() => {});
+    this.#storeOrphaned();
   }
 
   broadcast(payload: string): void {
-    this.#tell({ type: "stateless", name: this.#name }, Buffer.from(payload));
+    this.#sendToReplicas({ type: "stateless", name: this.#name }, Buffer.from(payload));
   }
 
   receive(head: DocumentHead, body: Uint8Array, member: string): void {
@@ -86,7 +86,7 @@ export class SharedDocument {
         return this.storage.noteStored(head.fingerprint);
       case "close":
         this.#awareness.removeClientsOf(member);
-        return head.isStored ? undefined : this.#rescue();
+        return head.isStored ? undefined : this.#storeOrphaned();
       case "stateless": {
         const payload = Buffer.from(body).toString();
         for (const connection of this.document.getConnections()) connection.sendStateless(payload);
@@ -101,7 +101,7 @@ export class SharedDocument {
     const skipsStore = (origin as { skipStoreHooks?: unknown } | null)?.skipStoreHooks === true;
     const isEdited = !this.document.isLoading && !skipsStore;
     this.storage.isEdited ||= isEdited;
-    this.#tell({ type: "update", name: this.#name, isEdited }, update);
+    this.#sendToReplicas({ type: "update", name: this.#name, isEdited }, update);
   }
 
   #applyStored(update: Uint8Array): void {
@@ -116,9 +116,9 @@ export class SharedDocument {
   #answer(id: number | undefined, stateVector: Uint8Array, member: string): void {
     const name = this.#name;
     const states = this.#awareness.own();
-    if (states !== undefined) this.#holders.send([member], { type: "awareness", name }, states);
+    if (states !== undefined) this.#replicas.send([member], { type: "awareness", name }, states);
     const update = Y.encodeStateAsUpdate(this.document, stateVector);
-    this.#holders.send([member], { type: "answer", name, id, facts: this.storage.facts }, update);
+    this.#replicas.send([member], { type: "answer", name, id, facts: this.storage.facts }, update);
   }
 
   #onAnswer({ id, facts }: Answer, update: Uint8Array): void {
@@ -128,21 +128,21 @@ export class SharedDocument {
     if (id === undefined) {
       // The two were apart, so each may have overwritten what the other had stored.
       storage.noteStored(undefined);
-      this.#rescue();
+      this.#storeOrphaned();
     } else if (document.isLoading) storage.noteStored(facts.stored);
     Y.applyUpdate(document, update, this.#ports.remoteOrigin);
   }
 
-  #rescue(): void {
-    if (this.document.isLoading) this.#isRescueDue = true;
-    else void this.storage.rescue();
+  #storeOrphaned(): void {
+    if (this.document.isLoading) this.#hasOrphanedEdits = true;
+    else void this.storage.storeOrphaned();
   }
 
   #ask(members: readonly string[]): Promise<void> {
-    return this.#holders.ask(members, this.#name, Y.encodeStateVector(this.document));
+    return this.#replicas.ask(members, this.#name, Y.encodeStateVector(this.document));
   }
 
-  #tell(head: DocumentHead, body: Uint8Array): void {
-    if (!this.#isClosed) this.#holders.send(this.#holders.of(this.#name), head, body);
+  #sendToReplicas(head: DocumentHead, body: Uint8Array): void {
+    if (!this.#isClosed) this.#replicas.send(this.#replicas.of(this.#name), head, body);
   }
 }

@@ -11,7 +11,8 @@ import { requireVersion } from "../node/versions.ts";
 export const BaseTransporter: typeof Transporters.Base = usableBase();
 
 function usableBase(): typeof Transporters.Base {
-  // Earlier versions read a stream to its end at once, whether the transporter can send it or not.
+  // Versions of moleculer before 0.14.32 read a stream to its end at once, whether the transporter
+  // can send it or not.
   requireVersion("moleculer", moleculer.ServiceBroker.MOLECULER_VERSION, "0.14.32");
   return moleculer.Transporters.Base;
 }

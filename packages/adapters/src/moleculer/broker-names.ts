@@ -1,5 +1,6 @@
 /**
- * Which broker is at which member. A broker has the name of its member, unless it has said otherwise.
+ * Which broker is at which member. A broker has the name of its member, unless it has announced
+ * another.
  * @module
  */
 export class BrokerNames {

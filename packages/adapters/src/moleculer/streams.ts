@@ -7,9 +7,15 @@
  */
 import type { Transform } from "node:stream";
 
-/** About so many bytes of a stream of moleculer are sent before the sender waits for their reader. */
+/**
+ * About so many bytes of a stream of moleculer are sent before the sender waits for their reader.
+ * Our choice: more would cost memory, and less would cost round trips.
+ */
 const MAX_UNREAD_BYTES: number = 1 << 20;
-/** Chunks of a stream of moleculer that are sent before the sender waits for their reader. */
+/**
+ * Chunks of a stream of moleculer that are sent before the sender waits for their reader. Our
+ * choice: the same trade-off, for small chunks.
+ */
 const MAX_UNREAD_CHUNKS = 64;
 
 /** The stream of a call, or of its answer. */
@@ -48,11 +54,11 @@ export class StreamPacer {
     bytes: number,
     ports: ChunkPorts,
   ): Promise<void> {
-    return inTurn(this.#byStream, `${type} ${id}`, async () => {
+    return enqueue(this.#byStream, `${type} ${id}`, async () => {
       let sent: Promise<unknown> | undefined;
-      await inTurn(this.#byMember, member, async () => {
+      await enqueue(this.#byMember, member, async () => {
         const room = ports.send();
-        // In the same turn, so that the question follows its chunk.
+        // Synchronously, so that the request directly follows its chunk.
         sent = Promise.all([room, isDue(seq, bytes) ? ports.ask() : undefined]);
         sent.catch(() => {});
         await room.catch(() => {});
@@ -94,8 +100,9 @@ export class StreamReaders {
   }
 
   /**
-   * moleculer forgets the stream of an action that has failed. It then keeps all further chunks, and waits for a first one. Once may
-   * be middleware that has changed their order.
+   * moleculer forgets the stream of an action that has failed. It then keeps all further chunks,
+   * and waits for a first one. The first time, middleware may only have reordered the chunks, so
+   * the stream is dropped the second time.
    */
   #onHeadless(stream: Incoming): void {
     if (!this.#headless.has(stream)) return void this.#headless.add(stream);
@@ -121,14 +128,14 @@ function isDue(seq: number, bytes: number): boolean {
   return seq % every === 0;
 }
 
-function inTurn(
-  lines: Map<string, Promise<void>>,
+function enqueue(
+  queues: Map<string, Promise<void>>,
   key: string,
   task: () => Promise<void>,
 ): Promise<void> {
-  const done = lines.get(key)?.then(task) ?? task();
-  const forget = (): void => void (lines.get(key) === done && lines.delete(key));
-  lines.set(key, done);
+  const done = queues.get(key)?.then(task) ?? task();
+  const forget = (): void => void (queues.get(key) === done && queues.delete(key));
+  queues.set(key, done);
   done.then(forget, forget);
   return done;
 }

@@ -16,16 +16,19 @@ import type { NodeOrOptions } from "../node/program-node.ts";
 import { reportLoss, unsentReporter } from "../node/troubles.ts";
 import { BaseTransporter } from "./base-transporter.ts";
 import { BrokerNames } from "./broker-names.ts";
-import { Receipts } from "./receipts.ts";
+import { PendingAcks } from "./pending-acks.ts";
 import { StreamPacer, StreamReaders } from "./streams.ts";
 import type { StreamName } from "./streams.ts";
 
 const LENGTH_BYTES = 2;
-/** The topic on which a broker says its `nodeID`, if that is not the name of its node. */
-const INTRODUCTION = "";
-/** The topics on which a broker asks whether its last packet has been taken, and on which it gets the answer. */
-const QUESTION = "?";
-const RECEIPT = "!";
+/** The topic on which a broker announces its `nodeID`, if that is not the name of its node. */
+const HANDSHAKE = "";
+/**
+ * The topics on which a broker asks for an acknowledgement of its last packet, and on which it gets
+ * it.
+ */
+const ACK_REQUEST = "?";
+const ACK = "!";
 
 /** What moleculer hands over beside the bytes. */
 interface SentPacket {
@@ -45,7 +48,7 @@ interface Registry {
   readonly nodes: { disconnected(nodeID: string, isUnexpected: boolean): void };
 }
 
-interface Question {
+interface AckRequest {
   readonly ticket: number;
   readonly stream?: StreamName;
 }
@@ -59,7 +62,7 @@ interface Connection {
 
 /** The transporter of one broker. Made by `createTransporter`. */
 export class HearsayTransporter extends BaseTransporter {
-  // What the base class has, and its types do not say.
+  // What the base class has, and its types do not declare.
   declare readonly broker: ServiceBroker;
   declare readonly transit: Transit;
   declare readonly nodeID: string;
@@ -69,11 +72,11 @@ export class HearsayTransporter extends BaseTransporter {
   readonly #key: string;
   readonly #topics = new Set<string>();
   readonly #names = new BrokerNames();
-  readonly #receipts = new Receipts();
+  readonly #acks = new PendingAcks();
   readonly #pacer = new StreamPacer();
   readonly #readers = new StreamReaders();
   /** By member: what moleculer has returned for its last packet. Middleware, as for compression, takes a packet later. */
-  readonly #taking = new Map<string, unknown>();
+  readonly #receiving = new Map<string, unknown>();
   #connection: Connection | undefined;
 
   /** `makeNode` gets the broker's `nodeID`. */
@@ -100,21 +103,21 @@ export class HearsayTransporter extends BaseTransporter {
     await program.started;
     const name = `moleculer ${this.#key}`;
     const unsent = unsentReporter(program, name);
-    const introduce = (member: string): void => {
+    const sendHandshake = (member: string): void => {
       if (program.node.name === this.nodeID) return;
-      const message = framed(INTRODUCTION, Buffer.from(this.nodeID));
+      const message = framed(HANDSHAKE, Buffer.from(this.nodeID));
       this.#connection?.channel.send(member, message).catch(unsent);
     };
     const channel = program.node.channel<Uint8Array>(name, {
       up: (member) => {
-        introduce(member);
-        this.#greet(member);
+        sendHandshake(member);
+        this.#exchangeServices(member);
       },
       down: (member, lost) => {
         reportLoss(program, name, member, lost);
         this.#lose(member, true);
       },
-      message: (bytes, member) => this.#take(bytes, member),
+      message: (bytes, member) => this.#receive(bytes, member),
     });
     const stopReporting = reportOldInstances(program, name);
     let isEnded = false;
@@ -126,11 +129,11 @@ export class HearsayTransporter extends BaseTransporter {
       isEnded = true;
       stopReporting();
       await channel.close();
-      this.#receipts.loseAll();
+      this.#acks.loseAll();
       if (wasConnected) for (const member of others) this.#lose(member, false);
     });
     this.#connection = { channel, close, unsent };
-    for (const member of channel.members()) introduce(member);
+    for (const member of channel.members()) sendHandshake(member);
     // moleculer drops an event for which it knows no service, so a broker must not start before it knows the others.
     await channel.ready().catch(() => {});
     if (isEnded)
@@ -168,41 +171,46 @@ export class HearsayTransporter extends BaseTransporter {
       const members = channel.members();
       if (members.length > 0) channel.publish(message).catch(unsent);
       // moleculer gives the answers half a second, and then starts without them.
-      if (type === "DISCOVER") await Promise.allSettled(members.map((one) => this.#ask(one)));
+      if (type === "DISCOVER")
+        await Promise.allSettled(members.map((one) => this.#requestAck(one)));
       return;
     }
     const { id = "", seq = 0, success } = payload ?? {};
     if (type === "RES" && success === false) this.#readers.fail(this.transit, id);
-    if (target === this.nodeID) return void setImmediate(() => this.#take(message, target));
+    if (target === this.nodeID) return void setImmediate(() => this.#receive(message, target));
     const member = this.#names.memberOf(target);
     if (!(seq > 0 && (type === "REQ" || type === "RES"))) return channel.send(member, message);
     const stream: StreamName = { type, id };
     return this.#pacer.add(member, stream, seq, message.length, {
       send: () => channel.send(member, message),
-      ask: () => this.#ask(member, stream),
+      ask: () => this.#requestAck(member, stream),
     });
   }
 
   /** Resolves when a broker has taken the last packet, and the reader of that stream wants more. */
-  #ask(member: string, stream?: StreamName): Promise<void> {
-    return this.#receipts.await(member, (ticket) => {
-      const question = framed(QUESTION, Buffer.from(JSON.stringify({ ticket, stream })));
-      return (this.#connection as Connection).channel.send(member, question);
+  #requestAck(member: string, stream?: StreamName): Promise<void> {
+    return this.#acks.await(member, (ticket) => {
+      const request = framed(ACK_REQUEST, Buffer.from(JSON.stringify({ ticket, stream })));
+      return (this.#connection as Connection).channel.send(member, request);
     });
   }
 
-  async #answer(member: string, ticket: number, stream: StreamName | undefined): Promise<void> {
+  async #acknowledge(
+    member: string,
+    ticket: number,
+    stream: StreamName | undefined,
+  ): Promise<void> {
     const { channel, unsent } = this.#connection as Connection;
     try {
-      await this.#taking.get(member);
+      await this.#receiving.get(member);
       if (stream !== undefined) await this.#readers.ready(this.transit, stream);
     } finally {
-      const receipt = framed(RECEIPT, Buffer.from(String(ticket)));
-      if (channel.members().includes(member)) channel.send(member, receipt).catch(unsent);
+      const ack = framed(ACK, Buffer.from(String(ticket)));
+      if (channel.members().includes(member)) channel.send(member, ack).catch(unsent);
     }
   }
 
-  #greet(nodeID: string): void {
+  #exchangeServices(nodeID: string): void {
     if (!this.connected) return;
     void this.transit.discoverNode(nodeID);
     // It may have asked while it could not be reached: a restarted broker has the name of the one before.
@@ -210,28 +218,28 @@ export class HearsayTransporter extends BaseTransporter {
   }
 
   #lose(member: string, isUnexpected: boolean): void {
-    this.#receipts.lose(member);
-    this.#taking.delete(member);
+    this.#acks.lose(member);
+    this.#receiving.delete(member);
     const nodeID = this.#names.forget(member);
     if (nodeID !== undefined) this.#registry.nodes.disconnected(nodeID, isUnexpected);
   }
 
   /** Takes a message if this broker listens to its topic. Brokers of another namespace have other topics. */
-  #take(message: Uint8Array, member: string): void {
+  #receive(message: Uint8Array, member: string): void {
     const [topic, data] = unframed(message);
-    if (topic === INTRODUCTION) {
+    if (topic === HANDSHAKE) {
       this.#names.learn(member, data.toString());
-      return this.#greet(data.toString());
+      return this.#exchangeServices(data.toString());
     }
-    if (topic === RECEIPT) return this.#receipts.take(member, Number(data.toString()));
-    if (topic === QUESTION) {
-      const { ticket, stream } = JSON.parse(data.toString()) as Question;
-      return void this.#answer(member, ticket, stream);
+    if (topic === ACK) return this.#acks.take(member, Number(data.toString()));
+    if (topic === ACK_REQUEST) {
+      const { ticket, stream } = JSON.parse(data.toString()) as AckRequest;
+      return void this.#acknowledge(member, ticket, stream);
     }
-    this.#taking.delete(member);
+    this.#receiving.delete(member);
     if (!this.#topics.has(topic)) return;
     const [cmd = ""] = topic.slice(this.prefix.length + 1).split(".", 1);
-    this.#taking.set(member, this.receive(cmd, data));
+    this.#receiving.set(member, this.receive(cmd, data));
   }
 
   get #registry(): Registry {

@@ -5,7 +5,7 @@
  *                ──▶ map of tags ──▶ every living instance, which is waited for, so that the next page is new wherever it is read
  *                                ──▶ every other one later: also one that starts tomorrow, or is cut off now
  *
- * Each instance counts from the moment when it learns of a revalidation, by its own clock. So clocks may differ.
+ * Each instance dates a revalidation by its own clock, when it learns of it. So clocks may differ.
  * @module
  */
 import { createHash, randomUUID } from "node:crypto";
@@ -22,7 +22,7 @@ export interface Revalidation {
   readonly durations?: TagDurations | undefined;
 }
 
-/** One of them, as the map has it. */
+/** One revalidated tag, as the map stores it. */
 interface RevalidatedTag {
   /** Instances of 9fb040c tell revalidations apart by it. */
   readonly id: string;
@@ -30,7 +30,10 @@ interface RevalidatedTag {
   readonly durations?: TagDurations;
 }
 
-/** An instance that starts later than this after a revalidation does not hear of it. Its pages are younger, if it is deployed more often. */
+/**
+ * How long a revalidation is kept. Our choice: an application that is deployed more often has no
+ * older pages.
+ */
 const KEEP_MS: number = 90 * 86_400_000;
 
 export class SharedTags {
@@ -56,10 +59,10 @@ export class SharedTags {
     this.#own = own;
     this.#map = program.node.map<RevalidatedTag>(name);
     const unhandle = handleOldRevalidations(program, name, (tag, durations) => {
-      if (this.#isReady) this.#count(tag, durations);
+      if (this.#isReady) this.#apply(tag, durations);
     });
     this.#map.watch(({ value, isLocal }) => {
-      if (this.#isReady && !isLocal && value !== undefined) this.#count(value.tag, value.durations);
+      if (this.#isReady && !isLocal && value !== undefined) this.#apply(value.tag, value.durations);
     });
     this.#ready = this.#catchUp(early, unsentReporter(program, name));
     // It rejects if the node does not start, which the node reports by itself.
@@ -82,18 +85,21 @@ export class SharedTags {
    *   `ERR_STATE` if the node does not run
    */
   async update(tags: string[], durations?: TagDurations): Promise<void> {
-    for (const tag of tags) this.#count(tag, durations);
+    for (const tag of tags) this.#apply(tag, durations);
     await this.#share({ tags, durations });
   }
 
-  /** Waits for nothing after the map: until Next.js has the handler, its revalidations would again pass the adapter by. */
+  /**
+   * Waits for nothing after the map: until Next.js has the handler, its revalidations would bypass
+   * the adapter again.
+   */
   async #catchUp(
     early: () => readonly Revalidation[],
     report: (error: unknown) => void,
   ): Promise<void> {
     await this.#map.ready();
     for (const revalidation of early()) this.#share(revalidation).catch(report);
-    for (const { tag, durations } of this.#map.values()) this.#count(tag, durations);
+    for (const { tag, durations } of this.#map.values()) this.#apply(tag, durations);
     this.#isReady = true;
   }
 
@@ -114,7 +120,7 @@ export class SharedTags {
    * this instance may not have made its entries anew yet. So a tag that has expired gets no deadline here, and neither does a tag
    * whose deadline may have passed before this instance started. It expires at once instead, unless the deadline is too far to matter.
    */
-  #count(tag: string, given: TagDurations | undefined): void {
+  #apply(tag: string, given: TagDurations | undefined): void {
     let durations = plainDurations(given);
     const expire = durations?.expire;
     if (expire !== undefined && (!this.#isReady || this.#map.has(keyOf(tag, undefined)))) {

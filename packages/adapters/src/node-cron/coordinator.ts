@@ -16,9 +16,13 @@ export interface CoordinatorOptions extends Pick<RingOptions, "tags" | "policy">
   readonly key?: string;
 }
 
-/** How long the instances remember a run: far longer than their clocks differ. */
-const LEAST_MEMORY_MS = 300_000;
-const LONGEST_MEMORY_MS = 86_400_000;
+/**
+ * How long the instances remember a run: far longer than their clocks differ. The default of
+ * `ring.once`.
+ */
+const MIN_TTL_MS = 300_000;
+/** The most that `ring.once` accepts. */
+const DAY_MS = 86_400_000;
 
 /** The `RunCoordinator` of node-cron. */
 export class Coordinator {
@@ -33,8 +37,8 @@ export class Coordinator {
 
   /** Whether this instance runs the task. `slot` is its name and time: `report:2026-12-24T03:00:00.000Z`. */
   shouldRun(slot: string, ttlMs = 0): Promise<boolean> {
-    const memoryMs = ttlMs > LEAST_MEMORY_MS ? Math.ceil(ttlMs) : LEAST_MEMORY_MS;
-    return this.#ring.once(slot, { ttlMs: Math.min(memoryMs, LONGEST_MEMORY_MS) });
+    const keepMs = ttlMs > MIN_TTL_MS ? Math.ceil(ttlMs) : MIN_TTL_MS;
+    return this.#ring.once(slot, { ttlMs: Math.min(keepMs, DAY_MS) });
   }
 
   /** Leaves all further runs to the other instances, and closes the node if the coordinator has made it. */

@@ -9,7 +9,10 @@ import { HearsayError } from "hearsay";
 import type { ProgramNode } from "./program-node.ts";
 import { reportTrouble } from "./troubles.ts";
 
-/** Members of 9fb040c that an adapter names in a `trouble`. Further ones are not reported. */
+/**
+ * Members of 9fb040c that an adapter names in a `trouble`. Further ones are not reported. Our
+ * choice: more instances than an application has.
+ */
 const MAX_OLD_INSTANCES = 1000;
 
 /** Reports each such member once, until the returned function is called. `bus` is the name that the adapter's bus had. */
@@ -20,10 +23,10 @@ export function reportOldInstances(program: ProgramNode, bus: string): () => voi
   const report = (member: string): void => {
     if (reported.has(member) || reported.size >= MAX_OLD_INSTANCES) return;
     reported.add(member);
-    const words =
+    const message =
       `${member} runs the adapter "${bus}" of hearsay 9fb040c, which exchanges no messages with ${node.name}: ` +
       `update hearsay and @hearsay/adapters on ${member}`;
-    reportTrouble(program, new HearsayError("ERR_PEER_INCAPABLE", words));
+    reportTrouble(program, new HearsayError("ERR_PEER_INCAPABLE", message));
   };
   const unhandle = node.handle<{ readonly run?: string }>(handler, ({ run }, { from }) => {
     if (run === undefined) return;

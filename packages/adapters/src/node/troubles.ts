@@ -5,7 +5,10 @@
 import { HearsayError } from "hearsay";
 import type { ProgramNode } from "./program-node.ts";
 
-/** An adapter reports failed messages with the same code at most once in this time. */
+/**
+ * An adapter reports failed messages with the same code at most once in this time. Our choice:
+ * often enough to be noticed, and rare enough for a log.
+ */
 const REPEAT_MS = 60_000;
 
 /** Emits a `trouble`, and a warning of the process: no program listens to a node that an adapter has made. */
@@ -22,8 +25,8 @@ export function unsentReporter(program: ProgramNode, adapter: string): (cause: u
     const now = program.platform.now();
     if (now - (reportedAt.get(code) ?? -Infinity) < REPEAT_MS) return;
     reportedAt.set(code, now);
-    const words = `the adapter "${adapter}" could not send a message: ${message}`;
-    reportTrouble(program, new HearsayError(code, words, { cause }));
+    const text = `the adapter "${adapter}" could not send a message: ${message}`;
+    reportTrouble(program, new HearsayError(code, text, { cause }));
   };
 }
 
@@ -35,9 +38,9 @@ export function reportLoss(
   lost: number,
 ): void {
   if (lost === 0) return;
-  const words = `${member} has not confirmed the last ${lost} messages of the adapter "${adapter}": it has ended, is cut off, or is too slow`;
+  const text = `${member} has not confirmed the last ${lost} messages of the adapter "${adapter}": it has ended, is cut off, or is too slow`;
   node.dispatchEvent({
     type: "trouble",
-    error: new HearsayError("ERR_SEND", words, { received: member }),
+    error: new HearsayError("ERR_SEND", text, { received: member }),
   });
 }

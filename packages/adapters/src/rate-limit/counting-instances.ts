@@ -1,6 +1,6 @@
 /**
- * Which instances count a key: those with the two highest numbers. All that see the same instances name the same two, and an
- * instance that comes or goes moves only its own share of the keys.
+ * Which instances count a key: the top two by rendezvous hashing. All that see the same instances
+ * name the same two, and an instance that comes or goes moves only its own share of the keys.
  * @module
  */
 

@@ -1,5 +1,5 @@
 /**
- * Reads window and limit from a call of @fastify/rate-limit, which does not say its version.
+ * Reads window and limit from a call of @fastify/rate-limit, which does not expose its version.
  *
  *     version 9     incr(key, callback, max, ban)           the window is a number in the options
  *     since 10      incr(key, callback, timeWindow, max)    the options have the same number, or a function

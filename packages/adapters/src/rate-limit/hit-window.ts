@@ -1,5 +1,6 @@
 /**
- * The hits of one client in one window, as a value whose copies merge in any order and any number of times.
+ * The hits of one client in one window, as a CRDT: copies merge in any order and any number of
+ * times.
  *
  *     window 12:00:00 to 12:01:00    web-1: 12 hits, 2 refunds    web-2: 30 hits    ──▶ 40 hits
  *
@@ -15,7 +16,7 @@ export type Share = readonly [run: string, hits: number, refunds: number];
 
 export interface HitWindow {
   readonly begunAt: number;
-  /** Its end, unless it is held. */
+  /** Its end, unless a penalty has moved that. */
   readonly endsAt: number;
   /** Its end, if a hit beyond the limit has moved that; else 0. */
   readonly heldUntil: number;
@@ -34,13 +35,19 @@ export interface Hits {
   readonly leftMs: number;
 }
 
-/** Runs that have a share of their own in a window. Further ones add to the first share. */
+/**
+ * Runs that have a share of their own in a window. Further ones add to the first share. Our choice:
+ * a bound on the size of a window.
+ */
 export const MAX_SHARES = 128;
 
 /** The longest window. */
 export const LONGEST_MS: number = Number.MAX_SAFE_INTEGER;
 
-/** How long a reset is kept at least: copies of a window that the instance did not have may be on their way. */
+/**
+ * How long a reset is kept at least: copies of a window that the instance did not have may be on
+ * their way. Our choice: far longer than a message takes.
+ */
 const RESET_MS = 60_000;
 
 /** `undefined` if the window is over. */

@@ -16,21 +16,27 @@ import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { LONGEST_MS } from "./hit-window.ts";
 import type { Hits, HitWindow } from "./hit-window.ts";
-import { PATIENCE_MS, WindowCopies } from "./window-copies.ts";
+import { REQUEST_TIMEOUT_MS, WindowCopies } from "./window-copies.ts";
 import { afterStep } from "./window-steps.ts";
 import type { Outcome, Penalty, Step } from "./window-steps.ts";
 import { MAX_CLIENTS, WindowTable } from "./window-table.ts";
 
-interface Question {
+interface CountRequest {
   readonly key: string;
   readonly step: Step;
   readonly run: string;
   readonly known?: HitWindow | undefined;
 }
 
-/** Characters of a client's key that a rate limit keeps. A longer key is kept as its hash. */
+/**
+ * Characters of a client's key that a rate limit keeps. A longer key is kept as its hash. Our
+ * choice: addresses and ids fit, and clients cannot fill the memory.
+ */
 const MAX_KEY_LENGTH = 200;
-/** A trouble is reported once in this time. */
+/**
+ * A trouble is reported once in this time. Our choice: often enough to be noticed, and rare enough
+ * for a log.
+ */
 const REPEAT_MS = 60_000;
 
 /** The handler that counts for a name. */
@@ -47,7 +53,7 @@ export class SharedHits {
   readonly #run: string = randomBytes(6).toString("base64url");
   readonly #table: WindowTable;
   readonly #copies: WindowCopies;
-  readonly #underWay = new Set<Promise<unknown>>();
+  readonly #inFlight = new Set<Promise<unknown>>();
   readonly #reportedAt = new Map<ErrorCode, number>();
 
   constructor(program: ProgramNode, name: string) {
@@ -59,15 +65,15 @@ export class SharedHits {
       () => program.platform.wallMs(),
       () => this.#report("ERR_QUEUE_FULL", full),
     );
-    const unhandle = program.node.handle<Question, Outcome>(handlerOf(name), (question) => {
-      this.#table.merge(question.key, question.known);
-      return this.#countHere(question);
+    const unhandle = program.node.handle<CountRequest, Outcome>(handlerOf(name), (request) => {
+      this.#table.merge(request.key, request.known);
+      return this.#countHere(request);
     });
     this.#copies = new WindowCopies(program, adapter, this.#table);
     const stopReporting = reportOldInstances(program, adapter);
     this.close = endWithNode(program, adapter, async () => {
       stopReporting();
-      await Promise.allSettled(this.#underWay);
+      await Promise.allSettled(this.#inFlight);
       await this.#copies.close();
       unhandle();
     });
@@ -84,82 +90,85 @@ export class SharedHits {
       // JSON has no `Infinity`, and no hit is beyond it.
       penalty: Number.isFinite(penalty?.limit) ? penalty : undefined,
     };
-    return (await this.#whenMet(() => this.#take(shortKey(key), step))) as Hits;
+    return (await this.#whenReady(() => this.#apply(shortKey(key), step))) as Hits;
   }
 
   /** Takes a hit back, whichever instance it has come through; `undefined` if the key has no window. */
   refund(key: string): Promise<Hits | undefined> {
-    return this.#whenMet(() => this.#take(shortKey(key), { type: "refund" }));
+    return this.#whenReady(() => this.#apply(shortKey(key), { type: "refund" }));
   }
 
   /** The hits of a key, without a new one; `undefined` if it has no window. */
   get(key: string): Promise<Hits | undefined> {
-    return this.#whenMet(() => this.#take(shortKey(key), { type: "read" }));
+    return this.#whenReady(() => this.#apply(shortKey(key), { type: "read" }));
   }
 
   /** Forgets the hits of a key, at all instances. */
   reset(key: string): Promise<void> {
-    return this.#whenMet(async () => {
-      await this.#take(shortKey(key), { type: "reset" });
+    return this.#whenReady(async () => {
+      await this.#apply(shortKey(key), { type: "reset" });
       this.#copies.publish(shortKey(key));
     });
   }
 
   /** Forgets all hits, at all instances. */
   resetAll(): Promise<void> {
-    return this.#whenMet(() => this.#copies.resetAll());
+    return this.#whenReady(() => this.#copies.resetAll());
   }
 
   /** Calls begin in their order, and `close` waits for them. */
-  async #whenMet<T>(call: () => Promise<T>): Promise<T> {
-    const result = this.#copies.met.then(call);
-    this.#underWay.add(result);
+  async #whenReady<T>(call: () => Promise<T>): Promise<T> {
+    const result = this.#copies.ready.then(call);
+    this.#inFlight.add(result);
     try {
       return await result;
     } finally {
-      this.#underWay.delete(result);
+      this.#inFlight.delete(result);
     }
   }
 
-  async #take(key: string, step: Step): Promise<Hits | undefined> {
+  async #apply(key: string, step: Step): Promise<Hits | undefined> {
     const { node } = this.#program;
-    const question = { key, step, run: this.#run, known: this.#table.get(key) };
+    const request = { key, step, run: this.#run, known: this.#table.get(key) };
     for (const instance of this.#copies.answering(key)) {
       const outcome =
-        instance === node.name ? this.#countHere(question) : await this.#ask(instance, question);
+        instance === node.name ? this.#countHere(request) : await this.#ask(instance, request);
       if (outcome === undefined) continue;
       if (step.type !== "read") this.#copies.share(key, instance);
       return outcome.hits;
     }
-    return this.#estimate(question);
+    return this.#estimate(request);
   }
 
   /** `undefined` if the instance does not answer. */
-  async #ask(instance: string, question: Question): Promise<Outcome | undefined> {
+  async #ask(instance: string, request: CountRequest): Promise<Outcome | undefined> {
     const { node } = this.#program;
     const handler = handlerOf(this.name);
     try {
-      const options = { timeoutMs: PATIENCE_MS };
-      const outcome = await node.requestTo<Outcome>(instance, handler, question, options);
-      this.#table.merge(question.key, outcome.window);
+      const options = { timeoutMs: REQUEST_TIMEOUT_MS };
+      const outcome = await node.requestTo<Outcome>(instance, handler, request, options);
+      this.#table.merge(request.key, outcome.window);
       return outcome;
     } catch {
-      void this.#copies.passOver(instance);
+      void this.#copies.skipUntilCaughtUp(instance);
       return undefined;
     }
   }
 
-  #countHere({ key, step, run }: Question): Outcome {
+  #countHere({ key, step, run }: CountRequest): Outcome {
     const outcome = afterStep(this.#table.get(key), step, run, this.#program.platform.wallMs());
     if (outcome.window !== undefined) this.#table.set(key, outcome.window);
     return outcome;
   }
 
-  /** Takes the others to be as busy as this instance. So it lets through its share, and all together let through the limit. */
-  #estimate(question: Question): Hits | undefined {
-    const { key, step } = question;
+  /**
+   * Assumes that the others are as busy as this instance. So each admits its share, and together
+   * they admit the limit.
+   */
+  #estimate(request: CountRequest): Hits | undefined {
+    const { key, step } = request;
     this.#report("ERR_TIMEOUT", "the instances that count a client do not answer, so it estimates");
-    const { window, hits } = this.#countHere(question);
+    const { window, hits } = this.#countHere(request);
     if (step.type !== "read") this.#copies.share(key, this.#program.node.name);
     if (hits === undefined || step.type !== "hit") return hits;
     const [, own = 0, refunds = 0] = window?.shares.find(([run]) => run === this.#run) ?? [];
@@ -167,12 +176,12 @@ export class SharedHits {
   }
 
   /** Without a warning of the process: the limit still works, and load alone can cause it. */
-  #report(code: ErrorCode, words: string): void {
+  #report(code: ErrorCode, text: string): void {
     const { node, platform } = this.#program;
     const now = platform.now();
     if (now - (this.#reportedAt.get(code) ?? -Infinity) < REPEAT_MS) return;
     this.#reportedAt.set(code, now);
-    const error = new HearsayError(code, `the rate limit "${this.name}" is not exact: ${words}`);
+    const error = new HearsayError(code, `the rate limit "${this.name}" is not exact: ${text}`);
     node.dispatchEvent({ type: "trouble", error });
   }
 }
@@ -187,6 +196,6 @@ function lengthOf(windowMs: number): number {
   const ms = Math.min(LONGEST_MS, Math.max(1, windowMs));
   if (!Number.isNaN(ms)) return ms;
   const expected = "a number of ms";
-  const words = `the window of a rate limit: expected ${expected}, got ${String(windowMs)}`;
-  throw new HearsayError("ERR_OPTION", words, { expected, received: windowMs });
+  const text = `the window of a rate limit: expected ${expected}, got ${String(windowMs)}`;
+  throw new HearsayError("ERR_OPTION", text, { expected, received: windowMs });
 }

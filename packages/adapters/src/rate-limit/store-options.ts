@@ -17,9 +17,15 @@ export interface StoreOptions {
   readonly name?: string;
 }
 
-/** Bytes of a rate limit's name. Longer ones are refused with `ERR_OPTION`. */
+/**
+ * Bytes of a rate limit's name. Longer ones are refused with `ERR_OPTION`. With what `handlerOf`
+ * adds, it fits into the 128 bytes of a request's name.
+ */
 const MAX_NAME_BYTES = 108;
-/** Rate limits without a name on one node. More are refused with `ERR_OPTION`. */
+/**
+ * Rate limits without a name on one node. More are refused with `ERR_OPTION`. Our choice: this
+ * catches a program that makes a store for each request.
+ */
 const MAX_UNNAMED = 100;
 
 /** @throws HearsayError `ERR_OPTION` */
@@ -66,6 +72,6 @@ function isFree(node: HearsayNode, name: string): boolean {
 
 function refusal(option: string, expected: string, received: unknown): HearsayError {
   const shown = typeof received === "string" ? JSON.stringify(received) : String(received);
-  const words = `${option} of a rate limit's store: expected ${expected}, got ${shown}`;
-  return new HearsayError("ERR_OPTION", words, { option, expected, received });
+  const message = `${option} of a rate limit's store: expected ${expected}, got ${shown}`;
+  return new HearsayError("ERR_OPTION", message, { option, expected, received });
 }

@@ -3,7 +3,7 @@
  * @module
  */
 import type { HearsayError, ReliableChannel } from "hearsay";
-import { meetWithin } from "../node/meeting.ts";
+import { readyWithin } from "../node/ready-wait.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
 import { countingInstances } from "./counting-instances.ts";
@@ -14,19 +14,24 @@ import type { WindowTable } from "./window-table.ts";
 type Copy = readonly [key: string, window: HitWindow];
 type Notice = readonly Copy[] | "reset all";
 
-/** How long a request waits for another instance. */
-export const PATIENCE_MS = 1000;
-/** Windows in one value of the channel. */
+/**
+ * How long a request waits for another instance. Our choice: a busy instance still answers, and a
+ * client does not wait long.
+ */
+export const REQUEST_TIMEOUT_MS = 1000;
+/**
+ * Windows in one value of the channel. Our choice: parsing one value must not block the event loop.
+ */
 const COPIES_AT_ONCE = 500;
 
 export class WindowCopies {
   /** Resolves when the others have handed over what this instance counts, or after a second. */
-  readonly met: Promise<void>;
+  readonly ready: Promise<void>;
   readonly #program: ProgramNode;
   readonly #table: WindowTable;
   readonly #channel: ReliableChannel<Notice>;
   readonly #unsent: (error: unknown) => void;
-  readonly #silent = new Set<string>();
+  readonly #unresponsive = new Set<string>();
   /** This one and all others. */
   #instances: readonly string[];
   #knowsAll = false;
@@ -42,14 +47,14 @@ export class WindowCopies {
       if ((error as HearsayError).code !== "ERR_UNKNOWN_MEMBER") report(error);
     };
     this.#channel = program.node.channel<Notice>(name, {
-      up: () => this.#rearrange(),
-      down: () => this.#rearrange(),
+      up: () => this.#rebalance(),
+      down: () => this.#rebalance(),
       message: (notice) => {
         if (notice === "reset all") this.#clear();
         else for (const [key, window] of notice) table.merge(key, window);
       },
     });
-    this.met = this.#within(async () => {
+    this.ready = this.#within(async () => {
       await this.#channel.ready();
       this.#knowsAll = true;
       // Each of the others has begun its handover when it confirms this.
@@ -65,20 +70,20 @@ export class WindowCopies {
 
   /** The instances that count a key and answer, in the order in which to ask them. */
   answering(key: string): string[] {
-    return countingInstances(key, this.#instances).filter((name) => !this.#silent.has(name));
+    return countingInstances(key, this.#instances).filter((name) => !this.#unresponsive.has(name));
   }
 
   /** Leaves out an instance until it has caught up with the channel, so that further requests do not wait for it. */
-  async passOver(instance: string): Promise<void> {
-    if (this.#silent.has(instance)) return;
-    this.#silent.add(instance);
+  async skipUntilCaughtUp(instance: string): Promise<void> {
+    if (this.#unresponsive.has(instance)) return;
+    this.#unresponsive.add(instance);
     try {
       await this.#channel.send(instance, []);
       await this.#channel.flush(instance);
     } catch {
       // It is gone, and the channel reports that with `down`.
     } finally {
-      this.#silent.delete(instance);
+      this.#unresponsive.delete(instance);
     }
   }
 
@@ -113,7 +118,7 @@ export class WindowCopies {
     await this.#channel.close();
   }
 
-  #rearrange(): void {
+  #rebalance(): void {
     if (this.#isClosed) return;
     const before = this.#instances;
     this.#instances = [this.#program.node.name, ...this.#channel.members()];
@@ -165,6 +170,6 @@ export class WindowCopies {
   }
 
   #within(ready: () => Promise<void>): Promise<void> {
-    return meetWithin({ ready }, PATIENCE_MS, this.#program.platform);
+    return readyWithin({ ready }, REQUEST_TIMEOUT_MS, this.#program.platform);
   }
 }

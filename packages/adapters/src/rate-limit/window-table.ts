@@ -5,21 +5,24 @@
 import { merged } from "./hit-window.ts";
 import type { HitWindow } from "./hit-window.ts";
 
-/** Clients of one rate limit that an instance remembers. For each further one it forgets another, and reports a `trouble`. */
+/**
+ * Clients of one rate limit that an instance remembers. For each further one it forgets another,
+ * and reports a `trouble`. Our choice: a bound on memory in a flood from many addresses.
+ */
 export const MAX_CLIENTS = 1_000_000;
 
 export class WindowTable {
   readonly #windows = new Map<string, HitWindow>();
   readonly #now: () => number;
   readonly #onFull: () => void;
-  readonly #most: number;
+  readonly #capacity: number;
   /** Goes round the table. Each write moves it on, so old windows go without a timer. */
   #sweep: Iterator<[string, HitWindow], undefined> = this.#windows.entries();
 
-  constructor(now: () => number, onFull: () => void, most: number = MAX_CLIENTS) {
+  constructor(now: () => number, onFull: () => void, capacity: number = MAX_CLIENTS) {
     this.#now = now;
     this.#onFull = onFull;
-    this.#most = most;
+    this.#capacity = capacity;
   }
 
   /** Also some whose windows are over. */
@@ -34,12 +37,12 @@ export class WindowTable {
 
   set(key: string, window: HitWindow): void {
     const now = this.#now();
-    // More than the one key that a write can add.
+    // Our choice: checks three keys, more than the one that a write can add.
     for (let i = 0; i < 3; i++) {
       const next = this.#next();
       if (next !== undefined && next[1].keepUntil <= now) this.#windows.delete(next[0]);
     }
-    if (this.#windows.size >= this.#most && !this.#windows.has(key)) {
+    if (this.#windows.size >= this.#capacity && !this.#windows.has(key)) {
       this.#windows.delete(this.#next()?.[0] ?? key);
       this.#onFull();
     }

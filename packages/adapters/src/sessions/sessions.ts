@@ -38,14 +38,18 @@ const HOUR_MS = 3_600_000;
 const DAY_MS: number = 24 * HOUR_MS;
 /** The longest time to live of a map's value. */
 const YEAR_MS: number = 365 * DAY_MS;
-/** A logout is remembered for longer than a request takes that has read the session before. */
+/**
+ * A logout leaves a tombstone for this time. Our choice: longer than any request that has read the
+ * session before.
+ */
 const LOGOUT_MS: number = HOUR_MS;
-/** Sessions that `clear` ends at a time. */
+/** Sessions that `clear` ends at a time. Our choice: enough to hide the round trips. */
 const CLEARED_AT_ONCE = 256;
 
 /** @throws HearsayError `ERR_OPTION` */
 export function checkSessionOptions(options: SessionOptions): Required<SessionOptions> {
   checkNames(options, OPTIONS, "options");
+  // Our choices: a day as in connect-redis, and a timeout that gives a failover time to end.
   const { name = "sessions", policy = "majority", ttlMs = DAY_MS, timeoutMs = 10_000 } = options;
   if (typeof name !== "string" || name === "") throw optionError("name", "text", name);
   checkInteger("ttlMs", ttlMs, 1, YEAR_MS);
@@ -85,7 +89,7 @@ export class Sessions {
     const key = keyOf(id);
     const next = storedOf(session, this.#nowMs, this.#ttlMs);
     if (next.until <= this.#nowMs) return this.#end(key);
-    // The copy here may be behind, so it only says whether the question is worth asking.
+    // The copy here may be behind, so it only decides whether asking the owner may save a write.
     const isNeedless = (stored?: StoredSession): boolean => isAlike(stored, next, this.#nowMs);
     if (isNeedless(this.#map.get(key)) && isNeedless(await this.#latest(key))) return;
     // A framework saves objects of its own class, also at the end of a request that began before a logout.

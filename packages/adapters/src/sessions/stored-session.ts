@@ -16,13 +16,16 @@ export interface StoredSession {
   readonly until: number;
 }
 
-/** A later end is written once it differs by this share of the lifetime. So a session ends so much too early at most. */
+/**
+ * A later end is written once it differs by this share of the lifetime. So a session ends so much
+ * too early at most. Our choice: most requests then need no write.
+ */
 const SLACK = 0.1;
 
 /** Fields of a cookie that change with each request. */
 const MOVING = { expires: null, originalExpires: null, originalMaxAge: null };
 
-/** Whoever has an id is logged in, so the map, its messages and errors have only a hash. */
+/** An id is a credential, so the map, its messages and errors have only a hash. */
 export function keyOf(id: string): string {
   return createHash("sha256").update(id).digest("base64url");
 }

@@ -1,10 +1,11 @@
 /**
- * The adapter of one namespace: it does each call of socket.io here, and orders the other servers to do the same.
+ * The adapter of one namespace: it runs each call of socket.io here, and sends it to the other
+ * servers as an operation.
  * @module
  */
 import type { BroadcastOptions } from "socket.io-adapter";
 import { BaseAdapter } from "./base-adapter.ts";
-import type { Cluster, ClusterNamespace, Order, Selection } from "./cluster.ts";
+import type { Cluster, ClusterNamespace, Operation, Selection } from "./cluster.ts";
 
 /** How long socket.io's own adapters wait for the answers of servers, ms. */
 const ANSWER_MS = 5000;
@@ -37,7 +38,7 @@ export class HearsayAdapter extends BaseAdapter {
     this.#namespace = {
       name,
       hasSocket: (id) => this.rooms.get(id)?.has(id) === true,
-      obey: (order, answer) => this.#obey(order, answer),
+      apply: (operation, answer) => this.#apply(operation, answer),
     };
     cluster.add(namespace, this.#namespace);
     this.on("join-room", (room: string, id: string) => cluster.joined(name, room, id));
@@ -61,7 +62,7 @@ export class HearsayAdapter extends BaseAdapter {
 
   /** Sends an event to the selected clients of all servers. */
   override broadcast(packet: unknown, options: BroadcastOptions): void {
-    this.#tell(options, { type: "emit", to: selectionOf(options), packet });
+    this.#dispatch(options, { type: "emit", to: selectionOf(options), packet });
     super.broadcast(packet, options);
   }
 
@@ -74,8 +75,8 @@ export class HearsayAdapter extends BaseAdapter {
   ): void {
     const isLocal = options.flags?.local === true;
     if (!isLocal) {
-      const order: Order = { type: "emitWithAck", to: selectionOf(options), packet };
-      this.#cluster.ask(this.#namespace, order, options.flags?.timeout ?? ANSWER_MS, {
+      const operation: Operation = { type: "emitWithAck", to: selectionOf(options), packet };
+      this.#cluster.ask(this.#namespace, operation, options.flags?.timeout ?? ANSWER_MS, {
         value: ack,
         // Without the count, socket.io reports its own timeout.
         end: (error, count) => void (error === undefined && countClients(count)),
@@ -87,19 +88,19 @@ export class HearsayAdapter extends BaseAdapter {
 
   /** Lets the selected sockets of all servers join rooms. */
   override addSockets(options: BroadcastOptions, rooms: string[]): void {
-    this.#tell(options, { type: "join", to: selectionOf(options), rooms });
+    this.#dispatch(options, { type: "join", to: selectionOf(options), rooms });
     super.addSockets(options, rooms);
   }
 
   /** Lets the selected sockets of all servers leave rooms. */
   override delSockets(options: BroadcastOptions, rooms: string[]): void {
-    this.#tell(options, { type: "leave", to: selectionOf(options), rooms });
+    this.#dispatch(options, { type: "leave", to: selectionOf(options), rooms });
     super.delSockets(options, rooms);
   }
 
   /** Disconnects the selected sockets of all servers. */
   override disconnectSockets(options: BroadcastOptions, close: boolean): void {
-    this.#tell(options, { type: "disconnect", to: selectionOf(options), close });
+    this.#dispatch(options, { type: "disconnect", to: selectionOf(options), close });
     super.disconnectSockets(options, close);
   }
 
@@ -109,8 +110,8 @@ export class HearsayAdapter extends BaseAdapter {
     if (options.flags?.local === true) return own;
     const others = await new Promise<unknown[]>((resolve, reject) => {
       const lists: unknown[] = [];
-      const order: Order = { type: "fetch", to: selectionOf(options) };
-      this.#cluster.ask(this.#namespace, order, options.flags?.timeout || ANSWER_MS, {
+      const operation: Operation = { type: "fetch", to: selectionOf(options) };
+      this.#cluster.ask(this.#namespace, operation, options.flags?.timeout || ANSWER_MS, {
         value: (list) => void lists.push(list),
         end: (error) => (error === undefined ? resolve(lists.flat()) : reject(error)),
       });
@@ -122,46 +123,51 @@ export class HearsayAdapter extends BaseAdapter {
   override serverSideEmit(packet: unknown[]): void {
     const ack = packet.at(-1);
     if (typeof ack !== "function") {
-      return this.#cluster.tell(this.#namespace, { type: "serverEmit", args: packet });
+      return this.#cluster.dispatch(this.#namespace, { type: "serverEmit", args: packet });
     }
     const answers: unknown[] = [];
-    const order: Order = { type: "serverEmitWithAck", args: packet.slice(0, -1) };
-    this.#cluster.ask(this.#namespace, order, ANSWER_MS, {
+    const operation: Operation = { type: "serverEmitWithAck", args: packet.slice(0, -1) };
+    this.#cluster.ask(this.#namespace, operation, ANSWER_MS, {
       value: (answer) => void answers.push(answer),
       end: (error) => void ack(error ?? null, answers),
     });
   }
 
-  #tell({ flags }: BroadcastOptions, order: Order): void {
-    if (flags?.local !== true) this.#cluster.tell(this.#namespace, order);
+  #dispatch({ flags }: BroadcastOptions, operation: Operation): void {
+    if (flags?.local !== true) this.#cluster.dispatch(this.#namespace, operation);
   }
 
-  #obey(order: Order, answer: (value: unknown) => void): number {
+  #apply(operation: Operation, answer: (value: unknown) => void): number {
     let count = 0;
-    switch (order.type) {
+    switch (operation.type) {
       case "emit":
-        super.broadcast(order.packet, optionsOf(order.to));
+        super.broadcast(operation.packet, optionsOf(operation.to));
         break;
       case "emitWithAck":
-        super.broadcastWithAck(order.packet, optionsOf(order.to), (n) => (count = n), answer);
+        super.broadcastWithAck(
+          operation.packet,
+          optionsOf(operation.to),
+          (n) => (count = n),
+          answer,
+        );
         break;
       case "join":
-        super.addSockets(optionsOf(order.to), order.rooms);
+        super.addSockets(optionsOf(operation.to), operation.rooms);
         break;
       case "leave":
-        super.delSockets(optionsOf(order.to), order.rooms);
+        super.delSockets(optionsOf(operation.to), operation.rooms);
         break;
       case "disconnect":
-        super.disconnectSockets(optionsOf(order.to), order.close);
+        super.disconnectSockets(optionsOf(operation.to), operation.close);
         break;
       case "fetch":
-        void super.fetchSockets(optionsOf(order.to)).then((all) => answer(all.map(detailsOf)));
+        void super.fetchSockets(optionsOf(operation.to)).then((all) => answer(all.map(detailsOf)));
         return 1;
       case "serverEmit":
-        this.#emitAtServer(order.args);
+        this.#emitAtServer(operation.args);
         break;
       case "serverEmitWithAck":
-        this.#emitAtServer([...order.args, (value: unknown) => count++ === 0 && answer(value)]);
+        this.#emitAtServer([...operation.args, (value: unknown) => count++ === 0 && answer(value)]);
         return 1;
       default:
     }

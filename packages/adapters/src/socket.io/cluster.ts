@@ -1,5 +1,6 @@
 /**
- * What the namespaces of a socket.io server share: the channel to the other servers, and the questions to them.
+ * What the namespaces of a socket.io server share: the channel to the other servers, and the
+ * pending requests to them.
  *
  *     namespace "/"      ─┐                     ┌─▶ server b: namespaces "/", "/admin"
  *     namespace "/admin" ─┴─▶ Cluster ─ channel ┴─▶ server c: …
@@ -12,11 +13,14 @@ import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { decodeMessage, encodeMessage } from "./message-encoding.ts";
 import { roomKey } from "./own-rooms.ts";
-import { Questions } from "./questions.ts";
-import type { Answer, Asker } from "./questions.ts";
+import { PendingRequests } from "./pending-requests.ts";
+import type { Answer, Requester } from "./pending-requests.ts";
 import { RoomChannel } from "./room-channel.ts";
 
-/** How long a closing server waits for rooms that others have just announced, ms. `node.stop()` allows two seconds in all. */
+/**
+ * How long a closing server waits for rooms that others have just announced. Our choice: half of
+ * the two seconds that `node.stop()` allows.
+ */
 const LAST_ROOMS_MS = 1000;
 
 /** The ids that socket.io makes. Nearly all have a capital letter, and few names of rooms with this length have one. */
@@ -30,7 +34,7 @@ export interface Selection {
 }
 
 /** What a namespace asks of the same namespace at other servers. */
-export type Order =
+export type Operation =
   | { readonly type: "emit" | "emitWithAck"; readonly to: Selection; readonly packet: unknown }
   | { readonly type: "join" | "leave"; readonly to: Selection; readonly rooms: string[] }
   | { readonly type: "disconnect"; readonly to: Selection; readonly close: boolean }
@@ -42,12 +46,20 @@ export interface ClusterNamespace {
   readonly name: string;
   hasSocket(id: string): boolean;
   /** Returns how often it will call `answer`. */
-  obey(order: Order, answer: (value: unknown) => void): number;
+  apply(order: Operation, answer: (value: unknown) => void): number;
 }
 
-/** An order with an `id` is a question. A `ping` is answered with the count 0. */
+/**
+ * An `order` carries an operation. With an `id`, it is a request. A `ping` is answered with the
+ * count 0.
+ */
 type Message =
-  | { readonly type: "order"; readonly nsp: string; readonly order: Order; readonly id?: number }
+  | {
+      readonly type: "order";
+      readonly nsp: string;
+      readonly order: Operation;
+      readonly id?: number;
+    }
   | { readonly type: "ping"; readonly id: number }
   | Answer;
 
@@ -58,7 +70,7 @@ export class Cluster {
   /** Closes the channel, and the node if it is the adapter's own. */
   readonly close: () => Promise<void>;
   readonly #channel: RoomChannel;
-  readonly #questions: Questions;
+  readonly #requests: PendingRequests;
   /** By name, and by socket.io's object: `io.adapter()` replaces the adapter of a namespace without closing it. */
   readonly #namespaces = new Map<string, Map<object, ClusterNamespace>>();
   readonly #program: ProgramNode;
@@ -66,13 +78,13 @@ export class Cluster {
   constructor(program: ProgramNode, key: string) {
     const name = `sockets ${key}`;
     this.#program = program;
-    this.#questions = new Questions(program.platform, () => this.#channel.meet());
+    this.#requests = new PendingRequests(program.platform, () => this.#channel.ready());
     this.#channel = new RoomChannel(program, name, {
       up: (server) => {
-        // If it has got the question, its count comes before that of the ping.
-        for (const id of this.#questions.include(server)) this.#send(server, { type: "ping", id });
+        // If it has got the request, its count comes before that of the ping.
+        for (const id of this.#requests.include(server)) this.#send(server, { type: "ping", id });
       },
-      down: (server) => this.#questions.lose(server),
+      down: (server) => this.#requests.lose(server),
       message: (bytes, server) => this.#receive(bytes, server),
     });
     const stopReporting = reportOldInstances(program, key);
@@ -99,7 +111,7 @@ export class Cluster {
 
   /** This server included. */
   async countServers(): Promise<number> {
-    await this.#channel.meet();
+    await this.#channel.ready();
     return 1 + this.#channel.servers.length;
   }
 
@@ -114,7 +126,7 @@ export class Cluster {
   }
 
   /** @throws TypeError for a value that JSON cannot write */
-  tell(from: ClusterNamespace, order: Order): void {
+  dispatch(from: ClusterNamespace, order: Operation): void {
     const bytes = encodeMessage({ type: "order", nsp: from.name, order }, isForClients(order));
     const rooms = "to" in order ? order.to.rooms : [];
     if (rooms.length === 0) this.#channel.publish(bytes);
@@ -130,15 +142,15 @@ export class Cluster {
    * Asks every server, because only an answer proves that it has no such client.
    * @throws TypeError for a value that JSON cannot write
    */
-  ask(from: ClusterNamespace, order: Order, timeoutMs: number, asker: Asker): void {
-    const id = this.#questions.nextId();
+  ask(from: ClusterNamespace, order: Operation, timeoutMs: number, requester: Requester): void {
+    const id = this.#requests.nextId();
     const bytes = encodeMessage({ type: "order", nsp: from.name, order, id }, isForClients(order));
     const here = this.#hasSiblings(from) ? [HERE] : [];
-    const guarded: Asker = {
-      value: (value) => callApplication(() => asker.value(value)),
-      end: (error, count) => callApplication(() => asker.end(error, count)),
+    const guarded: Requester = {
+      value: (value) => callApplication(() => requester.value(value)),
+      end: (error, count) => callApplication(() => requester.end(error, count)),
     };
-    if (!this.#questions.open(id, [...this.#channel.servers, ...here], timeoutMs, guarded)) return;
+    if (!this.#requests.open(id, [...this.#channel.servers, ...here], timeoutMs, guarded)) return;
     this.#channel.publish(bytes);
     if (here.length > 0) this.#receive(bytes, HERE, from);
   }
@@ -152,9 +164,9 @@ export class Cluster {
   /** A server announces its new rooms before it answers. */
   #pingAll(): Promise<void> {
     return new Promise((resolve) => {
-      const id = this.#questions.nextId();
-      const asker = { value() {}, end: () => resolve() };
-      this.#questions.open(id, this.#channel.servers, LAST_ROOMS_MS, asker);
+      const id = this.#requests.nextId();
+      const requester = { value() {}, end: () => resolve() };
+      this.#requests.open(id, this.#channel.servers, LAST_ROOMS_MS, requester);
       this.#channel.publish(encodeMessage({ type: "ping", id }, false));
     });
   }
@@ -168,16 +180,16 @@ export class Cluster {
   #receive(bytes: Uint8Array, server: string, sender?: ClusterNamespace): void {
     try {
       const message = decodeMessage(bytes) as Message;
-      if (message.type === "order") this.#obey(message, server, sender);
-      else if (message.type !== "ping") this.#questions.take(message, server);
+      if (message.type === "order") this.#apply(message, server, sender);
+      else if (message.type !== "ping") this.#requests.take(message, server);
       else this.#send(server, { type: "count", id: message.id, count: 0 });
     } catch (error) {
-      // Not of the application, and the messages that wait behind this one must go on.
+      // The application has not caused this error, and later messages must still be delivered.
       this.#program.node.dispatchEvent({ type: "trouble", error: error as Error });
     }
   }
 
-  #obey(
+  #apply(
     { nsp, order, id }: Extract<Message, { type: "order" }>,
     server: string,
     sender: ClusterNamespace | undefined,
@@ -201,14 +213,14 @@ export class Cluster {
       }
       // Encoding a packet for the clients changes it. A listener that has thrown still owes its answer.
       const own = "packet" in order ? { ...order, packet: { ...(order.packet as object) } } : order;
-      count += callApplication(() => namespace.obey(own, answer)) ?? 1;
+      count += callApplication(() => namespace.apply(own, answer)) ?? 1;
     }
     if (id !== undefined) this.#send(server, { type: "count", id, count });
   }
 }
 
 /** What clients get and answer keeps the types that their parser may have. Between servers values are JSON, as with Redis. */
-function isForClients({ type }: Order): boolean {
+function isForClients({ type }: Operation): boolean {
   return type === "emit" || type === "emitWithAck";
 }
 

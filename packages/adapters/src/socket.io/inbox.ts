@@ -7,9 +7,12 @@
  */
 import type { Frame } from "./frames.ts";
 
-/** Bytes of one socket.io server that wait for it to confirm a new room. Beyond that they are delivered, with a `trouble`. */
+/**
+ * Bytes of one socket.io server that wait for it to confirm a new room. Beyond that they are
+ * delivered, with a `trouble`. Our choice: a bound on memory.
+ */
 const MAX_HELD_BYTES: number = 64 << 20;
-/** What a message counts beside its bytes. */
+/** Memory of a message beside its bytes. An estimate. */
 const ENTRY_BYTES = 128;
 
 export interface InboxPorts {

@@ -53,7 +53,7 @@ export class RoomChannel {
   /** While the listener has a message. */
   #delivery: { readonly server: string; hasJoined: boolean } | undefined;
   /** Messages are withheld only while it is `open`. */
-  #state: "meeting" | "open" | "closing" | "closed" = "meeting";
+  #state: "starting" | "open" | "closing" | "closed" = "starting";
 
   constructor(program: ProgramNode, name: string, listener: RoomListener) {
     this.#program = program;
@@ -65,7 +65,7 @@ export class RoomChannel {
       down: (server, lost) => this.#onDown(server, lost),
       message: (value, server) => this.#onValue(value, server),
     });
-    void this.meet().then(() => this.#state === "meeting" && (this.#state = "open"));
+    void this.ready().then(() => this.#state === "starting" && (this.#state = "open"));
   }
 
   /** The other servers. */
@@ -79,7 +79,7 @@ export class RoomChannel {
   }
 
   /** Resolves when `servers` is complete, or the channel has closed. */
-  meet(): Promise<void> {
+  ready(): Promise<void> {
     return this.#channel.ready().catch(() => {});
   }
 
@@ -99,12 +99,12 @@ export class RoomChannel {
     const servers = this.#addressers.get(id) ?? new Set();
     if (servers.has(server)) return;
     this.#addressers.set(id, servers.add(server));
-    this.#tell(server, { type: "socket", id, isHere: true });
+    this.#sendValue(server, { type: "socket", id, isHere: true });
   }
 
   dropSocket(id: string): void {
     for (const server of this.#addressers.get(id) ?? []) {
-      this.#tell(server, { type: "socket", id, isHere: false });
+      this.#sendValue(server, { type: "socket", id, isHere: false });
     }
     this.#addressers.delete(id);
   }
@@ -117,7 +117,7 @@ export class RoomChannel {
 
   send(server: string, message: Uint8Array): void {
     this.#announce();
-    this.#tell(server, writeFrame(++this.#count, [], message));
+    this.#sendValue(server, writeFrame(++this.#count, [], message));
   }
 
   /** `ids` are those of the rooms that may be the own room of a socket at another server. */
@@ -129,7 +129,7 @@ export class RoomChannel {
     this.#announce();
     const number = ++this.#count;
     const frame = writeFrame(number, keys, message);
-    for (const server of receivers) this.#tell(server, frame);
+    for (const server of receivers) this.#sendValue(server, frame);
     this.#withheld.keep(keys, { number, atMs: this.#program.platform.now(), frame, receivers });
   }
 
@@ -166,10 +166,10 @@ export class RoomChannel {
     if (!this.#rooms.hasChanges) return;
     const { version } = this.#rooms;
     const announcement: Announcement = { type: "rooms", version, ...this.#rooms.takeChanges() };
-    for (const server of this.#peers.keys()) this.#tell(server, announcement);
+    for (const server of this.#peers.keys()) this.#sendValue(server, announcement);
   }
 
-  #tell(server: string, value: Value): void {
+  #sendValue(server: string, value: Value): void {
     const peer = this.#peers.get(server);
     if (peer === undefined || peer.isGivenUp || this.#state === "closed") return;
     this.#channel.send(server, value).catch((error: HearsayError) => {
@@ -192,7 +192,7 @@ export class RoomChannel {
     const peer = { inbox, rooms: undefined, version: 0, sockets: new Set<string>() };
     this.#peers.set(server, { ...peer, isGivenUp: false });
     const { version, keys } = this.#rooms;
-    this.#tell(server, { type: "rooms", version, added: keys, removed: [] });
+    this.#sendValue(server, { type: "rooms", version, added: keys, removed: [] });
     this.#listener.up(server);
   }
 
@@ -236,9 +236,9 @@ export class RoomChannel {
     peer.version = version;
     const now = this.#program.platform.now();
     const { messages, forgottenMs: ageMs } = this.#withheld.takeFor(server, added, now);
-    for (const { frame, atMs } of messages) this.#tell(server, withAge(frame, now - atMs));
+    for (const { frame, atMs } of messages) this.#sendValue(server, withAge(frame, now - atMs));
     const forgotten = ageMs === undefined ? undefined : { ageMs, keys: added };
-    this.#tell(server, { type: "confirmed", version, forgotten });
+    this.#sendValue(server, { type: "confirmed", version, forgotten });
   }
 
   /** A withheld message counts if it was emitted after the join: by the clock, or in the order of a sender that caused the join. */
@@ -253,10 +253,10 @@ export class RoomChannel {
   }
 
   #reportMissed(server: string): void {
-    const words =
+    const text =
       `clients that have just joined a room may have missed events of ${server} (adapter "${this.#name}"): ` +
       "it has not learned of the room in time, because it was cut off, overloaded or killed";
-    const error = new HearsayError("ERR_MISSED", words, { received: server });
+    const error = new HearsayError("ERR_MISSED", text, { received: server });
     this.#program.node.dispatchEvent({ type: "trouble", error });
   }
 }

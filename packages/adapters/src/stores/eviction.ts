@@ -2,7 +2,7 @@
  * Keeps a store within its bytes.
  *
  *     0 ──────────── maxBytes ──────────────────────────────── a quarter more ─────────────
- *                      │ the first holder by name evicts;        │ each instance evicts
+ *                      │ the first replica by name evicts;       │ each instance evicts
  *                      │ the others in turn, if it does not      │ for its own writes
  *
  * If each instance evicted for itself, each would send a deletion of the same row. Where two evict all the same, they choose the same
@@ -15,21 +15,28 @@ import type { Weighed, WriteOrder } from "./write-order.ts";
 
 export interface EvictionPorts {
   readonly platform: Platform;
-  /** How many other holders come before this one. */
+  /** How many other replicas come before this one. */
   rank(): number;
   /** Deletes a row from the map, and from the order at once. */
   evict(row: Weighed): void;
 }
 
-const OWN_WRITES_UP_TO = 1.25;
-/** For each holder before it, an instance waits this long. That one may hang, or be an agent that only keeps a copy. */
-const TURN_MS = 200;
+/**
+ * Beyond this multiple of `maxBytes`, a writer evicts at once. Our choice: room for the writes of
+ * one round trip.
+ */
+const OVERSHOOT = 1.25;
+/**
+ * For each replica before it, an instance waits this long. That one may hang, or be an agent that
+ * only keeps a copy. Our choice: many round trips in a LAN.
+ */
+const STAGGER_MS = 200;
 
 export class Eviction {
   readonly #order: WriteOrder;
   readonly #maxBytes: number;
   readonly #ports: EvictionPorts;
-  #cancelTurn: (() => void) | undefined;
+  #cancelTimer: (() => void) | undefined;
   #isDue = false;
   #isClosed = false;
 
@@ -41,35 +48,35 @@ export class Eviction {
 
   /** This instance has written a row. */
   written(): void {
-    this.#evictTo(this.#maxBytes * OWN_WRITES_UP_TO);
+    this.#evictTo(this.#maxBytes * OVERSHOOT);
   }
 
-  /** The store has grown. The same message may bring deletions too, so it looks afterwards. */
+  /** The store has grown. The same message may bring deletions too, so it checks afterwards. */
   grown(): void {
     if (this.#isDue || this.#order.bytes <= this.#maxBytes) return;
     this.#isDue = true;
     void Promise.resolve().then(() => {
       this.#isDue = false;
-      this.#look();
+      this.#check();
     });
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#cancelTurn?.();
+    this.#cancelTimer?.();
   }
 
-  #look(): void {
+  #check(): void {
     if (this.#isClosed || this.#order.bytes <= this.#maxBytes) return;
     const rank = this.#ports.rank();
     if (rank === 0) return this.#evictTo(this.#maxBytes);
-    if (this.#cancelTurn !== undefined) return;
+    if (this.#cancelTimer !== undefined) return;
     const oldest = this.#order.oldest();
-    this.#cancelTurn = this.#ports.platform.setTimeout(() => {
-      this.#cancelTurn = undefined;
+    this.#cancelTimer = this.#ports.platform.setTimeout(() => {
+      this.#cancelTimer = undefined;
       if (this.#order.oldest() === oldest) this.#evictTo(this.#maxBytes);
-      else this.#look();
-    }, rank * TURN_MS);
+      else this.#check();
+    }, rank * STAGGER_MS);
   }
 
   #evictTo(bytes: number): void {

@@ -38,11 +38,16 @@ export type EncodedRow = readonly [rowKey: string, bytes: Uint8Array];
 
 const FORMAT = 1;
 const HEADER_BYTES = 26;
-/** Bytes of a row after its header. The map adds a few of its own. */
-const ROOM = 65_000;
+/** Bytes of a row after its header: below a map's 64 KiB, because the map adds a few of its own. */
+const PART_BYTES = 65_000;
+/** About the length of `p<stamp>.<writer>.<n>`. */
 const PIECE_KEY_LENGTH = 34;
+/** With its prefix, such a key fits into a map's 1 KiB. */
 const SHORT_KEY_BYTES = 1000;
-/** What the map and the store need for a row beside its key and bytes, and for a time to live. */
+/**
+ * What the map and the store need for a row beside its key and bytes, and for a time to live.
+ * Estimates.
+ */
 const ROW_WEIGHT = 600;
 const EXPIRY_WEIGHT = 384;
 /** UTF-8 would turn each half of a surrogate pair into the same character. */
@@ -70,7 +75,7 @@ export function weightOf(keyLength: number, bytes: number, expires: boolean): nu
 export function weightOfValue(key: string, bytes: number, expires: boolean): number {
   const rowKey = rowKeyOf(key);
   const all = bytes + (rowKey.startsWith("h") ? 2 * key.length : 0);
-  const pieces = Math.max(0, Math.ceil(all / ROOM) - 1);
+  const pieces = Math.max(0, Math.ceil(all / PART_BYTES) - 1);
   const ofPieces = pieces * weightOf(PIECE_KEY_LENGTH, HEADER_BYTES, expires);
   return weightOf(rowKey.length, HEADER_BYTES + all, expires) + ofPieces;
 }
@@ -82,13 +87,13 @@ export function encodeRows(
 ): { header: Header; first: EncodedRow; pieces: EncodedRow[] } {
   const rowKey = rowKeyOf(key);
   const longKey = Buffer.from(rowKey.startsWith("h") ? key : "", "utf16le");
-  const inFirst = ROOM - longKey.length;
-  const header = { ...write, pieces: Math.ceil(Math.max(0, value.length - inFirst) / ROOM) };
+  const inFirst = PART_BYTES - longKey.length;
+  const header = { ...write, pieces: Math.ceil(Math.max(0, value.length - inFirst) / PART_BYTES) };
   const pieces = pieceKeysOf(header).map((pieceKey, index): EncodedRow => {
-    const start = inFirst + index * ROOM;
+    const start = inFirst + index * PART_BYTES;
     return [
       pieceKey,
-      Buffer.concat([encodeHeader(header, 0), value.subarray(start, start + ROOM)]),
+      Buffer.concat([encodeHeader(header, 0), value.subarray(start, start + PART_BYTES)]),
     ];
   });
   const parts = [encodeHeader(header, longKey.length), longKey, value.subarray(0, inFirst)];

@@ -26,10 +26,17 @@ export interface StoredFacts {
   readonly ttlMs: number;
 }
 
-/** Characters of a key in a store, with its namespace. Longer ones are refused with `ERR_OPTION`. */
+/**
+ * Characters of a key in a store, with its namespace. Longer ones are refused with `ERR_OPTION`.
+ * Our choice: as UTF-16 it takes about half of a row.
+ */
 const MAX_STORE_KEY_LENGTH = 16_384;
-/** Bytes of a value in a store, however large its `maxBytes` is. More are refused with `ERR_MESSAGE_TOO_LARGE`. */
+/**
+ * Bytes of a value in a store, however large its `maxBytes` is. More are refused with
+ * `ERR_MESSAGE_TOO_LARGE`. Our choice: every instance copies it.
+ */
 const MAX_STORE_VALUE_BYTES: number = 64 << 20;
+/** Our choice: about 1 MiB in flight. */
 const PIECES_AT_ONCE = 16;
 
 export class SharedStore {
@@ -107,12 +114,12 @@ export class SharedStore {
     const bytes = typeof value === "string" ? Buffer.from(value) : new Uint8Array(value);
     const wholeMs = Math.ceil(ttlMs);
     this.#checkSize(key, bytes, wholeMs);
-    await this.#inTurn(key, () => this.#write(key, bytes, isText, wholeMs));
+    await this.#inOrder(key, () => this.#write(key, bytes, isText, wholeMs));
   }
 
   /** Resolves with whether the key had a value here. The deletion goes out in any case: a value may be on its way. */
   async delete(key: string): Promise<boolean> {
-    return this.#inTurn(key, async () => {
+    return this.#inOrder(key, async () => {
       const had = this.#rowsOf(key) !== undefined;
       await this.#delete(rowKeyOf(key));
       return had;
@@ -157,8 +164,8 @@ export class SharedStore {
     const expected = isAbsolute ? MAX_STORE_VALUE_BYTES : this.maxBytes;
     const received = isAbsolute ? value.length : weight;
     const advice = isAbsolute ? "keep it elsewhere" : "raise maxBytes, or keep it elsewhere";
-    const words = `the store "${this.#name}" takes a value of at most ${expected} bytes, but this one needs ${received}: ${advice}`;
-    throw new HearsayError("ERR_MESSAGE_TOO_LARGE", words, {
+    const message = `the store "${this.#name}" takes a value of at most ${expected} bytes, but this one needs ${received}: ${advice}`;
+    throw new HearsayError("ERR_MESSAGE_TOO_LARGE", message, {
       option: "maxBytes",
       expected: `at most ${expected} bytes`,
       received,
@@ -166,13 +173,13 @@ export class SharedStore {
   }
 
   /** Writes of one key begin in the order of their calls. */
-  #inTurn<T>(key: string, write: () => Promise<T>): Promise<T> {
-    const inTurn = async (): Promise<T> => {
+  #inOrder<T>(key: string, write: () => Promise<T>): Promise<T> {
+    const inOrder = async (): Promise<T> => {
       await this.#rows.ready;
       while (this.#largeWrites.has(key)) await this.#largeWrites.get(key);
       return write();
     };
-    return this.#counted(inTurn());
+    return this.#counted(inOrder());
   }
 
   #counted<T>(write: Promise<T>): Promise<T> {

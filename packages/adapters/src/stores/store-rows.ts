@@ -51,7 +51,7 @@ export class StoreRows {
     this.#unsent = unsentReporter(program, name);
     this.#eviction = new Eviction(this.#order, maxBytes, {
       platform,
-      rank: () => map.view().holders.filter((holder) => holder < node.name).length,
+      rank: () => map.view().holders.filter((replica) => replica < node.name).length,
       evict: ({ rowKey }) => {
         this.#note(rowKey, undefined, true);
         this.discard(rowKey);

@@ -1,5 +1,6 @@
 /**
- * The receipts that a broker waits for: one for each stream that it sends, and one of each broker when it starts.
+ * The acknowledgements that a broker waits for: one for each stream that it sends, and one of each
+ * broker when it starts.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -10,7 +11,7 @@ interface Wait {
   readonly reject: (error: unknown) => void;
 }
 
-export class Receipts {
+export class PendingAcks {
   readonly #waits = new Map<number, Wait>();
   #count = 0;
 
@@ -38,6 +39,6 @@ export class Receipts {
 }
 
 function fail({ member, reject }: Wait): void {
-  const words = `the connection to ${member} has ended before it had read the whole stream`;
-  reject(new HearsayError("ERR_SEND", words, { received: member }));
+  const message = `the connection to ${member} has ended before it had read the whole stream`;
+  reject(new HearsayError("ERR_SEND", message, { received: member }));
 }

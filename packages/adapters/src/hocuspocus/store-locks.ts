@@ -1,29 +1,32 @@
 /**
  * Lets one instance at a time store a document.
  *
- * A turn is a job that lasts for one store, and all jobs share one ring. `node.lock` would not do: it needs a policy, and with
+ * The lock is a singleton job that lasts for one store, and all jobs share one ring. `node.lock` would not do: it needs a policy, and with
  * `"majority"` one of two instances could store nothing after the crash of the other.
  * @module
  */
 import { createHash } from "node:crypto";
 import type { HearsayNode, Ring, RingOptions } from "hearsay";
 
-/** Documents that an instance of Hocuspocus stores at a time, or has asked to. Others wait: the program needs jobs, too. */
-const MAX_STORE_TURNS = 256;
+/**
+ * Documents that an instance of Hocuspocus stores at a time, or has asked to. Others wait: the
+ * program needs jobs, too. Our choice: a quarter of a node's limit.
+ */
+const MAX_STORE_LOCKS = 256;
 
-/** Returns whether no other instance has had a turn since this one began. */
+/** Returns whether no other instance has had the lock since this one took it. */
 export type IsExclusive = () => boolean;
 
-export class StoreTurns {
+export class StoreLocks {
   readonly #node: HearsayNode;
   readonly #ring: Ring;
   readonly #options: Pick<RingOptions, "policy">;
-  /** Calls that wait for one of the places, and for their job. */
+  /** Calls that wait for a free slot, and for their job. */
   readonly #queued = new Set<() => void>();
   readonly #asking = new Set<() => void>();
   readonly #unlisten: () => void;
   #unwatchNode: (() => void) | undefined;
-  #places = MAX_STORE_TURNS;
+  #freeSlots = MAX_STORE_LOCKS;
   #isOver = false;
 
   /** @throws HearsayError `ERR_OPTION` for a bad policy */
@@ -36,27 +39,27 @@ export class StoreTurns {
     });
   }
 
-  /** Whether stores go on without a turn. */
+  /** Whether stores go on without the lock. */
   get isOver(): boolean {
     return this.#isOver;
   }
 
-  /** Runs `store` in this instance's turn. A document takes one call at a time. */
+  /** Runs `store` while this instance has the document's lock. A document takes one call at a time. */
   async take<T>(document: string, store: (isExclusive: IsExclusive) => Promise<T>): Promise<T> {
     this.#watchNode();
-    if (--this.#places < 0 && !this.#isOver) {
+    if (--this.#freeSlots < 0 && !this.#isOver) {
       await new Promise<void>((resolve) => this.#queued.add(resolve));
     }
     try {
       return await (this.#isOver ? store(() => false) : this.#asJob(document, store));
     } finally {
-      this.#places++;
+      this.#freeSlots++;
       const [next] = this.#queued;
       if (next !== undefined && this.#queued.delete(next)) next();
     }
   }
 
-  /** Lets all stores go on without a turn. A node that ends gets none, and must not lose edits by waiting. */
+  /** Lets all stores go on without the lock. A node that ends gets none, and must not lose edits by waiting. */
   giveUp(): void {
     this.#isOver = true;
     for (const wake of [...this.#queued, ...this.#asking]) wake();
@@ -69,7 +72,10 @@ export class StoreTurns {
     this.#ring.close();
   }
 
-  /** The latest part of a node ends first. This one must come before a server that waits for its stores. */
+  /**
+   * A node runs its `onClose` hooks last to first. This hook must run before that of a server that
+   * waits for its stores, so it registers again each time.
+   */
   #watchNode(): void {
     if (this.#isOver) return;
     this.#unwatchNode?.();

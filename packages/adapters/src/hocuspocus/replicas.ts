@@ -1,7 +1,7 @@
 /**
- * Which other instances have which document open, and the one channel to them. Such an instance is a holder of the document.
+ * Which other instances have which document open, and the one channel to them. Such an instance is a replica of the document.
  *
- * All instances hear when a document opens and closes. Everything else goes to its holders only. The channel keeps the order of
+ * All instances learn when a document opens and closes. Everything else goes to its replicas only. The channel keeps the order of
  * each sender, so an answer also proves that all earlier messages of its sender have arrived.
  * @module
  */
@@ -12,18 +12,21 @@ import { unsentReporter } from "../node/troubles.ts";
 import { decodeDocumentMessage, encodeDocumentMessage } from "./messages.ts";
 import type { DocumentHead } from "./messages.ts";
 
-/** Documents that an instance of Hocuspocus has open. Further ones fail to load with `ERR_QUEUE_FULL`. */
+/**
+ * Documents that an instance of Hocuspocus has open. Further ones fail to load with
+ * `ERR_QUEUE_FULL`. Our choice: a bound on memory, far above normal use.
+ */
 export const MAX_OPEN_DOCUMENTS = 131_072;
 
-export interface HoldersListener {
+export interface ReplicasListener {
   /** An instance is new, or is back. */
-  met(member: string): void;
+  up(member: string): void;
   /** An instance is gone, and had this document open. */
   lost(name: string, member: string): void;
   message(head: DocumentHead, body: Uint8Array, member: string): void;
 }
 
-interface Question {
+interface PendingRequest {
   readonly name: string;
   /** The instances that have not answered. */
   readonly awaited: Set<string>;
@@ -31,29 +34,29 @@ interface Question {
   readonly reject: (error: Error) => void;
 }
 
-export class DocumentHolders {
+export class DocumentReplicas {
   /** Counts the instances that have come or gone. One that was away may have stored what this one never got. */
   changes = 0;
   readonly #node: HearsayNode;
-  readonly #listener: HoldersListener;
+  readonly #listener: ReplicasListener;
   readonly #channel: ReliableChannel<Uint8Array>;
   readonly #unsent: (error: unknown) => void;
   readonly #unlisten: readonly (() => void)[];
   /** The names of the open documents, by instance. */
   readonly #open = new Map<string, Set<string>>();
-  readonly #questions = new Map<number, Question>();
+  readonly #requests = new Map<number, PendingRequest>();
   #ready: Promise<void> | undefined;
   #lastId = 0;
   #isClosed = false;
 
-  constructor(program: ProgramNode, channel: string, listener: HoldersListener) {
+  constructor(program: ProgramNode, channel: string, listener: ReplicasListener) {
     const { node } = program;
     this.#node = node;
     this.#listener = listener;
     this.#unsent = unsentReporter(program, channel);
     this.#channel = node.channel<Uint8Array>(channel, {
-      up: (member) => this.#meet(member),
-      down: (member) => this.#lose(member),
+      up: (member) => this.#onUp(member),
+      down: (member) => this.#onDown(member),
       message: (message, member) => this.#receive(message, member),
     });
     this.#unlisten = [
@@ -73,9 +76,9 @@ export class DocumentHolders {
   }
 
   of(name: string): string[] {
-    const holders: string[] = [];
-    for (const [member, names] of this.#open) if (names.has(name)) holders.push(member);
-    return holders;
+    const replicas: string[] = [];
+    for (const [member, names] of this.#open) if (names.has(name)) replicas.push(member);
+    return replicas;
   }
 
   send(members: readonly string[], head: DocumentHead, body?: Uint8Array): void {
@@ -94,13 +97,13 @@ export class DocumentHolders {
   ask(members: readonly string[], name: string, stateVector: Uint8Array): Promise<void> {
     return new Promise((resolve, reject) => {
       const id = ++this.#lastId;
-      this.#questions.set(id, { name, awaited: new Set(members), resolve, reject });
+      this.#requests.set(id, { name, awaited: new Set(members), resolve, reject });
       this.send(members, { type: "ask", name, id }, stateVector);
       this.#settle(id);
     });
   }
 
-  /** From now on, questions wait for no answer. */
+  /** From now on, requests wait for no answer. */
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const unlisten of this.#unlisten) unlisten();
@@ -109,14 +112,14 @@ export class DocumentHolders {
     await this.#channel.close();
   }
 
-  #meet(member: string): void {
+  #onUp(member: string): void {
     if (this.#isClosed) return;
     this.changes++;
     this.#open.set(member, new Set());
-    this.#listener.met(member);
+    this.#listener.up(member);
   }
 
-  #lose(member: string): void {
+  #onDown(member: string): void {
     const names = this.#open.get(member) ?? [];
     this.changes++;
     this.#open.delete(member);
@@ -132,28 +135,28 @@ export class DocumentHolders {
     if (head.type === "close") names.delete(head.name);
     // The waiter goes on after this call, also if an observer of the application throws in it.
     if (head.type === "answer" && head.id !== undefined) {
-      const question = this.#questions.get(head.id);
-      question?.awaited.delete(member);
-      if (head.isTooLarge === true) question?.reject(tooLarge(head.name, member));
+      const request = this.#requests.get(head.id);
+      request?.awaited.delete(member);
+      if (head.isTooLarge === true) request?.reject(tooLarge(head.name, member));
       this.#settle(head.id);
     }
     this.#listener.message(head, body, member);
   }
 
   #settleAll(): void {
-    for (const id of this.#questions.keys()) this.#settle(id);
+    for (const id of this.#requests.keys()) this.#settle(id);
   }
 
   #settle(id: number): void {
-    const question = this.#questions.get(id);
-    if (question === undefined) return;
-    for (const member of question.awaited) {
+    const request = this.#requests.get(id);
+    if (request === undefined) return;
+    for (const member of request.awaited) {
       const names = this.#open.get(member);
       if (names === undefined) continue;
-      if (names.has(question.name) || this.#node.member(member)?.state !== "suspect") return;
+      if (names.has(request.name) || this.#node.member(member)?.state !== "suspect") return;
     }
-    this.#questions.delete(id);
-    question.resolve();
+    this.#requests.delete(id);
+    request.resolve();
   }
 
   #onRefused(member: string, head: DocumentHead, error: HearsayError): void {

@@ -1,12 +1,12 @@
 /**
- * The wait of an adapter for the other instances.
+ * Waits for the other instances, with a timeout.
  * @module
  */
 import type { ReliableChannel } from "hearsay";
 import type { Platform } from "./platform.ts";
 
 /** Resolves when the channel is ready, or after a time. Instances that come later are found, too. */
-export function meetWithin(
+export function readyWithin(
   channel: Pick<ReliableChannel, "ready">,
   ms: number,
   platform: Platform,

@@ -1,0 +1,140 @@
+/**
+ * The calls of socket.io that wait for all other servers.
+ *
+ * Each server answers with values and with their count, which is 0 if it lacks the namespace. A
+ * request ends when the servers are known, and each has answered in full or is gone.
+ * @module
+ */
+import { HearsayError } from "hearsay";
+import type { Platform } from "../node/platform.ts";
+
+/**
+ * Calls of socket.io, such as `fetchSockets`, that wait for other servers. More fail with
+ * `ERR_QUEUE_FULL`. Our choice: a bound on memory, far above normal use.
+ */
+const MAX_PENDING_REQUESTS = 65_536;
+
+export interface Requester {
+  value(value: unknown): void;
+  /** `count` is the number of values that the servers have promised. */
+  end(error: Error | undefined, count: number): void;
+}
+
+/** A part of a server's answer. */
+export type Answer =
+  | { readonly type: "count"; readonly id: number; readonly count: number }
+  | { readonly type: "value"; readonly id: number; readonly value?: unknown }
+  | { readonly type: "failure"; readonly id: number; readonly words: string };
+
+interface PendingRequest {
+  readonly requester: Requester;
+  readonly cancel: () => void;
+  /** The servers whose answer is not complete. */
+  readonly awaited: Map<string, { count: number | undefined; values: number }>;
+  knowsServers: boolean;
+  count: number;
+}
+
+export class PendingRequests {
+  readonly #platform: Platform;
+  readonly #ready: () => Promise<void>;
+  readonly #open = new Map<number, PendingRequest>();
+  /** Those that wait until the servers are known. */
+  readonly #awaitingServers = new Set<number>();
+  #isAwaitingServers = false;
+  #count = 0;
+
+  constructor(platform: Platform, ready: () => Promise<void>) {
+    this.#platform = platform;
+    this.#ready = ready;
+  }
+
+  nextId(): number {
+    return ++this.#count;
+  }
+
+  /** Returns whether the request is to be sent. */
+  open(id: number, servers: readonly string[], timeoutMs: number, requester: Requester): boolean {
+    if (this.#open.size >= MAX_PENDING_REQUESTS) {
+      const message = `${MAX_PENDING_REQUESTS} calls wait for other servers already: await them before you make more`;
+      requester.end(new HearsayError("ERR_QUEUE_FULL", message), 0);
+      return false;
+    }
+    const awaited = new Map(servers.map((server) => [server, { count: undefined, values: 0 }]));
+    const cancel = this.#platform.setTimeout(() => this.#expire(id), timeoutMs);
+    this.#open.set(id, { requester, cancel, awaited, knowsServers: false, count: 0 });
+    this.#awaitingServers.add(id);
+    if (!this.#isAwaitingServers) void this.#awaitServers();
+    return true;
+  }
+
+  /**
+   * Returns the requests that wait for this server from now on. It may have come too late to get
+   * them.
+   */
+  include(server: string): number[] {
+    for (const id of this.#awaitingServers) {
+      this.#open.get(id)?.awaited.set(server, { count: undefined, values: 0 });
+    }
+    return [...this.#awaitingServers];
+  }
+
+  lose(server: string): void {
+    for (const [id, { awaited }] of this.#open) if (awaited.delete(server)) this.#check(id);
+  }
+
+  take(answer: Answer, server: string): void {
+    const request = this.#open.get(answer.id);
+    const state = request?.awaited.get(server);
+    if (request === undefined || state === undefined) return;
+    if (answer.type === "failure") {
+      const message = `${server} cannot send its answer: ${answer.words}`;
+      return this.#end(answer.id, new HearsayError("ERR_HANDLER", message, { received: server }));
+    }
+    if (answer.type === "value") {
+      state.values++;
+      request.requester.value(answer.value);
+    } else if (state.count === undefined) {
+      state.count = answer.count;
+      request.count += answer.count;
+    }
+    if (state.values >= (state.count ?? Infinity)) request.awaited.delete(server);
+    this.#check(answer.id);
+  }
+
+  async #awaitServers(): Promise<void> {
+    this.#isAwaitingServers = true;
+    await this.#ready();
+    this.#isAwaitingServers = false;
+    const ids = [...this.#awaitingServers];
+    this.#awaitingServers.clear();
+    for (const id of ids) {
+      const request = this.#open.get(id);
+      if (request !== undefined) request.knowsServers = true;
+      this.#check(id);
+    }
+  }
+
+  #check(id: number): void {
+    const request = this.#open.get(id);
+    if (request?.knowsServers === true && request.awaited.size === 0) this.#end(id, undefined);
+  }
+
+  #expire(id: number): void {
+    const servers = [...(this.#open.get(id)?.awaited.keys() ?? [])];
+    // Programs compare the error messages of socket.io's own adapters.
+    const message =
+      servers.length > 0
+        ? `timeout reached: missing ${servers.length} responses`
+        : "timeout reached: the other servers are not known yet; await node.ready() first";
+    this.#end(id, new HearsayError("ERR_TIMEOUT", message, { received: servers }));
+  }
+
+  #end(id: number, error: Error | undefined): void {
+    const request = this.#open.get(id);
+    this.#open.delete(id);
+    this.#awaitingServers.delete(id);
+    request?.cancel();
+    request?.requester.end(error, request.count);
+  }
+}
